@@ -211,6 +211,7 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	facts := NewFacts(s.gather(demand{}))
 	state := facts.ClusterState(at)
 	state.Failover = s.Failover()
+	state.Agents = s.agents()
 	s.faults.AddTo(&state)
 	s.exporter.noteCephAnswer(state.Ceph, s.exporter.opts.Now())
 	if meter := s.exporter.sources.Links; meter != nil {
@@ -244,6 +245,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	}
 	if hasFaults && s.filter.selects("faults") {
 		s.observeFaults(&m, f, state)
+		s.addAffectedGuests(&m, f, state)
 		e.guests.Store(new(s.faults.Guests))
 	}
 	if d.noCopies && !state.MayNeedLocalRead() {

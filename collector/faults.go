@@ -58,7 +58,7 @@ func FaultsSpec() Spec {
 		Families: []*Family{
 			ownNode, nodeNotJoined, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt,
 			nodeAbsentAt, nodeFailed, nodeAlive, nodeLostGuests,
-			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning,
+			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning, guestAffected,
 			poolsComplete,
 			portFailures, cephDaemonFailures, serviceFailures,
 		},

@@ -114,7 +114,7 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.'
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.{{ with printf "group by (id, name) (quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''})" (or $labels.cluster "") | query | sortByLabel "id" }} Guests whose storage does not work: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
           summary: An OSD is full and Ceph refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDBackfillFull

@@ -30,7 +30,7 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: 'Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs: {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.'
+          description: 'Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs: {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.{{ with printf "group by (id, name) (quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''})" (or $labels.cluster "") | query | sortByLabel "id" }} Guests whose storage does not work: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
           summary: Guests cannot read or write some of the data in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_no_spare_copy

@@ -51,7 +51,7 @@ groups:
           {{- range $i, $g := sortByLabel "id" $all }}{{ if lt $i 3 }}{{ if $i }},{{ else }} for{{ end }}
           $guest($g.Labels){{ end }}{{ end }}
           {{- if gt (len $all) 3 }} and more, {{ len $all }} guests in all{{ end }}
-        end: The guests of node {{ $labels.node }} have new backups
+        end: node {{ $labels.node }} no longer reports a failed backup
         description: >-
           {{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}No successful backup since then
           {{- range $i, $g := sortByLabel "storage" . | sortByLabel "id" }}{{ if lt $i 20 }}{{ if $i }},{{ else }}:{{ end }}
@@ -165,7 +165,7 @@ groups:
         title: >-
           Guest $id($labels.id) is in no
           {{ if gt $value 1.0 }}enabled {{ end }}backup job
-        end: Guest $id($labels.id) is in a backup job
+        end: guest $id($labels.id) no longer needs a backup job
         description: >-
           $id($labels.id) runs, but has not been in
           {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.
@@ -228,7 +228,7 @@ groups:
         title: >-
           The last backup of guest $id($labels.id)
           {{- with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old
-        end: Guest $id($labels.id) has a new backup{{ with $labels.storage }} on {{ . }}{{ end }}
+        end: the backup of guest $id($labels.id){{ with $labels.storage }} on {{ . }}{{ end }} is no longer overdue
         description: >-
           {{ if $labels.storage }}A scheduled run of its backup job has not saved
           $id($labels.id) to {{ $labels.storage }}.
@@ -247,7 +247,7 @@ groups:
         threshold: {value: 2, min: 1, max: 365, meaning: 'age, in days'}
         severity: warning
         title: "The backup of the cluster's configuration is too old"
-        end: The cluster's configuration has a new backup
+        end: the backup of the cluster's configuration is no longer overdue
         description: 'The last complete archive of `quorate backup` is at least {{ $value | humanizeDuration }} old. Backups of guests are not affected.'
 
       # The number of failures, or 1 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
@@ -273,7 +273,7 @@ groups:
         threshold: {value: 2, min: 1, max: 100, meaning: 'failed runs in a row'}
         severity: warning
         title: 'Replication job {{ $labels.id }} fails'
-        end: Replication job {{ $labels.id }} works again
+        end: replication job {{ $labels.id }} no longer fails
         description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
 
   - name: quorate-storages
@@ -333,7 +333,7 @@ groups:
         for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         severity: critical
         title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}'
-        end: Storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}
+        end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
         description: >-
           Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. Guests with disks there hang or get I/O errors
           {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
@@ -360,7 +360,7 @@ groups:
         for: 15m # longer than a file server or a backup server takes to reboot
         severity: warning
         title: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}'
-        end: Storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}
+        end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
         description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
 
   # Which guest needs which storage changes seldom.
@@ -473,7 +473,7 @@ groups:
         threshold: {value: 90, min: 10, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
         title: '$storage() is nearly full'
-        end: $storage() has enough free space again
+        end: $storage() is no longer nearly full
         description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}If the rest is used up, {{ if eq $labels.storage "/" }}services of the node fail{{ else }}guests with disks there stop, and backups to it fail{{ end }}.'
 
       # The time until the storage is full. It is calculated from the smaller growth of the last two days, so a disk that was

@@ -30,7 +30,7 @@ groups:
           {{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}}
           The exporters cannot log in to Ceph
           {{- else }}Ceph monitors do not answer or have no quorum{{ end }}
-        end: Ceph monitors answer again
+        end: the Ceph monitors answer again
         description: >-
           {{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}}
           On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all.
@@ -44,7 +44,7 @@ groups:
           Nodes with OSDs that do not answer: $nodes(.).
           If one of them is down, all guests with disks in Ceph hang.
           {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph's own dashboard are old.
-          {{- end }}
+          {{- end }}$storage_guests()
 
       # 1 if the exporter of a node reaches the monitors.
       - record: quorate:ceph_reached
@@ -81,7 +81,7 @@ groups:
           Node {{ $labels.node }} cannot reach Ceph
           {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }}
           {{- if printf "%s and on (cluster, storage) quorate:storage_listed{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}
-        end: Node {{ $labels.node }} reaches Ceph again
+        end: node {{ $labels.node }} no longer reports that it is cut off from Ceph
         description: >-
           Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this.
           {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
@@ -106,7 +106,7 @@ groups:
         for: 15m # longer than a server takes to reboot
         severity: critical
         title: "Ceph loses quorum if one more monitor fails"
-        end: Ceph has a spare monitor again
+        end: the Ceph monitors no longer need a missing one to survive a failure
         description: >-
           {{ with $value }}Only {{ . }} monitors are in quorum. {{ end }}If one more fails, no guest can start or
           migrate, and running guests hang as soon as an OSD fails.
@@ -124,6 +124,7 @@ groups:
         severity: warning
         title: Ceph monitor {{ $labels.ceph_daemon }} is not in quorum
         end: Ceph monitor {{ $labels.ceph_daemon }} is in quorum again
+        end_if: $shows(ceph_daemon:ceph_mon_quorum_status:max, ceph_daemon)
         description: >-
           {{ $labels.ceph_daemon }} on {{ $labels.node }} is in the monitor map, but not in quorum. The other monitors
           have quorum, so guests are not affected.
@@ -144,7 +145,7 @@ groups:
         for: 10m # monitors compare their clocks every 5 minutes, so two checks must fail
         severity: warning
         title: "The clocks of the Ceph monitors differ"
-        end: The clocks of the Ceph monitors agree again
+        end: Ceph no longer reports clocks that differ
         description: >-
           The clock of at least one monitor differs by more than 50 ms (mon_clock_drift_allowed). If the difference
           grows, the monitors lose quorum.
@@ -159,7 +160,7 @@ groups:
         for: 15m # a compaction of the database needs extra space for some minutes
         severity: warning
         title: "A Ceph monitor is running out of disk space"
-        end: The Ceph monitors have enough disk space again
+        end: Ceph no longer reports a monitor with little disk space
         description: >-
           {{ if eq $labels.name "MON_DISK_BIG" }}The database of a monitor is larger than 15 GiB.{{ else }}The file
           system of a monitor has less than 30% free space.{{ end }} A monitor stops when less than 5% is free.
@@ -173,7 +174,7 @@ groups:
         for: 1m # no short event raises this check, and the monitor is about to stop
         severity: critical
         title: A Ceph monitor is about to stop because its disk is almost full
-        end: No Ceph monitor is about to stop for lack of disk space
+        end: no Ceph monitor is about to stop for lack of disk space
         description: >-
           The file system of a monitor has less than 5% free space. The monitor stops itself to protect its database. If
           the disks of other nodes fill up too, Ceph loses quorum.
@@ -187,7 +188,7 @@ groups:
         for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules
         severity: critical
         title: "No Ceph manager answers"
-        end: A Ceph manager answers again
+        end: a Ceph manager answers again
         description: >-
           This does not stop guests. But Ceph no longer updates its numbers about data and space, so alerts about lost
           data and full pools cannot fire.
@@ -203,7 +204,7 @@ groups:
         for: 15m # longer than a server takes to reboot
         severity: warning
         title: "A Ceph manager is missing"
-        end: All Ceph managers run again
+        end: no Ceph manager is known to be missing
         description: >-
           {{ range printf "quorate:ceph_mgr_missing{cluster=%q}" (or $labels.cluster "") | query | sortByLabel "node" -}}
           The manager on {{ .Labels.node }} is missing. {{ end }}If the last manager fails, Ceph no longer updates its numbers about data and space.
@@ -213,7 +214,7 @@ groups:
         for: 0s # the value already covers 45 minutes
         severity: warning
         title: Ceph daemon {{ $labels.ceph_daemon }} fails again and again
-        end: Ceph daemon {{ $labels.ceph_daemon }} is stable again
+        end: Ceph daemon {{ $labels.ceph_daemon }} no longer fails again and again
         description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
 
       # Without a manager there are no checks of its modules, and a new one loads them first.
@@ -375,7 +376,7 @@ groups:
         title: >-
           {{ if eq $labels.flag "of a host or OSD" }}An OSD flag of a host or OSD{{ else }}OSD flag
           {{ $labels.flag }}{{ end }} has been set for over 4 hours
-        end: '{{ if eq $labels.flag "of a host or OSD" }}The OSD flag of a host or OSD{{ else }}OSD flag {{ $labels.flag }}{{ end }} is no longer set'
+        end: '{{ if eq $labels.flag "of a host or OSD" }}the OSD flag of a host or OSD{{ else }}OSD flag {{ $labels.flag }}{{ end }} is no longer set'
         description: >-
           Such flags are for maintenance. While one is set, Ceph may not replace lost copies of data, or may not notice
           that an OSD has failed.
@@ -389,5 +390,5 @@ groups:
         for: 3m # a planned shutdown of the whole cluster with this flag is usually over by then
         severity: critical
         title: Reads and writes in Ceph are paused
-        end: Reads and writes in Ceph are no longer paused
-        description: The OSD flag "pause" is set. All guests with disks in Ceph hang.
+        end: Ceph reads and writes again
+        description: The OSD flag "pause" is set. All guests with disks in Ceph hang.$storage_guests()

@@ -24,6 +24,7 @@ groups:
         severity: warning
         title: "{{ $labels.ceph_daemon }} is down"
         end: '{{ $labels.ceph_daemon }} is up again'
+        end_if: $shows(ceph_daemon:ceph_osd_up:max, ceph_daemon)
         description: >-
           {{ $labels.ceph_daemon }}{{ with $labels.node }} on {{ . }}{{ end }} is down.{{ with $labels.node }} Other
           OSDs of this node are up.{{ end }}
@@ -40,7 +41,7 @@ groups:
         for: 5m # like CephOSDDown
         severity: warning
         title: "All OSDs of {{ $labels.node }} are down"
-        end: Node {{ $labels.node }} has an OSD that is up again
+        end: node {{ $labels.node }} has an OSD that is up again, or has no OSDs
         description: >-
           All OSDs of {{ $labels.node }} are down{{ with $value }} (number: {{ . }}){{ end }}. The data on them has one
           copy less.
@@ -75,7 +76,7 @@ groups:
         severity: warning
         title: >-
           {{ $labels.ceph_daemon }} repeatedly goes down and comes back
-        end: '{{ $labels.ceph_daemon }} is stable again'
+        end: '{{ $labels.ceph_daemon }} no longer goes down again and again'
         description: >-
           {{ $labels.ceph_daemon }} on {{ $labels.node }} {{ if gt $value 1.0 }}changed between up and down
           {{ $value }} times in 30 minutes{{ else }}went down at least 4 times in 5 hours{{ end }}.
@@ -119,11 +120,11 @@ groups:
         for: 0m # Ceph refuses writes from this moment on
         severity: critical
         title: "An OSD is full and Ceph refuses writes"
-        end: No OSD is full
+        end: no OSD is full
         description: >-
           {{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}}
           The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a
-          full OSD hang at their next write.
+          full OSD hang at their next write.$storage_guests()
 
       - alert: CephOSDBackfillFull
         fault: quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}
@@ -134,7 +135,7 @@ groups:
         for: 5m # Ceph may still move other data away from the OSD
         severity: warning
         title: "An OSD is too full for recovery"
-        end: No OSD is too full for recovery
+        end: no OSD is too full for recovery
         description: >-
           {{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}}
           The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Ceph moves no more
@@ -149,7 +150,7 @@ groups:
         for: 30m # recovery fills OSDs unevenly for a while
         severity: warning
         title: "An OSD is nearly full"
-        end: No OSD is nearly full
+        end: no OSD is nearly full
         description: >-
           {{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}}
           The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}At 95% Ceph refuses
@@ -175,7 +176,7 @@ groups:
         title: >-
           {{ with $labels.pool }}Ceph pool {{ . }}{{ else }}A Ceph pool{{ end }} is full and refuses
           writes
-        end: '{{ with $labels.pool }}Ceph pool {{ . }} is no longer{{ else }}No Ceph pool is{{ end }} full'
+        end: '{{ with $labels.pool }}Ceph pool {{ . }} is no longer{{ else }}no Ceph pool is{{ end }} full'
         description: >-
           {{ with $labels.pool }}Pool {{ . }} has reached its quota.{{ else }}Ceph raises the health check
           POOL_FULL.{{ end }} Guests with disks in this pool cannot write.
@@ -195,7 +196,7 @@ groups:
         threshold: {value: 85, min: 51, max: 99, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
         title: "Ceph pool {{ $labels.pool }} is nearly full"
-        end: Ceph pool {{ $labels.pool }} has enough free space again
+        end: Ceph pool {{ $labels.pool }} is no longer nearly full
         description: >-
           Pool {{ $labels.pool }} is {{ with $value }}{{ . | humanizePercentage }}{{ else }}nearly{{ end }} full. Either
           its quota or the space on its OSDs is almost used up.

@@ -26,10 +26,10 @@ groups:
         for: 1m # peering takes seconds, and guests report hung tasks after 2 minutes
         severity: critical
         title: Guests cannot read or write some of the data in Ceph
-        end: All placement groups of Ceph are active again
+        end: all data in Ceph is available again
         description: >-
           Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs:
-          {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.
+          {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.$storage_guests()
 
       # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs, or during a maintenance (noout).
       # Pools with different failure domains give one alert.
@@ -45,7 +45,7 @@ groups:
         for: 15m # Ceph marks OSDs out after 10 minutes, then recovery starts
         severity: critical
         title: "Guests hang if one more host or OSD fails"
-        end: The data in Ceph has a spare copy again
+        end: the data in Ceph no longer lacks a spare copy
         description: >-
           Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}.
           They become inactive if one more host or OSD with such a copy fails.
@@ -63,7 +63,7 @@ groups:
         for: 30m # Ceph marks OSDs out after 10 minutes, then the number has 20 minutes to fall
         severity: warning
         title: "Some data in Ceph has too few copies"
-        end: Ceph has a place for the missing copies
+        end: Ceph no longer lacks a place for copies
         description: >-
           Ceph has no place for the missing copies, so their number does not fall.{{ with $value }} Undersized placement
           groups (PGs): {{ . }}.{{ end }}
@@ -86,7 +86,7 @@ groups:
         for: 30m # each new lowest number begins this time again
         severity: warning
         title: "Ceph does not restore missing copies of data"
-        end: Ceph restores the missing copies, or has done so
+        end: the recovery of Ceph is no longer stalled
         description: >-
           Either recovery does not run, or new writes are faster than recovery.{{ with $value }} Missing copies of
           objects: {{ . }}.{{ end }}
@@ -107,7 +107,7 @@ groups:
         for: 30m # PGs wait for their turn while others recover, but then data moves
         severity: warning
         title: "Ceph does not finish moving data"
-        end: Ceph moves data again, or has finished
+        end: placement groups in Ceph are no longer stuck
         description: >-
           Some placement groups (PGs) are not clean or not in their final place{{ with $value }} (number:
           {{ . }}){{ end }}, but Ceph has moved no data for 30 minutes.
@@ -189,7 +189,7 @@ groups:
         for: 2m # the restart of an OSD causes some slow requests
         severity: warning
         title: "Some requests to Ceph are slow"
-        end: Ceph has no slow requests
+        end: Ceph no longer reports slow requests
         description: >-
           Requests have waited for more than 30 s in OSDs or monitors{{ with $value }} (number: {{ . }}){{ end }}.
           {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }}
@@ -208,7 +208,7 @@ groups:
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go
         severity: critical
         title: "Guests wait for their disks in Ceph"
-        end: No OSD has slow requests
+        end: guests no longer wait for their disks in Ceph
         description: >-
           For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs:
           {{ $value }}). Guests with data there hang, although Ceph reports only a warning.

@@ -31,5 +31,5 @@ groups:
         for: 1h # while Ceph moves data, some of it is on two OSDs
         severity: warning
         title: 'Ceph has no room to rebuild OSDs of class {{ $labels.device_class }}'
-        end: Ceph has room to rebuild OSDs of class {{ $labels.device_class }}
+        end: Ceph no longer lacks room to rebuild OSDs of class {{ $labels.device_class }}
         description: 'If an OSD or a node fails, the other OSDs of class {{ $labels.device_class }} become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'

@@ -16,7 +16,7 @@ groups:
         for: 30m # time to upgrade the exporters of all nodes
         severity: warning
         title: 'The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector'
-        end: The exporter on node {{ $labels.node }} has all that the alert rules need
+        end: the exporter on node {{ $labels.node }} has all that the alert rules need
         description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about guests, HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
 
       - alert: QuorateFaultsNotSaved

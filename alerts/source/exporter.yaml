@@ -11,7 +11,7 @@ groups:
         for: 10m
         severity: warning
         title: 'Prometheus monitors no cluster: job {{ $labels.job }} has no targets'
-        end: Job {{ $labels.job }} has targets again
+        end: job {{ $labels.job }} has targets again
         description: 'Prometheus has no targets in its scrape job {{ $labels.job }}. No alert about any cluster can fire.'
 
       # 1 only for nodes that are members of the cluster, or whose state is unknown. up == 0 alone can also be a dead node.
@@ -33,7 +33,7 @@ groups:
         for: 5m
         severity: warning
         title: 'The exporter of node {{ $labels.node }} does not answer'
-        end: The exporter of node {{ $labels.node }} answers again
+        end: the exporter on node {{ $labels.node }} answers again
         description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
 
       # A member of the cluster is no target of Prometheus. The node of a target that has never answered can be unknown, so there must
@@ -50,7 +50,7 @@ groups:
         for: 30m # time to install the exporter on a node that has just joined
         severity: warning
         title: 'Prometheus does not monitor node {{ $labels.node }}'
-        end: Prometheus monitors node {{ $labels.node }}
+        end: node {{ $labels.node }} is monitored, or was removed
         description: '{{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.'
 
       # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph begins when monitors and manager answer other
@@ -78,7 +78,7 @@ groups:
         for: 7m
         severity: warning
         title: 'The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}'
-        end: The exporter on node {{ $labels.node }} gets data from {{ $labels.source }} again
+        end: the exporter on node {{ $labels.node }} no longer lacks data from {{ $labels.source }}
         description: 'The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
 
       # A call normally takes less than 3 s. If it has not returned after 30 s, the service hangs.
@@ -100,7 +100,7 @@ groups:
         for: 7m
         severity: warning
         title: '{{ $labels.source }} hangs on node {{ $labels.node }}'
-        end: '{{ $labels.source }} answers again on node {{ $labels.node }}'
+        end: no request to {{ $labels.source }} hangs on node {{ $labels.node }}
         description: '{{ $labels.source }} on {{ $labels.node }} has not answered the exporter for {{ with $value }}{{ . | humanizeDuration }}{{ else }}a long time{{ end }}. Its metrics are missing, so alerts about them cannot fire.'
 
       # All sources answer, so the cause is the exporter itself, or the answers come too late. If a source is down, only
@@ -121,7 +121,7 @@ groups:
         for: 5m
         severity: warning
         title: 'Collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} fails'
-        end: Collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} works again
+        end: collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} no longer fails
         description: '{{ with $value }}{{ . | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer.{{ else }}Most of its runs failed.{{ end }} Most of its metrics are missing, so alerts about them cannot fire.'
 
       - alert: QuorateClustersMixed
@@ -198,7 +198,7 @@ groups:
         for: 10m # while the token is renewed, some exporters still have the old one
         severity: warning
         title: 'The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}'
-        end: The API token of the exporters was renewed
+        end: the API token of the exporters no longer expires soon
         description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
 
       # The exporter reads these values once a minute from the API. If the API is down, only QuorateSourceDown fires. A time that
@@ -217,7 +217,7 @@ groups:
         for: 5m
         severity: warning
         title: 'Some values of Proxmox VE on node {{ $labels.node }} are out of date'
-        end: The values of Proxmox VE on node {{ $labels.node }} are current again
+        end: the values of Proxmox VE on node {{ $labels.node }} are current again
         description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
 
       # With `quorate setup --secure`, each exporter renews its own certificate. Without it, the metric is 0.
@@ -228,5 +228,5 @@ groups:
         for: 12h # time to replace the CA, or to repair /etc/pve; months remain
         severity: warning
         title: 'The exporter on node {{ $labels.node }} cannot renew its certificate'
-        end: The exporter on node {{ $labels.node }} can renew its certificate again
+        end: the exporter on node {{ $labels.node }} can renew its certificate again
         description: 'Safari can refuse its status page. The pagers can read it until its certificate expires: `quorate check` on that node shows when. `journalctl -u quorate -g certificate` shows the reason.'

@@ -115,7 +115,8 @@ groups:
         for: 3m # a guest that restarts, or that moves without HA, is off for less
         severity: critical
         title: Guest $guest($labels) does not run
-        end: Guest $guest($labels) runs again
+        end: guest $guest($labels) runs again
+        end_if: $shows(quorate:guest_up, id)
         description: >-
           {{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, job='pager', state='off'}" (or $labels.cluster "") | query -}}
           `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing.
@@ -135,7 +136,8 @@ groups:
         for: 2m # nothing starts this guest, so this is only the time in which the node's services and its exporter start
         severity: warning
         title: Guest $guest($labels) is still off after the failure of {{ $labels.node }}
-        end: Guest $guest($labels) runs again
+        end: guest $guest($labels) runs again
+        end_if: $shows(quorate:guest_up, id)
         description: >-
           It ran when the node failed. The node is back, but the guest does not start at boot.$with_guest_failure(){{ end }}
 
@@ -149,6 +151,7 @@ groups:
         threshold: {value: 3, min: 1, max: 100, meaning: 'restarts in 30 minutes'}
         severity: warning
         title: HA guest $id($labels.id)$name_of($labels.id) ends again and again
+        end: HA guest $id($labels.id) no longer ends again and again
         description: >-
           It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time.
           {{- with printf "quorate_guest_oom_kill_timestamp_seconds{cluster=%q, id=%q} > time() - 1800" (or $labels.cluster "") $labels.id | query }}

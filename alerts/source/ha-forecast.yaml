@@ -67,7 +67,7 @@ groups:
         for: 8m # an ISO image can be in a guest for some minutes; the exporter needs up to 5 minutes to notice a change on another node
         severity: warning
         title: Guest $id($labels.id) may not start on another node
-        end: Guest $id($labels.id) can start on another node
+        end: the failover of guest $id($labels.id) is no longer reported as a risk
         description: >-
           If the node of $id($labels.id)$name_of($labels.id)
           fails, HA cannot be relied on to start it

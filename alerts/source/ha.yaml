@@ -41,7 +41,7 @@ groups:
           HA guest $id($labels.id)$name_of($labels.id)
           {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }}
           on {{ . | first | label "node" }}{{ end }} is in state error
-        end: HA guest $id($labels.id) has left the state error
+        end: HA guest $id($labels.id) is no longer in state error
         description: >-
           The HA manager could not start, stop or move $id($labels.id), and
           has given up. It ignores this guest until you disable it and start it again.$with_guest_failure(){{ end }}
@@ -131,7 +131,7 @@ groups:
         for: 15s # 3 minutes with the limit in the fault
         severity: critical
         title: "The HA manager does not work"
-        end: The HA manager works again
+        end: the HA manager works again
         description: >-
           No HA master has been active for at least {{ $value | humanizeDuration }}. If a node fails now,
           its HA guests are not restarted.
@@ -146,7 +146,7 @@ groups:
         for: 1m # 2 minutes with the limit in the fault
         severity: critical
         title: "HA has no master"
-        end: HA has a master
+        end: HA has a master again
         description: >-
           Guests are managed by HA
           {{- with printf "cluster:pve_ha_requested_state_started:count{cluster=%q}" (or $labels.cluster "") | query }}
@@ -163,7 +163,7 @@ groups:
         for: 1m # 3 minutes with the limit in the fault
         severity: warning
         title: The HA agent of node {{ $labels.node }} does not work
-        end: The HA agent of node {{ $labels.node }} works again
+        end: the HA agent of node {{ $labels.node }} is no longer overdue
         description: >-
           {{ $labels.node }} is online, but its HA agent (pve-ha-lrm) has not reported for at least
           {{ $value | humanizeDuration }}. HA cannot start or stop guests there.
@@ -182,7 +182,7 @@ groups:
         for: 0s # the limit is in the fault
         severity: warning
         title: Failover of HA guest $id($labels.id) takes longer than 4 minutes
-        end: The failover of HA guest $id($labels.id) is over
+        end: HA guest $id($labels.id) no longer waits for its failover
         description: >-
           The node of $id($labels.id) was lost
           at least {{ $value | humanizeDuration }} ago, and the guest does not run on another node yet.
@@ -196,6 +196,7 @@ groups:
         for: 1m # the guests of a node start one after the other
         severity: warning
         title: HA failover of guests of node {{ $labels.node }} failed
+        end: no further failover of guests of node {{ $labels.node }} has failed for 15 minutes
         description: >-
           In the last 15 minutes, guests of {{ $labels.node }} were not restarted on another node in time (number: {{ $value }}).
 
@@ -219,7 +220,7 @@ groups:
         for: 8h # a working day
         severity: warning
         title: Node {{ $labels.node }} has been in HA maintenance for over 8 hours
-        end: Node {{ $labels.node }} has left HA maintenance
+        end: node {{ $labels.node }} is no longer in HA maintenance
         description: >-
           No HA guest runs on {{ $labels.node }} during maintenance. If another node fails, there is less room for its
           guests.

@@ -85,7 +85,7 @@ groups:
         title: >-
           $disk() is lost: {{ $labels.path }},
           {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}
-        end: $disk() answers again
+        end: $disk() answers again, or was removed
         description: >-
           {{ $labels.path }} does not answer, or the node no longer has it.
           {{- $down := printf "quorate:osd_down_with_disk{cluster=%q, node=%q, disk=%q}" (or $labels.cluster "") $labels.node (or $labels.serial $labels.device) }}
@@ -129,7 +129,7 @@ groups:
         title: >-
           $disk() has no health data: {{ $labels.path }},
           {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}
-        end: $disk() has health data
+        end: $disk() has health data, or was removed
         description: >-
           smartctl gets no health data for {{ $labels.path }}, so no alert can announce its failure.
 
@@ -176,7 +176,7 @@ groups:
         title: >-
           $disk() reports errors: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
-        end: $disk() has had no new errors for a week
+        end: $disk() no longer reports new errors
         description: >-
           New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad
           sectors. Type link means damaged transfers, mostly because of a cable.$new_disk_name()
@@ -242,7 +242,7 @@ groups:
         title: >-
           $disk() is nearly worn out: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
-        end: $disk() wears more slowly
+        end: $disk() no longer reports high wear
         description: >-
           {{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. At the rate of the last two
           weeks, the disk reaches its end within 3 months.$new_disk_name()
@@ -302,7 +302,7 @@ groups:
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         severity: warning
         title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded
-        end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is online again
+        end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is online again, or was removed
         description: >-
           A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
 
@@ -317,7 +317,7 @@ groups:
         for: 2m # two readings of the pool
         severity: critical
         title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available
-        end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is available again
+        end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is available again, or was removed
         description: >-
           Too many disks of {{ $labels.pool }} have failed. Guests with disks in this pool hang.
 
@@ -344,7 +344,7 @@ groups:
         threshold: {value: 80, min: 10, max: 95, scale: 0.01, meaning: 'used metadata, in percent'}
         severity: warning
         title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full
-        end: Thin pool {{ $labels.pool }} on {{ $labels.node }} has enough space for metadata again
+        end: the metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is no longer nearly full
         description: >-
           At least {{ $value | humanizePercentage }} of the metadata is used. If the rest is used up, the pool becomes read-only
           and needs a repair.
@@ -358,7 +358,7 @@ groups:
         for: 2m # two readings of the pool
         severity: critical
         title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged
-        end: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is usable again
+        end: the metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is no longer full or damaged
         description: >-
           Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
 
@@ -425,7 +425,7 @@ groups:
         threshold: {value: 10, min: 1, max: 100, meaning: 'difference from the week before, in °C'}
         severity: warning
         title: "{{ $labels.node }} is much hotter than usual"
-        end: '{{ $labels.node }} has its usual temperature again'
+        end: '{{ $labels.node }} is no longer unusually hot'
         description: >-
           Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C{{ else }}was hot
           when the node last answered{{ end }}. In the
@@ -444,7 +444,7 @@ groups:
         for: 1h # time to upgrade all nodes
         severity: warning
         title: "The exporters cannot read disks on some nodes"
-        end: The exporters read the disks of all nodes again
+        end: the exporters no longer fail to read disks
         description: "Number of nodes: {{ $value }}. No alert about the health of their disks can fire."
 
   # Ranges of weeks are dear, and their results change slowly.

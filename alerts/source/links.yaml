@@ -194,7 +194,8 @@ groups:
         for: 1m
         severity: warning
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is down'
-        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} works again
+        end: corosync link {{ $labels.link }} of node {{ $labels.node }} works again
+        end_if: quorate:link_broken{cluster={{ printf "%q" $labels.cluster }}, node={{ printf "%q" $labels.node }}, link={{ printf "%q" $labels.link }}} == 0
         description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q} < on (cluster, job, instance) corosync_quorum_votes and on (cluster, job, instance) corosync_quorate == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
 
       # A node is named at once if all its connections flap. Otherwise it must have had the largest share for a minute, because the
@@ -231,7 +232,7 @@ groups:
         for: 0s
         severity: warning
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again'
-        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} is stable again
+        end: corosync link {{ $labels.link }} of node {{ $labels.node }} no longer goes down again and again
         description: >-
           The link went down {{ if gt $value 1.0 }}{{ $value | humanize }} times in 10 minutes{{ else }}at least 4 times in 4 hours{{ end }}.
           Each time the cluster can stop for some seconds. This does not stop guests.
@@ -258,6 +259,7 @@ groups:
         for: 3m
         severity: warning
         title: 'Corosync loses its token again and again'
+        end: corosync no longer loses its token again and again
         description: 'Corosync lost its token {{ $value | humanize }} times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
 
       - alert: CorosyncStarved
@@ -274,6 +276,7 @@ groups:
         for: 0s
         severity: warning
         title: 'Corosync on node {{ $labels.node }} had to wait for a CPU'
+        end: corosync on node {{ $labels.node }} no longer reports waits for a CPU
         description: 'Corosync waited for {{ $value | humanizeDuration }} in the last 10 minutes. The guests on {{ $labels.node }} probably stood still too. If it waits longer, the cluster loses {{ $labels.node }}.'
 
   # With 20 nodes, each of these metrics has 760 series. Their values cover 5 minutes.
@@ -356,7 +359,7 @@ groups:
         threshold: {value: 5, min: 0.5, max: 250, scale: 0.001, meaning: 'round-trip time, in ms'}
         severity: warning
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow'
-        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} is no longer slow
+        end: corosync link {{ $labels.link }} of node {{ $labels.node }} is no longer slow
         description: '5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}$threshold_text(CorosyncLinkSlow) ms. Guests are not affected yet, but the cluster can become unstable.'
 
       # The loss, for the nodes with the largest share.
@@ -378,5 +381,5 @@ groups:
         threshold: {value: 1, min: 0.1, max: 90, scale: 0.01, meaning: 'lost packets, in percent'}
         severity: warning
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets'
-        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} no longer loses packets
+        end: corosync link {{ $labels.link }} of node {{ $labels.node }} no longer loses packets
         description: '{{ $value | humanizePercentage }} of the packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'

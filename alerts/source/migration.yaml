@@ -14,6 +14,7 @@ groups:
         for: 0s # the migration has ended
         severity: warning
         title: 'A migration away from node {{ $labels.node }} failed'
+        end: no further migration away from node {{ $labels.node }} has failed for 10 minutes
         description: >-
           Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }}
           {{- $cluster := or $labels.cluster "" }}
@@ -31,6 +32,7 @@ groups:
         threshold: {value: 3, min: 1, max: 1000, meaning: 'failed migrations in an hour'}
         severity: warning
         title: 'Migrations away from node {{ $labels.node }} fail again and again'
+        end: migrations away from node {{ $labels.node }} no longer fail again and again
         description: 'Failed migrations in the last hour: {{ $value | printf "%.0f" }}. The guests continue to run on {{ $labels.node }}, but you cannot empty this node for maintenance.'
 
       # The rules about a VM record 0 when its fault is no longer reported. They record nothing while its QEMU or its exporter does not
@@ -149,6 +151,7 @@ groups:
         for: 5m # QEMU needs up to half a minute to slow the VM down enough; most migrations finish then
         severity: warning
         title: 'vm:{{ $labels.vmid }} can freeze for a long time at the end of its migration'
+        end: the migration of vm:{{ $labels.vmid }} makes progress, or has ended
         description: 'vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
 
       # Each of the two nodes reports the part of the pause that it has measured, for 10 minutes. A VM that was paused before is left out.
@@ -160,4 +163,5 @@ groups:
         threshold: {value: 2.5, min: 0.1, max: 300, meaning: 'pause, in seconds'}
         severity: warning
         title: 'vm:{{ $labels.vmid }} was paused for more than $threshold_text(MigrationLongPause) s by its migration'
+        end: the long pause of vm:{{ $labels.vmid }} in its migration is over
         description: 'vm:{{ $labels.vmid }} did not answer for at least {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'

@@ -168,12 +168,12 @@ groups:
           {{- else if printf "quorate_network_info{%s, unknown='routed'}" $in | query }}probably its routing has failed
           {{- else if printf "min_over_time(quorate_network_up{%s}[5m]) == 0" $in | query }}probably its switch has failed
           {{- else }}probably its switch has failed, or a firewall blocks it{{ end }}
-        end: The Ceph $network() works again
+        end: the network {{ $labels.network }} works again
         description: >-
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
           {{- range printf "topk by (node) (1, timestamp(quorate_network_fault_info{%s}))" $in | query | sortByLabel "node" }}{{ .Labels.node }}:
           {{ .Labels.text }}. {{ else }}No node reaches another one. {{ end }}Guests with disks in Ceph hang. They continue when the
-          network is back. HA does not react to this.
+          network is back. HA does not react to this.$storage_guests()
 
       # 1 if the network of a node is down, and no outage explains it. After a boot, a port needs up to a minute. If both networks
       # fail, only the public one counts.
@@ -202,14 +202,14 @@ groups:
           {{- with printf "topk(1, timestamp(quorate_network_fault_info{%s}))" $in | query }}: {{ . | first | label "text" }}
           {{- else }}{{ if printf "quorate:ceph_network_small_only{%s}" $in | query }}: it loses full-size packets, so an MTU is wrong
           {{- else if printf "quorate:ceph_network_bad_path{%s}" $in | query }}: no other node answers{{ end }}{{ end }}
-        end: The Ceph $network() of {{ $labels.node }} works again
+        end: the network {{ $labels.network }} of node {{ $labels.node }} works again
         description: >-
           {{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down.
           {{- else }}Guests on {{ $labels.node }} with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.{{ end }}
           {{- range printf "quorate_network_info{%s, network=%q, unknown!=''}" $on $labels.network | query }} The ports below
           {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }}
-          {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}
+          {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}$storage_guests()
 
       # 1 from the message until 2 minutes after the repair, as for an outage.
       - record: quorate:ceph_network_lost
@@ -261,7 +261,7 @@ groups:
         for: 90s # a routing protocol finds another way within 40 s, and the scrapes of both ends are added
         severity: critical
         title: Some nodes do not reach each other on the Ceph $network()
-        end: All nodes reach each other on the Ceph $network() again
+        end: the nodes reach each other again on the network {{ $labels.network }}
         description: >-
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
           {{- range printf "label_join((quorate:ceph_network_split{%s} or $last_known(quorate:ceph_network_split:lasting{%[1]s}, 7d)) == 1, 'path', ' to ', 'node', 'peer')" $in | query | sortByLabel "path" }}No way from
@@ -310,7 +310,7 @@ groups:
           {{- $own := printf "quorate:ceph_network_mtu{%s, node=%q}" $in $labels.node }}
           {{- with printf "%s != on () quantile(0.5, quorate:ceph_network_mtu{%s})" $own $in | query }}{{ . | first | value }} differs from other nodes
           {{- else }}full-size packets are lost{{ end }}
-        end: The MTU of {{ $labels.node }} on the Ceph $network() is right
+        end: the MTU of node {{ $labels.node }} on the network {{ $labels.network }} is right again
         description: >-
           {{ range printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }}
           {{- .Labels.node }} has {{ .Value }}. {{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of
@@ -364,7 +364,7 @@ groups:
           {{ with printf "quorate_network_port_up{cluster=%q, node=%q, device=%q, bond!=''}" (or $labels.cluster "") $labels.node $labels.device | query }}
           {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }}
           {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}
-        end: Port {{ $labels.device }} of {{ $labels.node }} is up again
+        end: port {{ $labels.device }} of node {{ $labels.node }} works again, or is no longer used
         description: >-
           {{ $of := printf "cluster=%q" (or $labels.cluster "") }}
           {{- $uses := printf "quorate_network_port_info{%s, node=%q, device=%q}" $of $labels.node $labels.device }}
@@ -379,7 +379,7 @@ groups:
         for: 15m # if a corosync link fails with the port, CorosyncLinkFlapping fires before
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} goes down again and again
-        end: Port {{ $labels.device }} of {{ $labels.node }} is stable again
+        end: no new failure of port {{ $labels.device }} of node {{ $labels.node }} was seen for 90 minutes
         description: It failed at least {{ $value }} times. Check the cable and the port at its other end.
 
       # If corosync or Ceph is down because of it, their alerts name the port.
@@ -399,7 +399,7 @@ groups:
         for: 5m # time to correct a typing error in the file
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} is configured, but does not exist
-        end: Port {{ $labels.device }} of {{ $labels.node }} is no longer missing
+        end: port {{ $labels.device }} of node {{ $labels.node }} exists, or is no longer configured
         description: >-
           /etc/network/interfaces names it
           {{- range printf "quorate_network_port_missing{cluster=%q, node=%q, device=%q, of!=''}" (or $labels.cluster "") $labels.node $labels.device | query }}
@@ -429,7 +429,7 @@ groups:
         for: 5m # a switch that boots can offer a low speed at first
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} is slower than before
-        end: Port {{ $labels.device }} of {{ $labels.node }} has its usual speed again
+        end: port {{ $labels.device }} of node {{ $labels.node }} has its highest speed of the last 7 days
         description: >-
           {{ with $value }}It runs at {{ . | humanize }}bit/s. {{ end }}
           {{- range printf "quorate:port_speed:max7d{cluster=%q, node=%q, device=%q}" (or $labels.cluster "") $labels.node $labels.device | query }}In the
@@ -461,7 +461,7 @@ groups:
         for: 0s # the value already covers 15 minutes
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} receives damaged packets
-        end: Port {{ $labels.device }} of {{ $labels.node }} receives no more damaged packets
+        end: port {{ $labels.device }} of node {{ $labels.node }} has had no damaged packets for an hour
         description: >-
           {{ with $value }}It had {{ . }} CRC errors in 15 minutes. {{ end }}Each damaged packet must be sent again, so one bad cable or
           transceiver can slow down the whole cluster.
@@ -488,7 +488,7 @@ groups:
         for: 15m # the value covers 10 minutes, so a single event of less than 5 minutes is over by then
         severity: warning
         title: The Ceph $network() loses packets
-        end: The Ceph $network() no longer loses packets
+        end: the network {{ $labels.network }} no longer loses packets
         description: >-
           {{ range printf "sort_desc(topk(3, quorate:ceph_network_loss:ratio{cluster=%q, network=%q} > 0))" (or $labels.cluster "") $labels.network | query }}
           {{- .Labels.node }} loses {{ .Value | humanizePercentage }} of its full-size packets. {{ end }}Guests wait longer for their disks. If one

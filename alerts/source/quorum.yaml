@@ -80,7 +80,7 @@ groups:
         for: 2m
         severity: critical
         title: 'No node of the cluster answers'
-        end: The cluster answers again
+        end: the nodes answer again
         description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
 
       # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
@@ -111,13 +111,12 @@ groups:
         title: >-
           {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
           {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job='proxmox'} == 1)" $in }}
-          {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum:
-          {{ range $i, $n := query $answers | sortByLabel "node" }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}
-          {{ if gt (len (query $answers)) 1 }}are{{ else }}is{{ end }} cut off from
-          {{ range $i, $n := printf "group by (node) (corosync_member_up{%s} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers | query | sortByLabel "node" }}
-          {{- if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}
+          {{- $others := printf "group by (node) (corosync_member_up{%s} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers }}
+          {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum on $nodes(query $answers | sortByLabel "node"):
+          {{ with printf "(%s) and on (node) quorate:node_alive{%s} == 1" $others $in | query | sortByLabel "node" }}cut off from $nodes(.)
+          {{- else }}no answer from $nodes(query $others | sortByLabel "node"){{ end }}
           {{- else }}The cluster has no quorum{{ end }}
-        end: The cluster has quorum again
+        end: the cluster has quorum again
         description: >-
           {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
           {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job='proxmox'} == 0)" $in }}
@@ -130,8 +129,8 @@ groups:
           {{ end }}
           {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}Guests that may be off:
           $guests(.).
-          {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot
-          start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.
+          {{ end }}{{ end }}You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.
+          {{- "" }}$affected_guests(reset, That stops these guests)
           {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~'corosync.+'})" (or $labels.cluster "") }}
           {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }}
           {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}
@@ -338,15 +337,22 @@ groups:
       - record: quorate:node_reset
         expr: group by (cluster, node) (quorate_node_not_joined == 1) unless quorate:node_up == 1
 
-      # 1 for a node that was lost with running guests, and shows no sign of life or was reset. If its exporter has reported the loss of the
-      # cluster, it must miss two scrapes: it can be restarting.
+      # Exists for a node with HA guests that has been outside of the cluster for longer than a restart of corosync takes. If it still
+      # runs, its watchdog resets it 60 s after the loss.
+      - record: quorate:node_awaits_reset
+        expr: |
+          max by (cluster, node) (quorate_node_absent_timestamp_seconds) < time() - 20
+          and on (cluster, node) quorate:guest_of_absent_node{outcome!~"no-ha|disarmed"}
+
+      # 1 for a node that was lost with running guests, and shows no sign of life, was reset or is about to be. If its exporter has
+      # reported the loss of the cluster, it must miss two scrapes: it can be restarting.
       - record: quorate:node_lost_with_guests
         expr: |
           quorate:node_absent == 0
           or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
-            unless on (cluster, node) quorate:node_reset
+            unless on (cluster, node) (quorate:node_reset or quorate:node_awaits_reset)
           )
           unless (quorate:node_left or $last_known(quorate:node_lost_without_quorum, 1d) == 1)
 
@@ -387,7 +393,7 @@ groups:
         for: 15m
         severity: warning
         title: 'The cluster loses quorum with the next failure'
-        end: The cluster keeps its quorum at the next failure
+        end: missing votes no longer put the quorum at risk
         description: 'Votes are missing. If one more node or the quorum device fails, all nodes lose quorum. Then you cannot start or change guests, and nodes with HA guests reset themselves.'
 
       # The number of partitions that have quorum. Two of them cannot both have a majority: then their values are from different times.
@@ -416,7 +422,7 @@ groups:
         for: 75s
         severity: critical
         title: 'Split brain: several parts of the cluster have quorum'
-        end: Only one part of the cluster has quorum
+        end: among the nodes that answer, only one part has quorum
         description: 'The cluster has split into {{ with $value }}{{ . | humanize }} {{ end }}parts, and each has quorum. Each part can start the same guests and destroy their disks.'
 
       # The expected votes if they were lowered, else 0. They are compared with the votes of the nodes, without the quorum device: corosync
@@ -438,7 +444,7 @@ groups:
         for: 1m
         severity: warning
         title: 'The cluster needs fewer votes for quorum than configured'
-        end: The cluster needs the configured votes for quorum again
+        end: no node that answers has lowered expected votes
         description: 'The expected votes were lowered{{ with $value }} to {{ . | humanize }}{{ end }}, normally with pvecm expected. If the missing nodes still run, both sides can have quorum and start the same guests.'
 
       # The nodes with quorum for which the device does not vote. Without a majority it is correct that it votes for the other nodes.
@@ -458,7 +464,7 @@ groups:
         for: 5m
         severity: warning
         title: 'The quorum device does not vote'
-        end: The quorum device votes again
+        end: the quorum device votes again, or is no longer used
         description: >-
           {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
           {{- with printf "quorate:instance_node and on (cluster, instance) quorate:instance_without_qdevice{%s}" $in | query | sortByLabel "node" -}}
@@ -472,7 +478,7 @@ groups:
         for: 0s # the value already covers 45 minutes
         severity: warning
         title: The vote of the quorum device is lost again and again
-        end: The vote of the quorum device is stable again
+        end: the vote of the quorum device is no longer lost again and again
         description: >-
           {{ range printf "max by (node) (quorate_service_failure_periods{cluster=%q, daemon='corosync-qdevice'}) > 1" (or $labels.cluster "") | query | sortByLabel "node" }}
           {{- .Labels.node }} lost it at least {{ .Value }} times. {{ end }}If a node fails at such a time, the cluster can lose quorum.
@@ -490,7 +496,7 @@ groups:
         for: 5m
         severity: warning
         title: 'Nodes use different versions of corosync.conf'
-        end: All nodes use the same corosync.conf again
+        end: no node that answers and has quorum uses an older corosync.conf
         description: 'Some nodes use an older corosync.conf than others. The cluster still works, but these nodes may not find the others after their next restart.'
 
       - alert: NodeCorosyncDown
@@ -505,7 +511,7 @@ groups:
         for: 90s
         severity: critical
         title: 'Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}'
-        end: Corosync runs again on node {{ $labels.node }}
+        end: corosync runs again on node {{ $labels.node }}
         description: 'The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there. Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them. Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.'
 
       - alert: NodeServiceFlapping
@@ -513,7 +519,7 @@ groups:
         for: 0s # the value already covers 45 minutes
         severity: warning
         title: Service {{ $labels.daemon }} of node {{ $labels.node }} fails again and again
-        end: Service {{ $labels.daemon }} of node {{ $labels.node }} is stable again
+        end: service {{ $labels.daemon }} of node {{ $labels.node }} no longer fails again and again
         description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
 
       # 1 for a node that is not a member, has no excuse, and no alert that says more.
@@ -531,11 +537,8 @@ groups:
         # can be back by then.
         for: 2m
         severity: critical
-        title: >-
-          Node {{ $labels.node }} is
-          {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster
-          {{- else }}down{{ end }}
-        end: Node {{ $labels.node }} is back in the cluster
+        title: $lost_node(does not answer)
+        end: node {{ $labels.node }} is back
         description: >-
           {{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it.
@@ -543,10 +546,10 @@ groups:
           {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~'corosync.+'})" $of | query | sortByLabel "text" }}
           On {{ $labels.node }}, {{ .Labels.text }}.{{ end }}
           {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago.
-          Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}
+          Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}$storage_guests()
 
       - alert: NodeDown
-        # The same at once, if guests ran on the node and it shows no sign of life.
+        # The same at once, if guests ran on the node and it shows no sign of life, or is about to reset itself.
         fault: quorate:node_lost_with_guests
         steady: true
         hold: 1d
@@ -556,11 +559,8 @@ groups:
         for: 0s
         severity: critical
         labels: {guests: 'off'}
-        title: >-
-          Node {{ $labels.node }} is
-          {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster
-          {{- else }}down{{ end }}
-        end: Node {{ $labels.node }} is back in the cluster
+        title: $lost_node(does not answer)
+        end: node {{ $labels.node }} is back
         description: >-
           {{ define "guests" }}$guests(sortByLabel "id" .).{{ end }}
           {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
@@ -575,7 +575,7 @@ groups:
           {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
           {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }}
           {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy
-          until the node is back.{{ end }}
+          until the node is back.{{ end }}$storage_guests()
 
       - alert: NodeDown
         # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.
@@ -586,16 +586,13 @@ groups:
         for: 0s # the expression waits for two scrapes, in which an exporter restarts
         severity: critical
         labels: {guests: 'off', quorum: lost}
-        title: >-
-          Node {{ $labels.node }}
-          {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}is cut off from the cluster
-          {{- else }}went down during the loss of quorum{{ end }}
-        end: Node {{ $labels.node }} is back in the cluster
+        title: $lost_node(stopped answering during the loss of quorum)
+        end: node {{ $labels.node }} is back
         description: >-
           {{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}}
           {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
           {{- with query $ran | sortByLabel "id" }}
-          Its guests are probably off:
+          The state of these guests is unknown:
           $guests(.).
           {{- end }}
 
@@ -611,7 +608,7 @@ groups:
         for: 10m
         severity: critical
         title: 'Node {{ $labels.node }} does not answer'
-        end: Node {{ $labels.node }} answers again
+        end: node {{ $labels.node }} answers again
         description: '{{ $labels.node }} belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
 
       - alert: NodeNotBack
@@ -624,7 +621,7 @@ groups:
         for: 15m
         severity: warning
         title: 'Node {{ $labels.node }} was shut down and is not back'
-        end: Node {{ $labels.node }} is back in the cluster
+        end: node {{ $labels.node }} is back
         description: '{{ $labels.node }} was shut down or rebooted more than 15 minutes ago. Its guests are off, unless they were moved to other nodes.'
 
       # No message is sent for this alert. It suppresses the alerts that follow from a node that is away on purpose, or is not

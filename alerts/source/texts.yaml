@@ -33,3 +33,27 @@ macros:
       {{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
       {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory.
       {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}
+
+  # For end_if: the series of the alert's subject is 1.
+  - name: shows
+    parameters: [SERIES, LABEL]
+    text: 'SERIES{cluster={{ printf "%q" $labels.cluster }}, LABEL={{ printf "%q" $labels.LABEL }}} == 1'
+
+  # A sentence with the guests that the exporters report as affected, after a space. EFFECT is storage or reset.
+  - name: affected_guests
+    parameters: [EFFECT, HEAD]
+    text: >-
+      {{ with printf "group by (id, name) (quorate_guest_affected_info{cluster=%q, effect='EFFECT'})" (or $labels.cluster "") | query | sortByLabel "id" }}
+      HEAD: $guests(.).{{ end }}
+
+  - name: storage_guests
+    text: $affected_guests(storage, Guests whose storage does not work)
+
+  # The title of NodeDown. "Cut off" and "down" need a witness, such as Ceph. Without one, the node is only SILENT.
+  - name: lost_node
+    parameters: [SILENT]
+    text: >-
+      Node {{ $labels.node }}
+      {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}
+      {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }}
+      {{- else }}SILENT{{ end }}

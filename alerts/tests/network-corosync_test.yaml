@@ -21,7 +21,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: "The cluster has no quorum (a)"
-              description: "Guests continue to run, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss. On pve1, eno1 has no carrier. On pve2, eno1 has no carrier. On pve3, eno1 has no carrier. A switch has probably failed."
+              description: "You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss. On pve1, eno1 has no carrier. On pve2, eno1 has no carrier. On pve3, eno1 has no carrier. A switch has probably failed."
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: "the port of one corosync link has no carrier"

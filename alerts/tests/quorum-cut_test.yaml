@@ -28,8 +28,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'No quorum: pve1 is cut off from pve2, pve3 (a)'
-              description: 'Nodes that do not answer: pve2, pve3. Nodes that still answer in Ceph: pve2, pve3. Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              summary: 'No quorum on pve1: cut off from pve2, pve3 (a)'
+              description: 'Nodes that do not answer: pve2, pve3. Nodes that still answer in Ceph: pve2, pve3. You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: on pve2, the guests of pve1 are not called off
@@ -70,6 +70,6 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'No quorum: pve1 is cut off from pve2, pve3 (a)'
-              description: 'Nodes that do not answer: pve2, pve3. Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              summary: 'No quorum on pve1: cut off from pve2, pve3 (a)'
+              description: 'Nodes that do not answer: pve2, pve3. You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md

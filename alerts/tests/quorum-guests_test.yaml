@@ -230,7 +230,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Nodes that do not answer: pve2, pve3. Guests that may be off: vm:100 (mail). Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'Nodes that do not answer: pve2, pve3. Guests that may be off: vm:100 (mail). You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: nor does a node whose corosync crashes then

@@ -23,7 +23,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Guests continue to run, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md'
       - {eval_time: 1m, alertname: ClusterQuorumLost}
 
@@ -41,7 +41,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Guests continue to run, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md'
 
   - name: a Prometheus with one cluster and no label cluster
@@ -58,7 +58,7 @@ tests:
           - exp_labels: {severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum'
-              description: 'Guests continue to run, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md'
 
   - name: one exporter outside of the cluster, which asks the API
@@ -76,7 +76,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Guests continue to run, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md'
       - {eval_time: 5m, alertname: NodeDown}
 
@@ -165,7 +165,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Guests continue to run, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md'
       - {eval_time: 2m, alertname: ClusterQuorumLost}
 

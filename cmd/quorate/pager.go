@@ -166,8 +166,9 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	file := c.Flag("notify", "Read the addresses from this file, one in each line.").Required().String()
 	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(relay.DatacenterConfig).String()
 	state := c.Flag("state", "Write the receivers that get no messages to this file.").String()
-	// The unit has no flag for it, so that it also starts an earlier version of the program.
+	// The unit has no flags for these, so that it also starts an earlier version of the program.
 	stateDir := c.Flag("state-dir", "Keep critical messages that were not sent yet in this directory.").Envar("STATE_DIRECTORY").String()
+	credentials := c.Flag("credentials-dir", "Read the password for the exporters from this directory.").Envar("CREDENTIALS_DIRECTORY").String()
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {
 		text, err := textfile.Read(*file, textfile.MaxConfig)
 		if err != nil {
@@ -191,6 +192,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		r := relay.New(relay.Config{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: relay.NewClient(proxy), State: *state, Shutdown: operate.ShutdownMetrics})
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
 		r.Alertmanager = fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
+		r.Exporters = relay.NewExporterClient(*credentials+"/"+install.ExportersCredential, install.CAFile)
 		host, _ := os.Hostname() // a message is right without it
 		r.Node, _, _ = strings.Cut(host, ".")
 		if *stateDir != "" {

@@ -199,6 +199,7 @@ func (s State) isAccepted(a Alert) bool {
 // alertProblem is the problem of an alert that the state does not show.
 func (s State) alertProblem(a Alert) Problem {
 	p := Problem{Code: a.Code, Severity: a.Severity, Subject: cmp.Or(a.subject(), "cluster"), Text: a.Summary, diskUse: a.DiskUse}
+	p.onlyAlert = true
 	if !a.Since.Before(s.lostAt(a.Node)) { // the loss of a node does not explain what was before it
 		p.Cause = s.causeOn(a.Node)
 	}

@@ -49,13 +49,14 @@ type Problem struct {
 	Fix    string `json:"-"` // of an obstacle: what to do before the next operation
 	Accept string `json:"-"` // of an obstacle: the name under which an operation can accept it
 
-	also    []Code   // other alerts that report it
-	parts   []string // other subjects that these alerts can have: daemons, nodes
-	detail  string   // as in Alert
-	check   string   // health check of Ceph that it only repeats
-	isPast  bool     // only an alert reports it, and it may be over
-	network string   // of Ceph that is down
-	diskUse string   // of the lost disk that it is about
+	also      []Code   // other alerts that report it
+	parts     []string // other subjects that these alerts can have: daemons, nodes
+	detail    string   // as in Alert
+	check     string   // health check of Ceph that it only repeats
+	onlyAlert bool     // the state does not show it
+	isPast    bool     // only an alert reports it, and it may be over
+	network   string   // of Ceph that is down
+	diskUse   string   // of the lost disk that it is about
 }
 
 // A Cause identifies the problem from which another one follows.

@@ -36,6 +36,7 @@ func (s State) silentCephProblem() Problem {
 	p.Text = "Ceph does not answer: too few of its monitors run, or they cannot be reached"
 	if !s.HasQuorum() {
 		p.Cause = quorumLost()
+		p.Next = "guests with disks in Ceph hang if OSDs are lost too"
 		return p
 	}
 	// A command asks all nodes, so the network of one of them does not explain it.

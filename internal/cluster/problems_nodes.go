@@ -194,7 +194,7 @@ func (s State) unreachedProblems() (all []Problem) {
 		return nil
 	}
 	for _, n := range s.Nodes {
-		if !n.Online {
+		if !n.Online && s.GuestsBeforeReset(n.Name) == nil {
 			p := Problem{Code: NodeDown, Severity: Critical, Subject: n.Name, Cause: quorumLost(), Text: n.Name + " is not reached"}
 			all = append(all, s.withUnknownGuests(p))
 		}

@@ -34,6 +34,7 @@ type State struct {
 	Failover *pve.Failover // what guests need, and what nodes have
 
 	Storages   []Storage
+	Agents     []pve.HALRM // the last status of the HA agents, also without quorum; only the exporter has it
 	Down       []string    // systemd units of Reader that do not answer: corosync, pve-cluster
 	Answers    []Answer    // of the nodes themselves; the exporter reads only from its own node
 	Links      []Link      // corosync links of Reader that are down

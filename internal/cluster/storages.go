@@ -109,7 +109,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 	case poolIsBroken:
 		c.Condition = Condition{Critical, "pool " + pool.Name + " does not work"}
 	case c.inCeph() && s.Ceph != nil && s.Ceph.Silent:
-		c.Condition = Condition{Critical, "Ceph does not answer"}
+		c.Condition = Condition{s.silentCephProblem().Severity, "Ceph does not answer"}
 	case c.inCeph() && (s.Ceph.BlockedPGs() > 0 || s.Ceph.hasTooFewOSDs() || s.Ceph.stopsIO()):
 		c.Condition = Condition{Critical, "I/O is blocked"}
 	case c.inCeph() && s.Ceph.raises(cephhealth.OSDFull):

@@ -78,6 +78,9 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 		if c.code == GuestStorageLost {
 			affected = slices.Contains(c.guests, guestOf(g))
 		}
+		if affected && c.inCeph() && g.Node != s.Reader && s.onlyReaderMayLackCeph() {
+			return Condition{Unknown, "unknown"}, true
+		}
 		if affected {
 			return Condition{Critical, "storage " + c.Name + ": " + c.Text}, true
 		}
@@ -88,4 +91,9 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 		return Condition{Unknown, "may hang"}, true
 	}
 	return Condition{}, false
+}
+
+// onlyReaderMayLackCeph reports whether the network of Reader explains that Ceph does not answer. Other nodes can still reach it then.
+func (s State) onlyReaderMayLackCeph() bool {
+	return s.Ceph != nil && s.Ceph.Silent && s.networkCauseOn(s.Reader, true).Code == CephNetworkDown
 }

@@ -57,7 +57,7 @@ func (s State) Verdict() Verdict {
 func (s State) ownProblems() []Problem {
 	all := slices.Concat(s.serviceProblems(), s.quorumProblems(), s.shutdownProblems(), s.haltProblems(), s.hardwareProblems(), s.networkProblems())
 	if !s.HasQuorum() {
-		return slices.Concat(all, s.unreachedProblems(), s.answerProblems(), s.cephProblems())
+		return slices.Concat(all, s.resetProblems(), s.unreachedProblems(), s.answerProblems(), s.cephProblems())
 	}
 	return slices.Concat(all, s.nodeProblems(), s.answerProblems(), s.haProblems(), s.guestProblems(), s.statusProblems(),
 		s.cephProblems(), s.storageProblems(), s.linkProblems())

@@ -3,7 +3,6 @@ package rulegen
 import (
 	"fmt"
 	"math/rand/v2"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"testing/fstest"
 
 	"github.com/prometheus/prometheus/promql/parser"
-	"github.com/prometheus/prometheus/template"
 
 	"github.com/quorate/quorate/alerts"
 )
@@ -105,28 +103,28 @@ func TestEachForGivesValidRules(t *testing.T) {
 	}
 }
 
-// An alert that ends with evidence has a title for that end. One about an event, or one that is not sent, has none.
-func TestHeldAlertsHaveTheTitleOfTheirEnd(t *testing.T) {
+// Without its own text, the message about an end would repeat the fault after "Solved".
+func TestEachAlertWhoseEndIsSentHasItsText(t *testing.T) {
 	files, err := readSource(alerts.Source())
 	if err != nil {
 		t.Fatal(err)
 	}
-	functions := newGenerator(files, Settings{}).functions
+	ends, err := ReadEnds()
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	for _, file := range files {
 		for _, rule := range file.allRules() {
-			isHeld := rule.Fault != "" || strings.Contains(rule.Expr, "$last_known")
-			isEvent := rule.Alert == "NodeRebootedUnexpectedly"
-			if rule.Alert != "" && isHeld && !isEvent && rule.Severity != "info" && rule.End == "" {
-				t.Errorf("%s has no end", rule.Alert)
+			if rule.Alert == "" || rule.Severity == "info" || subjectOf(file.name) == "boot" {
+				continue
 			}
-
-			text, err := expand(rule.End, functions, 0)
-			if err == nil {
-				err = template.NewTemplateExpander(t.Context(), "{{ $labels := .Labels }}"+text, rule.Alert, nil, 0, nil, &url.URL{}, nil).ParseTest()
+			end, err := ends.Of(map[string]string{"alertname": rule.Alert, "cluster": `a"b`, "id": "qemu/100"})
+			if err != nil || end.Title == "" || strings.Contains(end.Title, "<no value>") {
+				t.Errorf("the end of %s is %q: %v", rule.Alert, end.Title, err)
 			}
-			if err != nil {
-				t.Errorf("the end of %s: %v", rule.Alert, err)
+			if _, err := parser.NewParser(parser.Options{}).ParseExpr(end.If); end.If != "" && err != nil {
+				t.Errorf("end_if of %s: %v", rule.Alert, err)
 			}
 		}
 	}

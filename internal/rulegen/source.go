@@ -16,6 +16,8 @@ type sourceFile struct {
 	Macros []macro
 	States []state
 	Groups []sourceGroup
+	// OtherAlerts have only their ends here.
+	OtherAlerts []sourceRule `yaml:"other_alerts"`
 }
 
 // A state is a recording rule that is written beside its relatives, but is evaluated at the start of another file's group. A rule
@@ -52,6 +54,7 @@ type sourceRule struct {
 	Severity         string
 	Title            string
 	End              string
+	EndIf            string `yaml:"end_if"`
 	Description      string
 }
 

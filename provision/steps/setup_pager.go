@@ -208,7 +208,9 @@ func (o *Op) planPagerFiles(node string, files []install.File, check func(*Op) e
 	var writes []nodes.Command
 	for _, f := range files {
 		if sums[f.Path] != Sum(f.Data) {
-			restart[f.Unit] = true
+			for _, unit := range f.Units() {
+				restart[unit] = true
+			}
 			writes = append(writes, nodes.WriteFile(f.Path, f.Mode, f.Data))
 		}
 	}

@@ -12,8 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
 )
@@ -53,25 +51,17 @@ func newHome(cfg Config) (home, error) {
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
 	return "", func(ctx context.Context) http.Handler {
-		var pager *cluster.Pager
-		var pagerErr error
 		var day history.Day
 		var err error
 		var wg sync.WaitGroup
-		if h.cfg.Alerts != nil {
-			wg.Go(func() { pager, pagerErr = h.cfg.Alerts.Read(ctx) })
-		}
 		wg.Go(func() { day, err = h.cfg.History.Read(ctx) })
 		var running operations
 		wg.Go(func() { running = h.readOperations(ctx) })
-		scrape := h.cfg.Scraper.Scrape(ctx, collector.Filter{})
-		state, facts := scrape.State(time.Now())
+		state, facts := h.cfg.readState(ctx)
 		migrations := h.migrations.read(ctx, state, facts)
 		state.Migrations = migrations.progress()
 		wg.Wait()
 		return compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			state.SetPager(pager)
-			state.Unread[cluster.PartPager] = pagerErr
 			v := newView(state, facts, day.Latest)
 			v.Version = h.cfg.Version
 			v.Operations = running

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -54,7 +53,7 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	guests := s.GuestConditions(v.Problems)
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
-	v.Affected = affectedGuests(v.Problems, guests)
+	v.Affected = cluster.AffectedGuests(v.Problems, guests)
 	v.Tiles = append(s.Tiles(v.Problems, guests), saved.tile(), failovers(f), unread(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t cluster.Tile) bool { return t.Value == "" })
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
@@ -84,22 +83,6 @@ func (v view) Details() (all []cluster.Tile) {
 		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), worstFirst(a.Lines[0], b.Lines[0]))
 	})
 	return all
-}
-
-// affectedGuests returns a line for each critical state of guests that the problems do not name, such as a storage that blocks.
-func affectedGuests(problems []cluster.Problem, guests []cluster.GuestCondition) (lines []cluster.Line) {
-	named := cluster.GuestsNamedBy(problems)
-	byState := map[string][]cluster.Guest{}
-	for _, g := range guests {
-		if g.Severity == cluster.Critical && !named[g.SID()] {
-			byState[g.Text] = append(byState[g.Text], cluster.Guest{ID: g.SID(), Name: g.Name})
-		}
-	}
-	for _, state := range slices.Sorted(maps.Keys(byState)) {
-		p := cluster.Problem{Text: human.Count(len(byState[state]), "guest"), Guests: byState[state]}
-		lines = append(lines, cluster.Line{Severity: cluster.Critical, Name: state, Text: p.Sentence()})
-	}
-	return lines
 }
 
 // addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.

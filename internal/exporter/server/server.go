@@ -99,6 +99,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Alerts != nil {
 		mux.Handle("GET "+client.FinderPath, s.share(alertsPage{cfg.Alerts}))
 	}
+	mux.Handle("GET "+client.StoryPath, s.share(storyPage{cfg}))
 	page, err := newHome(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("the page at /: %w", err)

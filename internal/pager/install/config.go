@@ -19,6 +19,8 @@ import (
 )
 
 const (
+	// ExportersCredential is the name under which systemd gives passwordFile to Prometheus and the relay.
+	ExportersCredential = "exporters"
 	// passwordFile has Config.Password.
 	passwordFile = pager.Dir + "/exporters"
 	// CAFile has Config.CA. Prometheus reads it again for each scrape.
@@ -70,6 +72,14 @@ type File struct {
 	Path, Mode string
 	Data       []byte
 	Unit       string // to restart after a change
+}
+
+// Units returns all units that must restart after a change of the file.
+func (f File) Units() []string {
+	if f.Path == passwordFile {
+		return []string{f.Unit, pager.RelayUnit}
+	}
+	return []string{f.Unit}
 }
 
 // readFiles returns files of this program by name.

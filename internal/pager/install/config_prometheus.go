@@ -155,7 +155,7 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 		job.TLS = &tlsConfig{Unverified: true}
 	}
 	if c.Password != "" {
-		job.Login = &basicAuth{User: secure.PagerUser, PasswordFile: credential("exporters")}
+		job.Login = &basicAuth{User: secure.PagerUser, PasswordFile: credential(ExportersCredential)}
 	}
 	return job
 }

@@ -47,10 +47,7 @@ WantedBy=multi-user.target
 const queryLimits = " --query.max-concurrency=8 --query.timeout=15s"
 
 func (c Config) prometheusService(limits Limits) []byte {
-	settings := []string{"StateDirectory=quorate-prometheus"}
-	if c.Password != "" {
-		settings = append(settings, "LoadCredential=exporters:"+passwordFile)
-	}
+	settings := append([]string{"StateDirectory=quorate-prometheus"}, c.exportersCredential()...)
 	if _, hasLogin := c.remotePassword(); hasLogin {
 		settings = append(settings, "LoadCredential=remote-write:"+remotePasswordFile)
 	}
@@ -130,7 +127,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 }
 
 func (c Config) relayService() []byte {
-	return c.service("relay that sends the messages of Alertmanager", "128M",
+	settings := append(c.exportersCredential(),
 		"LoadCredential=notify:"+pager.NotifyFile,
 		"# The sender of mail is in this file. The second line is for nodes without it.",
 		"LoadCredential=datacenter:"+relay.DatacenterConfig,
@@ -139,4 +136,13 @@ func (c Config) relayService() []byte {
 		"RuntimeDirectory=quorate-relay",
 		"StateDirectory=quorate-relay",
 		"ExecStart="+c.Program+" pager relay --notify=${CREDENTIALS_DIRECTORY}/notify --datacenter=${CREDENTIALS_DIRECTORY}/datacenter --state="+pager.UndeliveredFile)
+	return c.service("relay that sends the messages of Alertmanager", "128M", settings...)
+}
+
+// exportersCredential returns the setting of a unit that logs in to the exporters, if they need that.
+func (c Config) exportersCredential() []string {
+	if c.Password == "" {
+		return nil
+	}
+	return []string{"LoadCredential=" + ExportersCredential + ":" + passwordFile}
 }

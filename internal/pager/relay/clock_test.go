@@ -24,7 +24,7 @@ func TestAnEndFromBeforeAClockStepDoesNotCloseALaterStart(t *testing.T) {
 	l.want("at the start", toBoth("CRITICAL home: CephOSDFull")...)
 	l.now = l.now.Add(2 * time.Hour)
 	l.webhook(a, "resolved")
-	l.want("at the end", toBoth("Solved: home: CephOSDFull")...)
+	l.want("at the end", toBoth("Solved: no OSD is full (home)")...)
 }
 
 func TestTheSharedLogDropsItsFutureAfterAClockStep(t *testing.T) {

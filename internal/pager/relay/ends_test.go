@@ -38,6 +38,12 @@ const (
 	endedSeries   = "[5m]) unless"
 )
 
+// Parts of the queries that show that the end of an alert is a repair.
+const (
+	monitorIsBack = "ceph_mon_quorum_status"
+	guestIsBack   = "quorate:guest_up"
+)
+
 // tryAgain stands for the answer after which Alertmanager posts the same alerts again.
 const tryAgain = "try again"
 
@@ -45,6 +51,8 @@ func endNow() time.Time { return time.Date(2026, 1, 2, 3, 16, 0, 0, time.UTC) }
 
 func newEndLab(t *testing.T) *endLab {
 	l := &endLab{t: t, results: map[string]string{"quorate_pager_sent": "[]", startSent: "[]", endSent: "[]", seriesOfAlert: "[]"}}
+	l.results[monitorIsBack] = samples("", 1)
+	l.results[guestIsBack] = samples("", 1)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path != "/api/v1/query" {
 			var note struct{ Title, Message string }
@@ -97,7 +105,7 @@ func (l *endLab) send(alerts ...string) string {
 		words := strings.Fields(text)
 		m.Alerts = append(m.Alerts, Alert{
 			Status:      words[0],
-			Labels:      map[string]string{"alertname": words[1], "node": words[2], "severity": "critical"},
+			Labels:      labelsOf(words[1], words[2]),
 			Annotations: map[string]string{"summary": words[1] + " on " + words[2]},
 			StartsAt:    endNow().Add(-10 * time.Minute),
 			EndsAt:      endNow(),
@@ -124,6 +132,18 @@ func (l *endLab) send(alerts ...string) string {
 	return title
 }
 
+// labelsOf returns the labels of a critical alert on a node, with those that the text of its end needs.
+func labelsOf(name, node string) map[string]string {
+	labels := map[string]string{"alertname": name, "node": node, "severity": "critical"}
+	switch name {
+	case "CephMonDown":
+		labels["ceph_daemon"] = "mon." + node
+	case "GuestDown":
+		labels["id"], labels["name"] = "qemu/100", node
+	}
+	return labels
+}
+
 func samples(labels string, value int64) string {
 	return fmt.Sprintf(`[{"metric":{%s},"value":[1,"%d"]}]`, labels, value)
 }
@@ -136,7 +156,7 @@ func TestAnEndIsSentOnlyIfItsStartWas(t *testing.T) {
 		l.send("firing CephMonDown pve1", "resolved CephMonDown pve2"),
 		l.send("firing CephMonDown pve1", "firing CephMonDown pve3"),
 		l.send("resolved CephMonDown pve1", "resolved CephMonDown pve2", "firing CephMonDown pve3"))
-	want := []string{"CRITICAL CephMonDown on pve1", "", "CRITICAL CephMonDown on pve3 (and 1 more)", "Solved: CephMonDown on pve1"}
+	want := []string{"CRITICAL CephMonDown on pve1", "", "CRITICAL CephMonDown on pve3 (and 1 more)", "Solved: Ceph monitor mon.pve1 is in quorum again"}
 	if !slices.Equal(got, want) {
 		t.Errorf("titles %q, want %q", got, want)
 	}
@@ -146,13 +166,13 @@ func TestAnEndIsSentOnlyIfItsStartWas(t *testing.T) {
 }
 
 func monDown() Alert {
-	return Alert{Labels: map[string]string{"alertname": "CephMonDown", "node": "pve1", "severity": "critical"}}
+	return Alert{Labels: labelsOf("CephMonDown", "pve1")}
 }
 
 func TestAnEndIsSentIfAnotherPagerHasSentItsStart(t *testing.T) {
 	l := newEndLab(t)
 	l.results[startSent] = timeFor(monDown(), endNow().Add(-9*time.Minute))
-	if got := l.send("resolved CephMonDown pve1", "resolved CephMonDown pve2"); got != "Solved: CephMonDown on pve1" {
+	if got := l.send("resolved CephMonDown pve1", "resolved CephMonDown pve2"); got != "Solved: Ceph monitor mon.pve1 is in quorum again" {
 		t.Errorf("title %q", got)
 	}
 }
@@ -161,8 +181,8 @@ func TestAnEndIsSentIfAnEarlierVersionMayHaveSentItsStart(t *testing.T) {
 	for name, c := range map[string]struct{ records, title string }{
 		"no pager has sent it":       {"[]", ""},
 		"one has sent it days ago":   {samples("", endNow().Add(-50*time.Hour).Unix()), ""},
-		"one has sent it":            {samples("", endNow().Add(-9*time.Minute).Unix()), "Solved: CephMonDown on pve1"},
-		"its records cannot be read": {"", "Solved: CephMonDown on pve1"},
+		"one has sent it":            {samples("", endNow().Add(-9*time.Minute).Unix()), "Solved: Ceph monitor mon.pve1 is in quorum again"},
+		"its records cannot be read": {"", "Solved: Ceph monitor mon.pve1 is in quorum again"},
 	} {
 		l := newEndLab(t)
 		l.results["quorate_pager_sent"] = c.records
@@ -203,16 +223,16 @@ func TestANodeThatHasJoinedAgainIsNotCalledRemoved(t *testing.T) {
 	}
 }
 
-const monDownLabels = `"alertname":"CephMonDown","node":"pve1","severity":"critical","alertstate":"firing"`
+const monDownLabels = `"alertname":"CephMonDown","ceph_daemon":"mon.pve1","node":"pve1","severity":"critical","alertstate":"firing"`
 
 func TestAnAlertThatExpiresIsNotCalledSolved(t *testing.T) {
 	const unknown = "Ended: Prometheus no longer reports this, and it may not be solved: CephMonDown on pve1"
 	series, other := samples(monDownLabels, 1), samples(strings.Replace(monDownLabels, "pve1", "pve2", 1), 1)
 	for name, c := range map[string]struct{ atEnd, fresh, up, title string }{
-		"a rule has ended it":           {other, "", "", "Solved: CephMonDown on pve1"},
+		"a rule has ended it":           {other, "", "", "Solved: Ceph monitor mon.pve1 is in quorum again"},
 		"Prometheus does not answer":    {"", "", "", unknown},
 		"Prometheus has just started":   {series, "[]", "[]", unknown},
-		"it has ended during a restart": {series, other, samples("", 1), "Solved: CephMonDown on pve1"},
+		"it has ended during a restart": {series, other, samples("", 1), "Solved: Ceph monitor mon.pve1 is in quorum again"},
 		"it is pending after a restart": {series, series, samples("", 1), tryAgain},
 	} {
 		l := newEndLab(t)
@@ -261,8 +281,8 @@ func TestASecondPagerDoesNotRepeatAnAlertThatIsOver(t *testing.T) {
 		want           []string
 	}{
 		"another pager has sent it": {samples(monDownLabels, 1), sentByOther, []string{"try again", ""}},
-		"it still fires":            {"[]", timeFor(monDown(), endNow().Add(-9*time.Minute)), []string{start, "Solved: CephMonDown on pve1"}},
-		"no pager has sent it":      {samples(monDownLabels, 1), "[]", []string{start, "Solved: CephMonDown on pve1"}},
+		"it still fires":            {"[]", timeFor(monDown(), endNow().Add(-9*time.Minute)), []string{start, "Solved: Ceph monitor mon.pve1 is in quorum again"}},
+		"no pager has sent it":      {samples(monDownLabels, 1), "[]", []string{start, "Solved: Ceph monitor mon.pve1 is in quorum again"}},
 	} {
 		l := newEndLab(t)
 		l.results[endedSeries] = c.ended
@@ -293,7 +313,8 @@ func TestTheEndOfAnOutageNamesWhatIsNotBack(t *testing.T) {
 		{"metric":{"id":"qemu/100","name":"mail"},"value":[1,"1"]}]`
 	l.send("firing ClusterQuorumLost all")
 	l.send("resolved ClusterQuorumLost all")
-	const want = "\nNodes that are not back yet: pve3. Guests that may still be off: vm:100 (mail), ct:101, vm:1000."
+	const want = "\nNodes that are not back yet: pve3.\nGuests that may still be off: vm:100 (mail), ct:101, vm:1000.\n" +
+		"Guests that were off: vm:100 (mail), ct:101, vm:1000."
 	if got := l.messages[1]; !strings.HasSuffix(got, want) {
 		t.Errorf("the message is %q", got)
 	}
@@ -307,7 +328,7 @@ func TestAFaultThatHasComeAgainIsNotCalledSolved(t *testing.T) {
 		t.Errorf("while the alert is pending: %q", got)
 	}
 	l.pending = ""
-	if got := l.send("resolved CephMonDown pve1"); got != "Solved: CephMonDown on pve1" {
+	if got := l.send("resolved CephMonDown pve1"); got != "Solved: Ceph monitor mon.pve1 is in quorum again" {
 		t.Errorf("after it is no longer pending: %q", got)
 	}
 }
@@ -396,7 +417,7 @@ func TestATruncatedGroupIsNeitherDroppedNorCalledSolved(t *testing.T) {
 	l := newEndLab(t)
 	l.truncated = 7
 	l.send("firing GuestDown a", "firing GuestDown b")
-	if got := l.send("resolved GuestDown a", "firing GuestDown b"); got != "Partly solved: GuestDown on a" {
+	if got := l.send("resolved GuestDown a", "firing GuestDown b"); got != "Partly solved: guest vm:100 (a) runs again" {
 		t.Errorf("the title is %q", got)
 	}
 	l.truncated = 8

@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pve"
 )
 
 // An evidence asks the pager's Prometheus about the alerts of one message. It makes each query once.
@@ -126,11 +124,12 @@ const pagersDiffer = 30 * time.Second
 type end int
 
 const (
-	endSolved      end = iota
-	endNodeRemoved     // from the cluster
-	endNodeUnknown     // the alert about a lost node has ended, but the node is not known to be online
-	endUnknown         // the alert has expired because Prometheus did not repeat it, or its series are missing
-	endNotOver         // Prometheus has it again
+	endSolved        end = iota
+	endNodeRemoved       // from the cluster
+	endNodeUnknown       // the alert about a lost node has ended, but the node is not known to be online
+	endUnknown           // the alert has expired because Prometheus did not repeat it, or its series are missing
+	endWithoutRepair     // its subject was removed or is no longer needed, such as a guest that was stopped on purpose
+	endNotOver           // Prometheus has it again
 )
 
 func (a Alert) isAboutLostNode() bool {
@@ -141,10 +140,27 @@ func (a Alert) isAboutOutage() bool {
 	return slices.Contains([]string{pager.QuorumAlert, "ClusterUnreachable"}, a.Labels["alertname"])
 }
 
+// endOf returns endSolved only if the text of the end is true.
 func (e *evidence) endOf(ctx context.Context, a Alert) end {
 	if e.relay.Prometheus == "" {
 		return endSolved
 	}
+	end, condition := e.endOfRule(ctx, a), a.endText().If
+	if end != endSolved || condition == "" {
+		return end
+	}
+
+	switch proof, err := e.query(ctx, condition, e.now); {
+	case err != nil:
+		return endUnknown
+	case len(proof) == 0:
+		return endWithoutRepair
+	}
+	return endSolved
+}
+
+// endOfRule returns why Prometheus has ended an alert.
+func (e *evidence) endOfRule(ctx context.Context, a Alert) end {
 	// The end can be minutes ago, and the fault may have come again.
 	afterEnd := a.EndsAt.Add(time.Second)
 	switch {
@@ -172,46 +188,6 @@ func (e *evidence) endOf(ctx context.Context, a Alert) end {
 		return endNotOver
 	}
 	return endSolved
-}
-
-// stillMissing returns the nodes that are offline at the end of an outage, and the guests that are off. It is "" for other alerts.
-// The nodes get some minutes to boot before NodeDown fires.
-func (e *evidence) stillMissing(ctx context.Context, a Alert) string {
-	if !a.isAboutOutage() {
-		return ""
-	}
-	var sentences []string
-	if nodes := e.offlineNodes(ctx, a.Labels["cluster"]); nodes != nil {
-		sentences = append(sentences, "Nodes that are not back yet: "+strings.Join(nodes, ", ")+".")
-	}
-	if guests := e.guestsOff(ctx, a.Labels["cluster"]); guests != nil {
-		sentences = append(sentences, "Guests that may still be off: "+strings.Join(guests, ", ")+".")
-	}
-	return strings.Join(sentences, " ")
-}
-
-func (e *evidence) offlineNodes(ctx context.Context, cluster string) (names []string) {
-	all, _ := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q} == 0", cluster), e.now) // the end is right without this
-	for _, s := range all {
-		names = append(names, string(s.Metric["node"]))
-	}
-	slices.Sort(names)
-	return names
-}
-
-func (e *evidence) guestsOff(ctx context.Context, cluster string) (names []string) {
-	all, _ := e.query(ctx, fmt.Sprintf("quorate:guest_off{cluster=%q}", cluster), e.now) // the end is right without this
-	var guests []pve.Guest
-	for _, s := range all {
-		if id, ok := pve.ParseGuestID(string(s.Metric["id"])); ok {
-			guests = append(guests, pve.Guest{Kind: id.Kind, VMID: id.VMID, Name: string(s.Metric["name"])})
-		}
-	}
-	slices.SortFunc(guests, func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) })
-	for _, g := range guests {
-		names = append(names, g.String())
-	}
-	return names
 }
 
 func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {

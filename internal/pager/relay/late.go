@@ -167,7 +167,7 @@ func (e *evidence) lateQuorumNote(ctx context.Context, entry outboxEntry, back b
 	state := "The pager does not know whether quorum is back: run `quorate status`."
 	if back {
 		title += ", and the cluster has quorum now"
-		state = strings.TrimSpace("The cluster has quorum now. " + e.stillMissing(ctx, entry.Alert))
+		state = strings.Join(slices.Insert(e.aftermath(ctx, entry.Alert, entry.Since), 0, "The cluster has quorum now."), "\n")
 	}
 	if cluster := entry.Alert.Labels["cluster"]; cluster != "" {
 		title += " (" + cluster + ")"

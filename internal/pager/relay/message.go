@@ -3,7 +3,6 @@ package relay
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,8 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/docs/runbooks"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
@@ -24,6 +25,9 @@ type Message struct {
 	Alerts []Alert `json:"alerts"`
 	// Truncated is the number of further alerts of the group, which Alertmanager has left out.
 	Truncated int `json:"truncatedAlerts,omitempty"`
+
+	story     cluster.Story // zero if no exporter has answered
+	aftermath []string      // of an end
 }
 
 type Alert struct {
@@ -33,10 +37,9 @@ type Alert struct {
 	StartsAt    time.Time         `json:"startsAt"`
 	EndsAt      time.Time         `json:"endsAt"`
 
-	suppressed bool   // in the list of Alertmanager
-	known      bool   // it fires, and the receiver has got its start
-	end        end    // why it is resolved
-	missing    string // what is not back at its end
+	suppressed bool // in the list of Alertmanager
+	known      bool // it fires, and the receiver has got its start
+	end        end  // why it is resolved
 	// firstStart is the start in an earlier message that had no end. It can be zero.
 	firstStart time.Time
 	earlierEnd time.Time           // see sentRecord
@@ -64,10 +67,9 @@ func (m Message) onlyEndsAreNew() bool {
 
 const maxListed = 8
 
-// Text returns a title for a lock screen, and a body with the time, the description, the first step and the other alerts. The title
-// is about what is new.
-func (m Message) Text(now time.Time) (title, body string) {
-	var firing, known, ended []Alert
+// split returns the alerts that fire, with the new ones first, and those that have ended.
+func (m Message) split() (firing, ended []Alert) {
+	var known []Alert
 	for _, a := range m.Alerts {
 		switch {
 		case a.Status != "firing":
@@ -78,7 +80,13 @@ func (m Message) Text(now time.Time) (title, body string) {
 			firing = append(firing, a)
 		}
 	}
-	firing = append(firing, known...)
+	return append(firing, known...), ended
+}
+
+// Text returns a title for a lock screen, and a body with the time, what is wrong, the first step and the other alerts. The title
+// is about what is new.
+func (m Message) Text(now time.Time) (title, body string) {
+	firing, ended := m.split()
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	list := func(head string, all []Alert, text func(Alert) string) {
@@ -94,6 +102,16 @@ func (m Message) Text(now time.Time) (title, body string) {
 			line("- %s", plaintext.Line(text(a)))
 		}
 	}
+	tell := func(head string) {
+		if len(m.story.Lines) == 0 {
+			return
+		}
+		line("%s", head)
+		for _, text := range m.story.Lines {
+			line("%s", plaintext.Line(text))
+		}
+		line("")
+	}
 	listEnds := func(solvedHead, otherHead string, all []Alert) {
 		head := solvedHead
 		if slices.ContainsFunc(all, func(a Alert) bool { return a.end != endSolved }) {
@@ -108,8 +126,13 @@ func (m Message) Text(now time.Time) (title, body string) {
 			title = "CRITICAL " + title
 		}
 		line("%s", a.age(now))
-		if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
+		if d := strings.TrimSpace(a.Annotations["description"]); d != "" && !m.story.Explains {
 			line("%s", d)
+		}
+		if a.Labels["severity"] == "critical" {
+			tell("\nWhat is wrong:")
+		} else {
+			tell("\nEffects:")
 		}
 		// Rules of an earlier version do not have the annotation.
 		if do := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); do != "" {
@@ -132,9 +155,10 @@ func (m Message) Text(now time.Time) (title, body string) {
 			title = "Partly solved: " + a.solved()
 		}
 		line("%s", a.period(now))
-		if a.missing != "" {
-			line("%s", a.missing)
+		for _, text := range m.aftermath {
+			line("%s", plaintext.Line(text))
 		}
+		tell("\nStill wrong:")
 		if len(ended) > 1 {
 			title += fmt.Sprintf(" (and %d more)", len(ended)-1)
 		}
@@ -144,7 +168,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 	if m.Truncated > 0 {
 		line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
 	}
-	return title, strings.TrimSpace(b.String())
+	return title, strings.TrimSpace(strings.ReplaceAll(b.String(), "\n\n\n", "\n\n"))
 }
 
 // age says since when the fault of an alert exists, or is seen.
@@ -178,56 +202,36 @@ func (a Alert) summary() string {
 	return cluster + ": " + text
 }
 
-// solved is one line about the end of the alert. For most alerts, that is their summary.
+// solved is one line about the end of the alert.
 func (a Alert) solved() string {
-	text := map[string]string{
-		"CephClientsBlocked":          "guests no longer wait for their disks in Ceph",
-		"CephIOPaused":                "Ceph reads and writes again",
-		"CephMgrStandbyLost":          "no Ceph manager is known to be missing",
-		"CephMonitorsUnreachable":     "the Ceph monitors answer again",
-		"CephNetworkDown":             "the network $network of node $node works again",
-		"CephNetworkLossy":            "the network $network no longer loses packets",
-		"CephNetworkMTUWrong":         "the MTU of node $node on the network $network is right again",
-		"CephNetworkOutage":           "the network $network works again",
-		"CephNetworkPartial":          "the nodes reach each other again on the network $network",
-		"CephNoActiveMgr":             "a Ceph manager answers again",
-		"CephPGsInactive":             "all data in Ceph is available again",
-		"ClusterQuorumLost":           "the cluster has quorum again",
-		"ClusterUnreachable":          "the nodes answer again",
-		"ClusterSplitView":            "among the nodes that answer, only one part has quorum",
-		"CorosyncConfigDiffers":       "no node that answers and has quorum uses an older corosync.conf",
-		"CorosyncExpectedVotesForced": "no node that answers has lowered expected votes",
-		"HAManagerDead":               "the HA manager works again",
-		"HANoMaster":                  "HA has a master again",
-		"NetworkPortDown":             "port $device of node $node works again, or is no longer used",
-		"NetworkPortErrors":           "port $device of node $node has had no damaged packets for an hour",
-		"NetworkPortFlapping":         "no new failure of port $device of node $node was seen for 90 minutes",
-		"NetworkPortMissing":          "port $device of node $node exists, or is no longer configured",
-		"NetworkPortSlow":             "port $device of node $node has its highest speed of the last 7 days",
-		"NodeCorosyncDown":            "corosync runs again on node $node",
-		"NodeDown":                    "node $node is back",
-		"NodeNotBack":                 "node $node is back",
-		"NodeNotMonitored":            "node $node is monitored, or was removed",
-		"PagersMissing":               "the cluster has enough pagers",
-		"QuorateDown":                 "the exporter on node $node answers again",
-	}[a.Labels["alertname"]]
+	text := a.endText().Title
 	switch a.end {
 	case endUnknown:
 		return "Prometheus no longer reports this, and it may not be solved: " + a.summary()
+	case endWithoutRepair:
+		return "this alert no longer applies: " + a.summary()
 	case endNodeRemoved:
-		text = "node $node was removed from the cluster"
+		text = "node " + a.Labels["node"] + " was removed from the cluster"
 	case endNodeUnknown:
-		text = "the alert about node $node has ended, but the state of the node is unknown"
+		text = "the alert about node " + a.Labels["node"] + " has ended, but the state of the node is unknown"
 	}
 	if text == "" {
 		return a.summary()
 	}
-	text = os.Expand(text, func(label string) string { return a.Labels[label] })
 	if cluster := a.Labels["cluster"]; cluster != "" {
 		text += " (" + cluster + ")"
 	}
 	return text
 }
+
+// endText is zero for an alert that has none, such as one of the user's own rules.
+func (a Alert) endText() rulegen.End {
+	all, _ := shippedEnds()    // tests read the same source,
+	end, _ := all.Of(a.Labels) // and run each template
+	return end
+}
+
+var shippedEnds = sync.OnceValues(rulegen.ReadEnds)
 
 // began is the time of the fault. An alert fires later, after the "for" of its rule.
 func (a Alert) began() time.Time {

@@ -201,9 +201,7 @@ func (e *evidence) missingEnd(ctx context.Context, record sentRecord) Alert {
 	switch {
 	case a.isAboutLostNode():
 		a.end = e.stateOfNode(ctx, a, e.now)
-	case a.isAboutOutage():
-		a.missing = e.stillMissing(ctx, a)
-	default:
+	case !a.isAboutOutage():
 		a.end = endUnknown
 	}
 	return a

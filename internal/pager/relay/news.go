@@ -135,7 +135,6 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 	if e.lastsElsewhere(ctx, a) {
 		return a, mustWait
 	}
-	a.missing = e.stillMissing(ctx, a)
 	return a, isNews
 }
 

@@ -39,6 +39,8 @@ type Config struct {
 	Prometheus string
 	// Alertmanager is the URL of the pager's Alertmanager. Without it, the relay sends only webhooks.
 	Alertmanager string
+	// Exporters is the client for the exporters, which say what is wrong. Without it, a message has the description of its alert.
+	Exporters *http.Client
 	// Storage keeps the outbox and the log of sent alerts. Without it, a restart loses the messages and the ends that were not sent.
 	Storage Storage
 	// Node is the name of the pager's node.
@@ -270,6 +272,9 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 func (r *Relay) sendAlerts(ctx context.Context, t receiver, m Message) error {
 	m = r.withFaultTimes(ctx, t, m)
 	m.Alerts = r.withLiveLinks(ctx, m.Alerts...)
+	m.aftermath = r.readAftermath(ctx, m)
+	m.story = r.readStory(ctx, m)
+
 	title, body := m.Text(r.Now())
 	if err := r.deliver(ctx, t, note{title, body, m.rings()}); err != nil {
 		return err

@@ -21,11 +21,12 @@ const (
 	linkTimeout = 500 * time.Millisecond
 )
 
-// An exporter serves the runbooks.
+// An exporter serves the runbooks, and the stories.
 type exporter struct {
-	node string
-	base string // scheme, address and port
-	up   bool
+	instance string
+	node     string
+	base     string // scheme, address and port
+	up       bool
 }
 
 // withLiveLinks returns alerts whose runbooks are at an exporter that answers. The rules link to the node of the pager, but that can
@@ -81,12 +82,13 @@ func (r *Relay) exporters(ctx context.Context) (all []exporter) {
 		return nil
 	}
 	for _, t := range targets {
-		node, _, err := net.SplitHostPort(string(t.Labels["instance"]))
+		instance := string(t.Labels["instance"])
+		node, _, err := net.SplitHostPort(instance)
 		if err != nil { // the services of the pager have no port there
 			continue
 		}
 		if u, err := url.Parse(t.ScrapeURL); err == nil && u.Path == "/metrics" {
-			all = append(all, exporter{node, u.Scheme + "://" + u.Host, t.Health == v1.HealthGood})
+			all = append(all, exporter{instance, node, u.Scheme + "://" + u.Host, t.Health == v1.HealthGood})
 		}
 	}
 	return all

@@ -215,7 +215,7 @@ func TestAWrongClockOfAnotherPagerStopsNoMessage(t *testing.T) {
 	l := newEndLab(t)
 	l.results[endSent] = timeFor(monDown(), endNow().Add(time.Hour))
 	got := []string{l.send("firing CephMonDown pve1"), l.send("resolved CephMonDown pve1")}
-	if want := []string{"CRITICAL CephMonDown on pve1", "Solved: CephMonDown on pve1"}; !slices.Equal(got, want) {
+	if want := []string{"CRITICAL CephMonDown on pve1", "Solved: Ceph monitor mon.pve1 is in quorum again"}; !slices.Equal(got, want) {
 		t.Errorf("titles %q, want %q", got, want)
 	}
 }
@@ -244,7 +244,7 @@ func TestAStartAfterItsEndIsNotListedBesideNews(t *testing.T) {
 	l := newEndLab(t)
 	l.send("firing CephMonDown pve2")
 	l.results[endSent] = timeFor(monDown(), endNow().Add(-PeerTimeout))
-	if got := l.send("firing CephMonDown pve1", "resolved CephMonDown pve2"); got != "Solved: CephMonDown on pve2" {
+	if got := l.send("firing CephMonDown pve1", "resolved CephMonDown pve2"); got != "Solved: Ceph monitor mon.pve2 is in quorum again" {
 		t.Errorf("title %q", got)
 	}
 }

@@ -58,7 +58,7 @@ func TestTheStartOfADeadPagerGetsOneEnd(t *testing.T) {
 }
 
 func TestTheRecordsOfAnOldAddressStopNoMessageToTheNewOne(t *testing.T) {
-	for status, want := range map[string]string{"firing": "new: CRITICAL home: CephOSDFull", "resolved": "new: Solved: home: CephOSDFull"} {
+	for status, want := range map[string]string{"firing": "new: CRITICAL home: CephOSDFull", "resolved": "new: Solved: no OSD is full (home)"} {
 		l, a := newLabWithOpenAlert(t, "CephOSDFull")
 		config := l.relay.Config
 		config.Notify = ParseInstalled("page generic://new/?template=json")

@@ -208,7 +208,7 @@ type pagerStory struct {
 func (p *people) stories(t *testing.T, l *lab.Lab, begun time.Time) {
 	const quorumBack = "the cluster has quorum again"
 	for _, s := range []pagerStory{
-		{"pve3 is lost", []string{"node-down 3"}, "Node pve3 is down", "node pve3 is back", 1},
+		{"pve3 is lost", []string{"node-down 3"}, "Node pve3 ", "node pve3 is back", 1},
 		{"the quorum is lost: corosync dies on two nodes", []string{"corosync-kill 2", "corosync-kill 3"}, "quorum", quorumBack, 3},
 		{"all nodes but one are lost", []string{"node-down 2 3"}, "quorum", quorumBack, 1},
 	} {

@@ -232,7 +232,7 @@ func (c bootedCluster) checkLostNodeIsReported(t *testing.T) {
 	}
 	ways := func() (ways []string) {
 		for _, m := range c.people.since(from) {
-			if strings.HasPrefix(m.title, "CRITICAL Node pve3 is down") && strings.Contains(m.body, "ci-runner") {
+			if strings.HasPrefix(m.title, "CRITICAL Node pve3 ") && strings.Contains(m.body, "ci-runner") {
 				ways = append(ways, m.way)
 			}
 		}

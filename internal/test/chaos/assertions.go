@@ -362,15 +362,6 @@ func guestsHang(s *sentence) {
 	}
 }
 
-// noGuestIsLost asserts that no node has taken its guests with it.
-func noGuestIsLost(s *sentence) {
-	for _, t := range s.truth.open {
-		if t.kind == guestLost && s.world.now-t.since > 30*time.Second+s.slack() {
-			s.isFalseComfort("guests continue to run that are lost", t.String())
-		}
-	}
-}
-
 func daemonsAreDown(s *sentence) {
 	for _, d := range s.daemons {
 		// The monitors change their maps only if they have quorum.

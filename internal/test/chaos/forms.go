@@ -115,14 +115,7 @@ func otherForms() []form {
 		says(`{N}: its Prometheus does not answer: connection refused`, aPagerIsUnread),
 		says(`Prometheus has not confirmed the alert \w+ for more than a minute`, dataWasMissing),
 		says(`seen from {N}, {X}-{X}-{X} {T} UTC`),
-		// The reader checks an end.
-		says(`the cluster has quorum again|the nodes answer again|the exporter on node {N} answers again|the HA manager works again|` +
-			`among the nodes that answer, only one part has quorum|no node that answers has lowered expected votes|` +
-			`no node that answers and has quorum uses an older corosync\.conf|` +
-			`HA has a master again|the Ceph monitors answer again|a Ceph manager answers again|all data in Ceph is available again|` +
-			`Ceph reads and writes again|guests no longer wait for their disks in Ceph|the network ceph-public( of node {N})? works again|` +
-			`the nodes reach each other again on the network ceph-public|port \w+ of node {N} works again, or is no longer used|` +
-			`the MTU of node {N} on the network ceph-public is right again|the alert about node {N} has ended, but the state of the node is unknown`),
+		says(`the alert about node {N} has ended, but the state of the node is unknown`),
 		details(
 			`Sensor temp1 of platform_coretemp_0 measures {X} °C, which is its critical temperature`,
 			`The limit is {P}`,
@@ -137,7 +130,7 @@ func otherForms() []form {
 			`… and {X} more`,
 		),
 		advice(
-			`{C} shows the (current state|error|forecast)`,
+			`{C} shows (the (current state|error|forecast)|{X} more problems?)`,
 			`(check|run) {C} (there|on this node)`,
 			`Guests with disks there stop at their next write, and can lose data`,
 			`guests stop when they write new data`,

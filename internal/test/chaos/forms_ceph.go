@@ -130,6 +130,7 @@ func cephForms() []form {
 			`Else connections of Ceph can hang, although ping works`,
 			`Guests hang when they use data in an inactive placement group \(PG\)`,
 			`Guests that read them hang`,
+			`guests with disks in Ceph hang if OSDs are lost too`,
 			`Guests with data (on a full OSD hang at their next write|there hang, although Ceph reports only a warning)`,
 			`Guests with disks in this pool (cannot write|hang)`,
 			`If a host fails now, there may be no space for its data`,

@@ -15,7 +15,7 @@ func guestForms() []form {
 		return []assertion{countsGuests, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes, underHA(ha)}
 	}
 	return []form{
-		says(`Its guests are probably off: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
+		says(`The state of these guests is unknown: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
 		says(`Guests that may be off: {G}`, guestsMayBeOff, guestsShouldRun),
 		says(`{X} guests? without HA (stays? off, unless {N} still runs|(is|are) probably off)`+list, maybeLost(false)...),
 		says(`{X} guests? without HA may have been off before the loss`+list, countsGuests, guestsAreOfLostNodes, underHA(false)),
@@ -40,6 +40,12 @@ func guestForms() []form {
 		says(`{N} is not reached`+upInCeph, nodesAreNotReached, nodesRun),
 		says(`{N} does not answer, neither its API nor SSH`+upInCeph, nodesAreSilent, nodesRun),
 		says(`Guests that may still be off: {G}`, guestsMayBeOff, guestsShouldRun),
+		says(`Guests that were off: {G}`, duringItsFault(guestsAreOff)),
+		says(`guest {G} runs again`, guestsRunAgain),
+		says(`Guests whose storage does not work: {G}`, guestsLackStorage),
+		says(`Guests whose storage did not work: {G}`, duringItsFault(guestsLackStorage)),
+		says(`Affected \((storage \w+: .+|Ceph network is down)\): {X} guests?: {G}`, guestsLackStorage),
+		says(`Affected \(node is offline\): {X} guests?: {G}`, countsGuests, guestsAreOfLostNodes),
 		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),
 		says(`{X} guests? without HA may still run, but cannot be managed`+list, guestsMayRun, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} HA guests? (is|are) off`+list, lostAnd(underHA(true))...),
@@ -122,6 +128,7 @@ func guestForms() []form {
 			`it has the lock "snapshot", although no task runs`,
 			`remove the lock with {C} on {N}, and delete the unfinished snapshot`,
 			`HA does not report this error`,
+			`the reset of {N} stops (it|them) too`,
 			`If another node fails, there is less room for its guests`,
 			`It will not do this later either: you must act`,
 			`No HA guest runs on {N} during maintenance`,
@@ -184,4 +191,34 @@ func lastNodeIsOutside(s *sentence) {
 	last := *s
 	last.nodes = s.nodes[len(s.nodes)-1:]
 	nodesAreOutside(&last)
+}
+
+// duringItsFault returns an assertion about the whole time of the fault whose end is sent.
+func duringItsFault(assert assertion) assertion {
+	return func(s *sentence) {
+		past := *s
+		for _, t := range s.troubles {
+			past.in.from = min(past.in.from, t.origin-noticeLag)
+		}
+		assert(&past)
+	}
+}
+
+func guestsRunAgain(s *sentence) {
+	for _, g := range where(s.guests, func(g *guest) bool { return !s.truth.held(subject{kind: guestRuns, guest: g}, s.in) }) {
+		s.isFalseComfort("a guest runs again that is off", g.name+" is")
+	}
+}
+
+// guestsLackStorage asserts that the disks of each guest have hung on its node, or that its storage has a fault.
+func guestsLackStorage(s *sentence) {
+	if s.find([]kind{monsLost, storageAway, storageFull}, 0, anyTrouble) != nil {
+		return
+	}
+	hangs := func(n *node) bool { return s.truth.held(subject{kind: disksHang, node: n}, s.in) }
+	for _, g := range s.guests {
+		if mayHaveMoved := s.in.to-s.in.from > noticeLag+s.slack(); !hangs(g.node) && !(mayHaveMoved && slices.ContainsFunc(s.world.nodes, hangs)) {
+			s.isFalse("guests lack a storage that works", "that of "+g.name+" does")
+		}
+	}
 }

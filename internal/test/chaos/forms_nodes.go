@@ -1,19 +1,26 @@
 package chaos
 
+import (
+	"slices"
+	"time"
+)
+
 // nodeForms are the sentences about quorum, nodes and corosync.
 func nodeForms() []form {
 	const noStart = `: no guest can start, and nothing can be changed`
 	return append([]form{
 		says(`(The cluster has no quorum|no node has quorum`+noStart+`|Some nodes answer, but none of them has quorum)`, lacks(hasQuorum), aboutQuorum),
 		says(`no node that answers has quorum: no guest can start there, and nothing can be changed`, answeringNodesLackQuorum),
-		says(`No quorum: {N} (is|are) cut off from {N}`, nodesAreOutside, nodesAreCutOff, aboutQuorum),
+		says(`No quorum on {N}: cut off from {N}`, nodesAreOutside, nodesAreCutOff, aboutQuorum),
+		says(`No quorum on {N}: no answer from {N}`, nodesAreOutside, otherNodesAreSilent, aboutQuorum),
+		says(`{N} resets itself unless quorum returns, which stops {X} guests?: {G}`, nodesAreOutside, countsGuests, guestsAwaitReset),
+		says(`That stops these guests: {G}`, guestsAwaitReset),
 		says(`Nodes that still answer in Ceph: {N}`, nodesRun),
 		says(`{N} has no quorum`+noStart, nodesLack(nodeInCluster)),
 		says(`Nodes with HA guests reset themselves {P} after the loss, and quorum returns only with {X} more votes?`, countsOnNodes(missingVotes)),
 		says(`The cluster has quorum now|Quorum was lost on {N}, and the cluster has quorum now`, works(hasQuorum)),
 		says(`Quorum was lost on {N}|At {T}, the cluster had no quorum, or {N} was cut off from it`), // the reader checks a late message
 		says(`The pager does not know whether quorum is back: run {C}`),
-		says(`Guests continue to run, but you cannot start, change or migrate them`, noGuestIsLost),
 		says(`No node of the cluster answers`, alert("ClusterUnreachable")),
 		says(`Nodes that do not answer: {N}|{N} does not answer, neither its API nor SSH`, nodesAreSilent),
 		says(`{N} is not reached`, nodesAreNotReached),
@@ -28,7 +35,8 @@ func nodeForms() []form {
 		says(`The quorum device does not vote`, thereIs(qdeviceDown, quorumLost, nodeLost)),
 		says(`Nodes use different versions of corosync.conf`, alert("CorosyncConfigDiffers")),
 
-		says(`Node {N} (is down|went down during the loss of quorum)`, nodesAreDown),
+		says(`Node {N} is down`, nodesAreDown),
+		says(`Node {N} stopped answering during the loss of quorum`, nodesAreOutside, nodesAreSilent),
 		says(`{N} is offline|The cluster lost contact with {N}( more than {P} ago)?`, nodesAreOutside),
 		says(`The cluster lost contact with {N}, and it does not answer Prometheus`, nodesAreOutside, nodesAreSilent),
 		says(`{N} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it`, nodesAreOutside, nodesAreSilent),
@@ -110,7 +118,7 @@ func nodeForms() []form {
 			`Each time the cluster (can stop|stops) for some seconds`,
 			`Guests are not affected (now, but the next failure of a node can end the quorum|while another link works)`,
 			`Guests are not affected yet(, but the cluster can become unstable)?`,
-			`Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them`,
+			`You cannot start, change or migrate guests`,
 			`If it stops for longer, nodes with HA guests reset themselves`,
 			`If (it waits longer|the last link fails), the cluster loses {N}( and its quorum)?`,
 			`If the missing nodes still run, both sides can have quorum and start the same guests`,
@@ -190,6 +198,24 @@ func guestsOutliveTheLoss(s *sentence) {
 	for _, n := range where(s.nodes, func(n *node) bool { return s.always(subject{kind: exporterRuns, node: n}) && reaches(s.node, n) }) {
 		for _, g := range where(s.world.guestsOn(n), func(g *guest) bool { return g.diedWith == n && n.inRingAt < n.bootedAt }) {
 			s.isFalse("guests may run on a node that was reset", g.name+" has ended")
+		}
+	}
+}
+
+func otherNodesAreSilent(s *sentence) {
+	others := *s
+	others.nodes = s.more
+	nodesAreSilent(&others)
+}
+
+// guestsAwaitReset asserts that each guest has run on a node without quorum whose watchdog is armed, or has reset it since.
+func guestsAwaitReset(s *sentence) {
+	for _, g := range s.guests {
+		wasReset := slices.ContainsFunc(g.resets, func(at time.Duration) bool { return at >= s.in.from })
+		isArmed := g.node.lrmLock || s.truth.held(subject{kind: nodeIsOff, node: g.node}, s.in)
+		isThreatened := isArmed && s.truth.lacked(subject{kind: nodeInCluster, node: g.node}, s.in)
+		if !wasReset && !(isThreatened && s.truth.held(subject{kind: guestRuns, guest: g}, s.in)) {
+			s.isFalse("announces a reset that does not come", "not for "+g.name)
 		}
 	}
 }

@@ -12,13 +12,24 @@ var (
 	// frame matches what the relay puts around the summary of an alert.
 	frame     = regexp.MustCompile(`^(CRITICAL |- )?(Earlier alert: |Solved: |Ended: |Partly solved: )?(` + clusterName + `: )?`)
 	afterward = regexp.MustCompile(`( \(` + clusterName + `\))?( \(and \d+ more\))?$`)
+	// beforeQuote matches the words before the summary in an end that is no repair.
+	beforeQuote = regexp.MustCompile(`^.*(may not be solved|no longer applies): `)
 )
 
 // checkText compares the sentences of a message with the truth.
 func (r *reader) checkText(m message) {
 	s := &sentence{reporter: r.reporter, in: r.truth.last(noticeLag + r.slack())}
-	inEnds := false
+	inEnds, inStory := false, false
 	for i, line := range strings.Split(m.text, "\n") {
+		if isHead := slices.Contains([]string{"What is wrong:", "Effects:", "Still wrong:"}, line); isHead || line == "" {
+			inStory = isHead
+			continue
+		}
+		if inStory { // each line is one problem of the verdict
+			(&sentence{reporter: s.reporter, in: s.in}).check(strings.TrimPrefix(line, "- "))
+			continue
+		}
+
 		if plain, isEnd := strings.CutPrefix(line, resolvedMark); isEnd {
 			line = "Solved: " + plain
 		}
@@ -39,11 +50,9 @@ func (r *reader) checkText(m message) {
 		case isEarlier:
 			s.checkForms(earlier)
 		case (head[2] != "" || inEnds) && quotesAlert(m, text):
-			_, summary, isOpen := strings.Cut(text, "may not be solved: ")
-			if !isOpen {
-				summary = text
-			}
-			s.checkForms(summary)
+			s.checkForms(beforeQuote.ReplaceAllString(text, ""))
+		case (head[2] != "" || inEnds) && isEndOfAlert(m, text):
+			s.checkEnd(text)
 		default:
 			s.check(text)
 		}
@@ -56,6 +65,17 @@ func summaryOf(a relay.Alert) string { return afterward.ReplaceAllString(a.Annot
 func quotesAlert(m message, text string) bool {
 	isQuoted := func(a relay.Alert) bool { return strings.HasSuffix(text, summaryOf(a)) }
 	return isLate(m.text) || slices.ContainsFunc(m.hook.Alerts, isQuoted)
+}
+
+func isEndOfAlert(m message, text string) bool {
+	return slices.ContainsFunc(m.hook.Alerts, func(a relay.Alert) bool { return afterward.ReplaceAllString(solvedLine(a), "") == text })
+}
+
+// checkEnd checks the text of an end if it has a form. All others say only that their alert is over, which the reader checks.
+func (s *sentence) checkEnd(text string) {
+	if _, hasForm := s.bundle.present.find(shapeOf(text, nil)); hasForm {
+		s.check(text)
+	}
 }
 
 // beginAlert gives the next sentences the subject of the alert that a line is about.

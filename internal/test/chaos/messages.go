@@ -67,8 +67,11 @@ func solvedLine(a relay.Alert) string {
 	return line
 }
 
-// listsOtherEnd returns whether a text has the end of an alert about a node that is not back.
+// listsOtherEnd returns whether a text has the end of an alert that is no repair.
 func listsOtherEnd(text string, a relay.Alert) bool {
+	if strings.Contains(text, "no longer applies: "+a.Annotations["summary"]) {
+		return true
+	}
 	node := "node " + a.Labels["node"]
 	return strings.HasPrefix(a.Labels["alertname"], "Node") && (strings.Contains(text, node+" was removed") || strings.Contains(text, node+" has ended"))
 }

@@ -15,20 +15,25 @@ import (
 	"syscall"
 	"time"
 
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql"
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-const phoneHost = "phone.invalid"
+const (
+	phoneHost    = "phone.invalid"
+	exporterPort = 9921
+)
 
 func prometheusURL() string { return fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort) }
 
 func alertmanagerURL() string { return fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort) }
 
-// A network answers the HTTP requests of a machine in memory: as the service for messages, and as the Prometheus and the Alertmanager
-// of its pager.
+// A network answers the HTTP requests of a machine in memory: as the service for messages, as the exporters, and as the Prometheus and
+// the Alertmanager of its pager.
 type network struct{ *monitor }
 
 func (n network) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -42,6 +47,10 @@ func (n network) RoundTrip(req *http.Request) (*http.Response, error) {
 		if err = json.NewDecoder(req.Body).Decode(&note); err == nil {
 			err = n.receive(note.Title + "\n" + note.Message)
 		}
+	case port == exporterPort:
+		return n.askExporter(req)
+	case port == pager.PrometheusPort && n.prometheusRuns() && req.URL.Path == "/api/v1/targets":
+		answer, err = n.activeTargets(req.Context())
 	case port == pager.PrometheusPort && n.prometheusRuns():
 		answer, err = n.query(req)
 	case port == pager.AlertmanagerPort && n.alertmanager != nil && req.URL.Path == "/api/v2/alerts":
@@ -57,6 +66,45 @@ func (n network) RoundTrip(req *http.Request) (*http.Response, error) {
 	recorder := httptest.NewRecorder()
 	err = json.NewEncoder(recorder).Encode(answer)
 	return recorder.Result(), err
+}
+
+func (n network) askExporter(req *http.Request) (*http.Response, error) {
+	for _, to := range n.world.members() {
+		if addressOf(to) != req.URL.Hostname() || !reaches(n.node, to) {
+			continue
+		}
+		answer, err := simulatedViews{n.sequence}.get(req.Context(), to, req.URL.RequestURI())
+		if err != nil {
+			return nil, err
+		}
+		return answer.Result(), nil
+	}
+	return nil, errNoAnswer
+}
+
+type targetsAnswer struct {
+	Status string           `json:"status"`
+	Data   v1.TargetsResult `json:"data"`
+}
+
+// activeTargets returns the exporters, with the result of their last scrape.
+func (n network) activeTargets(ctx context.Context) (targetsAnswer, error) {
+	scrapes, err := n.prometheus.instant(ctx, `up{job="proxmox"}`, n.world.wall.Now())
+	answer := targetsAnswer{Status: "success"}
+	for _, up := range scrapes {
+		instance := up.Metric.Get("instance")
+		name, _, _ := strings.Cut(instance, ":")
+		target := v1.ActiveTarget{
+			Labels:    prommodel.LabelSet{"instance": prommodel.LabelValue(instance)},
+			ScrapeURL: fmt.Sprintf("http://%s:%d/metrics", addressOf(n.world.nodeNamed(name)), exporterPort),
+			Health:    v1.HealthBad,
+		}
+		if up.F == 1 {
+			target.Health = v1.HealthGood
+		}
+		answer.Data.Active = append(answer.Data.Active, target)
+	}
+	return answer, err
 }
 
 type queryAnswer struct {

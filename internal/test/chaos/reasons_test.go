@@ -46,7 +46,7 @@ func TestMessagesNameTheReason(t *testing.T) {
 		},
 		{
 			name: "32: the kernel kills a guest", events: []event{{at: 10 * minute, lasts: never, action: "guest-crash"}}, plain: true,
-			want:  map[string]int{"The kernel of pve1 killed it for lack of memory": 1},
+			want:  map[string]int{"the kernel of pve1 killed it for lack of memory": 1},
 			event: "the kernel of pve1 killed ct:100 (srv-aa) for lack of memory",
 		},
 		{

@@ -37,6 +37,7 @@ func (m *monitor) startRelay() {
 		Client:       m.client,
 		Prometheus:   prometheusURL(),
 		Alertmanager: alertmanagerURL(),
+		Exporters:    m.client,
 		Storage:      m.relayDisk,
 		Node:         m.ownNode().name,
 	})

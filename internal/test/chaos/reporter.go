@@ -48,7 +48,7 @@ func (v reporter) circumstance() string {
 }
 
 // cutOffTitle begins the summary of ClusterQuorumLost if that is only about the nodes that answer.
-const cutOffTitle = "No quorum: "
+const cutOffTitle = "No quorum on "
 
 // wasCutOff returns whether the reporter has been apart from the other nodes, and without quorum, in the last minutes.
 func (v reporter) wasCutOff() bool {

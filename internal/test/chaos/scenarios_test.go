@@ -44,17 +44,17 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 		{
 			name: "corosync is stopped, and the watchdog resets the node", shape: withHA, first: underHA,
 			events: []event{{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 3}},
-			want:   "CRITICAL Node pve1 is down",
+			want:   "CRITICAL Node pve1 is cut off from the cluster",
 		},
 		{
 			name: "a node loses power while the exporter of one survivor is down", shape: plain, first: atBoot,
 			events: []event{{at: 8 * minute, lasts: never, action: "exporter-down", pick: 1}, {at: 10 * minute, lasts: never, action: "power-loss"}},
-			want:   "CRITICAL Node pve1 is down",
+			want:   "CRITICAL Node pve1 does not answer",
 		},
 		{
 			name: "a node loses power while the exporter of the other survivor is down", shape: plain, first: atBoot,
 			events: []event{{at: 8 * minute, lasts: never, action: "exporter-down", pick: 2}, {at: 10 * minute, lasts: never, action: "power-loss"}},
-			want:   "CRITICAL Node pve1 is down",
+			want:   "CRITICAL Node pve1 does not answer",
 		},
 		{
 			name: "a long power cut takes the pager too", shape: plain, first: byHand,
@@ -91,7 +91,7 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 		{
 			name: "a node dies during a loss of quorum", shape: plain, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "power-loss"}),
-			want:   "pve1 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. Its guests are probably off: ct:100 (srv-aa)",
+			want:   "pve1 is not reached, and 3 guests there may be off: ct:100 (srv-aa)",
 		},
 		{
 			name: "all nodes die during a loss of quorum", shape: watchedFromOutside, first: atBoot,
@@ -104,7 +104,7 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 				{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 3},
 				{at: 10*minute + 2*tick, lasts: 20 * minute, action: "power-loss"},
 			},
-			want: "CRITICAL Node pve1 is down",
+			want: "CRITICAL Node pve1 does not answer",
 		},
 		{
 			name: "the only observer of a broken link ends during a restart of Prometheus", shape: twoNodes, first: atBoot,

@@ -131,9 +131,9 @@ func (d draft) fromPager(i int) draft {
 
 func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 	nodeDown := draft{alert: "NodeDown", node: "pve3", severity: "critical", summary: "Node pve3 is down"}
-	nodeDownWithGuest := nodeDown.with("Its guests are probably off: vm:102 (srv-ac).")
+	nodeDownWithGuest := nodeDown.with("The state of these guests is unknown: vm:102 (srv-ac).")
 	noQuorum := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}
-	cutOff := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "No quorum: pve1 is cut off from pve2, pve3"}
+	cutOff := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "No quorum on pve1: cut off from pve2, pve3"}
 	cutOff.description = "Guests that may be off: vm:101 (srv-ab), vm:102 (srv-ac)."
 	full := draft{alert: "StorageFull", node: "pve3", severity: "warning", summary: "Storage local of pve3 is full"}
 	fullIsSolved := full.ending("Solved: " + full.summary)
@@ -170,7 +170,7 @@ func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 		{"a node is cut off from dead ones", withPagers, []event{pve3IsOff, lasting("power-loss", 1)}, []draft{cutOff}, []effect{falseCritical}},
 		{
 			"guests continue to run on a dead node", threeNodes(0), []event{pve3IsOff, lasting("cut-off", 1)},
-			[]draft{noQuorum.with("Guests continue to run, but you cannot start, change or migrate them. Guests that may be off: vm:102 (srv-ac).")},
+			[]draft{noQuorum.with("You cannot start, change or migrate guests. Guests that may be off: vm:102 (srv-ac).")},
 			[]effect{falseAllClear},
 		},
 		{"a false warning", threeNodes(0), nil, []draft{full}, []effect{falseSentence}},

@@ -75,7 +75,7 @@ func checkGoldenPath(t *testing.T, d *Demo) {
 	}
 	running.wait().Want(t, 0, "the SHA-256 of image rbd/"+image+" is unchanged", "NodeDown")
 	restarted()
-	d.WaitMessage(t, began, "pve3 is down")
+	d.WaitMessage(t, began, "CRITICAL Node pve3 ")
 	if hasImage() {
 		t.Error("the image of the test VM is left")
 	}

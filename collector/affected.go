@@ -1,0 +1,34 @@
+package collector
+
+import (
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+var guestAffected = NewGauge("quorate_guest_affected_info",
+	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work, and reset if the "+
+		"watchdog is about to reset the node.", "node", "id", "name", "effect")
+
+// addAffectedGuests reports only the guests of this node: a node that does not reach Ceph cannot tell whether others do.
+func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
+	r := stateReader{Facts: f, up: f.By("pve_up", "id"), State: state}
+	r.readStorages()
+	r.LocalPools = f.ClusterPools()
+	r.Networks = f.ClusterNetworks()
+	r.Agents = s.agents()
+
+	for _, g := range r.GuestsWithoutStorage() {
+		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "storage")
+	}
+	for _, g := range r.GuestsBeforeReset(r.Reader) {
+		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "reset")
+	}
+}
+
+// agents returns the last status of each HA agent. A node without quorum has that from before the loss.
+func (s *Scrape) agents() []pve.HALRM {
+	if s.metrics.ha == nil {
+		return nil
+	}
+	return s.metrics.ha.LRMs
+}

@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// AffectedGuests returns a line for each critical state of guests that the problems do not name, such as a storage that blocks.
+func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) {
+	named := GuestsNamedBy(problems)
+	byState := map[string][]Guest{}
+	for _, g := range guests {
+		if g.Severity == Critical && !named[g.SID()] {
+			byState[g.Text] = append(byState[g.Text], guestOf(g.Guest))
+		}
+	}
+
+	for _, state := range slices.Sorted(maps.Keys(byState)) {
+		p := Problem{Text: human.Count(len(byState[state]), "guest"), Guests: byState[state]}
+		lines = append(lines, Line{Severity: Critical, Name: state, Text: p.Sentence()})
+	}
+	return lines
+}
+
+// GuestsWithoutStorage returns the guests that run on Reader, and have disks on a storage that does not work.
+func (s State) GuestsWithoutStorage() (all []pve.Guest) {
+	critical, networks := s.criticalStorages(), s.cephNetworkProblems()
+	if len(critical) == 0 && len(networks) == 0 {
+		return nil
+	}
+
+	for _, g := range s.Running(s.Reader) {
+		disks, _ := s.diskCondition(g, critical)
+		if disks.Severity == Critical || s.cutOffCondition(g, networks).Severity == Critical {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// resetTime is the time after the last status of an HA agent at which the watchdog has reset its node: 60 s, and one round.
+const resetTime = 70 * time.Second
+
+// GuestsBeforeReset returns the guests that run on a node whose watchdog is about to reset it, because it has no quorum.
+func (s State) GuestsBeforeReset(node string) []pve.Guest {
+	agent, _ := find(s.Agents, func(l pve.HALRM) bool { return l.Node == node })
+	isArmed := agent.State != "" && agent.State.MayHaveWatchdog() && s.At.Sub(agent.Updated) < resetTime
+	if !isArmed || !s.isKnownWithoutQuorum(node) {
+		return nil
+	}
+	return s.Running(node)
+}
+
+// isKnownWithoutQuorum reports whether a node runs without quorum. One that Reader does not reach can be off, or have quorum with others.
+func (s State) isKnownWithoutQuorum(node string) bool {
+	if s.Quorate == nil || *s.Quorate {
+		return false
+	}
+	if n, _ := s.Node(node); n.Online || node == s.Reader {
+		return true
+	}
+
+	isOutage := func(a Alert) bool { return a.Code == ClusterQuorumLost && a.Firing }
+	return s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) && slices.ContainsFunc(s.Pager.Alerts, isOutage)
+}
+
+// resetProblems are the nodes that are about to reset themselves, with their guests.
+func (s State) resetProblems() (all []Problem) {
+	for _, n := range s.Nodes {
+		p := Problem{Code: ClusterQuorumLost, Severity: Critical, Subject: n.Name, Cause: quorumLost()}
+		for _, g := range s.GuestsBeforeReset(n.Name) {
+			p.Guests = append(p.Guests, guestOf(g))
+		}
+		if p.Guests != nil {
+			p.Text = n.Name + " resets itself unless quorum returns, which stops " + human.Count(len(p.Guests), "guest")
+			all = append(all, p)
+		}
+	}
+	return all
+}

@@ -1,0 +1,106 @@
+package cluster
+
+import (
+	"strconv"
+
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A Story is the verdict as the lines of a message.
+type Story struct {
+	// Lines has each cause before its effects, which begin with "- ". The affected guests are last.
+	Lines []string `json:"lines"`
+	// Explains is true if the lines have the fault of the alert itself. Its description is not needed then.
+	Explains bool `json:"explains,omitempty"`
+}
+
+// storyLines is the number of problems in a message. The page and `quorate status` have all.
+const storyLines = 16
+
+// Story returns what a message about an alert says. A critical alert gets all that is wrong. A warning gets only the effects of its
+// fault. The zero Alert stands for the end of a critical one.
+func (s State) Story(about Alert) Story {
+	problems := s.Verdict().Problems
+	if about.Severity == Warning {
+		return Story{Lines: problemLines(effectsOf(about, problems))}
+	}
+
+	var story Story
+	var told []Problem
+	for _, p := range problems {
+		isOwn := about.Code != "" && p.reports(about)
+		isTitle := isOwn && p.onlyAlert
+		if isTitle || !p.belongsInMessage() {
+			continue
+		}
+		told = append(told, p)
+		story.Explains = story.Explains || isOwn && p.Code == about.Code
+	}
+
+	story.Lines = problemLines(told)
+	for _, l := range AffectedGuests(told, s.GuestConditions(problems)) {
+		story.Lines = append(story.Lines, "Affected ("+l.Name+"): "+l.Text)
+	}
+	return story
+}
+
+// effectsOf returns the problems that follow from the fault of an alert.
+func effectsOf(a Alert, problems []Problem) (effects []Problem) {
+	cause, found := find(problems, func(p Problem) bool { return p.reports(a) && !p.IsEffect() })
+	if !found {
+		return nil
+	}
+
+	for _, p := range problems {
+		if p.Cause == cause.asCause() && p.belongsInMessage() {
+			effects = append(effects, p)
+		}
+	}
+	return effects
+}
+
+// belongsInMessage reports whether a problem is known to exist now, and matters beside another fault. A warning that only an alert
+// reports, such as an old backup, has its own message.
+func (p Problem) belongsInMessage() bool {
+	switch {
+	case p.Severity == Unknown, p.Silenced:
+		return false
+	case !p.onlyAlert, p.Guests != nil && p.stopsGuests():
+		return true
+	}
+	return p.Severity == Critical && p.Alerts != nil && !p.isPast
+}
+
+// stopsGuests reports whether the guests of a problem do not work.
+func (p Problem) stopsGuests() bool {
+	return p.Severity == Critical || p.Code == GuestDown || p.Code == GuestStillDown
+}
+
+// problemLines returns a line for each problem. If there are too many, those with guests are kept first.
+func problemLines(all []Problem) (lines []string) {
+	withoutGuests := storyLines
+	for _, p := range all {
+		if p.Guests != nil {
+			withoutGuests--
+		}
+	}
+
+	for _, p := range all {
+		if p.Guests == nil {
+			withoutGuests--
+		}
+		if len(lines) == storyLines || p.Guests == nil && withoutGuests < 0 {
+			continue
+		}
+		if p.IsEffect() {
+			lines = append(lines, "- "+p.Sentence())
+		} else {
+			lines = append(lines, p.Sentence())
+		}
+	}
+
+	if more := len(all) - len(lines); more > 0 {
+		lines = append(lines, "`quorate status` shows "+strconv.Itoa(more)+" more "+human.Plural(more, "problem", "problems"))
+	}
+	return lines
+}

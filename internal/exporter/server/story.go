@@ -1,0 +1,43 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/client"
+)
+
+// storyPage has the verdict of the status page as the lines of a message, for the relays.
+type storyPage struct{ cfg Config }
+
+func (p storyPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
+	return query.Encode(), func(ctx context.Context) http.Handler {
+		state, _ := p.cfg.readState(ctx)
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			_ = json.NewEncoder(w).Encode(state.Story(client.AlertOfStory(query))) // to memory
+		})
+	}, nil
+}
+
+// readState scrapes all collectors, and adds what the pager reports.
+func (c Config) readState(ctx context.Context) (cluster.State, collector.Facts) {
+	var pager *cluster.Pager
+	var pagerErr error
+	var wg sync.WaitGroup
+	if c.Alerts != nil {
+		wg.Go(func() { pager, pagerErr = c.Alerts.Read(ctx) })
+	}
+	state, facts := c.Scraper.Scrape(ctx, collector.Filter{}).State(time.Now())
+	wg.Wait()
+
+	state.SetPager(pager)
+	state.Unread[cluster.PartPager] = pagerErr
+	return state, facts
+}

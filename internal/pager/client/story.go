@@ -1,0 +1,56 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+// StoryPath is where an exporter serves a cluster.Story as JSON. The parameters are the labels of an alert.
+const StoryPath = "/story"
+
+// maxStory limits the size of a story, in bytes.
+const maxStory = 1 << 20
+
+// ReadStory asks the exporter at a URL what a message about an alert says. No labels stand for the end of a critical alert.
+func ReadStory(ctx context.Context, c *http.Client, exporter string, labels map[string]string) (cluster.Story, error) {
+	parameters := url.Values{}
+	for name, value := range labels {
+		parameters.Set(name, value)
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, exporter+StoryPath+"?"+parameters.Encode(), nil)
+	if err != nil {
+		return cluster.Story{}, err
+	}
+
+	answer, err := c.Do(request)
+	if err != nil {
+		return cluster.Story{}, fmt.Errorf("the exporter does not answer: %w", withoutURL(err))
+	}
+	defer func() { _ = answer.Body.Close() }()
+	if answer.StatusCode != http.StatusOK {
+		return cluster.Story{}, fmt.Errorf("the exporter answers %s", answer.Status)
+	}
+
+	var story cluster.Story
+	if err := json.NewDecoder(io.LimitReader(answer.Body, maxStory)).Decode(&story); err != nil {
+		return cluster.Story{}, fmt.Errorf("the answer of the exporter: %w", err)
+	}
+	return story, nil
+}
+
+// AlertOfStory returns the alert that the parameters of a request for StoryPath are about.
+func AlertOfStory(parameters url.Values) cluster.Alert {
+	labels := model.Metric{}
+	for name := range parameters {
+		labels[model.LabelName(name)] = model.LabelValue(parameters.Get(name))
+	}
+	return newAlert(labels)
+}

@@ -1,0 +1,72 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+)
+
+// storyTimeout is the time for which a message waits for an exporter. After it, the message has the description of its alert.
+const storyTimeout = 2 * time.Second
+
+// readStory returns what an exporter says about the alert in the title of a message. It is zero if none answers in time.
+func (r *Relay) readStory(ctx context.Context, m Message) cluster.Story {
+	labels, needsStory := m.storyLabels()
+	if !needsStory || r.Exporters == nil || r.Prometheus == "" {
+		return cluster.Story{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, storyTimeout)
+	defer cancel()
+
+	story, err := r.askBestExporter(ctx, labels)
+	if err != nil {
+		r.Log.Warn("the message has only the text of its alert", "err", err)
+	}
+	return story
+}
+
+// storyLabels returns the labels of the alert in the title, or none for the end of a critical alert.
+func (m Message) storyLabels() (labels map[string]string, needsStory bool) {
+	firing, ended := m.split()
+	if len(firing) > 0 && !m.onlyEndsAreNew() {
+		return firing[0].Labels, firing[0].isAboutCluster()
+	}
+	return nil, slices.ContainsFunc(ended, func(a Alert) bool { return a.Labels["severity"] == "critical" && a.isAboutCluster() })
+}
+
+// isAboutCluster is false for a test, and for the notices of `quorate shutdown`, in which the cluster is down on purpose.
+func (a Alert) isAboutCluster() bool {
+	notices := []string{pager.TestAlert, pager.ShutdownAlert, pager.StartedAlert, pager.OffAlert}
+	return !slices.Contains(notices, a.Labels["alertname"])
+}
+
+// askBestExporter prefers a node with quorum, which knows the most, and then the node of the pager.
+func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (cluster.Story, error) {
+	answering := slices.DeleteFunc(r.exporters(ctx), func(e exporter) bool { return !e.up })
+	if len(answering) == 0 {
+		return cluster.Story{}, errors.New("no exporter answers Prometheus")
+	}
+	quorate, err := r.pager().Query(ctx, "pve_cluster_quorum == 1", r.Now())
+	if err != nil {
+		return cluster.Story{}, err
+	}
+
+	rank := func(e exporter) (rank int) {
+		if slices.ContainsFunc(quorate, func(s *model.Sample) bool { return string(s.Metric["instance"]) == e.instance }) {
+			rank += 2
+		}
+		if e.node == r.Node {
+			rank++
+		}
+		return rank
+	}
+	best := slices.MaxFunc(answering, func(a, b exporter) int { return rank(a) - rank(b) })
+	return client.ReadStory(ctx, r.Exporters, best.base, labels)
+}

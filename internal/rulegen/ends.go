@@ -1,0 +1,86 @@
+package rulegen
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"text/template"
+
+	"github.com/quorate/quorate/alerts"
+)
+
+// An End says what is true when an alert is over.
+type End struct {
+	// Title is a sentence without a capital letter of its own, and without the name of the cluster.
+	Title string
+	// If is a query that has a result if Title is true. It is "" if the end of the alert shows that. A guest that was deleted,
+	// for example, ends its alert but does not run again.
+	If string
+}
+
+// Ends has the templates of the ends, by the name of the alert.
+type Ends map[string]endTemplates
+
+type endTemplates struct{ title, condition *template.Template }
+
+// ReadEnds returns the ends of the shipped alerts.
+func ReadEnds() (Ends, error) {
+	files, err := readSource(alerts.Source())
+	if err != nil {
+		return nil, err
+	}
+	functions := newGenerator(files, Settings{}).functions
+
+	ends := Ends{}
+	for _, file := range files {
+		for _, rule := range append(file.allRules(), file.OtherAlerts...) {
+			if rule.End == "" {
+				continue
+			}
+			title, err := parseEnd(rule.End, functions)
+			if err != nil {
+				return nil, fmt.Errorf("alerts/source/%s: end of %s: %w", file.name, rule.Alert, err)
+			}
+			condition, err := parseEnd(rule.EndIf, functions)
+			if err != nil {
+				return nil, fmt.Errorf("alerts/source/%s: end_if of %s: %w", file.name, rule.Alert, err)
+			}
+			ends[rule.Alert] = endTemplates{title, condition}
+		}
+	}
+	return ends, nil
+}
+
+// parseEnd accepts the templates of Prometheus that read only $labels. An alert that is over has no series to query.
+func parseEnd(text string, functions map[string]function) (*template.Template, error) {
+	text, err := expand(text, functions, 0)
+	if err != nil {
+		return nil, err
+	}
+	return template.New("").Option("missingkey=zero").Funcs(template.FuncMap{"reReplaceAll": reReplaceAll}).Parse("{{ $labels := . }}" + text)
+}
+
+func reReplaceAll(pattern, replacement, text string) (string, error) {
+	re, err := regexp.Compile(pattern)
+	if err != nil {
+		return "", err
+	}
+	return re.ReplaceAllString(text, replacement), nil
+}
+
+// Of returns the end of the alert with some labels. It is zero if the alert has none, as one of the user's own rules.
+func (e Ends) Of(labels map[string]string) (End, error) {
+	templates, exists := e[labels["alertname"]]
+	if !exists {
+		return End{}, nil
+	}
+
+	var title, condition strings.Builder
+	if err := templates.title.Execute(&title, labels); err != nil {
+		return End{}, err
+	}
+	if err := templates.condition.Execute(&condition, labels); err != nil {
+		return End{}, err
+	}
+	return End{Title: title.String(), If: condition.String()}, nil
+}
