@@ -65,26 +65,20 @@ func onlyLocal(h http.Handler) http.Handler {
 // read reads the same sources as the status page, and the tasks.
 func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answer, error) {
 	cfg := p.home.cfg
-	var pager *cluster.Pager
 	var tasks []pve.Task
-	var pagerErr, tasksErr error
+	var tasksErr error
 	var running operations
 	var wg sync.WaitGroup
-	if cfg.Alerts != nil {
-		wg.Go(func() { pager, pagerErr = cfg.Alerts.Read(ctx) })
-	}
 	wg.Go(func() { tasks, tasksErr = p.readTasks(ctx) })
 	wg.Go(func() { running = p.home.readOperations(ctx) })
-	state, facts := cfg.Scraper.Scrape(ctx, collector.Filter{}).State(time.Now())
+	state, facts := cfg.readState(ctx)
 	wg.Wait()
 
-	if pager != nil && pager.Node == "" && cfg.Prometheus != "" {
-		own := *pager // other requests share it
+	if state.Pager != nil && state.Pager.Node == "" && cfg.Prometheus != "" {
+		own := *state.Pager // other requests share it
 		own.Node = state.Reader
-		pager = &own
+		state.Pager = &own
 	}
-	state.SetPager(pager)
-	state.Unread[cluster.PartPager] = pagerErr
 	if err := canJudge(state, facts); err != nil {
 		return nodestatus.Answer{}, err
 	}
