@@ -2,8 +2,11 @@ package shutdown
 
 import (
 	"bytes"
+	"context"
 	_ "embed"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strconv"
@@ -116,6 +119,16 @@ const MetricsFile = "/var/lib/quorate/shutdown.prom"
 func stateMetric(state, missing string, at time.Time) []byte {
 	return fmt.Appendf(nil, "# TYPE quorate_shutdown_timestamp_seconds gauge\nquorate_shutdown_timestamp_seconds{state=%q,missing=%s} %d\n",
 		state, labelValue(missing), at.Unix())
+}
+
+// IsUnfinished reports whether MetricsFile of a node has a shutdown after which not everything runs again. Unlike Began, it needs
+// neither root nor the cluster file system.
+func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {
+	text, err := nodes.Read(ctx, shell, MetricsFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return strings.Contains(text, `{state="off"`), err
 }
 
 // labelValue quotes a text for Prometheus, which knows fewer escapes than Go.

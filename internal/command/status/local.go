@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
@@ -43,6 +44,11 @@ func ReadLocal(ctx context.Context, n LocalNode, accept ...string) (*Report, err
 	r.At = r.At.In(n.Now().Location())
 	if err := checkConclusive(r, answer.Gaps); err != nil {
 		return nil, err
+	}
+	if r.OK() {
+		if err := n.checkNoShutdown(ctx); err != nil {
+			return nil, err
+		}
 	}
 
 	r.exporters = map[string]*nodes.Exporter{answer.Node: &exporter}
@@ -130,6 +136,22 @@ func checkConclusive(r *Report, gaps []string) error {
 		return errors.New("the exporter can miss a problem: " + gaps[0])
 	case !r.OK():
 		return errors.New("the exporter cannot confirm that the cluster survives the loss of a node")
+	}
+	return nil
+}
+
+// checkNoShutdown returns an error if `quorate shutdown` may have stopped guests. The exporter gets that fact only from a pager, not
+// from the user's own Prometheus.
+func (n LocalNode) checkNoShutdown(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, localFileLimit)
+	defer cancel()
+
+	unfinished, err := shutdown.IsUnfinished(ctx, n.Shell)
+	if err != nil {
+		return fmt.Errorf("read the state of `quorate shutdown`: %w", err)
+	}
+	if unfinished {
+		return errors.New("`quorate shutdown`, or the start after it, is not complete")
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
@@ -25,6 +26,7 @@ type localExporter struct {
 	body        string // instead of answer
 	curlCode    int
 	undelivered string
+	shutdown    string // text of shutdown.MetricsFile; "" if it is missing
 	request     []string
 }
 
@@ -51,6 +53,10 @@ func (e *localExporter) Run(_ context.Context, c nodes.Command) (nodes.Output, e
 		return nodes.Output{Stdout: string(text)}, err
 	case strings.Contains(c.String(), pager.UndeliveredFile):
 		return nodes.Output{Stdout: e.undelivered}, nil
+	case strings.Contains(c.String(), shutdown.MetricsFile) && e.shutdown != "":
+		return nodes.Output{Stdout: e.shutdown}, nil
+	case strings.Contains(c.String(), shutdown.MetricsFile):
+		return nodes.Output{}, &nodes.CommandError{Code: 1, Stderr: "cat: " + shutdown.MetricsFile + ": No such file or directory\n"}
 	}
 	return nodes.Output{}, &nodes.CommandError{Code: 1}
 }
@@ -76,6 +82,7 @@ func TestTheExporterGivesNoAllClearInDoubt(t *testing.T) {
 		{"it has a gap", func(e *localExporter) { e.answer.Gaps = []string{"it has just started"} }, "can miss a problem: it has just started"},
 		{"a value is unknown", func(e *localExporter) { e.answer.Problems = []nodestatus.Problem{unknown} }, "unknown to the exporter: Ceph"},
 		{"its forecast is unknown", func(e *localExporter) { e.answer.Risks = []cluster.Problem{{Code: cluster.FailoverUnknown}} }, "cannot confirm"},
+		{"it misses a shutdown", func(e *localExporter) { e.shutdown = `quorate_shutdown_timestamp_seconds{state="off",missing=""} 1` }, "is not complete"},
 	} {
 		e := newLocalExporter()
 		tt.fault(e)
@@ -113,6 +120,7 @@ func TestAProblemOfTheExporterIsShownWithItsGaps(t *testing.T) {
 func TestTheExporterIsAskedWithItsLoginAndTheAcceptedChecks(t *testing.T) {
 	e := newLocalExporter()
 	e.process += " " + secure.Flag
+	e.shutdown = `quorate_shutdown_timestamp_seconds{state="back",missing=""} 1`
 
 	r, err := e.read(t, "OSDMAP_FLAGS", "a&b")
 	if err != nil || !r.OK() {
