@@ -79,6 +79,17 @@ var (
 // have the DefaultNames. It can name no job, the default NodeJob, or all default jobs. Any other job stays as it is.
 func (n Names) Query(query string) string { return n.query(query, `"`) }
 
+// WithoutOtherExporters returns a query that reads the CompatibleMetrics only from the jobs of the DefaultNames. Unlike Query, it
+// leaves the other metrics as they are, because a pager has some of them in a job of its own.
+func WithoutOtherExporters(query string) string {
+	return queryToken.ReplaceAllStringFunc(query, func(token string) string {
+		if name, _, _ := strings.Cut(token, "{"); !compatibleMetric.MatchString(name) {
+			return token
+		}
+		return DefaultNames().Query(token)
+	})
+}
+
 // Template is Query for each string in a template of Prometheus. A single word is the value of a label, unless its action has a query.
 func (n Names) Template(text string) string {
 	return templateAction.ReplaceAllStringFunc(text, func(action string) string {

@@ -65,8 +65,11 @@ type renamingAPI struct {
 
 func (r renamingAPI) rename(ctx context.Context, query string) (string, error) {
 	names, err := r.names.get(ctx, r.API)
-	if err != nil || names.IsDefault() {
+	if err != nil {
 		return query, err
+	}
+	if names.IsDefault() {
+		return rulegen.WithoutOtherExporters(query), nil
 	}
 	return names.Query(query), nil
 }
