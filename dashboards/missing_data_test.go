@@ -56,3 +56,51 @@ func TestPastProblemsDependOnTimeAndNotOnSamples(t *testing.T) {
 	}
 	promtool(t, inputs, tests)
 }
+
+func TestAProblemWithoutCurrentDataIsMarked(t *testing.T) {
+	inputs := []input{
+		{`up{cluster="a",job="proxmox",instance="pve1:9921"}`, "1+0x10"},
+		{`up{cluster="a",job="proxmox",instance="pve2:9921"}`, "0+0x10"},
+		{`quorate:instance_node{cluster="a",instance="pve1:9921",node="pve1"}`, "1+0x10"},
+		{`quorate:instance_node{cluster="a",instance="pve2:9921",node="pve2"}`, "1+0x10"},
+		{`quorate:node_up{cluster="a",node="pve2"}`, "0+0x10"},
+		{`quorate:cluster_quorate{cluster="a"}`, "1+0x10"},
+		{`quorate_source_up{cluster="a",job="proxmox",instance="pve1:9921",source="ceph_mgr"}`, "0+0x10"},
+		{`quorate:cluster_quorate{cluster="b"}`, "0+0x10"},
+		{`quorate_source_up{cluster="b",job="proxmox",instance="pve1:9921",source="ceph_mgr"}`, "1+0x10"},
+	}
+	want := map[string][]sample{}
+	for _, p := range []struct {
+		cluster, alert, subject, node string
+		marked                        float64
+	}{
+		{"a", "DiskHot", "hardware", "pve1", 0},
+		{"a", "DiskHot", "hardware", "pve2", 1},
+		{"a", "CephOSDDown", "ceph", "pve1", 1},
+		{"a", "CephNoActiveMgr", "ceph", "", 0},
+		{"a", "BackupFailed", "backups", "pve1", 0},
+		{"a", "BackupFailed", "backups", "pve2", 1},
+		{"a", "HAServiceError", "ha", "pve1", 0},
+		{"a", "NodeDown", "quorum", "pve2", 0},
+		{"b", "CephPGsInactive", "ceph", "", 0},
+		{"b", "HAServiceError", "ha", "pve1", 1},
+		{"b", "ClusterQuorumLost", "quorum", "", 0},
+	} {
+		labels := fmt.Sprintf(`alertname=%q`, p.alert)
+		if p.node != "" {
+			labels += fmt.Sprintf(`,node=%q`, p.node)
+		}
+		inputs = append(inputs,
+			input{fmt.Sprintf(`quorate:problem{cluster=%q,%s}`, p.cluster, labels), "100+0x10"},
+			input{fmt.Sprintf(`quorate:alert:since{cluster=%q,subject=%q,%s}`, p.cluster, p.subject, labels), "100+0x10"},
+		)
+		want[p.cluster] = append(want[p.cluster], sample{"{" + labels + "}", p.marked})
+	}
+
+	marks := fmt.Sprintf("(%s) < bool %d", outlookExpr(), len(withoutData()))
+	var tests []exprTest
+	for cluster, samples := range want {
+		tests = append(tests, exprTest{Expr: "sum by (alertname, node) (" + of(marks, cluster) + ")", At: at(5), Samples: samples})
+	}
+	promtool(t, inputs, tests)
+}

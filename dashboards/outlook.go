@@ -20,7 +20,7 @@ func outlooks() []outlook {
 		// hosts is the number of hosts with an OSD that is up.
 		hosts = `count by (cluster) (count by (cluster, node) (ceph_daemon:ceph_osd_up:max == 1))`
 	)
-	return []outlook{
+	return append(withoutData(), []outlook{
 		{"NodeDown", `and on (cluster, node) quorate:guest_restart:seconds`, "HA restarts its HA guests", blue},
 		{"NodeDown", `and on (cluster, node) quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}`, "HA tries to restart its HA guests", orange},
 		{"NodeDown|NodeNotBack", "", "no change until the node is back", orange},
@@ -40,6 +40,31 @@ func outlooks() []outlook {
 		{"GuestDown", `and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)`, "see the runbook", grey},
 		{"GuestDown|GuestStillDown|VMStoppedByError|VMPausedAfterMigration", "", "no change until you start it", orange},
 		{".+", "", "see the runbook", grey},
+	}...)
+}
+
+// lastKnownState marks a problem whose alert goes on, although the metrics that showed its fault are missing.
+const lastKnownState = "last known state: the fault may be over"
+
+// withoutData are the outlooks with lastKnownState. The subjects and the times are those of the status page: after the data is back, the
+// rules need a moment to end an alert.
+func withoutData() []outlook {
+	const (
+		missedCeph   = `max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0`
+		missedQuorum = `min_over_time(quorate:cluster_quorate[1m]) == 0`
+		missedNodes  = `(quorate:instance_node and on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 0)`
+		ofOneNode    = `subject=~"hardware|migration|network"`
+	)
+	while := func(alerts, missed string) outlook {
+		return outlook{".+", `and on (cluster, alertname, node) quorate:alert:since{` + alerts + `} and ` + missed, lastKnownState, purple}
+	}
+	return []outlook{
+		// These two alerts report the missing data.
+		while(`subject="ceph", alertname!~"CephMonitorsUnreachable|CephNoActiveMgr"`, `on (cluster) `+missedCeph),
+		while(`subject=~"ha|guests|links"`, `on (cluster) `+missedQuorum),
+		while(ofOneNode, `on (cluster, node) `+missedNodes),
+		while(ofOneNode+`, node=""`, `on (cluster) `+missedNodes),
+		while(`subject="backups"`, `on (cluster, node) `+offlineNodes),
 	}
 }
 

@@ -3,6 +3,7 @@ package chaos
 // outlookForms are the words of the dashboard's columns about what happens next. Their nodes and guests are those of their row.
 func outlookForms() []form {
 	return []form{
+		says(`last known state: the fault may be over`, dataWasMissing),
 		says(`HA restarts its HA guests`, haWorks),
 		says(`no change until the node is back`, withHAGuestsOfNodes(staysOff)),
 		says(`no change until more nodes are back`, lacks(hasQuorum)),
