@@ -21,11 +21,11 @@ func reportEntries() []Entry {
 	}
 }
 
-// WaitHealthy waits until `quorate status` reports a healthy cluster.
+// WaitHealthy waits until `quorate status` reports a healthy cluster. It asks each node, because the next command needs their API and SSH.
 func (d *Demo) WaitHealthy(t *testing.T) {
 	t.Helper()
 	Eventually(t, func() error {
-		return Lacks(d.Quorate(t, "status").Stdout, "Cluster quorate-lab: healthy", "survives the loss of any one node")
+		return Lacks(d.Quorate(t, "status", "--direct").Stdout, "Cluster quorate-lab: healthy", "survives the loss of any one node")
 	})
 }
 
@@ -48,6 +48,7 @@ func checkStatus(t *testing.T, d *Demo) {
 	})
 	d.Tool(t, "heal").Want(t, 0)
 	d.WaitHealthy(t)
+	d.waitStatusOn(t, 1, "Cluster quorate-lab: healthy", "survives the loss of any one node")
 }
 
 func checkWhatIf(t *testing.T, d *Demo) {
