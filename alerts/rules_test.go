@@ -71,6 +71,9 @@ func TestRulesAreLabelledAndAnnotated(t *testing.T) {
 // A number that nobody derived is one that nobody dares to change.
 func TestRulesSayWhereForComesFrom(t *testing.T) {
 	for _, name := range filesNamed(t, "source/*.yaml") {
+		if name == "source/pager-ends.yaml" { // it has texts, and no rule
+			continue
+		}
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

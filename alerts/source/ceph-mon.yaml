@@ -44,7 +44,7 @@ groups:
           Nodes with OSDs that do not answer: $nodes(.).
           If one of them is down, all guests with disks in Ceph hang.
           {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph's own dashboard are old.
-          {{- end }}$storage_guests()
+          {{- end }}
 
       # 1 if the exporter of a node reaches the monitors.
       - record: quorate:ceph_reached

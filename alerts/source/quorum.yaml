@@ -337,22 +337,20 @@ groups:
       - record: quorate:node_reset
         expr: group by (cluster, node) (quorate_node_not_joined == 1) unless quorate:node_up == 1
 
-      # Exists for a node with HA guests that has been outside of the cluster for longer than a restart of corosync takes. If it still
-      # runs, its watchdog resets it 60 s after the loss.
-      - record: quorate:node_awaits_reset
-        expr: |
-          max by (cluster, node) (quorate_node_absent_timestamp_seconds) < time() - 20
-          and on (cluster, node) quorate:guest_of_absent_node{outcome!~"no-ha|disarmed"}
-
       # 1 for a node that was lost with running guests, and shows no sign of life, was reset or is about to be. If its exporter has
-      # reported the loss of the cluster, it must miss two scrapes: it can be restarting.
+      # reported the loss of the cluster, it must miss two scrapes: it can be restarting. A node with HA guests is about to be reset after
+      # 30 s outside of the cluster. That is longer than a restart of corosync, and than the last scrape counts as a sign of life.
       - record: quorate:node_lost_with_guests
         expr: |
           quorate:node_absent == 0
           or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
-            unless on (cluster, node) (quorate:node_reset or quorate:node_awaits_reset)
+            unless on (cluster, node) (
+              quorate:node_reset
+              or max by (cluster, node) (quorate_node_absent_timestamp_seconds) < time() - 30
+              and on (cluster, node) quorate:guest_of_absent_node{outcome!~"no-ha|disarmed"}
+            )
           )
           unless (quorate:node_left or $last_known(quorate:node_lost_without_quorum, 1d) == 1)
 
@@ -565,7 +563,8 @@ groups:
           {{ define "guests" }}$guests(sortByLabel "id" .).{{ end }}
           {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}}
-          The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}.
+          {{- $runs := printf "quorate:node_alive{%s} == 1" $of | query -}}
+          The cluster lost contact with {{ $labels.node }}{{ if not $runs }}, and it does not answer Prometheus{{ end }}.
           {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }}
           {{- with printf $lost $of "starts" | query }}{{ if printf "quorate:ha_master{%s}" $of | query }} Another node becomes HA master.{{ end }}
           About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
@@ -573,7 +572,8 @@ groups:
           {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }}
           {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }}
           {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
-          {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }}
+          {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}
+          {{- if $runs }} if the watchdog resets {{ $labels.node }}{{ else }}, unless {{ $labels.node }} still runs{{ end }}{{ end }}: {{ template "guests" . }}{{ end }}
           {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy
           until the node is back.{{ end }}$storage_guests()
 

@@ -124,7 +124,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: quorum, cluster: east, node: pve2, guests: 'off'}
             exp_annotations:
-              summary: 'Node pve2 is down (east)'
+              summary: 'Node pve2 does not answer (east)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 

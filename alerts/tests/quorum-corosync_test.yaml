@@ -284,7 +284,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
     promql_expr_test:
@@ -337,7 +337,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
     promql_expr_test:
@@ -394,7 +394,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
     promql_expr_test:

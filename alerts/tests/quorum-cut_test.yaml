@@ -70,6 +70,6 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'No quorum on pve1: cut off from pve2, pve3 (a)'
+              summary: 'No quorum on pve1: no answer from pve2, pve3 (a)'
               description: 'Nodes that do not answer: pve2, pve3. You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md

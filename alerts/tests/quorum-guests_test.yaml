@@ -37,7 +37,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is down (a)'
+              summary: 'Node pve2 does not answer (a)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail). Ceph has no place for a third copy until the node is back.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -63,7 +63,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is down (a)'
+              summary: 'Node pve2 does not answer (a)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. Another node becomes HA master. About 3 minutes after the loss, HA restarts 1 guest: vm:101 (web).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -89,7 +89,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is down (a)'
+              summary: 'Node pve2 does not answer (a)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. HA is disarmed, and does not restart 1 guest: vm:101 (web).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -117,7 +117,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is down (a)'
+              summary: 'Node pve2 does not answer (a)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 2 guests without HA stay off, unless pve2 still runs: ct:103 (ci), vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -178,7 +178,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is down (a)'
+              summary: 'Node pve2 does not answer (a)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -204,7 +204,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is down (a)'
+              summary: 'Node pve2 does not answer (a)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 

@@ -29,7 +29,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
       - eval_time: 19m
@@ -37,7 +37,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 

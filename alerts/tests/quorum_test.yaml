@@ -885,7 +885,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - {eval_time: 20m, alertname: NodeNotBack}
@@ -1031,12 +1031,12 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve4, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve4 is down (a)'
+              summary: 'Node pve4 does not answer (a)'
               description: 'The cluster lost contact with pve4 more than 2 minutes ago. Guests that HA has not moved are off, unless pve4 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
           - exp_labels: {cluster: a, node: pve5, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve5 is down (a)'
+              summary: 'Node pve5 does not answer (a)'
               description: 'The cluster lost contact with pve5 more than 2 minutes ago. Guests that HA has not moved are off, unless pve5 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - eval_time: 16m30s
@@ -1065,7 +1065,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down'
+              summary: 'Node pve3 does not answer'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
 
@@ -1363,7 +1363,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - {eval_time: 3m30s, alertname: ClusterQuorumLost}
@@ -1492,7 +1492,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
 
@@ -1683,7 +1683,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
+              summary: 'Node pve3 does not answer (a)'
               description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
   - name: the Ceph daemons of a node that is back have two minutes to start
