@@ -26,9 +26,13 @@ func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) 
 	return lines
 }
 
-// GuestsWithoutStorage returns the guests that run on Reader, and have disks on a storage that does not work.
+// GuestsWithoutStorage returns the guests that run on Reader, and have disks on a storage that does not work. Silent monitors
+// do not show that: a running guest needs only the OSDs.
 func (s State) GuestsWithoutStorage() (all []pve.Guest) {
 	critical, networks := s.criticalStorages(), s.cephNetworkProblems()
+	if s.Ceph != nil && s.Ceph.Silent {
+		critical = slices.DeleteFunc(critical, func(c StorageCondition) bool { return c.inCeph() })
+	}
 	if len(critical) == 0 && len(networks) == 0 {
 		return nil
 	}
@@ -48,7 +52,9 @@ const resetTime = 70 * time.Second
 // GuestsBeforeReset returns the guests that run on a node whose watchdog is about to reset it, because it has no quorum.
 func (s State) GuestsBeforeReset(node string) []pve.Guest {
 	agent, _ := find(s.Agents, func(l pve.HALRM) bool { return l.Node == node })
-	isArmed := agent.State != "" && agent.State.MayHaveWatchdog() && s.At.Sub(agent.Updated) < resetTime
+	// An agent in maintenance closes its watchdog when its last HA guest has left, and keeps its state.
+	isCertain := agent.State != "" && agent.State != pve.LRMInMaintenance
+	isArmed := isCertain && agent.State.MayHaveWatchdog() && s.At.Sub(agent.Updated) < resetTime
 	if !isArmed || !s.isKnownWithoutQuorum(node) {
 		return nil
 	}

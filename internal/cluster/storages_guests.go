@@ -93,7 +93,13 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 	return Condition{}, false
 }
 
-// onlyReaderMayLackCeph reports whether the network of Reader explains that Ceph does not answer. Other nodes can still reach it then.
+// onlyReaderMayLackCeph reports whether a fault of Reader explains that Ceph does not answer. Other nodes can still reach it then.
 func (s State) onlyReaderMayLackCeph() bool {
-	return s.Ceph != nil && s.Ceph.Silent && s.networkCauseOn(s.Reader, true).Code == CephNetworkDown
+	if s.Ceph == nil || !s.Ceph.Silent {
+		return false
+	}
+
+	isCutOff := func(a Alert) bool { return a.Code == CephNodeCutOff && a.Node == s.Reader }
+	hasAlert := s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, isCutOff)
+	return hasAlert || s.networkCauseOn(s.Reader, true).Code == CephNetworkDown
 }

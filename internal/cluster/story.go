@@ -27,18 +27,25 @@ func (s State) Story(about Alert) Story {
 
 	var story Story
 	var told []Problem
+	var known []Problem // the reader has them in the title, or has silenced them
 	for _, p := range problems {
 		isOwn := about.Code != "" && p.reports(about)
 		isTitle := isOwn && p.onlyAlert
+		if isTitle || p.Silenced && p.stopsGuests() {
+			known = append(known, p)
+		}
 		if isTitle || !p.belongsInMessage() {
 			continue
 		}
 		told = append(told, p)
 		story.Explains = story.Explains || isOwn && p.Code == about.Code
 	}
+	if about.Code == ClusterQuorumLost { // only its description has the ports of the nodes that this one does not reach
+		story.Explains = false
+	}
 
 	story.Lines = problemLines(told)
-	for _, l := range AffectedGuests(told, s.GuestConditions(problems)) {
+	for _, l := range AffectedGuests(append(known, told...), s.GuestConditions(problems)) {
 		story.Lines = append(story.Lines, "Affected ("+l.Name+"): "+l.Text)
 	}
 	return story
@@ -85,6 +92,7 @@ func problemLines(all []Problem) (lines []string) {
 		}
 	}
 
+	causes := map[Cause]bool{} // that have a line
 	for _, p := range all {
 		if p.Guests == nil {
 			withoutGuests--
@@ -92,11 +100,12 @@ func problemLines(all []Problem) (lines []string) {
 		if len(lines) == storyLines || p.Guests == nil && withoutGuests < 0 {
 			continue
 		}
-		if p.IsEffect() {
+		if p.IsEffect() && causes[p.Cause] {
 			lines = append(lines, "- "+p.Sentence())
 		} else {
 			lines = append(lines, p.Sentence())
 		}
+		causes[p.asCause()] = true
 	}
 
 	if more := len(all) - len(lines); more > 0 {

@@ -52,6 +52,7 @@ func TestStory(t *testing.T) {
 	quorum := Alert{Code: ClusterQuorumLost, Severity: Critical}
 	oldBackup := Alert{Code: "GuestBackupOld", Severity: Warning, Guest: Guest{ID: "vm:100"}, Summary: "old backup", Firing: true}
 	hot := Alert{Code: "TemperatureCritical", Severity: Critical, Node: "pve2", Summary: "pve2 is too hot", Firing: true}
+	stopped := Alert{Code: GuestDown, Severity: Critical, Guest: Guest{ID: "vm:100"}, Summary: "it does not run", Firing: true}
 	silenced := hot
 	silenced.Silenced = true
 
@@ -76,16 +77,17 @@ osd.1 on pve2 is down
 32 of 32 placement groups have too few copies; Ceph has no place for a second copy until OSDs are back
 the cluster does not survive the loss of pve1 or pve2
 Affected (storage rbd: I/O is blocked): 1 guest: vm:100 (web)`},
-		{"a loss of quorum names the guests that the watchdog ends", func(s *State) { loseQuorum(s, 20*time.Second) }, quorum, true, noQuorum + `
+		{"a loss of quorum names the guests that the watchdog ends", func(s *State) { loseQuorum(s, 20*time.Second) }, quorum, false, noQuorum + `
 - pve1 resets itself unless quorum returns, which stops 1 guest: vm:100 (web)` + notReached},
-		{"no reset is announced when its time is over", func(s *State) { loseQuorum(s, 2*time.Minute) }, quorum, true, noQuorum + notReached},
+		{"no reset is announced when its time is over", func(s *State) { loseQuorum(s, 2*time.Minute) }, quorum, false, noQuorum + notReached},
 		{"a warning has only its effects", func(s *State) {
 			stopOSD(s, 1)
 			s.Pager = &Pager{Alerts: []Alert{hot}}
 		}, Alert{Code: CephOSDDown, Severity: Warning, Node: "pve2", Daemon: "osd.1"}, false, `
-- 32 of 32 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back`},
+32 of 32 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back`},
 		{"an alert that the state does not show keeps its description", func(s *State) { s.Pager = &Pager{Alerts: []Alert{hot}} }, hot, false, ""},
-		{"so does one whose fault is over", func(*State) {}, nodeDown, false, ""},
+		{"and its guest is not listed again", func(s *State) { s.Pager = &Pager{Alerts: []Alert{stopped}} }, stopped, false, ""},
+		{"an alert keeps its description if its fault is over", func(*State) {}, nodeDown, false, ""},
 		{"an end has other critical alerts, but no old backup", func(s *State) { s.Pager = &Pager{Alerts: []Alert{oldBackup, hot}} }, Alert{}, false, `
 pve2 is too hot`},
 		{"and none that is silenced", func(s *State) { s.Pager = &Pager{Alerts: []Alert{silenced}} }, Alert{}, false, ""},
@@ -115,6 +117,13 @@ func TestALongStoryKeepsTheProblemsWithGuests(t *testing.T) {
 	}
 }
 
+func TestAnEffectWithoutItsCauseHasNoDash(t *testing.T) {
+	all := []Problem{{Code: CephOSDDown, Text: "osd.1 is down"}, {Text: "osd.2 is down", Cause: nodeDown("pve3")}}
+	if d := cmp.Diff([]string{"osd.1 is down", "osd.2 is down"}, problemLines(all)); d != "" {
+		t.Error(d)
+	}
+}
+
 func TestGuestsWithoutStorageAreOnlyThoseOfTheReader(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -128,7 +137,7 @@ func TestGuestsWithoutStorageAreOnlyThoseOfTheReader(t *testing.T) {
 			s.Absences = []Absence{{Node: "pve3", Since: s.At.Add(-10 * time.Second)}}
 			s.Ceph = &Ceph{Silent: true}
 		}, "[]"},
-		{"the monitors stay silent", func(s *State) { s.Ceph = &Ceph{Silent: true} }, "[vm:100 (web)]"},
+		{"the monitors stay silent", func(s *State) { s.Ceph = &Ceph{Silent: true} }, "[]"},
 	} {
 		s := inCeph()
 		tt.do(&s)
@@ -150,6 +159,10 @@ func TestOnlyANodeThatIsKnownToLackQuorumResetsItself(t *testing.T) {
 		{"no node that answers has quorum", func(s *State) {
 			s.Pager = &Pager{Alerts: []Alert{outage}, Sight: Sight{Answering: []string{"pve3"}}}
 		}, "[vm:104 (db)]"},
+		{"its HA agent was in maintenance", func(s *State) {
+			s.Nodes[2].Online = true
+			s.Agents[1].State = pve.LRMInMaintenance
+		}, "[]"},
 		{"its HA agent was idle", func(s *State) {
 			s.Nodes[2].Online = true
 			s.Agents[1].State = pve.LRMIdle

@@ -29,7 +29,11 @@ const (
 		quorate:guest_off{cluster=%[1]q}
 		or on (id) (` + guestsThatWereOff + ` unless on (id) (0 < pve_uptime_seconds{cluster=%[1]q} < %[3]d))
 	)`
-	guestsWithoutStorage = `group by (id, name) (max_over_time(quorate_guest_affected_info{cluster=%[1]q, effect="storage"}[%[3]ds]))`
+	// The story has those that still lack their storage.
+	guestsWithoutStorage = `group by (id, name) (
+		max_over_time(quorate_guest_affected_info{cluster=%[1]q, effect="storage"}[%[3]ds])
+		unless on (id) quorate_guest_affected_info{cluster=%[1]q, effect="storage"}
+	)`
 )
 
 // readAftermath returns the lines about the nodes and guests for a message whose title is the end of a critical alert.

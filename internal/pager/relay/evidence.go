@@ -128,7 +128,7 @@ const (
 	endNodeRemoved       // from the cluster
 	endNodeUnknown       // the alert about a lost node has ended, but the node is not known to be online
 	endUnknown           // the alert has expired because Prometheus did not repeat it, or its series are missing
-	endWithoutRepair     // its subject was removed or is no longer needed, such as a guest that was stopped on purpose
+	endWithoutRepair     // its subject is not seen to work, such as a guest that was deleted, or stopped on purpose
 	endNotOver           // Prometheus has it again
 )
 

@@ -53,19 +53,33 @@ func inUnits(text string) int {
 }
 
 // fit shortens a text until its size is at most limit. It cuts the longest lines first, so that a long description does not
-// displace the first step and the other alerts below it.
+// displace the first step and the other alerts below it. Then it removes the lines before the first step.
 func fit(text string, limit int, size func(string) int) string {
+	lines := strings.Split(text, "\n")
 	for width := limit; size(text) > limit && width >= minCutLine; width = width * 9 / 10 {
-		lines := strings.Split(text, "\n")
 		for i, line := range lines {
-			lines[i] = plaintext.Cut(line, width)
+			if !isAdvice(line) {
+				lines[i] = plaintext.Cut(line, width)
+			}
 		}
 		text = strings.Join(lines, "\n")
 	}
+
+	const keptAtStart = 2 // the title and the time
+	advice := slices.IndexFunc(lines, isAdvice)
+	for kept := advice - 1; size(text) > limit && kept >= keptAtStart; kept-- {
+		text = strings.Join(slices.Concat(lines[:kept], []string{"…"}, lines[advice:]), "\n")
+	}
+
 	for length := limit; size(text) > limit; length = length * 19 / 20 {
 		text = plaintext.Cut(text, max(length, 1))
 	}
 	return text
+}
+
+// isAdvice returns whether a line would mislead or be useless without its end.
+func isAdvice(line string) bool {
+	return strings.HasPrefix(line, "First step: ") || strings.HasPrefix(line, "Runbook: ")
 }
 
 // fitEscaped returns a text with escapes that has at most limit UTF-16 units. It never cuts an escape.

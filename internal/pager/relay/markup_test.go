@@ -154,3 +154,13 @@ func TestServicesOfTheLibraryGetTextThatTheyAccept(t *testing.T) {
 		}
 	}
 }
+
+func TestAShortenedMessageKeepsItsWholeAdvice(t *testing.T) {
+	advice := "\nFirst step: " + strings.Repeat("Look. ", 25) + "Do not reset it.\nRunbook: http://192.0.2.11:9921/runbooks/NodeDown"
+	for problems := range 17 {
+		text := "Since 03:15.\n\nWhat is wrong:\n" + strings.Repeat(strings.Repeat("x", 150)+"\n", problems) + advice
+		if got := fit(text, 1024, inUnits); inUnits(got) > 1024 || !strings.HasSuffix(got, advice) {
+			t.Fatalf("with %d problems:\n%s", problems, got)
+		}
+	}
+}

@@ -26,8 +26,9 @@ type Message struct {
 	// Truncated is the number of further alerts of the group, which Alertmanager has left out.
 	Truncated int `json:"truncatedAlerts,omitempty"`
 
-	story     cluster.Story // zero if no exporter has answered
-	aftermath []string      // of an end
+	story      cluster.Story
+	lacksStory bool     // it needs one, but no exporter has answered
+	aftermath  []string // of an end
 }
 
 type Alert struct {
@@ -159,6 +160,9 @@ func (m Message) Text(now time.Time) (title, body string) {
 			line("%s", plaintext.Line(text))
 		}
 		tell("\nStill wrong:")
+		if m.lacksStory {
+			line("The pager could not read whether other problems remain: run `quorate status`.")
+		}
 		if len(ended) > 1 {
 			title += fmt.Sprintf(" (and %d more)", len(ended)-1)
 		}
@@ -209,7 +213,7 @@ func (a Alert) solved() string {
 	case endUnknown:
 		return "Prometheus no longer reports this, and it may not be solved: " + a.summary()
 	case endWithoutRepair:
-		return "this alert no longer applies: " + a.summary()
+		return "the alert has ended, but no repair was seen: " + a.summary()
 	case endNodeRemoved:
 		text = "node " + a.Labels["node"] + " was removed from the cluster"
 	case endNodeUnknown:

@@ -16,20 +16,26 @@ import (
 // storyTimeout is the time for which a message waits for an exporter. After it, the message has the description of its alert.
 const storyTimeout = 2 * time.Second
 
-// readStory returns what an exporter says about the alert in the title of a message. It is zero if none answers in time.
-func (r *Relay) readStory(ctx context.Context, m Message) cluster.Story {
+// withStory adds what an exporter says to a message. The message is sent also if none answers in time.
+func (r *Relay) withStory(ctx context.Context, m Message) Message {
+	var err error
+	if m.story, err = r.readStory(ctx, m); err != nil {
+		r.Log.Warn("the message has only the text of its alert", "err", err)
+		m.lacksStory = true
+	}
+	return m
+}
+
+// readStory returns what an exporter says about the alert in the title of a message. It is zero if the message needs none.
+func (r *Relay) readStory(ctx context.Context, m Message) (cluster.Story, error) {
 	labels, needsStory := m.storyLabels()
 	if !needsStory || r.Exporters == nil || r.Prometheus == "" {
-		return cluster.Story{}
+		return cluster.Story{}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, storyTimeout)
 	defer cancel()
 
-	story, err := r.askBestExporter(ctx, labels)
-	if err != nil {
-		r.Log.Warn("the message has only the text of its alert", "err", err)
-	}
-	return story
+	return r.askBestExporter(ctx, labels)
 }
 
 // storyLabels returns the labels of the alert in the title, or none for the end of a critical alert.

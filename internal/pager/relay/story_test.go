@@ -92,6 +92,8 @@ func TestAMessageHasTheStoryOfTheBestExporter(t *testing.T) {
 			"Description.\n\nEffects:\npve1.invalid about CephOSDDownpve3\n- an effect\n\nFirst step: Look."},
 		{"the end of a critical alert", storyLab{exporter: tells(false)}, "resolved", "CephIOPaused", "critical",
 			"\nStill wrong:\npve1.invalid about\n- an effect"},
+		{"an end without it is no all-clear", storyLab{exporter: old}, "resolved", "CephIOPaused", "critical",
+			"The pager could not read whether other problems remain: run `quorate status`."},
 		{"the end of a warning has none", storyLab{exporter: tells(false)}, "resolved", "CephOSDDown", "warning", ""},
 		{"a test has none", storyLab{exporter: tells(true)}, "firing", "PagerTest", "critical", alone},
 		{"the exporter is of an earlier version", storyLab{exporter: old}, "firing", "NodeDown", "critical", alone},
@@ -148,7 +150,7 @@ func TestTheRelayLogsInToAnExporterAsPrometheusDoes(t *testing.T) {
 func TestAnEndClaimsARepairOnlyWithItsProof(t *testing.T) {
 	for proof, want := range map[string]string{
 		samples("", 1): "Solved: guest vm:201 (wiki) runs again",
-		"[]":           "Ended: this alert no longer applies: Guest vm:201 (wiki) does not run",
+		"[]":           "Ended: the alert has ended, but no repair was seen: Guest vm:201 (wiki) does not run",
 		"":             "Ended: Prometheus no longer reports this, and it may not be solved: Guest vm:201 (wiki) does not run",
 	} {
 		l := newEndLab(t)
