@@ -18,6 +18,7 @@ func guestForms() []form {
 		says(`The state of these guests is unknown: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
 		says(`Guests that may be off: {G}`, guestsMayBeOff, guestsShouldRun),
 		says(`{X} guests? without HA (stays? off, unless {N} still runs|(is|are) probably off)`+list, maybeLost(false)...),
+		says(`{X} guests? without HA stays? off if the watchdog resets {N}`+list, countsGuests, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} guests? without HA may have been off before the loss`+list, countsGuests, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} guests? without HA stopped during or shortly before the shutdown`+list, countsGuests, guestsAreOff, guestsAreOfLostNodes, underHA(false)),
 		says(`{G} is being migrated from {N} to {N}, which is offline`, lastNodeIsOutside),

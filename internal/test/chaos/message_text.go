@@ -13,7 +13,7 @@ var (
 	frame     = regexp.MustCompile(`^(CRITICAL |- )?(Earlier alert: |Solved: |Ended: |Partly solved: )?(` + clusterName + `: )?`)
 	afterward = regexp.MustCompile(`( \(` + clusterName + `\))?( \(and \d+ more\))?$`)
 	// beforeQuote matches the words before the summary in an end that is no repair.
-	beforeQuote = regexp.MustCompile(`^.*(may not be solved|no longer applies): `)
+	beforeQuote = regexp.MustCompile(`^.*(may not be solved|no repair was seen): `)
 )
 
 // checkText compares the sentences of a message with the truth.
@@ -26,7 +26,9 @@ func (r *reader) checkText(m message) {
 			continue
 		}
 		if inStory { // each line is one problem of the verdict
-			(&sentence{reporter: s.reporter, in: s.in}).check(strings.TrimPrefix(line, "- "))
+			teller := s.reporter
+			teller.node = r.monitor.storyTeller
+			(&sentence{reporter: teller, in: s.in}).checkProblem(strings.TrimPrefix(line, "- "))
 			continue
 		}
 

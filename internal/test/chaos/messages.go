@@ -69,7 +69,7 @@ func solvedLine(a relay.Alert) string {
 
 // listsOtherEnd returns whether a text has the end of an alert that is no repair.
 func listsOtherEnd(text string, a relay.Alert) bool {
-	if strings.Contains(text, "no longer applies: "+a.Annotations["summary"]) {
+	if strings.Contains(text, "no repair was seen: "+a.Annotations["summary"]) {
 		return true
 	}
 	node := "node " + a.Labels["node"]

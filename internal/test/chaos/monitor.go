@@ -31,6 +31,7 @@ type monitor struct {
 	relayDisk    relayDisk
 	exported     []collector.PagerMessage // about single alerts, in the last step
 	hook         relay.Message            // that the relay is working on
+	storyTeller  *node                    // whose exporter has answered the relay last
 
 	gaps       []span        // in which Prometheus did not run, or whose data it has lost
 	relayOffAt time.Duration // the last time

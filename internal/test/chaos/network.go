@@ -77,6 +77,7 @@ func (n network) askExporter(req *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
+		n.storyTeller = to
 		return answer.Result(), nil
 	}
 	return nil, errNoAnswer

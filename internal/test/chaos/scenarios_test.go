@@ -91,7 +91,7 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 		{
 			name: "a node dies during a loss of quorum", shape: plain, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "power-loss"}),
-			want:   "pve1 is not reached, and 3 guests there may be off: ct:100 (srv-aa)",
+			want:   "The state of these guests is unknown: ct:100 (srv-aa)",
 		},
 		{
 			name: "all nodes die during a loss of quorum", shape: watchedFromOutside, first: atBoot,

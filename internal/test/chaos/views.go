@@ -212,13 +212,18 @@ func (s viewer) checkPage(ctx context.Context) error {
 // checkProblem compares the sentences about one problem with the truth.
 func (s viewer) checkProblem(text string, guests ...*guest) {
 	about := &sentence{reporter: s.reporter, in: s.truth.last(viewLag + s.slack()), guests: guests}
+	about.checkProblem(text)
+}
+
+// checkProblem is check for a problem of the verdict, which can be about the past.
+func (s *sentence) checkProblem(text string) {
 	if before, after, isOld := strings.Cut(text, "last known state: "); isOld {
-		about.text = text
-		dataWasMissing(about)
-		about.in.from = 0
+		s.text = text
+		dataWasMissing(s)
+		s.in.from = 0
 		text = before + after
 	}
-	about.check(text)
+	s.check(text)
 }
 
 // dataWasMissing asserts that something has lately kept a pager from reading the whole cluster.

@@ -99,12 +99,16 @@ type draft struct {
 	end                   string // the title of its end; "" for its start
 }
 
-func (d draft) send(s *sequence) {
-	a := relay.Alert{
+func (d draft) firing() relay.Alert {
+	return relay.Alert{
 		Status:      "firing",
 		Labels:      map[string]string{"alertname": d.alert, "node": d.node, "severity": d.severity},
 		Annotations: map[string]string{"summary": d.summary},
 	}
+}
+
+func (d draft) send(s *sequence) {
+	a := d.firing()
 	text := d.summary + "\n" + d.description
 	if d.end != "" {
 		a.Status = "resolved"
@@ -124,6 +128,13 @@ func (d draft) ending(title string) draft {
 	return d
 }
 
+// solved returns the end with the words of the relay.
+func (d draft) solved() draft {
+	a := d.firing()
+	a.Status = "resolved"
+	return d.ending("Solved: " + solvedLine(a))
+}
+
 func (d draft) fromPager(i int) draft {
 	d.from = i
 	return d
@@ -136,7 +147,7 @@ func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 	cutOff := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "No quorum on pve1: cut off from pve2, pve3"}
 	cutOff.description = "Guests that may be off: vm:101 (srv-ab), vm:102 (srv-ac)."
 	full := draft{alert: "StorageFull", node: "pve3", severity: "warning", summary: "Storage local of pve3 is full"}
-	fullIsSolved := full.ending("Solved: " + full.summary)
+	fullIsSolved := full.solved()
 	fullIsInDoubt := full.ending("Ended: Prometheus no longer reports this, and it may not be solved: " + full.summary)
 
 	withPagers := threeNodes(0)
@@ -169,8 +180,8 @@ func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 		{"a node is cut off", withPagers, []event{lasting("isolation", 0)}, []draft{cutOff}, nil},
 		{"a node is cut off from dead ones", withPagers, []event{pve3IsOff, lasting("power-loss", 1)}, []draft{cutOff}, []effect{falseCritical}},
 		{
-			"guests continue to run on a dead node", threeNodes(0), []event{pve3IsOff, lasting("cut-off", 1)},
-			[]draft{noQuorum.with("You cannot start, change or migrate guests. Guests that may be off: vm:102 (srv-ac).")},
+			"a guest runs again on a dead node", threeNodes(0), []event{pve3IsOff, lasting("cut-off", 1)},
+			[]draft{noQuorum.with("Guest vm:102 (srv-ac) runs again.")},
 			[]effect{falseAllClear},
 		},
 		{"a false warning", threeNodes(0), nil, []draft{full}, []effect{falseSentence}},

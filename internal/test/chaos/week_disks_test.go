@@ -34,7 +34,7 @@ func TestADeadDiskAndItsOSDAreOneMessage(t *testing.T) {
 		beside func(*week)
 		others []string // a part of each further message
 	}{
-		{"the only OSD of a node, so that Ceph cannot restore the copies", sites.MiniPCs(), func(*week) {}, []string{"CRITICAL Guests hang", "Solved: Guests hang"}},
+		{"the only OSD of a node, so that Ceph cannot restore the copies", sites.MiniPCs(), func(*week) {}, []string{"CRITICAL Guests hang", "Solved: the data in Ceph no longer lacks a spare copy"}},
 		{"one of two OSDs", withTwoOSDs(sites.MiniPCs()), func(*week) {}, nil},
 		{"just after a message about another disk", withTwoOSDs(sites.MiniPCs()), func(k *week) {
 			k.after(dies-9*time.Minute, func() {
@@ -46,7 +46,7 @@ func TestADeadDiskAndItsOSDAreOneMessage(t *testing.T) {
 			other := where(k.ceph.osds, func(o *daemon) bool { return o.node == k.nodes[0] })[1]
 			k.after(dies+15*time.Minute, func() { other.failed = true })
 			k.after(repaired-10*time.Minute, func() { other.failed = false })
-		}, []string{"All OSDs of", "Solved: All OSDs of"}},
+		}, []string{"All OSDs of", "Solved: node pve1 has an OSD that is up again"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			k := playWeek(t, tt.site, outsideWithRelay, repaired+25*time.Minute, func(k *week) error {

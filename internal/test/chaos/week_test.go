@@ -169,8 +169,9 @@ func TestAFailedBackupNamesItsGuestAndEndsWithTheNextOne(t *testing.T) {
 		return k.planBackups()
 	})
 	const title = "A backup on node pve1 failed for ct:101 (pihole) (lab)\n"
+	const end = "Solved: node pve1 no longer reports a failed backup (lab)\n"
 	got := k.sequence.messages
-	if len(got) != 2 || !strings.HasPrefix(got[0].text, title) || !strings.HasPrefix(got[1].text, "Solved: "+title) || got[1].at < again {
+	if len(got) != 2 || !strings.HasPrefix(got[0].text, title) || !strings.HasPrefix(got[1].text, end) || got[1].at < again {
 		t.Errorf("want %q, and its end after the second run; got %v", title, got)
 	}
 }

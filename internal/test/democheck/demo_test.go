@@ -42,8 +42,8 @@ func TestLabTour(t *testing.T) {
 	d.Shell(t, tour[0]).Want(t, 0, "Cluster quorate-lab: healthy", "survives the loss of any one node", "0 firing", "are simulated")
 	lost := time.Now()
 	d.Shell(t, tour[1]).Want(t, 0)
-	const subject = "CRITICAL Node pve3 is down (quorate-lab)"
-	d.Shell(t, tour[2]).Want(t, 0, subject, "HA restarts 1 guest: vm:103 (db1)", "ci-runner", "First step:")
+	const subject = "CRITICAL Node pve3 " // it "is down" only if Ceph has lost it by then
+	d.Shell(t, tour[2]).Want(t, 0, subject, "What is wrong:", "pve3 is offline", "vm:103 (db1); HA ", "ci-runner", "First step:")
 	t.Logf("the message came %.0f s after the loss", time.Since(lost).Seconds())
 	WaitPage(t, pages.Messages, subject, "are simulated")
 	Eventually(t, func() error { // the message can be faster than the next step of the history
