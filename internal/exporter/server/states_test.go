@@ -96,7 +96,7 @@ var clusterStates = []clusterState{
 		alerts:   []string{"CephOSDHostDown"}},
 	{name: "quorum lost", off: []int{2, 3}, ceph: cephState{silent: true}, fault: func(l *stateLab) { l.must(errors.Join(l.fake.SetNodeDown(2, true), l.fake.SetNodeDown(3, true))) },
 		problems: []string{"pve1 has no quorum: " + withoutQuorum + oneMoreVote, ">pve2 is not reached, and 1 guest there may be off: vm:101",
-			">pve3 is not reached", ">Ceph does not answer: too few of its monitors run, or they cannot be reached"},
+			">pve3 is not reached", ">Ceph does not answer: too few of its monitors run, or they cannot be reached; guests with disks in Ceph hang if OSDs are lost too"},
 		tiles:  map[string]string{"Quorum": "LOST", "Can lose a node": "NO", "Ceph": "NO QUORUM"},
 		alerts: []string{"ClusterQuorumLost"}},
 	{name: "an HA guest waits for its fence", off: []int{2}, after: 30 * time.Second, fault: func(l *stateLab) { l.must(l.fake.SetNodeDown(2, true)) },
