@@ -45,8 +45,16 @@ func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	ctx, cancel := context.WithTimeout(ctx, aftermathTimeout)
 	defer cancel()
 
-	first := slices.MinFunc(ended, func(a, b Alert) int { return a.began().Compare(b.began()) })
-	return newEvidence(r).aftermath(ctx, first, first.began())
+	first := slices.MinFunc(ended, func(a, b Alert) int { return a.firstBegan().Compare(b.firstBegan()) })
+	return newEvidence(r).aftermath(ctx, first, first.firstBegan())
+}
+
+// firstBegan is began, or an earlier start of which the receiver has got no end. After a reset, a message can have a later time.
+func (a Alert) firstBegan() time.Time {
+	if !a.firstStart.IsZero() && a.firstStart.Before(a.began()) {
+		return a.firstStart
+	}
+	return a.began()
 }
 
 // aftermath says which guests a fault has hit since its start, and what is not back. The nodes get some minutes to boot after an

@@ -433,13 +433,3 @@ func TestTheEndsOfATruncatedGroupNeedEvidenceToo(t *testing.T) {
 		t.Errorf("the title is %q", got)
 	}
 }
-
-func TestANodeThatWasLostWithItsGuestsGetsNoSecondMessage(t *testing.T) {
-	for lost, isSent := range map[string]bool{"[]": true, samples(`"node":"pve1"`, 1): false} {
-		l := newEndLab(t)
-		l.results["quorate:node_lost_with_guests"] = lost
-		if title := l.send("firing NodeDown pve1"); (title != "") != isSent {
-			t.Errorf("with %s: title %q", lost, title)
-		}
-	}
-}

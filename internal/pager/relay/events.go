@@ -26,7 +26,7 @@ func (a Alert) hasEnd() bool {
 
 // isOldEvent returns whether an alert is the end of an event, or an event that the receiver knows. Alertmanager forgets what it has
 // sent when it restarts, and when Prometheus is off for some minutes. If Prometheus does not answer, a boot is sent again.
-func (e *evidence) isOldEvent(ctx context.Context, t receiver, a Alert, state receiverState) bool {
+func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState) bool {
 	switch {
 	case a.Labels["subject"] != EventSubject:
 		return false
@@ -34,21 +34,8 @@ func (e *evidence) isOldEvent(ctx context.Context, t receiver, a Alert, state re
 		return true
 	case a.Labels["alertname"] == "WatchdogNearlyExpired":
 		return e.lastNearMissIsBefore(ctx, a, state.start)
-	case a.Labels["boot"] == "":
-		return false
-	case !state.start.IsZero():
-		return true
 	}
-	// A pager of an earlier version exports only this record.
-	const record = `present_over_time(quorate_pager_boot_sent_timestamp_seconds{to=%q, node=%q, boot=%q}[%ds])`
-	records, err := e.query(ctx, fmt.Sprintf(record, t.path, a.Labels["node"], a.Labels["boot"], int(bootLasts.Seconds())), e.now)
-	return err == nil && len(records) > 0
-}
-
-// isLeftToFirstPager returns whether a new event waits for the next interval of its group. After a boot, the pagers have different
-// events and intervals, so Alertmanager does not keep their turns apart.
-func (e *evidence) isLeftToFirstPager(ctx context.Context, a Alert) bool {
-	return a.Labels["subject"] == EventSubject && e.now.Sub(a.StartsAt).Abs() < turnOfAllPagers && e.relay.position(ctx) > 0
+	return a.Labels["boot"] != "" && !state.start.IsZero()
 }
 
 // lastNearMissIsBefore takes the place of a label: the alerts about all near misses of a node are equal.

@@ -55,12 +55,3 @@ func TestEachBootIsSentOnceAndWithoutAnEnd(t *testing.T) {
 		t.Error(sent.String())
 	}
 }
-
-func TestANewRelaySendsOnlyBootsWithoutARecord(t *testing.T) {
-	l := newEndLab(t)
-	l.results[`to="0", node="pve1", boot="1"`] = samples("", 1)
-	l.results[`to="1", node="pve1", boot="2"`] = samples("", 1) // Prometheus does not answer the query for this receiver
-	if got := l.sendBoots(endNow(), "firing 1", "firing 2"); got != "boot 2" {
-		t.Errorf("title %q", got)
-	}
-}

@@ -84,7 +84,8 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 	return others, e.lateNote(ctx, others)
 }
 
-// position returns the number of Alertmanagers before this one, or 0 if it is unknown.
+// position returns the number of Alertmanagers that have started before this one, or 0 if it is unknown. The name of an Alertmanager
+// begins with the time of its start.
 func (r *Relay) position(ctx context.Context) (before int) {
 	status, err := r.pager().Status(ctx)
 	if err != nil {

@@ -2,8 +2,6 @@ package relay
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"slices"
 	"time"
 )
@@ -13,8 +11,6 @@ const (
 	groupLasts = 15*time.Minute + 2*RetryInterval
 	// secondLossEvery is the time between two checks for a second loss.
 	secondLossEvery = 5 * time.Second
-	// reminderMissing is longer than the repeat_interval of NodeDown.
-	reminderMissing = 4*time.Hour + 10*time.Minute
 )
 
 func (a Alert) isLossWithGuests() bool {
@@ -60,26 +56,4 @@ func (s *secondLossSender) isDue(ctx context.Context, entry outboxEntry) bool {
 	defer cancel()
 	state, err := newEvidence(s.relay).stateOf(ctx, s.to, a)
 	return err == nil && state.isEnded() && a.StartsAt.Sub(state.end) < groupLasts && s.relay.position(ctx) == 0
-}
-
-// wasSentWithGuests returns whether an alert is NodeDown without guests, and the receiver knows the same loss with its guests. The
-// pagers can differ in which of the two they have.
-func (e *evidence) wasSentWithGuests(ctx context.Context, t receiver, a Alert) bool {
-	if a.Labels["alertname"] != "NodeDown" || a.isLossWithGuests() {
-		return false
-	}
-	withGuests := Alert{Labels: maps.Clone(a.Labels)}
-	withGuests.Labels["guests"] = "off"
-	state, err := e.stateOf(ctx, t, withGuests)
-	switch {
-	case err != nil, e.now.Sub(state.start) > reminderMissing:
-		return false
-	case !state.isOpen() && state.end.Before(a.StartsAt):
-		return false
-	case e.stateOfNode(ctx, a, e.now) == endSolved: // the node has come back while the alert waited
-		return true
-	}
-	const sameLoss = `quorate:node_offline:since{cluster=%q, node=%q} <= %d`
-	same, err := e.query(ctx, fmt.Sprintf(sameLoss, a.Labels["cluster"], a.Labels["node"], state.start.Unix()), e.now)
-	return state.isOpen() && err == nil && len(same) > 0
 }

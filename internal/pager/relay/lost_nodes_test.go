@@ -1,8 +1,6 @@
 package relay
 
 import (
-	"fmt"
-	"maps"
 	"testing"
 	"time"
 )
@@ -37,30 +35,6 @@ func TestASecondLossOfANodeDoesNotWaitForItsWebhook(t *testing.T) {
 		l.webhook(a, "firing")
 		l.pass(time.Minute)
 		l.want(name+", with the webhook", c.withWebhook...)
-	}
-}
-
-func TestALossThatWasSentWithItsGuestsIsNotSentWithoutThem(t *testing.T) {
-	for name, c := range map[string]struct {
-		change func(*resetLab, Alert)
-		want   []string
-	}{
-		"the same loss":     {func(*resetLab, Alert) {}, nil},
-		"a later loss":      {func(l *resetLab, _ Alert) { clear(l.results) }, toBoth(nodeStart)},
-		"an end was sent":   {func(l *resetLab, a Alert) { l.results[endSent] = timeFor(a, l.now) }, toBoth(nodeStart)},
-		"a reminder is due": {func(l *resetLab, _ Alert) { l.now = l.now.Add(5 * time.Hour) }, toBoth(nodeStart)},
-	} {
-		l := newResetLab(t)
-		a := l.loseNodeWithGuests("active")
-		l.webhook(a, "firing")
-		l.want(name, toBoth(nodeStart)...)
-		l.results[fmt.Sprintf(`node="pve1"} <= %d`, l.now.Unix())] = samples("", 1)
-		l.now = l.now.Add(10 * time.Minute)
-		c.change(l, a)
-		a.Labels = maps.Clone(a.Labels)
-		delete(a.Labels, "guests")
-		l.webhook(a, "firing")
-		l.want(name, c.want...)
 	}
 }
 

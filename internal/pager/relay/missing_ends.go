@@ -50,12 +50,6 @@ func (f *firingAlerts) hasLater(a Alert, now time.Time) bool {
 	return alerts[a.key()].StartsAt.After(a.StartsAt)
 }
 
-// isSuppressed returns whether a silence or another alert suppresses an alert now.
-func (f *firingAlerts) isSuppressed(a Alert, now time.Time) bool {
-	alerts, _ := f.current(now)
-	return alerts[a.key()].suppressed
-}
-
 // An endKeeper sends one receiver the ends for which no webhook has come.
 type endKeeper struct {
 	relay  *Relay

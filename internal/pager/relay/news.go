@@ -3,12 +3,9 @@ package relay
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/quorate/quorate/internal/pve"
 )
 
 const (
@@ -96,7 +93,7 @@ func (r *Relay) needsSecondLook(t receiver, a Alert) bool {
 // classify returns an alert with what its text needs, and its relevance.
 func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, relevance) {
 	state, err := e.stateOf(ctx, t, a)
-	if e.isOldEvent(ctx, t, a, state) {
+	if e.isOldEvent(ctx, a, state) {
 		return a, isOutdated
 	}
 	if own := e.relay.sentLog.last(t, a); own.isOpen() && own.At.After(state.end) {
@@ -105,13 +102,9 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 	if a.Status == "firing" {
 		a.earlierEnd = state.earlierEnd
 		if state.isOpen() {
-			a.known = e.relay.sentLog.has(t, a) || (err == nil && e.startWasSent(ctx, t, a, state))
+			a.known = e.relay.sentLog.has(t, a) || (err == nil && e.startWasSent(ctx, a, state))
 		}
-		a, is := e.classifyStart(ctx, a, state)
-		if is == isNews && e.wasSentWithGuests(ctx, t, a) {
-			return a, mustWait // it is news if the other alert ends before the node is back
-		}
-		return a, is
+		return a, e.classifyStart(ctx, a, state)
 	}
 	return e.classifyEnd(ctx, t, a, state, err == nil)
 }
@@ -147,24 +140,23 @@ func (e *evidence) lastsElsewhere(ctx context.Context, a Alert) bool {
 	return err == nil && !since.IsZero() && since.Before(a.EndsAt)
 }
 
-func (e *evidence) classifyStart(ctx context.Context, a Alert, state receiverState) (Alert, relevance) {
+func (e *evidence) classifyStart(ctx context.Context, a Alert, state receiverState) relevance {
 	wasReported := state.isOpen() || state.start.After(a.StartsAt.Add(-pagersDiffer)) || state.end.After(a.StartsAt)
 	hasJustEnded := state.isEnded() && a.StartsAt.Before(state.end) && e.now.Sub(state.end) < endSpreads
+
 	switch {
 	case wasReported && e.isOver(ctx, a):
-		return a, classifyPastStart(a)
-	case a.known && a.Labels["subject"] == EventSubject, e.isOvertaken(ctx, a, state):
-		return a, isOutdated
+		return classifyPastStart(a)
+	case a.known && a.Labels["subject"] == EventSubject:
+		return isOutdated
 	case a.known:
-		return a, e.classifyRepetition(ctx, a, e.now.Sub(state.start))
-	case a.Labels["severity"] == "warning" && e.hasJustStarted() && e.relay.firing.isSuppressed(a, e.now):
-		return a, mustWait // its cause has fired again while Alertmanager waited for its peers
-	case e.isLeftToFirstPager(ctx, a):
-		return a, mustWait
-	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.waitsForPeers(a, state), e.isFromOldData(ctx, a, state):
-		return a, mustWait
+		return e.classifyRepetition(ctx, a, e.now.Sub(state.start))
+	case e.isLeftToOlderPager(ctx, a):
+		return mustWait
+	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.isFromOldData(ctx, a, state):
+		return mustWait // the fault can be over
 	}
-	return a, isNews
+	return isNews
 }
 
 // classifyPastStart is for an alert that has ended while Alertmanager waited for its peers. If the relay confirms the webhook, the
@@ -174,22 +166,6 @@ func classifyPastStart(a Alert) relevance {
 		return isOutdated
 	}
 	return mustWait
-}
-
-// isOvertaken returns whether the node of an alert has since been lost with its guests, which has its own message.
-func (e *evidence) isOvertaken(ctx context.Context, a Alert, state receiverState) bool {
-	var query string
-	switch {
-	case a.Labels["alertname"] == "NodeDown" && a.Labels["guests"] == "":
-		query = fmt.Sprintf(`quorate:node_lost_with_guests{cluster=%q, node=%q} == 1`, a.Labels["cluster"], a.Labels["node"])
-	case a.Labels["vmid"] != "" && state.isOpen():
-		id := pve.GuestIDOfKind(pve.KindVM, a.Labels["vmid"])
-		query = fmt.Sprintf(`quorate:guest_node_lost{cluster=%q, id=%q}`, a.Labels["cluster"], id.Label())
-	default:
-		return false
-	}
-	lost, _ := e.query(ctx, query, e.now) // two messages are better than none
-	return len(lost) > 0
 }
 
 func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {
@@ -206,18 +182,14 @@ func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time
 
 // startWasSent returns whether an alert has lasted without a break, on any pager, since a message about it. Otherwise it can be a new
 // fault. Two messages are better than none.
-func (e *evidence) startWasSent(ctx context.Context, t receiver, a Alert, state receiverState) bool {
-	switch {
-	case a.isUrgent() && !e.relay.sentLog.last(t, a).isOpen(): // a pager that is cut off has this alert too
+func (e *evidence) startWasSent(ctx context.Context, a Alert, state receiverState) bool {
+	if a.isUrgent() { // a pager that is cut off has this alert too
 		return false
-	case a.isUrgent():
-		own := receiverState{start: e.relay.sentLog.last(t, a).At, end: state.end}
-		return e.firesAfterRestart(a, own) && e.isSameFault(ctx, a, own.start)
-	case e.firesAfterRestart(a, state) && e.isSameFault(ctx, a, state.start):
-		return true
-	case a.Labels["severity"] == "warning" && state.start.After(later(a.began(), e.relay.startedAt)): // it was pending or firing here
+	}
+	if a.Labels["severity"] == "warning" && state.start.After(later(a.began(), e.relay.startedAt)) { // it was pending or firing here
 		return true
 	}
+
 	since, err := e.firesSince(ctx, a)
 	return err == nil && !since.IsZero() && state.start.After(since)
 }

@@ -2,61 +2,19 @@ package relay
 
 import (
 	"context"
-	"fmt"
 	"time"
 )
 
-// After a restart of the pager, each alert that still fires has a new start.
-const (
-	// refiresIn is the time after the restart in which such an alert fires again. It is longer than `for` of most rules.
-	refiresIn = 20 * time.Minute
-	// peersBootIn is the time by which the other pagers can start later after an outage.
-	peersBootIn = time.Minute
-	// unitsStartIn is the time by which Prometheus can start before the relay.
-	unitsStartIn = 30 * time.Second
-)
-
-// firesAfterRestart returns whether the receiver got the start of an alert before the restart of this relay, and no end since.
-func (e *evidence) firesAfterRestart(a Alert, state receiverState) bool {
-	started := e.relay.startedAt
-	return a.hasEnd() && state.isOpen() && state.start.Before(started) && a.StartsAt.Before(started.Add(refiresIn))
-}
-
-// isSameFault returns whether such an alert is about the fault of the message at a time. Without evidence, the result is false.
-func (e *evidence) isSameFault(ctx context.Context, a Alert, sentAt time.Time) bool {
-	ago := int(e.now.Sub(sentAt).Seconds())
-	// The pager on a node that has gone while this one was off may have sent an end. A node has a pager if it has exported the
-	// alert or any message.
-	const sameNodes = `group(present_over_time(up{job="proxmox"}[1m]))
-		unless on () (
-			(up{job="proxmox"} == 0 unless last_over_time(up{job="proxmox"}[12h] offset %[1]ds) == 0)
-			and on (instance) (
-				present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[2]q}[12h])
-				or present_over_time(quorate_pager_sent_timestamp_seconds[12h])
-			)
-		)`
-	sinceStart := e.now.Sub(e.relay.startedAt) + unitsStartIn
-	query := fmt.Sprintf(sameNodes, int(sinceStart.Seconds()), a.Labels["alertname"])
-	switch cluster := a.Labels["cluster"]; {
-	case a.isAboutOutage():
-		query += fmt.Sprintf(` unless on () max_over_time(quorate:cluster_quorate{cluster=%q}[%ds]) == 1`, cluster, max(ago, 1))
-	case a.isAboutLostNode():
-		query += fmt.Sprintf(` and on () quorate:node_offline:since{cluster=%q, node=%q} <= %d`, cluster, a.Labels["node"], sentAt.Unix())
-	}
-	same, err := e.query(ctx, query, e.now)
-	return err == nil && len(same) > 0
-}
+// refiresIn is the time after a restart of the pager in which an alert that lasts fires again. It is longer than `for` of most rules.
+const refiresIn = 20 * time.Minute
 
 // hasJustStarted returns whether alerts from before the restart can still fire again.
 func (e *evidence) hasJustStarted() bool { return e.now.Sub(e.relay.startedAt) < refiresIn }
 
-// waitsForPeers returns whether an alert is probably known, and the pagers that can confirm it may still boot. A warning can wait longer.
-func (e *evidence) waitsForPeers(a Alert, state receiverState) bool {
-	limit := blindReminderAfter
-	if a.Labels["severity"] == "critical" {
-		limit = peersBootIn
-	}
-	return !a.isUrgent() && e.firesAfterRestart(a, state) && e.now.Sub(e.relay.startedAt) < limit
+// isLeftToOlderPager returns whether a warning waits, because this pager has just started and reaches one that has run for longer.
+// A new pager has gaps in its data, and can have a warning before the alert that explains it.
+func (e *evidence) isLeftToOlderPager(ctx context.Context, a Alert) bool {
+	return a.Labels["severity"] == "warning" && a.isAboutCluster() && e.hasJustStarted() && e.relay.position(ctx) > 0
 }
 
 // wasOffAt returns whether Prometheus has no scrape in the minute before a time, or in the minute after it.

@@ -8,24 +8,18 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
-// Parts of queries.
-const (
-	sameFault   = `unless last_over_time(up`
-	forcedVotes = "corosync_expected_votes"
-)
+// forcedVotes is a part of a query.
+const forcedVotes = "corosync_expected_votes"
 
-func TestAnAlertIsRepeatedAfterAResetOnlyIfItCanBeANewFault(t *testing.T) {
+func TestAnAlertThatOutlastsAResetOfAllPagersIsSentAgain(t *testing.T) {
 	for _, name := range []string{pager.QuorumAlert, "NodeDown", "CephOSDFull"} {
-		again := toBoth("CRITICAL home: " + name)
-		for answer, want := range map[string][]string{samples("", 1): nil, "[]": again, "not JSON": again} {
-			l, a := newLabWithOpenAlert(t, name)
-			l.reset()
-			l.results = map[string]string{sameFault: answer}
-			l.now = l.now.Add(2 * time.Minute)
-			a.StartsAt = l.now
-			l.webhook(a, "firing")
-			l.want(name+" with "+answer, want...)
-		}
+		l, a := newLabWithOpenAlert(t, name)
+		l.reset()
+		l.now = l.now.Add(2 * time.Minute)
+
+		a.StartsAt = l.now
+		l.webhook(a, "firing")
+		l.want(name, toBoth("CRITICAL home: "+name)...)
 	}
 }
 
@@ -149,14 +143,27 @@ func TestANearMissIsSentAfterAResetOnlyIfItIsNew(t *testing.T) {
 	}
 }
 
-func TestAWarningThatWasSuppressedOnItsWayWaits(t *testing.T) {
-	for state, want := range map[string][]string{"suppressed": nil, "active": toBoth("home: CephSlowOps")} {
+func TestANewPagerLeavesWarningsToAnOlderOne(t *testing.T) {
+	const olderPeer, youngerPeer = `[{"name":"a"}]`, `[{"name":"c"}]`
+	for name, c := range map[string]struct {
+		alert, severity, peers string
+		runsFor                time.Duration
+		want                   []string
+	}{
+		"it reaches an older one":   {"CephSlowOps", "warning", olderPeer, time.Minute, nil},
+		"it is the oldest":          {"CephSlowOps", "warning", youngerPeer, time.Minute, toBoth("home: CephSlowOps")},
+		"it has run for 20 minutes": {"CephSlowOps", "warning", olderPeer, refiresIn, toBoth("home: CephSlowOps")},
+		"a critical alert":          {"CephOSDFull", "critical", olderPeer, time.Minute, toBoth("CRITICAL home: CephOSDFull")},
+		"a notice of a start":       {pager.StartedAlert, "warning", olderPeer, time.Minute, toBoth("home: " + pager.StartedAlert)},
+	} {
 		l := newResetLab(t)
-		a := l.fire("CephSlowOps", state)
-		a.Labels["severity"] = "warning"
-		l.pass(time.Minute)
+		l.peers = c.peers
+		l.now = l.now.Add(c.runsFor)
+
+		a := l.fire(c.alert, "active")
+		a.Labels["severity"] = c.severity
 		l.webhook(a, "firing")
-		l.want(state, want...)
+		l.want(name, c.want...)
 	}
 }
 

@@ -125,7 +125,6 @@ func TestAStartIsRepeatedUnlessAPagerHasHadItSinceTheMessage(t *testing.T) {
 		"a reminder is now due": {4 * time.Hour, 5 * time.Hour, start},
 	} {
 		l := newResetLab(t)
-		l.now = l.now.Add(peersBootIn)
 		a := l.fire("CephOSDFull", "active")
 		l.results[startSent] = timeFor(a, l.now.Add(-c.sentAgo))
 		l.results[firesOnAPager] = timeFor(a, l.now.Add(-c.firesFor))
@@ -136,13 +135,14 @@ func TestAStartIsRepeatedUnlessAPagerHasHadItSinceTheMessage(t *testing.T) {
 
 func TestTheEndOfAnOutageHasItsStartFromBeforeTheReset(t *testing.T) {
 	l, a := newLabWithOpenAlert(t, pager.QuorumAlert)
+	l.results["quorate_quorum_lost_timestamp_seconds"] = samples(`"cluster":"home"`, a.StartsAt.Unix())
 	l.reset()
 	l.now = l.now.Add(2 * time.Minute)
 	a.StartsAt = l.now
 	l.webhook(a, "firing")
 	l.now = l.now.Add(time.Minute)
 	l.webhook(a, "resolved")
-	if want := "phone: Solved: the cluster has quorum again (home)|Seen from 03:15 to 03:20 (4 min)."; !slices.Contains(l.messages, want) {
+	if want := "phone: Solved: the cluster has quorum again (home)|From 03:15 to 03:20 (4 min)."; !slices.Contains(l.messages, want) {
 		t.Errorf("messages %q, want %q", l.messages, want)
 	}
 }

@@ -15,38 +15,6 @@ func (l *resetLab) fireWarning(name string) Alert {
 	return a
 }
 
-func TestANewEventIsLeftToTheFirstPagerOnce(t *testing.T) {
-	const first, second = `[{"name":"b"},{"name":"c"}]`, `[{"name":"a"},{"name":"b"}]`
-	sent := toBoth("home: NodeRebootedUnexpectedly")
-	for name, c := range map[string]struct {
-		peers         string
-		age           time.Duration
-		otherSends    bool
-		atOnce, later []string
-	}{
-		"this is the first pager":  {peers: first, age: time.Minute, atOnce: sent},
-		"the peers are unknown":    {peers: "not JSON", age: time.Minute, atOnce: sent},
-		"the first pager sends it": {peers: second, age: time.Minute, otherSends: true},
-		"the first pager fails":    {peers: second, age: time.Minute, later: sent},
-		"it has waited already":    {peers: second, age: 3 * time.Minute, atOnce: sent},
-	} {
-		l := newResetLab(t)
-		l.peers = c.peers
-		a := l.fireWarning("NodeRebootedUnexpectedly")
-		a.Labels["subject"] = EventSubject
-		a.Labels["boot"] = "1"
-		l.now = a.StartsAt.Add(c.age)
-		l.webhook(a, "firing")
-		l.want(name, c.atOnce...)
-		if c.otherSends {
-			l.results[startSent] = timeFor(a, l.now)
-		}
-		l.now = l.now.Add(5 * time.Minute)
-		l.webhook(a, "firing")
-		l.want(name+", at the next interval", c.later...)
-	}
-}
-
 func TestAStartThatIsOverIsConfirmedOnlyIfItsEndNeedsThat(t *testing.T) {
 	for name, want := range map[string]error{"CephOSDFull": errUndecided, pager.QuorumAlert: nil} {
 		l, a := newLabWithOpenAlert(t, name)
