@@ -38,8 +38,8 @@ const (
 
 // readAftermath returns the lines about the nodes and guests for a message whose title is the end of a critical alert.
 func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
-	firing, ended := m.split()
-	if len(ended) == 0 || len(firing) > 0 && !m.onlyEndsAreNew() {
+	ended := m.titleEnds()
+	if ended == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, aftermathTimeout)

@@ -29,6 +29,7 @@ type Message struct {
 	story      cluster.Story
 	lacksStory bool     // it needs one, but no exporter has answered
 	aftermath  []string // of an end
+	boots      []Alert  // of the nodes that an end is about
 }
 
 type Alert struct {
@@ -82,6 +83,15 @@ func (m Message) split() (firing, ended []Alert) {
 		}
 	}
 	return append(firing, known...), ended
+}
+
+// titleEnds returns the alerts that have ended, unless the title is about a new alert.
+func (m Message) titleEnds() []Alert {
+	if !m.onlyEndsAreNew() {
+		return nil
+	}
+	_, ended := m.split()
+	return ended
 }
 
 // Text returns a title for a lock screen, and a body with the time, what is wrong, the first step and the other alerts. The title
@@ -156,6 +166,9 @@ func (m Message) Text(now time.Time) (title, body string) {
 			title = "Partly solved: " + a.solved()
 		}
 		line("%s", a.period(now))
+		for _, boot := range m.boots {
+			line("%s", plaintext.Line(boot.Annotations["summary"]))
+		}
 		for _, text := range m.aftermath {
 			line("%s", plaintext.Line(text))
 		}

@@ -104,7 +104,7 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 		if state.isOpen() {
 			a.known = e.relay.sentLog.has(t, a) || (err == nil && e.startWasSent(ctx, a, state))
 		}
-		return a, e.classifyStart(ctx, a, state)
+		return a, e.classifyStart(ctx, t, a, state)
 	}
 	return e.classifyEnd(ctx, t, a, state, err == nil)
 }
@@ -140,7 +140,7 @@ func (e *evidence) lastsElsewhere(ctx context.Context, a Alert) bool {
 	return err == nil && !since.IsZero() && since.Before(a.EndsAt)
 }
 
-func (e *evidence) classifyStart(ctx context.Context, a Alert, state receiverState) relevance {
+func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state receiverState) relevance {
 	wasReported := state.isOpen() || state.start.After(a.StartsAt.Add(-pagersDiffer)) || state.end.After(a.StartsAt)
 	hasJustEnded := state.isEnded() && a.StartsAt.Before(state.end) && e.now.Sub(state.end) < endSpreads
 
@@ -151,7 +151,7 @@ func (e *evidence) classifyStart(ctx context.Context, a Alert, state receiverSta
 		return isOutdated
 	case a.known:
 		return e.classifyRepetition(ctx, a, e.now.Sub(state.start))
-	case e.isLeftToOlderPager(ctx, a):
+	case e.isLeftToOlderPager(ctx, a), e.relay.waitsForEnd(t, a):
 		return mustWait
 	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.isFromOldData(ctx, a, state):
 		return mustWait // the fault can be over

@@ -135,7 +135,7 @@ func TestAStartIsRepeatedUnlessAPagerHasHadItSinceTheMessage(t *testing.T) {
 
 func TestTheEndOfAnOutageHasItsStartFromBeforeTheReset(t *testing.T) {
 	l, a := newLabWithOpenAlert(t, pager.QuorumAlert)
-	l.results["quorate_quorum_lost_timestamp_seconds"] = samples(`"cluster":"home"`, a.StartsAt.Unix())
+	l.results["quorate_quorum_lost_timestamp_seconds"] = samples(`"cluster":"home","node":"pve1"`, a.StartsAt.Unix())
 	l.reset()
 	l.now = l.now.Add(2 * time.Minute)
 	a.StartsAt = l.now

@@ -146,6 +146,19 @@ func (r *reader) readEvents(hook relay.Message, text string) {
 	}
 }
 
+// readBootsInEnd takes the boots that the message about an end has, in place of their own message.
+func (r *reader) readBootsInEnd(m message) error {
+	boots, err := m.from.firing(`alertname="` + rebootAlert + `"`)
+	for _, a := range boots.Alerts {
+		summary := summaryOf(a)
+		isUntold := func(b *bootTruth) bool { return b.number == a.Labels["boot"] && !b.told }
+		if strings.Contains(m.text, "\n"+summary) && slices.ContainsFunc(r.world.nodeNamed(a.Labels["node"]).journal.history, isUntold) {
+			r.readEvents(relay.Message{Alerts: []relay.Alert{a}}, a.Annotations["summary"])
+		}
+	}
+	return err
+}
+
 func (r *reader) noteTold(i *incident) {
 	i.told = true
 	i.toldIn = sending{r.monitor, r.world.now}
