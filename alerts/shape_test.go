@@ -14,7 +14,7 @@ import (
 
 // These limits may only fall. A split into more rules does not help to meet them.
 const (
-	maxOperators        = 3401 // binary operators in all rules
+	maxOperators        = 3395 // binary operators in all rules
 	maxOperatorsOfAlert = 243  // in one alert with its recording rules
 	// The list of problems, the guests with an alert, and the name that a disk had at the start of its alert.
 	maxAlertsReaders = 3

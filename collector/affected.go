@@ -6,8 +6,8 @@ import (
 )
 
 var guestAffected = NewGauge("quorate_guest_affected_info",
-	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work, and reset if the "+
-		"watchdog is about to reset the node.", "node", "id", "name", "effect")
+	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work, monitors if it "+
+		"has disks in Ceph and the monitors do not answer, and reset if the watchdog is about to reset the node.", "node", "id", "name", "effect")
 
 // addAffectedGuests reports only the guests of this node: a node that does not reach Ceph cannot tell whether others do.
 func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
@@ -19,6 +19,9 @@ func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 
 	for _, g := range r.GuestsWithoutStorage() {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "storage")
+	}
+	for _, g := range r.GuestsOnSilentCeph() {
+		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "monitors")
 	}
 	for _, g := range r.GuestsBeforeReset(r.Reader) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "reset")

@@ -38,14 +38,6 @@ groups:
           max by (cluster, ceph_daemon) (ceph_osd_up{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1))
       - record: quorate:osd_down:began
         expr: time() + (ceph_daemon:ceph_osd_up:max == 0) unless last_over_time(ceph_daemon:ceph_osd_up:max[2h] offset 10s) == 0
-      - record: quorate:ceph_third_copy_needs
-        expr: |-
-          (
-            count by (cluster) (max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 1)
-            - on (cluster) group_right () max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})
-          ) < 3
-          and on (cluster) ceph_pool_metadata{description=~"replica:([3-9]|10)", name!=".mgr", job=~"proxmox|ceph|quorate-ceph"}
-          and on (cluster) (count by (cluster) (group by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})) >= 3)
       - record: cluster:ceph_hosts_in:count
         expr: count by (cluster) (group by (cluster, node) (ceph_daemon:ceph_osd_metadata:info and on (cluster, ceph_daemon) (ceph_osd_in{job=~"proxmox|ceph|quorate-ceph"} == 1)))
       - record: quorate:ceph_pool_copies_left

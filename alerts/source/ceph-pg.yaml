@@ -29,7 +29,7 @@ groups:
         end: all data in Ceph is available again
         description: >-
           Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs:
-          {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.$storage_guests()
+          {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.$storage_guests()$other_alerts(CephPGsInactive)
 
       # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs, or during a maintenance (noout).
       # Pools with different failure domains give one alert.

@@ -53,17 +53,6 @@ groups:
       # The time, in the first evaluation in which an OSD is down. Ceph's own down_stamp is not set for an OSD that was killed.
       - record: quorate:osd_down:began
         expr: time() + (ceph_daemon:ceph_osd_up:max == 0) unless last_over_time(ceph_daemon:ceph_osd_up:max[2h] offset 10s) == 0
-      # Nodes without which fewer than three hosts have OSDs that are up, if a pool keeps three copies or more on different
-      # hosts. For the text of NodeDown, which looks back over an election of the monitors.
-      # The pool .mgr has no data of guests, and keeps three copies also if all others keep two.
-      - record: quorate:ceph_third_copy_needs
-        expr: |
-          (
-            count by (cluster) (max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 1)
-            - on (cluster) group_right () max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})
-          ) < 3
-          and on (cluster) ceph_pool_metadata{description=~"replica:([3-9]|10)", name!=".mgr"}
-          and on (cluster) (count by (cluster) (group by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})) >= 3)
       - record: cluster:ceph_hosts_in:count
         expr: count by (cluster) (group by (cluster, node) (ceph_daemon:ceph_osd_metadata:info and on (cluster, ceph_daemon) (ceph_osd_in == 1)))
       # While no manager counts the PGs: the copies that the worst PG of a pool has left, estimated from the OSD map of the monitors.

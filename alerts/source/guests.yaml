@@ -124,7 +124,7 @@ groups:
           It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}
           {{- . | first | label "node" }}{{ else }}{{ $labels.node }}{{ end }}, and no task has stopped it.$with_guest_failure()
           {{- else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }}
-          {{- end }}
+          {{- end }}$other_alerts(GuestDown)
 
       - alert: GuestStillDown
         fault: quorate:guest_interrupted

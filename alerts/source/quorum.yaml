@@ -544,7 +544,7 @@ groups:
           {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~'corosync.+'})" $of | query | sortByLabel "text" }}
           On {{ $labels.node }}, {{ .Labels.text }}.{{ end }}
           {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago.
-          Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}$storage_guests()
+          Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}$storage_guests()$other_alerts(NodeDown)
 
       - alert: NodeDown
         # The same at once, if guests ran on the node and it shows no sign of life, or is about to reset itself.
@@ -574,8 +574,7 @@ groups:
           {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
           {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}
           {{- if $runs }} if the watchdog resets {{ $labels.node }}{{ else }}, unless {{ $labels.node }} still runs{{ end }}{{ end }}: {{ template "guests" . }}{{ end }}
-          {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy
-          until the node is back.{{ end }}$storage_guests()
+          {{- "" }}$storage_guests()$other_alerts(NodeDown)
 
       - alert: NodeDown
         # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.

@@ -39,7 +39,7 @@ macros:
     parameters: [SERIES, LABEL]
     text: 'SERIES{cluster={{ printf "%q" $labels.cluster }}, LABEL={{ printf "%q" $labels.LABEL }}} == 1'
 
-  # A sentence with the guests that the exporters report as affected, after a space. EFFECT is storage or reset.
+  # A sentence with the guests that the exporters report as affected, after a space. EFFECT is storage, monitors or reset.
   - name: affected_guests
     parameters: [EFFECT, HEAD]
     text: >-
@@ -48,6 +48,14 @@ macros:
 
   - name: storage_guests
     text: $affected_guests(storage, Guests whose storage does not work)
+
+  # A sentence with the other things that are down, from the dashboard's list of problems. An Alertmanager without the relay has no other
+  # way to name a second fault, whose own message can be minutes away. OWN is the name of the alert.
+  - name: other_alerts
+    parameters: [OWN]
+    text: >-
+      {{ with printf "topk(8, quorate:problem{cluster=%q, alertname=~'.+Down|Migration.+', alertname!='OWN'})" (or $labels.cluster "") | query | sortByLabel "what" }}
+      Other alerts, also pending ones: {{ range $i, $a := . }}{{ if $i }}, {{ end }}{{ $a.Labels.alertname }} ({{ $a.Labels.what }}){{ end }}.{{ end }}
 
   # The title of NodeDown. "Cut off" and "down" need a witness, such as Ceph. Without one, the node is only SILENT.
   - name: lost_node

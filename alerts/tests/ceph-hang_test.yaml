@@ -16,6 +16,7 @@ tests:
       - {series: 'ceph_osd_metadata{job="proxmox",instance="pve1:9221",ceph_daemon="osd.1",hostname="pve2"}', values: '1 1 stale'}
       - {series: 'ceph_osd_up{job="proxmox",instance="pve1:9221",ceph_daemon="osd.2"}', values: '1 0 stale'}
       - {series: 'ceph_osd_metadata{job="proxmox",instance="pve1:9221",ceph_daemon="osd.2",hostname="pve3"}', values: '1 1 stale'}
+      - {series: 'quorate_guest_affected_info{job="proxmox",instance="pve1:9221",id="qemu/100",name="mail",effect="monitors"}', values: '_ _ 1x20'}
     alert_rule_test:
       - eval_time: 10m
         alertname: CephMonitorsUnreachable
@@ -23,5 +24,5 @@ tests:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
               summary: 'Ceph monitors do not answer or have no quorum'
-              description: 'No node can reach Ceph monitors that have quorum. No guest can start or migrate. Nodes with OSDs that do not answer: pve2. If one of them is down, all guests with disks in Ceph hang. The values in Ceph''s own dashboard are old.'
+              description: 'No node can reach Ceph monitors that have quorum. No guest can start or migrate. Nodes with OSDs that do not answer: pve2. If one of them is down, all guests with disks in Ceph hang. Guests with disks in Ceph: vm:100 (mail). The values in Ceph''s own dashboard are old.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md'

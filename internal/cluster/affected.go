@@ -46,6 +46,22 @@ func (s State) GuestsWithoutStorage() (all []pve.Guest) {
 	return all
 }
 
+// GuestsOnSilentCeph returns the guests that run on Reader with disks in Ceph, while its monitors do not answer. They hang if an OSD
+// is down too, which nothing can show then.
+func (s State) GuestsOnSilentCeph() (all []pve.Guest) {
+	if s.Ceph == nil || !s.Ceph.Silent {
+		return nil
+	}
+
+	inCeph := slices.DeleteFunc(s.criticalStorages(), func(c StorageCondition) bool { return !c.inCeph() })
+	for _, g := range s.Running(s.Reader) {
+		if disks, _ := s.diskCondition(g, inCeph); disks.Severity == Critical {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
 // resetTime is the time after the last status of an HA agent at which the watchdog has reset its node: 60 s, and one round.
 const resetTime = 70 * time.Second
 

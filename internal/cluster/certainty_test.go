@@ -21,6 +21,13 @@ func TestAForcedQuorumDoesNotMakeTheOtherNodesOffline(t *testing.T) {
 	expectLines(t, s, "pve3 is not reached, and 1 guest there may be off: vm:104 (db); pve1 has quorum without a majority", "is offline")
 }
 
+func TestANodeWithoutItsClusterFileSystemStillCountsForTheMajority(t *testing.T) {
+	s := named()
+	s.Nodes[1].Online = false
+	s.Nodes[2].Online = false
+	expectLines(t, s, "pve3 is offline", "without a majority")
+}
+
 func TestTwoQuorumsAreAProblemWithoutAPager(t *testing.T) {
 	s := named()
 	s.Nodes[1].Online = false

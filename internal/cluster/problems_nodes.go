@@ -170,7 +170,8 @@ func (s State) lacksMajority() bool {
 		if !known {
 			votes = 1
 		}
-		if n.Online {
+		// A node whose pve-cluster does not run is offline, but its corosync still votes.
+		if _, isMember := s.Votes.Members[n.Name]; n.Online || isMember {
 			present += votes
 		} else {
 			missing += votes

@@ -147,6 +147,16 @@ func TestGuestsWithoutStorageAreOnlyThoseOfTheReader(t *testing.T) {
 	}
 }
 
+func TestGuestsOnSilentCephAreNamedOnlyWhileTheMonitorsAreSilent(t *testing.T) {
+	blocked, silent := inCeph(), inCeph()
+	blockPGs(&blocked)
+	silent.Ceph = &Ceph{Silent: true}
+
+	if got := fmt.Sprint(blocked.GuestsOnSilentCeph(), silent.GuestsOnSilentCeph()); got != "[] [vm:100 (web)]" {
+		t.Errorf("with blocked placement groups, and with silent monitors: %s", got)
+	}
+}
+
 func TestOnlyANodeThatIsKnownToLackQuorumResetsItself(t *testing.T) {
 	outage := Alert{Code: ClusterQuorumLost, Firing: true}
 	for _, tt := range []struct {

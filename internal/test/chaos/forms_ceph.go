@@ -121,7 +121,7 @@ func cephForms() []form {
 			`At {X}% Ceph refuses writes`,
 			`(But|If the last manager fails,) Ceph no longer updates its numbers about data and space.*`,
 			`Ceph does without (it|them) until you repair or remove (it|them)`,
-			`Ceph has no place for a (second|third) copy until (the node is|OSDs are) back`,
+			`Ceph has no place for a (second|third) copy until OSDs are back`,
 			`Ceph itself may report only a warning`,
 			`Ceph makes new copies when an OSD has been down for {P} \(the default\)`,
 			`Ceph moves no more data to it`,
