@@ -28,6 +28,13 @@ func TestANodeWithoutItsClusterFileSystemStillCountsForTheMajority(t *testing.T)
 	expectLines(t, s, "pve3 is offline", "without a majority")
 }
 
+func TestACutOffNodeWithoutHAGuestsDoesNotResetItself(t *testing.T) {
+	s := named()
+	s.Nodes[2].Online = false
+	s.Absences = []Absence{{Node: "pve3", Since: s.At.Add(-time.Minute), Life: Alive}}
+	expectLines(t, s, "1 guest without HA may still run, but cannot be managed: vm:104 (db)", "the reset of pve3")
+}
+
 func TestTwoQuorumsAreAProblemWithoutAPager(t *testing.T) {
 	s := named()
 	s.Nodes[1].Online = false

@@ -175,7 +175,7 @@ func (s State) lostGuestProblems(node string) []Problem {
 	case s.lifeOf(node) == Alive:
 		p.Severity = Warning
 		p.Text = human.Count(n, "guest") + " without HA may still run, but cannot be managed"
-		if s.HAGuests(node) != nil && !s.isDisarmed() {
+		if len(s.HAGuests(node)) > 0 && !s.isDisarmed() {
 			p.Next = "the reset of " + node + " stops " + human.Plural(n, "it", "them") + " too"
 		}
 	case s.hasOnlyOldSigns(node):
