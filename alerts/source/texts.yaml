@@ -39,11 +39,13 @@ macros:
     parameters: [SERIES, LABEL]
     text: 'SERIES{cluster={{ printf "%q" $labels.cluster }}, LABEL={{ printf "%q" $labels.LABEL }}} == 1'
 
-  # A sentence with the guests that the exporters report as affected, after a space. EFFECT is storage, monitors or reset.
+  # A sentence with the guests that the exporters report as affected, after a space. EFFECT is storage, monitors or reset. A series that
+  # has ended while Prometheus was off stays for 5 minutes, so only those of the last scrape count.
   - name: affected_guests
     parameters: [EFFECT, HEAD]
     text: >-
-      {{ with printf "group by (id, name) (quorate_guest_affected_info{cluster=%q, effect='EFFECT'})" (or $labels.cluster "") | query | sortByLabel "id" }}
+      {{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect='EFFECT'}" (or $labels.cluster "") -}}
+      {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () timestamp(up))" $affected | query | sortByLabel "id" }}
       HEAD: $guests(.).{{ end }}
 
   - name: storage_guests

@@ -16,6 +16,8 @@ tests:
       - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x19 0x40'}
       - {series: 'quorate_node_alive{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 0x40'}
       - {series: 'quorate_guest_affected_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/102",name="db",effect="storage"}', values: '_x20 1x40'}
+      # This series has ended while Prometheus was off.
+      - {series: 'quorate_guest_affected_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/103",name="old",effect="storage"}', values: '1x10'}
     alert_rule_test:
       - eval_time: 5m
         alertname: NodeDown
