@@ -53,19 +53,22 @@ func (a Alert) isAboutCluster() bool {
 	return !slices.Contains(notices, a.Labels["alertname"])
 }
 
-// askBestExporter prefers a node with quorum, which knows the most, and then the node of the pager.
+// wellInformed selects the exporters that have quorum and read the API. Only the API has the names of the guests on other nodes.
+const wellInformed = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0`
+
+// askBestExporter prefers one that is well informed, and then that of the pager's node.
 func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (cluster.Story, error) {
 	answering := slices.DeleteFunc(r.exporters(ctx), func(e exporter) bool { return !e.up })
 	if len(answering) == 0 {
 		return cluster.Story{}, errors.New("no exporter answers Prometheus")
 	}
-	quorate, err := r.pager().Query(ctx, "pve_cluster_quorum == 1", r.Now())
+	informed, err := r.pager().Query(ctx, wellInformed, r.Now())
 	if err != nil {
 		return cluster.Story{}, err
 	}
 
 	rank := func(e exporter) (rank int) {
-		if slices.ContainsFunc(quorate, func(s *model.Sample) bool { return string(s.Metric["instance"]) == e.instance }) {
+		if slices.ContainsFunc(informed, func(s *model.Sample) bool { return string(s.Metric["instance"]) == e.instance }) {
 			rank += 2
 		}
 		if e.node == r.Node {
