@@ -3,6 +3,8 @@ package relay
 import (
 	"context"
 	"time"
+
+	"github.com/quorate/quorate/internal/pager"
 )
 
 // refiresIn is the time after a restart of the pager in which an alert that lasts fires again. It is longer than `for` of most rules.
@@ -12,8 +14,12 @@ const refiresIn = 20 * time.Minute
 func (e *evidence) hasJustStarted() bool { return e.now.Sub(e.relay.startedAt) < refiresIn }
 
 // isLeftToOlderPager returns whether a warning waits, because this pager has just started and reaches one that has run for longer.
-// A new pager has gaps in its data, and can have a warning before the alert that explains it.
+// A new pager has gaps in its data, and can have a warning before the alert that explains it. The older pager does not have
+// the warnings of this one about itself.
 func (e *evidence) isLeftToOlderPager(ctx context.Context, a Alert) bool {
+	if a.Labels["alertname"] == pager.UndeliveredAlert || a.Labels["subject"] == "pager" {
+		return false
+	}
 	return a.Labels["severity"] == "warning" && a.isAboutCluster() && e.hasJustStarted() && e.relay.position(ctx) > 0
 }
 

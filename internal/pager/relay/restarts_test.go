@@ -177,3 +177,15 @@ func TestTheOnlySurvivorEndsAnOutageSoonAfterItsReset(t *testing.T) {
 		l.want(fmt.Sprint(senders, " senders"), want...)
 	}
 }
+
+func TestANewPagerSendsWarningsAboutItself(t *testing.T) {
+	for name, subject := range map[string]string{pager.UndeliveredAlert: "", "PagerRulesFail": "pager"} {
+		l := newResetLab(t)
+		l.peers = `[{"name":"a"}]`
+
+		a := l.fireWarning(name)
+		a.Labels["subject"] = subject
+		l.webhook(a, "firing")
+		l.want(name, toBoth("home: "+name)...)
+	}
+}
