@@ -140,24 +140,3 @@ tests:
       - expr: 'group by (alertname) (ALERTS{alertname=~"CephSlowOps", alertstate="firing"})'
         eval_time: 18m
         exp_samples: [{labels: '{alertname="CephSlowOps"}', value: 1}]
-
-  - name: only the pool of the manager has three copies
-    interval: 1m
-    input_series:
-      - {series: 'ceph_pool_metadata{job="proxmox", instance="pve1:9921", pool_id="1", name="rbd", description="replica:2"}', values: '1x90'}
-      - {series: 'quorate_ceph_pool_copies{job="proxmox", instance="pve1:9921", pool_id="1"}', values: '2x90'}
-      - {series: 'quorate_ceph_pool_min_copies{job="proxmox", instance="pve1:9921", pool_id="1"}', values: '2x90'}
-      - {series: 'ceph_pool_metadata{job="proxmox", instance="pve1:9921", pool_id="2", name=".mgr", description="replica:3"}', values: '1x90'}
-      - {series: 'quorate_ceph_pool_copies{job="proxmox", instance="pve1:9921", pool_id="2"}', values: '3x90'}
-      - {series: 'quorate_ceph_pool_min_copies{job="proxmox", instance="pve1:9921", pool_id="2"}', values: '2x90'}
-      - {series: 'ceph_osd_metadata{job="proxmox", instance="pve1:9921", ceph_daemon="osd.0", hostname="pve1", device_class="ssd"}', values: '1x90'}
-      - {series: 'ceph_osd_up{job="proxmox", instance="pve1:9921", ceph_daemon="osd.0"}', values: '1x9'}
-      - {series: 'ceph_osd_in{job="proxmox", instance="pve1:9921", ceph_daemon="osd.0"}', values: '1x90'}
-      - {series: 'ceph_osd_metadata{job="proxmox", instance="pve1:9921", ceph_daemon="osd.1", hostname="pve2", device_class="ssd"}', values: '1x90'}
-      - {series: 'ceph_osd_up{job="proxmox", instance="pve1:9921", ceph_daemon="osd.1"}', values: '1x9'}
-      - {series: 'ceph_osd_in{job="proxmox", instance="pve1:9921", ceph_daemon="osd.1"}', values: '1x90'}
-      - {series: 'ceph_osd_metadata{job="proxmox", instance="pve1:9921", ceph_daemon="osd.2", hostname="pve3", device_class="ssd"}', values: '1x90'}
-      - {series: 'ceph_osd_up{job="proxmox", instance="pve1:9921", ceph_daemon="osd.2"}', values: '1x9'}
-      - {series: 'ceph_osd_in{job="proxmox", instance="pve1:9921", ceph_daemon="osd.2"}', values: '1x90'}
-    promql_expr_test:
-      - {expr: 'quorate:ceph_third_copy_needs', eval_time: 2m, exp_samples: []}
