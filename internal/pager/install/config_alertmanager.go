@@ -56,7 +56,7 @@ func (c Config) alertmanager() ([]byte, error) {
 		// The pagers can see different ones of these. In a common group, each would send its own list again and again.
 		"matchers": []string{"subject = pager"}, "group_by": []string{"cluster", "alertname"},
 	}, object{
-		// The other pagers leave a new event to the first one, which may not have seen it. They try again at this interval.
+		// A new event can wait for the end of an outage, or for an older pager. It is tried again at this interval.
 		// An event that the user has made critical takes the route for critical alerts, which has a short interval too.
 		"matchers": []string{"subject = " + relay.EventSubject, "severity != critical"}, "group_interval": "1m",
 	}, object{

@@ -69,3 +69,45 @@ func TestAnEndHasOnlyTheBootsOfItsFault(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEndHasTheFaultBeforeTheBoot(t *testing.T) {
+	const hint = "In the last 3 minutes of its journal, a network driver hung."
+	l, loss, boot := newLabWithBoot(t, map[string]string{"before": "network_driver"}, "active")
+	boot.Annotations["description"] = hint
+	l.pass(30 * time.Second)
+
+	l.webhook(loss, "resolved")
+	if len(l.messages) != 2 || !strings.Contains(l.messages[0], resetOfPve1+"\n"+hint) {
+		t.Errorf("the end lacks the fault: %q", l.messages)
+	}
+}
+
+// After a restart of the pager, the alert about an earlier boot has a new start.
+func TestAnEndLacksABootThatWasSentBeforeItsFault(t *testing.T) {
+	l := newResetLab(t)
+	boot := l.fireWarning("NodeRebootedUnexpectedly")
+	maps.Copy(boot.Labels, map[string]string{"subject": EventSubject, "node": "pve1", "boot": "6"})
+	boot.Annotations["summary"] = resetOfPve1
+	l.webhook(boot, "firing")
+	l.want("the boot", toBoth("home: "+resetOfPve1)...)
+
+	l.now = l.now.Add(30 * time.Minute)
+	loss := l.loseNodeWithGuests("active")
+	l.webhook(loss, "firing")
+	l.want("the loss", toBoth(nodeStart)...)
+
+	l.now = l.now.Add(3 * time.Minute)
+	l.alerts[0].StartsAt = l.now
+	l.results["quorate:node_up"] = samples(`"node":"pve1"`, 1)
+	l.pass(30 * time.Second)
+	l.webhook(loss, "resolved")
+	if len(l.messages) != 2 || strings.Contains(l.messages[0], resetOfPve1) {
+		t.Errorf("the end has the earlier boot: %q", l.messages)
+	}
+}
+
+func TestABootThatTheUserHasMadeCriticalDoesNotWaitForAnEnd(t *testing.T) {
+	l, _, boot := newLabWithBoot(t, map[string]string{"severity": "critical"}, "active")
+	l.webhook(boot, "firing")
+	l.want("at once", toBoth("CRITICAL home: "+resetOfPve1)...)
+}

@@ -168,6 +168,9 @@ func (m Message) Text(now time.Time) (title, body string) {
 		line("%s", a.period(now))
 		for _, boot := range m.boots {
 			line("%s", plaintext.Line(boot.Annotations["summary"]))
+			if boot.Labels["before"] != "" { // only the description has the fault before the boot
+				line("%s", plaintext.Line(boot.Annotations["description"]))
+			}
 		}
 		for _, text := range m.aftermath {
 			line("%s", plaintext.Line(text))
