@@ -45,7 +45,7 @@ macros:
     parameters: [EFFECT, HEAD]
     text: >-
       {{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect='EFFECT'}" (or $labels.cluster "") -}}
-      {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () timestamp(up))" $affected | query | sortByLabel "id" }}
+      {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))" $affected | query | sortByLabel "id" }}
       HEAD: $guests(.).{{ end }}
 
   - name: storage_guests
