@@ -137,7 +137,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 			title = "CRITICAL " + title
 		}
 		line("%s", a.age(now))
-		if d := strings.TrimSpace(a.Annotations["description"]); d != "" && !m.story.Explains {
+		if d := strings.TrimSpace(a.Annotations["description"]); d != "" && m.needsDescription(a) {
 			line("%s", d)
 		}
 		if a.Labels["severity"] == "critical" {
@@ -189,6 +189,16 @@ func (m Message) Text(now time.Time) (title, body string) {
 		line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
 	}
 	return title, strings.TrimSpace(strings.ReplaceAll(b.String(), "\n\n\n", "\n\n"))
+}
+
+// needsDescription returns whether the story leaves something to say about the alert in the title. A second message about quorum
+// usually follows a reset. Prometheus has then made the description from old values, and it would announce that reset again.
+func (m Message) needsDescription(a Alert) bool {
+	repeatsQuorumLoss := a.isUrgent() && !a.firstStart.IsZero()
+	if repeatsQuorumLoss && len(m.story.Lines) > 0 {
+		return false
+	}
+	return !m.story.Explains
 }
 
 // age says since when the fault of an alert exists, or is seen.

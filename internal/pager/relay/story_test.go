@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/secure"
 )
 
@@ -100,6 +101,29 @@ func TestAMessageHasTheStoryOfTheBestExporter(t *testing.T) {
 	} {
 		if got := tt.lab.send(t, tt.status, tt.alert, tt.severity); got != tt.want {
 			t.Errorf("%s:\n%s\nwant:\n%s", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestASecondMessageAboutQuorumHasOnlyTheStory(t *testing.T) {
+	const description = "That stops these guests: vm:100."
+	story := cluster.Story{Lines: []string{"pve1 has no quorum"}}
+	for name, c := range map[string]struct {
+		alert      string
+		firstStart time.Time
+		story      cluster.Story
+		want       bool
+	}{
+		"the first message":   {pager.QuorumAlert, time.Time{}, story, true},
+		"the second message":  {pager.QuorumAlert, endNow(), story, false},
+		"no exporter answers": {pager.QuorumAlert, endNow(), cluster.Story{}, true},
+		"another alert":       {"CephOSDFull", endNow(), story, true},
+	} {
+		a := Alert{Status: "firing", Labels: map[string]string{"alertname": c.alert}, Annotations: map[string]string{"description": description}}
+		a.firstStart = c.firstStart
+
+		if _, body := (Message{Alerts: []Alert{a}, story: c.story}).Text(endNow()); strings.Contains(body, description) != c.want {
+			t.Errorf("%s: %s", name, body)
 		}
 	}
 }
