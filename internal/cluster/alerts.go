@@ -125,6 +125,7 @@ func (s State) withAlerts(v Verdict) Verdict {
 	if s.Pager == nil {
 		return v
 	}
+
 	var more []Problem
 	for _, a := range s.Pager.Alerts {
 		if a.Code == HAFailoverImpossible || a.Code == CephRebuildImpossible {
@@ -135,11 +136,13 @@ func (s State) withAlerts(v Verdict) Verdict {
 			v.Risks = append(v.Risks, p)
 			continue
 		}
+
 		reported := func(p Problem) bool { return p.reports(a) }
 		if i := slices.IndexFunc(v.Risks, reported); i >= 0 && !a.Inhibited && !slices.ContainsFunc(v.Problems, reported) {
 			v.Problems = append(v.Problems, v.Risks[i])
 			v.Risks = slices.Delete(v.Risks, i, i+1)
 		}
+
 		// A cause is before its effects, which can have the same code and subject.
 		i := slices.IndexFunc(v.Problems, func(p Problem) bool { return reported(p) && !p.IsEffect() })
 		if i < 0 {
@@ -152,6 +155,7 @@ func (s State) withAlerts(v Verdict) Verdict {
 			more = append(more, s.alertProblem(a))
 		}
 	}
+
 	v.Problems = append(v.Problems, more...)
 	v.Problems = append(v.Problems, s.unnamedGuestProblems(v.Problems)...)
 	if s.Pager.Broken != "" {
@@ -225,6 +229,7 @@ func (s State) alertSection() Section {
 	case s.Pager == nil:
 		return Section{}
 	}
+
 	var firing, silenced int
 	var inhibited []string
 	for _, a := range s.Pager.Alerts {
@@ -240,6 +245,7 @@ func (s State) alertSection() Section {
 			}
 		}
 	}
+
 	c.Text = fmt.Sprintf("%d firing", firing)
 	if silenced > 0 {
 		c.Text += fmt.Sprintf(", %d of them silenced", silenced)
@@ -250,6 +256,7 @@ func (s State) alertSection() Section {
 	if s.Pager.Broken != "" {
 		c.Severity = Worst(c.Severity, Unknown)
 	}
+
 	if inhibited != nil {
 		slices.Sort(inhibited)
 		c.Lines = append(c.Lines, Line{Info, "inhibited", strings.Join(slices.Compact(inhibited), ", ")})

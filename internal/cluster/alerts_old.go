@@ -56,6 +56,7 @@ func (s State) isUnconfirmed(a Alert) bool {
 	case a.Code == HAFailoverImpossible:
 		return sight.MissedQuorum || s.isOffline(node)
 	}
+
 	switch a.Topic {
 	case "ceph":
 		return sight.MissedCeph
@@ -79,6 +80,7 @@ func (s State) contradiction(a Alert) string {
 		}
 		return ""
 	}
+
 	switch a.Code {
 	case ClusterQuorumLost:
 		return s.reader() + " has quorum"

@@ -47,6 +47,7 @@ func (s State) HasUnreachedOSD() bool {
 func (s State) CephNetworkCondition(own Network, node string, problems []Problem) Condition {
 	isDown := func(node string) bool { return isCutOff(problems, node, own.Name) }
 	peer, probed := find(own.Peers, func(p NetworkPeer) bool { return p.Node == node })
+
 	switch {
 	case isDown(node), node == own.Node && own.Fault != "":
 		return Condition{Critical, "down"}
@@ -65,6 +66,7 @@ func (s State) CephNetworkCondition(own Network, node string, problems []Problem
 	case peer.OnlySmall:
 		return Condition{Warning, "loses large packets"}
 	}
+
 	if _, fires := s.worstAlert(func(a Alert) bool { return a.Network == own.Name && !a.Repaired }); fires {
 		return Condition{Info, "up"}
 	}

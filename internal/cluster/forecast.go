@@ -94,6 +94,7 @@ func (g GuestForecast) Result() string {
 	default:
 		text += " on " + g.Target
 	}
+
 	var details []string
 	for _, r := range g.Reasons {
 		if r.Accepted {

@@ -111,6 +111,7 @@ func (r *rebuilder) divideUse() {
 			expected[i] += share
 		}
 	}
+
 	for _, p := range r.placements {
 		for k, i := range p.osds {
 			if o := r.OSDs[i]; o.Up {
@@ -126,6 +127,7 @@ func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 	for i, o := range r.OSDs {
 		lost[i] = !o.Up || fails(o)
 	}
+
 	of := func(class string) *Rebuild {
 		i := slices.IndexFunc(all, func(b Rebuild) bool { return b.Class == class })
 		if i < 0 {
@@ -134,6 +136,7 @@ func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 		}
 		return &all[i]
 	}
+
 	added := make([]float64, len(r.OSDs))
 	for _, p := range r.placements {
 		first := slices.IndexFunc(p.osds, func(i int) bool { return lost[i] })
@@ -142,6 +145,7 @@ func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 			b.Degraded = append(b.Degraded, p.pools...)
 		}
 	}
+
 	for i, o := range r.OSDs {
 		if added[i] > 0 {
 			b := of(o.Class)
@@ -167,6 +171,7 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 	hasOSD := make([]bool, len(p.osds)) // by leaf
 	var total, missing float64
 	places := 0
+
 	for k, i := range p.osds {
 		d := &domains[p.domains[k]]
 		total += p.held[k]
@@ -183,6 +188,7 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 		}
 		hasOSD[p.leaves[k]] = true
 	}
+
 	if len(domains)*p.PerDomain <= p.Copies { // each domain has its copies already, so lost ones stay in it
 		for i := range domains {
 			domains[i].gets = domains[i].lost
@@ -190,6 +196,7 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 	} else {
 		spread(domains, missing, total/float64(p.Copies))
 	}
+
 	for k, i := range p.osds {
 		if d := domains[p.domains[k]]; !lost[i] && d.places > 0 {
 			added[i] += d.gets * r.OSDs[i].Weight / d.weight
@@ -212,6 +219,7 @@ func spread(domains []domain, bytes, oneCopy float64) {
 		if weight == 0 || bytes < enough {
 			return
 		}
+
 		share := bytes / weight
 		for i, d := range domains {
 			if room(d) > enough {
@@ -237,6 +245,7 @@ func WorstRebuilds(l *crush.Layout) (all []Rebuild) {
 			}
 		}
 	}
+
 	hosts := map[string]bool{}
 	for _, o := range l.OSDs {
 		if o.Up && o.Weight > 0 {
@@ -304,6 +313,7 @@ func hostWithTwoCopies(l *crush.Layout, pool crush.Pool) string {
 		default:
 			most = part.PerDomain
 		}
+
 		osds := map[string]int{}
 		for _, o := range l.OSDs {
 			if part.Takes(o) {
@@ -314,6 +324,7 @@ func hostWithTwoCopies(l *crush.Layout, pool crush.Pool) string {
 			copies[host] += min(n, most)
 		}
 	}
+
 	for _, host := range slices.Sorted(maps.Keys(copies)) {
 		if copies[host] > 1 {
 			return host

@@ -52,6 +52,7 @@ func (r *failover) tryCPUType(a *attempt, v *service, needs pve.GuestNeeds) {
 	if needs.CPUType == "" {
 		return
 	}
+
 	cpuType := r.Failover.CPUTypes[needs.CPUType].With(needs.CPUFlags)
 	own := r.Failover.Nodes[v.Node].CPU
 	there := a.on.offer.CPU
@@ -59,6 +60,7 @@ func (r *failover) tryCPUType(a *attempt, v *service, needs pve.GuestNeeds) {
 	if isSameModel && slices.Equal(own.Flags, there.Flags) {
 		return
 	}
+
 	absent := featuresNotIn(cpuType.Features, there.Flags)
 	lacking := slices.DeleteFunc(slices.Clone(absent), func(name string) bool { return !slices.Contains(own.Flags, name) })
 	name := strings.Join(append([]string{needs.CPUType}, needs.CPUFlags...), " ")

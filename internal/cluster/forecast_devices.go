@@ -38,6 +38,7 @@ func (r *failover) tryMapping(a *attempt, n pve.Need) {
 		}
 		a.devices[n.Name]++
 	}
+
 	switch devices := len(r.Failover.Mappings[n.Name][node]); {
 	case !r.Failover.Complete:
 		issue = unknownIssue("the mapping " + n.Name + " was not read")
@@ -61,6 +62,7 @@ func (r *failover) tryMapped(a *attempt, n pve.Need) {
 	issue := FailoverIssue{Code: DeviceMissing, outcome: StaysOff,
 		Text: fmt.Sprintf("the mapping %s (%s) does not match what %s has", n.Name, n.Key, node),
 		Fix:  "provide it on " + node + " and correct the mapping" + orLimitNodes}
+
 	switch {
 	case strings.HasPrefix(n.Name, "usb/"):
 		issue.Text = fmt.Sprintf("the device of the mapping %s (%s) is not found on %s", n.Name, n.Key, node)
@@ -92,6 +94,7 @@ func (r *failover) tryPCI(a *attempt, v *service, n pve.Need) {
 		Text: fmt.Sprintf("the PCI device %s (%s) has no mapping", n.Name, n.Key),
 		Fix:  "use a resource mapping with a device on each node that HA can choose"}
 	own := r.Failover.Nodes[v.Node].PCI
+
 	switch there := a.on.offer.PCI.At(n.Name); {
 	case a.on.offer.PCI == nil:
 		issue = unreadPCI(a.on.Name)

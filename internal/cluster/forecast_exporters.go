@@ -97,6 +97,7 @@ func (r *failover) playWithConditions(v *service, needs pve.GuestNeeds, first *t
 	if len(r.remote) == 0 {
 		return start
 	}
+
 	asked := slices.Sorted(maps.Keys(r.remote))
 	possible := slices.DeleteFunc(slices.Clone(asked), func(node string) bool { return !r.remote[node] })
 	disproves := func(nodes []string, code Code) bool {
@@ -104,6 +105,7 @@ func (r *failover) playWithConditions(v *service, needs pve.GuestNeeds, first *t
 		replay.assumed = nodes
 		return !slices.ContainsFunc(replay.play(v, needs, first).issues, func(i FailoverIssue) bool { return i.Code == code })
 	}
+
 	for i, issue := range start.issues {
 		switch {
 		case !disproves(asked, issue.Code):

@@ -74,6 +74,7 @@ func (f *forecaster) loss(failure Failure) Loss {
 		l.Reasons[i].Subject = l.Node
 		l.Reasons[i].Accepted = f.accepts(l.Reasons[i].Code, l.Node)
 	}
+
 	wide := f.clusterIssues(l)
 	var own []Problem
 	guestsUnknown := ""
@@ -92,6 +93,7 @@ func (f *forecaster) loss(failure Failure) Loss {
 		}
 		f.addClusterIssues(g, wide)
 	}
+
 	l.Reasons = append(l.Reasons, f.withMemory(l, failure, own)...)
 	switch {
 	case len(l.Reasons) > 0:
@@ -127,12 +129,14 @@ func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 			}
 		}
 	}
+
 	if len(g.Reasons) == 0 || accepted && unknown != "" && g.Outcome != StaysOff {
 		return Problem{}, unknown
 	}
 	if g.Outcome == StaysOff {
 		unknown = "" // it cannot change the outcome
 	}
+
 	return Problem{
 		Code:     HAFailoverImpossible,
 		Severity: Warning,
@@ -150,6 +154,7 @@ func (f *forecaster) withMemory(l Loss, failure Failure, guests []Problem) []Pro
 	if f.Failover != nil && !slices.ContainsFunc(guests, lacksMemory) {
 		return guests
 	}
+
 	var moving []pve.Guest
 	for _, g := range l.Guests {
 		if v := f.services[g.ID]; v != nil && v.guest.IsOn() && !g.staysOffAnyway() {
@@ -225,6 +230,7 @@ func (s State) PlannedLoss(node string) Loss {
 	l := Loss{Node: node}
 	l.Reasons, l.Unknown = s.clusterLoss(s.NodeFailure(node), len(running) > 0)
 	l.Reasons = append(l.Reasons, s.memoryLeft(running, []string{node})...)
+
 	f := s.newForecaster()
 	for _, g := range f.guests([]string{node}) {
 		for _, i := range f.failedMoves(g) {
@@ -276,6 +282,7 @@ func (s State) failoverRisks(losses []Loss) (all []Problem) {
 					Text: fmt.Sprintf("the replica of %s on %s is %s old", g.Guest, g.Target, human.Duration(age)),
 					Fix:  "enable its replication job, or shorten its schedule"})
 			}
+
 			p, isRisk := g.risk()
 			if !isRisk {
 				continue
@@ -301,6 +308,7 @@ func (g GuestForecast) risk() (p Problem, isRisk bool) {
 			p.Accepted = p.Accepted && i.Accepted
 		}
 	}
+
 	switch outcome {
 	case StaysOff:
 		p.Text = fmt.Sprintf("if %s fails, HA cannot start these guests on another node", g.Node)

@@ -37,6 +37,7 @@ func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 			run.left = append(run.left, t)
 		}
 	}
+
 	var services []*service
 	var others []pve.Guest
 	for _, node := range lost {
@@ -44,12 +45,14 @@ func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 		others = append(others, f.withoutHA[node]...)
 	}
 	slices.SortFunc(services, bySID)
+
 	all = make([]GuestForecast, 0, len(services)+len(others))
 	for _, v := range services {
 		if g := run.recover(v); !v.Requested.KeepsOff() && v.State != pve.HAServiceError {
 			all = append(all, g)
 		}
 	}
+
 	notUnderHA := []FailoverIssue{{Code: GuestsWithoutHA, Text: "it is not under HA", outcome: StaysOff}}
 	for _, g := range others {
 		all = append(all, GuestForecast{Guest: guestOf(g), Node: g.Node, Outcome: StaysOff, Reasons: slices.Clip(notUnderHA)})
@@ -63,6 +66,7 @@ func (r *failover) recover(v *service) GuestForecast {
 	if !r.wouldRecover(v, &g) {
 		return g
 	}
+
 	candidates := r.candidates(v, nil)
 	if len(candidates) == 0 {
 		g.add(r.noNode(v))
@@ -72,6 +76,7 @@ func (r *failover) recover(v *service) GuestForecast {
 	first.load++
 	r.moved[v.SID] = first
 	g.Target = first.Name
+
 	if v.Requested != pve.HARequestStarted {
 		return g
 	}
@@ -80,6 +85,7 @@ func (r *failover) recover(v *service) GuestForecast {
 		g.add(unknownIssue("the configuration of " + r.NamedGuest(v.SID) + " was not read"))
 		return g
 	}
+
 	g.choices = []string{first.Name}
 	if r.unsure && len(candidates) > 1 {
 		g.choices = namesOf(candidates)
@@ -92,6 +98,7 @@ func (r *failover) recover(v *service) GuestForecast {
 	g.Notes = start.notes
 	g.Replica = start.replica
 	g.add(start.issues...)
+
 	if g.Outcome != StaysOff {
 		g.add(r.memoryElsewhere(v, start)...)
 		room := start.on.room

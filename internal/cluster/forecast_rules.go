@@ -37,6 +37,7 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 	for _, kind := range []*[]*pve.HARule{&rules.node, &rules.positive, &rules.negative} {
 		*kind = slices.DeleteFunc(*kind, func(r *pve.HARule) bool { return dropped[r] })
 	}
+
 	c := haRules{nodes: map[string]*pve.HARule{}, together: map[string][]string{}, apart: map[string][]string{}, negative: rules.negative}
 	for _, r := range rules.node {
 		for _, sid := range r.Resources {
@@ -46,6 +47,7 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 	for _, r := range rules.negative {
 		relate(c.apart, r.Resources, r.Resources)
 	}
+
 	explicit := haRules{nodes: maps.Clone(c.nodes), apart: maps.Clone(c.apart)}
 	all := bundles(rules.positive)
 	for _, b := range all {
@@ -58,6 +60,7 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 			}
 		}
 	}
+
 	c.ambiguous = slices.ContainsFunc(all, func(b bundle) bool {
 		return slices.ContainsFunc(b.resources, func(sid string) bool { return c.nodes[sid] != c.nodes[b.resources[0]] })
 	})
@@ -117,6 +120,7 @@ func bundles(positive []*pve.HARule) (all []bundle) {
 	rules := slices.SortedFunc(slices.Values(positive), func(a, b *pve.HARule) int {
 		return cmp.Or(cmp.Compare(slices.Min(a.Resources), slices.Min(b.Resources)), cmp.Compare(a.Name, b.Name))
 	})
+
 	first := map[string]int{} // bundle of each resource
 	for _, r := range rules {
 		at := len(all)
@@ -128,6 +132,7 @@ func bundles(positive []*pve.HARule) (all []bundle) {
 		if at == len(all) {
 			all = append(all, bundle{})
 		}
+
 		all[at].rules = append(all[at].rules, r)
 		all[at].resources = pve.List(all[at].resources).With(r.Resources...)
 		for _, sid := range r.Resources {
@@ -178,11 +183,13 @@ func (rules sortedRules) conflicts(nodes int) ruleSet {
 	dropped := ruleSet{}
 	nodeRules := indexRules(rules.node)
 	negativeRules := indexRules(rules.negative)
+
 	for _, named := range nodeRules {
 		if len(named) > 1 {
 			dropped.add(named, nil)
 		}
 	}
+
 	for _, r := range slices.Concat(rules.positive, rules.negative) {
 		paired := nodeRules.of(r.Resources)
 		isNegative := r.Affinity == "negative"
@@ -193,6 +200,7 @@ func (rules sortedRules) conflicts(nodes int) ruleSet {
 			dropped[r] = true
 		}
 	}
+
 	for _, b := range bundles(rules.positive) {
 		if paired := nodeRules.of(b.resources); len(paired) > 1 {
 			dropped.add(b.rules, paired)
@@ -236,6 +244,7 @@ func (c haRules) preferred(sid string, nodes []*target) (best []*target) {
 	if r == nil {
 		return nodes
 	}
+
 	highest := -1
 	for _, n := range nodes {
 		priority, listed := r.Nodes[n.Name]
@@ -248,6 +257,7 @@ func (c haRules) preferred(sid string, nodes []*target) (best []*target) {
 			best = append(best, n)
 		}
 	}
+
 	if best == nil && !r.Strict.V {
 		return nodes
 	}

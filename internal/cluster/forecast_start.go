@@ -61,6 +61,7 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	if !mayFail || relocations == 0 || stuck {
 		return first
 	}
+
 	// Other relocations change the load of the nodes, so each of the next nodes counts.
 	var good []*target
 	var bad []attempt
@@ -74,6 +75,7 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	if good == nil && !slices.ContainsFunc(bad, func(a attempt) bool { return a.outcome() != StaysOff }) {
 		return first
 	}
+
 	// A migration copies unused local disks too, and these can be on the lost node.
 	lacksUnused := slices.ContainsFunc(needs.UnusedOn, func(storage string) bool { return !r.Failover.Storages[storage].IsShared() })
 	// A guest that is kept together with others can be moved back to them.
@@ -86,11 +88,13 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 		}
 		return first
 	}
+
 	if first.isOnlyUnseen() { // it starts there, or else on the next node
 		first.issues = nil
 		first.candidates = namesOf(append([]*target{on}, good...))
 		return first
 	}
+
 	next := r.try(v, needs, r.choose(good))
 	next.failsOn = on.Name
 	next.candidates = namesOf(good)
@@ -122,12 +126,14 @@ func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attemp
 	open := *r
 	open.moved = nil
 	candidates := open.candidates(v, nil)
+
 	alwaysOff := likely.outcome() == StaysOff
 	for _, t := range candidates {
 		other := open.start(v, needs, t)
 		alwaysOff = alwaysOff && other.outcome() == StaysOff
 		likely.addOtherKinds(other.issues)
 	}
+
 	rivals := 0
 	for _, sid := range r.rules.apart[v.SID] {
 		if partner := r.services[sid]; partner != nil && slices.Contains(r.lost, partner.Node) {
@@ -138,6 +144,7 @@ func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attemp
 		likely.issues = append(likely.issues, FailoverIssue{Code: NoAllowedNode, outcome: MayNotStart,
 			Text: "HA rules keep it apart from guests that can take the last node first", Fix: "keep fewer guests apart, or add a node"})
 	}
+
 	if !alwaysOff {
 		likely.issues = uncertain(likely.issues)
 	}
@@ -165,6 +172,7 @@ func (r *failover) try(v *service, needs pve.GuestNeeds, t *target) attempt {
 			Text: "watchdog-mux does not run on " + t.Name + ", so its HA agent starts no guest",
 			Fix:  "read `journalctl -u watchdog-mux` on " + t.Name + ", and start it"})
 	}
+
 	for _, n := range needs.Needs {
 		a.immovable = a.immovable || n.PreventsMigration()
 		switch n.Kind {
@@ -188,6 +196,7 @@ func (r *failover) try(v *service, needs pve.GuestNeeds, t *target) attempt {
 			a.notes = append(a.notes, fmt.Sprintf("the USB device %s (%s) stays on %s", n.Name, n.Key, v.Node))
 		}
 	}
+
 	a.tryThreads(needs)
 	a.tryMachine(needs)
 	if r.tryArchitecture(&a, v, needs) {
@@ -206,6 +215,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	storage, configured := r.Failover.Storages[name]
 	available, reported := r.available[storageKey{name, node}]
 	isLocalDisk := n.Kind == pve.NeedVolume && !storage.IsShared() && !r.copiesDisks
+
 	switch {
 	case !configured && !r.Failover.Complete: // the API lists only the storages for which the user has a privilege
 		a.add(unknownIssue("storage " + name + " was not read"))
@@ -239,6 +249,7 @@ func localDisk(n pve.Need, lacks string) FailoverIssue {
 func (r *failover) tryReplica(a *attempt, v *service, n pve.Need) {
 	replicas := r.Failover.Nodes[v.Node].Replicas
 	replica, exists := find(replicas[v.guest.VMID], func(c pve.Replica) bool { return c.Target == a.on.Name && c.Removal == "" })
+
 	switch {
 	case replicas == nil:
 		a.add(unknownIssue("the replication jobs of " + v.Node + " were not read"))

@@ -94,6 +94,7 @@ func (f *forecaster) indexGuests() {
 			f.services[v.SID] = &all[i]
 		}
 	}
+
 	for _, g := range f.Guests {
 		if v := f.services[g.SID()]; v != nil {
 			v.guest = g
@@ -103,11 +104,13 @@ func (f *forecaster) indexGuests() {
 			f.withoutHA[g.Node] = append(f.withoutHA[g.Node], g)
 		}
 	}
+
 	for _, v := range f.services {
 		if v.guest.VMID == 0 && v.Node != "" { // the user may not list the guest, so its needs are unknown
 			f.onNode[v.Node] = append(f.onNode[v.Node], v)
 		}
 	}
+
 	for _, services := range f.onNode {
 		slices.SortFunc(services, bySID)
 	}
@@ -124,6 +127,7 @@ func (f *forecaster) findTargets() {
 	for _, v := range f.services {
 		arriving[v.Target]++
 	}
+
 	for _, n := range f.Nodes {
 		if !n.Usable() {
 			continue
@@ -142,6 +146,7 @@ func (f *forecaster) findTargets() {
 		}
 		f.targets = append(f.targets, t)
 	}
+
 	slices.SortFunc(f.targets, func(a, b target) int { return strings.Compare(a.Name, b.Name) })
 	f.countDevices()
 }

@@ -56,6 +56,7 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 			unknown = s.unread(part.name)[0].Text
 		}
 	}
+
 	if s.Votes != nil {
 		lost, unsure := s.QuorumLoss(f.Nodes...)
 		reasons = lost
@@ -69,6 +70,7 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 	if hasHAGuests {
 		reasons = append(reasons, s.haLeft(f)...)
 	}
+
 	if n, silent := s.silentNode(); silent && unknown == "" && len(s.HA.Services) > 0 {
 		unknown = n.silence()
 	}
@@ -114,6 +116,7 @@ func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 	if unknown := UnknownMemory(guests, targets...); unknown != "" {
 		return []Problem{{Text: unknown, Fix: "try again in a minute", Accept: AcceptMemory, Code: NotEnoughMemory}}
 	}
+
 	if len(left) == 0 {
 		return nil
 	}
@@ -149,6 +152,7 @@ func split(losses []Loss) (no, unknown []string, why string) {
 func (s State) lossRisks(losses []Loss) []Problem {
 	no, unknown, why := split(losses)
 	p := Problem{Code: NodeLossNotTolerated, Subject: "node loss"}
+
 	switch {
 	case no != nil:
 		p.Severity = Warning

@@ -28,6 +28,7 @@ func (s State) Obstacles() (all []Problem) {
 			all = append(all, n.Problem())
 		}
 	}
+
 	if !s.Ceph.Runs() {
 		return all
 	}
@@ -42,6 +43,7 @@ func (s State) Obstacles() (all []Problem) {
 			Accept:  strings.Join(codes, ","),
 		})
 	}
+
 	if c.Unclean > 0 {
 		all = append(all, Problem{
 			Code:    PGsNotClean,

@@ -30,6 +30,7 @@ func (s State) Outlooks() map[string]Outlook {
 	if s.HA == nil || !slices.ContainsFunc(s.HA.Services, s.waitsForFailover) {
 		return nil
 	}
+
 	var lost []string
 	s.Nodes = slices.Clone(s.Nodes)
 	for i, n := range s.Nodes {
@@ -39,6 +40,7 @@ func (s State) Outlooks() map[string]Outlook {
 			s.Nodes[i].HA = pve.HANodeOnline
 		}
 	}
+
 	f := s.newForecaster()
 	forecasts := map[string]GuestForecast{}
 	if s.Failover != nil {
@@ -46,6 +48,7 @@ func (s State) Outlooks() map[string]Outlook {
 			forecasts[g.ID] = g
 		}
 	}
+
 	all := map[string]Outlook{}
 	for _, v := range s.HA.Services {
 		if s.waitsForFailover(v) {
@@ -59,6 +62,7 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	worst, _ := find(forecast.Reasons, func(i FailoverIssue) bool { return i.outcome == forecast.Outcome })
 	reason := strings.ReplaceAll(worst.Text, "%", "%%")
 	began := f.failoverBegan(v.Node)
+
 	switch {
 	case f.isDisarmed():
 		return Outlook{Outcome: Disarmed, code: HAFailoverDisarmed, next: "nothing restarts %s while HA is disarmed"}
@@ -82,12 +86,14 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 		// A command cannot read the configuration of a guest from a lost node. The exporters have its file.
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA may not be able to restart %s: the status page shows why"}
 	}
+
 	if worst.unseen != "" && f.Pager == nil { // the pager has the forecast of the node that sees them
 		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, if the next node has the same devices and paths"}
 	}
 	if began.IsZero() {
 		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss"}
 	}
+
 	o := Outlook{Outcome: Starts, Restart: f.restartAt(v, began), code: NodeDown}
 	o.next = "HA restarts %s when the node is fenced, usually within a minute from now"
 	if o.Restart.After(f.At) {

@@ -106,6 +106,7 @@ func (p Problem) Sentence() string {
 	if more := len(names) - namedGuests; more > 0 {
 		text += " and " + strconv.Itoa(more) + " more"
 	}
+
 	if p.Next != "" {
 		text += "; " + p.Next
 	}
@@ -120,6 +121,7 @@ func (p Problem) Note(now time.Time) string {
 	if p.isPast && !p.Silenced {
 		return ""
 	}
+
 	var parts []string
 	if !p.Since.IsZero() {
 		layout := time.TimeOnly
@@ -132,6 +134,7 @@ func (p Problem) Note(now time.Time) string {
 		}
 		parts = append(parts, since)
 	}
+
 	state := " fires"
 	if p.Silenced {
 		state = " is silenced"

@@ -39,11 +39,13 @@ func (s State) silentCephProblem() Problem {
 		p.Next = "guests with disks in Ceph hang if OSDs are lost too"
 		return p
 	}
+
 	// A command asks all nodes, so the network of one of them does not explain it.
 	if cause := s.networkCauseOn(s.Reader, true); cause.Code == CephNetworkOutage || cause.Code != "" && s.Answers == nil {
 		p.Cause = cause
 		return p
 	}
+
 	// The loss of a minority of the nodes does not explain it for longer than an election.
 	for _, n := range s.Nodes {
 		if !n.Online && s.At.Sub(s.lostAt(n.Name)) < electionTime {
@@ -82,11 +84,13 @@ func (s State) osdProblems() (all []Problem) {
 			places = append(places, at)
 		}
 	}
+
 	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.diskUse, b.diskUse)) })
 	for _, at := range slices.Compact(places) {
 		node := at.node
 		osds := down[at]
 		slices.SortFunc(osds, func(a, b pve.OSD) int { return a.ID - b.ID })
+
 		p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), Cause: s.causeOn(node), also: []Code{CephOSDHostDown}}
 		p.Cause = cmp.Or(p.Cause, s.networkCauseOn(node, false))
 		for _, o := range osds {
@@ -97,6 +101,7 @@ func (s State) osdProblems() (all []Problem) {
 			p.Text += " on " + node
 		}
 		p.Text += human.Plural(len(osds), " is down", " are down")
+
 		if !p.IsEffect() && !slices.ContainsFunc(osds, func(o pve.OSD) bool { return o.In }) {
 			p.Text += " and out"
 			p.Next = "Ceph does without " + human.Plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
@@ -128,6 +133,7 @@ func (c *Ceph) hasTooFewOSDs() bool {
 	if !c.Runs() || !c.NoPGs {
 		return false
 	}
+
 	hosts := map[string]bool{}
 	withData := map[string]bool{}
 	serving := map[string]bool{}
@@ -143,6 +149,7 @@ func (c *Ceph) hasTooFewOSDs() bool {
 			serving[o.Node] = true
 		}
 	}
+
 	lost := len(withData) - len(serving)
 	return slices.ContainsFunc(c.Pools, func(p pve.Pool) bool {
 		return p.Name != ".mgr" && p.Size > 0 && p.Size <= len(hosts) && min(p.Size, len(withData))-lost < p.MinSize
@@ -156,6 +163,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 		all = append(all, Problem{Code: CephPGsInactive, Severity: Critical, Subject: "Ceph", Next: "guests hang until enough OSDs are back",
 			Text: "guests cannot read or write: OSDs are down on more hosts than a pool in Ceph can lose"})
 	}
+
 	switch blocked := c.BlockedPGs(); {
 	case blocked > 0:
 		p := Problem{Code: CephPGsInactive, Severity: Critical, Subject: "Ceph"}
@@ -172,6 +180,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 		text := fmt.Sprintf("the state of %d of %d placement groups in Ceph", c.UnknownPGs, c.PGs)
 		all = append(all, Problem{Code: NotRead, Severity: Unknown, Subject: "Ceph", Text: text})
 	}
+
 	if c.Degraded == 0 {
 		return all
 	}
@@ -181,6 +190,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 			causes = append(causes, p.asCause())
 		}
 	}
+
 	return append(all, Problem{
 		Code:     CephPGsDegraded,
 		Severity: Warning,
@@ -274,6 +284,7 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 		if !k.counts() || slices.ContainsFunc(told, func(t Problem) bool { return t.Code == p.Code && t.Severity != Unknown }) {
 			continue
 		}
+
 		switch flags := c.flagsOfCheck(k.Code); {
 		case len(flags) > 0 && (k.Message == "" || k.Code == cephhealth.GroupFlags): // the summary of that check names no flag
 			p.Text += ": " + flagList(flags)
@@ -285,6 +296,7 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 		}
 		all = append(all, p)
 	}
+
 	all = append(all, c.keyTypeProblems()...)
 	if c.Health != "HEALTH_OK" && len(c.Checks) == 0 {
 		p := Problem{Subject: "Ceph", Text: "Ceph is " + c.Health}

@@ -31,6 +31,7 @@ func (s State) withLostGuests() State {
 	for _, g := range s.LastSeen {
 		seen[g.VMID] = g
 	}
+
 	ran := map[int]bool{}
 	if s.Pager != nil {
 		for _, g := range slices.Concat(s.Pager.Ran, s.Pager.Lost) {
@@ -41,6 +42,7 @@ func (s State) withLostGuests() State {
 			witnessed[a.Node] = a.How != ""
 		}
 	}
+
 	s.Guests = slices.Clone(s.Guests)
 	for i := range s.Guests {
 		g := &s.Guests[i]
@@ -50,6 +52,7 @@ func (s State) withLostGuests() State {
 		if witnessed[g.Node] {
 			wasOff = !ran[g.VMID]
 		}
+
 		switch {
 		case g.Activity() != pve.Unreported || !s.isOffline(g.Node):
 		case !witnessed[g.Node] && !last.Ran && s.missedLossOf(g.Node):
@@ -104,10 +107,12 @@ func (s State) guestProblems() (all []Problem) {
 			all = slices.Concat(all, s.lostGuestProblems(n.Name), s.shutDownGuestProblems(n.Name), s.unseenGuestProblems(n.Name))
 		}
 	}
+
 	all = append(all, s.migrationProblems()...)
 	if s.Unread[PartStopped] != nil {
 		all = append(all, s.unread(PartStopped)...)
 	}
+
 	for _, g := range s.crashedGuests() {
 		p := Problem{Code: GuestDown, Severity: Critical, Subject: g.SID(), Guests: []Guest{guestOf(g)}, also: []Code{GuestStillDown}}
 		p.Text = g.String() + " does not run"
@@ -168,6 +173,7 @@ func (s State) lostGuestProblems(node string) []Problem {
 			p.Guests = append(p.Guests, guestOf(g))
 		}
 	}
+
 	n := len(p.Guests)
 	switch {
 	case n == 0:
@@ -283,6 +289,7 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 			}
 		}
 	}
+
 	critical := s.criticalStorages()
 	ends := s.endedGuests()
 	all := make([]GuestCondition, 0, len(s.Guests))
@@ -290,6 +297,7 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 		if g.Template {
 			continue
 		}
+
 		var p Problem
 		if len(affected) > 0 {
 			p = affected[g.SID()]
@@ -312,6 +320,7 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 // guestCondition is the state of a guest. p is the problem that affects it, or zero.
 func (s State) guestCondition(g pve.Guest, p Problem) Condition {
 	vm, halted := find(s.Halted, func(vm HaltedVM) bool { return vm.id().VMID == g.VMID })
+
 	switch {
 	case vm.Status == NoAnswer:
 		return Condition{cmp.Or(p.Severity, Unknown), "does not answer"}

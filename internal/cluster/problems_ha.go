@@ -22,6 +22,7 @@ func (s State) haProblems() []Problem {
 	if s.HA == nil {
 		return s.unread(PartHA)
 	}
+
 	all := s.failoverProblems()
 	all = append(all, s.managerProblems()...)
 	for _, v := range s.HA.Services {
@@ -29,10 +30,12 @@ func (s State) haProblems() []Problem {
 			all = append(all, Problem{Code: NotRead, Severity: Unknown, Subject: v.SID, Guests: []Guest{s.haGuest(v)}, Text: s.unlistedHAState(v)})
 			continue
 		}
+
 		what := s.notAsRequested(v)
 		if what == "" || s.waitsForFailover(v) {
 			continue
 		}
+
 		g := s.haGuest(v)
 		p := Problem{Code: HAGuestNotAsRequested, Severity: Warning, Subject: v.SID, Guests: []Guest{g}, Cause: s.causeOn(v.Node)}
 		p.Text = fmt.Sprintf("HA guest %s %s", g, what)
@@ -85,6 +88,7 @@ func (s State) managerProblems() []Problem {
 	p := Problem{Code: HAManagerDead, Severity: Critical, Subject: "HA", Text: s.haInactive()}
 	age := s.At.Sub(s.HA.Updated)
 	late := !s.HA.Updated.IsZero() && age > failoverLimit
+
 	switch {
 	case s.isDisarmed():
 		p.Code = HADisarmed
@@ -122,6 +126,7 @@ func (s State) failoverProblems() (all []Problem) {
 		if !waits {
 			continue
 		}
+
 		i := slices.IndexFunc(all, func(p Problem) bool { return p.Subject == v.Node && p.Next == o.next })
 		if i < 0 {
 			i = len(all)
@@ -130,6 +135,7 @@ func (s State) failoverProblems() (all []Problem) {
 		}
 		all[i].Guests = append(all[i].Guests, s.haGuest(v))
 	}
+
 	for i, p := range all {
 		n := len(p.Guests)
 		all[i].Text = human.Count(n, "HA guest") + s.areOff(n, p.Subject)

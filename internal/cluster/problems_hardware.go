@@ -54,10 +54,12 @@ func (s State) hardwareProblems() (all []Problem) {
 			all = append(all, Problem{Code: DiskLost, Severity: Warning, Subject: d.Node, Text: d.name() + " is missing or cannot be read", diskUse: d.Use})
 		}
 	}
+
 	for _, b := range s.Blind {
 		text := fmt.Sprintf("%s of %s: %s; run `quorate check` there", b.What, b.Node, b.Why)
 		all = append(all, Problem{Code: NotRead, Severity: Unknown, Subject: b.Node, Text: text})
 	}
+
 	for _, pool := range s.LocalPools {
 		p := Problem{Severity: Critical, Subject: pool.Node, Text: fmt.Sprintf("ZFS pool %s on %s is %s", pool.Name, pool.Node, pool.ZFSState)}
 		switch {
@@ -73,6 +75,7 @@ func (s State) hardwareProblems() (all []Problem) {
 		default:
 			continue
 		}
+
 		p.detail = pool.Name
 		if pool.isBroken() {
 			p.Guests = s.guestsInPool(pool)

@@ -44,6 +44,7 @@ func (s State) brokenEnd(l Link) string {
 	case s.linkFault(s.Reader, l) != "":
 		return s.Reader
 	}
+
 	unreached := 0
 	for _, n := range s.Nodes {
 		if !n.Online || n.Name == s.Reader || s.linkFault(n.Name, l) != "" {
@@ -54,6 +55,7 @@ func (s State) brokenEnd(l Link) string {
 		}
 		unreached++
 	}
+
 	if unreached > 1 {
 		return s.Reader
 	}

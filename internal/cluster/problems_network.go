@@ -106,14 +106,17 @@ func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 			}
 		}
 	}
+
 	if len(down) > 1 && len(down) == len(reports) && len(down) > silent || s.networkAlerts(CephNetworkOutage, name) != nil {
 		return []Problem{outageProblem(name, down)}
 	}
+
 	for _, a := range s.networkAlerts(CephNetworkDown, name) {
 		if !slices.ContainsFunc(down, func(n Network) bool { return n.Node == a.Node }) && !s.isOffline(a.Node) {
 			down = append(down, Network{Node: a.Node, Name: name, Fault: a.Reason})
 		}
 	}
+
 	for _, n := range down {
 		p := Problem{Code: CephNetworkDown, Subject: n.Node, Text: cephNetworkName(name) + " of " + n.Node + " is down"}
 		if n.Fault != "" {
@@ -166,6 +169,7 @@ func (s State) whyCutOff(n Network) string {
 	if s.hasOnlySilentPeer(n) {
 		return ""
 	}
+
 	var faults []string
 	for _, p := range n.Peers {
 		switch {
@@ -178,6 +182,7 @@ func (s State) whyCutOff(n Network) string {
 			faults = append(faults, FaultOfMTU)
 		}
 	}
+
 	if len(slices.Compact(faults)) != 1 { // paths that fail in different ways have no common cause on this node
 		return ""
 	}
@@ -260,6 +265,7 @@ func outageProblem(name string, down []Network) Problem {
 	if !slices.ContainsFunc(down, func(n Network) bool { return n.Fault != FaultOfPath }) {
 		why += ", or a firewall blocks it"
 	}
+
 	var faults []string
 	for _, n := range down {
 		faults = append(faults, n.Node+": "+n.Fault)
@@ -270,6 +276,7 @@ func outageProblem(name string, down []Network) Problem {
 			why = "probably its routing has failed"
 		}
 	}
+
 	p.Text = cephNetworkName(name) + " is down on all nodes: " + why
 	if faults != nil {
 		p.Text += " (" + strings.Join(faults, "; ") + ")"
@@ -375,6 +382,7 @@ func (s State) portProblems() (all []Problem) {
 				down = append(down, n.Name)
 			}
 		}
+
 		isNamed := s.HasQuorum() && len(s.Nodes) > 1 && slices.ContainsFunc(down, func(name string) bool { return name != MigrationNetwork })
 		p := Problem{Code: NetworkPortDown, Severity: Warning, Subject: port.Node, Text: "port " + port.Name + " of " + port.Node}
 		switch {

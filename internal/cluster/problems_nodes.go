@@ -49,6 +49,7 @@ func (s State) serviceProblems() (all []Problem) {
 func (s State) quorumProblems() []Problem {
 	overSSH, hasQuorum := find(s.Answers, func(a Answer) bool { return a.SSH && a.Quorate != nil && *a.Quorate })
 	p := Problem{Code: ClusterQuorumLost, Severity: Critical, Subject: "quorum"}
+
 	switch {
 	case s.HasQuorum():
 		return s.qdeviceProblems()
@@ -127,6 +128,7 @@ func (s State) nodeProblems() (all []Problem) {
 	if s.Nodes == nil {
 		return s.unread(PartNodes)
 	}
+
 	for _, n := range s.Nodes {
 		p := Problem{Code: NodeAway, Severity: Warning, Subject: n.Name, Text: n.Problem().Text}
 		if !n.Online {
@@ -144,6 +146,7 @@ func (s State) nodeProblems() (all []Problem) {
 			p.Next = s.reader() + " has quorum without a majority, so the other nodes can have quorum too"
 			p = s.withUnknownGuests(p)
 		}
+
 		if !n.Usable() {
 			all = append(all, p)
 		}
@@ -152,6 +155,7 @@ func (s State) nodeProblems() (all []Problem) {
 			all = append(all, Problem{Code: NodeStatusUnknown, Severity: Warning, Subject: n.Name, Text: text})
 		}
 	}
+
 	if s.Guests == nil {
 		all = append(all, s.unread(PartNodes)...)
 	}
@@ -164,6 +168,7 @@ func (s State) lacksMajority() bool {
 	if s.Votes == nil {
 		return false
 	}
+
 	present, missing := s.Votes.Device, 0
 	for _, n := range s.Nodes {
 		votes, known := s.Votes.Of[n.Name]
@@ -177,6 +182,7 @@ func (s State) lacksMajority() bool {
 			missing += votes
 		}
 	}
+
 	forced := s.Votes.Expected < present+missing
 	if s.Votes.TieBreaker != "" && !forced && present >= (present+missing)/2 {
 		return false // the other half has lost the tie
@@ -228,6 +234,7 @@ func (s State) answerProblems() (all []Problem) {
 	for _, a := range s.Answers {
 		_, known := s.Node(a.Node)
 		p := Problem{Code: NodeDoesNotAnswer, Severity: Warning, Subject: a.Node, Cause: s.causeOn(a.Node)}
+
 		switch {
 		case a.API && a.Cluster != s.Name:
 			p.Code = NodeInOtherCluster

@@ -71,10 +71,12 @@ func (s State) risks() (all []Problem) {
 			}
 		}
 	}
+
 	for _, u := range s.Undelivered {
 		all = append(all, u.Risk())
 	}
 	all = append(all, s.poolRisks()...)
+
 	for _, d := range s.Disks {
 		all = append(all, d.Risks()...)
 	}
@@ -96,6 +98,7 @@ func (s State) guestRisks() (all []Problem) {
 	for _, v := range s.HA.Services {
 		underHA[v.SID] = v.Requested != pve.HARequestIgnored
 	}
+
 	for _, n := range s.Nodes {
 		alone := Problem{Code: GuestsWithoutHA, Severity: Info, Subject: n.Name}
 		alone.Text = fmt.Sprintf("if %s fails, guests without HA stay off until it is back", n.Name)

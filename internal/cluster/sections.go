@@ -49,6 +49,7 @@ func (s State) quorumSection() Section {
 		c.Text += fmt.Sprintf(", %d of %d votes; %d are needed", v.Present, v.Expected, v.Majority)
 		c.Severity = Worst(c.Severity, full(v.Present, v.Expected))
 	}
+
 	for _, a := range s.Answers {
 		if s.Reader == "" { // no node with quorum answers
 			c.Lines = append(c.Lines, Line{Unknown, a.Node, a.text()})
@@ -84,6 +85,7 @@ func (s State) nodeSection() Section {
 	if s.Nodes == nil {
 		return Section{Title: "Nodes", Severity: Unknown, Text: "unknown"}
 	}
+
 	c, online := Section{Title: "Nodes", Severity: OK}, 0
 	for _, n := range s.Nodes {
 		l, words := Line{OK, n.Name, ""}, []string{"OFFLINE"}
@@ -95,6 +97,7 @@ func (s State) nodeSection() Section {
 		if !n.Usable() {
 			l.Severity = Warning
 		}
+
 		if n.Online {
 			online++
 			words[0] = "online"
@@ -112,12 +115,14 @@ func (s State) nodeSection() Section {
 		} else {
 			l.Severity = Critical
 		}
+
 		l.Text = strings.Join(words, ", ")
 		if b, known := s.LastBoot(n); known {
 			l.Text += "; last boot: " + b.Why.Sentence()
 		}
 		c.Severity, c.Lines = Worst(c.Severity, l.Severity), append(c.Lines, l)
 	}
+
 	c.Text = fmt.Sprintf("%d of %d online", online, len(s.Nodes))
 	return c
 }
@@ -130,6 +135,7 @@ func (s State) haSection() Section {
 	if len(s.HA.Services) == 0 && s.HA.Master == "" {
 		return c
 	}
+
 	c.Lines = s.NotAsRequested()
 	c.Text = human.Count(len(s.HA.Services), "HA guest")
 	switch {
@@ -142,6 +148,7 @@ func (s State) haSection() Section {
 		c.Lines[i].Name = s.NamedGuest(l.Name)
 		c.Severity = Worst(c.Severity, l.Severity)
 	}
+
 	master := Line{OK, "master", cmp.Or(s.HA.Master, "none") + ", " + s.HA.Arming}
 	for _, p := range s.managerProblems() {
 		master.Severity = p.Severity
@@ -164,6 +171,7 @@ func (s State) cephSection() Section {
 	case k.Absent:
 		return Section{}
 	}
+
 	c := Section{Title: "Ceph", Severity: Critical, Text: k.Health}
 	switch k.Health {
 	case "HEALTH_OK":
@@ -178,6 +186,7 @@ func (s State) cephSection() Section {
 			}
 		}
 	}
+
 	for _, check := range k.Checks {
 		_, severity := checkAlert(check)
 		l := Line{severity, check.Code, check.explanation()}
@@ -190,6 +199,7 @@ func (s State) cephSection() Section {
 		Line{full(len(k.Quorum), k.Monitors), "monitors", fmt.Sprintf("%d of %d in quorum", len(k.Quorum), k.Monitors)},
 		Line{full(k.Up, k.Num), "OSDs", fmt.Sprintf("%d of %d up, %d in", k.Up, k.Num, k.In)},
 		k.pgLine())
+
 	// Ceph is HEALTH_OK when an OSD that is down is out, and in the first seconds without a monitor.
 	c.Severity = Worst(c.Severity, full(k.Up, k.Num), full(len(k.Quorum), k.Monitors))
 	if blocked := k.BlockedPGs(); blocked > 0 {
@@ -249,6 +259,7 @@ func lossSection(losses []Loss) Section {
 	case losses != nil:
 		c.Text = "the cluster survives the loss of any one node"
 	}
+
 	for _, l := range losses {
 		for _, r := range l.Reasons {
 			if r.Accepted {
@@ -257,6 +268,7 @@ func lossSection(losses []Loss) Section {
 			c.addLossLine(Line{Warning, l.Node, r.Text})
 		}
 	}
+
 	reasons := len(c.Lines)
 	for _, l := range losses {
 		for _, r := range l.Accepted {
@@ -266,6 +278,7 @@ func lossSection(losses []Loss) Section {
 	if c.Severity == OK && len(c.Lines) > reasons {
 		c.Text += ", except for accepted risks"
 	}
+
 	if more := len(c.Lines) - lossLines; more > 0 {
 		c.Lines = append(c.Lines[:lossLines], Line{Info, "…", fmt.Sprintf("and %d more; `quorate what-if` shows all", more)})
 	}

@@ -386,11 +386,13 @@ func (s State) rooms() map[string]int64 {
 			}
 		}
 	}
+
 	if s.Ceph.Runs() {
 		for _, o := range s.Ceph.OSDs {
 			osds[o.Node]++
 		}
 	}
+
 	rooms := map[string]int64{}
 	for _, n := range s.Nodes {
 		rooms[n.Name] = pve.FreeMemory(n.Memory, n.MemoryUsed, promised[n.Name], osds[n.Name])

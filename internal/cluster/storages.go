@@ -93,6 +93,7 @@ func (s State) StorageConditions() (all []StorageCondition) {
 func (s State) storageCondition(reports []Storage) StorageCondition {
 	first := reports[0]
 	c := StorageCondition{Storage: Storage{Name: first.Name, Type: first.Type, Content: first.Content, Shared: first.Shared}}
+
 	for _, v := range reports {
 		switch n, _ := s.Node(v.Node); {
 		case !n.Online || n.Silent:
@@ -103,6 +104,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 			c.missing = append(c.missing, v.Node)
 		}
 	}
+
 	c.guests = s.guestsWithDisks(c.Storage, c.missing)
 	pool, poolIsBroken := s.brokenPoolOf(first)
 	switch {
@@ -161,6 +163,7 @@ func (s State) storageFindings() (all []Problem) {
 	for _, c := range s.StorageConditions() {
 		n, _ := s.Node(c.Node)
 		p := Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), parts: append(c.missing, c.Node), detail: c.Name}
+
 		switch {
 		case c.code == "":
 			continue
@@ -184,6 +187,7 @@ func (s State) storageFindings() (all []Problem) {
 		}
 		all = append(all, p)
 	}
+
 	for _, n := range s.Nodes {
 		use := Storage{Size: n.RootSize, Used: n.RootUsed}.use()
 		p := Problem{Code: StorageNearFull, Severity: Warning, Subject: n.Name, detail: rootStorage}
@@ -236,6 +240,7 @@ func fullIn(times, used []float64, limit float64) (left time.Duration, ok bool) 
 	case times[last]-times[0] < minHistory.Seconds():
 		return 0, false
 	}
+
 	var t, u, tt, tu float64
 	for i := range times {
 		x := times[i] - times[last]
@@ -244,6 +249,7 @@ func fullIn(times, used []float64, limit float64) (left time.Duration, ok bool) 
 		tt = tt + x*x
 		tu = tu + x*used[i]
 	}
+
 	n := float64(len(times))
 	rate := (n*tu - t*u) / (n*tt - t*t) // bytes per second
 	seconds := (limit - used[last]) / rate

@@ -74,6 +74,7 @@ func (s State) guestTile(guests []GuestCondition) Tile {
 	if s.Guests == nil {
 		return UnknownTile("Guests", "")
 	}
+
 	t := Tile{Section: Section{Title: "Guests", Severity: Info}, Value: "none"}
 	counts := map[string]int{}
 	states := []string{"affected", "unknown", "running", "stopped"}
@@ -91,6 +92,7 @@ func (s State) guestTile(guests []GuestCondition) Tile {
 			}
 		}
 	}
+
 	var parts []string
 	for _, state := range states {
 		if n := counts[state]; n > 0 {
@@ -144,6 +146,7 @@ func (s State) cephTile(problems []Problem) Tile {
 	if !k.Runs() {
 		return t
 	}
+
 	t.Value = k.Health
 	t.Note = fmt.Sprintf("%d of %d OSDs up", k.Up, k.Num)
 	for _, p := range problems { // Ceph's own health can be better than what the guests see
@@ -154,6 +157,7 @@ func (s State) cephTile(problems []Problem) Tile {
 	if k.NoPGs || k.UnknownPGs > 0 {
 		t.Severity = Worst(t.Severity, Unknown)
 	}
+
 	if s.HasUnreachedOSD() {
 		t.Severity = Worst(t.Severity, Unknown)
 		t.Lines = append(t.Lines, Line{Unknown, "OSDs", "some are up for Ceph, but their node is not reached"})
@@ -161,6 +165,7 @@ func (s State) cephTile(problems []Problem) Tile {
 	if k.In < k.Num {
 		t.Lines = append(t.Lines, Line{Info, "OSDs", fmt.Sprintf("%d of %d out", k.Num-k.In, k.Num)})
 	}
+
 	var checks []string
 	for _, check := range k.Checks {
 		// The problem of a check has only its code.
@@ -176,6 +181,7 @@ func (s State) cephTile(problems []Problem) Tile {
 	if checks != nil {
 		t.Lines = append(t.Lines, Line{Info, "health checks", strings.Join(checks, ", ")})
 	}
+
 	if k.ToRecover > 0 && k.Degraded == 0 { // else the problem of the missing copies has the time
 		t.Lines = append(t.Lines, k.recoveryLine())
 	}
@@ -193,6 +199,7 @@ func (s State) lossTile() Tile {
 			t.Lines[i].Name = "if " + human.Either(nodes) + " fails"
 		}
 	}
+
 	switch no, unknown, _ := split(losses); {
 	case no != nil:
 		t.Value = "at risk"

@@ -26,6 +26,7 @@ func (s State) Problems() []Problem { return s.Verdict().Problems }
 func (s State) Verdict() Verdict {
 	s = s.withLostGuests()
 	v := Verdict{Problems: s.ownProblems()}
+
 	losses := s.Losses()
 	for _, p := range s.lossRisks(losses) {
 		if p.Code == FailoverUnknown { // the health does not depend on what guests need on other nodes
@@ -41,11 +42,14 @@ func (s State) Verdict() Verdict {
 			v.Risks = append(v.Risks, p)
 		}
 	}
+
 	risks := slices.Concat(s.endRisks(), s.failoverRisks(losses), s.risks(), s.rebuildRisks(), s.sharedHostRisks())
 	s.markAccepted(risks)
 	v.Risks = append(v.Risks, risks...)
+
 	v = s.withAlerts(v)
 	s.addGuestReasons(v.Problems)
+
 	v.Problems = ordered(v.Problems)
 	slices.SortStableFunc(v.Risks, func(a, b Problem) int { return cmp.Compare(rank(a), rank(b)) })
 	addRunbooks(v.Problems)
@@ -122,6 +126,7 @@ func ordered(all []Problem) []Problem {
 		}
 	}
 	slices.SortStableFunc(causes, func(a, b Problem) int { return cmp.Compare(rank(a), rank(b)) })
+
 	var out []Problem
 	listed := map[Cause]bool{}
 	for _, cause := range causes {

@@ -43,6 +43,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		if g.Name != "" { // else its status was never known
 			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran, Stopped: g.Stopped})
 		}
+
 		if !s.HasQuorum() && !g.staysOn(s.Reader) { // its files can be old
 			continue
 		}
@@ -58,10 +59,12 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		}
 	}
 	slices.SortFunc(f.Guests, func(a, b cluster.LastSeen) int { return a.VMID - b.VMID })
+
 	if f.Absences != nil {
 		f.AddTo(&s)
 		f.Lost = t.lostGuests(s, r.Agents)
 	}
+
 	f.RanOn = map[string]int{}
 	for _, a := range f.Absences {
 		if a.How == cluster.Failed {
@@ -75,6 +78,7 @@ func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGue
 	for _, l := range agents {
 		reboots[l.Node] = l.Mode == pve.LRMModeRestart
 	}
+
 	outlooks := s.Outlooks()
 	for id, g := range t.memory.Guests {
 		outlook, waitsForHA := outlooks[id.String()]

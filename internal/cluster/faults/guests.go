@@ -62,6 +62,7 @@ func (t *Tracker) observeGuests(r Reading) {
 	before := t.memory.Guests
 	all, listed := t.listGuests(r)
 	t.noteBackups(r)
+
 	var services map[string]pve.HAService
 	if r.HA != nil {
 		services = make(map[string]pve.HAService, len(r.HA.Services))
@@ -71,6 +72,7 @@ func (t *Tracker) observeGuests(r Reading) {
 			}
 		}
 	}
+
 	for id, g := range all {
 		service := services[id.String()]
 		if r.HA != nil {
@@ -79,6 +81,7 @@ func (t *Tracker) observeGuests(r Reading) {
 				g.Node = cmp.Or(service.Node, g.Node)
 			}
 		}
+
 		status := t.statusOf(g, listed[id], r.State)
 		if g.Node != r.State.Reader {
 			g.Own = intent{}
@@ -89,6 +92,7 @@ func (t *Tracker) observeGuests(r Reading) {
 		if wasDisabled && g.HA == pve.HARequestStarted && g.Own.Wish == wishStop { // a request to HA is not a task of this node
 			g.Own.Wish = wishRun
 		}
+
 		g.Off = t.outageOf(g, before[id], status, service, r)
 		g.Ran = t.hasRun(g, listed[id])
 		if g.Ran {
@@ -98,6 +102,7 @@ func (t *Tracker) observeGuests(r Reading) {
 		}
 		all[id] = g
 	}
+
 	if r.Own != nil && t.bootDiffers(r.Own) {
 		if !t.ownReadAt.IsZero() && t.memory.JoinedBoot.Equal(t.memory.Boot) { // only the clock has changed
 			t.memory.JoinedBoot = r.Own.Boot
@@ -108,6 +113,7 @@ func (t *Tracker) observeGuests(r Reading) {
 	if r.Own != nil {
 		t.ownReadAt = r.State.At
 	}
+
 	if !maps.Equal(all, before) {
 		t.changes++
 	}
@@ -121,6 +127,7 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 	if r.State.Guests == nil {
 		maps.Copy(all, t.memory.Guests)
 	}
+
 	for _, shown := range r.State.Guests {
 		if shown.Node == r.State.Reader && r.Own.hasNoReasonFor(shown.Lock) {
 			shown.Lock = ""
@@ -134,6 +141,7 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 		g.Node = shown.Node
 		all[shown.ID()] = g
 	}
+
 	if r.Own == nil {
 		return all, listed
 	}

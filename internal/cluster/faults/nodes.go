@@ -32,6 +32,7 @@ const (
 func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	before := t.ring
 	restarted := s.Totem.MembershipChanges.V < before.Totem.MembershipChanges.V
 	paused := now.Sub(t.ringAt) > maxPause

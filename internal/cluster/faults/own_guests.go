@@ -80,6 +80,7 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	if !exists { // it moves just now
 		return i
 	}
+
 	// The clock can have been set back.
 	horizon := now.Add(time.Minute)
 	if i.Since.After(horizon) {
@@ -96,6 +97,7 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 		i.Wish = wishRun
 		i.Since = own.Started
 	}
+
 	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) { // later, only the clock can have changed
 		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
 		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HARequestStarted
@@ -105,6 +107,7 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	if i.Wish == wishRun && isNew(own.Killed) { // a container can survive that
 		i = intent{Wish: wishRun, Since: own.Killed, EndedBy: Killed, EndedAt: own.Killed}
 	}
+
 	if s == running && i.awaitsShutdown(own, now) {
 		s = unknown
 	}

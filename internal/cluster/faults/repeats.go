@@ -128,6 +128,7 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.followClock(now)
+
 	w := &t.parts
 	for _, l := range logs {
 		w.stopped[l.Part] = l.Stopped
@@ -136,6 +137,7 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 		}
 		t.noteDead(l)
 	}
+
 	for _, s := range states {
 		s.Direct = s.Direct || s.Kind == Port && len(t.ring.Members) == 2 // nothing shows where the cables of two nodes end
 		if last, seen := w.last[s.Part]; seen && s.hasFailedSince(last.PartState) {
@@ -146,6 +148,7 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 		}
 		w.last[s.Part] = w.last[s.Part].next(s, now)
 	}
+
 	for w.hasDue(now) {
 		if f := w.pending[0]; !t.explains(f) {
 			t.countFailure(f.Part, f.before)
