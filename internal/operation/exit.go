@@ -25,6 +25,7 @@ func ExitCode(err error, unreachable func(error) bool) int {
 		unfinished *UnfinishedError
 		usage      *UsageError
 	)
+
 	switch {
 	case err == nil:
 		return ExitOK

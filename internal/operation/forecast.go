@@ -74,6 +74,7 @@ func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 	if !state.Runs() {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, forecastLimit)
 	defer cancel()
 	commands := ceph.LayoutCommands()
@@ -85,6 +86,7 @@ func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		return fmt.Errorf("cannot read whether Ceph has room for a rebuild: %s", first)
 	}
+
 	answers := cephAnswers{}
 	for i, command := range commands {
 		answers[command.Prefix] = outputs[i].Stdout
@@ -93,6 +95,7 @@ func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 	if err != nil {
 		return fmt.Errorf("cannot read whether Ceph has room for a rebuild: %w", err)
 	}
+
 	state.SetLayout(layout)
 	return nil
 }

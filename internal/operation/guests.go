@@ -116,12 +116,14 @@ func (c *Cluster) VMIDs(ctx context.Context, selectors []pve.GuestSelector) ([]i
 		}
 		return pve.ReadGuests(ctx, c.Nodes.API(m.Node))
 	})
+
 	var vmids []int
 	for _, s := range selectors {
 		if s.Name == "" && s.ID.Kind == "" {
 			vmids = append(vmids, s.ID.VMID)
 			continue
 		}
+
 		guests, err := readGuests()
 		if err != nil {
 			return nil, err

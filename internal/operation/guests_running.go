@@ -69,14 +69,17 @@ func NotRunning(ctx context.Context, c *Cluster, s cluster.State, vmids []int) (
 	if len(vmids) == 0 {
 		return nil, nil
 	}
+
 	running, err := InUseOf(ctx, c, s, vmids)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, g := range s.Guests {
 		if !slices.Contains(vmids, g.VMID) || slices.Contains(running, g.VMID) {
 			continue
 		}
+
 		text := fmt.Sprintf("%s ran before, and does not run on %s now", g, g.Node)
 		if n, _ := s.Node(g.Node); !n.Online {
 			sentences = append(sentences, text+": the node is offline")

@@ -30,10 +30,12 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 	if c.Unguarded != nil {
 		return c, func() {}, nil
 	}
+
 	log := c.Log("lock")
 	r.Who = cmp.Or(r.Who, c.Job.Who)
 	r.Report = ui.WaitEvents(log.send)
 	lock, err := c.takeLock(ctx, r)
+
 	var held *nodes.HeldError
 	switch {
 	case err == nil:
@@ -55,6 +57,7 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 	case !c.LockOptional || ctx.Err() != nil:
 		return nil, nil, err
 	}
+
 	log.Warning("", "", "cannot lock the cluster without SSH; make sure that no other run changes it: "+err.Error(), nil)
 	return c, func() {}, nil
 }

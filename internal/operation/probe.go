@@ -56,6 +56,7 @@ func (p TCPProbe) Probe(ctx context.Context) error {
 // Watch implements Prober. Probes do not wait for each other, so one that gets no answer does not delay the next one.
 func (p TCPProbe) Watch(ctx context.Context) (stop func() (time.Duration, int)) {
 	ctx, cancel := context.WithCancel(ctx)
+
 	var mu sync.Mutex
 	var answers []time.Time
 	var running sync.WaitGroup
@@ -66,6 +67,7 @@ func (p TCPProbe) Watch(ctx context.Context) (stop func() (time.Duration, int)) 
 			answers = append(answers, time.Now())
 		}
 	}
+
 	begun := time.Now()
 	running.Go(func() {
 		for ctx.Err() == nil {
@@ -73,6 +75,7 @@ func (p TCPProbe) Watch(ctx context.Context) (stop func() (time.Duration, int)) 
 			_ = wait.Sleep(ctx, probeEvery)
 		}
 	})
+
 	return func() (time.Duration, int) {
 		end := time.Now()
 		cancel()

@@ -94,6 +94,7 @@ func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, descr
 	if node == "" {
 		return fmt.Errorf("the reply of Proxmox VE is not a task ID: %q", upid)
 	}
+
 	var last TaskStatus
 	answered := t.Clock.Now()
 	again := func(err error) bool { return nodes.Passing(err) && t.Clock.Now().Sub(answered) < noAnswerLimit }
@@ -107,6 +108,7 @@ func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, descr
 		answered = t.Clock.Now()
 		return false, state, nil
 	})
+
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("task %s is still running on %s: %w", upid, node, ctx.Err())
@@ -171,10 +173,12 @@ func (t Tasks) resumeOn(ctx context.Context, node string, report Reporter, types
 	if err != nil {
 		return err
 	}
+
 	for _, r := range running {
 		if !slices.Contains(types, string(r.Type)) {
 			continue
 		}
+
 		report.Task(node, r.UPID)
 		report.Progress(node, wait.Line(taskName(r.UPID), "it began before this run"))
 		err := t.Wait(ctx, r.UPID, report)

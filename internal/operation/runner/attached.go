@@ -22,6 +22,7 @@ type Attached struct {
 func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	p := newPublisher(a.Cluster, r, a.Host, "", a.Redact, cancel)
 	endPublishing := p.start(ctx)
 	job := operation.Job{
@@ -29,12 +30,14 @@ func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 		Announce: func(ctx context.Context) error { return p.announce(ctx, false) },
 		Waiting:  p.waiting,
 	}
+
 	report, err := work(ctx, job, func(e ui.Event) {
 		p.observe(e)
 		a.OnEvent(e)
 	})
 	err = explainTimeout(ctx, err)
 	endPublishing()
+
 	after, cancelAfter := context.WithTimeout(context.WithoutCancel(ctx), finishLimit)
 	defer cancelAfter()
 	result := resultOf(report, err, a.Redact)

@@ -54,6 +54,7 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 	if f.AtBoot {
 		limit = rebootLimit
 	}
+
 	answered := time.Now()
 	asked := false
 	for {
@@ -62,6 +63,7 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 			asked = asked || v.askToStop(ctx) == nil
 		default:
 		}
+
 		result, ended, err := v.poll(ctx)
 		switch {
 		case ended:
@@ -84,6 +86,7 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 				Seconds: time.Since(answered).Seconds(), Text: "waiting for this node, which runs the operation"})
 			_ = wait.Sleep(ctx, checkEvery)
 		}
+
 		_ = wait.Sleep(ctx, followEvery) // the next poll fails if ctx has ended
 	}
 }

@@ -25,6 +25,7 @@ func ChooseHost(ctx context.Context, c *operation.Cluster, avoid, version string
 		}
 		return FindHost(ctx, c.Nodes, []string{c.OwnNode}, []string{program}, version)
 	}
+
 	m, err := c.Members(ctx)
 	if err != nil {
 		return Host{}, ErrNoNode
@@ -33,12 +34,14 @@ func ChooseHost(ctx context.Context, c *operation.Cluster, avoid, version string
 	if ha, err := c.StateReader().HA(ctx, m.Node); err == nil {
 		master = ha.Master
 	}
+
 	var names []string
 	for _, n := range m.Nodes {
 		if n.Online.V && slices.Contains(c.Names, n.Name) {
 			names = append(names, n.Name)
 		}
 	}
+
 	rank := func(node string) int {
 		switch node {
 		case avoid:

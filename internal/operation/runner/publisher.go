@@ -157,6 +157,7 @@ func (p *publisher) place(ctx context.Context, current *progress.Record) error {
 	if err != nil {
 		return err
 	}
+
 	p.update(func() {
 		p.placed = true
 		p.skew = time.Until(now)

@@ -43,6 +43,7 @@ func FindHost(ctx context.Context, set nodes.Set, names, programs []string, vers
 func (h Host) findProgram(ctx context.Context, programs []string, version string) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, commandLimit)
 	defer cancel()
+
 	exist, err := nodes.PathsExist(limited, h.Shell, append([]string{systemdMark}, programs...)...)
 	if err != nil {
 		return "", err
@@ -54,6 +55,7 @@ func (h Host) findProgram(ctx context.Context, programs []string, version string
 	if i < 0 {
 		return "", fmt.Errorf("quorate is not installed on %s; `quorate setup` installs it", h.Node)
 	}
+
 	out, err := run(ctx, h.Shell, nodes.Query(programs[i], "operation", "check"))
 	failed, ran := errors.AsType[*nodes.CommandError](err)
 	switch {
@@ -105,6 +107,7 @@ func (d directory) unitFile(r Request) string {
 func Start(ctx context.Context, h Host, r Request) error {
 	d := directory{h.Shell, r.ID}
 	r.HasInput = len(r.Input) > 0
+
 	var err error
 	if r.Made, err = nodeTime(ctx, h.Shell); err == nil {
 		err = d.write(ctx, requestFile, r)
@@ -122,6 +125,7 @@ func Start(ctx context.Context, h Host, r Request) error {
 			return nil
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandLimit)
 	defer cancel()
 	_ = d.removeUnit(ctx, r)

@@ -67,12 +67,14 @@ func (u Unit) Serve(ctx context.Context) error {
 	if ended, err := v.load(ctx); ended || err != nil {
 		return err
 	}
+
 	work, cancel := context.WithDeadline(ctx, v.request.Made.Add(v.request.Timeout))
 	defer cancel()
 	v.publisher = newPublisher(u.Shell, v.request, u.Node, v.dir.unit(), u.Redact, cancel)
 	v.publisher.resumes = v.starts.Published
 	endPublishing := v.publisher.start(ctx)
 	defer endPublishing()
+
 	stopIfAsked := func(ctx context.Context) {
 		if asked, _ := v.dir.has(ctx, stopFile); asked { // after an error, the next call reads it again
 			cancel()
@@ -96,6 +98,7 @@ func (u Unit) Serve(ctx context.Context) error {
 		}
 		return v.finish(ctx, result)
 	}
+
 	if v.continuesAtBoot(ctx) {
 		v.pause(ctx)
 		cancel()
@@ -105,6 +108,7 @@ func (u Unit) Serve(ctx context.Context) error {
 		}
 		return nil
 	}
+
 	_ = v.dir.create(ctx, stopFile) // for the next boot, if systemd kills this process before it has a result
 	cancel()
 	result := <-results
@@ -177,6 +181,7 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 	if !resumed && time.Since(v.request.Made) > firstStartLimit { // the command was killed, and a boot has started the unit
 		return nil, errors.New("the operation did not start in time; nothing was changed")
 	}
+
 	if v.request.HasInput {
 		if resumed {
 			return nil, v.unfinished(fmt.Errorf("the operation was killed or has crashed; see `journalctl -u %s` on %s", v.dir.unit(), v.Node))
@@ -186,6 +191,7 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 			return nil, err
 		}
 	}
+
 	limit := time.Now().Add(resumeLimit)
 	for ctx.Err() == nil {
 		report, locked, err := v.attempt(ctx, resumed)
@@ -199,10 +205,12 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 		case !resumed || locked || time.Now().After(limit):
 			return report, v.unfinishedIf(resumed, err)
 		}
+
 		resumed = true
 		v.send(ui.Event{Time: time.Now(), Step: string(v.request.Kind), Event: ui.EventRetry, Text: operation.Cause(err)})
 		_ = wait.Sleep(ctx, resumePause)
 	}
+
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, v.unfinished(fmt.Errorf("the operation has reached its --timeout of %s", v.request.Timeout.Round(time.Minute)))
 	}
@@ -218,6 +226,7 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 		Resumed: resumed,
 		Waiting: v.publisher.waiting,
 	}
+
 	job.Announce = func(ctx context.Context) error {
 		if locked {
 			return nil
@@ -231,6 +240,7 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 		_ = v.dir.write(ctx, startsFile, v.starts) // without it, a resumed operation checks less
 		return nil
 	}
+
 	request := v.request
 	request.Input = v.input
 	report, err := v.Work(request)(ctx, job, func(e ui.Event) {
@@ -267,6 +277,7 @@ func (v *unitRun) finish(ctx context.Context, result Result) error {
 		v.publisher.finish(ctx, result, seen)
 	}
 	publish(false)
+
 	// Without a result, another start would repeat the operation. So no error is returned from here on.
 	errs := []error{v.dir.write(ctx, resultFile, result), v.dir.removeUnit(ctx, v.request)}
 	seen := wait.Poll{Every: 250 * time.Millisecond, Limit: seenLimit}.Until(ctx, func(ctx context.Context) (bool, string, error) {
@@ -276,6 +287,7 @@ func (v *unitRun) finish(ctx context.Context, result Result) error {
 	if seen == nil {
 		publish(true)
 	}
+
 	_, err := run(ctx, v.Shell, nodes.Change("find", operationsDir, "-mindepth", "1", "-maxdepth", "1", "-mtime", "+90", "-exec", "rm", "-rf", "{}", "+"))
 	errs = append(errs, err)
 	if err := errors.Join(errs...); err != nil {
