@@ -69,6 +69,7 @@ func parseRule(words []string) (r rule, ok bool) {
 	if len(words) < 2 || len(words)%2 != 0 {
 		return r, false
 	}
+
 	r.direction = words[0] // that of a disabled rule begins with "|"
 	action := words[1]
 	if macro, rest, isMacro := strings.Cut(action, "("); isMacro {
@@ -79,6 +80,7 @@ func parseRule(words []string) (r rule, ok bool) {
 	if !r.blocks && action != "accept" {
 		return r, false
 	}
+
 	for option := range slices.Chunk(words[2:], 2) {
 		switch strings.TrimLeft(option[0], "-") {
 		case "p", "proto":

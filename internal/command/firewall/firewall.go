@@ -26,6 +26,7 @@ func Advice(ctx context.Context, from nodes.Target, port int) (string, error) {
 	if !c.enabled() {
 		return "", nil
 	}
+
 	p, err := readPeers(ctx, from)
 	if err != nil {
 		return "", err
@@ -61,6 +62,7 @@ func readPeers(ctx context.Context, from nodes.Target) (p peers, err error) {
 		p.names = append(p.names, m.Name)
 		p.nodes = append(p.nodes, m.IP)
 	}
+
 	ring, err := pve.ReadRing(ctx, from.API)
 	if err != nil {
 		return p, err
@@ -74,6 +76,7 @@ func readPeers(ctx context.Context, from nodes.Target) (p peers, err error) {
 			p.rings = append(p.rings, addresses...)
 		}
 	}
+
 	ceph, err := pve.ReadCephConf(ctx, from.API, from.Name)
 	isSeparator := func(r rune) bool { return strings.ContainsRune(",; \t", r) }
 	for _, word := range strings.FieldsFunc(ceph["public_network"]+" "+ceph["cluster_network"], isSeparator) {
@@ -126,6 +129,7 @@ func commandsFor(path string, blocks func(direction string, t traffic, peer neti
 		{traffic{macro: "Ping"}, slices.Concat(p.rings, p.ceph)},
 		{traffic{macro: "Ceph"}, p.ceph},
 	}
+
 	for _, direction := range []string{"in", "out"} {
 		for _, need := range needs {
 			var blocked []string

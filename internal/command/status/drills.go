@@ -35,6 +35,7 @@ func (r *Report) drillSection() (s cluster.Section) {
 	when := func(run DrillRun) string {
 		return run.At.In(r.At.Location()).Format(time.DateTime) + " (" + human.Duration(max(r.At.Sub(run.At), 0)) + " ago)"
 	}
+
 	var notPassed, withoutWrites []string
 	for _, d := range r.Drills {
 		var text string
@@ -50,6 +51,7 @@ func (r *Report) drillSection() (s cluster.Section) {
 		if d.Last.What != "" {
 			text += ": " + d.Last.What + operation.Brackets(d.Last.Way)
 		}
+
 		if d.Last.Result == pve.DrillPassed && d.Last.Writes == pve.WritesNotMeasured {
 			withoutWrites = append(withoutWrites, d.Drill)
 			text += writesNote(d.Last)
@@ -64,6 +66,7 @@ func (r *Report) drillSection() (s cluster.Section) {
 		}
 		s.Lines = append(s.Lines, cluster.Line{Name: d.Drill, Text: text})
 	}
+
 	s.Title = "Drills"
 	s.Text = "the last run of each of these has passed"
 	if notPassed != nil {

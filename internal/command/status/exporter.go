@@ -33,8 +33,10 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
 		return
 	}
+
 	exporter := nodes.FindExporter(ctx, shell, process.Stdout)
 	n.exporter = &exporter
+
 	var refused []string
 	read := func(name, what string) collector.Facts {
 		out, err := exporter.Read(ctx, name)
@@ -49,12 +51,14 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the exporter cannot be read (" + reason + ")"})
 			return nil
 		}
+
 		facts, err := parseCollector(out.Stdout, err)
 		if err != nil {
 			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the collector " + name + " " + err.Error()})
 		}
 		return facts
 	}
+
 	vms := read("migration", "halted VMs")
 	n.halted = vms.HaltedVMs()
 	n.migrations = migration.Samples(node, vms)
@@ -64,6 +68,7 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	network := read("network", "ports")
 	n.networks = network.ClusterNetworks()
 	n.badPorts = network.ClusterBadPorts()
+
 	if refused != nil {
 		n.skip(fmt.Sprintf("the %s of %s: the collector is off or needs a login; run `quorate check` there", strings.Join(refused, ", "), node))
 	}

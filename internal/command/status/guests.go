@@ -70,6 +70,7 @@ func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from
 			nameless = append(nameless, &s.Guests[i])
 		}
 	}
+
 	_, err := parallel.MapLimit(nameless, guestsAtOnce, func(g *pve.Guest) (struct{}, error) {
 		dir := "qemu-server"
 		if g.Kind == "lxc" {
@@ -82,6 +83,7 @@ func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from
 		g.Name = nameIn(config)
 		return struct{}{}, err
 	})
+
 	if err != nil {
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		return errors.New(first)

@@ -46,11 +46,13 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 			names = append(names, a.Node)
 		}
 	}
+
 	var own *cluster.Pager
 	var ownErr error
 	if c.Prometheus != "" {
 		own, ownErr = readOwnPrometheus(ctx, c.Prometheus, c.Name)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, partLimit)
 	defer cancel()
 	reports, _ := parallel.Map(names, func(node string) (report nodeReport, _ error) {
@@ -63,6 +65,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	if !slices.ContainsFunc(reports, func(n nodeReport) bool { return n.pager != nil }) {
 		readEnded(ctx, s, names, reports)
 	}
+
 	var pagers []*cluster.Pager
 	var errs []error
 	var withoutExporter []string
@@ -86,6 +89,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		s.Undelivered = append(s.Undelivered, report.undelivered...)
 		s.Unchecked = append(s.Unchecked, report.unchecked...)
 		r.NotRead = append(r.NotRead, report.notRead...)
+
 		errs = append(errs, report.pagerErr)
 		// A pager that is cut off from the cluster sees only its own node.
 		if n, _ := s.Node(pagerNode(report)); n.Online {
@@ -94,11 +98,13 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 			pagers = append(pagers, report.pager)
 		}
 	}
+
 	if withoutExporter != nil {
 		text := exporterFacts + " of " + strings.Join(withoutExporter, ", ") + ": `quorate setup` installs the exporter that reads them"
 		r.NotRead = append(r.NotRead, text)
 		s.Unchecked = append(s.Unchecked, text)
 	}
+
 	part := cluster.PartPager
 	if c.Prometheus != "" {
 		part = cluster.PartAlerts
@@ -129,11 +135,13 @@ func (n *nodeReport) readPager(ctx context.Context, c *operation.Cluster, node s
 		n.pagerErr = fmt.Errorf("%s may have one, and its unit cannot be read: %w", node, err)
 		return true
 	}
+
 	if err != nil {
 		n.skip(fmt.Sprintf("the exporter and the pager of %s, if it has them: %v", node, err))
 		n.pagerErr = fmt.Errorf("%s may have one, and SSH to it fails: %w", node, err)
 		return false
 	}
+
 	if n.pager, err = remote.ReadOnly(shell).Problems(ctx, c.Name); err != nil {
 		n.pagerErr = fmt.Errorf("%s: %w", node, err)
 	} else {

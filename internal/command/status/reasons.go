@@ -21,6 +21,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 			off = append(off, g)
 		}
 	}
+
 	type lastStart struct {
 		task   pve.Task
 		failed bool
@@ -30,6 +31,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 		last.task, last.failed, last.err = pve.ReadFailedStart(ctx, c.Nodes.API(s.Reader), g)
 		return last, nil // each has its own error
 	})
+
 	var failures []cluster.GuestFailure
 	for i, last := range found {
 		g, at := off[i], last.task.End()

@@ -91,6 +91,7 @@ func (r *Report) fill(accept []string) {
 	r.Problems, r.Unknown = cluster.Sentences(verdict.Problems)
 	r.Risks = verdict.Risks
 	r.Next, _ = cluster.Sentences(verdict.Risks)
+
 	r.Pager = s.Pager
 	r.Votes = s.Votes
 	r.Nodes = s.Nodes
@@ -103,11 +104,13 @@ func (r *Report) fill(accept []string) {
 	if s.Ceph.Runs() {
 		r.Ceph = s.Ceph
 	}
+
 	for _, g := range s.Guests {
 		if g.Lock.IsSet() {
 			r.Locked = append(r.Locked, fmt.Sprintf("%s (%s)", g.SID(), g.Lock))
 		}
 	}
+
 	for _, l := range s.Losses() {
 		if l.Unknown == "" {
 			r.Losses = append(r.Losses, Loss{

@@ -50,6 +50,7 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 	if err != nil {
 		return nil // Proxmox VE stores nothing on Ceph
 	}
+
 	points, err := pve.Read[[]struct {
 		Time  pve.Int         `json:"time"`
 		Used  measured.Number `json:"used"`
@@ -60,6 +61,7 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 		s.Unchecked = append(s.Unchecked, text)
 		return []string{"cannot read " + text}
 	}
+
 	g := cluster.Growth{Storage: storage}
 	for _, p := range points {
 		if p.Total > 0 && p.Used.Known() { // 0 if nothing was recorded

@@ -42,6 +42,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	found := cluster.Find(ctx, c.Name, largestPartitionFirst(r.Answers), func(_ context.Context, n string) (pve.Members, error) {
 		i := slices.Index(c.Names, n)
 		return members[i], errs[i]
@@ -49,11 +50,13 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.SSH || a.API && a.Cluster == c.Name }) {
 		return nil, c.NotFound(found)
 	}
+
 	// A wrong login is no problem of the cluster.
 	refused := slices.IndexFunc(errs, func(err error) bool { return pve.IsKind(err, pve.Unauthorized) || pve.IsKind(err, pve.Forbidden) })
 	if refused >= 0 && !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.API }) {
 		return nil, fmt.Errorf("the API refuses the login: %w", errs[refused])
 	}
+
 	r.Reader = found.Quorate.Node
 	if r.Reader != "" {
 		readWithQuorum(ctx, c, r, found.Quorate)
@@ -61,6 +64,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 		readWithoutQuorum(ctx, c, r)
 	}
 	r.state.Answers = r.Answers
+
 	readOperations(ctx, c, r)
 	readFromNodes(ctx, c, r)
 	r.read(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
@@ -68,6 +72,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	if r.Reader != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
 		unread = readMore(ctx, c, &r.state)
 	}
+
 	r.fill(accept)
 	r.linkRunbooks(members)
 	r.Next = append(r.Next, unread...)
@@ -102,6 +107,7 @@ func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.
 		slices.Sort(a.Reaches)
 		return a, m, nil
 	}
+
 	a.Error = err.Error()
 	serr := operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
 		text, err := nodes.ReadQuorumStatus(ctx, c.Nodes.Shell(node))
@@ -127,6 +133,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 	reader.Limit = partLimit
 	r.state = reader.Read(ctx, m)
 	r.state.Answers = r.Answers
+
 	r.read(ctx, "tasks", func(ctx context.Context) error { return readTasks(ctx, c, r) })
 	r.state.Unread[cluster.PartStopped] = operation.Within(ctx, partLimit, func(ctx context.Context) error {
 		return readCrashed(ctx, c, &r.state)
@@ -136,6 +143,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 		r.state.Shutdown, err = shutdown.Began(ctx, c, r.Reader)
 		return err
 	})
+
 	r.read(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c.Nodes.Shell(r.Reader), r) })
 	r.read(ctx, "corosync links", func(ctx context.Context) error {
 		links, err := c.ReadLinks(ctx, r.Reader)
@@ -146,6 +154,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 		}
 		return err
 	})
+
 	c.ReadAllNeeded(ctx, r.state)
 }
 
@@ -156,6 +165,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.Quorate != nil && *a.Quorate }) {
 		r.state.Quorate = new(bool)
 	}
+
 	for i := range r.Answers {
 		a := &r.Answers[i]
 		if !a.API || a.Cluster != c.Name {
@@ -168,6 +178,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 			}
 			return err
 		})
+
 		if r.state.Guests == nil { // to name those of the nodes that do not answer
 			r.read(ctx, "guests of the cluster", func(ctx context.Context) error {
 				guests, err := pve.ReadGuests(ctx, c.Nodes.API(a.Node))
@@ -178,6 +189,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 				return readNames(ctx, c, &r.state, a.Node)
 			})
 		}
+
 		if r.state.Ceph == nil || r.state.Ceph.Silent {
 			r.state.Reader = a.Node
 			r.state.Unread[cluster.PartCeph] = operation.Within(ctx, partLimit, func(ctx context.Context) error {

@@ -48,6 +48,7 @@ func (r *Report) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%s)\n", r.headline().Text, r.At.Format("2006-01-02 15:04:05 MST"))
 	r.writeOperations(&b)
+
 	for i, p := range r.Details {
 		mark := "!"
 		if p.IsEffect() {
@@ -61,6 +62,7 @@ func (r *Report) Text() string {
 			fmt.Fprintf(&b, "  %*s %s\n", len(mark), "", plaintext.Line(runbookText(p)))
 		}
 	}
+
 	b.WriteString("\n")
 	for _, s := range r.sections() {
 		if s.Text == "" {
@@ -98,6 +100,7 @@ func (r *Report) taskSection() (s cluster.Section) {
 	if r.Reader == "" {
 		return s
 	}
+
 	s = cluster.Section{Title: "Tasks", Text: fmt.Sprintf("%d running, %d failed in the last 24 hours", len(r.Running), len(r.Failed))}
 	add := func(name, text string) { s.Lines = append(s.Lines, cluster.Line{Name: name, Text: text}) }
 	age := func(t Task) string { return human.Duration(max(r.At.Sub(nodestatus.LastChange(t)), 0)) }
@@ -107,6 +110,7 @@ func (r *Report) taskSection() (s cluster.Section) {
 	for _, t := range r.Failed[:min(len(r.Failed), shownTasks)] {
 		add("failed "+age(t)+" ago", r.state.NamedTask(t.Type, t.ID)+" on "+t.Node+": "+pve.Outcome(t.Status))
 	}
+
 	var locked []string
 	for _, g := range r.state.Guests {
 		if g.Lock.IsSet() {
@@ -116,6 +120,7 @@ func (r *Report) taskSection() (s cluster.Section) {
 	if locked != nil {
 		add("locked guests", strings.Join(locked, ", "))
 	}
+
 	if r.answer == nil { // else sourceSection has them
 		s.Lines = append(s.Lines, r.notReadLines()...)
 	}

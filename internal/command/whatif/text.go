@@ -43,6 +43,7 @@ func (f Forecast) headline() ui.Highlight {
 func (f Forecast) text() string {
 	var b strings.Builder
 	fmt.Fprintln(&b, f.headline().Text)
+
 	wide := map[string]bool{} // reasons that are printed once
 	for _, p := range f.Reasons {
 		if p.Code != cluster.HAFailoverImpossible {
@@ -53,6 +54,7 @@ func (f Forecast) text() string {
 			b.WriteString("  ! the other nodes reset themselves after 60 s if they run HA guests\n")
 		}
 	}
+
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, g := range f.Guests {
 		fmt.Fprintf(t, "  %s\t%s\n", g.Guest, withoutReasons(g, wide).Result())
@@ -104,6 +106,7 @@ func (c *Ceph) lines() (lines []string) {
 	default:
 		return []string{"data is NOT available until the cause above is corrected"}
 	}
+
 	if c.Rebuilds == nil {
 		lines = append(lines, "it is unknown whether a rebuild fits")
 	}

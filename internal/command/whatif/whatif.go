@@ -64,6 +64,7 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 	if len(s.Nodes) == 1 {
 		return nil, errors.New("the cluster has only one node, so no guest can fail over")
 	}
+
 	c.LocateQDevice(ctx, &s)
 	r := &Report{At: s.At, Cluster: s.Name}
 	var layoutErr error
@@ -82,12 +83,14 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 		c.ReadFailover(ctx, &s)
 	}
 	reads.Wait()
+
 	if layoutErr != nil {
 		r.NotRead = append(r.NotRead, layoutErr.Error())
 	}
 	if s.Failover != nil && s.Failover.Unread != nil {
 		r.NotRead = append(r.NotRead, strings.Split(s.Failover.Unread.Error(), "\n")...)
 	}
+
 	if len(names) > 0 {
 		r.Forecasts = []Forecast{newForecast(s, failure, s.Forecast(failure))}
 		return r, ctx.Err()
