@@ -76,6 +76,7 @@ func (a Address) split() []Address {
 		}
 		return out
 	}
+
 	names := map[string][]string{"telegram": {"chats", "channels"}, "matrix": {"rooms", "room"}, "smtp": {"to", "toaddresses"}}[a.Kind()]
 	u, err := url.Parse(a.URL)
 	if err != nil || len(names) == 0 {
@@ -113,6 +114,7 @@ func (a Address) check() error {
 		}
 		return nil
 	}
+
 	if !strings.Contains(a.URL, "://") {
 		return errors.New("not an address: write an e-mail address or a URL such as ntfy://ntfy.sh/TOPIC")
 	}
@@ -131,6 +133,7 @@ func (a Address) check() error {
 		}
 		return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/03-alerts.md, such as ntfy://ntfy.sh/TOPIC")
 	}
+
 	if u, err := url.Parse(a.URL); err != nil || u.Fragment != "" && !namesChannel(u) {
 		return fmt.Errorf("%s: a password or token has a character with a special meaning in URLs: write %%23 for #, %%25 for %%, %%2F for / and %%3F for ? (expected: %s)", a.Kind(), form(a.Kind()))
 	}
@@ -195,6 +198,7 @@ func (a Address) clean(err error) string {
 	if perr != nil {
 		return "not a valid URL"
 	}
+
 	var parts []string
 	if a.Kind() != "smtp" { // an e-mail address is no secret
 		parts = strings.FieldsFunc(u.Path+"/"+u.RawQuery, func(r rune) bool { return strings.ContainsRune("/?&=,:@", r) })
@@ -209,6 +213,7 @@ func (a Address) clean(err error) string {
 		password, _ := u.User.Password()
 		parts = append(parts, password, u.User.Username())
 	}
+
 	// The longest first, so that no half of a secret is left.
 	slices.SortFunc(parts, func(a, b string) int { return len(b) - len(a) })
 	for _, p := range parts {

@@ -173,6 +173,7 @@ func (e *evidence) endOfRule(ctx context.Context, a Alert) end {
 		}
 		return endSolved
 	}
+
 	// If a rule ends an alert, its series ends too. After the end of Prometheus it stays for longer than Alertmanager keeps the alert.
 	expired, err := e.has(ctx, a, `ALERTS{alertname=%q}`, afterEnd)
 	switch {
@@ -181,6 +182,7 @@ func (e *evidence) endOfRule(ctx context.Context, a Alert) end {
 	case expired:
 		return e.endOfExpired(ctx, a)
 	}
+
 	switch again, err := e.has(ctx, a, `ALERTS{alertname=%q, alertstate="pending"}`, e.now); {
 	case err != nil:
 		return endUnknown

@@ -39,6 +39,7 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 	if err := r.deliver(ctx, t, n); err != nil {
 		return err
 	}
+
 	r.mu.Lock()
 	for _, entry := range due {
 		r.sent[message{entry.Alert.Labels["alertname"], t.to.Kind()}] = r.Now()
@@ -55,6 +56,7 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, note) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
+
 	e := newEvidence(r)
 	var others []outboxEntry
 	for _, entry := range gone {
@@ -77,6 +79,7 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 			}
 		}
 	}
+
 	// The pagers can have the same entries. As in Alertmanager, each waits for those before it.
 	if others == nil || e.now.Sub(others[0].goneAt) < otherWait+time.Duration(r.position(ctx))*PeerTimeout {
 		return nil, note{}
@@ -109,6 +112,7 @@ func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntr
 			return true
 		}
 	}
+
 	name := entry.Alert.Labels["alertname"]
 	// For the urgent alert, only running relays count: an old record can be one of this node, about another receiver.
 	window := longestRepeat
@@ -119,6 +123,7 @@ func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntr
 	// A node that has booted since then was a part of the outage, and has not seen it.
 	const lostNode = `quorate_pager_sent_timestamp_seconds{alertname=~"NodeDown|NodeCorosyncDown", kind=%q}
 		and on (cluster, instance) (last_over_time(quorate_boot_timestamp_seconds[30s]) < %d)`
+
 	byOthersSince := func(query string) bool {
 		records, _ := e.query(ctx, query, e.now) // two messages are better than none
 		return slices.ContainsFunc(records, func(record *model.Sample) bool {

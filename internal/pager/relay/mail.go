@@ -42,6 +42,7 @@ func mailURL(to string, from mail.Address) string {
 func ReadDatacenter(path string) (sender mail.Address, proxy *url.URL) {
 	sender.Address = "root"
 	text, _ := os.ReadFile(path) // without the file, the defaults apply
+
 	for line := range strings.Lines(string(text)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), ":")
 		switch key {
@@ -91,6 +92,7 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 		return &refusedError{"the address has no recipient"}
 	}
 	c.FixEmailTags() // a plus sign in a URL is read as a blank
+
 	server := net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port)))
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", server)
 	if err != nil {
@@ -99,6 +101,7 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 	defer func() { _ = conn.Close() }()
 	end := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer end()
+
 	security := &tls.Config{ServerName: c.Host, InsecureSkipVerify: c.SkipTLSVerify}
 	fromStart := c.Encryption == library.EncMethods.ImplicitTLS || c.Encryption == library.EncMethods.Auto && c.Port == library.ImplicitTLSPort
 	if fromStart {
@@ -108,6 +111,7 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 	if err != nil {
 		return mailError(err)
 	}
+
 	name := c.ClientHost
 	if name == "auto" {
 		name, _ = os.Hostname()
@@ -122,18 +126,21 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 	} else if c.RequireStartTLS && !fromStart {
 		return &refusedError{"the mail server does not offer STARTTLS"}
 	}
+
 	if c.Username != "" && c.Auth != library.AuthTypes.None {
 		_, methods := client.Extension("AUTH")
 		if err := client.Auth(mailLogin(c, strings.Fields(methods))); err != nil {
 			return mailError(err)
 		}
 	}
+
 	if err := client.Mail("<" + c.FromAddress + ">"); err != nil {
 		return mailError(err)
 	}
 	if err := client.Rcpt("<" + c.ToAddresses[0] + ">"); err != nil {
 		return mailError(err)
 	}
+
 	data, err := client.Data()
 	if err != nil {
 		return mailError(err)
@@ -144,6 +151,7 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 	if err := data.Close(); err != nil {
 		return mailError(err)
 	}
+
 	_ = client.Quit() // the server has accepted the mail
 	return nil
 }

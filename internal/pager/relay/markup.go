@@ -163,6 +163,7 @@ func (n note) forLibrary(kind string) note {
 	case "pagerduty":
 		limit = maxPagerDuty
 	}
+
 	if slices.Contains(withoutTitle, kind) { // only the title says what has happened
 		n.body = n.title + "\n" + n.body
 		n.title = ""

@@ -40,12 +40,14 @@ func (r *Relay) matrix(ctx context.Context, c *matrix.Config, n note) error {
 	if c.User == "" {
 		server.token = c.Password
 	}
+
 	if server.token != "" {
 		err := server.send(ctx, c.Rooms, n)
 		if c.User == "" || err == nil || !strings.Contains(err.Error(), "token") { // another login helps only if the token has expired
 			return err
 		}
 	}
+
 	if err := server.login(ctx, c.User, c.Password); err != nil {
 		return err
 	}
@@ -96,6 +98,7 @@ func (s matrixServer) send(ctx context.Context, rooms []string, n note) error {
 			return err
 		}
 	}
+
 	n.body = fit(n.body, maxMatrix, inBytes)
 	message := matrixMessage{
 		Type:   pick(n.rings, "m.text", "m.notice"),
@@ -103,6 +106,7 @@ func (s matrixServer) send(ctx context.Context, rooms []string, n note) error {
 		Format: "org.matrix.custom.html",
 		HTML:   "<b>" + html.EscapeString(n.title) + "</b><br>" + strings.ReplaceAll(html.EscapeString(n.body), "\n", "<br>"),
 	}
+
 	var failed []error
 	for _, room := range rooms {
 		var id, event string

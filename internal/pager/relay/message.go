@@ -113,6 +113,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 			line("- %s", plaintext.Line(text(a)))
 		}
 	}
+
 	tell := func(head string) {
 		if len(m.story.Lines) == 0 {
 			return
@@ -130,6 +131,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 		}
 		list(head, all, Alert.solved)
 	}
+
 	if len(firing) > 0 && !m.onlyEndsAreNew() {
 		a := firing[0]
 		title = a.summary()
@@ -145,6 +147,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 		} else {
 			tell("\nEffects:")
 		}
+
 		// Rules of an earlier version do not have the annotation.
 		if do := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); do != "" {
 			line("First step: %s", do)
@@ -152,6 +155,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 		if u := a.Annotations["runbook_url"]; u != "" {
 			line("Runbook: %s", u)
 		}
+
 		if len(firing) > 1 {
 			title += fmt.Sprintf(" (and %d more)", len(firing)-1)
 		}
@@ -165,6 +169,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 		} else if m.Truncated > 0 {
 			title = "Partly solved: " + a.solved()
 		}
+
 		line("%s", a.period(now))
 		for _, boot := range m.boots {
 			line("%s", plaintext.Line(boot.Annotations["summary"]))
@@ -179,12 +184,14 @@ func (m Message) Text(now time.Time) (title, body string) {
 		if m.lacksStory {
 			line("The pager could not read whether other problems remain: run `quorate status`.")
 		}
+
 		if len(ended) > 1 {
 			title += fmt.Sprintf(" (and %d more)", len(ended)-1)
 		}
 		listEnds("Also solved:", "Also ended:", ended[1:])
 		list("Not solved:", firing, Alert.summary)
 	}
+
 	if m.Truncated > 0 {
 		line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
 	}

@@ -67,11 +67,13 @@ func (k *endKeeper) sendNext(ctx context.Context) {
 	k.next = r.Now().Add(missingEndsEvery)
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
+
 	k.adoptStarts()
 	ends := k.missingEnds(ctx)
 	if ends == nil {
 		return
 	}
+
 	if slices.ContainsFunc(ends, func(a Alert) bool { return a.end == endSolved }) { // the others must not stand under "Solved"
 		ends = slices.DeleteFunc(ends, func(a Alert) bool { return a.end != endSolved })
 	}
@@ -98,6 +100,7 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 	e := newEvidence(k.relay)
 	// The pagers can have the same records. As in Alertmanager, each waits for those before it.
 	turn := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.position(ctx)) * endTurn })
+
 	before := k.goneAt
 	k.goneAt = map[string]time.Time{}
 	for _, record := range k.openButNotFiring() {
@@ -111,11 +114,13 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 		case !e.isGone(ctx, a):
 			continue
 		}
+
 		goneAt, was := before[a.key()]
 		if !was {
 			goneAt = e.now
 		}
 		k.goneAt[a.key()] = goneAt
+
 		gone := e.now.Sub(goneAt)
 		isOverdue := gone >= record.endWait() && gone >= record.endWait()+turn()
 		needsNoTurn := gone >= settleTime && e.isOnlySurvivor(ctx, record)
@@ -123,6 +128,7 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 			ends = append(ends, e.missingEnd(ctx, record))
 		}
 	}
+
 	if ctx.Err() != nil {
 		return nil // some answers are missing
 	}

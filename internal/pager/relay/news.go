@@ -43,12 +43,14 @@ const (
 func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Message, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
+
 	e := newEvidence(r)
 	all := map[relevance][]Alert{}
 	for _, a := range m.Alerts {
 		a, is := e.classify(ctx, t, a)
 		all[is] = append(all[is], a)
 	}
+
 	listed := slices.Concat(all[isNews], all[isKnown], all[isUndecided]) // Alertmanager does not list these again
 	switch {
 	case m.Truncated > 0 && listed == nil:
@@ -65,6 +67,7 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	default:
 		return Message{}, nil
 	}
+
 	m.Alerts = listed
 	if all[mustWait] != nil {
 		return m, errUndecided

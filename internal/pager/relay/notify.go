@@ -60,6 +60,7 @@ func parseLine(line string) (Address, error) {
 		words = words[1:]
 	}
 	a.URL = textfile.Unquote(strings.Join(words, " "))
+
 	if cause := textfile.Cause(a.essentialPart()); cause != "" {
 		return a, errors.New("the line " + cause)
 	}
@@ -76,6 +77,7 @@ func parseLine(line string) (Address, error) {
 	if hasLoneQuote(a.essentialPart()) {
 		return a, errors.New("the line contains a quote without its partner: remove it")
 	}
+
 	if a.isMail() { // a sentence ends with a dot, but a domain does not
 		a.URL = strings.ReplaceAll(strings.TrimSuffix(a.URL, "."), ".,", ",")
 	}
@@ -156,6 +158,7 @@ func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address,
 	case strings.Contains(entry, "://"):
 		return nil, fmt.Errorf("an address of %s can contain a secret: write it into a file with mode 600, and use --notify FILE", kind)
 	}
+
 	text, err := read(entry)
 	if err != nil {
 		return nil, fmt.Errorf("%w (if this is not a file but an address, write an e-mail address or ntfy://HOST/TOPIC)", err)

@@ -51,6 +51,7 @@ func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 	if err != nil || data == nil {
 		return err
 	}
+
 	var file outboxFile
 	if err := jsonfile.Unmarshal(data, &file, "entries"); err != nil {
 		return err
@@ -58,6 +59,7 @@ func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 	if file.Version != outboxVersion {
 		return fmt.Errorf("it has version %d, and this program reads version %d", file.Version, outboxVersion)
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range file.Entries {
@@ -120,11 +122,13 @@ func (o *outbox) update(l listing) {
 	for _, a := range l.suppressed {
 		delete(o.entries, a.key()) // a silence, or the message about its cause replaces it
 	}
+
 	active := map[string]bool{}
 	for _, a := range l.active {
 		active[a.key()] = true
 		o.updateActive(a, l)
 	}
+
 	for key, e := range o.entries {
 		switch {
 		case active[key], !l.covers(e.Alert):

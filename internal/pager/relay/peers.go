@@ -80,6 +80,7 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiver
 	default:
 		s.end = own.At
 	}
+
 	const sent = `max by (fingerprint) (max_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%q, to=%q, status=%q}[%s]))`
 	lastSent := func(status string) (time.Time, error) {
 		at, err := e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, e.unread))
@@ -88,6 +89,7 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiver
 		}
 		return at, err
 	}
+
 	start, err := lastSent("firing")
 	if err != nil {
 		return s, err
@@ -96,6 +98,7 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiver
 	if err != nil {
 		return s, err
 	}
+
 	all := e.relay.sharedLog.state(t, a).with(receiverState{start: start, end: end})
 	if e.isInFuture(all.end) {
 		s.earlierEnd = all.end

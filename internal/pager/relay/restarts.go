@@ -42,6 +42,7 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 	if e.now.Sub(e.relay.startedAt) < settleTime {
 		return true
 	}
+
 	// Alertmanager waits for its peers with the alerts that it had before.
 	firing, known := e.relay.firing.current(e.now)
 	if _, fires := firing[a.key()]; known && !fires && e.now.Sub(a.StartsAt) > 2*othersEvery {
@@ -50,6 +51,7 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 	if a.Labels["severity"] == "critical" && e.now.Sub(a.StartsAt) >= RetryInterval {
 		return false // another pager also lacks the alert if its Prometheus is off
 	}
+
 	// A series that has ended while Prometheus was off stays for 5 minutes.
 	const onlySomePagers = `present_over_time(quorate_pager_alert_sent_timestamp_seconds{status="resolved", alertname=%[1]q}[65s])
 		and on (fingerprint) quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}

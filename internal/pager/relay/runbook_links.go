@@ -35,11 +35,13 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 	if r.Prometheus == "" || !slices.ContainsFunc(all, func(a Alert) bool { return a.Annotations[runbookAnnotation] != "" }) {
 		return all
 	}
+
 	exporters := r.exporters(ctx)
 	base := r.bestBase(exporters, all)
 	if base == "" {
 		return all
 	}
+
 	all = slices.Clone(all)
 	for i, a := range all {
 		link := manual.Rebase(a.Annotations[runbookAnnotation], base) // for the rules of an earlier release

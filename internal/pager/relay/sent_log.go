@@ -163,6 +163,7 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 		address.Checksum = t.checksum()
 		addresses[t.path] = address
 	}
+
 	for _, r := range file.Records {
 		if r.Adopted && now.Sub(r.At) > longestRepeat {
 			continue // the record of its end can have expired; it is adopted again if it still fires
@@ -171,6 +172,7 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 			l.put(r)
 		}
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.addresses = addresses
@@ -201,12 +203,14 @@ func (l *sentLog) save(write saveFunc) error {
 		return nil
 	}
 	defer l.saving.Unlock()
+
 	l.mu.Lock()
 	changes := l.changes
 	l.mu.Unlock()
 	if changes == l.saved {
 		return nil
 	}
+
 	data, err := json.Marshal(sentLogFile{Version: sentLogVersion, Records: l.list(), Addresses: l.addresses})
 	if err != nil {
 		return err

@@ -57,6 +57,7 @@ func (r *Relay) send(ctx context.Context, a Address, n note) error {
 	if a.isMail() {
 		a.URL = mailURL(a.URL, r.Sender)
 	}
+
 	if u := a.workflow(); u != nil {
 		return r.post(ctx, teamsRequest(u, n))
 	}
@@ -67,6 +68,7 @@ func (r *Relay) send(ctx context.Context, a Address, n note) error {
 		}
 		return r.matrix(ctx, c, n)
 	}
+
 	s, err := a.service()
 	if err != nil {
 		return &refusedError{err.Error()}
@@ -94,6 +96,7 @@ func (r *Relay) send(ctx context.Context, a Address, n note) error {
 			n.body = htmlLines(fit(n.body, maxOtherBody, func(text string) int { return len(htmlLines(text)) }))
 		}
 	}
+
 	// The library sends to all other services. It does not end with ctx.
 	done := make(chan error, 1)
 	go func() { done <- s.Send(a.libraryMessage(n)) }()
@@ -146,11 +149,13 @@ func slackRequest(c *slack.Config, n note) request {
 	if c.Channel != "webhook" {
 		m.Channel = c.Channel
 	}
+
 	if n.body != "" {
 		for _, line := range strings.SplitN(fitEscaped(n.body, maxSlack, escapeSlack), "\n", maxSlackLines) {
 			m.Lines = append(m.Lines, slackLine{Text: line, Color: c.Color, MarkupIn: []string{}})
 		}
 	}
+
 	q := request{url: c.Token.WebhookURL(), body: m, confirmed: func(_ int, answer []byte) bool { return string(answer) == "ok" }}
 	if c.Token.IsAPIToken() {
 		q.url, q.header = "https://slack.com/api/chat.postMessage", http.Header{"Authorization": {c.Token.Authorization()}}
@@ -182,6 +187,7 @@ func discordRequest(c *discord.Config, n note) request {
 	if !n.rings {
 		message["flags"] = suppressNotifications
 	}
+
 	query := url.Values{"wait": {"true"}} // else Discord confirms messages that it drops
 	if c.ThreadID != "" {
 		query.Set("thread_id", c.ThreadID)
@@ -197,6 +203,7 @@ func pushoverRequest(c *pushover.Config, n note, fixedPriority bool) request {
 	if !fixedPriority {
 		priority = pick(n.rings, 1, -1)
 	}
+
 	form := url.Values{
 		"token":    {c.Token},
 		"user":     {c.User},
@@ -211,6 +218,7 @@ func pushoverRequest(c *pushover.Config, n note, fixedPriority bool) request {
 	if len(c.Devices) > 0 {
 		form.Set("device", strings.Join(c.Devices, ","))
 	}
+
 	return request{url: "https://api.pushover.net/1/messages.json", body: form, confirmed: func(_ int, answer []byte) bool {
 		var a struct{ Status int }
 		return json.Unmarshal(answer, &a) == nil && a.Status == 1
@@ -297,12 +305,14 @@ func (r *Relay) do(ctx context.Context, method string, q request) error {
 			return err
 		}
 	}
+
 	req, err := http.NewRequestWithContext(ctx, method, q.url, bytes.NewReader(body))
 	if err != nil {
 		return &refusedError{"the address is not a valid URL"}
 	}
 	req.Header.Set("Content-Type", kind)
 	maps.Copy(req.Header, q.header)
+
 	client := r.Client
 	if q.insecure {
 		client = insecure(r.Client)
@@ -312,6 +322,7 @@ func (r *Relay) do(ctx context.Context, method string, q request) error {
 		return withoutURL(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
+
 	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	switch {
 	case err != nil:
@@ -347,6 +358,7 @@ func answerError(resp *http.Response, answer []byte) error {
 	} else if text := strings.TrimSpace(string(answer)); len(text) < 100 && !strings.Contains(text, "<") {
 		reason = text
 	}
+
 	switch {
 	case reason == "":
 		return fmt.Errorf("the service did not confirm the message (it answered %s, %s): check the address, and whether a proxy or a login page answers instead",
@@ -378,6 +390,7 @@ func (r *Relay) telegram(ctx context.Context, c *telegram.Config, n note) error 
 	if len(c.Chats) == 0 {
 		return &refusedError{"the address has no chat"}
 	}
+
 	chat, thread, _ := strings.Cut(c.Chats[0], ":")
 	n.body = fit(n.body, maxTelegram-inUnits(n.title+"\n"), inUnits)
 	m := map[string]any{"chat_id": chat, "disable_web_page_preview": !c.Preview, "disable_notification": !c.Notification || !n.rings}
@@ -385,6 +398,7 @@ func (r *Relay) telegram(ctx context.Context, c *telegram.Config, n note) error 
 		m["message_thread_id"] = id
 	}
 	m["text"], m["parse_mode"] = telegramText(c, n)
+
 	var answer struct {
 		Parameters struct {
 			NewChat json.Number `json:"migrate_to_chat_id"`
@@ -393,6 +407,7 @@ func (r *Relay) telegram(ctx context.Context, c *telegram.Config, n note) error 
 	q := request{url: "https://api.telegram.org/bot" + c.Token + "/sendMessage", body: m, confirmed: func(status int, text []byte) bool {
 		return json.Unmarshal(text, &answer) == nil && isOK(status, text)
 	}}
+
 	err := r.post(ctx, q)
 	if id := answer.Parameters.NewChat.String(); err != nil && id != "" { // the group has become a supergroup
 		m["chat_id"] = id

@@ -100,6 +100,7 @@ func teamsRequest(workflow *url.URL, n note) request {
 	card := adaptiveCard{Schema: "http://adaptivecards.io/schemas/adaptive-card.json", Type: "AdaptiveCard", Version: "1.2"}
 	card.Teams.Width = "Full"
 	card.addLine("None", textRun{Text: n.title, Weight: "Bolder", Color: pick(n.rings, "Attention", "")})
+
 	spacing := "Default"
 	for line := range strings.SplitSeq(fit(n.body, maxTeams, teamsSize), "\n") {
 		if line == "" {
@@ -109,6 +110,7 @@ func teamsRequest(workflow *url.URL, n note) request {
 		card.addLine(spacing, textRun{Text: line})
 		spacing = "None"
 	}
+
 	attachment := teamsAttachment{ContentType: "application/vnd.microsoft.card.adaptive", Content: card}
 	return request{
 		url:  workflow.String(),
