@@ -69,6 +69,7 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 	if err != nil {
 		return nil, err
 	}
+
 	// A block in which a segment ends also has the states of that pager.
 	for i, next := range r.segments[1:] {
 		one := coarse
@@ -82,6 +83,7 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 		}
 		runs = append(runs, more...)
 	}
+
 	guests := map[string][]blockSpan{}
 	for _, s := range coarse.join(q.statesOf(runs)) {
 		id := s.label("id")

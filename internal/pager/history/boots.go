@@ -20,6 +20,7 @@ func (b *builder) boots() {
 	}
 	times := read("quorate_boot_timestamp_seconds")
 	b.bootIDs = read("quorate_boot_id")
+
 	b.bootTimes = map[bootKey]time.Time{}
 	reported := map[bootKey]int{} // index in b.events
 	for _, s := range b.bootIDs {
@@ -34,6 +35,7 @@ func (b *builder) boots() {
 		if at.Before(b.from) || !why.Valid() {
 			continue
 		}
+
 		e := Event{Start: at, Kind: "boot", Cluster: s.label("cluster"), Text: s.label("node") + " booted: " + why.Sentence(), node: s.label("node"), alone: true}
 		key := bootKey{e.Cluster, e.node, s.value}
 		if i, known := reported[key]; !known {

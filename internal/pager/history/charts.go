@@ -60,6 +60,7 @@ func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
 			failed = cmp.Or(failed, err)
 			continue
 		}
+
 		values = slices.DeleteFunc(values, func(v model.SamplePair) bool {
 			return math.IsNaN(float64(v.Value)) || math.IsInf(float64(v.Value), 0)
 		})
@@ -78,6 +79,7 @@ func (q chartQuery) draw(values []model.SamplePair, from, to time.Time) Chart {
 			top *= 2
 		}
 	}
+
 	c := Chart{
 		Title:  q.title,
 		Values: []Tick{{q.text(top), 0}, {q.text(top / 2), 50}, {q.text(0), 100}},
@@ -91,6 +93,7 @@ func (q chartQuery) draw(values []model.SamplePair, from, to time.Time) Chart {
 		}
 		c.Lines[len(c.Lines)-1] += " " + point
 	}
+
 	if last := values[len(values)-1]; to.Sub(last.Timestamp.Time()) < chartStep {
 		c.Now = q.text(float64(last.Value))
 	}

@@ -39,6 +39,7 @@ func (r reader) faultRuns(ctx context.Context, f fault, onlyWhileRunning bool) (
 		}
 		return expr
 	}
+
 	// Only a series with fewer samples than its target has scrapes can have an old value.
 	mayBeOld := fmt.Sprintf(`%s == %d unless count_over_time(%[1]s[5m])
 		>= on (cluster, job, instance) group_left () sum by (cluster, job, instance) (count_over_time(up[5m]))`, f.selector, f.value)
@@ -46,6 +47,7 @@ func (r reader) faultRuns(ctx context.Context, f fault, onlyWhileRunning bool) (
 	if err != nil {
 		return nil, err
 	}
+
 	var all []span
 	for _, s := range faulty {
 		runs, err := r.between(s.from, s.to).runsInLastScrape(ctx, f.selector, mayBeOld, exprOf)

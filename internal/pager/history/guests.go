@@ -96,10 +96,12 @@ func (b *builder) guestsOfCluster() error {
 			outages = append(outages, o)
 		}
 	}
+
 	facts, err := b.readGuests(b.ctx, outages, b.readLost)
 	if err != nil {
 		return err
 	}
+
 	stays, names, off := facts.stays, facts.names, slices.Clone(facts.off)
 	var all []absence
 	for i, node := range outages {
@@ -113,6 +115,7 @@ func (b *builder) guestsOfCluster() error {
 			if b.unseenBetween(node.from.Add(-b.step), node.from) && stays[id].movedAway(node, b.seenFrom(node.from)) {
 				continue // Prometheus has not seen how it moved
 			}
+
 			a := absence{span: node, id: id, name: names[id], before: node.label("node"), after: node.label("node"), ha: g.ha}
 			for _, p := range stays[id] {
 				if p.node != a.before && p.from.After(a.from) && p.from.Before(a.to) {
@@ -123,6 +126,7 @@ func (b *builder) guestsOfCluster() error {
 			if a.moved.IsZero() && mayBeOff {
 				a.span = b.untilQuorum(a.span)
 			}
+
 			// For some minutes, Proxmox VE reports the guests of a lost node as running.
 			off = slices.DeleteFunc(off, func(s span) bool {
 				if !facts.continues(a, s) {
@@ -136,6 +140,7 @@ func (b *builder) guestsOfCluster() error {
 				}
 				return true
 			})
+
 			if !a.moved.IsZero() {
 				a.after = stays[id].at(a.to) // HA tries a further node if the start fails
 				a.ranAgain = facts.ranAfter(id, a.to, b.step)
@@ -159,6 +164,7 @@ func (b *builder) guestsOfCluster() error {
 			told = append(told, a)
 		}
 	}
+
 	b.otherAbsences(told)
 	b.moves(stays, names, all)
 	return b.err
@@ -186,6 +192,7 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 	if ran.IsZero() || byTask || a.before == "" || short && (locked || moved) || during(b.switchedOff, a.span, together) {
 		return false
 	}
+
 	// The node may have been gone before its task was scraped, and a reboot of the guest is a task that does not count as a stop.
 	nodeWentOff := slices.ContainsFunc(slices.Concat(b.outages, silent), func(o span) bool {
 		return o.label("node") == a.before && during([]span{o}, a.span, 2*together)
@@ -197,6 +204,7 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 	case short, locked, nodeWentOff, during(b.withoutQuorum, a.span, b.step), a.from.Sub(ran) > together:
 		text = "%s on %s did not run"
 	}
+
 	b.add("guest", a.span, text, a.name, a.before)
 	b.events[len(b.events)-1].node = a.before
 	b.events[len(b.events)-1].late = a.from.Sub(ran) > together
@@ -266,6 +274,7 @@ func (b *builder) lost(node span, guests []absence) {
 			back = append(back, a)
 		}
 	}
+
 	report := func(group []absence, kind, text string) {
 		if len(group) == 0 {
 			return
@@ -277,6 +286,7 @@ func (b *builder) lost(node span, guests []absence) {
 		}
 		b.add(kind, longest.span, text, strings.Join(names, ", "))
 	}
+
 	state := "guests off"
 	switch b.powerDuring(node) {
 	case keptRunning:
@@ -307,6 +317,7 @@ func (b *builder) moves(stays map[string]stay, names map[string]string, stopped 
 			}
 		}
 	}
+
 	byNodes := func(a, b way) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) }
 	for _, w := range slices.SortedFunc(maps.Keys(moved), byNodes) {
 		places := moved[w]
@@ -317,6 +328,7 @@ func (b *builder) moves(stays map[string]stay, names map[string]string, stopped 
 			for n < len(places) && places[n].from.Sub(places[n-1].from) < 2*together {
 				n++
 			}
+
 			var guests []string
 			for _, p := range places[:n] {
 				if name := names[p.label("id")]; !slices.Contains(guests, name) {

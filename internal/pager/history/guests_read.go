@@ -65,6 +65,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 		atStep:   `max by (cluster, id, node, name) (%s)`,
 		statesOf: func(runs []span) []span { return runs },
 	}
+
 	f := guestFacts{listed: map[int64]bool{}}
 	steady, err := r.readSteady(ctx, "guests", leastOfGuests)
 	if err != nil {
@@ -80,6 +81,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 	if err != nil {
 		return f, err
 	}
+
 	var ids []string
 	for id, states := range runningBlocks {
 		if differ(states, "state") {
@@ -91,6 +93,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 			ids = append(ids, id)
 		}
 	}
+
 	for _, node := range outages {
 		lost, err := lostIn(node)
 		if err != nil {
@@ -109,6 +112,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 		return f, err
 	}
 	f.setPlaces(places)
+
 	runs, err := ofStates.refine(ctx, running, runningBlocks, ids)
 	if err != nil {
 		return f, err
@@ -219,6 +223,7 @@ func (b *builder) readLost(node span) ([]lostGuest, error) {
 	if len(found) == 0 {
 		return b.readLastRunning(b.ctx, node, node.from.Add(-b.step))
 	}
+
 	var lost []lostGuest
 	for _, s := range found {
 		id := string(s.Metric["id"])
@@ -257,6 +262,7 @@ func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 			guests[block] = append(guests[block], s.label("id"))
 		}
 	}
+
 	runs, err := r.readSteps(ctx, `max by (cluster, id) (quorate_guest_stop_timestamp_seconds{GUESTS})`, guests)
 	if err != nil {
 		return err
@@ -265,6 +271,7 @@ func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 	for _, run := range runs {
 		f.stops[run.label("id")] = append(f.stops[run.label("id")], time.Unix(int64(run.value), 0))
 	}
+
 	locks, err := r.readSteps(ctx, `max by (cluster, id) (pve_lock_state{GUESTS}) == 1`, guests)
 	f.locks = map[string][]span{}
 	for _, s := range locks {

@@ -80,6 +80,7 @@ func readEvents(ctx context.Context, apis []*member, from, to time.Time) ([]Even
 	if err != nil {
 		return nil, err
 	}
+
 	b.gaps()
 	b.quorum()
 	b.shutdowns()
@@ -110,6 +111,7 @@ func ordered(events []Event) []Event {
 			events[i].node = loss.node
 		}
 	}
+
 	order := slices.Collect(maps.Keys(cause))
 	slices.SortFunc(order, func(a, b int) int {
 		x, y := events[a], events[b]
@@ -122,6 +124,7 @@ func ordered(events []Event) []Event {
 			a-b,
 		)
 	})
+
 	all := make([]Event, len(order))
 	for i, at := range order {
 		all[i] = events[at]
@@ -153,6 +156,7 @@ func lossBehind(e Event, events []Event) (Event, bool) {
 	if slices.Contains(independent, e.Kind) || e.Before || e.alone {
 		return Event{}, false
 	}
+
 	var found []Event
 	for _, n := range events {
 		if n.Kind != "node" || n.Before || n.Cluster != e.Cluster || e.node != "" && e.node != n.node {
@@ -165,6 +169,7 @@ func lossBehind(e Event, events []Event) (Event, bool) {
 			found = append(found, n)
 		}
 	}
+
 	if len(found) == 0 || len(found) > 1 && e.node == "" {
 		return Event{}, false
 	}
@@ -253,6 +258,7 @@ func (b *builder) gaps() {
 	if b.to.Sub(at) > together {
 		b.add("data", span{from: at, lasts: true}, "no data: Prometheus does not run, or has no targets")
 	}
+
 	// A node that belongs to no cluster has only the second series.
 	recorded := fmt.Sprintf("group(present_over_time(quorate:node_up[%ds]) or present_over_time(quorate:instance_node[%[1]ds]))", int((2 * b.step).Seconds()))
 	if len(b.readNodes(recorded)) == 0 && b.err == nil {
@@ -287,16 +293,19 @@ func (b *builder) quorum() {
 			b.add("quorum", s, "no node answered")
 		}
 	}
+
 	b.withoutQuorum = b.readNodes("quorate:cluster_quorate == 0")
 	if len(b.withoutQuorum) == 0 {
 		return
 	}
 	b.withQuorum = b.readHealthy("quorate:cluster_quorate")
+
 	// If most nodes do not answer, they can have quorum among themselves.
 	mostAnswered := b.readNodes(`avg by (cluster) (up{job="proxmox"}) > 0.5 unless on (cluster) (pve_cluster_quorum == 1 unless up == 0)`)
 	const answers = `quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1`
 	b.answered = b.join(b.queryEach(b.whileRunning(answers)))
 	lacked := b.join(b.queryEach(b.whileRunning(answers + " unless on (cluster, instance) pve_cluster_quorum == 1")))
+
 	for _, l := range b.withExactStarts(b.withoutQuorum, quorumLoss, b.withQuorum) {
 		b.quorumLosses = append(b.quorumLosses, l.span)
 		text := "no node that answered had quorum"
@@ -358,6 +367,7 @@ func (b *builder) shutdowns() {
 			b.events[i].End = nil
 		}
 	}
+
 	for _, i := range byStart {
 		e := b.events[i]
 		s := span{labels: model.Metric{"cluster": model.LabelValue(e.Cluster)}, from: e.Start, to: b.to.Add(b.step)}
@@ -393,6 +403,7 @@ func (b *builder) ceph() {
 		})
 		return b.untilSeenOver(faults, slices.Concat(silent, b.withoutData(rule, faults, b.readNodes)))
 	}
+
 	if len(silent) > 0 {
 		b.cephUnread()
 	}
@@ -401,6 +412,7 @@ func (b *builder) ceph() {
 		// Proxmox VE names a monitor after its node.
 		b.events[len(b.events)-1].node = strings.TrimPrefix(names(group, "ceph_daemon"), "mon.")
 	}
+
 	for _, group := range groups(down("ceph_daemon:ceph_osd_up:max"), "node") {
 		switch s := whole(group); {
 		case s.label("node") != "":
@@ -410,6 +422,7 @@ func (b *builder) ceph() {
 			b.events[len(b.events)-1].alone = true
 		}
 	}
+
 	for _, part := range []struct{ rule, text string }{
 		{"cluster:ceph_pg_inactive:sum", "Ceph: guests could not use a part of the data"},
 		{"cluster:ceph_pg_degraded:sum", "Ceph: a part of the data had too few copies"},
@@ -426,6 +439,7 @@ func (b *builder) tasks() {
 	failed := rises(b.queryNodes(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
 		or label_replace(max by (cluster, node) (pve_vm_migrate_failed_total), "type", "migrate", "", "")`))
 	running := b.readNodes("max by (cluster, node, vmid) (qemu_migration_active * on (cluster, instance) group_left (node) quorate:instance_node) == 1")
+
 	for _, r := range failed {
 		node, kind := string(r.labels["node"]), string(r.labels["type"])
 		text := fmt.Sprintf("the task %s failed on %s", kind, node)
@@ -487,6 +501,7 @@ func (b *builder) alerts() {
 		if services == nil && len(sent) > 0 {
 			continue
 		}
+
 		text := "alert " + name
 		if guests := b.guestsOf(group); guests != nil {
 			text += " for " + human.ShortList(guests)
@@ -526,6 +541,7 @@ func (b *builder) firing() (all []span) {
 		repeats = read(old)
 	}
 	active := bridged(read(alerts+" unless ("+old+")"), func(pause span) bool { return isBrief(pause) && !b.sawEnd(pause, repeats) })
+
 	last := map[int]int{} // index in all, by index in active
 	for _, s := range read(alerts + ` and ALERTS{alertstate="firing"} unless (` + old + ")") {
 		within := slices.IndexFunc(active, func(a span) bool { return a.overlaps(s) && a.labels.Equal(s.labels) })
@@ -536,6 +552,7 @@ func (b *builder) firing() (all []span) {
 		last[within] = len(all)
 		all = append(all, s)
 	}
+
 	// Such an alert ends one step after its last sample.
 	for _, repeated := range repeats {
 		end := repeated.from.Add(min(b.step-together, 0))

@@ -21,12 +21,14 @@ func (r reader) runsInLastScrape(ctx context.Context, selector, mayBeOld string,
 	if err != nil {
 		return nil, err
 	}
+
 	var all []span
 	read := func(part reader, series string) error {
 		runs, err := part.runs(ctx, exprOf(series))
 		all = append(all, runs...)
 		return err
 	}
+
 	rest := r
 	for _, doubt := range doubts {
 		if err := read(r.between(rest.from, doubt.from), selector); err != nil {

@@ -9,6 +9,7 @@ func (b *builder) networks() {
 		b.add("network", s, format, args...)
 		b.events[len(b.events)-1].alone = true
 	}
+
 	down := fault{selector: "quorate_network_fault_info", value: 1, by: "cluster, node, network, text"}
 	for _, group := range groups(b.readFault(down), "network") {
 		s := whole(group)
@@ -19,6 +20,7 @@ func (b *builder) networks() {
 		}
 		add(s, "the network %s of %s was down: %s", s.label("network"), nodes, why)
 	}
+
 	const silent = "quorate:ceph_network_down unless on (cluster, node, network) (quorate:network_up == 0)"
 	for _, group := range groups(b.read(silent), "network") {
 		switch s := whole(group); {
@@ -29,6 +31,7 @@ func (b *builder) networks() {
 			add(s, "%s was cut off from the network %s, although no port was known to be down", s.label("node"), s.label("network"))
 		}
 	}
+
 	lostPort := fault{selector: `quorate_network_port_up{bond!=""}`, value: 0, by: "cluster, node, device, bond"}
 	for _, s := range b.readFault(lostPort) {
 		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))

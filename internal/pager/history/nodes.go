@@ -28,6 +28,7 @@ func (b *builder) nodes() {
 	corosyncDown := b.read(current("quorate:node_corosync_down"))
 	left := b.read(current("quorate:node_left"))
 	crashes := b.crashes()
+
 	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), seenLoss, b.online) {
 		if reset, found := b.resetBehind(l, crashes); found {
 			l.from = l.seen.from
@@ -43,6 +44,7 @@ func (b *builder) nodes() {
 		has := func(reasons []span) bool {
 			return slices.ContainsFunc(reasons, func(o span) bool { return sameNode(o, s) && o.overlaps(settled) })
 		}
+
 		text := "%s lost contact with the cluster"
 		switch {
 		case b.isJoining(s):

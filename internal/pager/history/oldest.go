@@ -17,6 +17,7 @@ func skipEmpty(ctx context.Context, api v1.API, from, to time.Time) time.Time {
 	if first := time.Unix(0, 0); from.Before(first) {
 		from = first
 	}
+
 	// Prometheus has no data in [from, empty], and has some in [from, filled]. It answers from the index of its blocks.
 	empty, filled := from, to
 	for filled.Sub(empty) > precision {
@@ -31,6 +32,7 @@ func skipEmpty(ctx context.Context, api v1.API, from, to time.Time) time.Time {
 			empty = middle
 		}
 	}
+
 	if empty.Sub(from) < precision {
 		return from
 	}

@@ -80,6 +80,7 @@ func (r reader) each(ctx context.Context, expr string, f func(*model.SampleStrea
 			r.part = max(int(to.Sub(from)/r.step)/2, 1)
 			continue
 		}
+
 		part, err := answer[model.Matrix](value, err)
 		if err != nil {
 			return err
@@ -115,6 +116,7 @@ func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 			all[i].to = at.Add(r.step)
 		}
 	}
+
 	rest := r
 	for _, same := range r.sameSteps() {
 		before := rest

@@ -157,6 +157,7 @@ func (r reader) latest(ctx context.Context) (l Latest, failed error) {
 			failed = cmp.Or(failed, err)
 			continue
 		}
+
 		*one.to = map[string]float64{}
 		for _, s := range v {
 			key := string(s.Metric["id"] + s.Metric["node"])
@@ -166,6 +167,7 @@ func (r reader) latest(ctx context.Context) (l Latest, failed error) {
 			(*one.to)[key] = float64(s.Value)
 		}
 	}
+
 	jobs, err := r.replications(ctx)
 	l.Replication = jobs
 	return l, cmp.Or(failed, err)

@@ -23,6 +23,7 @@ func (r reader) replications(ctx context.Context) (map[string]Replication, error
 	if err != nil {
 		return nil, err
 	}
+
 	failures := map[string]int{}
 	for _, s := range failed {
 		failures[string(s.Metric["id"])] = int(s.Value)

@@ -94,6 +94,7 @@ func choosePagers(scores [][]int) []int {
 			best[step] = max(best[step], score)
 		}
 	}
+
 	chosen := make([]int, len(best))
 	highest := make([]int, len(best))
 	for i, own := range scores {
@@ -118,6 +119,7 @@ func choosePagers(scores [][]int) []int {
 			}
 		}
 	}
+
 	for step := 1; step < len(best); step++ {
 		if best[step] == 0 || onlyRestarts(scores, chosen[step-1], step) { // the pager that ran last has the newest values
 			chosen[step] = chosen[step-1]
@@ -141,6 +143,7 @@ func onlyRestarts(scores [][]int, pager, step int) bool {
 	if own[step] > 0 || min(own[before], own[after]) < quorumScore {
 		return false
 	}
+
 	for i, other := range scores {
 		if i != pager && slices.Max(other[max(before-skewSteps, 0):after]) >= quorumScore {
 			return false

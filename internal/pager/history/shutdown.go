@@ -16,6 +16,7 @@ func (b *builder) withoutShutdownEffects() []Event {
 		if slices.Contains([]string{"shutdown", "task", "migration"}, e.Kind) || e.sent {
 			return false
 		}
+
 		return slices.ContainsFunc(b.switchedOff, func(s span) bool {
 			end := e.Start
 			switch {

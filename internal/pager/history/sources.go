@@ -41,6 +41,7 @@ func connect(ctx context.Context, sources []Source) (apis []*member, unread []st
 		api, err := sources[0].Pager.Unlimited()
 		return []*member{{API: api}}, nil, err
 	}
+
 	sources = slices.SortedFunc(slices.Values(sources), func(a, b Source) int { return strings.Compare(a.Node, b.Node) })
 	found, err := parallel.Map(sources, func(s Source) (*member, error) {
 		api, err := s.probe(ctx)
@@ -49,6 +50,7 @@ func connect(ctx context.Context, sources []Source) (apis []*member, unread []st
 		}
 		return api, nil
 	})
+
 	for i, api := range found {
 		if api == nil {
 			unread = append(unread, sources[i].Node)
@@ -85,6 +87,7 @@ func newBuilder(ctx context.Context, apis []*member, from, to time.Time) (*build
 			oldest = first
 		}
 	}
+
 	pagers, err := parallel.Map(apis, func(api *member) (r reader, err error) {
 		r = newReader(api, oldest, to)
 		r.steady, err = r.readSteady(ctx, "nodes", leastOfNodes)
@@ -93,6 +96,7 @@ func newBuilder(ctx context.Context, apis []*member, from, to time.Time) (*build
 	if err != nil {
 		return nil, client.OneLine(err)
 	}
+
 	b := &builder{reader: newReader(apis[0], oldest, to), ctx: ctx, pagers: pagers, steadyNodes: pagers[0].steady}
 	if len(pagers) == 1 {
 		return b, nil

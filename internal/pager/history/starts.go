@@ -34,6 +34,7 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) (al
 			l.from = b.from
 			l.before = true
 		}
+
 		i := slices.IndexFunc(all, func(o loss) bool { return sameNode(o.span, s) && o.overlaps(l.span) })
 		switch {
 		case i < 0:
@@ -64,6 +65,7 @@ func exactStart(s span, values, healthy []span, before []loss) time.Time {
 		if !sameNode(v, s) || !v.overlaps(s) {
 			continue
 		}
+
 		at := time.Unix(int64(v.value), 0)
 		isOld := slices.ContainsFunc(healthy, func(h span) bool {
 			return sameNode(h, s) && h.from.Before(s.from) && (h.from.Sub(at) > together || h.to.Sub(at) > 2*together)

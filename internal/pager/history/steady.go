@@ -66,6 +66,7 @@ func (r reader) sameSteps() (all []period) {
 		if p.to.Before(r.from) {
 			continue
 		}
+
 		same := period{from: stepAtOrBefore(p.from).Add(3 * r.step), to: stepAtOrBefore(p.to)}
 		if same.from.Before(next) {
 			same.from = next

@@ -16,12 +16,14 @@ func Write(w io.Writer, events []Event, from, to time.Time) error {
 	if len(events) == 0 {
 		fmt.Fprintf(&b, "Nothing has happened since %s.\n", from.Local().Format("2006-01-02 15:04"))
 	}
+
 	clusters := map[string]bool{}
 	for _, e := range events {
 		if e.Cluster != "" {
 			clusters[e.Cluster] = true
 		}
 	}
+
 	day := ""
 	for _, e := range events {
 		if d := e.Start.Local().Format("Monday, 2006-01-02"); d != day {
@@ -37,6 +39,7 @@ func Write(w io.Writer, events []Event, from, to time.Time) error {
 		}
 		fmt.Fprintf(&b, "%s  %-11s  %s\n", e.Time(), e.Lasted(to), plaintext.Line(text))
 	}
+
 	_, err := io.WriteString(w, b.String())
 	return err
 }
