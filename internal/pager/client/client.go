@@ -116,6 +116,7 @@ func (p program) Do(ctx context.Context, request *http.Request) (*http.Response,
 		ctx, cancel = context.WithTimeout(ctx, p.limits.time)
 		defer cancel()
 	}
+
 	answer, err := p.http.Do(request.WithContext(ctx))
 	if err != nil {
 		return nil, nil, withoutURL(err)
@@ -170,6 +171,7 @@ func (p program) send(ctx context.Context, r request) ([]byte, error) {
 	if r.body != nil {
 		message.Header.Set("Content-Type", "application/json")
 	}
+
 	answer, text, err := p.Do(ctx, message)
 	if err != nil {
 		return nil, err

@@ -84,6 +84,7 @@ func (p Pager) CheckRoute(ctx context.Context, a Alert) error {
 	if by := a.SuppressedBy(); by != "" {
 		return &BrokenError{"route", a.Name() + " is suppressed by " + by, "see `amtool alert query --inhibited --silenced`"}
 	}
+
 	status, err := p.Status(ctx)
 	if err != nil {
 		return NotAnswering("Alertmanager", err)
@@ -97,6 +98,7 @@ func (p Pager) CheckRoute(ctx context.Context, a Alert) error {
 	if err := yaml.Unmarshal([]byte(status.Config.Original), &config); err != nil {
 		return &BrokenError{"Alertmanager", "cannot read its configuration: " + err.Error(), "see " + page(p.Alertmanager, "/#/status")}
 	}
+
 	receivers := a.ReceiverNames()
 	for _, r := range config.Receivers {
 		if slices.Contains(receivers, r.Name) && len(r.Ways) > 0 {

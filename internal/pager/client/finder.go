@@ -170,6 +170,7 @@ func (f *Finder) readPeers(ctx context.Context) ([]*cluster.Pager, error) {
 	if f.Get == nil {
 		return nil, nil
 	}
+
 	m := f.members(ctx)
 	ctx, cancel := context.WithTimeout(ctx, peerLimit)
 	defer cancel()
@@ -198,6 +199,7 @@ func (f *Finder) readPeer(ctx context.Context, n pve.Member) (*cluster.Pager, er
 		return nil, fmt.Errorf("its exporter does not answer: %w", withoutURL(err))
 	}
 	defer func() { _ = answer.Body.Close() }()
+
 	switch answer.StatusCode {
 	case http.StatusOK:
 	case http.StatusNoContent:
@@ -209,6 +211,7 @@ func (f *Finder) readPeer(ctx context.Context, n pve.Member) (*cluster.Pager, er
 	default:
 		return nil, fmt.Errorf("its exporter answers %s", answer.Status)
 	}
+
 	var p cluster.Pager
 	if err := json.NewDecoder(io.LimitReader(answer.Body, maxPeerAnswer)).Decode(&p); err != nil {
 		return nil, fmt.Errorf("the answer of its exporter: %w", err)

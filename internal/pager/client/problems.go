@@ -25,6 +25,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 	if err != nil {
 		return nil, fmt.Errorf("its Prometheus does not answer: %w", err)
 	}
+
 	out := &cluster.Pager{Alerts: []cluster.Alert{}}
 	var problems []*model.Sample
 	firing := map[identity]bool{}
@@ -101,6 +102,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			out.Alerts[i].SetRepaired()
 		}
 	}
+
 	addSight(out, rows)
 	return out, nil
 }
@@ -127,6 +129,7 @@ func problemsQuery(clusterName string) string {
 		or label_replace(timestamp(quorate_network_fault_info), "part", "port fault", "", "")
 		or label_replace(quorate:ceph_network_small_only * 0 + 2, "part", "small only", "", "")
 		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`
+
 	expr += sightQuery
 	if clusterName != "" {
 		id := strconv.Quote("cluster/" + clusterName)
@@ -150,6 +153,7 @@ func withAbsence(all []cluster.Absence, row *model.Sample) []cluster.Absence {
 		i = len(all)
 		all = append(all, cluster.Absence{Node: node})
 	}
+
 	switch part := row.Metric["part"]; {
 	case part == "absent":
 		all[i].Since = time.Unix(int64(row.Value), 0)
@@ -208,6 +212,7 @@ func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending, st
 	for _, row := range problems {
 		seen[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
 	}
+
 	all := []cluster.Alert{}
 	sent := map[identity]bool{}
 	for _, m := range managed {
@@ -227,6 +232,7 @@ func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending, st
 		sent[id] = true
 		all = append(all, a)
 	}
+
 	for _, row := range problems {
 		if id := identify(row.Metric); !sent[id] {
 			a := newAlert(row.Metric)
@@ -236,6 +242,7 @@ func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending, st
 			all = append(all, a)
 		}
 	}
+
 	all = slices.DeleteFunc(all, isNoProblem)
 	slices.SortFunc(all, func(a, b cluster.Alert) int {
 		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Summary, b.Summary))
@@ -267,6 +274,7 @@ func newAlert(labels model.Metric) cluster.Alert {
 	if a.Code == cluster.ReplicationFailed {
 		a.Detail = id.id
 	}
+
 	a.Summary = cmp.Or(strings.TrimSuffix(runbooks.PlainText(runbooks.Meaning(id.name)), "."), id.name)
 	if guest, _ := pve.ParseGuestID(id.id); guest.Kind != "" {
 		a.Guest = cluster.Guest{ID: guest.String(), Name: string(labels["name"])}

@@ -26,6 +26,7 @@ func addSight(p *cluster.Pager, rows model.Vector) {
 	}
 	keyOf := func(a cluster.Alert) key { return key{a.Code, a.Node, a.Daemon, a.Guest.ID} }
 	stale := map[key]bool{}
+
 	for _, row := range rows {
 		if topic := row.Metric["subject"]; topic != "" {
 			topics[cluster.Code(row.Metric["alertname"])] = string(topic)
@@ -47,6 +48,7 @@ func addSight(p *cluster.Pager, rows model.Vector) {
 			stale[keyOf(newAlert(row.Metric))] = true
 		}
 	}
+
 	for i, a := range p.Alerts {
 		p.Alerts[i].Topic = topics[a.Code]
 		p.Alerts[i].Stale = stale[keyOf(a)]

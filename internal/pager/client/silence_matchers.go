@@ -43,6 +43,7 @@ func (s Selector) matchers() [][]matcher {
 	if s.Guest == 0 {
 		return [][]matcher{common}
 	}
+
 	vmid := strconv.Itoa(s.Guest)
 	return [][]matcher{
 		append(slices.Clone(common), matcher{Name: "id", Value: guestPattern(vmid), IsRegex: true}),

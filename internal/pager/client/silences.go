@@ -104,6 +104,7 @@ func (p Pager) AddSilence(ctx context.Context, n NewSilence) (Silence, error) {
 	if len(alternatives[0]) == 0 {
 		return Silence{}, errors.New("add the silence: it has no condition")
 	}
+
 	var added []apiSilence
 	for _, matchers := range alternatives {
 		// Alertmanager replaces a start in the past by its own time. So the silence does not wait if the clock here is ahead.
@@ -115,6 +116,7 @@ func (p Pager) AddSilence(ctx context.Context, n NewSilence) (Silence, error) {
 			}
 			return Silence{}, fmt.Errorf("add the silence to Alertmanager: %w", err)
 		}
+
 		s.ID = id
 		s.StartsAt = n.Begins
 		added = append(added, s)
@@ -159,6 +161,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 		subject, by, comment string
 		ends                 int64
 	}
+
 	index := map[key]int{}
 	var all []Silence
 	for _, s := range stored {
@@ -179,6 +182,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 		index[k] = len(all)
 		all = append(all, one)
 	}
+
 	slices.SortFunc(all, func(a, b Silence) int { return cmp.Or(a.Ends.Compare(b.Ends), cmp.Compare(a.IDs[0], b.IDs[0])) })
 	return all
 }

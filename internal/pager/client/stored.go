@@ -37,6 +37,7 @@ func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 		v, _ := facts.One("prometheus_tsdb_" + name)
 		return v
 	}
+
 	flags, err := v1.NewAPI(explained{prometheus}).Flags(ctx)
 	if err != nil {
 		return Stored{}, err
@@ -45,6 +46,7 @@ func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 	if err != nil {
 		return Stored{}, fmt.Errorf("its retention: %w", err)
 	}
+
 	// The counter begins again with each start. Prometheus deletes whole blocks, of up to a tenth of the retention.
 	limit := number("retention_limit_bytes")
 	used := number("storage_blocks_bytes") + number("wal_storage_size_bytes") + number("head_chunks_storage_size_bytes")

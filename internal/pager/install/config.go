@@ -118,6 +118,7 @@ func (c Config) Files(self Node) ([]File, error) {
 		return nil, err
 	}
 	c.linkRunbooks(rules, self.Name)
+
 	prometheus, err := c.prometheus(self, limits, rules)
 	if err != nil {
 		return nil, err
@@ -126,6 +127,7 @@ func (c Config) Files(self Node) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := []File{
 		{pager.NotifyFile, "0600", relay.NotifyText(c.Notify), pager.RelayUnit},
 		{pager.Dir + "/alertmanager.yml", "0644", alertmanager, pager.AlertmanagerUnit},
@@ -136,6 +138,7 @@ func (c Config) Files(self Node) ([]File, error) {
 		{pager.UnitDir + pager.AlertmanagerUnit, "0644", c.alertmanagerService(self), pager.AlertmanagerUnit},
 		{pager.UnitDir + pager.PrometheusUnit, "0644", c.prometheusService(limits), pager.PrometheusUnit},
 	}
+
 	if c.Password != "" {
 		out = append(out, File{passwordFile, "0600", []byte(c.Password), pager.PrometheusUnit})
 	}

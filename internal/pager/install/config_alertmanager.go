@@ -17,6 +17,7 @@ func (c Config) alertmanager() ([]byte, error) {
 	if err := example(packaging.Alertmanager, &doc); err != nil {
 		return nil, err
 	}
+
 	hooks := map[string][]object{}
 	for _, hook := range relay.Webhooks(c.Notify) {
 		for _, name := range hook.Receivers {
@@ -27,6 +28,7 @@ func (c Config) alertmanager() ([]byte, error) {
 			})
 		}
 	}
+
 	doc.Receivers = append(doc.Receivers, object{"name": pager.HeartbeatReceiver}, object{"name": pager.EveryReceiver})
 	for _, r := range doc.Receivers {
 		delete(r, "webhook_configs")
@@ -34,12 +36,14 @@ func (c Config) alertmanager() ([]byte, error) {
 			r["webhook_configs"] = h
 		}
 	}
+
 	routes, _ := doc.Route["routes"].([]any)
 	for _, r := range routes {
 		if r, ok := r.(object); ok && r["receiver"] == pager.PageReceiver {
 			r["group_interval"] = relay.RetryInterval.String()
 		}
 	}
+
 	doc.Route["routes"] = append([]any{object{
 		"matchers": []string{"alertname = " + pager.HeartbeatAlert}, "receiver": pager.HeartbeatReceiver,
 		// A repetition is due at the first interval after it: once a minute.
@@ -64,6 +68,7 @@ func (c Config) alertmanager() ([]byte, error) {
 		"matchers": []string{fmt.Sprintf(`alertname =~ "%s|%s"`, pager.ShutdownAlert, pager.StartedAlert), "severity = warning"},
 		"group_by": []string{"cluster", "alertname"}, "group_wait": "0s", "group_interval": "1m",
 	}}, routes...)
+
 	doc.Inhibit = append(doc.Inhibit, object{
 		"source_matchers": []string{"alertname = " + pager.OffAlert},
 		"target_matchers": []string{`subject =~ ".+"`, "subject != hardware", "subject != " + relay.EventSubject},

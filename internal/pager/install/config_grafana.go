@@ -29,6 +29,7 @@ func (c Config) Grafana(node string) ([]File, error) {
 		"name: Prometheus", "name: Quorate Prometheus", "name: Alertmanager", "name: Quorate Alertmanager",
 		"uid: quorate-", "uid: quorate-pager-", "isDefault: true", "isDefault: false",
 	)
+
 	var out []File
 	for _, path := range GrafanaProvisioning() {
 		text, err := fs.ReadFile(provisioning.Files(), strings.TrimPrefix(path, grafanaDir))
@@ -37,6 +38,7 @@ func (c Config) Grafana(node string) ([]File, error) {
 		}
 		out = append(out, File{path, "0644", []byte(here.Replace(string(text))), GrafanaUnit})
 	}
+
 	pages, err := readFiles(dashboardjson.Files())
 	c.linkRunbooks(pages, node)
 	// Provisioned dashboards cannot be saved, so they must open with the right data source.

@@ -41,6 +41,7 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 			named[name] = true
 		}
 	}
+
 	keep := readByCommands()
 	for _, name := range ExportedNames() {
 		if named[name] {
@@ -53,6 +54,7 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 		}
 	}
 	slices.Sort(keep)
+
 	all := []relabelConfig{
 		{Source: []string{"__name__"}, Regex: strings.Join(slices.Compact(keep), "|"), Action: "keep"},
 		{Source: []string{"__name__", "le"}, Regex: "corosync_link_probe_rtt_seconds_bucket;(?:" + finerBuckets + ")", Action: "drop"},

@@ -61,11 +61,13 @@ func (c Config) ListUnknownMetrics() (unknown []UnknownMetric, err error) {
 	if len(own) == 0 {
 		return nil, nil
 	}
+
 	c.Alerts = alertconfig.Config{}
 	shipped, err := c.ruleFiles(Limits{})
 	if err != nil {
 		return nil, err
 	}
+
 	known := ExportedNames()
 	for name, text := range shipped {
 		var file struct{ Groups []alerts.Group }
@@ -84,6 +86,7 @@ func (c Config) ListUnknownMetrics() (unknown []UnknownMetric, err error) {
 	}
 	slices.Sort(known)
 	known = slices.Compact(known)
+
 	for _, r := range own {
 		for _, name := range MetricsIn(r.Expr) {
 			if !slices.Contains(known, name) && !unlisted.MatchString(name) {

@@ -96,11 +96,13 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 	if err := example(packaging.Prometheus, &shipped); err != nil {
 		return nil, err
 	}
+
 	doc := prometheusConfig{Rules: []string{pager.Dir + "/rules/*.yaml"}}
 	if err := doc.Global.Encode(shipped.Global); err != nil {
 		return nil, err
 	}
 	doc.Alerting.Alertmanagers = []alertmanagerConfig{{Static: []staticConfig{{Targets: []string{pager.Local(pager.AlertmanagerPort)}}}}}
+
 	var unread []relabelConfig
 	if limits.Lean {
 		var err error
@@ -108,6 +110,7 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 			return nil, err
 		}
 	}
+
 	for _, job := range shipped.Scrapes {
 		job = c.exporterJob(job, self, limits.Lean)
 		job.Metrics = unread
@@ -119,6 +122,7 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 			"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"),
 		c.ownJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, "alertmanager_cluster_members"),
 	)
+
 	if c.Settings.RemoteWrite != "" {
 		remote, err := c.remoteWrite(self)
 		if err != nil {
@@ -137,6 +141,7 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 	if job.Params == nil {
 		job.Params = map[string][]string{}
 	}
+
 	ofOwnNode := func(parameter, value string) relabelConfig {
 		return relabelConfig{Source: []string{"instance"}, Regex: regexp.QuoteMeta(self.Name) + ":[0-9]+", Target: "__param_" + parameter, Replacement: value}
 	}
@@ -147,6 +152,7 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 		job.Params["usage"] = []string{"no"}
 		job.Targets = append(job.Targets, ofOwnNode("usage", "yes"))
 	}
+
 	switch {
 	case c.CA != "":
 		job.TLS = &tlsConfig{CA: CAFile, ServerName: secure.ServerName}
@@ -182,11 +188,13 @@ func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 		u.User = nil
 	}
 	r.URL = u.String()
+
 	literal := strings.NewReplacer("$", "$$")
 	r.Labels = []relabelConfig{{Target: "cluster", Replacement: literal.Replace(c.Cluster)}} // some recorded series have no cluster
 	if c.Settings.ReplicaLabel != "" {
 		r.Labels = append(r.Labels, relabelConfig{Target: c.Settings.ReplicaLabel, Replacement: literal.Replace(self.Name)})
 	}
+
 	// While the store is down, Prometheus would start up to 200 queues, and take the memory of the alerts.
 	r.Queue.MaxShards = 4
 	r.Queue.Batch = 2000

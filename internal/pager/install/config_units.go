@@ -51,6 +51,7 @@ func (c Config) prometheusService(limits Limits) []byte {
 	if _, hasLogin := c.remotePassword(); hasLogin {
 		settings = append(settings, "LoadCredential=remote-write:"+remotePasswordFile)
 	}
+
 	memory := limits.Memory / mebibyte
 	settings = append(settings,
 		"# Collect garbage before the kernel ends the process.",
@@ -64,6 +65,7 @@ func (c Config) prometheusService(limits Limits) []byte {
 			" --storage.remote.flush-deadline=5s"+
 			fmt.Sprintf(" --query.max-samples=%d", memory*samplesPerGibibyte/1024)+queryLimits,
 		"ExecReload=/bin/kill -HUP $MAINPID")
+
 	unit := c.service("Prometheus", fmt.Sprint(memory, "M"), settings...)
 	return bytes.Replace(unit, []byte("\nWants="), []byte("\nWants="+pager.TargetsUnit+" "), 1)
 }
@@ -110,6 +112,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 			}
 		}
 	}
+
 	allowed := []string{"localhost"}
 	for _, p := range c.Pagers {
 		allowed = append(allowed, p.Addr.WithZone("").String())

@@ -87,6 +87,7 @@ func (s Settings) With(f SettingFlags, read func(path string) ([]byte, error)) (
 			return s, fmt.Errorf("--retention: expected auto, or a time of at least one day such as 90d or 1y, got %q", f.Retention)
 		}
 	}
+
 	if s.DiskLimit, err = parseLimit("--disk-limit", f.DiskLimit, s.DiskLimit, leastDisk); err != nil {
 		return s, err
 	}
@@ -96,6 +97,7 @@ func (s Settings) With(f SettingFlags, read func(path string) ([]byte, error)) (
 	if f.KeepAllSeries != nil {
 		s.KeepAllSeries = *f.KeepAllSeries
 	}
+
 	switch f.RemoteWrite {
 	case "":
 	case "none":
@@ -106,6 +108,7 @@ func (s Settings) With(f SettingFlags, read func(path string) ([]byte, error)) (
 			return s, fmt.Errorf("--remote-write: %w", err)
 		}
 	}
+
 	switch label := f.ReplicaLabel; {
 	case label == "":
 	case label == "none":

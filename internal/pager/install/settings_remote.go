@@ -24,6 +24,7 @@ func parseRemoteWrite(given string, read func(string) ([]byte, error)) (string, 
 		}
 		return given, nil
 	}
+
 	data, err := read(given)
 	if err != nil && strings.Contains(given, "@") {
 		return "", errors.New("expected a URL that begins with http:// or https://, or a file with such a URL")
@@ -31,6 +32,7 @@ func parseRemoteWrite(given string, read func(string) ([]byte, error)) (string, 
 	if err != nil {
 		return "", fmt.Errorf("expected a URL that begins with http:// or https://, or a file with such a URL: %w", err)
 	}
+
 	var address string
 	for i, line := range strings.Split(textfile.Decode(data), "\n") {
 		if address, err = readStoreLine(address, line); err != nil {
@@ -96,6 +98,7 @@ func parseStoreURL(address string) (*url.URL, error) {
 	if cause := textfile.LoginCause(address); cause != "" {
 		return nil, errors.New("the user or password " + cause + ownLine)
 	}
+
 	u, err := url.Parse(address)
 	invalid := err != nil || u.Fragment != "" || strings.Contains(u.Path+u.RawQuery, "@")
 	switch {

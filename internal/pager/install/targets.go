@@ -149,10 +149,12 @@ func (f Follower) update(m pve.Members) error {
 	if len(old) == 0 {
 		return fmt.Errorf("%s lists no node: run `quorate setup`", f.File)
 	}
+
 	now := old.follow(m)
 	if slices.Equal(now.text(), old.text()) {
 		return nil
 	}
+
 	var names []string
 	for _, t := range now {
 		name, _ := t.node()

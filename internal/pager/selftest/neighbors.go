@@ -31,6 +31,7 @@ func (c Chain) ReportNeighbors(ctx context.Context) {
 	if err != nil {
 		c.Report("WARNING: cannot read the targets of Prometheus: " + err.Error())
 	}
+
 	unread, address := map[string][]string{}, map[string]string{} // by reason
 	for _, t := range targets {
 		if t.Health != "down" || slices.Contains([]string{pager.RelayJob, pager.PrometheusJob, pager.AlertmanagerJob}, string(t.Labels["job"])) {
@@ -44,6 +45,7 @@ func (c Chain) ReportNeighbors(ctx context.Context) {
 			unread[reason] = append(unread[reason], node)
 		}
 	}
+
 	for reason, names := range unread {
 		slices.Sort(names)
 		c.Report(fmt.Sprintf("WARNING: Prometheus cannot read the exporter of %s: %s. %s", strings.Join(names, ", "), reason, access(address[reason], reason)))
@@ -61,6 +63,7 @@ func (c Chain) ReportNeighbors(ctx context.Context) {
 				"Run `quorate pager install`, and block port %d for other machines in the firewall.", p.Address, pager.GossipPort))
 		}
 	}
+
 	for _, address := range c.Peers {
 		if !connected[address] {
 			c.Report(fmt.Sprintf("WARNING: Alertmanager has no connection to %s, so each message can come several times. %s", address, access(address, "")))

@@ -46,6 +46,7 @@ func (c Chain) Test(ctx context.Context) error {
 	report := func(format string, args ...any) {
 		c.Report(fmt.Sprintf("%5.1f s  ", time.Since(began).Seconds()) + fmt.Sprintf(format, args...))
 	}
+
 	trial, err := client.AskRelay[relay.Trial](ctx, c.Pager, http.MethodPost, "/test")
 	if err != nil {
 		return broken("relay", err.Error(), "install the pager with `quorate pager install`, or check `journalctl -u "+pager.RelayUnit+"`")
@@ -53,6 +54,7 @@ func (c Chain) Test(ctx context.Context) error {
 	if len(trial.Results) == 0 {
 		return broken("receivers", "no address receives critical alerts", "add one: "+setAddresses)
 	}
+
 	if err := c.fires(ctx, trial.ID); err != nil {
 		return err
 	}
@@ -61,6 +63,7 @@ func (c Chain) Test(ctx context.Context) error {
 		return err
 	}
 	report("Alertmanager has received the alert and sends it to the receiver %s", pager.PageReceiver)
+
 	c.ReportNeighbors(ctx)
 	c.ReportSilences(ctx)
 	return c.accepted(ctx, report)
@@ -112,12 +115,14 @@ func (c Chain) accepted(ctx context.Context, report func(string, ...any)) error 
 		if err != nil {
 			return broken("relay", err.Error(), "check `journalctl -u "+pager.RelayUnit+"`")
 		}
+
 		for _, r := range trial.Results {
 			if to := r.To(); !r.Accepted.IsZero() && !reported[to] {
 				reported[to] = true
 				report("%s: %s", to, r.AcceptedBy())
 			}
 		}
+
 		i := slices.IndexFunc(trial.Results, func(r relay.Result) bool { return r.Accepted.IsZero() })
 		if i < 0 {
 			return nil

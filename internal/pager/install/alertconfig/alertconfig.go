@@ -55,6 +55,7 @@ func Parse(data []byte) (c Config, err error) {
 	if len(data) > MaxSize {
 		return c, fmt.Errorf("%s is larger than 1 MiB", Path)
 	}
+
 	docs, invalid := yamlfile.Documents(data)
 	var root *yaml.Node
 	if invalid == nil && len(docs) > 0 {
@@ -68,6 +69,7 @@ func Parse(data []byte) (c Config, err error) {
 	case len(docs) > 1:
 		return c, errorAt(docs[1].Line, "a second YAML document begins here: remove the --- above")
 	}
+
 	err = eachKey(root, "the sections alerts: and groups:", func(key, value *yaml.Node) error {
 		switch key.Value {
 		case "alerts":
@@ -88,6 +90,7 @@ func eachKey(mapping *yaml.Node, expected string, read func(key, value *yaml.Nod
 	if mapping.Kind != yaml.MappingNode {
 		return errorAt(mapping.Line, "expected %s", expected)
 	}
+
 	lines := map[string]int{}
 	for i := 0; i < len(mapping.Content); i += 2 {
 		key, value := mapping.Content[i], mapping.Content[i+1]
@@ -158,6 +161,7 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 		}
 		return nil
 	})
+
 	c.changes = append(c.changes, one)
 	return err
 }
@@ -176,6 +180,7 @@ func (c *Config) readGroups(groups *yaml.Node) error {
 			if slip := slipInRule(r); slip != nil {
 				return errorAt(slip.Line, "%s", slip.Text)
 			}
+
 			var rule struct {
 				Alert  string
 				Record string
@@ -191,6 +196,7 @@ func (c *Config) readGroups(groups *yaml.Node) error {
 			c.own = append(c.own, OwnRule{Record: rule.Record, Expr: rule.Expr.Value, Line: rule.Expr.Line})
 		}
 	}
+
 	c.groups = groups
 	return nil
 }
@@ -223,6 +229,7 @@ func (c Config) Summary() string {
 			changed = append(changed, one.alert)
 		}
 	}
+
 	if off != nil {
 		parts = append(parts, "switches off "+strings.Join(off, ", "))
 	}

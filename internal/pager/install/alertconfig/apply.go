@@ -113,6 +113,7 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 			}
 		}
 	}
+
 	for _, one := range c.changes {
 		subject, exists := subjects[one.alert]
 		if exists && subject == "" {
@@ -128,6 +129,7 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 		if exists {
 			continue
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(subjects)) {
 			if strings.EqualFold(name, one.alert) {
 				return errorAt(one.line, "unknown alert %.60q: write %s", one.alert, name)
