@@ -35,12 +35,14 @@ func BootSpec() Spec {
 			if v.Booted.IsZero() {
 				return err
 			}
+
 			labels := []string{v.Node, string(v.Why.Reason), string(v.Why.Before), string(v.Why.Journal)}
 			m.Add(bootTime, float64(v.Booted.Unix()), labels...)
 			m.Add(bootNumber, float64(v.Number), labels...)
 			if !v.NearMiss.IsZero() {
 				m.Add(watchdogNearMiss, float64(v.NearMiss.Unix()), v.Node)
 			}
+
 			m.daemons = v.Daemons
 			for id, at := range v.Killed {
 				m.Add(guestKilled, float64(at.Unix()), v.Node, id)

@@ -71,6 +71,7 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 	if status := slices.Index([]string{"HEALTH_OK", "HEALTH_WARN", "HEALTH_ERR"}, health.Status); status >= 0 {
 		m.Add(cephHealthStatus, float64(status))
 	}
+
 	for name, check := range health.Checks {
 		m.Add(cephHealthDetail, 1, name, check.Severity)
 		if check.Muted {
@@ -80,11 +81,13 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 	for name, severity := range mon.Cleared {
 		m.Add(cephHealthDetail, 0, name, severity)
 	}
+
 	slow, ok := health.SlowOps()
 	if !ok {
 		return
 	}
 	m.Add(cephSlowOps, float64(slow.Ops))
+
 	addSlow := func(daemon string) {
 		if slow.Daemons[daemon] || slow.Complete {
 			m.Add(cephDaemonHealth, boolean(slow.Daemons[daemon]), cephhealth.SlowOps, daemon)
@@ -97,6 +100,7 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 			}
 		}
 	}
+
 	if mon.OSDMap != nil {
 		_, pending := health.Checks[cephhealth.PendingPGs]
 		for _, o := range mon.OSDMap.OSDs {
@@ -147,12 +151,14 @@ func addCephDaemons(m *Metrics, mon ceph.MonPart) {
 			m.Add(cephMonMetadata, 1, "mon."+d.Name, info.Hostname, withoutPort(d.Addr), id(int64(d.Rank)), info.Version)
 		}
 	}
+
 	if mon.MgrMap != nil {
 		addCephMgrs(m, *mon.MgrMap, mon.Release())
 	}
 	if mon.FSMap != nil {
 		addCephFS(m, *mon.FSMap)
 	}
+
 	for daemon, d := range mon.Status.Services("rgw") {
 		m.Add(cephRGWMetadata, 1, "rgw."+cmp.Or(d["id"], daemon), d["hostname"], d["ceph_version"], daemon)
 	}
@@ -173,6 +179,7 @@ func addCephMgrs(m *Metrics, mgrs ceph.MgrMap, release ceph.Release) {
 	for _, d := range mgrs.Standbys {
 		add(d.Name, false)
 	}
+
 	for _, module := range mgrs.AvailableModules {
 		status := boolean(slices.Contains(mgrs.Modules, module.Name))
 		if slices.Contains(mgrs.AlwaysOn[release.Name], module.Name) {
@@ -191,6 +198,7 @@ func addCephFS(m *Metrics, fs ceph.FSMap) {
 	for _, d := range fs.Standbys {
 		add(-1, d)
 	}
+
 	for _, f := range fs.Filesystems {
 		var pools []string
 		for _, p := range f.Map.DataPools {

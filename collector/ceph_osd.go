@@ -74,6 +74,7 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	if osds == nil {
 		return
 	}
+
 	for flag, f := range cephFlags {
 		m.Add(f, boolean(slices.Contains(osds.Flags, flag)))
 	}
@@ -81,6 +82,7 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	m.addMeasured(cephFullRatio, osds.FullRatio)
 	m.addMeasured(cephNearfullRatio, osds.NearfullRatio)
 	m.Add(cephBlocklist, float64(len(osds.Blocklist)))
+
 	onDisk := map[[2]string][]string{} // OSDs by block device and host
 	m.osdUpFrom = map[string]float64{}
 	for _, o := range osds.OSDs {
@@ -89,6 +91,7 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 		m.osdUpFrom[name] = float64(o.UpFrom)
 		m.Add(cephOSDIn, boolean(o.In), name)
 		m.addMeasured(cephOSDWeight, o.Weight, name)
+
 		d, known := osds.Metadata[o.ID]
 		public, private := withoutPort(o.PublicAddr), withoutPort(o.ClusterAddr)
 		if !known || strings.Trim(public, "-") == "" || strings.Trim(private, "-") == "" {
@@ -99,12 +102,14 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 			class = b.DeviceClass
 		}
 		m.Add(cephOSDMeta, 1, d.BackIface, name, private, class, d.FrontIface, d.Hostname, d.Store, public, d.Version)
+
 		if data, db, wal := d.BlockDevices(); data != "" && d.Hostname != "" {
 			m.Add(cephDisk, 1, name, data, db, wal, d.Hostname, cmp.Or(d.Devices, "N/A"), cmp.Or(d.DeviceIDs, "N/A"))
 			disk := [2]string{data, d.Hostname}
 			onDisk[disk] = append(onDisk[disk], name)
 		}
 	}
+
 	for disk, names := range onDisk {
 		m.Add(cephDiskHuman, 1, strings.Join(names, ", "), disk[0], disk[1])
 	}

@@ -60,10 +60,12 @@ func addCephPGs(m *Metrics, mgr ceph.MgrPart) {
 			m.Add(f, float64(count[bit]), id(pool))
 		}
 	}
+
 	m.addMeasured(cephDegraded, mgr.PGs.Degraded)
 	m.addMeasured(cephMisplaced, mgr.PGs.Misplaced)
 	m.addMeasured(cephUnfound, mgr.PGs.Unfound)
 	m.addMeasured(quorateRecovery, mgr.PGs.RecoveryBytesPerSec)
+
 	for domain, n := range mgr.Survivable {
 		m.Add(quorateSurvivable, float64(n), domain)
 	}
@@ -142,6 +144,7 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 	if mon.OSDMap == nil {
 		return
 	}
+
 	old := mon.Release().Before(20, 0, 0)
 	for _, p := range mon.OSDMap.Pools {
 		kind, description := "unknown", "unknown"
@@ -154,6 +157,7 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 				description = "ec:" + profile["k"] + "+" + profile["m"]
 			}
 		}
+
 		m.Add(quoratePoolCopies, float64(p.Size), id(p.ID))
 		m.Add(quoratePoolMinCopies, float64(p.MinSize), id(p.ID))
 		labels := []string{id(p.ID), p.Name, kind, description, cmp.Or(p.Options.Compression, "none")}
@@ -186,6 +190,7 @@ func addCephPools(m *Metrics, s ceph.Snapshot) {
 	for _, r := range s.Mgr.PoolRates {
 		cephPoolRates.add(m, r, id(r.ID))
 	}
+
 	u := s.Mgr.Usage
 	if u == nil {
 		return
@@ -198,6 +203,7 @@ func addCephPools(m *Metrics, s ceph.Snapshot) {
 		m.addMeasured(cephClassUsed, space.Used, class)
 		m.addMeasured(cephClassUsedRaw, space.UsedRaw, class)
 	}
+
 	for _, p := range u.Pools {
 		for field, f := range cephPoolUse {
 			if v, ok := p.Stats[field]; ok {

@@ -36,6 +36,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	r.memory = f.By("pve_memory_size_bytes", "id")
 	r.memoryUsed = f.By("pve_memory_usage_bytes", "id")
 	r.haStates = f.States("pve_ha_state")
+
 	for c := range f.Each("pve_cluster_info") {
 		r.Name = strings.TrimPrefix(c.Label("id"), "cluster/")
 	}
@@ -48,6 +49,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	if r.down("pmxcfs") {
 		r.Down = append(r.Down, "pve-cluster")
 	}
+
 	r.readQuorum()
 	r.readNodes()
 	r.readHA()
@@ -101,12 +103,14 @@ func (r *stateReader) readNodes() {
 		}
 	}
 	r.Votes = r.votes(online)
+
 	cpus := map[string]int{}
 	for m, n := range r.Each("pve_cpu_usage_limit") {
 		if name, isNode := strings.CutPrefix(m.Label("id"), "node/"); isNode {
 			cpus[name] = int(n)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(online)) {
 		id := "node/" + name
 		reports := lookUp(r.uptime, id).Known || lookUp(r.memoryUsed, id).Known
@@ -116,6 +120,7 @@ func (r *stateReader) readNodes() {
 			Silent: online[name] && !reports && (len(r.uptime) > 0 || r.listsWithoutStatus(name)), CPUs: cpus[name],
 		})
 	}
+
 	for l, v := range r.Each("corosync_link_connected") {
 		if v != 1 {
 			r.Links = append(r.Links, cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")})
@@ -144,6 +149,7 @@ func (r *stateReader) readHA() {
 		r.Unread[cluster.PartHA] = errors.New("its state cannot be read on this node")
 		return
 	}
+
 	r.HA = &pve.HA{Arming: pve.HAStandby}
 	switch {
 	case r.Is("pve_ha_armed", 1):
@@ -154,12 +160,14 @@ func (r *stateReader) readHA() {
 	for m := range r.Each("pve_ha_manager_info") {
 		r.HA.Master = m.Label("node")
 	}
+
 	requested := r.States("pve_ha_requested_state")
 	nodes := make(map[string]string, len(requested))
 	for m := range r.Each("pve_ha_service_node_info") {
 		nodes[m.Label("id")] = m.Label("node")
 	}
 	failed := r.By("pve_ha_service_failed_starts", "id")
+
 	r.HA.Services = slices.Grow(r.HA.Services, len(requested))
 	for _, id := range slices.Sorted(maps.Keys(requested)) {
 		r.HA.Services = append(r.HA.Services, pve.HAService{
@@ -178,6 +186,7 @@ func (r *stateReader) readGuests() {
 		r.Unread[cluster.PartNodes] = errors.New("the API of Proxmox VE cannot be read on this node")
 		return
 	}
+
 	all := slices.Grow([]pve.Guest(nil), len(r.up))
 	forgotten := map[string]bool{} // nodes whose last values Proxmox VE has dropped; pve_up is 0 for all of their guests
 	for id, up := range r.up {
@@ -186,11 +195,13 @@ func (r *stateReader) readGuests() {
 			forgotten[strings.TrimPrefix(id, "node/")] = true
 		}
 	}
+
 	locks := r.States("pve_lock_state")
 	others := map[string]pve.GuestStatus{}
 	for g := range r.Each(guestStatus.Name) {
 		others[g.Label("id")] = pve.GuestStatus(g.Label("status"))
 	}
+
 	for g := range r.Each("pve_guest_info") {
 		id := g.Label("id")
 		guestID, _ := pve.ParseGuestID(id)
@@ -206,6 +217,7 @@ func (r *stateReader) readGuests() {
 			Lock:       pve.GuestLock(locks[id]),
 			Tags:       g.Label("tags"),
 		}
+
 		_, reports := r.uptime[id]
 		up, known := r.up[id]
 		switch {
@@ -239,6 +251,7 @@ func (r *stateReader) readStoppedGuests() {
 	onBoot := r.By("pve_onboot_status", "id")
 	started := r.By("quorate_guest_start_timestamp_seconds", "id")
 	stopped := r.By("quorate_guest_stop_timestamp_seconds", "id")
+
 	r.Locking = map[string]pve.LockingTasks{}
 	for m, running := range r.Each("quorate_guest_tasks_running") {
 		tasks := r.Locking[m.Label("node")]
@@ -249,6 +262,7 @@ func (r *stateReader) readStoppedGuests() {
 		}
 		r.Locking[m.Label("node")] = tasks
 	}
+
 	for _, g := range r.Guests {
 		if g.IsOff() {
 			id := g.ID().Label()
@@ -285,6 +299,7 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 			damage[d.Label("device")] = int(n)
 		}
 	}
+
 	for d := range f.Each("quorate_disk_state") {
 		if state := d.Label("state"); state == "missing" || state == "unreadable" {
 			all = append(all, cluster.Disk{
@@ -292,6 +307,7 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 			})
 		}
 	}
+
 	for d := range f.Each("quorate_disk_info") {
 		device := d.Label("device")
 		all = append(all, cluster.Disk{
@@ -379,6 +395,7 @@ func (r *stateReader) readCeph() {
 		r.Ceph = &cluster.Ceph{Absent: true}
 		return
 	}
+
 	c := r.Ceph
 	c.PGs = r.Sum("ceph_pg_total")
 	c.Unclean = c.PGs - r.Sum("ceph_pg_clean")
@@ -387,6 +404,7 @@ func (r *stateReader) readCeph() {
 	for _, rate := range r.Each("ceph_pool_recovering_objects_per_sec") {
 		c.RecoveryRate += rate
 	}
+
 	muted := r.By("quorate_ceph_health_muted", "name")
 	for k, raised := range r.Each("ceph_health_detail") {
 		if code := k.Label("name"); raised == 1 {
@@ -394,6 +412,7 @@ func (r *stateReader) readCeph() {
 		}
 	}
 	slices.SortFunc(c.Checks, func(a, b cluster.Check) int { return cmp.Compare(a.Code, b.Code) })
+
 	r.readFlags(c)
 	r.readDaemons(c)
 	r.readRebuilds(c)
@@ -461,6 +480,7 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 			hosts[d.Label("ceph_daemon")], _, _ = strings.Cut(d.Label("hostname"), ".")
 		}
 	}
+
 	for m, in := range r.Each("ceph_mon_quorum_status") {
 		c.Monitors++
 		if daemon := m.Label("ceph_daemon"); in == 1 {
@@ -470,10 +490,12 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 			c.MonsDown = append(c.MonsDown, cluster.Monitor{Name: name, Node: cmp.Or(hosts[daemon], name)})
 		}
 	}
+
 	c.Needed, c.Unsure = map[string]bool{}, "the Ceph manager does not report the placement groups"
 	for h, needed := range r.Each("quorate_ceph_host_needed") {
 		c.Needed[h.Label("hostname")] = needed == 1
 	}
+
 	var osds []pve.OSD
 	in := r.By("ceph_osd_in", "ceph_daemon")
 	for o, up := range r.Each("ceph_osd_up") {

@@ -73,6 +73,7 @@ func DiskSpec() Spec {
 			families = append(families, f.family)
 		}
 	}
+
 	return Spec{
 		Name: "disk", Scope: Node, On: true,
 		Help:     "Health, wear and temperature of this node's disks, read every 5 minutes with smartctl. The names `smartctl_*` are those of smartctl_exporter.",
@@ -93,18 +94,21 @@ func DiskSpec() Spec {
 					errs = append(errs, fmt.Errorf("%s: %w", d.Path, err))
 					continue
 				}
+
 				// A disk can have two paths, for example its own one and one through a RAID controller.
 				id := r.Model() + r.Text("serial_number")
 				if seen[id] {
 					continue
 				}
 				seen[id] = r.Text("serial_number") != ""
+
 				if count++; count == 1 {
 					m.addSmartVersion(r)
 				}
 				m.addDisk(d, r)
 				m.addSmart(d, r)
 			}
+
 			m.addOSDDisks(disks)
 			if disks != nil {
 				m.Add(smartDevices, float64(count))
@@ -149,6 +153,7 @@ func (m *Metrics) addDisk(d hardware.Disk, r hardware.Report) {
 	if failing, known := r.Failing(); known {
 		add(diskFailing, boolean(failing))
 	}
+
 	if n, known := r.MediaErrors(); known {
 		add(diskErrors, n, "media")
 	}
@@ -158,6 +163,7 @@ func (m *Metrics) addDisk(d hardware.Disk, r hardware.Report) {
 	if n, known := r.PendingSectors(); known {
 		add(diskPending, n)
 	}
+
 	if spare, known := r.Number("nvme_smart_health_information_log.available_spare"); known {
 		if least, known := r.Number("nvme_smart_health_information_log.available_spare_threshold"); known {
 			add(diskSpareLow, boolean(spare < least))
@@ -166,6 +172,7 @@ func (m *Metrics) addDisk(d hardware.Disk, r hardware.Report) {
 	if wear, known := r.Wear(); known {
 		add(diskWear, wear)
 	}
+
 	if t, _ := r.Number("temperature.current"); t > 0 && !d.Asleep { // 0 without a sensor
 		add(diskTemperature, t)
 	}
@@ -187,6 +194,7 @@ func (m *Metrics) addSmart(d hardware.Disk, r hardware.Report) {
 		r.Model(), r.Text("serial_number"), cmp.Or(r.Text("ata_additional_product_id"), "unknown"),
 		r.Text("firmware_version"), r.Text("ata_version.string"), r.Text("sata_version.string"), r.Text("form_factor.name"),
 		r.Text("scsi_vendor"), r.Text("scsi_product"), r.Text("scsi_revision"), r.Text("scsi_version"))
+
 	for _, f := range slices.Concat(smartFields, smartSCSIErrors) {
 		if v, known := r.Number(f.path); known && (v > 0 || !f.positive) {
 			m.Add(f.family, v*f.unit, append([]string{d.Device}, f.label...)...)
@@ -196,12 +204,14 @@ func (m *Metrics) addSmart(d hardware.Disk, r hardware.Report) {
 		minutes, _ := r.Number("power_on_time.minutes")
 		m.Add(smartOn, hours*3600+minutes*60, d.Device)
 	}
+
 	temperatures, _ := r.Get("temperature").(map[string]any)
 	for kind := range temperatures {
 		if v, known := r.Number("temperature." + kind); known && !d.Asleep {
 			m.Add(smartTemperature, v, d.Device, kind)
 		}
 	}
+
 	for _, kind := range []string{"max", "current"} {
 		if units, known := r.Number("interface_speed." + kind + ".units_per_second"); known {
 			if bits, known := r.Number("interface_speed." + kind + ".bits_per_unit"); known {
@@ -209,6 +219,7 @@ func (m *Metrics) addSmart(d hardware.Disk, r hardware.Report) {
 			}
 		}
 	}
+
 	logs, _ := r.Get("ata_smart_error_log").(map[string]any)
 	for kind := range logs {
 		if path := "ata_smart_error_log." + kind + ".count"; !r.Unreadable(path) {
@@ -216,6 +227,7 @@ func (m *Metrics) addSmart(d hardware.Disk, r hardware.Report) {
 			m.Add(smartLog, n, d.Device, kind)
 		}
 	}
+
 	for name, f := range map[string]*Family{"read": smartRead, "write": smartWritten} {
 		if n, known := r.Number("scsi_error_counter_log." + name + ".gigabytes_processed"); known {
 			m.Add(f, n*1e9, d.Device)

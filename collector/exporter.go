@@ -58,6 +58,7 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+
 	e := &Exporter{opts: o, sources: src, dropped: changes(o.Log)}
 	for _, s := range specs {
 		if s.Scope == Cluster && o.Clusters == ScopeNone {
@@ -133,6 +134,7 @@ func (e *Exporter) Scrape(ctx context.Context, f Filter) *Scrape {
 		}
 	}
 	wg.Wait()
+
 	s := &Scrape{Errors: map[string]error{}, exporter: e, filter: f}
 	for i, r := range e.runners {
 		res := results[i]
@@ -142,6 +144,7 @@ func (e *Exporter) Scrape(ctx context.Context, f Filter) *Scrape {
 		if res.err != nil {
 			s.Errors[r.Name] = res.err
 		}
+
 		s.metrics.merge(res.metrics)
 		if r.Name == "corosync" {
 			e.noteRing(res.metrics.ring)
@@ -227,6 +230,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	if !hasCorosync && !hasFaults {
 		return m
 	}
+
 	now := e.opts.Now()
 	state := f.readLossState(now).State
 	state.Failover = s.Failover()
@@ -240,6 +244,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 			state.Ceph = nil
 		}
 	}
+
 	if hasFaults {
 		s.observeParts(f, state)
 	}
@@ -248,6 +253,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		s.addAffectedGuests(&m, f, state)
 		e.guests.Store(new(s.faults.Guests))
 	}
+
 	if d.noCopies && !state.MayNeedLocalRead() {
 		return m
 	}
@@ -308,12 +314,14 @@ func (r *runner) run(ctx context.Context) *result {
 		return recent
 	}
 	r.recent.Store(nil) // the memory is needed for the new result
+
 	timeout := r.timeout
 	if end, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(end)-responseTime)
 	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	res := &result{}
 	began := r.now()
 	_, res.err = source.Protect(func() (any, error) { return nil, r.collect(limited, &res.metrics) })
@@ -322,6 +330,7 @@ func (r *runner) run(ctx context.Context) *result {
 	if res.err == nil {
 		r.recent.Store(res)
 	}
+
 	// A timeout says nothing about the daemon if the client gave the collector less time.
 	if source.Reason(res.err) != "timeout" || timeout == r.timeout && ctx.Err() == nil {
 		r.changes.Report(res.err)

@@ -73,6 +73,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 { // the list is missing, and not empty
 		state.Guests = nil
 	}
+
 	r := faults.Reading{State: state, Probes: map[string]bool{}, Answered: map[string]time.Time{}, Own: s.ownGuests(f)}
 	if ha := s.metrics.ha; ha != nil {
 		r.Agents = ha.LRMs
@@ -80,6 +81,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 			r.HA = ha
 		}
 	}
+
 	for p, reach := range f.Each(cephPeer.Name) {
 		peer := p.Label("peer")
 		r.Probes[peer] = r.Probes[peer] || linkprobe.Reach(reach) != linkprobe.Unreachable
@@ -89,6 +91,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 			r.Answered[p.Label("peer")] = at
 		}
 	}
+
 	s.faults = s.exporter.sources.Faults.Observe(r)
 	m.Add(faultsUnsaved, boolean(s.faults.Unsaved), state.Reader)
 	if state.Reader != "" {
@@ -98,6 +101,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	if tasks := s.metrics.tasks; tasks != nil && f.hasAllPools(state.Reader, s.exporter.opts.Now().Sub(tasks.Boot)) {
 		m.Add(poolsComplete, 1, state.Reader)
 	}
+
 	if node := s.ownName(state); node != "" {
 		m.addFailures(s.faults.Failures, node)
 	}
@@ -114,10 +118,12 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 	if tasks == nil || s.metrics.onBoot == nil {
 		return nil
 	}
+
 	own := &faults.OwnGuests{Boot: tasks.Boot, ShutDown: tasks.ShutDown, Guests: map[pve.GuestID]faults.OwnGuest{}}
 	if _, counted := f.By(tasksRunning.Name, "kind")["other"]; counted {
 		own.Tasks = &tasks.Running
 	}
+
 	kills, interruptions := f.By(guestKilled.Name, "id"), f.By(guestInterrupted.Name, "id")
 	for id, onBoot := range s.metrics.onBoot {
 		label := id.Label()

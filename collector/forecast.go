@@ -43,12 +43,14 @@ func ForecastSpec() Spec {
 			if m.failover, err = s.Failover(ctx); m.failover == nil {
 				return err
 			}
+
 			disksOn := m.failover.DisksOn
 			m.addOnDemand(func(m *Metrics, d demand) {
 				if !d.noCopies {
 					m.addGuestStorages(disksOn)
 				}
 			})
+
 			for _, a := range m.failover.Accepted {
 				m.Add(riskAccepted, 1, riskLabel(a), a.Subject)
 			}
@@ -78,11 +80,13 @@ func (m *Metrics) addForecast(l cluster.Loss, self string) {
 		if !g.HA {
 			continue
 		}
+
 		id := pve.HAService{SID: g.ID}.ID()
 		m.Add(guestFailover, 1, id, g.Node, string(g.Outcome), g.Target)
 		if g.Here != "" && g.Here != cluster.OutcomeUnknown {
 			m.Add(guestFailoverBlocked, boolean(g.Here != cluster.Starts), id, self)
 		}
+
 		added := map[cluster.Code]bool{}
 		for _, issue := range g.Reasons {
 			if issue.IsOwn() && !added[issue.Code] {

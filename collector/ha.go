@@ -92,6 +92,7 @@ func HASpec() Spec {
 				m.Add(haLate, float64(l.End.Unix()), l.ID, l.Node)
 			}
 			durations.add(m, v.Counts.Durations)
+
 			if err != nil {
 				return fmt.Errorf("HA: %w", err)
 			}
@@ -101,6 +102,7 @@ func HASpec() Spec {
 			for _, c := range v.Counts.Conditions {
 				m.Add(haCondition, c.Lasted.Round(time.Second).Seconds(), string(c.Kind), c.ID, c.Node)
 			}
+
 			m.ha = &v.HA
 			m.addOnDemand(func(m *Metrics, d demand) { addHAStates(m, v.HA, d) })
 			addHAManagers(m, v.HA)
@@ -114,6 +116,7 @@ func addHAStates(m *Metrics, h pve.HA, d demand) {
 	for _, n := range h.Nodes {
 		addHAState(m, haState, "node/"+n.Name, n.State, haNodeStates)
 	}
+
 	numbers := haServiceNumbers
 	if d.noCopies {
 		numbers = haStateNumbers

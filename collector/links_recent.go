@@ -45,6 +45,7 @@ func (r *recentProbes) forget(peer string, link int) {
 func (r *recentProbes) summary(now time.Time) map[cluster.Link]cluster.LinkProbes {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	all := map[cluster.Link]cluster.LinkProbes{}
 	for l, results := range r.byLink {
 		var sum cluster.LinkProbes
@@ -60,6 +61,7 @@ func (r *recentProbes) summary(now time.Time) map[cluster.Link]cluster.LinkProbe
 				times = append(times, p.rtt)
 			}
 		}
+
 		if len(times) > 0 {
 			slices.Sort(times)
 			sum.RTT = times[len(times)/2]

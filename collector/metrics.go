@@ -235,6 +235,7 @@ func (m *Metrics) gather(d demand) ([]*dto.MetricFamily, error) {
 		if !slices.IsSortedFunc(f.Metric, compareLabels) { // the large families are added in order
 			slices.SortStableFunc(f.Metric, compareLabels)
 		}
+
 		var last *dto.Metric
 		f.Metric = slices.DeleteFunc(f.Metric, func(d *dto.Metric) bool {
 			twice := last != nil && compareLabels(last, d) == 0
@@ -247,6 +248,7 @@ func (m *Metrics) gather(d demand) ([]*dto.MetricFamily, error) {
 		})
 		families = append(families, f)
 	}
+
 	slices.SortFunc(families, func(a, b *dto.MetricFamily) int { return cmp.Compare(*a.Name, *b.Name) })
 	return families, errors.Join(errs...)
 }

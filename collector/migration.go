@@ -79,6 +79,7 @@ func MigrationSpec() Spec {
 	durations := newDurations(migrationDuration, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800, 3600)
 	downtimes := newDurations(migrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
 	pauses := newDurations(migrationPause, .05, .1, .25, .5, .75, 1, 1.5, 2, 3, 5, 10, 30, 60)
+
 	return Spec{
 		Name: "migration", Scope: Node, On: true,
 		Help: "Live migrations of this node's VMs, as reported by QEMU: progress, results and pauses of the guests. Also VMs that QEMU has stopped.",
@@ -96,6 +97,7 @@ func MigrationSpec() Spec {
 			if v.Requests != nil {
 				m.addSeries(qmpSampleDuration, v.Requests)
 			}
+
 			for _, o := range qemu.Outcomes() {
 				m.Add(migrationResults, float64(v.Results[o]), o.Direction, o.Result)
 			}
@@ -103,6 +105,7 @@ func MigrationSpec() Spec {
 			durations.add(m, v.Durations)
 			downtimes.add(m, v.Downtimes)
 			pauses.add(m, v.Pauses)
+
 			if err != nil {
 				return fmt.Errorf("migrations: %w", err)
 			}
@@ -124,18 +127,21 @@ func addMigrations(m *Metrics, v qemu.View) {
 			m.Add(migrationConverging, boolean(r.Converging.V), vmid)
 		}
 	}
+
 	for _, vmid := range v.Arriving {
 		m.Add(migrationIncoming, 1, strconv.Itoa(vmid))
 	}
 	for vmid, d := range v.Stopped {
 		m.Add(migrationStopped, d.Seconds(), strconv.Itoa(vmid))
 	}
+
 	for vmid, status := range v.Halted {
 		m.Add(vmHalted, 1, strconv.Itoa(vmid), status)
 	}
 	for vmid, d := range v.Silent {
 		m.Add(vmSilent, d.Seconds(), strconv.Itoa(vmid))
 	}
+
 	for vmid, at := range v.SourceStopped {
 		m.Add(migrationSourceStopped, unixSeconds(at), strconv.Itoa(vmid))
 	}

@@ -82,6 +82,7 @@ func NetworkSpec() Spec {
 			m.Add(networkRead, boolean(err == nil && state.Complete), state.Node)
 			m.addNetworks(state.Node, state.Ports.Networks)
 			m.addPorts(state.Node, state.Ports)
+
 			for _, p := range state.Peers {
 				m.Add(cephPeer, float64(p.Reach), state.Node, p.Network, p.Peer)
 				m.addKnownTime(cephPeerAnswered, p.Answered, state.Node, p.Network, p.Peer)
@@ -130,6 +131,7 @@ func (m *Metrics) addPorts(node string, s netports.Snapshot) {
 		if p.Direct {
 			m.Add(portDirect, 1, node, p.Name)
 		}
+
 		add(portCarrier, p.Carrier, 1)
 		add(portCarrierChanges, p.CarrierChanges, 1)
 		add(portSpeed, p.Speed, bytesPerMbit)
@@ -138,6 +140,7 @@ func (m *Metrics) addPorts(node string, s netports.Snapshot) {
 		add(portTransmitErrors, p.TransmitErrors, 1)
 		add(portCRCErrors, p.CRCErrors, 1)
 	}
+
 	for _, b := range s.Bonds {
 		m.Add(bondPorts, float64(b.Ports), b.Name)
 		m.Add(bondActive, float64(b.Active), b.Name)
@@ -158,6 +161,7 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 				n.Fault = s.Label("text")
 			}
 		}
+
 		for s := range f.Each(portInfo.Name) {
 			if s.Label("network") == n.Name {
 				n.Ports = append(n.Ports, s.Label("device"))
@@ -168,6 +172,7 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 				n.Missing = append(n.Missing, s.Label("device"))
 			}
 		}
+
 		answered := map[string]time.Time{}
 		for s, at := range f.Each(cephPeerAnswered.Name) {
 			if s.Label("network") == n.Name {
@@ -184,6 +189,7 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 				})
 			}
 		}
+
 		slices.Sort(n.Ports)
 		all = append(all, n)
 	}

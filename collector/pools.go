@@ -33,6 +33,7 @@ func PoolsSpec() Spec {
 			if err == nil && !pools.ReadAt.IsZero() {
 				m.Add(poolsReadAt, float64(pools.ReadAt.Unix()), pools.Node)
 			}
+
 			for _, p := range pools.ZFS {
 				m.Add(zfsPoolState, 1, pools.Node, p.Name, p.State)
 			}
@@ -55,6 +56,7 @@ func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
 	if _, read := f.One(poolsReadAt.Name); !read || uptime < poolsSettleTime {
 		return false
 	}
+
 	up := f.By("pve_up", "id")
 	listed := false
 	for s := range f.Each(pveStorageInfo.Name) {
@@ -67,6 +69,7 @@ func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
 			return false
 		}
 	}
+
 	_, hasAPI := f.By("quorate_source_up", "source")["pve"]
 	return listed || !hasAPI
 }

@@ -49,6 +49,7 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 		"cluster status":    func() (err error) { d.status, err = s.API.ClusterStatus(ctx); return err },
 		"cluster resources": func() (err error) { d.resources, err = s.API.Resources(ctx); return err },
 	})
+
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0
 	if s.Facts != nil && answered { // else the facts are old
 		facts := s.Facts.current()
@@ -61,6 +62,7 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 			m.Add(pveTokenExpiry, float64(facts.tokenExpiry.Unix()))
 		}
 	}
+
 	m.addPVE(d)
 	return err
 }
@@ -91,6 +93,7 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 	if err != nil {
 		return fmt.Errorf("read members: %w", err)
 	}
+
 	var d pveData
 	var guests map[pve.GuestID]bool
 	var replicationErr error
@@ -104,17 +107,20 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 		}
 	}
 	err = errors.Join(readAll(reads), s.addCephManager(ctx, m, members.Node))
+
 	if s.Facts != nil && (replicationErr == nil || errors.Is(replicationErr, errNoQuorum)) { // else the facts are old
 		facts := s.Facts.current()
 		d.subscription = facts.subscription
 		err = errors.Join(err, facts.nodeErr)
 	}
+
 	m.onBoot = guests
 	kinds := map[int64]string{}
 	for g, onBoot := range guests {
 		kinds[int64(g.VMID)] = g.Kind
 		m.Add(pveOnBoot, boolean(onBoot), g.Label(), members.Node, g.Kind)
 	}
+
 	m.addPVENode(members.Node, d, kinds)
 	for _, j := range d.replication {
 		// PVE::ReplicationState has 0 for no next run and 1 for a removal. A disabled job keeps its last time.
@@ -244,6 +250,7 @@ func (f *PVEFacts) Run(ctx context.Context) error {
 func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, pveFactTimeout)
 	defer cancel()
+
 	var facts pveFacts
 	var wg sync.WaitGroup
 	wg.Go(func() { facts.clusterErr = facts.readFacts(ctx, f.api) })
@@ -257,6 +264,7 @@ func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 		})
 	}
 	wg.Wait()
+
 	facts.at = now()
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -137,6 +137,7 @@ func (m *Metrics) addPVE(d pveData) {
 		m.Add(pveUp, boolean(n.Online.V), "node/"+n.Name)
 		m.Add(pveNodeInfo, 1, "node/"+n.Name, n.Level, n.Name, numberText(n.ID))
 	}
+
 	silent := d.silent()
 	resources := sortedByID(d.resources)
 	m.addOnDemand(func(m *Metrics, d demand) { m.addPVENumbers(resources, d) })
@@ -153,6 +154,7 @@ func (m *Metrics) addPVE(d pveData) {
 		}
 		m.addPVEResource(r, &d)
 	}
+
 	if v := d.version; v.Version != "" {
 		m.Add(pveVersionInfo, 1, string(v.Release), string(v.RepoID), string(v.Version))
 	}
@@ -160,6 +162,7 @@ func (m *Metrics) addPVE(d pveData) {
 		m.Add(pveQDeviceUp, boolean(q["State"] == "Connected"), cluster)
 		m.Add(pveQDeviceInfo, 1, cluster, string(q["Model"]), string(q["Algorithm"]), string(q["QNetd host"]), string(q["Tie-breaker"]), string(q["State"]))
 	}
+
 	if d.notBackedUp != nil {
 		uncovered := *d.notBackedUp
 		m.addOnDemand(func(m *Metrics, d demand) { m.addNotBackedUp(uncovered, d) })
@@ -234,6 +237,7 @@ func (m *Metrics) addPVEResource(r *pve.Resource, d *pveData) {
 	if r.Shared.Known {
 		m.Add(pveStorageShared, boolean(r.Shared.V), r.ID)
 	}
+
 	switch {
 	case isGuest(r):
 		m.Add(pveGuestInfo, 1, r.ID, r.Node, string(r.Name), r.Type, flagText(r.Template), string(r.Tags))
@@ -264,6 +268,7 @@ func (m *Metrics) addPVENode(node string, d pveData, kinds map[int64]string) {
 		m.Add(pveReplicationInfo, 1, j.ID, j.Type, "node/"+j.Source, "node/"+j.Target, guest)
 		pveReplication.add(m, j, j.ID)
 	}
+
 	s := d.subscription
 	if s.Status == "" { // not known
 		return

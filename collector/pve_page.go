@@ -32,6 +32,7 @@ func ReadPVEPage(ctx context.Context, api PVEPageAPI, ofCluster, ofNode bool) (*
 		reads["cluster resources"] = func() (err error) { d.resources, err = api.Resources(ctx); return err }
 		reads["facts"] = func() error { return d.readFacts(ctx, api) }
 	}
+
 	if ofCluster || ofNode {
 		reads["cluster status"] = func() (err error) {
 			if d.status, err = api.ClusterStatus(ctx); !ofNode {
@@ -56,6 +57,7 @@ func (d *PVEPage) Gather(s source.Status) ([]*dto.MetricFamily, error) {
 	if d.ofCluster {
 		m.addPVE(d.pveData)
 	}
+
 	kinds := map[int64]string{}
 	for g, on := range d.onBoot {
 		kinds[int64(g.VMID)] = g.Kind
@@ -64,6 +66,7 @@ func (d *PVEPage) Gather(s source.Status) ([]*dto.MetricFamily, error) {
 		}
 	}
 	m.addPVENode(d.status.Node, d.pveData, kinds)
+
 	m.addStatus(s)
 	families, err := m.Gather()
 	if err != nil {

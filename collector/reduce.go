@@ -33,6 +33,7 @@ func ParseReduction(parameter func(name string) string) (r Reduction, err error)
 			return r, fmt.Errorf("parameter copies: expected a number of nodes or all, got %.20q", text)
 		}
 	}
+
 	choice := func(name, all, fewer string) (bool, error) {
 		text := parameter(name)
 		if text != "" && text != all && text != fewer {
@@ -100,6 +101,7 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 	if r == (Reduction{}) {
 		return families
 	}
+
 	facts := NewFacts(families)
 	if r.Copies > 0 {
 		var mark Metrics
@@ -110,6 +112,7 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 	if r.SeenStates {
 		s.exporter.states.omitUnseen(facts)
 	}
+
 	if r.NoUsage {
 		for _, f := range slices.Concat(pveNumbers.families, haServiceNumbers.families) {
 			facts.omit(f, Series.isOfGuest)
@@ -149,10 +152,12 @@ func (h *seenStates) omitUnseen(facts Facts) {
 	if h.seen == nil {
 		h.seen = map[*Family]map[[2]string]bool{}
 	}
+
 	for _, f := range []*Family{haState, haRequestedState, cephDaemonHealth} {
 		if len(facts[f.Name].GetMetric()) == 0 {
 			continue // it was not read, or the node omits its copies
 		}
+
 		before, now := h.seen[f], map[[2]string]bool{}
 		facts.omit(f, func(s Series) bool {
 			key := [2]string{s.Label(f.Labels[0]), s.Label(f.Labels[1])}

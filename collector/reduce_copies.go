@@ -123,11 +123,13 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 	if !s.mayOmitCopies(r, n) || s.isChosen(r, facts, n) {
 		return false
 	}
+
 	ownGuests := r.guestsToKeep(facts)
 	for _, c := range s.exporter.runners {
 		if c.Scope != Cluster || !s.filter.selects(c.Name) {
 			continue
 		}
+
 		omitted = true
 		for _, f := range c.Families {
 			switch f {
@@ -140,6 +142,7 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 				facts.omitAll(f)
 			}
 		}
+
 		if c.Name == "pve" {
 			facts.omitAll(nodeLossTolerated)
 			r.omitFaultsOfOthers(facts)

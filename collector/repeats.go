@@ -62,6 +62,7 @@ func (f Facts) portStates() (all []faults.PartState) {
 	changes := f.By(portCarrierChanges.Name, "device")
 	direct := f.By(portDirect.Name, "device")
 	networks := f.ClusterNetworks()
+
 	for name, up := range f.By(portUp.Name, "device") {
 		p := faults.PartState{Part: faults.Part{Kind: faults.Port, Name: name}, Up: up == 1, Changes: changes[name], Direct: direct[name] == 1}
 		for _, n := range networks {
@@ -107,6 +108,7 @@ func (f Facts) cephStates(node string, upFrom map[string]float64) (all []faults.
 			}
 		}
 	}
+
 	addOwn(cephOSDMeta, cephOSDUp)
 	addOwn(cephMonMetadata, cephMonQuorum)
 	// A manager that fails leaves the map, in which the modules stay. Proxmox VE names it after its node.

@@ -35,6 +35,7 @@ func SensorsSpec() Spec {
 	for _, v := range sensorValues {
 		families = append(families, v.family)
 	}
+
 	return Spec{
 		Name: "hwmon", Scope: Node, On: true,
 		Help:     "Temperatures, fans and power consumption of this node, with the names of node_exporter. Sensors in disks are in the collector `disk`.",
@@ -43,6 +44,7 @@ func SensorsSpec() Spec {
 		Lacks:    "no hardware sensors on this machine",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			sensors, err := s.Sensors(ctx)
+
 			chips := map[string]bool{}
 			for _, one := range sensors {
 				if !chips[one.Chip] {

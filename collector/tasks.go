@@ -55,6 +55,7 @@ var (
 func TasksSpec() Spec {
 	durations := newDurations(taskMigrationDuration, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
 	downtimes := newDurations(taskMigrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
+
 	return Spec{
 		Name: "tasks", Scope: Node, On: true,
 		Help: "Finished tasks of this node: migrations, backups, starts of guests, replication.",
@@ -71,6 +72,7 @@ func TasksSpec() Spec {
 			m.Add(taskMigrationsFailed, float64(t.MigrationsFail), t.Node)
 			m.addCounts(taskTotal, t.Total)
 			m.addCounts(taskFailed, t.Failed)
+
 			for id, at := range t.Started {
 				m.Add(guestStarted, float64(at.Unix()), id)
 			}
@@ -80,6 +82,7 @@ func TasksSpec() Spec {
 			for id, f := range t.FailedStarts {
 				m.Add(guestStartFailed, float64(f.End.Unix()), t.Node, id, f.Class)
 			}
+
 			for id, b := range t.Backups {
 				m.Add(guestBackup, float64(b.Last.Unix()), id)
 				if b.Interval > 0 {
@@ -92,6 +95,7 @@ func TasksSpec() Spec {
 			if s.FailedBackups != nil {
 				addFailedBackups(m, t.Node, s.FailedBackups())
 			}
+
 			for id, at := range t.Replaced {
 				m.Add(guestReplaced, float64(at.Unix()), id)
 			}
@@ -104,12 +108,14 @@ func TasksSpec() Spec {
 			for id, at := range t.Restarted {
 				m.Add(guestRestarted, float64(at.Unix()), id)
 			}
+
 			for _, id := range t.Interrupted {
 				m.Add(guestInterrupted, 1, t.Node, id)
 			}
 			for _, id := range t.StoppedBeforeBoot {
 				m.Add(guestInterrupted, 0, t.Node, id)
 			}
+
 			if !t.Boot.IsZero() { // the error can be about a single log
 				m.tasks = &t
 			}
@@ -117,6 +123,7 @@ func TasksSpec() Spec {
 				m.Add(tasksRunning, float64(t.Running.Backups), t.Node, "backup")
 				m.Add(tasksRunning, float64(t.Running.Others), t.Node, "other")
 			}
+
 			durations.add(m, t.Durations)
 			downtimes.add(m, t.Downtimes)
 			return err

@@ -40,6 +40,7 @@ func (f Facts) votes(online map[string]bool) *votequorum.Votes {
 	if !known {
 		return nil
 	}
+
 	needed, _ := f.One("corosync_quorum_votes")
 	v := &votequorum.Votes{
 		Expected:   int(expected),
@@ -52,6 +53,7 @@ func (f Facts) votes(online map[string]bool) *votequorum.Votes {
 	if f.Is("corosync_qdevice_cast_vote", 1) {
 		v.Device = f.Sum("corosync_configured_votes") - f.Sum(corosyncMemberVotes.Name)
 	}
+
 	tieBreaker := fmt.Sprint(f.Sum("corosync_tie_breaker_node_id"))
 	fromDevice := f.By(corosyncMemberDevice.Name, "node")
 	var nodes []votequorum.Node
