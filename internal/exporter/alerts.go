@@ -86,6 +86,7 @@ func (p peers) access(ctx context.Context) (peerAccess, error) {
 	if needs.tls {
 		a.scheme = "https"
 	}
+
 	var login Login
 	if needs.login {
 		if login, err = call[Login](ctx, p.root, readPagerLogin); err != nil {
@@ -93,6 +94,7 @@ func (p peers) access(ctx context.Context) (peerAccess, error) {
 		}
 		a.user = url.UserPassword(secure.PagerUser, login.Password)
 	}
+
 	trust, err := login.TLS()
 	if err != nil {
 		return a, err

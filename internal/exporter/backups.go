@@ -29,6 +29,7 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 		Runs:  runs.read,
 		Setup: privsep.NewRemote[watch.BackupSetup](root, "pmxcfs", readBackupSetup).Read,
 	}
+
 	client, err := f.PVE.Client(ctx, root, log) // its own, so that an error of another node does not count for the API of this one
 	if err != nil {
 		return err
@@ -36,6 +37,7 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 	if client != nil {
 		sources.API = client
 	}
+
 	files := &twinFiles{open: func(ctx context.Context, i int) (*os.File, error) {
 		return call[*os.File](ctx, root, []privsep.Request{openBackups0, openBackups1}[i])
 	}}
@@ -48,6 +50,7 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 	if err = errors.Join(loadErr, err); err != nil {
 		log.Warn("cannot read the list of failed backups; those older than a day may be missing", "dir", f.StateDir, "err", err)
 	}
+
 	s.FailedBackups = tracker.Failed
 	s.Loop(func(ctx context.Context) error { f.trackBackups(ctx, tracker, files, log); return nil })
 	return nil
@@ -83,6 +86,7 @@ func (f *Config) trackBackups(ctx context.Context, tracker *watch.BackupTracker,
 	defer files.close()
 	reads := source.NewChangeLog(log, "cannot check for failed backups", "failed backups are checked again")
 	writes := source.NewChangeLog(log.With("dir", f.StateDir), "cannot save the list of failed backups", "the list of failed backups is saved again")
+
 	var saved []byte
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, backupsEvery) {
 		err := tracker.Update(ctx, watch.NodeTime())
@@ -90,6 +94,7 @@ func (f *Config) trackBackups(ctx context.Context, tracker *watch.BackupTracker,
 			return
 		}
 		reads.Report(err)
+
 		data, err := tracker.Memory()
 		if err == nil && f.StateDir != "" && !bytes.Equal(data, saved) {
 			err = files.save(ctx, data)

@@ -57,6 +57,7 @@ func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Clien
 	if err = errors.Join(loadErr, err); err != nil {
 		log.Warn("cannot read all saved faults; the time and the guests of an earlier loss of a node may be unknown", "dir", f.StateDir, "err", err)
 	}
+
 	s.Faults = tracker
 	if f.StateDir != "" {
 		s.Loop(func(ctx context.Context) error {
@@ -82,6 +83,7 @@ func watchRing(ctx context.Context, tracker *faults.Tracker, root *privsep.Clien
 func saveFaults(ctx context.Context, tracker *faults.Tracker, files *twinFiles, log *slog.Logger) {
 	defer files.close()
 	problems := source.NewChangeLog(log, "cannot save the faults; they are forgotten at the next restart", "the faults are saved again")
+
 	var saved uint64
 	for ctx.Err() == nil {
 		_ = wait.Sleep(ctx, faultsEvery) // the last change is saved after the end
@@ -89,6 +91,7 @@ func saveFaults(ctx context.Context, tracker *faults.Tracker, files *twinFiles, 
 		if changes == saved {
 			continue
 		}
+
 		data, err := tracker.Memory()
 		if err == nil {
 			err = files.save(ctx, data)

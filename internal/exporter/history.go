@@ -42,6 +42,7 @@ func (p peers) historySources(ctx context.Context, members pve.Members, local cl
 	if len(members.Nodes) < 2 {
 		return nil, nil
 	}
+
 	access, err := p.access(ctx)
 	if err != nil {
 		return nil, err
@@ -49,6 +50,7 @@ func (p peers) historySources(ctx context.Context, members pve.Members, local cl
 	if access.user == nil {
 		return nil, errNoLogin
 	}
+
 	var all []history.Source
 	for _, n := range members.Nodes {
 		s := history.Source{Node: n.Name}

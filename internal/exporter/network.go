@@ -52,6 +52,7 @@ func (f *Config) networkFiles(m machine) func() (networkFiles, error) {
 				return files, err
 			}
 		}
+
 		text, err := readOptional(f.Ceph.ConfFile)
 		if err != nil {
 			return files, err
@@ -125,6 +126,7 @@ func (f *Config) openNetwork(s *Sources, root *privsep.Client, m machine, log *s
 		},
 		started: make(chan struct{}),
 	}
+
 	if read := s.Ceph; read != nil {
 		w.readCeph = func(ctx context.Context) (ceph.Snapshot, error) {
 			snapshot, err := read(ctx)
@@ -134,6 +136,7 @@ func (f *Config) openNetwork(s *Sources, root *privsep.Client, m machine, log *s
 		}
 		s.Ceph = w.readCeph
 	}
+
 	s.Network = w.state
 	s.Loop(w.run)
 }
@@ -183,6 +186,7 @@ func (w *networkWatch) updateRings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
 	var rings []netports.Use
@@ -198,6 +202,7 @@ func (w *networkWatch) updateRings(ctx context.Context) error {
 			rings = append(rings, netports.Use{Name: cluster.CorosyncNetwork + strconv.Itoa(link), Address: addr})
 		}
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.nodes = nodes
@@ -248,6 +253,7 @@ func (w *networkWatch) paths(addresses []netports.Address) (all []linkprobe.Path
 	if len(w.rings) == 0 { // this machine is not in the cluster
 		return nil
 	}
+
 	hosts := w.files.Ceph.Hosts(w.hosts)
 	for _, use := range w.cephUses() {
 		local, _ := use.Find(addresses)

@@ -52,7 +52,8 @@ func (p *Program) Run(log *slog.Logger) error {
 	limitCores()
 	limitMemory(0)
 	limitGrowth(webGrowth)
-	runtime.MemProfileRate = 0        // the profile cannot be read, and its tables take more than 1 MiB
+	runtime.MemProfileRate = 0 // the profile cannot be read, and its tables take more than 1 MiB
+
 	webConfig := *p.Web.WebConfigFile // runWeb changes it
 	half, conn, err := privsep.Open(p.Half)
 	switch {
@@ -70,6 +71,7 @@ func (p *Program) Run(log *slog.Logger) error {
 		}
 		return privsep.Divide(HalfFlag)
 	}
+
 	// Without root's rights, both parts run in this process.
 	web, root, err := privsep.Pair()
 	if err != nil {
@@ -91,6 +93,7 @@ func (p *Program) runWeb(conn *net.UnixConn, log *slog.Logger) error {
 	defer stop()
 	root := privsep.NewClient(conn)
 	defer root.Close()
+
 	ended := make(chan error, 1)
 	go func() { ended <- p.serve(ctx, root, log) }()
 	select {
@@ -98,6 +101,7 @@ func (p *Program) runWeb(conn *net.UnixConn, log *slog.Logger) error {
 		return err
 	case <-ctx.Done():
 	}
+
 	select {
 	case err := <-ended:
 		return err
@@ -112,6 +116,7 @@ func (p *Program) serve(ctx context.Context, root *privsep.Client, log *slog.Log
 	parent := ctx
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	src, srv, err := p.open(ctx, root, log)
 	if parent.Err() != nil {
 		return nil
@@ -119,11 +124,13 @@ func (p *Program) serve(ctx context.Context, root *privsep.Client, log *slog.Log
 	if err != nil {
 		return err
 	}
+
 	finished := src.Start(ctx, cancel)
 	srv.SetReady(true)
 	err = srv.Serve(ctx, p.Web)
 	cancel(nil)
 	<-finished
+
 	// A source that can never work has ended the program.
 	if fatal := (FatalError{}); errors.As(context.Cause(ctx), &fatal) {
 		err = fatal
@@ -145,6 +152,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 			return nil
 		}
 	})
+
 	if err := p.openWeb(ctx, src, root, log); err != nil {
 		return nil, nil, err
 	}
@@ -152,11 +160,13 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 	if err != nil {
 		return nil, nil, err
 	}
+
 	exporter, err := p.Exporter(src, log)
 	if err != nil {
 		return nil, nil, err
 	}
 	log.Info("starting", "version", version.Info(), "collectors", strings.Join(exporter.Names(), " "))
+
 	api, err := p.Sources.PVE.pageAPI(ctx, root, log)
 	if err != nil {
 		return nil, nil, err
@@ -165,6 +175,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 	if p.PagerUnit != "" { // else the Prometheus is the user's, and can have the data of others
 		ofPager = p.Prometheus
 	}
+
 	srv, err := server.New(server.Config{
 		Prometheus:     ofPager,
 		HasLogin:       p.hasLogin,

@@ -41,6 +41,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	if err != nil {
 		return err
 	}
+
 	var members func(context.Context) (pve.Members, error)
 	if m.Node {
 		files := privsep.NewRemote[pve.Members](root, "pmxcfs", readMembers)
@@ -50,6 +51,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 			s.PVENode.CephManager = cephManagerReader()
 			s.Statuses["pve-node"] = []func() source.Status{files.Status}
 		}
+
 		if on("backup") {
 			s.Backup = privsep.NewRemote[time.Time](root, "pmxcfs", readBackup).Read
 		}
@@ -60,6 +62,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 		if on("updates") {
 			s.Updates = func(context.Context) (int, bool, error) { return countUpdates(updatesFile, packagesFile) }
 		}
+
 		if on("schedules") {
 			s.Schedules = privsep.NewRemote[[]watch.GuestSchedule](root, "backup jobs", readSchedules).Read
 		}
@@ -70,6 +73,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 			s.HA = remote[watch.HAView](s, root, "ha", "ha", readHA)
 		}
 	}
+
 	if client == nil {
 		return nil
 	}
@@ -79,6 +83,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 			return err
 		}
 	}
+
 	if on("ha") && !m.Node {
 		stats := source.NewStats("ha", nil)
 		watch := watch.NewHAWatch(func(ctx context.Context) (pve.HA, error) { return pve.ReadHA(ctx, client, time.Now) }, stats, log)
@@ -86,6 +91,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 		s.Statuses["ha"] = []func() source.Status{stats.Status}
 		s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
 	}
+
 	if !on("pve") && s.PVENode == nil {
 		return nil
 	}
@@ -94,6 +100,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	if s.PVENode != nil {
 		s.PVENode.API, s.PVENode.Facts = client, facts
 	}
+
 	exports := "pve-node" // only one collector exports the status of the API
 	if on("pve") {
 		exports = "pve"
@@ -178,10 +185,12 @@ func (f *PVEConfig) Page(ctx context.Context, s *Sources, root *privsep.Client, 
 	if _, ok := os.LookupEnv("PVE_USER"); f.DropinConfig == "" && !ok {
 		return nil, nil
 	}
+
 	targets, err := server.ParseTargets(f.DropinTargets)
 	if err != nil {
 		return nil, err
 	}
+
 	config, err := call[dropin](ctx, root, readDropin)
 	if err != nil {
 		return nil, err
@@ -190,6 +199,7 @@ func (f *PVEConfig) Page(ctx context.Context, s *Sources, root *privsep.Client, 
 	if err != nil {
 		return nil, err
 	}
+
 	h, err := server.NewPVEPage(server.PVEConfig{
 		Modules: modules, Targets: targets, Log: log,
 		ReadFile: func(ctx context.Context, name string) ([]byte, error) {
@@ -203,6 +213,7 @@ func (f *PVEConfig) Page(ctx context.Context, s *Sources, root *privsep.Client, 
 	if err != nil {
 		return nil, err
 	}
+
 	s.Loop(func(ctx context.Context) error {
 		<-ctx.Done()
 		return h.Close()

@@ -121,6 +121,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 	m.VMs = m.Node || f.QMP.DirGiven || Exists(f.QMP.Dir)
 	s := &Sources{}
 	config := &webConfig{path: web, authkey: f.Probe.Authkey, log: log}
+
 	all := map[privsep.Request]privsep.Handler{
 		readMachine:    {Read: func(context.Context) (any, error) { return m, nil }},
 		readTopology:   handler("corosync.conf", f.topology(log.With("component", "links"))),
@@ -139,6 +140,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		openICMP4:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},
 		openICMP6:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(false) }},
 	}
+
 	if web == secure.WebConfig {
 		config.certificate = newOwnCertificate(secure.KeyPairFile, secure.SecretsFile, log)
 	}
@@ -146,11 +148,13 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		failed := config.certificate != nil && config.certificate.failed.Load()
 		return collector.CertificateState{Node: name, RenewalFailed: failed}, nil
 	}}
+
 	if on("corosync") {
 		c := corosync.New(f.CorosyncConf, log.With("component", "corosync"))
 		all[readCorosync] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return c.Quorum(ctx) }, Status: c.Status}
 		all[readRing] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return c.Ring(ctx) }}
 	}
+
 	if smartctl, err := exec.LookPath("smartctl"); err == nil && on("disk") {
 		m.SMART = true
 		disks := hardware.NewDiskReader(smartctl, name)
@@ -160,6 +164,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		s.Loop(func(ctx context.Context) error { disks.Run(ctx); return nil })
 		all[readDisks] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return disks.Disks(ctx) }, Status: disks.Status}
 	}
+
 	if _, err := exec.LookPath("journalctl"); err == nil && m.Node && on("boot") {
 		m.Boot = true
 		all[readBoot] = f.bootHandler(s, name, log.With("component", "boot"))
@@ -169,12 +174,14 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		s.Loop(func(ctx context.Context) error { pools.Run(ctx); return nil })
 		all[readPools] = handler("pools", func() (hardware.Pools, error) { return pools.Pools(context.Background()) })
 	}
+
 	if m.Node {
 		f.PVE.handlers(all, s, m, on, log.With("component", "pve"))
 	} else {
 		// The status page asks on each machine, and a request without a handler ends the process.
 		all[readMembers] = privsep.Handler{Read: func(context.Context) (any, error) { return pve.Members{}, nil }}
 	}
+
 	if m.VMs && on("migration") {
 		f.migrations(all, s, m, log.With("component", "migration"))
 	}
@@ -218,10 +225,12 @@ func (f *Config) topology(log *slog.Logger) func() (topology, error) {
 		if err != nil {
 			return topology{}, err
 		}
+
 		if conf.Problems != nil {
 			err = errors.New(strings.Join(conf.Problems, "; "))
 		}
 		problems.Report(err)
+
 		t := topology{Nodes: conf.Nodes}
 		authkey, err := readOptional(f.Probe.Authkey)
 		if err != nil {
@@ -270,6 +279,7 @@ func (f *PVEConfig) trusted() (t pve.Trusted, err error) {
 	if t.CAs, err = textfile.ReadText(f.CAFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return t, err
 	}
+
 	if f.Etc == "" { // not on a node
 		return t, nil
 	}
@@ -277,6 +287,7 @@ func (f *PVEConfig) trusted() (t pve.Trusted, err error) {
 	if err != nil {
 		return t, fmt.Errorf("list the certificates of the nodes in %s: %w", f.Etc, err)
 	}
+
 	for _, name := range files {
 		text, err := readOptional(filepath.Join(f.Etc, name))
 		if err != nil {
@@ -323,6 +334,7 @@ func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources
 	all[readMembers] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.MembersFile).Read), pve.FileKinds()...)
 	all[readGuests] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.GuestFiles).Read)) // never called concurrently
 	all[readBackup] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.ReadLastBackup))
+
 	if on("forecast") {
 		f.failoverHandlers(all, m.Name)
 	}
@@ -332,11 +344,13 @@ func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources
 		s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
 		all[readHA] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return watch.HA(ctx) }, Status: stats.Status}
 	}
+
 	if on("schedules") {
 		schedules := watch.NewScheduleWatch(m.Name, f.Etc, watch.NodeTime)
 		s.Loop(func(ctx context.Context) error { schedules.Run(ctx); return nil })
 		all[readSchedules] = handler("backup jobs", schedules.Schedules)
 	}
+
 	if on("tasks") {
 		setup := func(etcPVE fs.FS) (watch.BackupSetup, error) { return watch.ReadBackupSetup(etcPVE, watch.NodeTime()) }
 		all[readBackupSetup] = handler("pmxcfs", pve.FromFiles(f.Etc, setup))

@@ -75,12 +75,14 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if err != nil {
 		return nil, err
 	}
+
 	if on("corosync") {
 		s.Corosync = remote[corosync.Snapshot](s, root, "corosync", "corosync", readCorosync)
 	}
 	if on("links") {
 		f.openLinks(s, root, log.With("component", "links"))
 	}
+
 	if on("ceph") {
 		access := privsep.NewRemote[ceph.Access](root, "ceph.conf", readCeph)
 		c := ceph.New(access.Read, log.With("component", "ceph"))
@@ -94,12 +96,14 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		}
 		s.Loop(func(ctx context.Context) error { return c.Run(ctx, f.cephFlagErrors()...) })
 	}
+
 	if on("network") && (m.Node || Exists(f.CorosyncConf)) && Exists(netClass) {
 		f.openNetwork(s, root, m, log.With("component", "network"))
 	}
 	if on("migration") && m.VMs {
 		s.Migrations = remote[collector.Migrations](s, root, "migration", "qmp", readMigrations)
 	}
+
 	if m.SMART {
 		s.Disks = privsep.NewRemote[[]hardware.Disk](root, "smartctl", readDisks).Read
 	}
@@ -112,12 +116,14 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if m.Node && on("pools") {
 		s.Pools = privsep.NewRemote[hardware.Pools](root, "pools", readPools).Read
 	}
+
 	if on("hwmon") && Exists(hwmon) {
 		sensors := source.NewFlight[[]hardware.Sensor](source.NewStats("hwmon", nil), 0)
 		s.Sensors = func(ctx context.Context) ([]hardware.Sensor, error) {
 			return sensors.Do(ctx, func() ([]hardware.Sensor, error) { return hardware.ReadSensors(hwmon) })
 		}
 	}
+
 	if err := f.PVE.open(ctx, s, root, m, on, log.With("component", "pve")); err != nil {
 		return s, err
 	}
@@ -126,6 +132,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 			return s, err
 		}
 	}
+
 	if on("faults") && (s.Corosync != nil || s.PVE != nil) {
 		f.openFaults(ctx, s, root, log.With("component", "faults"))
 	}

@@ -30,6 +30,7 @@ func countUpdates(updates, packages string) (n int, known bool, err error) {
 	if installed, err := os.Stat(packages); err != nil || installed.ModTime().After(list.ModTime()) {
 		return 0, false, err
 	}
+
 	text, err := source.ReadFile(updates)
 	if err != nil {
 		return 0, false, err

@@ -44,6 +44,7 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if err != nil {
 		return nil, fmt.Errorf("read the web configuration: %w", err)
 	}
+
 	config, err := webconfig.Parse(w.path, data)
 	if err != nil {
 		return nil, malformedError{err.Error()}
@@ -51,6 +52,7 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if err := config.Check(); err != nil {
 		return nil, malformedError{err.Error()}
 	}
+
 	unfinished := config.Unfinished()
 	if unfinished != nil && w.protected { // an editor is saving the file, or the disk is full
 		return nil, malformedError{unfinished.Error()}
@@ -61,10 +63,12 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if err := w.postponeTLSSwitch(config); err != nil {
 		return nil, err
 	}
+
 	if unfinished != nil && !w.warned {
 		w.warned = true
 		w.log.Warn("the exporter requires no login", "reason", unfinished)
 	}
+
 	more := map[string]string{}
 	if config.HasUsers() {
 		if err := w.hashPassword(); err != nil {
@@ -74,6 +78,7 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 			more[secure.PagerUser] = string(w.hash)
 		}
 	}
+
 	if c := w.certificate; c != nil {
 		config.Contents = map[string][]byte{c.keyPairFile: c.keyPair()}
 	}
@@ -81,6 +86,7 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if err != nil {
 		return nil, err
 	}
+
 	w.last = text
 	w.protected = config.HasUsers() || unfinished == nil && config.HasTLS()
 	return text, nil
@@ -93,6 +99,7 @@ func (w *webConfig) postponeTLSSwitch(config *webconfig.File) error {
 		w.switching = false
 		return nil
 	}
+
 	reason := tlsSwitchError{path: w.path, on: config.HasTLS()}
 	if !config.HasUsers() {
 		return reason
@@ -101,6 +108,7 @@ func (w *webConfig) postponeTLSSwitch(config *webconfig.File) error {
 		w.switching = true
 		w.log.Warn("the change of TLS is not active yet", "err", reason)
 	}
+
 	if !w.tls { // an HTTP listener ignores the section
 		return nil
 	}
@@ -154,6 +162,7 @@ func (p *Program) openWeb(ctx context.Context, src *Sources, root *privsep.Clien
 	if name == "" {
 		return nil
 	}
+
 	text, err := call[[]byte](ctx, root, readWeb)
 	for source.Reason(err) == "timeout" && ctx.Err() == nil { // without it, the exporter would not ask for a login
 		log.Warn("cannot read the web configuration yet; retrying", "err", err)
@@ -162,11 +171,13 @@ func (p *Program) openWeb(ctx context.Context, src *Sources, root *privsep.Clien
 	if err != nil {
 		return err
 	}
+
 	active := &activeWebConfig{name: name, text: text}
 	if active.file, err = active.validated(text); err != nil {
 		return err
 	}
 	*p.Web.WebConfigFile = active.file.Name()
+
 	changes := source.NewChangeLog(log, "cannot use the new web configuration; the previous one stays active", "the web configuration is valid again")
 	src.Loop(func(ctx context.Context) error {
 		for wait.Sleep(ctx, webEvery) == nil {

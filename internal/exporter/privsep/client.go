@@ -66,10 +66,12 @@ func (c *Client) receiveAll() {
 		if err != nil {
 			return
 		}
+
 		c.mu.Lock()
 		waiting := c.waiting[id]
 		delete(c.waiting, id)
 		c.mu.Unlock()
+
 		body.Reset(m.body)
 		if waiting != nil {
 			waiting.file = m.file
@@ -77,6 +79,7 @@ func (c *Client) receiveAll() {
 			close(waiting.done)
 			continue
 		}
+
 		_ = new(response).decode(decoder) // it can describe the types of later responses
 		if m.file != nil {
 			_ = m.file.Close()
@@ -105,11 +108,13 @@ func receive(conn *net.UnixConn) (id uint32, m message, err error) {
 	if _, err := io.ReadFull(conn, head[n:]); err != nil {
 		return 0, m, err
 	}
+
 	if oobn > 0 {
 		if m.file, err = receivedFile(oob[:oobn]); err != nil {
 			return 0, m, err
 		}
 	}
+
 	size := binary.BigEndian.Uint32(head[4:])
 	if size > maxResponse {
 		return 0, m, fmt.Errorf("the response is too large: %d bytes", size)
@@ -154,6 +159,7 @@ func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 	if err != nil {
 		return errors.Join(errGone, c.conn.Close())
 	}
+
 	select {
 	case <-pending.done:
 		return nil
@@ -161,6 +167,7 @@ func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 		return errGone
 	case <-ctx.Done():
 	}
+
 	c.mu.Lock()
 	_, waits := c.waiting[id]
 	delete(c.waiting, id)

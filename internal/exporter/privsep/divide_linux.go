@@ -52,10 +52,12 @@ func become(web *os.File, flag string) error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("set no_new_privs: %w", err)
 	}
+
 	fd := int(web.Fd())
 	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETFD, 0); err != nil {
 		return fmt.Errorf("keep the socket: %w", err)
 	}
+
 	err := setIDs(unusedID)
 	if errors.Is(err, syscall.EINVAL) {
 		err = setIDs(nobody) // a container with a user namespace does not have the ID
@@ -63,6 +65,7 @@ func become(web *os.File, flag string) error {
 	if err != nil {
 		return fmt.Errorf("drop root privileges (give the exporter CAP_SETUID and CAP_SETGID, or run it as another user): %w", err)
 	}
+
 	args := append(slices.Clone(os.Args), flag+"="+Web+":"+strconv.Itoa(fd))
 	return fmt.Errorf("start the unprivileged process (all users need permission to execute this program): %w", syscall.Exec(self, args, os.Environ()))
 }

@@ -34,6 +34,7 @@ func Serve(ctx context.Context, conn *net.UnixConn, handlers map[Request]Handler
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	responses := newSender(conn)
 	slots := make(chan struct{}, maxRequests)
 	var request [requestSize]byte
@@ -44,10 +45,12 @@ func Serve(ctx context.Context, conn *net.UnixConn, handlers map[Request]Handler
 			}
 			return fmt.Errorf("read a request: %w", err)
 		}
+
 		handler, ok := handlers[Request(request[4])]
 		if !ok {
 			return fmt.Errorf("there is no request %d", request[4])
 		}
+
 		id := binary.BigEndian.Uint32(request[:])
 		slots <- struct{}{}
 		go func() { // ends at the time limit of its source, or with the process

@@ -45,6 +45,7 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 	for id, at := range latest.Backup {
 		b.saved[id] = max(b.saved[id], at)
 	}
+
 	if s.Pager != nil {
 		codes := []cluster.Code{cluster.BackupFailed, cluster.GuestBackupOld, cluster.GuestNotBackedUp, cluster.ReplicationFailed}
 		for _, a := range s.Pager.Alerts {
@@ -105,6 +106,7 @@ func (b backups) tile() cluster.Tile {
 		t.Value = fmt.Sprintf("%d of %d", withJob, len(b.guests))
 		t.Note = "guests have a job"
 	}
+
 	for _, a := range b.alerts {
 		t.Severity = cluster.Worst(t.Severity, a.Severity)
 		if a.Code == cluster.GuestBackupOld {
@@ -112,6 +114,7 @@ func (b backups) tile() cluster.Tile {
 			t.Note = ""
 		}
 	}
+
 	t.Lines = b.failures()
 	isFailure := func(a cluster.Alert) bool {
 		return a.Code == cluster.BackupFailed || a.Code == cluster.ReplicationFailed
@@ -121,6 +124,7 @@ func (b backups) tile() cluster.Tile {
 		t.Value = "failed"
 		t.Note = "a backup or replication"
 	}
+
 	t.Text = strings.TrimSpace(t.Value + " " + t.Note)
 	return t
 }
@@ -136,6 +140,7 @@ func (b backups) failures() (lines []cluster.Line) {
 			inHead[a.Node] = true
 		}
 	}
+
 	var unsaved []string
 	for _, g := range b.guests {
 		if b.failed[g.ID().Label()] > 0 && !inHead[g.Node] {
@@ -145,6 +150,7 @@ func (b backups) failures() (lines []cluster.Line) {
 			add(g.Guest.String(), "replication "+c.Text)
 		}
 	}
+
 	if unsaved != nil {
 		add("backup failed", strings.Join(unsaved, ", "))
 	} else if b.taskFailed && !inHead[b.state.Reader] {
@@ -162,6 +168,7 @@ func (b backups) table() table {
 	if len(b.guests) == 0 {
 		return t
 	}
+
 	t.Note = "The times are from the nodes that answer. Quorate does not check that a backup still exists."
 	switch {
 	case !b.allTasks && !b.allReplicas:
@@ -171,6 +178,7 @@ func (b backups) table() table {
 	case !b.allReplicas:
 		t.Note += " A query to the pager failed, so the replication jobs of other nodes are missing."
 	}
+
 	for _, g := range b.guests {
 		t.Rows = append(t.Rows, []cell{guestCell(b.state, g, backupTab), plain(g.Node), b.job(g), b.lastTask(g), b.replication(g)})
 	}
@@ -230,6 +238,7 @@ func (b backups) replication(g cluster.GuestCondition) (c cell) {
 	if len(b.replicas) == 0 && !hasAlert {
 		return c
 	}
+
 	var texts []string
 	for _, job := range b.replicas[g.VMID] {
 		text := "to " + job.Target + ": "
@@ -244,10 +253,12 @@ func (b backups) replication(g cluster.GuestCondition) (c cell) {
 		}
 		texts = append(texts, text)
 	}
+
 	if hasAlert && c.Severity == "" { // the job is behind its schedule, or was not read
 		c.Severity = cluster.Warning
 		texts = append(texts, "alert "+string(cluster.ReplicationFailed))
 	}
+
 	node, _ := b.state.Node(g.Node)
 	readByPager := b.allReplicas && node.Online
 	if texts == nil && g.Node != b.state.Reader && !readByPager {

@@ -41,6 +41,7 @@ func (l *connLimiter) update(conn net.Conn, state http.ConnState) (excess net.Co
 	if at := l.open[conn]; at != nil {
 		l.idle.Remove(at)
 	}
+
 	switch state {
 	case http.StateClosed, http.StateHijacked:
 		delete(l.open, conn)
@@ -49,6 +50,7 @@ func (l *connLimiter) update(conn net.Conn, state http.ConnState) (excess net.Co
 		l.open[conn] = nil
 		return nil
 	}
+
 	l.open[conn] = l.idle.PushBack(conn)
 	if len(l.open) <= l.max {
 		return nil

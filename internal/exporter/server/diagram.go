@@ -87,6 +87,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 		}
 		return boxes[name]
 	}
+
 	for _, g := range guests {
 		b := boxOf(g.Node)
 		b.Guests = append(b.Guests, mark{Name: g.Guest.String(), Condition: g.Condition, table: "#guests", column: "Guest"})
@@ -99,6 +100,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 		b := boxOf(o.Node)
 		b.Ceph = append(b.Ceph, mark{Name: osdName(o), Condition: s.OSDCondition(o), table: "#osds", column: "OSD"})
 	}
+
 	d := diagram{Dense: len(guests) > namedGuests || len(boxes) > namedNodes, CephUnknown: cephIsUnknown(s), GuestsUnknown: s.Guests == nil}
 	for _, name := range slices.SortedFunc(maps.Keys(boxes), compareNames) {
 		d.Boxes = append(d.Boxes, boxes[name])
@@ -106,6 +108,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 	if d.Dense { // not all boxes fit on a screen
 		slices.SortStableFunc(d.Boxes, func(a, b *box) int { return a.Urgency() - b.Urgency() })
 	}
+
 	d.addLinks(f, s)
 	d.addCephNetwork(s, problems, cluster.CephPublicNetwork, "Ceph network")
 	d.addCephNetwork(s, problems, cluster.CephClusterNetwork, "Ceph cluster network")

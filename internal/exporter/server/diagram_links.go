@@ -26,6 +26,7 @@ func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
 		connected[cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")}] = v == 1
 		numbers[l.Label("link")] = true
 	}
+
 	for _, number := range slices.Sorted(maps.Keys(numbers)) {
 		d.Lines++
 		for _, b := range d.Boxes {

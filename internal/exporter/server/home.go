@@ -61,6 +61,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		migrations := h.migrations.read(ctx, state, facts)
 		state.Migrations = migrations.progress()
 		wg.Wait()
+
 		return compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			v := newView(state, facts, day.Latest)
 			v.Version = h.cfg.Version

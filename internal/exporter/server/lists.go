@@ -70,6 +70,7 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "HA", "Temperature", "Updates", "Up for"},
 		Filters: []string{"State"},
 	}
+
 	byName := func(a, b cluster.Node) int { return compareNames(a.Name, b.Name) }
 	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
 		state := s.NodeCondition(n)
@@ -78,6 +79,7 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 		if mayHavePage(s, n) {
 			name.Node = n.Name
 		}
+
 		var root, running, uptime cell
 		if n.Online {
 			root = fullness(float64(n.RootUsed), float64(n.RootSize))
@@ -90,6 +92,7 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 		if n.Online && !n.Silent && s.HasQuorum() && s.Guests != nil {
 			running = number(strconv.Itoa(n.Running), float64(n.Running))
 		}
+
 		t.Rows = append(t.Rows, []cell{
 			name,
 			condition(state),
@@ -116,6 +119,7 @@ func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]
 		Columns: []string{"Guest", "Type", "Node", "State", "CPU", "Memory", "Disk", "Up for", "HA", "Tags"},
 		Filters: []string{"Type", "Node", "State", "HA"},
 	}
+
 	byNode := func(a, b cluster.GuestCondition) int { return compareNames(a.Node, b.Node) }
 	for _, g := range slices.SortedStableFunc(slices.Values(guests), byNode) {
 		id := g.ID().Label()
@@ -123,6 +127,7 @@ func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]
 		if g.Kind == pve.KindContainer {
 			kind = "CT"
 		}
+
 		var cpu, memory, uptime cell
 		disk := size(load.diskSize[id])
 		if g.IsOn() && load.areCurrent(id, g.Condition) {
@@ -133,6 +138,7 @@ func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]
 				disk.Note = human.Size(used) + " used"
 			}
 		}
+
 		t.Rows = append(t.Rows, []cell{
 			guestCell(s, g, anyTab),
 			plain(kind),
@@ -166,6 +172,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 		Columns: []string{"Storage", "Type", "Node", "State", "Used", "Free", "Full in"},
 		Filters: []string{"Type", "Node", "State"},
 	}
+
 	for _, v := range s.StorageConditions() {
 		used := fullness(float64(v.Used), float64(v.Size))
 		var free cell
@@ -176,6 +183,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 		if isFault(v.Severity) {
 			used.Severity = v.Severity
 		}
+
 		node := cmp.Or(v.Node, s.Reader)
 		t.Rows = append(t.Rows, []cell{
 			plain(v.Name).at(placeOf(s, node, "storage/"+node+"/"+v.Name, anyTab)),
@@ -211,11 +219,13 @@ func osdTable(f collector.Facts, s cluster.State) table {
 		t.Note = cephNotRead
 		t.Unknown = true
 	}
+
 	used, total := f.By("ceph_osd_stat_bytes_used", "ceph_daemon"), f.By("ceph_osd_stat_bytes", "ceph_daemon")
 	classes := map[string]string{}
 	for m := range f.Each("ceph_osd_metadata") {
 		classes[m.Label("ceph_daemon")] = m.Label("device_class")
 	}
+
 	for _, o := range osdsByID(s) {
 		name := osdName(o)
 		t.Rows = append(t.Rows, []cell{

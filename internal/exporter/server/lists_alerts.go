@@ -15,6 +15,7 @@ func alertTable(s cluster.State) table {
 		Columns: []string{"Alert", "Severity", "State", "Subject", "Seen since", "For", "Summary"},
 		Filters: []string{"Severity", "State"},
 	}
+
 	switch err := s.Unread[cluster.PartPager]; {
 	case err != nil:
 		t.Note = "Unknown: " + err.Error()
@@ -31,6 +32,7 @@ func alertTable(s cluster.State) table {
 	default:
 		t.Note = "To stop the messages of an alert for some time, use `quorate silence`."
 	}
+
 	newestFirst := func(a, b cluster.Alert) int { return b.Since.Compare(a.Since) }
 	for _, a := range slices.SortedStableFunc(slices.Values(s.Pager.Alerts), newestFirst) {
 		var since, duration cell

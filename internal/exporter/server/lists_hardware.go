@@ -21,6 +21,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 		}
 		t.Rows = append(t.Rows, []cell{plain(d.Device), plain("disk"), condition(diskCondition(d)), plain(d.Use), temperature, wear, plain(d.Model)})
 	}
+
 	names := map[string]string{}
 	for m := range f.Each("node_hwmon_sensor_label") {
 		names[m.Label("chip")+" "+m.Label("sensor")] = m.Label("label")
@@ -29,6 +30,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 		id := m.Label("chip") + " " + m.Label("sensor")
 		t.Rows = append(t.Rows, []cell{plain(cmp.Or(names[id], id)), plain("sensor"), {}, {}, celsius(v), {}, {}})
 	}
+
 	if t.Rows != nil {
 		t.Note = "The disks and sensors of " + cmp.Or(s.Reader, "this node") + ". Each node shows its own."
 	}

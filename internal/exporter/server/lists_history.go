@@ -32,6 +32,7 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 	case len(events) == 0:
 		t.Note = "Nothing has happened in the last 24 hours."
 	}
+
 	for len(events) > 0 {
 		end := 1
 		for end < len(events) && events[end].Effect {
@@ -40,6 +41,7 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 		t.Rows = append(t.Rows, eventRow(events[:end], now))
 		events = events[end:]
 	}
+
 	slices.Reverse(t.Rows)
 	t.dropEmptyColumns()
 	return t
@@ -56,6 +58,7 @@ func eventRow(events []history.Event, now time.Time) []cell {
 			alert = condition(cluster.Condition{Severity: severity, Text: e.Severity})
 		}
 	}
+
 	if len(effects) > 0 {
 		text.Note = fmt.Sprintf("effects: %d", len(effects))
 		text.Folded = &folded{ID: fmt.Sprintf("%d-%s", cause.Start.Unix(), strings.ReplaceAll(cause.Text, " ", "-"))}
@@ -67,6 +70,7 @@ func eventRow(events []history.Event, now time.Time) []cell {
 			text.Folded.Lines = append(text.Folded.Lines, when+" "+e.Text)
 		}
 	}
+
 	end := now
 	if cause.End != nil {
 		end = *cause.End

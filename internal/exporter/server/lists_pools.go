@@ -18,10 +18,12 @@ func poolTable(f collector.Facts, s cluster.State) table {
 		t.Unknown = true
 		return t
 	}
+
 	by := func(metric string) map[string]float64 { return f.By(metric, "pool_id") }
 	copies, needed := by("quorate_ceph_pool_copies"), by("quorate_ceph_pool_min_copies")
 	ratios, stored := by("ceph_pool_percent_used"), by("ceph_pool_stored")
 	available, quotas := by("ceph_pool_max_avail"), by("ceph_pool_quota_bytes")
+
 	for pool := range f.Each("ceph_pool_metadata") {
 		id := pool.Label("pool_id")
 		pgs := poolPGs(f, id)
@@ -36,6 +38,7 @@ func poolTable(f collector.Facts, s cluster.State) table {
 		if bytes, known := available[id]; known {
 			free = number(human.Size(bytes), bytes)
 		}
+
 		kept := formatted(copies, id, "%.0f")
 		kept.Note = formatted(needed, id, "configured, %.0f needed").Text
 		t.Rows = append(t.Rows, []cell{
@@ -49,6 +52,7 @@ func poolTable(f collector.Facts, s cluster.State) table {
 			size(quotas[id]),
 		})
 	}
+
 	slices.SortFunc(t.Rows, func(a, b []cell) int { return cmp.Compare(a[0].Text, b[0].Text) })
 	return t
 }

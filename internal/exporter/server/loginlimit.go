@@ -56,6 +56,7 @@ func (l *loginLimiter) before(check http.Handler) http.Handler {
 			check.ServeHTTP(w, r)
 			return
 		}
+
 		login, release := loginHash(sha256.Sum256([]byte(header))), func(time.Duration) {}
 		if !l.wasAccepted(login) {
 			var err error
@@ -64,6 +65,7 @@ func (l *loginLimiter) before(check http.Handler) http.Handler {
 				return
 			}
 		}
+
 		begun, accepted := time.Now(), false
 		accept := func() {
 			accepted = true
@@ -123,6 +125,7 @@ func (l *loginLimiter) wait(r *http.Request) (release func(pause time.Duration),
 	}
 	q.length++
 	l.mu.Unlock()
+
 	leave := func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -130,6 +133,7 @@ func (l *loginLimiter) wait(r *http.Request) (release func(pause time.Duration),
 			delete(l.queues, address)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), maxWait)
 	defer cancel()
 	first, err := acquire(ctx, q.first)
@@ -143,6 +147,7 @@ func (l *loginLimiter) wait(r *http.Request) (release func(pause time.Duration),
 		leave()
 		return nil, errManyLogins
 	}
+
 	all := func() { checked(); first(); leave() }
 	return func(pause time.Duration) {
 		if pause == 0 {

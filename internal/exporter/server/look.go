@@ -50,6 +50,7 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	if s.Guests != nil { // the API answers, and so does the interface
 		v.Interface = s.Reader
 	}
+
 	guests := s.GuestConditions(v.Problems)
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
@@ -57,6 +58,7 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	v.Tiles = append(s.Tiles(v.Problems, guests), saved.tile(), failovers(f), unread(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t cluster.Tile) bool { return t.Value == "" })
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
+
 	v.Lists = shownTables(
 		nodeTable(s, verdict, load, latest),
 		guestTable(s, guests, f.States("pve_ha_state"), load),

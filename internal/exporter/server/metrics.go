@@ -43,6 +43,7 @@ func (p metricsPage) Prepare(query url.Values) (string, func(context.Context) ht
 	if err != nil {
 		return "", nil, err
 	}
+
 	return fmt.Sprint(filter, reduction), func(ctx context.Context) http.Handler {
 		gather := mergedGatherer{p.cfg.Scraper.Scrape(ctx, filter).Reduced(ctx, reduction)}
 		if p.self != nil && len(filter.Collect) == 0 {

@@ -39,6 +39,7 @@ func newPrometheusProxy(address string, hasLogin func() bool) (*prometheusProxy,
 	if err != nil {
 		return nil, err
 	}
+
 	proxy := &httputil.ReverseProxy{
 		Transport: &http.Transport{IdleConnTimeout: time.Minute},
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -71,6 +72,7 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "use GET or POST", http.StatusMethodNotAllowed)
 		return
 	}
+
 	// The body is read before the query waits, because the time limit of the server for that is shorter.
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQuerySize))
 	if err != nil {
@@ -81,6 +83,7 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuseQuery(w, err)
 		return
 	}
+
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // not every ResponseWriter has deadlines; the server's has
 	ctx, cancel := context.WithTimeout(r.Context(), queryLimit)
 	defer cancel()
@@ -90,6 +93,7 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer release()
+
 	r = r.WithContext(ctx)
 	r.Body = io.NopCloser(strings.NewReader(string(body)))
 	p.proxy.ServeHTTP(w, r)

@@ -77,6 +77,7 @@ func Parse(file string, text []byte) (Modules, error) {
 	if len(text) > maxConfig {
 		return nil, fmt.Errorf("%s: the file is larger than %d bytes", file, maxConfig)
 	}
+
 	docs, invalid := yamlfile.Documents(text, "password")
 	switch {
 	case invalid != nil:
@@ -90,6 +91,7 @@ func Parse(file string, text []byte) (Modules, error) {
 	if invalid != nil {
 		return nil, fmt.Errorf("%s:%d: %s", file, invalid.Line, invalid.Text)
 	}
+
 	p := parser{file}
 	sections, err := p.mapping(root, "a section for each module")
 	if err != nil {
@@ -120,6 +122,7 @@ func (p parser) mapping(n *yaml.Node, want string) ([]entry, error) {
 	case len(n.Content) == 0:
 		return nil, p.at(n, "empty section: expected %s", want)
 	}
+
 	var all []entry
 	seen := map[string]bool{}
 	for i := 0; i < len(n.Content); i += 2 {
@@ -148,6 +151,7 @@ func (p parser) module(section entry) (m Module, err error) {
 	if err != nil {
 		return m, err
 	}
+
 	var c credentials
 	texts := map[string]*string{"user": &c.user, "password": &c.password, "token_name": &c.tokenName, "token_value": &c.tokenValue}
 	for _, s := range settings {
@@ -190,6 +194,7 @@ func (p parser) module(section entry) (m Module, err error) {
 			return m, p.at(s.value, "%s", problem)
 		}
 	}
+
 	if m.Auth, err = c.auth(); err != nil {
 		return m, p.at(section.key, "module %q: %v", shown(section.key.Value), err)
 	}

@@ -81,6 +81,7 @@ func (h *PVEPage) open(l login) (*pve.Client, error) {
 			return pve.Trusted{CAs: text}, err
 		}
 	}
+
 	c, err := pve.New(pve.Config{
 		Endpoints: []string{"https://" + l.target.String()},
 		Auth:      m.Auth,
@@ -102,6 +103,7 @@ func (h *PVEPage) client(l login) (*targetClient, error) {
 	if h.closed {
 		return nil, errors.New("the exporter is stopping")
 	}
+
 	one := h.clients[l]
 	if one == nil {
 		api, err := h.open(l)
@@ -151,12 +153,14 @@ func (h *PVEPage) Prepare(query url.Values) (string, func(context.Context) http.
 		}
 		return query.Get(name)
 	}
+
 	q := pveQuery{cluster: isTrue(get("cluster", "1")), node: isTrue(get("node", "1"))}
 	q.module = get("module", defaultModule)
 	m, ok := h.cfg.Modules[q.module]
 	if !ok {
 		return "", nil, fmt.Errorf("Module %q not found in config", shown(q.module))
 	}
+
 	name := get("target", "localhost")
 	t, err := parseTarget(name)
 	if err != nil {
@@ -166,6 +170,7 @@ func (h *PVEPage) Prepare(query url.Values) (string, func(context.Context) http.
 		return "", nil, forbiddenError{fmt.Errorf("target %s is not allowed for module %q, because the exporter would send its login there. "+
 			"To allow it, start the exporter with --pve.dropin.target=%s", q.target, q.module, strings.TrimPrefix(q.module+"="+q.target.String(), defaultModule+"="))}
 	}
+
 	return fmt.Sprint(q), func(ctx context.Context) http.Handler { return h.read(ctx, q) }, nil
 }
 
@@ -176,6 +181,7 @@ func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		})
 	}
+
 	one, err := h.client(q.login)
 	if err != nil {
 		return unavailable(err)
@@ -185,6 +191,7 @@ func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 		return unavailable(err)
 	}
 	defer leave()
+
 	page, err := collector.ReadPVEPage(ctx, reader{one.Client}, q.cluster, q.node)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		families, dropped := page.Gather(one.Status())
@@ -199,6 +206,7 @@ func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 			http.Error(w, fmt.Sprintf("cannot read anything from %s: %v", q.target, err), status)
 			return
 		}
+
 		gathered := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) { return families, nil })
 		compressed(promhttp.HandlerFor(gathered, promhttp.HandlerOpts{ErrorLog: errorLog{h.cfg.Log}, DisableCompression: true})).ServeHTTP(w, r)
 	})
@@ -229,6 +237,7 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bo
 		OnBoot pve.Bool `json:"onboot"`
 	}, len(guests))
 	skipped := make([]error, len(guests))
+
 	readers, ctx := errgroup.WithContext(ctx)
 	readers.SetLimit(configReaders)
 	for i, g := range guests {
@@ -243,6 +252,7 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bo
 			return err
 		})
 	}
+
 	err = cmp.Or(err, readers.Wait(), cmp.Or(skipped...))
 	all := make(map[pve.GuestID]pve.Bool, len(guests))
 	for i, g := range guests {

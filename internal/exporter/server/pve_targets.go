@@ -49,6 +49,7 @@ func parseTarget(s string) (t target, err error) {
 	} else if host = s; brackets && strings.HasSuffix(s, "]") { // without a port
 		host = s[1 : len(s)-1]
 	}
+
 	addr, err := netip.ParseAddr(host)
 	switch {
 	case err == nil && addr.Zone() != "":
@@ -78,6 +79,7 @@ func ParseTargets(list []string) (Targets, error) {
 			t.allowed[login{anyModule, target{host: here}}] = true
 		}
 	}
+
 	for _, s := range list {
 		module, host := defaultModule, s
 		if i := strings.LastIndexByte(s, '='); i >= 0 { // a host contains no "="
@@ -86,6 +88,7 @@ func ParseTargets(list []string) (Targets, error) {
 				return Targets{}, fmt.Errorf("--pve.dropin.target %q: module is missing before the =", s)
 			}
 		}
+
 		one, err := parseTarget(host)
 		if err != nil {
 			return Targets{}, fmt.Errorf("--pve.dropin.target %q: %w", s, err)

@@ -53,12 +53,14 @@ func (l *sendLimiter) send(a *response, w http.ResponseWriter, zipped bool) {
 	_ = client.SetWriteDeadline(time.Now().Add(writeTime))
 	l.begin(a, client)
 	defer l.end(a, client)
+
 	maps.Copy(w.Header(), a.header)
 	if zipped || a.header.Get("Content-Encoding") != "gzip" {
 		w.WriteHeader(a.code)
 		_, _ = w.Write(a.body.Bytes())
 		return
 	}
+
 	w.Header().Del("Content-Encoding")
 	w.Header().Del("Content-Length")
 	w.WriteHeader(a.code)

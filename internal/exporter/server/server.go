@@ -93,6 +93,7 @@ func New(cfg Config) (*Server, error) {
 			fmt.Fprintln(w, *last) // time and address
 		}
 	})
+
 	if cfg.PVE != nil {
 		mux.Handle("GET /pve", s.share(cfg.PVE))
 	}
@@ -100,6 +101,7 @@ func New(cfg Config) (*Server, error) {
 		mux.Handle("GET "+client.FinderPath, s.share(alertsPage{cfg.Alerts}))
 	}
 	mux.Handle("GET "+client.StoryPath, s.share(storyPage{cfg}))
+
 	page, err := newHome(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("the page at /: %w", err)
@@ -107,6 +109,7 @@ func New(cfg Config) (*Server, error) {
 	mux.Handle("GET /{$}", s.share(page))
 	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(statusPage{page})))
 	site.Register(mux)
+
 	all := http.NewServeMux()
 	all.Handle("/", ignoreBody(mux))
 	if cfg.Prometheus != "" {
@@ -116,6 +119,7 @@ func New(cfg Config) (*Server, error) {
 		}
 		all.Handle(PrometheusPath+"/", proxy)
 	}
+
 	s.http.Handler = s.logins.after(all)
 	s.http.MaxHeaderBytes = maxHeader
 	s.http.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreams}
@@ -179,6 +183,7 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 	if err := web.Validate(*flags.WebConfigFile); err != nil {
 		return fmt.Errorf("web configuration %s: %w", *flags.WebConfigFile, err)
 	}
+
 	s.http.BaseContext = func(net.Listener) context.Context { // called after exporter-toolkit has replaced the handler
 		if *flags.WebConfigFile != "" {
 			s.http.Handler = s.logins.before(s.http.Handler)
@@ -188,6 +193,7 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 		}
 		return context.Background()
 	}
+
 	failed := make(chan error, 1)
 	go func() { failed <- web.ListenAndServe(&s.http, flags, s.cfg.Log) }()
 	select {
@@ -195,6 +201,7 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 		return fmt.Errorf("serve on %s: %w", strings.Join(*flags.WebListenAddresses, ", "), err)
 	case <-ctx.Done():
 	}
+
 	s.SetReady(false)
 	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
 	defer cancel()

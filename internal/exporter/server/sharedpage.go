@@ -49,6 +49,7 @@ func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), errorStatus(err))
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
 	res, own, err := p.get(ctx, key, read, r, source.StepDown(limit))
@@ -56,6 +57,7 @@ func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		// The response was begun for an earlier request and ran out of that one's time.
 		res, _, err = p.get(ctx, key, read, r, source.StepDown(limit))
 	}
+
 	switch {
 	case r.Context().Err() != nil: // the client has closed the connection
 	case err != nil:
@@ -83,6 +85,7 @@ func (p *sharedPage) get(ctx context.Context, key string, read func(context.Cont
 		r := r.Clone(ctx)
 		r.Header.Set("Accept", "text/plain;escaping=allow-utf-8") // every client accepts text, and no name needs to be escaped
 		r.Header.Set("Accept-Encoding", "gzip")
+
 		return source.Protect(func() (any, error) {
 			page := read(ctx)
 			release, err := acquire(ctx, p.server.writing)
@@ -95,6 +98,7 @@ func (p *sharedPage) get(ctx context.Context, key string, read func(context.Cont
 			return res, nil
 		})
 	})
+
 	select {
 	case one := <-made:
 		res, _ = one.Val.(*response)

@@ -60,6 +60,7 @@ func checkSubqueries(r *http.Request, body []byte) error {
 	if err := form.ParseMultipartForm(maxQuerySize); err != nil && !errors.Is(err, http.ErrNotMultipart) {
 		return fmt.Errorf("cannot read the query: %w", err)
 	}
+
 	for _, query := range form.Form["query"] {
 		s, err := tightestSubquery(query)
 		if err != nil {
@@ -68,6 +69,7 @@ func checkSubqueries(r *http.Request, body []byte) error {
 		if s == nil {
 			continue
 		}
+
 		if strings.HasSuffix(r.URL.Path, "/query_range") {
 			span, err := spanOf(append(form.Form["start"], form.Form["end"]...))
 			if err != nil {
@@ -75,6 +77,7 @@ func checkSubqueries(r *http.Request, body []byte) error {
 			}
 			s.span += span
 		}
+
 		if s.reserve() < 0 {
 			return fmt.Errorf("the subquery %.60s has %.0f steps in this query, and the pager allows %d: use a step of at least %s after the colon, "+
 				"or a shorter time range", s.brackets, math.Ceil(s.span/s.step), maxSteps, leastStep(s.span))
@@ -98,6 +101,7 @@ func tightestSubquery(query string) (*subquery, error) {
 	type level struct{ earlier, operand *subquery }
 	var outer []level
 	var this level
+
 	for query != "" {
 		token := promQLToken.FindString(query)
 		query = query[len(token):]

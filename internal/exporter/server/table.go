@@ -82,6 +82,7 @@ func (t table) Body() template.HTML {
 			if c.Lasts {
 				b.WriteString(" data-lasts")
 			}
+
 			b.WriteString(">")
 			c.write(&b)
 			b.WriteString("</td>")
@@ -104,6 +105,7 @@ func (c cell) write(b *strings.Builder) {
 		writeAttribute(b, "id", c.Folded.ID)
 		b.WriteString("><summary>")
 	}
+
 	if c.Bar {
 		b.WriteString(`<span class="bar" style="--part:` + strconv.Itoa(c.Percent) + `%"></span>`)
 	}
@@ -115,6 +117,7 @@ func (c cell) write(b *strings.Builder) {
 	} else {
 		b.WriteString(string(prose(c.Text)))
 	}
+
 	if c.Place != "" {
 		b.WriteString("<a")
 		writeAttribute(b, "data-pve", string(c.Place))
@@ -123,6 +126,7 @@ func (c cell) write(b *strings.Builder) {
 	if c.Note != "" {
 		b.WriteString(" <small>" + template.HTMLEscapeString(c.Note) + "</small>")
 	}
+
 	if c.Folded != nil {
 		b.WriteString("</summary>")
 		for _, line := range c.Folded.Lines {

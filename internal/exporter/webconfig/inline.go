@@ -16,6 +16,7 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 	if err := f.root.Decode(&config); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", f.name, err)
 	}
+
 	if f.HasUsers() {
 		users := map[string]string{} // also for a name that looks like a number
 		_, section := entry(f.root, usersSection)
@@ -27,6 +28,7 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 		}
 		config[usersSection] = users
 	}
+
 	tls, _ := config[tlsSection].(map[string]any)
 	for _, field := range []string{"cert", "key", "client_ca"} {
 		path, _ := tls[field+"_file"].(string)
@@ -36,6 +38,7 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(f.name), path)
 		}
+
 		text, err := f.content(path)
 		if cause := textfile.Cause(path); err != nil && cause != "" {
 			err = fmt.Errorf("%w; the path %s", err, cause)
@@ -46,6 +49,7 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 		if field == "cert" && len(text) == 0 { // with an empty key too, exporter-toolkit would turn TLS off
 			return nil, f.errorAt(f.tlsLine("cert_file"), "cert_file: "+path+" is empty: write the certificate into it")
 		}
+
 		delete(tls, field+"_file")
 		tls[field] = string(text)
 	}

@@ -152,6 +152,7 @@ func (f *File) checkUsers() error {
 	if err := f.checkDuplicates(users); err != nil {
 		return err
 	}
+
 	for i := 0; i < len(users.Content); i += 2 {
 		user, hash := users.Content[i], users.Content[i+1]
 		if cause := textfile.Cause(hash.Value); cause != "" {
@@ -186,12 +187,14 @@ func (f *File) checkSection(section *yaml.Node, t reflect.Type) error {
 		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		known = append(known, name)
 	}
+
 	if section.Kind != yaml.MappingNode {
 		return f.errorAt(section.Line, "expected KEY: VALUE, with a space after the colon; the keys are "+strings.Join(known, ", "))
 	}
 	if err := f.checkDuplicates(section); err != nil {
 		return err
 	}
+
 	for i := 0; i < len(section.Content); i += 2 {
 		key, value := section.Content[i], section.Content[i+1]
 		at := slices.Index(known, key.Value)
@@ -215,12 +218,14 @@ func (f *File) checkValue(key, value *yaml.Node, t reflect.Type) error {
 	if t == reflect.TypeFor[time.Duration]() && value.ShortTag() == "!!int" { // exporter-toolkit takes it for nanoseconds
 		return nil
 	}
+
 	var on bool
 	if t.Kind() == reflect.Bool && value.Decode(&on) == nil { // Inline would write yes and off as texts
 		value.Tag = "!!bool"
 		value.Style = 0
 		value.Value = strconv.FormatBool(on)
 	}
+
 	err := value.Decode(reflect.New(t).Interface())
 	if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType { // its text quotes the value, which can be a private key
 		return f.errorAt(value.Line, key.Value+": expected "+kindOf(t))
