@@ -58,12 +58,14 @@ func (r Reason) isBesideFence(s Sign) bool {
 	if r.Code != Watchdog {
 		return false
 	}
+
 	quorum, lost := r.sign("quorum_lost")
 	lostAt := quorum.Entry.Uptime
 	if !lost || r.Evidence.Uptime-lostAt > fenceWithin {
 		_, died := r.sign("ha_daemon_died")
 		return died && (s.Fault == "port_down" || s.Fault == "network_driver")
 	}
+
 	switch s.Fault {
 	case "port_down":
 		return s.First > lostAt

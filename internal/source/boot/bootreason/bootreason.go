@@ -85,6 +85,7 @@ func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	if wasShutDown {
 		start = nil // some firmware reports the same old error at each boot
 	}
+
 	if e, ok := findCrash(fatalHardware, last, start); ok {
 		return HardwareError, e
 	}
@@ -94,6 +95,7 @@ func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	if e, ok := findCrash(kernelPanic, last, start); ok {
 		return Panic, e
 	}
+
 	// The watchdog can also end a shutdown that hangs.
 	if i := slices.IndexFunc(last, stopsWatchdogUpdates); i >= 0 {
 		return Watchdog, last[i]
@@ -101,6 +103,7 @@ func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	if wasShutDown {
 		return Orderly, shutdown
 	}
+
 	if e, ok := findOpenWarning(last); ok {
 		return Watchdog, e
 	}
@@ -208,6 +211,7 @@ func findOpenWarning(last []journal.Entry) (journal.Entry, bool) {
 			open = nil
 		}
 	}
+
 	if len(open) == 0 {
 		return journal.Entry{}, false
 	}

@@ -37,11 +37,13 @@ func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) 
 	if err := cmd.Start(); err != nil {
 		return err
 	}
+
 	readErr := read(stdout)
 	_, rest := stdout.Read(make([]byte, 1))
 	if rest == nil { // the reader has enough
 		_ = cmd.Process.Kill()
 	}
+
 	err = cmd.Wait()
 	switch {
 	case ctx.Err() != nil:
@@ -106,6 +108,7 @@ func (w *Watch) readEntries(ctx context.Context, argv []string, keep func(journa
 			if err != nil {
 				return err
 			}
+
 			e, ok := journal.ParseLine(line)
 			if !ok {
 				continue

@@ -17,6 +17,7 @@ func (w *Watch) readReason(ctx context.Context, b boot) (bootreason.Summary, err
 	if known.Boot == b.id {
 		return known.Why, nil
 	}
+
 	why, err := w.explain(ctx, b, known)
 	switch {
 	case errors.Is(err, errNoJournal):
@@ -25,6 +26,7 @@ func (w *Watch) readReason(ctx context.Context, b boot) (bootreason.Summary, err
 		why = bootreason.Summary{Reason: bootreason.Unknown, Journal: bootreason.JournalUnreadable}
 		return why, fmt.Errorf("read the journal of the previous boot: %w", err)
 	}
+
 	if err := w.saveState(state{Boot: b.id, At: w.config.Now(), Why: why}); err != nil {
 		w.config.Log.Warn("cannot save the reason for this boot; the next start reads it again", "err", err)
 	}
@@ -43,6 +45,7 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 	if err != nil {
 		return why, err
 	}
+
 	end, err := w.readEntries(ctx, journal.In(dir, journal.EndOfBoot(previous, bootreason.EndEntries)), bootreason.Matters)
 	if err != nil {
 		return why, err
@@ -51,6 +54,7 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 		return why, errors.New("journalctl lists the boot, but no entry of it: check `journalctl --verify`")
 	}
 	slices.Reverse(end.entries)
+
 	// A flood of other entries can push those of the watchdog out of the limits.
 	older, err := w.readEntries(ctx, journal.In(dir, journal.WatchdogOfBoot(previous)), func(e journal.Entry) bool {
 		return e.Uptime <= end.latest && !slices.ContainsFunc(end.entries, func(o journal.Entry) bool { return o.Cursor == e.Cursor })
@@ -58,10 +62,12 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 	if err != nil {
 		return why, err
 	}
+
 	start, err := w.readEntries(ctx, journal.In(dir, journal.StartOfBoot(b.id)), bootreason.Matters)
 	if err != nil {
 		return why, err
 	}
+
 	// The last entry has the time of the end, whatever it says.
 	why = bootreason.Explain(slices.Concat(older.entries, end.entries, []journal.Entry{{Uptime: end.latest}}), start.entries).Summary()
 	if why.Reason == bootreason.Unknown {
@@ -111,11 +117,13 @@ func (w *Watch) previousBoot(ctx context.Context, dir string, b boot, known stat
 	if err != nil {
 		return "", err
 	}
+
 	index := func(id string) int { return slices.IndexFunc(all, func(o journal.Boot) bool { return o.ID == id }) }
 	current := index(b.id)
 	if current < 0 || len(all) == 1 {
 		return "", errNoJournal
 	}
+
 	// After a crash, journalctl can order the boots by their times. A clock that was wrong puts this boot before others.
 	all = slices.Delete(all, current, current+1)
 	previous := all[len(all)-1]
@@ -124,6 +132,7 @@ func (w *Watch) previousBoot(ctx context.Context, dir string, b boot, known stat
 	} else if i < 0 && known.At.After(previous.First) {
 		return "", errNoJournal // a later boot has left no journal
 	}
+
 	if !hexID.MatchString(previous.ID) {
 		return "", errors.New("`journalctl --list-boots` lists a boot without a valid ID")
 	}

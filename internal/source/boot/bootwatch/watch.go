@@ -135,6 +135,7 @@ func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 		w.cursor = "" // it may be the cause
 		return fmt.Errorf("read the journal of this boot: %w", err)
 	}
+
 	for _, e := range out.entries {
 		if id, killed := bootreason.KilledGuest(e); killed {
 			w.killed[id] = max(w.killed[id], e.Uptime)
@@ -144,6 +145,7 @@ func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 			w.nearMiss = max(w.nearMiss, e.Uptime)
 		}
 	}
+
 	if out.cursor != "" {
 		w.cursor = out.cursor
 	}

@@ -78,6 +78,7 @@ func (f *field) UnmarshalJSON(data []byte) error {
 		*f = field(raw)
 		return err
 	}
+
 	var several []field
 	if err := json.Unmarshal(data, &several); err != nil {
 		return err
@@ -123,6 +124,7 @@ func ParseLine(line []byte) (Entry, bool) {
 	if err := json.Unmarshal(line, &r); err != nil || r.Realtime <= 0 {
 		return Entry{}, false
 	}
+
 	pid, _ := strconv.Atoi(string(r.PID)) // the kernel has none
 	return Entry{
 		Time:    time.UnixMicro(r.Realtime).UTC(),
