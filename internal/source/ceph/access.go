@@ -44,6 +44,7 @@ func (c Config) Access() (Access, error) {
 	if name, ok := strings.CutSuffix(filepath.Base(c.ConfFile), ".conf"); ok {
 		a.Cluster = name
 	}
+
 	text, err := source.ReadFile(c.ConfFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -59,6 +60,7 @@ func (c Config) Access() (Access, error) {
 	}
 	a.Conf = text
 	a.FSID = a.option(conf, "fsid")
+
 	if c.Keyring != "" {
 		a.Key, err = findKey(a, []string{c.Keyring})
 		return a, err
@@ -74,6 +76,7 @@ func (c Config) Access() (Access, error) {
 		a.Key = strings.TrimSpace(string(key))
 		return a, nil
 	}
+
 	const usual = "/etc/ceph/$cluster.$name.keyring,/etc/ceph/$cluster.keyring,/etc/ceph/keyring,/etc/pve/priv/$cluster.$name.keyring"
 	paths := strings.FieldsFunc(a.option(conf, "keyring")+","+a.expand(conf, usual), func(r rune) bool { return strings.ContainsRune(",; \t", r) })
 	a.Key, err = findKey(a, paths)
@@ -102,6 +105,7 @@ func findKey(a Access, paths []string) (string, error) {
 			}
 		}
 	}
+
 	switch {
 	case temporary != nil: // this keyring may have the key
 		return "", newError(ErrNotConnected, temporary, "cannot read a keyring with the key of client.%s at the moment", a.User)

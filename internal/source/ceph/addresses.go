@@ -30,6 +30,7 @@ func ParseNetworks(text []byte) (Networks, error) {
 	if err != nil {
 		return Networks{}, err
 	}
+
 	prefixes := func(key string) (all []netip.Prefix) {
 		for _, word := range listSeparator.Split(conf["global"][key], -1) {
 			if p, err := netip.ParsePrefix(word); err == nil {
@@ -38,6 +39,7 @@ func ParseNetworks(text []byte) (Networks, error) {
 		}
 		return all
 	}
+
 	n := Networks{Public: prefixes("public_network"), Cluster: prefixes("cluster_network"), Monitors: map[string]netip.AddrPort{}}
 	for section, options := range conf {
 		name, isMonitor := strings.CutPrefix(section, "mon.")
@@ -70,11 +72,13 @@ func (s Snapshot) Listening() (all []netip.AddrPort) {
 	if !s.HasMon || s.Mon.OSDMap == nil || s.Mon.MonMap == nil {
 		return nil
 	}
+
 	for _, m := range s.Mon.MonMap.Mons {
 		if slices.Contains(s.Mon.Status.Quorum, m.Rank) {
 			all = append(all, daemonAddr(m.Addr))
 		}
 	}
+
 	var up []OSD
 	for _, o := range s.Mon.OSDMap.OSDs {
 		if o.Up {

@@ -80,6 +80,7 @@ func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
 				return err
 			}
 		}
+
 		if text := fmt.Sprint(err); text != logged && !errors.Is(err, ErrNotConfigured) {
 			logged = text
 			if err != nil {
@@ -88,6 +89,7 @@ func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
 				c.log.Info("connected to Ceph")
 			}
 		}
+
 		if err != nil {
 			_ = wait.Sleep(ctx, retryPause)
 			continue
@@ -109,10 +111,12 @@ func (c *Client) connect(ctx context.Context) (conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	conn, err := c.dial(a)
 	if err != nil {
 		return nil, err
 	}
+
 	fsid, err := conn.FSID()
 	if err == nil && a.FSID != "" && !strings.EqualFold(fsid, a.FSID) {
 		err = newError(ErrWrongCluster, nil, "the monitors belong to cluster %s, but %s has fsid %s: correct fsid or mon_host", fsid, a.ConfFile, a.FSID)
@@ -141,6 +145,7 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 	case <-c.tried:
 	case <-ctx.Done():
 	}
+
 	c.mu.Lock()
 	conn, err := c.conn, c.err
 	c.mu.Unlock()
@@ -152,6 +157,7 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 		c.mgr.Fail(err)
 		return Snapshot{}, err
 	}
+
 	mon, err := c.monCalls.Do(ctx, func() (MonPart, error) {
 		p, err := c.monitors.read(conn)
 		if errors.Is(err, ErrTimeout) || errors.Is(err, ErrNotConnected) {
@@ -163,6 +169,7 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 		c.mgr.Fail(err)
 		return Snapshot{}, fmt.Errorf("read monitors: %w", err)
 	}
+
 	mgrCtx := ctx
 	if c.mgrHangs.Load() { // otherwise it would delay each scrape
 		var cancel context.CancelFunc

@@ -36,6 +36,7 @@ func get[T any](r *reading, c Command) *T {
 	if r.silent != nil {
 		return nil
 	}
+
 	c.Format = "json"
 	answer := new(T)
 	text, err := r.Send(c)
@@ -45,6 +46,7 @@ func get[T any](r *reading, c Command) *T {
 	if err == nil {
 		return answer
 	}
+
 	if errors.Is(err, ErrTimeout) || errors.Is(err, ErrNotConnected) {
 		r.silent = err
 	}

@@ -27,6 +27,7 @@ func ReadLayout(c Commander) (*crush.Layout, error) {
 	if r.errs != nil {
 		return nil, r.errs
 	}
+
 	layout := s.Layout()
 	if layout == nil {
 		return nil, errors.New("the manager of Ceph does not know the size of all OSDs yet")
@@ -40,6 +41,7 @@ func (s Snapshot) Layout() *crush.Layout {
 	if m == nil || m.Tree == nil || m.Rules == nil || s.Mgr.Usage == nil || !m.BackfillFullRatio.Known() {
 		return nil
 	}
+
 	usage := map[int]OSDUsage{}
 	for _, u := range s.Mgr.OSDUsage {
 		usage[u.ID] = u
@@ -54,6 +56,7 @@ func (s Snapshot) Layout() *crush.Layout {
 		if !(b.Weight + o.Weight + u.KB + u.KBUsed).Known() {
 			return nil
 		}
+
 		osd := crush.OSD{ID: o.ID, Class: b.DeviceClass, Up: bool(o.Up), Weight: float64(b.Weight * o.Weight), Size: float64(u.KB) * 1024, Used: float64(u.KBUsed) * 1024}
 		if osd.Up && osd.Weight > 0 && osd.Size == 0 {
 			return nil
@@ -63,6 +66,7 @@ func (s Snapshot) Layout() *crush.Layout {
 		}
 		l.OSDs = append(l.OSDs, osd)
 	}
+
 	used := map[int64]float64{}
 	for _, p := range s.Mgr.Usage.Pools {
 		if !p.Stats["bytes_used"].Known() {

@@ -120,6 +120,7 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 	if !mon.Status.MgrMap.Available {
 		return p, newError(ErrNoManager, nil, "no active manager, so the metrics of PGs, pools and latencies are missing: start a ceph-mgr")
 	}
+
 	r := &reading{Commander: c}
 	totals := get[struct {
 		pgReady
@@ -128,16 +129,19 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 	if totals == nil {
 		return p, r.errs
 	}
+
 	state := clusterState{health: mon.Status.Health, maps: mon.Status.mapState(), pgs: totals.Summary}
 	if !reflect.DeepEqual(state, m.state) {
 		*m = mgrReader{state: state}
 	}
+
 	p = m.statistics(r)
 	p.PGs = totals.Summary
 	pgs := readPGs(r, p.PGs, mon.OSDMap)
 	p.PoolPGs = pgs.states
 	p.Survivable, p.HostsNeeded = pgs.redundancy(mon.OSDMap)
 	p.OldestInactive = oldestInactive(r, p.PGs, time.Now())
+
 	if r.silent != nil {
 		return MgrPart{}, r.silent
 	}
@@ -154,6 +158,7 @@ func (m *mgrReader) statistics(r *reading) (p MgrPart) {
 	if df := m.osdUsage.get(r, Command{Prefix: "osd df"}); df != nil {
 		p.OSDUsage = df.Nodes
 	}
+
 	maxAge := idleTime
 	if last := m.rates.answer; last != nil && slices.ContainsFunc(*last, PoolRates.isRecovering) {
 		maxAge = 0

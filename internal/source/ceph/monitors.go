@@ -197,6 +197,7 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 	if len(status.Quorum) == 0 {
 		return MonPart{}, newError(ErrNoQuorum, nil, "the monitors have no quorum: start monitors until more than half of them run")
 	}
+
 	p := MonPart{Status: *status}
 	// Monitors that restart are elected again, so the epoch of the election shows whether their metadata is current.
 	p.MonMap = m.monMap.get(r, [2]measured.Number{status.MonMap.Epoch, status.ElectionEpoch}, func() *MonMap {
@@ -206,6 +207,7 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 		}
 		return v
 	})
+
 	if state := status.mapState(); state != m.state {
 		m.state = state
 		m.mgrStat = settling[mgrStat]{}
@@ -220,6 +222,7 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 			return v
 		})
 	}
+
 	p.OSDMap = m.osdMap.get(r, [2]measured.Number{status.OSDMap.Epoch}, func() *OSDMap { return readOSDMap(r) })
 	p.FSMap = m.fsMap.get(r, [2]measured.Number{status.FSMap.Epoch}, func() *FSMap {
 		v := get[FSMap](r, Command{Prefix: "fs dump"})
@@ -228,6 +231,7 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 		}
 		return v
 	})
+
 	if r.silent != nil {
 		return MonPart{}, r.silent
 	}

@@ -94,6 +94,7 @@ func (m *OSDMap) readCrush(r *reading) {
 			}
 		}
 	}
+
 	if rules := get[ruleList](r, Command{Prefix: "osd crush rule dump"}); rules != nil {
 		m.Domains = map[int]string{}
 		m.Rules = map[int][]crush.Step{}

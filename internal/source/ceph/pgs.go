@@ -69,6 +69,7 @@ func readPGs(r *reading, totals PGSummary, m *OSDMap) pgStates {
 			return s
 		}
 	}
+
 	list := get[pgList](r, Command{Prefix: "pg dump", Dump: []string{"pgs_brief"}})
 	if list == nil {
 		return pgStates{}
@@ -85,6 +86,7 @@ func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool)
 	if m == nil {
 		return "", nil, false
 	}
+
 	all, most := 0, 0
 	for _, s := range totals.States {
 		all += s.Num
@@ -92,6 +94,7 @@ func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool)
 			usual, most = s.Name, s.Num
 		}
 	}
+
 	expected := 0
 	for _, p := range m.Pools {
 		expected += p.PGNum
@@ -103,6 +106,7 @@ func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool)
 	if !complete || all != expected || (all-most)*rowRatio > all {
 		return "", nil, false
 	}
+
 	var others []string
 	for _, s := range totals.States {
 		if s.Name != usual {
@@ -163,6 +167,7 @@ func oldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration 
 	if n == 0 {
 		return &oldest
 	}
+
 	bits, ok := distinct(inactive, active)
 	if !ok || n > maxInactive {
 		return nil
@@ -171,6 +176,7 @@ func oldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration 
 	if list == nil {
 		return nil
 	}
+
 	known := false
 	for _, p := range list.PGs {
 		at, err := time.Parse("2006-01-02T15:04:05.999999-0700", p.LastActive)
@@ -196,12 +202,14 @@ func (s pgStates) redundancy(m *OSDMap) (survivable map[string]int, needed map[s
 	if m == nil || m.Tree == nil || m.Domains == nil || s.states == nil {
 		return nil, nil
 	}
+
 	survivable, needed = map[string]int{}, map[string]bool{}
 	limit := func(domain string, n int) {
 		if least, known := survivable[domain]; !known || n < least {
 			survivable[domain] = n
 		}
 	}
+
 	pools, up, anyHost := map[int64]Pool{}, map[int]bool{}, false
 	domains := func(p Pool) []string { return slices.Compact([]string{osdDomain, m.domain(p), hostDomain}) }
 	for _, p := range m.Pools {
@@ -213,12 +221,14 @@ func (s pgStates) redundancy(m *OSDMap) (survivable map[string]int, needed map[s
 			anyHost = anyHost || p.Size <= p.MinSize
 		}
 	}
+
 	for _, o := range m.OSDs {
 		up[o.ID] = bool(o.Up)
 		if host := m.Tree.above(o.ID, hostDomain); host != nil && up[o.ID] {
 			needed[host.Name] = anyHost
 		}
 	}
+
 	for _, p := range s.listed {
 		pool, exists := pools[p.pool()]
 		if p.State == "unknown" {
@@ -227,6 +237,7 @@ func (s pgStates) redundancy(m *OSDMap) (survivable map[string]int, needed map[s
 		if !exists {
 			continue // the pool is being removed
 		}
+
 		for _, d := range domains(pool) {
 			live, copies := 0, map[string]int{} // by bucket
 			for _, osd := range p.Acting {

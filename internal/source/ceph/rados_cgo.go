@@ -39,6 +39,7 @@ func connectHandle(h handle, a Access) error {
 	if err := readConf(h, a.Conf); err != nil {
 		return newError(ErrConf, err, "librados cannot read %s", a.ConfFile)
 	}
+
 	for _, option := range [][2]string{
 		{"client_mount_timeout", fmt.Sprint(connectTimeout.Seconds())}, // limits connect only
 		{"rados_mon_op_timeout", fmt.Sprint(commandTimeout.Seconds())}, // limits all commands, also those for the manager
@@ -58,11 +59,13 @@ func connectHandle(h handle, a Access) error {
 		}
 	}
 	saveMemory(h)
+
 	if a.Key != "" {
 		if err := h.setOption("key", a.Key); err != nil {
 			return newError(ErrKeyring, nil, "librados rejects the key of client.%s", a.User)
 		}
 	}
+
 	if err := h.connect(); err != nil {
 		switch errorNumber(err) {
 		case syscall.EACCES, syscall.EPERM, syscall.ENOENT:

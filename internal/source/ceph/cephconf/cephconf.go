@@ -20,6 +20,7 @@ func Parse(text []byte) (File, error) {
 			line = line[:comment]
 		}
 		line = strings.TrimSpace(line)
+
 		key, value, isOption := strings.Cut(line, "=")
 		switch {
 		case line == "":

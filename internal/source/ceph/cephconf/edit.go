@@ -25,6 +25,7 @@ func Without(text string, sections []string, addresses []netip.Addr) string {
 		if skips {
 			continue
 		}
+
 		if m := monHostLine.FindStringSubmatch(line); m != nil {
 			all := monHostEntry.FindAllString(m[2], -1)
 			left := slices.DeleteFunc(slices.Clone(all), func(entry string) bool { return slices.Contains(addresses, Address(entry)) })

@@ -102,6 +102,7 @@ func (c Cluster) copySizes(l *crush.Layout) map[int]float64 {
 			onOSD[id] += sizes[p.pool()]
 		}
 	}
+
 	var used, reported float64
 	for _, o := range l.OSDs {
 		if o.Up && o.Weight > 0 {
@@ -109,6 +110,7 @@ func (c Cluster) copySizes(l *crush.Layout) map[int]float64 {
 			reported += onOSD[o.ID]
 		}
 	}
+
 	for pool := range sizes {
 		sizes[pool] *= used / max(reported, 1)
 	}

@@ -97,6 +97,7 @@ func (c Cluster) Without(leaving, running []int) Verdict {
 		if err != nil {
 			return Verdict{Damaged: err.Error()}
 		}
+
 		listed := false
 		for _, p := range c.PGs {
 			if int64(p.pool()) == pool.ID {
@@ -205,6 +206,7 @@ func places(l *crush.Layout, p crush.Part, leaving []int) int {
 		}
 		return o.In(kind)
 	}
+
 	leaves := map[string][]string{} // by failure domain
 	for _, o := range l.OSDs {
 		domain, leaf := bucket(o, p.Domain), bucket(o, p.Leaf)
@@ -212,6 +214,7 @@ func places(l *crush.Layout, p crush.Part, leaving []int) int {
 			leaves[domain] = append(leaves[domain], leaf)
 		}
 	}
+
 	n := 0
 	for _, all := range leaves {
 		n += min(len(all), p.PerDomain)
