@@ -82,10 +82,12 @@ func readSnapshot(d daemon) (Snapshot, error) {
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("read quorum: %w", err)
 	}
+
 	s := Snapshot{Quorate: view.quorate, Ring: view.ring}
 	if err := s.readConfig(d); err != nil {
 		return Snapshot{}, fmt.Errorf("read settings: %w", err)
 	}
+
 	nodes, err := readNodes(d)
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("read node list: %w", err)
@@ -179,6 +181,7 @@ func (s *Snapshot) readVotes(d daemon, nodes []Member) error {
 	if !self.known {
 		return fmt.Errorf("votequorum has no entry for this node (ID %d)", s.SelfID)
 	}
+
 	s.ExpectedVotes, s.HighestExpectedVotes = self.expected, self.highestExpected
 	s.TotalVotes, s.QuorumVotes = self.total, self.quorum
 	s.WaitForAll = self.flags&flagWaitForAll != 0
@@ -199,6 +202,7 @@ func (s *Snapshot) readVotes(d daemon, nodes []Member) error {
 		s.Members = append(s.Members, n)
 	}
 	slices.SortFunc(s.Members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
+
 	s.countQDevice(self)
 	return nil
 }
@@ -290,6 +294,7 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 	if err := s.Totem.read(d); err != nil {
 		return err
 	}
+
 	links, err := s.candidates(d, nodes)
 	if err != nil {
 		return err
@@ -305,6 +310,7 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 	if err != nil {
 		return err
 	}
+
 	for _, l := range links {
 		for i, k := range linkKeys {
 			k.set(&l, vals[i])

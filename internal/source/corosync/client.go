@@ -57,12 +57,14 @@ func (c *Client) Status() source.Status { return c.stats.Status() }
 func (c *Client) read() (s Snapshot, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if _, err := os.Stat(c.confFile); errors.Is(err, fs.ErrNotExist) {
 		c.stats.SetConfigured(false)
 		c.disconnect()
 		return Snapshot{Standalone: true}, nil
 	}
 	c.stats.SetConfigured(true)
+
 	policy := wait.Policy{
 		Tries: 5, Pauses: []time.Duration{20 * time.Millisecond},
 		Again: func(err error) bool { return errors.Is(err, errStarting) },
@@ -72,6 +74,7 @@ func (c *Client) read() (s Snapshot, err error) {
 		return err
 	})
 	c.last = s
+
 	if errors.Is(err, ErrAccess) {
 		err = fmt.Errorf("with effective uid %d and gid %d: %w", os.Geteuid(), os.Getegid(), err)
 	}
@@ -88,6 +91,7 @@ func (c *Client) readOnce() (Snapshot, error) {
 		c.log.Info("connection to corosync lost; reconnecting", "err", err)
 		c.disconnect()
 	}
+
 	d, err := c.connect()
 	if err != nil {
 		return Snapshot{}, err

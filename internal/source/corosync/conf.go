@@ -45,6 +45,7 @@ func ParseConfig(text []byte, file string) (c Config) {
 	note := func(line int, format string, args ...any) {
 		c.Problems = append(c.Problems, fmt.Sprintf("%s:%d: ", file, line)+fmt.Sprintf(format, args...))
 	}
+
 	open := []section{{keys: map[string]setting{}}} // the first one is the file
 	closeLast := func() {
 		last := len(open) - 1
@@ -53,6 +54,7 @@ func ParseConfig(text []byte, file string) (c Config) {
 		}
 		open = open[:last]
 	}
+
 	line := 0
 	for t := range strings.Lines(string(text)) {
 		line++
@@ -79,6 +81,7 @@ func ParseConfig(text []byte, file string) (c Config) {
 			closeLast()
 		}
 	}
+
 	if last := open[len(open)-1]; len(open) > 1 {
 		note(last.line, "section %s is not closed", last.name)
 	}
@@ -101,6 +104,7 @@ func (c *Config) addNode(s section, note func(line int, format string, args ...a
 		}
 		return uint32(n)
 	}
+
 	n := ConfNode{ID: number("nodeid", 0), Votes: number("quorum_votes", 1), Rings: map[int]string{}}
 	first := ""
 	for l := range maxLinks {
@@ -110,6 +114,7 @@ func (c *Config) addNode(s section, note func(line int, format string, args ...a
 		}
 	}
 	n.Name = cmp.Or(s.keys["name"].value, first, strconv.FormatUint(uint64(n.ID), 10))
+
 	switch {
 	case n.ID == 0:
 		note(s.line, "node %q has no valid nodeid: set a number above 0", n.Name)

@@ -96,6 +96,7 @@ func openDaemon() (daemon, error) {
 			func() C.int { return C.int(C.cmap_initialize_map(&c.maps[statsMap], C.CMAP_MAP_STATS)) },
 			func() { C.cmap_finalize(c.maps[statsMap]) }},
 	}
+
 	for _, s := range steps {
 		if err := csCheck(s.call, int(s.open())); err != nil {
 			c.close()
@@ -156,6 +157,7 @@ func (c *connection) get(m keyMap, keys []string) ([]value, error) {
 		size C.size_t
 		kind C.cmap_value_types_t
 	)
+
 	for i, key := range keys {
 		name, size = append(append(name[:0], key...), 0), maxValue
 		e := C.cmap_get(c.maps[m], (*C.char)(unsafe.Pointer(&name[0])), unsafe.Pointer(&raw[0]), &size, &kind)

@@ -29,6 +29,7 @@ func (s Snapshot) Votes() votequorum.Votes {
 	if s.QDevice.CastVote {
 		v.Device = int(s.QDevice.Votes)
 	}
+
 	tieBreaker := s.TieBreaker()
 	var nodes []votequorum.Node
 	for _, m := range s.Members {

@@ -73,6 +73,7 @@ func (s Settings) TieBreaker(members []uint32) uint32 {
 	if len(members) == 0 {
 		return 0
 	}
+
 	switch s[keyTieBreakerType] {
 	case lowestID:
 		return slices.Min(members)

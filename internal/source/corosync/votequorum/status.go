@@ -49,6 +49,7 @@ func ParseStatus(text string) (Status, error) {
 	if !known || len(numbers) < 3 {
 		return Status{}, errors.New("the state of the quorum or a number of votes is missing")
 	}
+
 	s := Status{
 		quorate:  quorate,
 		expected: numbers["Expected votes"],
@@ -70,6 +71,7 @@ func ParseStatus(text string) (Status, error) {
 			s.deviceVotes = votes
 		}
 	}
+
 	if sum != s.total {
 		return Status{}, fmt.Errorf("the members have %d votes, but the total is %d", sum, s.total)
 	}
@@ -87,6 +89,7 @@ func (s Status) Votes(settings Settings, ring map[string]nodelist.Node, online f
 		KeepsVote:  settings.KeepsVote(),
 		TwoNode:    settings.TwoNode(),
 	}
+
 	tieBreaker := settings.TieBreaker(slices.Collect(maps.Keys(s.members)))
 	var nodes []Node
 	for name, configured := range ring {

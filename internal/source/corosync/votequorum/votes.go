@@ -91,6 +91,7 @@ func (v Votes) Without(lost ...string) Outcome {
 	if left == 0 {
 		return o
 	}
+
 	enoughNodes := !v.FiftyFifty || 2*left >= len(v.Of)
 	if enoughNodes && !slices.Contains(lost, v.Server.Node) {
 		o.Votes += slices.Min(fromDevice)
@@ -98,6 +99,7 @@ func (v Votes) Without(lost ...string) Outcome {
 	if v.TwoNode && left <= 2 {
 		o.Needed = 1
 	}
+
 	// Corosync breaks no tie if the lost nodes could have quorum. It counts them, not their votes.
 	o.Tie = o.Votes == v.Expected/2 && len(v.Members)-left < o.Needed
 	_, isMember := v.Members[v.TieBreaker]
