@@ -140,6 +140,7 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 			return nil, err
 		}
 	}
+
 	osds, osdErr := r.osds()
 	var probes []probe
 	var denied, useErr error
@@ -149,6 +150,7 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 		if slices.Contains(before, p.Device) && !slices.Contains(r.kernelDisks(), p.Device) {
 			continue // it has gone during this reading, so its bus and its use are not known
 		}
+
 		if p.usb && !r.isInUse(p.Use) { // an installer has a boot loader, and a disk for backups can have an exported pool
 			p.Use = ""
 		}
@@ -161,6 +163,7 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 			denied = fmt.Errorf("read the disks: %s (run the exporter as root, with the unit quorate.service of this version)", p.denied)
 		}
 	}
+
 	if err := ctx.Err(); err != nil {
 		return nil, err // the disks that were not asked are not unreadable
 	}

@@ -49,6 +49,7 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 		e.denied = false
 		e.dropFutureTimes(now)
 	}
+
 	// Disks that have given their serial number come first. The others can then be only those that are left.
 	slices.SortStableFunc(probes, func(a, b probe) int { return cmp.Compare(a.certainty(), b.certainty()) })
 	for _, p := range probes {
@@ -62,6 +63,7 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 		e.update(p, now)
 	}
 	inv.noteSignsOfLife()
+
 	var disks []Disk
 	var kept, forgotten []*entry
 	for _, e := range inv.entries {
@@ -130,6 +132,7 @@ func (inv *inventory) find(p probe) *entry {
 			return e
 		}
 	}
+
 	var byPath *entry
 	for _, e := range inv.entries {
 		switch {
@@ -153,6 +156,7 @@ func (e *entry) update(p probe, now time.Time) {
 	e.Device = p.Device
 	e.Path = p.Path
 	e.KernelSerial = cmp.Or(p.kernelSerial, e.KernelSerial)
+
 	e.state = p.State
 	e.denied = p.denied != ""
 	portable := p.usb && p.Use == "" && !p.partialUse
@@ -163,11 +167,13 @@ func (e *entry) update(p probe, now time.Time) {
 	case portable && p.State == DiskNoData:
 		e.state = DiskVirtual
 	}
+
 	e.usb = p.usb
 	e.controller = p.controller
 	if e.state != DiskUnreadable && !p.partialUse || e.Use == "" { // the volumes of a dead disk can disappear before the disk
 		e.Use = p.Use
 	}
+
 	switch {
 	case p.Report != nil && e.state != DiskUnreadable:
 		if p.Serial != "" || !e.Identified {
@@ -181,6 +187,7 @@ func (e *entry) update(p probe, now time.Time) {
 	case e.state != DiskAsleep || now.Sub(e.readAt) > maxSleepingAge:
 		e.report = nil
 	}
+
 	// USB disks for backups come and go, and so do LUNs.
 	physical := e.HadHealth || e.state == DiskUnreadable && !e.denied || e.state == DiskAsleep && e.KernelSerial != ""
 	e.Permanent = e.state != DiskVirtual && (e.Use != "" || physical && !p.usb)
@@ -194,6 +201,7 @@ func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
 	if e.Serial == "" && slices.ContainsFunc(probes, func(p probe) bool { return p.Path == e.Path && p.Report != nil }) {
 		return true // it was known only by its path
 	}
+
 	// A disk that came after the last sign of life of this one, and does the same work, has replaced it.
 	for _, other := range inv.entries {
 		works := other.state == DiskOK || other.state == DiskNoData && !e.HadHealth

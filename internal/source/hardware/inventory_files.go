@@ -35,10 +35,12 @@ func (inv *inventory) load() error {
 	if inv.dir == "" || inv.loaded {
 		return nil
 	}
+
 	files, err := os.ReadDir(inv.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read the known disks: %w", err)
 	}
+
 	known := map[string]bool{}
 	for _, e := range inv.entries {
 		known[e.file.name] = true
@@ -56,6 +58,7 @@ func (inv *inventory) load() error {
 		}
 		inv.entries = append(inv.entries, e)
 	}
+
 	inv.loaded = errs == nil
 	return errors.Join(errs...)
 }
@@ -90,6 +93,7 @@ func (inv *inventory) save(forgotten []*entry) error {
 	if inv.dir == "" {
 		return nil
 	}
+
 	var errs []error
 	for _, e := range forgotten {
 		errs = append(errs, inv.removeFile(e))
@@ -102,6 +106,7 @@ func (inv *inventory) save(forgotten []*entry) error {
 			errs = append(errs, inv.writeFile(e))
 		}
 	}
+
 	if err := cmp.Or(errs...); err != nil {
 		return fmt.Errorf("save the known disks (the directory must be writable, and have free space): %w", err)
 	}

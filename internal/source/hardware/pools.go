@@ -104,6 +104,7 @@ func (r *PoolReader) readZFS() ([]ZFSPool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // the module is not loaded
 	}
+
 	errs := []error{err}
 	var pools []ZFSPool
 	for _, e := range entries {
@@ -122,6 +123,7 @@ func (r *PoolReader) readZFS() ([]ZFSPool, error) {
 			pools = append(pools, ZFSPool{Name: e.Name(), State: state})
 		}
 	}
+
 	if err := errors.Join(errs...); err != nil {
 		return pools, fmt.Errorf("read the ZFS pools: %w", err)
 	}
@@ -177,12 +179,14 @@ func parseThinPools(text string) ([]ThinPool, error) {
 		if len(f) < 5 || f[3] != "thin-pool" {
 			continue // "No devices found"
 		}
+
 		p := ThinPool{Name: volumeName(strings.TrimSuffix(f[0], ":"))}
 		if f[4] == "Fail" || f[4] == "Error" {
 			p.Failed = true
 			pools = append(pools, p)
 			continue
 		}
+
 		if len(f) < 9 {
 			errs = append(errs, fmt.Errorf("the status of thin pool %s is incomplete: %q", p.Name, line))
 			continue

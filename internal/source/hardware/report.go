@@ -205,6 +205,7 @@ func (r Report) scsiErrors() (sum float64, known bool) {
 	if r.Unreadable("scsi_grown_defect_list") {
 		return 0, false
 	}
+
 	hasLog := false
 	for _, operation := range []string{"read", "write", "verify"} {
 		path := "scsi_error_counter_log." + operation + ".total_uncorrected_errors"
@@ -216,6 +217,7 @@ func (r Report) scsiErrors() (sum float64, known bool) {
 			hasLog = true
 		}
 	}
+
 	if exit, _ := r.Number("smartctl.exit_status"); int(exit)&commandFailed != 0 {
 		return sum, hasDefects && hasLog
 	}

@@ -49,6 +49,7 @@ func readChip(dir, name string) []Sensor {
 	if err != nil {
 		return nil // the driver was removed
 	}
+
 	chip, byName := chipLabel(dir, name), map[string]*Sensor{}
 	for _, f := range files {
 		match := sensorFile.FindStringSubmatch(f.Name())
@@ -60,6 +61,7 @@ func readChip(dir, name string) []Sensor {
 			s = &Sensor{Chip: chip, ChipName: name, Name: match[1], Values: map[string]float64{}}
 			byName[match[1]] = s
 		}
+
 		text := readText(dir, f.Name())
 		if match[3] == "label" {
 			s.Label = strings.ToValidUTF8(text, "?")
@@ -67,6 +69,7 @@ func readChip(dir, name string) []Sensor {
 			s.Values[match[2]+"_"+match[3]] = v
 		}
 	}
+
 	var all []Sensor
 	for _, s := range byName {
 		if len(s.Values) > 0 {

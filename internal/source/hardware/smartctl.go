@@ -81,6 +81,7 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 	case kind == "scsi":
 		kind = "auto" // a USB bridge, for example
 	}
+
 	bus, _ := filepath.EvalSymlinks(filepath.Join(r.root, "sys/block", p.Device))
 	bus = strings.TrimPrefix(bus, filepath.Join(r.root, "sys"))
 	p.usb = strings.Contains(bus, "/usb")
@@ -103,6 +104,7 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 		p.State = DiskUnreadable
 		p.denied = answer.message(deniedMessage)
 	}
+
 	// USB adapters reject the commands of smartctl in many ways, while the kernel can use the disk.
 	rejected := err == nil && p.State == DiskUnreadable && p.denied == ""
 	if p.usb && rejected && readText(r.root, "sys/block", p.Device, "device/state") == "running" {
@@ -140,12 +142,14 @@ func (r *DiskReader) ask(ctx context.Context, d Disk, kind, name string) (smartc
 	if rotational != "1" {
 		args = append(args, "--log=devstat,7") // the page with the wear
 	}
+
 	run := func(nocheck string) (smartctlAnswer, []byte, error) {
 		return r.run(ctx, d.Path, slices.Concat(args, []string{"--nocheck=" + nocheck, "--device=" + kind, name})...)
 	}
 	if rotational == "0" {
 		return run("never") // nothing starts to turn, and some SSDs always report that they sleep
 	}
+
 	answer, output, err := run(fmt.Sprintf("standby,%d", asleep))
 	if err != nil || answer.message(noModeMessage) == "" {
 		return answer, output, err
@@ -202,6 +206,7 @@ func (r *DiskReader) run(ctx context.Context, disk string, args ...string) (a sm
 		flight = source.NewFlight[[]byte](source.NewStats("smartctl "+disk, nil), 2*r.limit)
 		r.running[disk] = flight
 	}
+
 	output, err = flight.Do(ctx, func() ([]byte, error) {
 		limited, cancel := context.WithTimeout(context.Background(), r.limit)
 		defer cancel()
@@ -215,6 +220,7 @@ func (r *DiskReader) run(ctx context.Context, disk string, args ...string) (a sm
 	if err != nil {
 		return a, nil, err
 	}
+
 	output = output[max(bytes.IndexByte(output, '{'), 0):] // before version 7.3, a line of text can precede the JSON
 	err = json.Unmarshal(output, &a)
 	return a, output, err

@@ -61,6 +61,7 @@ func (r *DiskReader) osds() (map[string]string, error) {
 		if err != nil {
 			continue // the number is too large for an OSD
 		}
+
 		links, err := namesIn(filepath.Join(parent, folder), "block")
 		errs = append(errs, err)
 		for _, link := range links {
@@ -104,11 +105,13 @@ func (f *useFinder) follow(dir string) error {
 		f.uses = append(f.uses, osd)
 		return nil
 	}
+
 	known := len(f.uses)
 	holders, err := namesIn(filepath.Join(dir, "holders"), "")
 	for _, holder := range holders {
 		err = cmp.Or(err, f.follow(filepath.Join(f.reader.root, "sys/block", holder)))
 	}
+
 	facts := f.reader.udev(readText(dir, "dev"))
 	switch kind := facts["ID_PART_ENTRY_TYPE"]; {
 	case facts["DM_VG_NAME"] != "": // a logical volume; what is in it can belong to a guest

@@ -14,12 +14,14 @@ func (r Report) Wear() (ratio float64, known bool) {
 			return percent / 100, true
 		}
 	}
+
 	if rate, _ := r.Number("rotation_rate"); rate > 0 {
 		return 0, false
 	}
 	if percent, known := r.enduranceStatistic(); known {
 		return percent / 100, true
 	}
+
 	// Of several attributes the worst counts, because some stay at 100 for the whole life of the disk.
 	family := r.Text("model_family") + " " + r.Model()
 	for _, a := range r.Attributes() {
