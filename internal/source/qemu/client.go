@@ -73,6 +73,7 @@ func (c *Client) Query(ctx context.Context, path string, urgent bool) (Sample, e
 	}
 	defer conn.Close()
 	m := monitor{conn: conn, answers: json.NewDecoder(io.LimitReader(conn, maxAnswers)), canceled: ctx.Err}
+
 	greeting := c.greeting
 	if urgent {
 		greeting = c.urgent
@@ -81,6 +82,7 @@ func (c *Client) Query(ctx context.Context, path string, urgent bool) (Sample, e
 	if err := m.waitForGreeting(ctx, greeting, time.Now().Add(startup)); err != nil {
 		return Sample{}, err
 	}
+
 	if err := conn.SetDeadline(time.Now().Add(c.replies)); err != nil {
 		return Sample{}, fmt.Errorf("%w: %w", ErrLost, err)
 	}

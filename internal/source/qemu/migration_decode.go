@@ -18,6 +18,7 @@ func (m *Migration) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &fields); err != nil {
 		return err
 	}
+
 	*m = Migration{}
 	if status, has := fields["status"]; has {
 		if json.Unmarshal(status, &m.Status) != nil || m.Status == "" {
@@ -27,11 +28,13 @@ func (m *Migration) UnmarshalJSON(text []byte) error {
 	if reason, has := fields["error-desc"]; has && json.Unmarshal(reason, &m.ErrorDesc) != nil {
 		m.ErrorDesc = "the reason is unreadable"
 	}
+
 	m.TotalTime = optionalNumber(fields["total-time"])
 	m.SetupTime = optionalNumber(fields["setup-time"])
 	m.Downtime = optionalNumber(fields["downtime"])
 	m.ExpectedDowntime = optionalNumber(fields["expected-downtime"])
 	m.CPUThrottlePercentage = optionalNumber(fields["cpu-throttle-percentage"])
+
 	var ram map[string]measured.Number
 	if json.Unmarshal(fields["ram"], &ram) == nil && len(ram) > 0 {
 		m.RAM = &raw.MigrationStats{

@@ -57,11 +57,13 @@ func (m *monitor) waitForGreeting(ctx context.Context, limit time.Duration, star
 		close(extended)
 	})
 	stop := context.AfterFunc(ctx, func() { m.conn.Close() })
+
 	for {
 		next, err := m.receive()
 		if err == nil && next.QMP == nil {
 			continue // the reply to a client that left early
 		}
+
 		if !tooLate.Stop() {
 			<-extended // so that it does not change the next deadline
 		}
@@ -131,6 +133,7 @@ func (m *monitor) execute(command []byte) (json.RawMessage, error) {
 	if err := m.canceled(); err != nil {
 		return nil, err
 	}
+
 	m.sent.WriteString(`{"id":`)
 	m.sent.Write(m.id)
 	m.sent.WriteByte(',')
@@ -139,6 +142,7 @@ func (m *monitor) execute(command []byte) (json.RawMessage, error) {
 	if _, err := m.sent.WriteTo(m.conn); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrLost, err)
 	}
+
 	for {
 		reply, err := m.receive()
 		switch {

@@ -200,6 +200,7 @@ func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) error {
 	if s.listErr = err; err != nil {
 		return err
 	}
+
 	for id := range s.vms {
 		if !slices.Contains(vmids, id) {
 			s.remove(id)
@@ -212,6 +213,7 @@ func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) error {
 		}
 		s.add(ctx, all, id, delay)
 	}
+
 	s.listed = true
 	return nil
 }
@@ -224,6 +226,7 @@ func (s *Sampler) add(ctx context.Context, all *sync.WaitGroup, vmid int, delay 
 	ctx, stop := context.WithCancel(ctx)
 	vm := &vm{stop: stop, woken: make(chan struct{}, 1)}
 	s.vms[vmid] = vm
+
 	path := filepath.Join(s.Dir, fmt.Sprintf("%d.qmp", vmid))
 	all.Go(func() {
 		due := time.NewTimer(delay)
@@ -262,6 +265,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	waiting := begun.Before(vm.notBefore) && !urgent
 	endedBefore := len(vm.ended)
 	s.mu.Unlock()
+
 	result, err, counted := Sample{}, error(ErrBackingOff), false
 	if !waiting {
 		late := time.AfterFunc(maxRequest, func() {
@@ -276,11 +280,13 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 		result, err = s.Querier.Query(ctx, path, urgent)
 		counted = !late.Stop()
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if ctx.Err() != nil {
 		return 0 // the answer is from a QEMU that has ended
 	}
+
 	now := time.Now()
 	if err == nil || !counted {
 		s.count(vm, path, err, now.Sub(begun), urgent)
@@ -288,6 +294,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	if errors.Is(err, ErrTimeout) {
 		s.Log.Warn("QEMU has not sent an overdue reply; the next client of this monitor may receive it", "socket", path)
 	}
+
 	switch {
 	case err == nil:
 		s.tracker.Sampled(vmid, result)
@@ -298,6 +305,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	default:
 		s.tracker.Silent(vmid)
 	}
+
 	if len(vm.ended) == endedBefore { // else a task has ended during this sample, and has woken the VM again
 		s.countTasks(vm)
 	}
@@ -326,6 +334,7 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 		s.stats.Fail(err)
 		return
 	}
+
 	s.stats.Record(err)
 	if !errors.Is(err, ErrBusy) {
 		vm.busy = time.Time{}
@@ -353,6 +362,7 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 		if urgent {
 			return
 		}
+
 		// One timeout is normal: when a migration ends, QEMU can hang for a moment.
 		if vm.timeouts++; vm.timeouts < 2 {
 			return

@@ -37,6 +37,7 @@ func (s *Sampler) readTasks(watched bool) error {
 	}
 	s.tasksErr = err
 	s.setAnnounced(watched && err == nil)
+
 	for _, t := range ended {
 		s.taskEnded(t)
 	}
@@ -45,6 +46,7 @@ func (s *Sampler) readTasks(watched bool) error {
 			vm.wake()
 		}
 	}
+
 	if err == nil {
 		s.tasks = running
 	}

@@ -74,16 +74,19 @@ func (t *Tracker) Sampled(vmid int, s Sample) {
 	if m := &s.Migration; m.Downtime != nil && m.TotalTime != nil && *m.Downtime > max(*m.TotalTime, 1) {
 		m.Downtime = nil // after postcopy, QEMU sometimes reports the uptime of the machine
 	}
+
 	p := t.processes[vmid]
 	if p == nil || !s.Started.Equal(p.last.Started) {
 		t.Gone(vmid)
 		p = &process{vmid: vmid, new: s.Started.After(t.began), first: true, last: Sample{At: s.Started}}
 		t.processes[vmid] = p
 	}
+
 	t.updateTarget(p, s)
 	if !p.target.begun || p.target.result == Completed { // after a failure, QEMU still reports about the same migration
 		t.updateSource(p, s)
 	}
+
 	switch {
 	case s.VMState == stateRunning:
 		p.paused = false

@@ -32,6 +32,7 @@ func (t *Tracker) updateSource(p *process, s Sample) {
 	case p.source.stopped.IsZero():
 		p.source.stopped = s.At
 	}
+
 	phase := s.Migration.sourcePhase()
 	if m := p.source.current; m != nil {
 		if phase == phaseEnded && s.Migration.total() == 0 && s.VMState == stateFinishMigrate {
@@ -41,6 +42,7 @@ func (t *Tracker) updateSource(p *process, s Sample) {
 			t.sourceLost(p)
 		}
 	}
+
 	switch phase {
 	case phaseRunning:
 		t.sourceRunning(p, s)
@@ -63,6 +65,7 @@ func (t *Tracker) sourceRunning(p *process, s Sample) {
 		m = p.newOutgoing(s)
 		p.source.current = m
 	}
+
 	m.passes.update(s.Migration)
 	m.postcopy = m.postcopy || s.Migration.postcopy()
 	if s.Migration.TotalTime != nil {
@@ -71,6 +74,7 @@ func (t *Tracker) sourceRunning(p *process, s Sample) {
 			m.start = start
 		}
 	}
+
 	if ram := s.Migration.RAM; ram != nil {
 		if m.last.RAM == nil || ram.Transferred == unknown || ram.Transferred != m.last.RAM.Transferred {
 			m.sentAt = s.At
@@ -91,6 +95,7 @@ func (t *Tracker) sourceEnded(p *process, s Sample) {
 		}
 		m = p.newOutgoing(s)
 	}
+
 	p.source.current = nil
 	if m.guestRan && s.VMState != stateRunning {
 		p.pause(s.At)
@@ -183,5 +188,6 @@ func (t *Tracker) count(m *outgoing, result string) {
 		numbers = append(numbers, "bytes", m.last.RAM.Transferred)
 		t.counts.TransferredBytes += float64(m.last.RAM.Transferred)
 	}
+
 	t.ended(m.vmid, Outcome{Outgoing, result}, numbers...)
 }

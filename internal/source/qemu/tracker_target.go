@@ -36,6 +36,7 @@ func (t *Tracker) updateTarget(p *process, s Sample) {
 	if p.new && status == statusCompleted && s.Migration.sourcePhase() == phaseIdle {
 		m.begun = true // the transfer ended before the first sample, or between its two replies
 	}
+
 	switch {
 	case m.result == Completed && !m.resumed: // it counted while the guest was paused
 		if s.VMState == stateRunning {
@@ -75,6 +76,7 @@ func (t *Tracker) guestRuns(p *process, s Sample) {
 		return
 	}
 	m.resumed = true
+
 	at, before := s.At, m.inmigrate
 	if !m.paused.IsZero() {
 		before = m.paused
@@ -84,10 +86,12 @@ func (t *Tracker) guestRuns(p *process, s Sample) {
 		at = middle(before, s.At)
 	}
 	t.resumed[p.vmid] = at
+
 	// Only the time between samples with a paused guest is certain. After maxPaused, it was not the migration that resumed it.
 	if seen := m.paused.Sub(p.pausedSince); p.paused && seen < maxPaused {
 		t.pauses = append(t.pauses, recentPause{vmid: p.vmid, length: seen})
 	}
+
 	var pause time.Duration
 	switch {
 	case !m.pausedFrom.IsZero():

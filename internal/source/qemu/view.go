@@ -95,6 +95,7 @@ func (t *Tracker) View(at time.Time) View {
 	}
 	v.Results = maps.Clone(v.Results)
 	v.Durations, v.Downtimes, v.Pauses = slices.Clip(v.Durations), slices.Clip(v.Downtimes), slices.Clip(v.Pauses)
+
 	for _, id := range slices.Sorted(maps.Keys(t.processes)) {
 		p := t.processes[id]
 		maxAge := maxSampleAge
@@ -105,6 +106,7 @@ func (t *Tracker) View(at time.Time) View {
 			v.Silent[id] = 0
 			continue
 		}
+
 		if isHalted(p.last.VMState) {
 			v.Halted[id] = p.last.VMState
 		}
@@ -131,12 +133,14 @@ func (m *outgoing) view(at time.Time) Running {
 	if !slices.Contains(Statuses(), status) {
 		status = StatusOther
 	}
+
 	r := Running{
 		VMID: m.vmid, Status: status, Converging: m.passes.converging(m.last),
 		ExpectedDowntime: scaled(m.last.ExpectedDowntime, 1e-3),
 		Elapsed:          scaled(m.last.TotalTime, 1e-3),
 		CPUThrottle:      scaled(m.last.CPUThrottlePercentage, 1e-2),
 	}
+
 	if ram := m.last.RAM; ram != nil {
 		r.RAMTotal, r.RAMTransferred = scaled(&ram.Total, 1), scaled(&ram.Transferred, 1)
 		r.RAMRemaining = scaled(&ram.Remaining, 1)

@@ -42,12 +42,14 @@ func (w *dirWatcher) run(ctx context.Context) {
 		return
 	}
 	defer inotify.Close()
+
 	for ctx.Err() == nil {
 		err := inotify.Add(w.dir) // each time, because the directory can be new
 		watched := err == nil
 		if !watched && !errors.Is(err, fs.ErrNotExist) {
 			w.warn(err)
 		}
+
 		interval := w.interval
 		if err := w.list(watched); err == nil && watched {
 			interval *= watchedFactor
