@@ -73,6 +73,7 @@ func (c *chooser) update(udp, icmp outcome) {
 	if icmp == answered {
 		c.icmpWorks = true
 	}
+
 	switch {
 	case udp == answered && c.protocol != byUDP:
 		c.choose(byUDP)

@@ -84,6 +84,7 @@ func (p *Prober) Run(ctx context.Context) error {
 		stop()
 		p.announce(targets, nil)
 	}()
+
 	nodelist := source.NewChangeLog(p.Log, "link probe cannot read the whole nodelist; the peers that it knows are still measured", "link probe can read the nodelist again")
 	for ctx.Err() == nil {
 		reading, cancel := context.WithTimeout(ctx, readTimeout) // Peers can hang, because it reads files of pmxcfs
@@ -92,6 +93,7 @@ func (p *Prober) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			break
 		}
+
 		p.active.Store(err == nil)
 		pause := p.Reread
 		if err != nil {
@@ -105,6 +107,7 @@ func (p *Prober) Run(ctx context.Context) error {
 				stop = p.start(ctx, targets, key)
 			}
 		}
+
 		if err == nil && len(t.Unresolved) > 0 {
 			err = errors.New("these ring addresses cannot be resolved and are not measured: " + strings.Join(t.Unresolved, "; "))
 		}
@@ -169,6 +172,7 @@ func newProblems(log *slog.Logger, stats *source.Stats) *problems {
 func (p *problems) set(what, who string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	_, failed := p.now[problem{what, who}]
 	others, logged := false, false
 	for other, text := range p.now {
@@ -177,6 +181,7 @@ func (p *problems) set(what, who string, err error) {
 			logged = logged || err != nil && text == err.Error()
 		}
 	}
+
 	if err != nil {
 		p.now[problem{what, who}] = err.Error()
 		if !logged {
@@ -185,6 +190,7 @@ func (p *problems) set(what, who string, err error) {
 		}
 		return
 	}
+
 	delete(p.now, problem{what, who})
 	if failed && !others {
 		p.log.Info("link probe works again", "what", what)

@@ -72,6 +72,7 @@ func (l *peerLink) measure(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	l.chooser.update(udp.outcome, icmp.outcome)
 	switch plan.counts {
 	case byUDP:
@@ -104,6 +105,7 @@ func (l *peerLink) report(plan plan, before protocol, udp, icmp result) {
 	case plan.icmp:
 		l.problems.set(l.icmp.what, l.String(), icmp.err)
 	}
+
 	if now != before {
 		l.log.Debug("link probe changes its protocol", "peer", l.name, "link", l.link, "from", before, "to", now)
 	}

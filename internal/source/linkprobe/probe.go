@@ -55,6 +55,7 @@ func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
 		sent = time.Now()
 		_, err = p.Write(b)
 	}
+
 	switch {
 	case err == nil:
 		return p.wait(ctx, sent, timeout)

@@ -72,6 +72,7 @@ func (p *ReachProber) Measure(ctx context.Context, paths []Path) {
 		p.running = map[Path]*reachPath{}
 		p.losses = map[string]Losses{}
 	}
+
 	var ended []*reachPath
 	for path, r := range p.running {
 		if !slices.Contains(paths, path) {
@@ -80,6 +81,7 @@ func (p *ReachProber) Measure(ctx context.Context, paths []Path) {
 			delete(p.running, path)
 		}
 	}
+
 	for _, path := range paths {
 		if p.running[path] != nil {
 			continue
@@ -122,11 +124,13 @@ func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 	codec := &paddedCodec{icmpCodec: newICMPCodec(r.Local.Is4())}
 	icmp := connection{open: func() (transport, error) { return openPadded(t, codec, p.RawICMP) }}
 	defer icmp.close()
+
 	for pause := rand.N(p.Interval); wait.Sleep(ctx, pause) == nil; {
 		reach, known := p.round(ctx, r.Path, &icmp, codec)
 		if ctx.Err() != nil {
 			return
 		}
+
 		p.mu.Lock()
 		if reach != Unreachable && reach != onlyReset {
 			r.answered = time.Now()
@@ -149,10 +153,12 @@ func (p *ReachProber) round(ctx context.Context, path Path, icmp *connection, co
 	if large.outcome == answered {
 		return FullSize, true
 	}
+
 	codec.full = false
 	if icmp.probe(ctx, p.Interval).outcome == answered {
 		return OnlySmall, large.outcome == missed
 	}
+
 	dialer := net.Dialer{Timeout: p.Interval, LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(path.Local, 0))}
 	conn, err := dialer.DialContext(ctx, "tcp", path.Daemon.String())
 	if err == nil {
@@ -185,6 +191,7 @@ func (s *reachState) update(now Reach, known bool) (counted Losses) {
 		*s = reachState{}
 		return counted
 	}
+
 	if now != s.last {
 		s.last = now
 		s.rounds = 0
@@ -193,6 +200,7 @@ func (s *reachState) update(now Reach, known bool) (counted Losses) {
 	if now != FullSize {
 		s.missed++
 	}
+
 	switch {
 	case now == FullSize:
 		counted.Sent = 1

@@ -66,6 +66,7 @@ func (r *responder) serve(ctx context.Context) error {
 	defer s.close()
 	defer context.AfterFunc(ctx, s.close)()
 	r.report(nil)
+
 	var buf [packetSize + 1]byte // a packet that is too long fills it
 	for {
 		d, err := s.recv(buf[:])
@@ -77,6 +78,7 @@ func (r *responder) serve(ctx context.Context) error {
 		case err != nil:
 			return newSocketError("receive probes on "+r.local.String(), err)
 		}
+
 		if b := r.reply(d); b != nil {
 			_, _ = s.Conn.(*net.UDPConn).WriteToUDPAddrPort(b, d.from) // after an error, the peer counts the probe as lost
 		}
@@ -89,6 +91,7 @@ func (r *responder) reply(d datagram) []byte {
 	if from == nil {
 		return nil
 	}
+
 	p, ok := open(r.key, d.data)
 	if !ok {
 		if !from.warned {
@@ -98,12 +101,14 @@ func (r *responder) reply(d datagram) []byte {
 		}
 		return nil
 	}
+
 	if p.kind != request || p.sender != from.id || p.receiver != r.self || int(p.link) != r.link {
 		return nil
 	}
 	if !from.senders.allow(p, time.Now()) {
 		return nil
 	}
+
 	p.kind, p.sender, p.receiver, p.hold = reply, p.receiver, p.sender, 0
 	if !d.at.IsZero() {
 		p.hold = max(0, time.Since(d.at))

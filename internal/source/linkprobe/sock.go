@@ -68,6 +68,7 @@ func (s *sock) recv(buf []byte) (d datagram, err error) {
 	if err != nil {
 		return datagram{}, err
 	}
+
 	d.data, d.at = buf[:n], receiveTime(control[:size])
 	if ok && raw.LocalAddr().(*net.IPAddr).IP.To4() != nil {
 		if h, err := ipv4.ParseHeader(d.data); err == nil {

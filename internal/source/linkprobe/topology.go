@@ -47,6 +47,7 @@ func BuildTopology(ctx context.Context, nodes []corosync.ConfNode, local []netip
 				return a.Unmap().WithZone("") == addr.WithZone("")
 			})
 		}
+
 		switch {
 		case !isSelf:
 			t.Peers = append(t.Peers, p)
@@ -56,6 +57,7 @@ func BuildTopology(ctx context.Context, nodes []corosync.ConfNode, local []netip
 			self, t.Self, t.SelfLinks = n.Name, n.ID, p.Links
 		}
 	}
+
 	if self == "" && len(nodes) > 0 {
 		return Topology{}, errors.New("this machine has none of the ring addresses in the nodelist: compare `ip address` with corosync.conf")
 	}

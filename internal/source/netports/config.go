@@ -39,6 +39,7 @@ func readConfig(name string) (config, error) {
 		if err != nil {
 			return c, fmt.Errorf("read the configuration of the ports: %w", err)
 		}
+
 		for _, pattern := range c.parse(string(text)) {
 			if !filepath.IsAbs(pattern) {
 				pattern = filepath.Join(filepath.Dir(files[i]), pattern)
@@ -67,6 +68,7 @@ func (c config) parse(text string) (includes []string) {
 		if len(words) < 2 {
 			continue
 		}
+
 		switch key, values := strings.ReplaceAll(words[0], "_", "-"), words[1:]; key {
 		case "source":
 			includes = append(includes, values[0])

@@ -62,6 +62,7 @@ func (w *walk) follow(device, bond string, depth int) path {
 	if a.Flags == nil || depth > maxDepth {
 		return path{unknown: Unreadable}
 	}
+
 	var p path
 	lower := w.lower(device)
 	isBridge := w.has(device, "bridge")
@@ -82,6 +83,7 @@ func (w *walk) follow(device, bond string, depth int) path {
 	default: // the end of a veth pair, in a container
 		return w.addPort(device, bond, a)
 	}
+
 	if *a.Flags&flagUp == 0 {
 		return path{ports: p.ports, faults: []string{device + " is switched off"}}
 	}
@@ -100,6 +102,7 @@ func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 		}
 	}
 	p.join(w.addMissing(bridge))
+
 	switch {
 	case p.works || p.faults != nil || p.unknown != "":
 	case hasVirtual:
@@ -119,6 +122,7 @@ func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 		}
 		p.join(port)
 	}
+
 	if strings.HasPrefix(w.text(bond, "bonding/mode"), "broadcast") {
 		w.markDirect(lower)
 	}
@@ -126,6 +130,7 @@ func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 	if lower == nil && p.faults == nil {
 		p.faults = []string{bond + " has no port"}
 	}
+
 	if !slices.ContainsFunc(w.Bonds, func(known Bond) bool { return known.Name == bond }) {
 		w.Bonds = append(w.Bonds, b)
 	}
@@ -159,6 +164,7 @@ func (w *walk) readPort(name, bond string, isOn bool) Port {
 		TransmitErrors: w.number(name, "statistics/tx_errors"),
 		CRCErrors:      w.number(name, "statistics/rx_crc_errors"),
 	}
+
 	switch {
 	case !isOn: // the kernel refuses to read the carrier then
 		p.Fault = name + " is switched off"
@@ -169,6 +175,7 @@ func (w *walk) readPort(name, bond string, isOn bool) Port {
 	case bond != "":
 		p.Fault = w.bondFault(name, bond)
 	}
+
 	if speed := w.attributes(name, "speed").Speed; speed != nil && *speed > 0 { // -1 is unknown
 		p.Speed = speed
 	}

@@ -38,11 +38,13 @@ func kernelAddresses() (all []Address, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
 	}
 	defer unix.Close(fd)
+
 	for _, m := range messages {
 		if m.Header.Type != syscall.RTM_NEWADDR || len(m.Data) < syscall.SizeofIfAddrmsg {
 			continue
@@ -54,6 +56,7 @@ func kernelAddresses() (all []Address, err error) {
 		if !addr.IsValid() || addr.IsLinkLocalUnicast() && addr.Is6() {
 			continue
 		}
+
 		var request unix.Ifreq
 		request.SetUint32(binary.NativeEndian.Uint32(m.Data[4:]))   // ifa_index
 		if unix.IoctlIfreq(fd, unix.SIOCGIFNAME, &request) == nil { // else the interface has just been removed

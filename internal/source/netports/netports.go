@@ -155,6 +155,7 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 		w.addNetworkWithoutAddress(u)
 		return
 	}
+
 	var all path
 	for _, device := range devices {
 		all.join(w.follow(device, "", 0))
@@ -162,6 +163,7 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 	if len(devices) > 1 {
 		w.markDirect(devices)
 	}
+
 	n := Network{Name: u.Name, Device: devices[0], Ports: all.ports, Missing: all.missing}
 	switch {
 	case all.works:
