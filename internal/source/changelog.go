@@ -29,11 +29,13 @@ func (c *ChangeLog) Report(err error) {
 	if reason == "stuck" { // it began with a timeout
 		reason = "timeout"
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if reason == c.reason || reason != "" && c.reason != "" && time.Since(c.at) < time.Minute {
 		return
 	}
+
 	c.reason, c.at = reason, time.Now()
 	if err == nil {
 		c.log.Info(c.works)

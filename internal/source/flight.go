@@ -47,6 +47,7 @@ func (f *Flight[T]) Do(ctx context.Context, fn func() (T, error)) (T, error) {
 	if err != nil {
 		return zero, err
 	}
+
 	stuck := time.NewTimer(f.limit - f.stats.now().Sub(c.started))
 	defer stuck.Stop()
 	reason := context.DeadlineExceeded
@@ -57,6 +58,7 @@ func (f *Flight[T]) Do(ctx context.Context, fn func() (T, error)) (T, error) {
 		reason = ctx.Err()
 	case <-stuck.C:
 	}
+
 	select {
 	case <-c.done: // it returned at the same moment
 		return c.val, c.err
@@ -69,6 +71,7 @@ func (f *Flight[T]) Do(ctx context.Context, fn func() (T, error)) (T, error) {
 func (f *Flight[T]) join(fn func() (T, error)) (*call[T], error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	now := f.stats.now()
 	if c := f.cur; c != nil {
 		if age := now.Sub(c.started); age >= f.limit {
@@ -78,6 +81,7 @@ func (f *Flight[T]) join(fn func() (T, error)) (*call[T], error) {
 		}
 		return c, nil
 	}
+
 	c := &call[T]{done: make(chan struct{}), started: now}
 	f.cur = c
 	f.stats.begin(now, f.limit)
