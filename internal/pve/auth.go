@@ -66,12 +66,14 @@ func (a *auth) credential(ctx context.Context) (credential, error) {
 	if a.TokenID != "" {
 		return credential{token: a.TokenID + "=" + a.TokenSecret.Reveal()}, nil
 	}
+
 	a.mu.Lock()
 	have, valid := a.have, a.have.ticket != "" && a.now().Sub(a.since) < ticketAge
 	a.mu.Unlock()
 	if valid {
 		return have, nil
 	}
+
 	login := a.logins.DoChan("", func() (any, error) {
 		ctx, cancel := context.WithTimeout(a.base, a.timeout) // other requests wait for the login too
 		defer cancel()
@@ -117,6 +119,7 @@ func (a *auth) logInWith(ctx context.Context, password Secret) (credential, erro
 	if err != nil {
 		return credential{}, err
 	}
+
 	var reply struct {
 		Data struct {
 			Ticket  string `json:"ticket"`

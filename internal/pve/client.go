@@ -115,10 +115,12 @@ func (c *Client) Do(ctx context.Context, method, path string, params Params, out
 				return err
 			}
 		}
+
 		var reply json.RawMessage
 		if err := c.library.Req(ctx, method, path, body, &reply); err != nil || out == nil {
 			return err
 		}
+
 		if raw, ok := out.(*json.RawMessage); ok {
 			*raw = reply
 			return nil

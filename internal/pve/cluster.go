@@ -166,6 +166,7 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 	if err != nil {
 		return guests, err
 	}
+
 	jobs, err := BackupJobs().List(ctx, c)
 	disabled := func(j BackupJob) bool { return j.Enabled.Known && !j.Enabled.V }
 	if IsKind(err, NotImplemented) {
@@ -174,6 +175,7 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 	if err != nil || !slices.ContainsFunc(jobs, disabled) {
 		return guests, err
 	}
+
 	jobs = slices.DeleteFunc(jobs, disabled)
 	rows, err := c.Resources(ctx)
 	for _, r := range rows {

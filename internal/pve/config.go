@@ -81,11 +81,13 @@ func parseEndpoint(s string, insecure bool) (*url.URL, error) {
 		}
 		s = "https://" + s
 	}
+
 	u, err := url.Parse(s)
 	if err != nil {
 		// The error of net/url contains the text, which may have a password.
 		return nil, errors.New("endpoint: not a URL: write https://HOST:PORT")
 	}
+
 	path := strings.TrimSuffix(u.Path, "/")
 	switch {
 	case u.User != nil:
@@ -95,6 +97,7 @@ func parseEndpoint(s string, insecure bool) (*url.URL, error) {
 	case u.Scheme != "https" && (u.Scheme != "http" || !insecure):
 		return nil, fmt.Errorf("endpoint %q: the scheme must be https", s)
 	}
+
 	return &url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), DefaultPort))}, nil
 }
 

@@ -19,6 +19,7 @@ func decodeRows[T any](body []byte, complete func(*T) bool) (all []T, err error)
 	if err := readDelim(d, '{'); err != nil {
 		return nil, err
 	}
+
 	var wrong error
 	for d.More() {
 		key, err := d.Token()
@@ -31,6 +32,7 @@ func decodeRows[T any](body []byte, complete func(*T) bool) (all []T, err error)
 			return nil, err
 		}
 	}
+
 	if err := readDelim(d, '}'); err != nil {
 		return nil, err
 	}
@@ -48,18 +50,21 @@ func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all 
 	if err := readDelim(d, '['); err != nil {
 		return nil, nil, err
 	}
+
 	all = make([]T, 0, min(bytes.Count(body, []byte("},{"))+1, maxRows/2))
 	var row T // outside of the loop, because it is on the heap
 	for i := 0; d.More(); i++ {
 		if i == maxRows { // a short row such as null takes a hundred times its size in memory
 			return nil, nil, &Error{Kind: TooLarge, Text: fmt.Sprintf("the reply has more than %d rows", maxRows)}
 		}
+
 		row = *new(T)
 		start := d.InputOffset()
 		err := d.Decode(&row)
 		if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, nil, err
 		}
+
 		text := bytes.TrimLeft(body[start:d.InputOffset()], ", \t\r\n")
 		if err != nil && bytes.HasPrefix(text, []byte("{")) {
 			row, err = decodeRow[T](text)

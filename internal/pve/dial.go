@@ -30,12 +30,14 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
+
 	return &http.Transport{
 		DialContext: dial,
 		DialTLSContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 			defer cancel()
 			defer context.AfterFunc(base, cancel)()
+
 			host, _, err := net.SplitHostPort(addr)
 			if err != nil {
 				return nil, err
@@ -44,6 +46,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 			if err != nil {
 				return nil, &handshakeError{err}
 			}
+
 			// VerifyConnection decides, in each handshake.
 			plain, err := dial(ctx, network, addr)
 			if err != nil {
@@ -73,6 +76,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 	if c.Verify != nil || c.Insecure {
 		return c.Verify, nil
 	}
+
 	var trusted Trusted
 	if c.ReadTrusted != nil {
 		var err error
@@ -80,6 +84,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 			return nil, fmt.Errorf("read CAs: %w", err)
 		}
 	}
+
 	var cas *x509.CertPool // nil: the CAs of the system
 	if len(trusted.CAs) > 0 {
 		cas = x509.NewCertPool()
@@ -87,6 +92,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 			return nil, errors.New("the file of the CA has no PEM certificate")
 		}
 	}
+
 	return func(s tls.ConnectionState) error {
 		leaf := s.PeerCertificates[0]
 		if hasCertificate(trusted.Servers, leaf) {

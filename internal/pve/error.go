@@ -192,6 +192,7 @@ func requestError(method, path string, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	var (
 		e        *Error
 		syntax   *json.SyntaxError
@@ -200,6 +201,7 @@ func requestError(method, path string, err error) error {
 	if errors.As(err, &e) && e.Path != "" {
 		return e // without what net/http adds
 	}
+
 	path, _, _ = strings.Cut(path, "?")
 	made := &Error{Kind: Type, Text: err.Error(), Method: method, Path: path, Node: nodeOf(path), err: err}
 	switch {

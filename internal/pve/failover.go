@@ -95,6 +95,7 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 	if err != nil {
 		return c, err
 	}
+
 	c.CPUTypes = parseCPUTypes("")
 	c.Scheduler = ParseProperties(options[0].Rest["crs"])["ha"]
 	if c.Storages, err = Storages().ByName(ctx, api); err != nil {
@@ -103,6 +104,7 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 	if c.Resources, err = HAResources().ByName(ctx, api); err != nil {
 		return c, err
 	}
+
 	if c.Rules, err = HARules().List(ctx, api); err != nil && !IsKind(err, NotImplemented) {
 		return c, err
 	}
@@ -111,6 +113,7 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 		return c, err
 	}
 	c.Rules = append(c.Rules, RulesOfGroups(groups, c.Resources)...)
+
 	c.Guests = readGuestNeeds(ctx, api, slices.DeleteFunc(slices.Clone(guests), func(g Guest) bool {
 		_, underHA := c.Resources[g.SID()]
 		return !underHA

@@ -39,8 +39,10 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) 
 		Accepted:  ParseAccepted(files[AcceptedFile]),
 	}
 	c.Drills, _ = ParseDrills(files[DrillsFile]) // a damaged file must not prevent a forecast; `quorate status` reports it
+
 	c.Rules = parseSections[HARule](files["ha/rules.cfg"], "rule")
 	c.Rules = append(c.Rules, RulesOfGroups(parseSections[HAGroup](files["ha/groups.cfg"], "group"), c.Resources)...)
+
 	c.Storages["local"] = Storage{ID: "local", Type: "dir", Path: "/var/lib/vz"} // exists also without an entry
 	for _, s := range parseSections[Storage](files["storage.cfg"], "storage") {
 		if s.ID == "local" {
@@ -48,9 +50,11 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) 
 		}
 		c.Storages[s.ID] = s
 	}
+
 	c.addMappings("pci/", files["mapping/pci.cfg"])
 	c.addMappings("usb/", files["mapping/usb.cfg"])
 	c.addMappings("dir/", files["mapping/directory.cfg"])
+
 	for id, g := range needs {
 		c.DisksOn[id] = g.diskStorages()
 		if _, underHA := c.Resources[id.String()]; underHA || g.usesExclusiveDevice() || g.Balloon > 0 {
@@ -175,10 +179,12 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 	if err != nil {
 		return FailoverConfig{}, err
 	}
+
 	if texts.started != f.started { // pmxcfs has restarted, and uses the same versions again
 		f.guests = nil
 	}
 	f.started = texts.started
+
 	current := make(map[listedGuest]GuestNeeds, len(listed))
 	needs := make(map[GuestID]GuestNeeds, len(listed))
 	for _, l := range listed {
@@ -197,6 +203,7 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 		needs[GuestID{l.Type, int(l.VMID)}] = g
 	}
 	f.guests = current
+
 	files := map[string]string{}
 	for name, text := range texts.files {
 		files[name] = string(text)

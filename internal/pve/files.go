@@ -52,6 +52,7 @@ func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func
 		if err == nil {
 			return v, nil
 		}
+
 		e, ok := errors.AsType[*Error](err)
 		if !ok {
 			e = fileError(IO, "", err)
@@ -59,6 +60,7 @@ func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func
 		if at, ok := errors.AsType[*fs.PathError](err); ok {
 			e = fileError(IO, at.Path, at.Err)
 		}
+
 		_, missing := fs.Stat(fsys, ".members") // without pmxcfs there is an empty directory
 		switch {
 		case errors.Is(err, fs.ErrPermission):
@@ -66,6 +68,7 @@ func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func
 		case errors.Is(missing, fs.ErrNotExist), errors.Is(err, syscall.ENOTCONN):
 			e = fileError(NotMounted, e.Path, fmt.Errorf("the cluster file system is not mounted: %w", e.err))
 		}
+
 		e.Path = path.Join(root, e.Path)
 		return v, e
 	}
@@ -139,6 +142,7 @@ func ReadGuestFiles(etcPVE fs.FS) (map[GuestID]bool, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	guests := map[GuestID]bool{}
 	for kind, dir := range map[string]string{KindVM: "qemu-server", KindContainer: "lxc"} {
 		names, err := glob.Files(etcPVE, path.Join("nodes", members.Node, dir, "*.conf"))

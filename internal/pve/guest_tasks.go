@@ -147,6 +147,7 @@ func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var ended []GuestTask
 	for _, t := range slices.Backward(rows) { // the API lists the newest first
 		if !t.Runs() {
@@ -157,6 +158,7 @@ func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 	if !all.EndsWithShutdown() {
 		return all, nil
 	}
+
 	// The task of a backup job with several guests has no VMID.
 	query := fmt.Sprintf("tasks?typefilter=%s&source=all&until=%d", TaskBackup, all.Newest().Start.Unix())
 	backups, err := Read[[]Task](ctx, api, NodePath(g.Node, query))
@@ -197,6 +199,7 @@ func ReadTaskLines(ctx context.Context, api API, node, upid string, skip int) ([
 	type line struct {
 		Text Text `json:"t"`
 	}
+
 	var log []string
 	for start := skip; ; start += page {
 		query := fmt.Sprintf("tasks/%s/log?start=%d&limit=%d", url.PathEscape(upid), start, page)
@@ -207,6 +210,7 @@ func ReadTaskLines(ctx context.Context, api API, node, upid string, skip int) ([
 		if start == 0 && len(lines) == 1 && lines[0].Text == "no content" { // an empty log
 			return nil, nil
 		}
+
 		for _, l := range lines {
 			log = append(log, string(l.Text))
 		}

@@ -163,10 +163,12 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 			return HA{}, fmt.Errorf("read the reply of /cluster/ha/status/manager_status: the LRM of %s has no valid timestamp", node)
 		}
 	}
+
 	var entries []haEntry
 	if err := UnmarshalStrict(current, &entries); err != nil {
 		return HA{}, fmt.Errorf("read the reply of /cluster/ha/status/current: %w", err)
 	}
+
 	config := map[string]HAResource{}
 	quorate, arming := status.Quorum.Quorate.V, ""
 	for _, e := range entries {
@@ -180,6 +182,7 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 			config[sid] = HAResource{State: string(e.Requested), MaxRestart: e.MaxRestart, MaxRelocate: e.MaxRelocate}
 		}
 	}
+
 	h := status.Manager.snapshot(config, status.LRMs, at)
 	h.Quorate = quorate
 	if arming != "" {
@@ -199,6 +202,7 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 			h.LRMs = append(h.LRMs, l.lrm(name))
 		}
 	}
+
 	// A service can be missing in the configuration.
 	all := slices.AppendSeq(make([]string, 0, len(config)), maps.Keys(config))
 	for sid := range m.Services {
@@ -207,6 +211,7 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 		}
 	}
 	slices.Sort(all)
+
 	h.Services = slices.Grow(h.Services, len(all))
 	for _, sid := range all {
 		s, known := m.Services[sid]

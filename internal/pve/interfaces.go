@@ -153,6 +153,7 @@ func (n Network) Refused() map[string]string {
 				port, there = n[m[1]]
 				port.Address4, port.Address6 = netip.Prefix{}, netip.Prefix{}
 			}
+
 			carries := port.MTU >= i.MTU || port.MTU == 0 && (port.Kind == "bond" || i.MTU <= 1500)
 			switch {
 			case !there:
@@ -170,6 +171,7 @@ func (n Network) Refused() map[string]string {
 				owner[p] = name
 			}
 		}
+
 		for _, g := range []netip.Addr{i.Gateway4, i.Gateway6} {
 			if other := gateways[g.Is4()]; g.IsValid() && other != "" && other != name {
 				out[name] = fmt.Sprintf("%s already has a default gateway", other)

@@ -122,6 +122,7 @@ func ParseMembers(b []byte) (Members, error) {
 	if file.NodeName == "" {
 		return Members{}, errors.New("no nodename")
 	}
+
 	m := Members{Node: string(file.NodeName)}
 	if c := file.Cluster; c != nil {
 		if c.Name == "" || !c.Quorate.Known {
@@ -129,6 +130,7 @@ func ParseMembers(b []byte) (Members, error) {
 		}
 		m.Name, m.Version, m.Quorate = string(c.Name), c.Version, c.Quorate.V
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(file.Nodes)) {
 		n := file.Nodes[name]
 		if !m.Serves() {

@@ -99,6 +99,7 @@ func ParseGuestFile(text string) Settings {
 		if rest, isRaw := strings.CutPrefix(line, RawMountKey); isRaw { // it can have "=" for ":"
 			key, value, isSetting = RawMountKey, strings.TrimLeft(rest, " \t:="), true
 		}
+
 		switch {
 		case strings.HasPrefix(line, "["):
 			applies = strings.EqualFold(line, "[PENDING]") || line == "[pve:pending]"
@@ -149,8 +150,10 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 	if kind != KindVM {
 		return g
 	}
+
 	g.CPUs = number(config["sockets"], 1) * number(config["cores"], 1)
 	g.FirstCPU, _ = bounds(config["affinity"])
+
 	cpu := ParseProperties(config["cpu"])
 	cpuType := cmp.Or(cpu.First("cputype"), defaultCPUType)
 	isBasic := cpu["flags"] == "" && slices.Contains([]string{"max", "kvm64", "kvm32", "qemu64", "qemu32"}, cpuType)
@@ -162,9 +165,11 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 		g.CPUType = cpuType
 		g.CPUFlags = ParseList(cpu["flags"])
 	}
+
 	if machine := ParseProperties(config["machine"]).First("type"); machineVersion(machine) != nil {
 		g.Machine = machine
 	}
+
 	// A PCI device pins all memory, and without shares the node does not change the balloon.
 	hasPCI := slices.ContainsFunc(g.Needs, func(n Need) bool { return strings.HasPrefix(n.Key, "hostpci") })
 	if !hasPCI && config["hugepages"] == "" && config["shares"] != "0" {

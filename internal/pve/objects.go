@@ -80,6 +80,7 @@ func (k Objects[T]) Update(ctx context.Context, api API, name string, edit func(
 	if err != nil {
 		return "", err
 	}
+
 	path := k.Path
 	if k.One {
 		name = ""
@@ -90,6 +91,7 @@ func (k Objects[T]) Update(ctx context.Context, api API, name string, edit func(
 	if !ok {
 		return "", fmt.Errorf("%s %s does not exist any more", k.Noun, name)
 	}
+
 	want, _ := Edit(have, edit)
 	p := k.params(have, want)
 	if p == nil {
@@ -104,6 +106,7 @@ func (k Objects[T]) params(have, want T) Params {
 	if len(changes) == 0 {
 		return nil
 	}
+
 	p, now := Params{}, settings(want)
 	var gone []string
 	for _, c := range changes {
@@ -113,6 +116,7 @@ func (k Objects[T]) params(have, want T) Params {
 		}
 		p[c.Field] = c.To
 	}
+
 	for _, name := range slices.Concat(k.Whole, k.Always) {
 		if now[name] != "" {
 			p[name] = now[name]

@@ -86,6 +86,7 @@ func (c FailoverConfig) questions(nodes []string, counts func(vmid int) bool) Qu
 			}
 		}
 	}
+
 	q.Needs = slices.SortedFunc(maps.Keys(needs), func(a, b Need) int { return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
 	q.Local = slices.Compact(slices.Sorted(slices.Values(q.Local)))
 	q.Replicated = slices.Compact(slices.Sorted(slices.Values(q.Replicated)))
@@ -147,6 +148,7 @@ func (n *NodeOffer) readBridges(ctx context.Context, api API, node string, q Que
 	if !slices.ContainsFunc(q.Needs, func(n Need) bool { return n.Kind == NeedBridge }) {
 		return nil
 	}
+
 	rows, err := Read[[]struct {
 		Name   string `json:"iface"`
 		Active Bool   `json:"active"` // not for a bridge that waits in interfaces.new
@@ -154,6 +156,7 @@ func (n *NodeOffer) readBridges(ctx context.Context, api API, node string, q Que
 	if err != nil {
 		return err
 	}
+
 	active := map[string]bool{}
 	for _, r := range rows {
 		active[r.Name] = r.Active.V
@@ -194,10 +197,12 @@ func (o Offers) readFiles(ctx context.Context, api API, q Questions) error {
 	if len(files) == 0 {
 		return nil
 	}
+
 	rows, err := readAllRows(ctx, api, "/cluster/resources?type=storage", (*Resource).check)
 	if err != nil {
 		return err
 	}
+
 	listings := listingsOf(files, rows, q)
 	found, err := parallel.MapLimit(listings, parallelNodes, func(l listing) (map[string]bool, error) { return l.read(ctx, api) })
 	for i, l := range listings {

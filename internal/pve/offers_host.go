@@ -44,10 +44,12 @@ func (c FailoverConfig) USBMappings(node string, needs []Need, read func() (map[
 	if len(needs) == 0 {
 		return has
 	}
+
 	files, err := read()
 	if err != nil {
 		return has
 	}
+
 	plugged := map[MappedDevice]bool{}
 	for name := range files {
 		dir := path.Dir(name)
@@ -55,6 +57,7 @@ func (c FailoverConfig) USBMappings(node string, needs []Need, read func() (map[
 		plugged[MappedDevice{ID: id}] = true
 		plugged[MappedDevice{ID: id, Path: path.Base(dir)}] = true
 	}
+
 	for _, n := range needs {
 		for _, device := range c.Mappings[n.Name][node] {
 			has[n.Name] = plugged[device]

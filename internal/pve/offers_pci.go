@@ -78,6 +78,7 @@ func (n *NodeOffer) readPCI(ctx context.Context, api API, node string, q Questio
 	if err != nil {
 		return err
 	}
+
 	n.PCI = PCIDevices{}
 	for _, r := range rows {
 		n.PCI[r.Address] = MappedDevice{

@@ -43,6 +43,7 @@ func settingText(b json.RawMessage) (string, error) {
 		err := json.Unmarshal(b, &inner)
 		return Properties(inner).String(), err
 	}
+
 	var items []json.RawMessage
 	if err := json.Unmarshal(b, &items); err != nil {
 		return "", err

@@ -54,10 +54,12 @@ func decodeValue(text []byte, v reflect.Value, allow string) error {
 	case text[0] == '-' && !strings.Contains(allow, "negative"):
 		return fmt.Errorf("%.40s is negative", text)
 	}
+
 	err := json.Unmarshal(text, into)
 	if decodesItself || (err == nil && !mayHideWrongValue(text)) {
 		return err
 	}
+
 	switch v.Kind() {
 	case reflect.Struct:
 		return decodeFields(text, v)

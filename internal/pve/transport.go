@@ -67,6 +67,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), t.timeout)
 	defer cancel()
 	defer context.AfterFunc(t.base, cancel)()
+
 	r := request{Request: req.WithContext(ctx), repeatable: IsRead(req.Method)}
 	if req.Body != nil {
 		defer req.Body.Close()
@@ -75,6 +76,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 			return nil, fmt.Errorf("read request body: %w", err)
 		}
 	}
+
 	for again := false; ; again = true {
 		var err error
 		if r.credential, err = t.auth.credential(ctx); err != nil {
@@ -84,11 +86,13 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 			}
 			return nil, e
 		}
+
 		res, e := t.send(r)
 		t.log.Debug("request to Proxmox VE", "method", r.Method, "path", r.URL.Path, "ok", e == nil)
 		if e == nil {
 			return res, nil
 		}
+
 		if e.Kind == Unauthorized {
 			// Only reads are sent again. The next write gets a new ticket.
 			t.auth.forget(r.credential)

@@ -30,6 +30,7 @@ func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := map[string]nodelist.Node{}
 	for _, r := range rows {
 		id, idErr := strconv.ParseUint(string(cmp.Or(r["nodeid"], "0")), 10, 32)
@@ -37,6 +38,7 @@ func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 		if err := cmp.Or(idErr, votesErr); err != nil {
 			return nil, requestError("GET", path, fmt.Errorf("ID or votes of %s: %w", r["name"], err))
 		}
+
 		n := nodelist.Node{Name: string(r["name"]), ID: uint32(id), Votes: uint32(votes), Rings: map[int]string{}}
 		for i := range 8 {
 			if addr := r[fmt.Sprintf("ring%d_addr", i)]; addr != "" {
@@ -104,6 +106,7 @@ func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 	if err != nil {
 		return Votes{}, err
 	}
+
 	device, err := ReadQDevice(ctx, api)
 	v := Votes{Estimated: true, QDevice: len(device) > 0}
 	if v.QDevice {
@@ -117,6 +120,7 @@ func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 			v.Device = votes
 		}
 	}
+
 	var nodes []votequorum.Node
 	for name, n := range ring {
 		_, online := m.Has(name)

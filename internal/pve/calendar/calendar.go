@@ -65,6 +65,7 @@ func parse(text string) (e Event, err error) {
 	if long, ok := keywords[text]; ok {
 		text = long
 	}
+
 	end := strings.IndexAny(text, " \t*0123456789") // the space after the weekdays is optional
 	if end < 0 {
 		end = len(text)
@@ -74,6 +75,7 @@ func parse(text string) (e Event, err error) {
 			return e, err
 		}
 	}
+
 	parts := strings.Fields(text[end:])
 	if len(parts) > 0 && strings.Contains(parts[0], "-") {
 		if err := e.parseDate(parts[0]); err != nil {
@@ -81,6 +83,7 @@ func parse(text string) (e Event, err error) {
 		}
 		parts = parts[1:]
 	}
+
 	switch len(parts) {
 	case 0:
 		err = e.parseTime("0:0")
@@ -177,6 +180,7 @@ func parseSpan(text string, most int) (s span, err error) {
 	if s.first, err = parseNumber(from, most); err != nil {
 		return s, err
 	}
+
 	s.last = s.first
 	s.step = 1
 	if hasStep {
@@ -190,6 +194,7 @@ func parseSpan(text string, most int) (s span, err error) {
 			return s, err
 		}
 	}
+
 	if s.last < s.first {
 		return s, fmt.Errorf("the range %.20q ends before it starts", numbers)
 	}
@@ -225,12 +230,14 @@ func (e Event) search(t time.Time, direction int, fits func(time.Time) bool) (ti
 	if e.utc {
 		t = t.UTC()
 	}
+
 	hours, minutes, secs := e.hours.list(24, direction), e.minutes.list(60, direction), e.secs.list(60, direction)
 	for i := range searchDays {
 		day := time.Date(t.Year(), t.Month(), t.Day()+i*direction, 0, 0, 0, 0, time.UTC)
 		if !e.years.has(day.Year()) || !e.months.has(int(day.Month())) || !e.days.has(day.Day()) || !e.weekdays.has((int(day.Weekday())+6)%7) {
 			continue
 		}
+
 		for _, hour := range hours {
 			for _, minute := range minutes {
 				start, exists := wallClock(day, hour, minute, t.Location())

@@ -91,11 +91,13 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 		shown = append(shown, t)
 	}
 	f.logs = logs
+
 	all, _ := parallel.MapLimit(shown, logsAtOnce, func(t pve.Task) (Progress, error) {
 		p := f.progress(ctx, t, c.IsKnownOffline(t.Node))
 		if !c.IsKnownOffline(t.Node) {
 			p = withLostTarget(p, c)
 		}
+
 		p.UPID = t.UPID
 		p.Guest = guestOf(t)
 		p.Source = t.Node
@@ -132,6 +134,7 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 	if !offline && !log.progress.Ended() {
 		err = f.readLines(ctx, t, log)
 	}
+
 	age := f.Now().Add(log.ahead).Sub(log.reported)
 	switch {
 	case log.progress.Ended():
@@ -168,9 +171,11 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 	if err != nil {
 		return err
 	}
+
 	if log.progress.Sending() && !log.compared {
 		f.compareClocks(ctx, t.Node, log)
 	}
+
 	// New lines were written since the last read, whatever their times are.
 	if earliest := log.read.Add(log.ahead); log.reports > before && log.reported.Before(earliest) {
 		log.reported = earliest

@@ -154,17 +154,20 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 	p.recent = append(p.recent[max(0, len(p.recent)-recentReports+1):], report)
 	p.reported = p.stamped
 	p.reports++
+
 	slowest := report.rate // empty pages make single rates far too high
 	dirtyRate := 0.0
 	for _, r := range p.recent {
 		slowest = min(slowest, r.rate)
 		dirtyRate = max(dirtyRate, r.dirtyRate)
 	}
+
 	now := &p.progress
 	now.Transfer = Transfer{Sent: sent, Total: total, Rate: report.rate, DirtyRate: dirtyRate, AllowedPause: p.allowedPause, PauseRaised: now.PauseRaised}
 	if dirtyRate > dirtyShare*report.rate {
 		now.Converges = new(false)
 	}
+
 	if now.Phase == Changes || sent > total || dirtyRate > 0 { // QEMU has no dirty rate in the first pass
 		p.enterChanges()
 		return

@@ -37,6 +37,7 @@ func NewSample(vmid int, node string, lookup func(metric string) (v float64, kno
 		complete = complete && known
 		return v
 	}
+
 	s = Sample{
 		VMID:      vmid,
 		Source:    node,

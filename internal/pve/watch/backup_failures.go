@@ -57,10 +57,12 @@ func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFa
 			})
 		}
 	}
+
 	selected := s.onNode(t.Node, s.selectedBy(newBackupJob(r.Selection, s.Pools)))
 	if t.ID != "" { // the task has one guest
 		selected = s.selectedBy(backupJob{vmids: vmidSet(t.ID)})
 	}
+
 	unsaved := slices.Clone(r.Failed)
 	if !r.triedAll() || t.ID != "" {
 		for _, vmid := range selected {
@@ -69,6 +71,7 @@ func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFa
 			}
 		}
 	}
+
 	switch {
 	case len(unsaved) > 0:
 		add(unsaved, r.Storage, true)
@@ -80,6 +83,7 @@ func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFa
 			add(s.onNode(t.Node, j.Guests), j.Storage, scheduled && len(jobs) == 1 && r.triedNone())
 		}
 	}
+
 	if all == nil {
 		add([]int{0}, r.Storage, false)
 	}

@@ -56,6 +56,7 @@ func readBackupJobs(etcPVE fs.FS) ([]backupJob, error) {
 	if err := cmp.Or(currentErr, legacyErr, usersErr); err != nil {
 		return nil, err
 	}
+
 	var jobs []backupJob
 	add := func(all []vzdumpOptions, changed time.Time) {
 		for _, o := range all {
@@ -70,6 +71,7 @@ func readBackupJobs(etcPVE fs.FS) ([]backupJob, error) {
 			jobs = append(jobs, j)
 		}
 	}
+
 	add(parseJobsConfig(current), currentAt)
 	add(parseVzdumpCron(legacy), legacyAt)
 	return jobs, nil

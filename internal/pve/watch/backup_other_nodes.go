@@ -29,6 +29,7 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 	if len(failures) == 0 {
 		return nil, nil
 	}
+
 	since := slices.MinFunc(failures, func(a, b backupFailure) int { return a.inPast().Start.Compare(b.inPast().Start) }).inPast().Start
 	var errs []error
 	for _, n := range s.Members.Nodes {
@@ -39,6 +40,7 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 		if n.Name == s.Members.Node || !n.Online.V || o.isRead[n.Name] {
 			continue
 		}
+
 		complete, err := o.readNode(ctx, n.Name, since)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("read the backup tasks of node %s: %w", n.Name, err))
@@ -52,11 +54,13 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 func (o *otherNodes) readNode(ctx context.Context, node string, since time.Time) (complete bool, errs error) {
 	ctx, cancel := context.WithTimeout(ctx, backupReadTime)
 	defer cancel()
+
 	query := fmt.Sprintf("tasks?typefilter=vzdump&source=all&limit=1000&since=%d", since.Unix())
 	tasks, err := pve.Read[[]pve.Task](ctx, o.api, pve.NodePath(node, query))
 	if err != nil {
 		return false, err
 	}
+
 	for _, t := range tasks {
 		if _, known := o.runs[t.UPID]; known || t.Runs() {
 			continue

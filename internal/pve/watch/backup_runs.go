@@ -46,6 +46,7 @@ func newBackupRun(t NodeTask, log string) BackupRun {
 	} else if m := failedStorage.FindStringSubmatch(t.Status); m != nil {
 		r.Storage = m[1]
 	}
+
 	for _, m := range guestInBackup.FindAllStringSubmatch(log, -1) {
 		vmid, _ := strconv.Atoi(m[2]) // it has at most 9 digits
 		r.Failed = slices.DeleteFunc(r.Failed, func(other int) bool { return other == vmid })

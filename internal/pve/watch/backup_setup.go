@@ -33,6 +33,7 @@ func ReadBackupSetup(etcPVE fs.FS, now time.Time) (s BackupSetup, err error) {
 	if s.Guests, err = pve.ReadPlacedGuests(etcPVE); err != nil {
 		return s, err
 	}
+
 	jobs, err := readBackupJobs(etcPVE)
 	if err != nil {
 		return s, err
@@ -41,6 +42,7 @@ func ReadBackupSetup(etcPVE fs.FS, now time.Time) (s BackupSetup, err error) {
 	for _, j := range planned {
 		s.Jobs = append(s.Jobs, ScheduledBackup{Schedule: j.schedule, Storage: j.storage, Guests: s.selectedBy(j.backupJob)})
 	}
+
 	users, _, err := readWithTime(etcPVE, "user.cfg")
 	for line := range strings.Lines(users) {
 		if strings.HasPrefix(line, "pool:") {

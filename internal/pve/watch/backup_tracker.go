@@ -98,6 +98,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
+
 	for i := range t.memory.Open {
 		t.memory.Open[i].followClock(now)
 	}
@@ -106,10 +107,12 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	if len(runs) > 0 {
 		last = runs[len(runs)-1].Task
 	}
+
 	fresh := t.newFailedRuns(runs, now)
 	if fresh == nil && last.UPID == t.checkedRun && now.Sub(t.checkedAt).Abs() < recheckEvery {
 		return t.othersErr
 	}
+
 	t.othersErr = nil
 	if len(fresh) > 0 || len(t.memory.Open) > 0 {
 		setup, err := t.sources.Setup(limited)
@@ -119,6 +122,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 			}
 			return err
 		}
+
 		for _, r := range fresh {
 			t.add(r, setup, now.Location())
 		}
@@ -126,6 +130,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 		t.end(func(f backupFailure) bool { return f.isMadeBy(t.runsFor(f, runs), f.End, setup) })
 		t.othersErr = t.endSavedElsewhere(ctx, setup, now)
 	}
+
 	t.checkedAt = now
 	t.checkedRun = last.UPID
 	t.publish(false)

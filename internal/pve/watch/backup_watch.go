@@ -136,6 +136,7 @@ func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 	if err := w.readGuests(etcPVE, now); err != nil {
 		return nil, err
 	}
+
 	planned, invalid := plan(jobs, now)
 	var own []GuestSchedule
 	for vmid, g := range w.guests {
@@ -147,6 +148,7 @@ func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 			own = append(own, s)
 		}
 	}
+
 	w.readAt = now
 	slices.SortFunc(own, func(a, b GuestSchedule) int { return strings.Compare(a.ID, b.ID) })
 	return own, invalid
@@ -178,6 +180,7 @@ func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJ
 		if !j.selects(vmid, g.node) {
 			continue
 		}
+
 		one := selection{schedule: j.schedule, storage: j.storage, since: now, observed: true}
 		if i := slices.IndexFunc(g.selections, func(o selection) bool { return o.schedule == j.schedule && o.storage == j.storage }); i >= 0 {
 			one = g.selections[i]
@@ -186,6 +189,7 @@ func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJ
 			one.observed = false
 		}
 		selections = append(selections, one)
+
 		due := DueBackup{Storage: j.storage, At: j.due, Since: one.since}
 		if one.observed && j.due.Before(one.since) {
 			due.At = time.Time{}
@@ -220,6 +224,7 @@ func listGuestFiles(etcPVE fs.FS) ([]guestFile, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []guestFile
 	for _, node := range nodes {
 		for _, kind := range []string{pve.KindVM, pve.KindContainer} {
@@ -247,6 +252,7 @@ func (w *ScheduleWatch) readGuests(etcPVE fs.FS, now time.Time) error {
 	if err != nil {
 		return err
 	}
+
 	found := map[string]bool{}
 	for _, f := range files {
 		found[f.vmid] = true
@@ -260,6 +266,7 @@ func (w *ScheduleWatch) readGuests(etcPVE fs.FS, now time.Time) error {
 		g.node = f.node
 		g.absent = 0
 	}
+
 	for vmid, g := range w.guests {
 		if !found[vmid] {
 			g.absent++

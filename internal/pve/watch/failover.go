@@ -78,12 +78,14 @@ func (w *FailoverWatch) readOffers(ctx context.Context, request offersRequest) {
 	offers := pve.ReadOffers(ctx, w.src.API, request.questions)
 	w.src.Log.Report(offers.Unread)
 	offers.Self = request.self
+
 	if own, online := offers.Nodes[request.self]; online {
 		ctx, cancel := context.WithTimeout(ctx, localLimit)
 		defer cancel()
 		local, _ := w.src.Local(ctx) // without it, these needs stay unknown
 		maps.Copy(own.Has, local)
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.offers = offers
@@ -120,16 +122,19 @@ func (w *FailoverWatch) readConfig(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	w.mu.Lock()
 	same := w.config != nil && w.config.Stamp == stamp && w.src.Now().Sub(w.configAt) < configInterval
 	w.mu.Unlock()
 	if same {
 		return nil
 	}
+
 	config, err := w.src.Config(ctx)
 	if err != nil {
 		return err
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.config = &config
@@ -148,12 +153,14 @@ func (w *FailoverWatch) ask(members pve.Members) <-chan struct{} {
 			q.Nodes = append(q.Nodes, n.Name)
 		}
 	}
+
 	age := w.src.Now().Sub(w.readAt)
 	missing := age > offersMaxAge || !q.Equal(w.answered)
 	due := missing || age >= offersInterval || w.offers.Unread != nil && age >= offersRetry
 	if !due || len(w.config.Resources) == 0 {
 		return nil
 	}
+
 	if w.reading == nil {
 		w.reading = make(chan struct{})
 		w.asks <- offersRequest{questions: q, self: members.Node} // has room, because no read runs

@@ -98,6 +98,7 @@ func (c *haConditions) observe(s haSnapshot) {
 	c.observeHeartbeats(s.h)
 	found := c.find(s)
 	c.at = s.h.At
+
 	for subject, runs := range found {
 		t := c.timers[subject]
 		if !c.holds(subject) {
@@ -110,6 +111,7 @@ func (c *haConditions) observe(s haSnapshot) {
 		}
 		c.timers[subject] = t
 	}
+
 	for subject, t := range c.timers {
 		if _, holds := found[subject]; !holds && t.ended.IsZero() {
 			c.timers[subject] = haTimer{ended: c.at}

@@ -22,6 +22,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 	if needed && !c.manager.alive {
 		found[HASubject{Kind: HAManager}] = true
 	}
+
 	lost := map[string]bool{}
 	for _, n := range s.h.Nodes {
 		lost[n.Name] = pve.IsLostForHA(n.State)
@@ -33,6 +34,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 			found[HASubject{Kind: HAAgent, Node: n.Name}] = c.manager.alive && n.State == pve.HANodeOnline
 		}
 	}
+
 	for _, v := range s.h.Services {
 		c.findOfService(found, s, v, lost[v.Node])
 	}
@@ -46,6 +48,7 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 	tracked := s.services[v.SID] != nil && s.services[v.SID].failover != nil
 	managerWorks := s.h.Trusted() && c.manager.alive
 	runs := tracked && managerWorks
+
 	switch {
 	case v.State == pve.HAServiceError:
 		found[HASubject{Kind: HAError, ID: id}] = true
@@ -56,6 +59,7 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 	case stranded && !s.disarmed:
 		found[HASubject{Kind: HAUnfenced, ID: id, Node: v.Node}] = runs
 	}
+
 	failover := HASubject{Kind: HAFailover, ID: id}
 	switch {
 	case tracked, stranded:

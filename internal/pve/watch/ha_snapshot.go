@@ -26,10 +26,12 @@ func (s haSnapshot) observeNodes() {
 			n = &haNode{state: now.State}
 			s.nodes[now.Name] = n
 		}
+
 		// The manager leaves the state fence when it has got the lock of the node's LRM.
 		if n.state == pve.HANodeFence && now.State != pve.HANodeFence {
 			s.countFence(now.Name, n)
 		}
+
 		switch {
 		case !pve.IsLostForHA(now.State):
 			n.lost = time.Time{}
@@ -75,6 +77,7 @@ func (s haSnapshot) observeServices() {
 			*v = haService{errored: v.errored}
 			continue
 		}
+
 		if v.failover != nil && s.gap > haMaxGap {
 			v.failover.since = v.failover.since.Add(s.gap)
 		}
@@ -206,6 +209,7 @@ func (s haSnapshot) observeFailover(v *haService, now pve.HAService) {
 		v.failover = nil
 		return
 	}
+
 	phase, moved := s.phaseOf(f, now), now.Node != f.node
 	if n := s.nodes[f.node]; phase >= haRecovery && n != nil && n.fencedAt.Before(f.began) {
 		if f.partly && f.phase >= haRecovery {
@@ -217,6 +221,7 @@ func (s haSnapshot) observeFailover(v *haService, now pve.HAService) {
 	if phase != f.phase {
 		f.phase, f.since, f.partly = phase, s.h.At, false
 	}
+
 	limit := phase.limit()
 	switch {
 	case moved && now.State == pve.HAServiceStarted && (now.Running || now.Confirmed):

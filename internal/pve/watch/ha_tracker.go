@@ -135,6 +135,7 @@ func (t *HATracker) Observe(h pve.HA) {
 		t.addNode(l.Node)
 		lrms[l.Node] = l
 	}
+
 	s := haSnapshot{HATracker: t, h: h, lrms: lrms, disarmed: h.Arming == pve.HADisarming || h.Arming == pve.HADisarmed}
 	switch {
 	case !h.Trusted():
@@ -145,6 +146,7 @@ func (t *HATracker) Observe(h pve.HA) {
 		t.count(s)
 	}
 	t.counts.Late = slices.DeleteFunc(t.counts.Late, func(l LateFailover) bool { return h.At.Sub(l.End) > haKeepLate })
+
 	if !h.Quorate || h.At.Sub(t.conditions.at) > haMaxGap {
 		t.conditions = newHAConditions()
 	}

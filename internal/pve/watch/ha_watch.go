@@ -85,12 +85,14 @@ func (w *HAWatch) HA(ctx context.Context) (HAView, error) {
 		if err != nil {
 			return HAView{}, err
 		}
+
 		w.readAt.Store(&began)
 		w.tracker.Observe(h)
 		counts := w.tracker.Counts()
 		w.last.Store(&counts)
 		return HAView{h, counts}, nil
 	})
+
 	if err != nil {
 		v = HAView{Counts: *w.last.Load()}
 		v.Counts.InProgress = nil // it is not current

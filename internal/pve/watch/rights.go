@@ -24,6 +24,7 @@ func WatchRights(ctx context.Context, c *pve.Client, log *slog.Logger) error {
 		limited, cancel := context.WithTimeout(ctx, rightsTimeout)
 		missing, err := c.MissingRights(limited)
 		cancel()
+
 		pause := rightsRetry
 		switch {
 		case err == nil:

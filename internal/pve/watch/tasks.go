@@ -43,6 +43,7 @@ func ParseTasks(text string) (tasks []NodeTask) {
 		if err != nil || !complete {
 			continue
 		}
+
 		t := NodeTask{UPID: upid, Node: id.Node, Type: id.Type, ID: id.ID, Start: id.Start}
 		if saved, ended, _ := strings.Cut(rest, " "); len(saved) == 1 {
 			rest = ended
@@ -111,11 +112,13 @@ func (l *TaskList) Read(files TaskFiles) (tasks []NodeTask, changed bool, err er
 			changed = true
 		}
 	}
+
 	if texts == (taskTexts{}) { // a fresh node has the folder without files
 		if _, err := fs.Stat(files.Root, taskFolder); err != nil {
 			return nil, false, fmt.Errorf("read the task list (is this a Proxmox VE node?): %w", err)
 		}
 	}
+
 	if changed {
 		active, index, rotated := texts[0], texts[1], texts[2]
 		l.texts = texts

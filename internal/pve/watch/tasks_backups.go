@@ -38,6 +38,7 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 	var runs []BackupRun
 	read := map[string]BackupRun{}
 	c.Replaced = map[string]time.Time{}
+
 	tasks = slices.SortedFunc(slices.Values(tasks), func(a, b NodeTask) int { return a.End.Compare(b.End) })
 	for _, t := range tasks {
 		if _, repeated := read[t.UPID]; repeated || t.End.IsZero() {
@@ -64,6 +65,7 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 			}
 		}
 	}
+
 	w.backups = read
 	w.runs.Store(&BackupRuns{Runs: runs, Replaced: c.Replaced})
 	w.runsVersion.Add(1)
@@ -98,6 +100,7 @@ func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 		return "", err
 	}
 	defer file.Close()
+
 	var kept strings.Builder
 	lines := bufio.NewReaderSize(file, longestBackupLine)
 	for {
@@ -136,17 +139,20 @@ func (c *TaskCounts) addBackup(t NodeTask, log string) {
 	if m := backupCommand.FindStringSubmatch(log); m != nil {
 		storage = parseVzdumpArguments(m[1]).storage()
 	}
+
 	kind := map[string]string{}
 	for _, m := range backupLine.FindAllStringSubmatch(log, -1) {
 		if m[1] == "Starting" {
 			kind[m[2]] = m[3]
 			continue
 		}
+
 		guest := pve.GuestIDOfKind(kind[m[2]], m[2]).Label()
 		if storage != "" {
 			key := StoredGuest{ID: guest, Storage: storage}
 			c.Stored[key] = later(c.Stored[key], at)
 		}
+
 		before, known := c.Backups[guest]
 		if known && !at.After(before.Last) { // the log was read late, or again
 			continue

@@ -113,6 +113,7 @@ func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []
 		if !all.EndsWithShutdownDuring(b.Start, b.End) {
 			continue
 		}
+
 		key := shutdown{vmid: vmid, end: all[len(all)-1].End, backup: b.UPID}
 		made, final := w.shutdowns[key]
 		if !final {
@@ -123,6 +124,7 @@ func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []
 		if final {
 			known[key] = made
 		}
+
 		if made {
 			return true, true
 		}

@@ -22,6 +22,7 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 			c.FailedStarts[id] = f
 		}
 	}
+
 	for _, t := range tasks {
 		if !t.ofGuest().IsFailedStart() {
 			continue

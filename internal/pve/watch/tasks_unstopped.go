@@ -47,6 +47,7 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 	c.ShutDown = shutDown
 	c.Interrupted = nil
 	c.StoppedBeforeBoot = nil
+
 	var backups []NodeTask
 	for _, t := range tasks {
 		if t.Type == pve.TaskBackup {
@@ -63,6 +64,7 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 			c.StoppedBeforeBoot = append(c.StoppedBeforeBoot, id)
 		}
 	}
+
 	slices.Sort(c.StoppedBeforeBoot)
 	slices.Sort(c.Interrupted)
 }

@@ -139,6 +139,7 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	if changed {
 		w.evaluated = false
 	}
+
 	c := *w.last.Load() // callers still use its maps and slices
 	c.Total, c.Failed = maps.Clone(c.Total), maps.Clone(c.Failed)
 	c.Durations, c.Downtimes = slices.Clip(c.Durations), slices.Clip(c.Downtimes)
@@ -147,9 +148,11 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
 	c.FailedMigrations = maps.Clone(c.FailedMigrations)
 	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsFor })
+
 	for _, t := range w.ended.Next(tasks, now) {
 		w.count(&c, t)
 	}
+
 	boot := w.files.boot(now)
 	if !w.evaluated || boot.Sub(c.Boot).Abs() > bootAccuracy {
 		w.evaluated, err = w.evaluate(&c, tasks, boot)
@@ -158,6 +161,7 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 		c.Interrupted = nil
 		c.StoppedBeforeBoot = nil
 	}
+
 	err = errors.Join(err, w.countReplications(&c))
 	w.last.Store(&c)
 	return c, err
@@ -187,6 +191,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 			c.FailedMigrations[fmt.Sprintf("%s@%d", guestOfTask(t).Label(), t.Start.Unix())] = t.End
 			return
 		}
+
 		if d := t.End.Sub(t.Start); d >= 0 {
 			c.Durations = append(c.Durations, d)
 		}
@@ -198,6 +203,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 			c.Downtimes = append(c.Downtimes, d)
 		}
 	}
+
 	if slices.Contains(taskTypes, t.Type) {
 		c.add(string(t.Type), t.OK())
 	}
@@ -217,6 +223,7 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 	if err != nil || len(bytes.TrimSpace(b)) == 0 {
 		return err
 	}
+
 	var guests map[string]map[string]json.RawMessage // by guest and target
 	if err := json.Unmarshal(b, &guests); err != nil {
 		return fmt.Errorf("read the replication state: %w", err)
@@ -231,6 +238,7 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 			if pve.UnmarshalStrict(text, &j) != nil {
 				continue // this run is neither a success nor a failure
 			}
+
 			job, last := guest+" "+target, pve.UnixTime(j.LastTry)
 			if j.PID == "" && !w.ended.tooOld(last) && last.After(w.replicated[job]) {
 				w.replicated[job] = last
