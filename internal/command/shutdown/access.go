@@ -43,6 +43,7 @@ func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members
 		}
 		return m, nil
 	}
+
 	var best pve.Members
 	others := s.answering()
 	first := s.reader()
@@ -55,6 +56,7 @@ func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members
 	if first != "" {
 		best, _ = read(first)
 	}
+
 	if !best.Quorate {
 		views, _ := parallel.Map(slices.DeleteFunc(others, func(n string) bool { return n == first }), read)
 		for _, m := range views {
@@ -196,6 +198,7 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 	if reader := s.reader(); reader != "" && reader != a.node {
 		ways = append(ways, s.Nodes.API(reader))
 	}
+
 	first := s.firstWay(a.node)
 	for i := range ways {
 		index := (first + i) % len(ways)
@@ -205,6 +208,7 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 			s.routes[a.node] = route{index, s.Clock.Now().Add(routeTime)}
 			s.mu.Unlock()
 		}
+
 		answered := !late && !unanswered(failed)
 		if failed == nil || ctx.Err() != nil || answered {
 			return failed

@@ -26,6 +26,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 	unknown := v.noticeBoots(ctx)
 	before := v.nodes
 	v.nodes = v.readNodes(ctx, v.up)
+
 	var running []pve.Guest
 	for _, name := range v.up {
 		n := v.nodes[name]
@@ -44,6 +45,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			}
 		}
 	}
+
 	type found struct {
 		Guest
 		idle, unread bool
@@ -54,10 +56,12 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			known.Node = g.Node
 			return found{Guest: known}, nil
 		}
+
 		s := newGuest(g)
 		if v.nodes[g.Node].err != nil {
 			return found{Guest: s, unread: true}, nil
 		}
+
 		idle, err := v.startedByBackup(ctx, g)
 		mayStillBeIdle := v.idle[g.VMID] && (err != nil || g.Lock.IsSet())
 		if idle || mayStillBeIdle {
@@ -66,6 +70,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 		err = errors.Join(err, v.readStartup(ctx, &s))
 		return found{Guest: s, unread: err != nil}, err
 	})
+
 	v.running = nil
 	v.idle = map[int]bool{}
 	v.unread = map[int]bool{}
@@ -77,6 +82,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			v.state.put(g.Guest)
 		}
 	}
+
 	v.decideBoots(ctx, unknown)
 	v.tryBootGuests(ctx)
 	slices.SortFunc(v.running, func(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) })

@@ -58,6 +58,7 @@ func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
 		}
 		return "", nil
 	})
+
 	for i, n := range names {
 		if boots[i] != "" {
 			v.state.setBoot(n, boots[i])
@@ -74,6 +75,7 @@ func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
 func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
 	defer cancel()
+
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
 		if _, starts := v.nodes[n].task(0, pve.TaskStartAll); starts {
 			return bootInterrupted, nil
@@ -86,6 +88,7 @@ func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
 		}
 		return "", nil
 	})
+
 	for i, n := range names {
 		if boots[i] == "" {
 			delete(v.state.Boots, n)
@@ -217,6 +220,7 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 		if g.Template || ofHA || state.index(g.VMID) >= 0 {
 			continue
 		}
+
 		config, err := pve.Read[pve.Settings](ctx, s.api(node), guestPath(node, g.Kind, g.VMID, "config"))
 		if err != nil {
 			return nil, err
@@ -224,6 +228,7 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 		if config["onboot"] != "1" {
 			continue
 		}
+
 		if !slices.Contains(state.Nodes, node) { // the node has missed the shutdown, so a later stop was not part of it
 			last, _, err := pve.ReadFailedStart(ctx, s.api(node), g)
 			if err != nil {
@@ -237,6 +242,7 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 				continue
 			}
 		}
+
 		guest := newGuest(g)
 		guest.setStartup(config)
 		guests = append(guests, guest)

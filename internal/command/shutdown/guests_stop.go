@@ -52,6 +52,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
+
 		now := v.Clock.Now()
 		silent := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return v.nodes[n].err == nil })
 		patience := min(guestTimeout-now.Sub(began), v.timeLeft())
@@ -69,6 +70,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 		default:
 			return v.reportRunning(silent)
 		}
+
 		if err := v.Clock.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
@@ -269,6 +271,7 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 	if (overdue || waited >= g.timeout()) && node.err == nil && !v.idle[g.VMID] {
 		v.reportForced(g, "does not react")
 	}
+
 	switch action := s.next(now, g.timeout(), overdue, hasTask); {
 	case action == stopKill:
 		s.killed = now
@@ -284,10 +287,12 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 	case action == stopWait, node.err != nil:
 		return nil
 	}
+
 	s.asked = now
 	if hasTask {
 		return func() error { return v.pressAgain(ctx, g) }
 	}
+
 	return func() error {
 		if v.resumeFirst(ctx, node.guest(g.VMID), s) {
 			s.asked = time.Time{}
@@ -297,6 +302,7 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 		if v.mayBeManaged(g) { // that request has only gone to the HA master, and there may be none
 			v.pressButton(ctx, g)
 		}
+
 		pastLock := g.Kind == "qemu" && node.guest(g.VMID).Lock.IsSet()
 		unconfirmed := pastLock || v.firstWay(g.Node) == overSSH // these requests have no reply
 		if nodes.Passing(err) || unconfirmed {

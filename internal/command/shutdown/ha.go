@@ -103,6 +103,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	if !v.usesHA() || !v.quorate() {
 		return nil
 	}
+
 	v.log.Change("", "disarm HA")
 	asked, old := false, false
 	err := v.poll(ctx, v.until("HA to be disarmed", min(haTimeout, limit)), func(ctx context.Context) (_ bool, _ string, err error) {
@@ -110,6 +111,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 		if !v.quorate() || isOver() {
 			return false, "", errors.New("the quorum is lost, or the time is over")
 		}
+
 		if !asked {
 			if err = v.rememberHA(ctx); err != nil {
 				return false, "", err
@@ -119,6 +121,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 			}
 			asked = true
 		}
+
 		h, busy, err := v.readDisarm(ctx, old)
 		if err == nil && busy == "" {
 			return true, "", nil
@@ -128,10 +131,12 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 		}
 		return false, busy, err
 	})
+
 	v.disarmed = err == nil
 	if !old || err != nil { // only a running HA can stop the guests that it still manages
 		return err
 	}
+
 	v.warn(parallel.Each(v.answering(), func(n string) error { // else their watchdogs stay active for 10 minutes
 		return v.run(ctx, n, stopHAServices())
 	}))
@@ -249,11 +254,13 @@ func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 	if !v.usesHA() || v.reader() == "" {
 		return
 	}
+
 	h, err := v.readHA(ctx)
 	disarmed := h.Arming == pve.HADisarmed || h.Arming == pve.HADisarming
 	if err != nil || !disarmed {
 		return
 	}
+
 	v.warn(parallel.Each(h.LRMs, func(l pve.HALRM) error {
 		if l.State.MayHaveWatchdog() || !v.peer(l.Node).answers {
 			return nil
@@ -305,6 +312,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 	if len(v.state.HA) == 0 || v.state.Disarm != "" {
 		return nil
 	}
+
 	resets := map[string]*operation.HAReset{}
 	w := progress.Wait{For: "HA to end the state error", Until: v.Clock.Now().Add(haTimeout)}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
@@ -312,6 +320,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 		if !v.quorate() {
 			return false, "", errQuorumLost
 		}
+
 		h, err := v.readHA(ctx)
 		if err != nil {
 			return false, "", err
@@ -323,6 +332,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 				resets[s.SID] = &operation.HAReset{}
 			}
 		}
+
 		var waiting []string
 		for _, sid := range slices.Sorted(maps.Keys(resets)) {
 			done, state, failure := v.continueHAReset(ctx, h, sid, resets[sid])
@@ -347,6 +357,7 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	s, _ := h.Service(sid)
+
 	if v.hasNewHAError(s) {
 		v.state.HAResets = union(v.state.HAResets, []string{sid}) // else the next run would leave the guest disabled
 		if err := v.save(ctx); err != nil {
@@ -355,6 +366,7 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 		v.log.Change(s.Node, "end the HA state error of "+sid+", so that HA starts it")
 		return false, sid, operation.BeginHAReset(ctx, v.api(v.reader()), sid)
 	}
+
 	done, state, err = reset.Finish(ctx, v.api(v.reader()), s, sid)
 	if !done || s.Requested == "" { // a resource that is not listed can still be disabled
 		return done, state, err
@@ -375,6 +387,7 @@ func (v *startRun) armHA(ctx context.Context) error {
 	if err := v.awaitHAStops(ctx); err != nil {
 		return err
 	}
+
 	asked := false
 	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: endByCRM}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
@@ -382,6 +395,7 @@ func (v *startRun) armHA(ctx context.Context) error {
 		if !v.quorate() {
 			return false, "", errQuorumLost
 		}
+
 		if !asked {
 			if err := v.askToArm(ctx, nil); err != nil {
 				return false, "", err
@@ -402,6 +416,7 @@ func (v *startRun) askToArm(ctx context.Context, except []string) error {
 	if err := v.unfreeze(ctx, ha); err != nil {
 		return err
 	}
+
 	v.state.adoptHARequests(ha)
 	changed := map[string]pve.HARequest{}
 	for _, s := range ha.Services {
@@ -418,11 +433,13 @@ func (v *startRun) askToArm(ctx context.Context, except []string) error {
 			return err
 		}
 	}
+
 	disarmed := ha.Arming == pve.HADisarmed || ha.Arming == pve.HADisarming
 	unused := !disarmed && len(ha.Services) == 0
 	if v.state.Disarm == "ignore" || unused {
 		return nil
 	}
+
 	if disarmed {
 		v.log.Change("", "arm HA")
 	}

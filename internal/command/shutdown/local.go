@@ -25,6 +25,7 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 	if v.local == nil || v.here == "" || v.peer(v.here).answers {
 		return
 	}
+
 	c := *v.Cluster
 	c.Nodes = localSet{c.Nodes, v.local}
 	_, err := nodes.Read(ctx, nodes.WithTimeout(v.local, answerTimeout), startDropIn)
@@ -32,6 +33,7 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 		v.warn(err)
 		return
 	}
+
 	state := v.state
 	text, err := json.Marshal(state)
 	storeOnNode := string(text) != v.saved
@@ -39,6 +41,7 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 		storeOnNode = false
 		state, err = readState(ctx, &c, v.here)
 	}
+
 	if err == nil && !state.OnlyLateNodesLeft && slices.Contains(state.Nodes, v.here) {
 		_, err = prepareNode(ctx, &c, state, v.here, storeOnNode)
 	}

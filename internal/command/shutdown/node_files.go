@@ -63,6 +63,7 @@ func script(state savedState, node string) ([]byte, error) {
 			retry = append(retry, g.sid())
 		}
 	}
+
 	for _, other := range state.Nodes {
 		if other != node && len(state.HA) > 0 {
 			restore = append(restore, nodes.Change("unfreeze", other).String())
@@ -80,10 +81,12 @@ func script(state savedState, node string) ([]byte, error) {
 	for _, f := range state.Flags {
 		restore = append(restore, nodes.Change("timeout", "300", "ceph", "osd", "unset", f).String())
 	}
+
 	t, err := template.New("").Parse(scriptTemplate)
 	if err != nil {
 		return nil, err
 	}
+
 	var b bytes.Buffer
 	err = t.Execute(&b, struct {
 		Guests, DropIn, Files, Request, Worker, State, NodeState, Metrics string

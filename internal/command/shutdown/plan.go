@@ -47,6 +47,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	} else {
 		v.mayBeOld = errors.Is(v.stateErr, nodes.ErrNotMounted)
 	}
+
 	if m := v.view(); m.Node != "" {
 		reader := v.StateReader()
 		reader.Nodes = routedNodes{reader.Nodes, v.session}
@@ -56,6 +57,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	} else {
 		_, readerErr = v.Members(ctx)
 	}
+
 	v.findNodes()
 	old := v.state
 	v.renewState(ctx)
@@ -63,6 +65,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.addMovingHAGuests(ctx)
 	v.warnOfDropped(old)
 	v.report.fill(v, r)
+
 	missing := parallel.Each(v.answering(), func(n string) error {
 		if nodes.ExitedWith(v.run(ctx, n, nodes.FindProgram()), 1) {
 			return fmt.Errorf("quorate is not installed on %s, which therefore cannot continue the shutdown or lead the start; "+
@@ -117,6 +120,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	if v.seen.HA != nil && v.quorate() {
 		v.state.adoptHARequests(*v.seen.HA)
 	}
+
 	v.state.HARestored = false
 	old := v.state
 	if old.Began.IsZero() || old.OnlyLateNodesLeft {
@@ -129,6 +133,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 			v.report.Warnings = append(v.report.Warnings, err.Error())
 		}
 	}
+
 	v.state.Guests = slices.DeleteFunc(slices.Clone(old.Guests), func(g Guest) bool { // those that run are added again
 		mayBeOffOnPurpose := v.ranAtUnknownBoot(old, g) && slices.Contains(v.up, g.Node)
 		nodeIsFinished := old.OnlyLateNodesLeft && !slices.Contains(old.Nodes, g.Node)
@@ -137,6 +142,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	v.state.Started = nil
 	v.state.Missing = ""
 	v.state.Reported = time.Time{}
+
 	if v.state.HA == nil {
 		v.state.HA = map[string]pve.HARequest{}
 	}

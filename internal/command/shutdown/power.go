@@ -59,11 +59,13 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	if err := v.refresh(ctx); err != nil {
 		return err
 	}
+
 	v.releaseMounts(ctx)
 	v.endIdleLRMs(ctx)
 	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
+
 	stay := v.wanted().Stay
 	v.report.Nodes = v.offOrder(stay)
 	v.report.StayOn = stay
@@ -72,9 +74,11 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 		w.PoweringOff = true
 		w.Stop = &report
 	})
+
 	v.releaseLock() // as long as there is quorum
 	v.markDone(ctx)
 	v.stopHAHere(ctx)
+
 	others := slices.DeleteFunc(slices.Clone(v.report.Nodes), func(n string) bool { return n == v.last() || slices.Contains(stay, n) })
 	for _, n := range others {
 		v.log.Change(n, "power off")
@@ -116,6 +120,7 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 		w.Until = r.lastNodeAt()
 	}
 	v.waitFor(w)
+
 	limit := min(max(w.Until.Sub(v.Clock.Now()), 0), guestTimeout)
 	poll := wait.Poll{Clock: v.Clock, What: w.For, Every: pollInterval, Limit: limit, Show: v.log.ShowWait("")}
 	boots := map[string]string{}
@@ -124,6 +129,7 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 		boots[n] = v.peer(n).boot
 		answered[n] = v.Clock.Now()
 	}
+
 	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		v.exchange(ctx, union(v.answering(), names), false)
 		for _, n := range names {
@@ -137,6 +143,7 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 		})
 		return len(names) == 0, strings.Join(names, ", ") + " on", nil
 	})
+
 	if errors.Is(err, wait.ErrTimeout) {
 		v.warn(err)
 		return nil

@@ -47,6 +47,7 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	r.StayOn = wanted.Stay
 	r.usesHA = v.usesHA() && v.quorate()
 	r.Share = 1
+
 	for _, t := range v.busyTasks() {
 		r.Tasks = append(r.Tasks, t.String())
 	}
@@ -55,10 +56,12 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 		r.taskTime = v.taskTime(wanted.Within - nodeTime(wanted.Within))
 	}
 	r.AtMost = operation.SecondsOf(r.sumOfLimits())
+
 	if wanted.Within == 0 {
 		return
 	}
 	r.Within = operation.SecondsOf(wanted.Within)
+
 	left := wanted.Within - nodeTime(wanted.Within)
 	if r.usesHA {
 		left -= min(usualDisarmTime, left/2)
@@ -97,6 +100,7 @@ func (r *ShutdownReport) Text() string {
 			line("  %s", t)
 		}
 	}
+
 	if !r.Planned {
 		switch {
 		case r.Duration == nil:
@@ -112,6 +116,7 @@ func (r *ShutdownReport) Text() string {
 		list("Warnings:", r.Warnings)
 		return b.String()
 	}
+
 	atMost := r.AtMost
 	if r.Within != nil && atMost != nil && r.Within.Duration() < atMost.Duration() {
 		atMost = operation.SecondsOf(max(r.Within.Duration(), shortestLimit))
@@ -122,6 +127,7 @@ func (r *ShutdownReport) Text() string {
 		step++
 		line("%d. "+format, append([]any{step}, args...)...)
 	}
+
 	switch tasks := strings.Join(r.Tasks, "; "); {
 	case tasks == "":
 	case r.taskTime == 0:
@@ -135,6 +141,7 @@ func (r *ShutdownReport) Text() string {
 	if len(r.Guests) > 0 {
 		next("shut down %s:", human.Count(len(r.Guests), "guest"))
 	}
+
 	for rest := r.Guests; len(rest) > 0; {
 		n := firstGroup(rest)
 		order := fmt.Sprintf("order %d", rest[0].Order)
@@ -146,6 +153,7 @@ func (r *ShutdownReport) Text() string {
 			n = len(rest)
 			order = "at the same time"
 		}
+
 		var names []string
 		for _, g := range rest[:n] {
 			names = append(names, g.String()+" on "+g.Node)
@@ -154,12 +162,14 @@ func (r *ShutdownReport) Text() string {
 		line("     %s, up to %s: %s", order, r.limit(longest), strings.Join(names, ", "))
 		rest = rest[n:]
 	}
+
 	if len(r.Flags) > 0 {
 		next("set the OSD flag %s", strings.Join(r.Flags, ", "))
 	}
 	if off := slices.DeleteFunc(slices.Clone(r.Nodes), func(n string) bool { return slices.Contains(r.StayOn, n) }); len(off) > 0 {
 		next("switch off %s", strings.Join(off, ", "))
 	}
+
 	if r.Within != nil && r.Share < 1 {
 		within := r.Within.Duration()
 		force := max(within-nodeTime(within)-killTime, 0)

@@ -33,8 +33,10 @@ func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartRepor
 		return nil, errors.New("this machine is not a node of the cluster")
 	}
 	defer s.close()
+
 	u := &unit{session: s, report: &StartReport{Cluster: c.Name}, wake: s.waker(), answered: c.Clock.Now()}
 	s.exchangeWithAll(ctx)
+
 	for {
 		var over bool
 		var err error
@@ -119,6 +121,7 @@ func (u *unit) serveOff(ctx context.Context) (over bool, err error) {
 	if view.request.Phase != done {
 		u.sawDone = time.Time{}
 	}
+
 	switch view.next() {
 	case offAwaitRequest:
 		u.waitFor(progress.Wait{For: "`quorate shutdown` or `quorate shutdown --undo`, because the shutdown was stopped"})
@@ -169,6 +172,7 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 	if u.sawDone.IsZero() {
 		u.sawDone = u.Clock.Now()
 	}
+
 	u.exchangeWithAll(ctx)
 	on := slices.IndexFunc(u.Names, func(n string) bool { return u.peer(n).off })
 	if slices.ContainsFunc(r.Stay, func(n string) bool { return n != u.here && u.peer(n).off }) {
@@ -178,6 +182,7 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 		u.waitFor(progress.Wait{For: u.Names[on] + " to go off, or `quorate shutdown --undo`", Until: until})
 		return
 	}
+
 	stayed := slices.ContainsFunc(r.Stay, func(n string) bool { return u.peer(n).answers })
 	if until := u.sawOn.Add(powerCutTime); !stayed && u.Clock.Now().Before(until) {
 		u.waitFor(progress.Wait{For: "the UPS to cut the power, or `quorate shutdown --undo`", Until: until})
@@ -238,6 +243,7 @@ func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 		u.answered = now
 		return false, nil
 	}
+
 	view := u.readOnView(ctx, now)
 	switch view.next() {
 	case onFailDamaged:
@@ -282,6 +288,7 @@ func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
 	if _, works := u.otherWorks(); works {
 		return false, nil
 	}
+
 	report, err := u.start(ctx)
 	switch {
 	case mustEnd(ctx, err), errors.Is(err, errQuorumLost):
@@ -297,6 +304,7 @@ func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
 			return false, err
 		}
 	}
+
 	if err != nil {
 		u.log.Warning("", "", err.Error(), nil)
 	}
@@ -314,9 +322,11 @@ func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	if runs, err := u.runsStartAll(ctx); runs || err != nil {
 		return false, err
 	}
+
 	u.log.Change(u.here, "start the guests that start at boot")
 	sent := false
 	err = nodeAPI{u.session, u.here}.tryWays(ctx, guestStartTimeout, func(ctx context.Context, way pve.API) error {
@@ -331,6 +341,7 @@ func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	return true, errors.Join(u.cleanUp(ctx, u.here), u.run(ctx, u.here, nodes.RemoveFile(MetricsFile)))
 }
 

@@ -21,6 +21,7 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	}
 	names := v.addNodeStates(ctx)
 	v.state.Nodes = union(v.state.Nodes, v.up)
+
 	text, err := json.Marshal(v.state)
 	if err != nil {
 		return err
@@ -38,11 +39,13 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	case v.quorate():
 		v.warn(fmt.Errorf("each node keeps its part of the state: %w", err))
 	}
+
 	storeOnNode := err != nil
 	prepared, err := parallel.Map(names, func(n string) (string, error) { return v.prepare(ctx, n, storeOnNode) })
 	for i, n := range names {
 		v.prepared[n] = prepared[i]
 	}
+
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -104,12 +107,14 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 	run := func(commands ...nodes.Command) error {
 		return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return c.Run(ctx, node, commands...) })
 	}
+
 	state.Guests = state.on(node)
 	part, err := json.Marshal(state)
 	text, scriptErr := script(state, node)
 	if err = errors.Join(err, scriptErr); err != nil {
 		return false, err
 	}
+
 	ownState := []nodes.Command{nodes.RemoveFile(nodeStateFile)}
 	if storeOnNode {
 		ownState = nodes.ReplaceFile(nodeStateFile, "0600", part)
@@ -128,6 +133,7 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 	if err := run(commands...); err != nil {
 		return false, fmt.Errorf("%s starts its guests as usual at its next boot: %w", node, err)
 	}
+
 	start := nodes.Change("systemctl", "start", "--no-block", unitName)
 	if err = run(start); err != nil { // systemd can still have the unit of the last shutdown, without its file
 		err = run(nodes.Change("systemctl", "daemon-reload"), start)

@@ -150,6 +150,7 @@ func (s *session) work(ctx context.Context, off bool, do func(context.Context) e
 	s.mu.Lock()
 	s.known.Worker = worker{ID: s.id, Node: s.here, PID: s.processes.Own(), Off: off, Since: laterThan(s.known.Worker.Since, s.Clock.Now())}
 	s.mu.Unlock()
+
 	working, stop := context.WithCancelCause(ctx)
 	var beats sync.WaitGroup
 	beats.Go(func() { s.keepAlive(working, stop) })
@@ -160,9 +161,11 @@ func (s *session) work(ctx context.Context, off bool, do func(context.Context) e
 	if err != nil && working.Err() != nil && ctx.Err() == nil {
 		err = context.Cause(working)
 	}
+
 	stop(nil)
 	beats.Wait()
 	s.close()
+
 	if w, _ := s.worker(); w.ID == s.id {
 		ctx, cancel := operation.AfterEnd(ctx)
 		defer cancel()

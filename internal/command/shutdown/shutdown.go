@@ -101,10 +101,12 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 			return nil, cmp.Or(err, operation.ErrNotConfirmed)
 		}
 	}
+
 	began := c.Clock.Now()
 	s := newSession(c, "shutdown", d.Here)
 	s.local = d.Local
 	defer s.close()
+
 	needsReader := d.Within == 0 || (d.StayOn && s.here == "")
 	if needsReader {
 		s.exchangeWithAll(ctx)
@@ -116,16 +118,19 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 		}
 		began = c.Clock.Now()
 	}
+
 	asked := d.request(s, began)
 	if report := s.recentReport(ctx, asked); report != nil {
 		report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
 		return report, nil
 	}
+
 	err := s.publishRequest(ctx, asked)
 	if errors.Is(err, errNoNode) {
 		s.newShutdownRun(asked).prepareHere(ctx) // the others can be off already
 		return nil, err
 	}
+
 	report := &ShutdownReport{Cluster: c.Name}
 	if err == nil {
 		report, err = s.serveShutdown(ctx, asked)
@@ -134,6 +139,7 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 		report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
 		return report, nil
 	}
+
 	if errors.Is(ctx.Err(), context.Canceled) {
 		s.holdAfterInterrupt(ctx, s.id)
 	}
@@ -156,12 +162,14 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 	if s.here == "" || len(asked.Stay) == 0 {
 		return nil
 	}
+
 	s.exchange(ctx, []string{s.here}, false)
 	r := s.wanted()
 	w, _ := s.worker()
 	if r.Phase != done || !slices.Contains(r.Stay, s.here) || w.Stop == nil || s.Clock.Now().Sub(w.Alive) > time.Minute {
 		return nil
 	}
+
 	if !w.Ended { // a new request could be undone, and the UPS would then not restart the nodes that are off
 		v := s.newShutdownRun(asked)
 		report := *w.Stop
@@ -199,6 +207,7 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 		s.mergeOwnRequest(ctx, asked)
 		r := s.wanted()
 		w, works := s.otherWorks()
+
 		final := w.PoweringOff && w.Stop != nil && (!before.PoweringOff || !w.Since.Equal(before.Since))
 		switch {
 		case final || r.Phase == done:
@@ -219,6 +228,7 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 				return report, err
 			}
 		}
+
 		if err := s.follow(ctx); err != nil {
 			return report, err
 		}
@@ -272,6 +282,7 @@ func (v *shutdownRun) work(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	v.prepareHere(ctx)
 	return v.powerOffLast(ctx)
 }

@@ -52,6 +52,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 	defer s.close()
 	report = &StartReport{Cluster: c.Name}
 	defer func() { report.unfinished = err != nil }()
+
 	for {
 		err := s.publishRequest(ctx, request{At: began, SkipMissing: o.SkipMissing})
 		if err == nil {
@@ -62,6 +63,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 			return report, errors.Join(s.whileWaiting(ctx, sleepErr), err)
 		}
 	}
+
 	before, _ := s.worker()
 	wake := s.waker()
 	for {
@@ -88,6 +90,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 				return report, partlyStarted(err)
 			}
 		}
+
 		if err := s.follow(ctx); err != nil {
 			return report, partlyStarted(err)
 		}
@@ -164,6 +167,7 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 		ready:   map[string]string{},
 		guests:  map[int]*guestStart{},
 	}
+
 	return v.report, s.work(ctx, false, func(ctx context.Context) (err error) {
 		var withState []string
 		v.state, withState, err = s.loadState(ctx)
@@ -173,6 +177,7 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 		if v.state.Began.IsZero() {
 			return nil
 		}
+
 		if err := v.moveNodeStates(ctx, withState); err != nil {
 			return err
 		}
@@ -180,11 +185,13 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 			s.takeLock(ctx, "shutdown --undo")
 			_, _ = v.cancelHAStops(ctx) // before a master comes; armHA repeats it, and reports the error
 		}
+
 		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitFailover, v.awaitRemaining, v.retryHAGuests, v.finish} {
 			if err := step(ctx); err != nil {
 				return err
 			}
 		}
+
 		v.report.Started = true
 		v.report.Duration = operation.SecondsOf(s.Clock.Now().Sub(v.began))
 		report := *v.report
@@ -243,6 +250,7 @@ func (v *startRun) findNodes(ctx context.Context) error {
 			fresh = append(fresh, n)
 		}
 	}
+
 	back, _ := parallel.Map(fresh, func(n string) (bool, error) {
 		if !v.peer(n).answers { // the API can still work
 			return true, nil
@@ -255,6 +263,7 @@ func (v *startRun) findNodes(ctx context.Context) error {
 		}
 		return true, nil
 	})
+
 	var asked []string
 	for i, n := range fresh {
 		if back[i] {
@@ -264,6 +273,7 @@ func (v *startRun) findNodes(ctx context.Context) error {
 			}
 		}
 	}
+
 	withState, unread := v.mergeNodeStates(ctx, &v.state, asked)
 	for n := range unread { // its guests are unknown, so the next round reads it again
 		delete(v.ready, n)

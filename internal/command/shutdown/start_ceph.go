@@ -44,12 +44,14 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	if c.ceph.Absent {
 		return
 	}
+
 	// The state of an earlier release has more flags. With nodown, Ceph would not notice the OSDs that have not started.
 	if err := v.removeFlags(ctx, slices.DeleteFunc(slices.Clone(v.state.Flags), func(f string) bool { return f == noout })); err != nil {
 		c.waits = err.Error()
 		return
 	}
 	v.markLostOSDs(ctx)
+
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	c.manager, c.managerErr = v.activeManager(ctx, c.ceph.Node)
@@ -57,6 +59,7 @@ func (v *startRun) watchCeph(ctx context.Context) {
 		c.waits = "its managers cannot be read: " + c.managerErr.Error()
 		return
 	}
+
 	restored := v.state.OnlyLateNodesLeft && len(v.state.Flags) == 0
 	if restored || v.keptRunning(c.ceph.MonNodes) {
 		c.pgs.sawInactive = true

@@ -22,6 +22,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	if v.state.OnlyLateNodesLeft {
 		return nil
 	}
+
 	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
 	for _, g := range v.state.Guests {
 		switch s := v.guests[g.VMID]; {
@@ -32,10 +33,12 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 			return v.reportPending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
 		}
 	}
+
 	if leaving := v.quorumLeavesWith(ctx); len(leaving) > 0 {
 		return v.reportPending(ctx, fmt.Errorf("HA stays disarmed, because the quorum needs %s, whose power-off has not ended: "+
 			"switch off each node that hangs, and then switch on all nodes", strings.Join(leaving, ", ")))
 	}
+
 	problem := "HA is not armed"
 	err := v.armHA(ctx)
 	if err == nil {
@@ -45,6 +48,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	if _, blocked := v.firstGuestIn(guestBlocked); err == nil && blocked != nil && !v.skipsMissing() {
 		v.state.HARestored = true
 	}
+
 	if err == nil || mustEnd(ctx, err) || errors.Is(err, errQuorumLost) {
 		return err
 	}
@@ -96,6 +100,7 @@ func (v *startRun) awaitRemaining(ctx context.Context) error {
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return err
 	}
+
 	if v.ceph.ceph == nil { // the flags stay in the state
 		return nil
 	}
@@ -148,6 +153,7 @@ func (v *startRun) fillReport(more ...string) {
 			missing = append(missing, n+" is off")
 		}
 	}
+
 	for _, n := range v.readyNodes() {
 		switch v.state.Boots[n] {
 		case bootInterrupted:
@@ -160,6 +166,7 @@ func (v *startRun) fillReport(more ...string) {
 				"and a reboot can leave its guests off")
 		}
 	}
+
 	v.report.Guests = 0
 	for _, g := range v.state.Guests {
 		text := fmt.Sprintf("%s does not run on %s", g, g.Node)
@@ -178,6 +185,7 @@ func (v *startRun) fillReport(more ...string) {
 		}
 		missing = append(missing, text)
 	}
+
 	v.report.Notes = nil
 	for _, sid := range v.state.Disabled {
 		text := fmt.Sprintf("%s was not started, because it was disabled in HA: if it should run, use `ha-manager set %s --state started`", sid, sid)
@@ -187,6 +195,7 @@ func (v *startRun) fillReport(more ...string) {
 			missing = append(missing, text)
 		}
 	}
+
 	if problems := v.cephProblems(nil); len(problems) > 0 {
 		missing = append(missing, "Ceph: "+strings.Join(problems, ", "))
 	}
@@ -216,10 +225,12 @@ func (v *startRun) finish(ctx context.Context) error {
 	}
 	v.fillReport(flags...)
 	v.warnOfFailedStarts(ctx)
+
 	if err := v.markLate(ctx); err != nil {
 		return err
 	}
 	v.writeResultMetric(ctx)
+
 	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
@@ -238,6 +249,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	if err != nil {
 		v.log.Warning("", "", err.Error(), nil)
 	}
+
 	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool {
 		i := slices.Index(ready, n)
 		return i >= 0 && clean[i] && !v.guestsWait(n) && len(v.state.Flags) == 0

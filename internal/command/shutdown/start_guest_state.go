@@ -17,6 +17,7 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 		s.state = state
 		return
 	}
+
 	node := now.nodes[g.Node]
 	current := node.guest(g.VMID)
 	if !current.IsOn() {
@@ -51,6 +52,7 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterNow) (sta
 	_, stopping := node.stopTask(g.VMID)
 	_, startsAll := node.task(0, pve.TaskStartAll)
 	requestedStart := s.state == guestStarting && s.tries > 0 && v.Clock.Now().Sub(s.tried) < guestStartTimeout
+
 	switch {
 	case v.state.OnlyLateNodesLeft && ran && !listed:
 		return guestDone, true

@@ -84,6 +84,7 @@ func (v *startRun) startGuests(ctx context.Context) (err error) {
 				return nil
 			}
 		}
+
 		if err := v.Clock.Sleep(ctx, v.pause()); err != nil {
 			return err
 		}
@@ -110,12 +111,14 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	if !v.quorate() {
 		return errQuorumLost
 	}
+
 	if err := v.findNodes(ctx); err != nil {
 		return err
 	}
 	if !v.state.OnlyLateNodesLeft {
 		v.wake(ctx, v.awayNodes())
 	}
+
 	now, err := v.readCluster(ctx)
 	if err != nil {
 		return err
@@ -123,6 +126,7 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	v.readBootGuests(ctx, now.nodes)
 	v.addHAGuests(now)
 	v.updateGuests(ctx, now)
+
 	if err := v.requestStarts(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
 		return err
 	}
@@ -161,10 +165,12 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 		if err != nil {
 			return err
 		}
+
 		now.guests = map[int]pve.Guest{}
 		for _, g := range pve.Guests(rows) {
 			now.guests[g.VMID] = g
 		}
+
 		v.uptime = map[string]time.Duration{}
 		for _, r := range rows {
 			if r.Type == "node" {
@@ -174,16 +180,19 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 		if len(v.uptime) < len(v.view().Nodes) { // as while pmxcfs restarts; the guests would count as removed
 			return fmt.Errorf("the API of %s does not list all nodes", v.reader())
 		}
+
 		now.storages, err = pve.Storages().ByName(ctx, api)
 		return err
 	})
 	if err != nil {
 		return now, err
 	}
+
 	now.managed, now.ha, err = v.managed(ctx)
 	if err != nil {
 		return now, err
 	}
+
 	now.nodes = v.readNodes(ctx, slices.Sorted(maps.Keys(v.ready)))
 	for name, n := range now.nodes {
 		if n.err != nil {
@@ -220,6 +229,7 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 	if v.state.Started == nil {
 		v.state.Started = map[int]string{}
 	}
+
 	var waiting []Guest
 	for i := range v.state.Guests {
 		g := &v.state.Guests[i]
@@ -230,12 +240,14 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 			s = &guestStart{boot: v.bootOf(g.Node)}
 			v.guests[g.VMID] = s
 		}
+
 		if _, ran := v.state.Started[g.VMID]; ran && from != g.Node {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
 		}
 		if v.stoppedByHA(*g, now) {
 			delete(v.state.Started, g.VMID)
 		}
+
 		v.updateGuest(ctx, *g, s, now)
 		s.byHA = s.state == guestOfHA && v.state.shouldRunInHA(g.sid()) && v.ready[g.Node] != ""
 		s.failsOver = v.awaitsFence(*g, now)
@@ -243,6 +255,7 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 			waiting = append(waiting, *g)
 		}
 	}
+
 	v.checkStorages(ctx, waiting, now.storages)
 	for _, g := range waiting {
 		if s := v.guests[g.VMID]; s.byHA && s.state == guestBlocked {
@@ -272,6 +285,7 @@ func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages m
 		}
 		return struct{}{}, nil
 	})
+
 	type place struct{ node, storage string }
 	var places []place
 	for _, g := range guests {
@@ -287,6 +301,7 @@ func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages m
 			}
 		}
 	}
+
 	active, _ := parallel.Map(places, func(p place) (bool, error) { // the call also mounts the storage
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
@@ -295,6 +310,7 @@ func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages m
 		}](ctx, v.api(p.node), pve.NodePath(p.node, "storage/"+p.storage+"/status"))
 		return err == nil && status.Active.V, err
 	})
+
 	for _, g := range guests {
 		s := v.guests[g.VMID]
 		for _, storage := range s.storages {
@@ -352,6 +368,7 @@ func (v *startRun) requestStarts(ctx context.Context) error {
 			order = min(order, g.Order)
 		}
 	}
+
 	ids := map[string][]string{}
 	named := map[string][]string{}
 	asked := map[string][]*guestStart{}
@@ -369,6 +386,7 @@ func (v *startRun) requestStarts(ctx context.Context) error {
 	if len(ids) == 0 {
 		return nil
 	}
+
 	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
@@ -376,6 +394,7 @@ func (v *startRun) requestStarts(ctx context.Context) error {
 	for _, node := range names {
 		v.log.Change(node, "start "+strings.Join(named[node], ", "))
 	}
+
 	err := parallel.Each(names, func(node string) error {
 		err := v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), pve.Params{"vms": strings.Join(ids[node], ","), "force": true}, nil)
 		if unanswered(err) || operation.Passing(err) {
@@ -411,6 +430,7 @@ func (v *startRun) nextWait() progress.Wait {
 	if g, s := v.firstGuestIn(guestStopping); s != nil {
 		return progress.Wait{For: g.String() + " to shut down, before it starts again", End: "stop the guest"}
 	}
+
 	guest, blocked := v.firstGuestIn(guestBlocked)
 	lastTry := blocked != nil && blocked.needsCeph() && v.mayUseCeph(blocked)
 	switch {
@@ -421,6 +441,7 @@ func (v *startRun) nextWait() progress.Wait {
 	case v.state.hasCeph() && v.ceph.ceph == nil && !v.waited(storageTimeout) && (!v.state.OnlyLateNodesLeft || len(v.state.Flags) > 0):
 		return progress.Wait{For: "Ceph: " + v.ceph.waits, Until: v.began.Add(storageTimeout), End: endBySkip}
 	}
+
 	if g, s := v.firstGuestIn(guestReady, guestRetry); s != nil {
 		return progress.Wait{For: fmt.Sprintf("the next try to start %s", g), End: "it ends after " + strconv.Itoa(startTries) + " tries"}
 	}

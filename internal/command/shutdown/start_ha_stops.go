@@ -24,6 +24,7 @@ func (s *session) readHAStops(ctx context.Context) (sids []string, err error) {
 	if node == "" {
 		return nil, errNoFileNode
 	}
+
 	queue, err := nodes.Read(ctx, s.Nodes.Shell(node), haQueueFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -33,6 +34,7 @@ func (s *session) readHAStops(ctx context.Context) (sids []string, err error) {
 			sids = append(sids, words[1])
 		}
 	}
+
 	status, err := pve.Read[struct {
 		Manager struct {
 			Services map[string]struct {
@@ -54,6 +56,7 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 	if len(v.state.HA) == 0 || v.state.HARestored || v.state.Disarm == "ignore" { // in that mode, HA has got no command
 		return nil, nil
 	}
+
 	sids, err := v.readHAStops(ctx)
 	if err != nil || len(sids) == 0 {
 		return nil, err
@@ -62,6 +65,7 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 	if err != nil {
 		return nil, err
 	}
+
 	v.state.adoptHARequests(h)
 	ignored := map[string]pve.HARequest{}
 	for _, s := range h.Services {

@@ -23,6 +23,7 @@ func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
 			if !g.Lock.IsOfBackup() {
 				continue
 			}
+
 			unlock := operation.UnlockGuest(g)
 			problem := fmt.Sprintf("%s still has the lock of a backup that has ended: run `%s` on %s", g, unlock, node)
 			if !slices.Contains(failed, problem) {

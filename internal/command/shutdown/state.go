@@ -205,6 +205,7 @@ func (s *savedState) merge(node string, o savedState) {
 			}
 		}
 	}
+
 	if later || !s.OnlyLateNodesLeft {
 		s.Flags = union(s.Flags, o.Flags)
 	}
@@ -219,6 +220,7 @@ func (s *savedState) merge(node string, o savedState) {
 		s.Disabled = union(s.Disabled, o.Disabled)
 		s.HARestored = false // the shutdown of that node may have changed HA again
 	}
+
 	s.Nodes = union(s.Nodes, []string{node})
 	s.keepBoots(o, node)
 	for _, g := range o.Guests {
@@ -281,6 +283,7 @@ func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names 
 		r.state, r.err = readNodeState(ctx, s.Cluster, n)
 		return r, nil
 	})
+
 	unread = map[string]error{}
 	for i, r := range all {
 		switch {

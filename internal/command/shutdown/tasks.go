@@ -39,15 +39,18 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 			v.warn(v.cancel(ctx, t))
 		}
 	}
+
 	spare := func() time.Duration { return v.taskTime(v.timeLeft()) }
 	err := v.awaitTasks(ctx, spare(), func() bool { return spare() <= 0 })
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return err
 	}
+
 	v.warn(parallel.Each(v.answering(), func(n string) error {
 		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pvescheduler"))
 	}))
 	v.cancelAll(ctx, v.busyTasks())
+
 	// A task unlocks its guest when it ends. Wait only for the cancelled tasks: HA can start new migrations until it is disarmed.
 	// With a time limit, the guests shut down while a backup ends.
 	ended := func() bool {

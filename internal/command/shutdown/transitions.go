@@ -17,6 +17,7 @@ func (s *session) publishRequest(ctx context.Context, r request) error {
 	if len(s.answering()) == 0 {
 		return s.whyNoAnswer(ctx)
 	}
+
 	r.ID = s.id
 	s.mu.Lock()
 	last := s.known.Request
@@ -25,6 +26,7 @@ func (s *session) publishRequest(ctx context.Context, r request) error {
 		s.known.Request = r.following(last, now)
 	}
 	s.mu.Unlock()
+
 	s.exchangeWithAll(ctx)
 	return ctx.Err()
 }

@@ -137,6 +137,7 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 	case <-ctx.Done():
 		return
 	}
+
 	known := s.renewWorker()
 	ended := s.hasEndedHere(known.Worker) // before the read, which then has the last record of that process
 	copies, _ := parallel.Map(names, func(node string) (*nodeCopy, error) {
@@ -146,6 +147,7 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 		if err != nil {
 			return nil, err
 		}
+
 		if known.Worker.ID == s.id && known.Worker.newer(c.Worker) && !known.Worker.sameAs(c.Worker) {
 			s.writeCopy(ctx, node, workerFile, nodeCopy{Worker: known.Worker})
 		}
@@ -197,10 +199,12 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 			s.peers[names[i]] = peer{failed: now, boot: last.boot, off: off}
 			continue
 		}
+
 		s.peers[names[i]] = peer{answers: true, boot: c.boot, off: c.Request.Off}
 		if c.Request.At.After(s.known.Request.At) {
 			s.known.Request = c.Request
 		}
+
 		if c.Worker.newer(s.known.Worker) {
 			at := slices.Index(names, c.Worker.Node)
 			goneAtFirstRead := first && at >= 0 && copies[at] == nil && c.Worker.Alive.Before(now)
