@@ -25,6 +25,7 @@ func (o *Op) planBackupJobs() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for i, j := range o.want().Backup.Jobs {
 		c := engine.Change{Path: "backup-job/" + j.ID, Text: "backup job " + j.ID}
@@ -52,6 +53,7 @@ func (e *Env) editJob(b *pve.BackupJob, j spec.BackupJob, at string) {
 	set(given(j.Compress, "compress"), &b.Compress, strings.Replace(j.Compress, "none", "0", 1))
 	set(j.Notify != "", &b.Notify, j.Notify)
 	b.Prune = e.retention(b.Prune, j.Prune)
+
 	// A job has either all guests or a list.
 	if j.All {
 		b.All = truth(true)
@@ -61,6 +63,7 @@ func (e *Env) editJob(b *pve.BackupJob, j spec.BackupJob, at string) {
 		}
 		return
 	}
+
 	b.All = pve.Bool{}
 	b.Exclude = nil
 	b.VMIDs = e.list(b.VMIDs, texts(j.VMIDs)...)
@@ -99,6 +102,7 @@ func (o *Op) jobsOff() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var problems []string
 	for i, j := range o.want().Backup.Jobs {
 		is, exists := have[j.ID]

@@ -36,6 +36,7 @@ func (o *Op) planDaemons(want daemonSet) ([]engine.Change, error) {
 			return nil, err
 		}
 	}
+
 	var changes []engine.Change
 	for _, n := range want.nodes {
 		if _, ok := existing[n]; ok {
@@ -80,6 +81,7 @@ func (o *Op) waitForDaemons(want daemonSet) error {
 		if err != nil {
 			return false, "", err
 		}
+
 		active := 0
 		var missing []string
 		for _, n := range want.nodes {
@@ -91,6 +93,7 @@ func (o *Op) waitForDaemons(want daemonSet) error {
 				missing = append(missing, n)
 			}
 		}
+
 		state := fmt.Sprintf("not running: %s; active: %d", strings.Join(missing, ", "), active)
 		return len(missing) == 0 && active >= want.active, state, nil
 	})

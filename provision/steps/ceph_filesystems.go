@@ -27,6 +27,7 @@ func (o *Op) planFilesystems() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for _, f := range o.want().Ceph.Filesystems {
 		if slices.ContainsFunc(existing, func(is pve.Filesystem) bool { return is.Name == f.Name }) {
@@ -51,6 +52,7 @@ func (o *Op) waitForFilesystems() error {
 		if err != nil {
 			return false, "", err
 		}
+
 		active := 0
 		for _, d := range all {
 			if strings.Contains(d.State, "active") {
@@ -62,5 +64,6 @@ func (o *Op) waitForFilesystems() error {
 	if err != nil {
 		return err
 	}
+
 	return o.waitForPGs()
 }

@@ -40,6 +40,7 @@ func (o *Op) planCephConf() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	public, cluster := o.Spec.CephNetworks()
 	want := networkText(public, cluster)
 	if len(conf) == 0 {
@@ -49,6 +50,7 @@ func (o *Op) planCephConf() ([]engine.Change, error) {
 			Do:      o.do(func(o *Op) error { return o.initCeph(node) }),
 		}}, nil
 	}
+
 	isPublic := spec.ParseNetwork(conf["public_network"])
 	isCluster := spec.ParseNetwork(conf["cluster_network"])
 	if !isCluster.IsValid() {
@@ -57,6 +59,7 @@ func (o *Op) planCephConf() ([]engine.Change, error) {
 	if !public.IsValid() || !isPublic.IsValid() || isPublic == public && (!cluster.IsValid() || isCluster == cluster) {
 		return nil, nil
 	}
+
 	is := networkText(isPublic, isCluster)
 	return []engine.Change{{
 		Path: "ceph.conf/networks", From: is, To: want, Action: engine.Forbidden, Text: "change the networks of Ceph " + fromTo(is, want),

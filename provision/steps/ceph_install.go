@@ -48,6 +48,7 @@ func (o *Op) planCephPackages(names []string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return onNodes(o, names, func(o *Op, node string) ([]engine.Change, error) {
 		installed, err := o.cephPackage(node)
 		if err != nil {
@@ -103,6 +104,7 @@ func (e *Env) checkInstalledCeph(node, installed string, member bool, choice cep
 	has := releaseOf(installed)
 	want := e.want().Ceph.Release
 	c := engine.Change{Node: node, Text: "use Ceph " + installed, Path: "packages/ceph", From: installed, To: choice.release, Risk: engine.Low}
+
 	switch {
 	case e.given(want, "spec.ceph.release") && isRelease(want) && has != want:
 		c.To = want

@@ -28,11 +28,13 @@ func (o *Op) monitorParams(node string) (pve.Params, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	addresses := []string{own.String()}
 	for _, subnet := range pve.ParseNetworks(conf["public_network"]) {
 		if subnet.Addr().Is4() == own.Is4() {
 			continue
 		}
+
 		// With IPv4 and IPv6, a monitor has an address of each family. The file has only one.
 		others, err := o.addressesIn(node, subnet)
 		if err != nil {

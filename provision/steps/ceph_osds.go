@@ -48,10 +48,12 @@ func (o *Op) planOSDs(node string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	changes, err := o.planActivation(have)
 	if err != nil {
 		return nil, err
 	}
+
 	taken := map[string]bool{}
 	n, _ := o.Spec.Node(node)
 	for _, want := range n.OSDs {
@@ -81,6 +83,7 @@ func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
 	if !d.Empty() {
 		c.From = "used: " + string(d.Used)
 	}
+
 	wipe := false
 	switch {
 	case len(d.OSDs()) > 0:
@@ -99,6 +102,7 @@ func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
 	default:
 		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"); if nothing needs its data, erase it with wipe: true in the file and --allow-wipe")
 	}
+
 	c.Do = e.do(func(o *Op) (err error) {
 		dev := d.Dev
 		if wipe {
@@ -133,6 +137,7 @@ func (o *Op) osdsDown() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return onNodes(o, o.withOSDs(), func(o *Op, node string) ([]string, error) {
 		disks, err := o.disks(node)
 		if err != nil {
@@ -142,6 +147,7 @@ func (o *Op) osdsDown() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		var ids []int64
 		for _, d := range have.disks {
 			ids = append(ids, d.OSDs()...)
@@ -149,6 +155,7 @@ func (o *Op) osdsDown() ([]string, error) {
 		if len(ids) == 0 {
 			return []string{node + " has no OSDs"}, nil
 		}
+
 		var problems []string
 		for _, id := range ids {
 			if !slices.ContainsFunc(osds, func(o pve.OSD) bool { return int64(o.ID) == id && o.Up && o.In }) {

@@ -25,6 +25,7 @@ func (o *Op) currentOSDs() (ceph.OSDMap, error) {
 	if len(monitors) > 0 {
 		return cephShell{o, node}.osdMap()
 	}
+
 	m, err := o.cluster()
 	if err != nil {
 		return ceph.OSDMap{}, err
@@ -56,6 +57,7 @@ func (o *Op) findOSDs(node string, disks []pve.Disk) (f foundOSDs, err error) {
 	if !slices.ContainsFunc(disks, func(d pve.Disk) bool { return len(d.OSDs()) > 0 }) {
 		return f, nil
 	}
+
 	// The volumes first: an OSD that is being created is in the map before it has volumes.
 	if f.volumes, err = nodes.ReadOSDVolumes(o.ctx, o.Nodes.Shell(node)); err != nil {
 		return f, err
@@ -63,6 +65,7 @@ func (o *Op) findOSDs(node string, disks []pve.Disk) (f foundOSDs, err error) {
 	if f.osds, err = o.currentOSDs(); err != nil {
 		return f, err
 	}
+
 	for i, d := range f.disks {
 		if len(d.OSDs()) > 0 && !f.hasOwnOSD(d) {
 			f.disks[i] = d.WithForeignOSD()
@@ -95,10 +98,12 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 	if now != name && !otherLink { // of two disks with one serial number, only the other can be left
 		return "", advise(errors.New("the disks have changed since the plan, so "+name+" is not erased"), node, "run the command again")
 	}
+
 	volumes := f.volumesOn(d)
 	if len(volumes) == 0 {
 		return d.Dev, o.start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})
 	}
+
 	if f.osds, err = o.currentOSDs(); err != nil {
 		return "", err
 	}
@@ -108,6 +113,7 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 	if why := f.whyNotErased(d); len(why) > 0 {
 		return "", advise(errorOf(why), node, "use another disk")
 	}
+
 	return d.Dev, o.run(node, nodes.EraseDisk(d.Dev))
 }
 
@@ -144,6 +150,7 @@ func (o *Op) planActivation(f foundOSDs) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for i, v := range down {
 		if activated[i] {

@@ -43,6 +43,7 @@ func (o *Op) planPools() ([]engine.Change, error) {
 			rules = append(rules, r["name"])
 		}
 	}
+
 	var changes []engine.Change
 	for i, p := range want {
 		first := len(changes)
@@ -50,6 +51,7 @@ func (o *Op) planPools() ([]engine.Change, error) {
 			rules = append(rules, rule)
 			changes = append(changes, o.planNewRule(p))
 		}
+
 		name := p.Name
 		if p.Erasure != nil {
 			name += "-data" // Proxmox VE creates two pools for an erasure code
@@ -59,6 +61,7 @@ func (o *Op) planPools() ([]engine.Change, error) {
 		} else {
 			changes = append(changes, o.planNewPool(p))
 		}
+
 		if len(changes) == first {
 			continue
 		}
@@ -143,6 +146,7 @@ func (e *Env) poolChanges(p spec.Pool, is pve.Pool, at string) []engine.Change {
 		})
 		return true
 	}
+
 	// grow refuses a smaller value.
 	grow := func(field, key string, have, want int) {
 		if change(field, key, strconv.Itoa(have), strconv.Itoa(want), engine.Medium) && want < have {
@@ -150,6 +154,7 @@ func (e *Env) poolChanges(p spec.Pool, is pve.Pool, at string) []engine.Change {
 				"apply does not reduce this value, because copies would be lost or all data would move; change it by hand, or correct the file")
 		}
 	}
+
 	if p.Erasure == nil {
 		grow("size", "size", is.Size, p.Size)
 		change("min_size", "minSize", strconv.Itoa(is.MinSize), strconv.Itoa(p.MinSize), engine.Low)

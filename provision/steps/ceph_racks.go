@@ -36,6 +36,7 @@ func (o *Op) planRacks() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for _, n := range o.want().Nodes {
 		if n.Rack == "" || len(n.OSDs) == 0 || have[n.Name] == n.Rack {
@@ -62,6 +63,7 @@ func (o *Op) whyNotInRacks(p spec.Pool) (operation.Reasons, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []string
 	for _, n := range o.want().Nodes {
 		if rack := cmp.Or(n.Rack, have[n.Name]); rack != "" && len(n.OSDs) > 0 && !slices.Contains(all, rack) {

@@ -23,6 +23,7 @@ func (o *Op) chooseCeph() (cephChoice, error) {
 	if err != nil {
 		return cephChoice{}, fmt.Errorf("read the release of Ceph in the cluster: %w", err)
 	}
+
 	want := o.want().Ceph.Release
 	given := o.given(want, "spec.ceph.release")
 	if len(monitors) == 0 && given {
@@ -31,11 +32,13 @@ func (o *Op) chooseCeph() (cephChoice, error) {
 	if len(monitors) == 0 {
 		return o.chooseFromPackages()
 	}
+
 	var versions []string
 	for _, d := range monitors {
 		versions = append(versions, string(d.Version))
 	}
 	found := releasesOf(versions)
+
 	choice := cephChoice{release: strings.Join(found, " and "), running: true}
 	switch {
 	case len(found) == 0:

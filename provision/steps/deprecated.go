@@ -28,6 +28,7 @@ func ReadProgram(path string) (Program, error) {
 	if err != nil {
 		return Program{}, fmt.Errorf("read the build information of %s: %w", path, err)
 	}
+
 	p := Program{Path: path, Data: data}
 	for _, s := range info.Settings {
 		switch s.Key {

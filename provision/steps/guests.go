@@ -54,6 +54,7 @@ func (o *Op) readGuests() (map[int]guest, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := map[int]guest{}
 	for _, g := range all {
 		if !slices.ContainsFunc(o.want().Guests, func(want spec.Guest) bool { return want.VMID == g.VMID }) {
@@ -94,6 +95,7 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 			guestText(g), human.Count(cores, "core"), g.Memory, human.Count(len(g.Disks), "disk")),
 		To: fmt.Sprintf("%s, %d cores, %d MiB, %d disks", g.Name, cores, g.Memory, len(g.Disks)),
 	}
+
 	switch {
 	case is.node == "":
 		c.Node = g.Node
@@ -152,6 +154,7 @@ func (e *Env) editVM(v *pve.VM, g spec.Guest, at string, isNew bool) {
 	given := e.givenIn(at, isNew)
 	set(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
 	set(given(g.OnBoot, "onBoot"), &v.OnBoot, truth(g.OnBoot))
+
 	set(g.CPU.Cores > 0 && given(g.CPU.Cores, "cpu.cores"), &v.Cores, number(g.CPU.Cores))
 	set(g.CPU.Sockets > 0 && given(g.CPU.Sockets, "cpu.sockets"), &v.Sockets, number(g.CPU.Sockets))
 	cpuType := cmp.Or(v.CPU.First("cputype"), "kvm64") // the default of Proxmox VE
@@ -168,6 +171,7 @@ func (e *Env) editVM(v *pve.VM, g spec.Guest, at string, isNew bool) {
 		}
 		v.Agent = v.Agent.WithFirst("enabled", enabled)
 	}
+
 	for i, d := range g.Disks {
 		e.editDisk(v.Rest, d, fmt.Sprintf("%s.disks[%d]", at, i))
 	}
@@ -180,6 +184,7 @@ func (e *Env) editVM(v *pve.VM, g spec.Guest, at string, isNew bool) {
 func (e *Env) newVM(g spec.Guest, at string) pve.VM {
 	v := pve.VM{Tags: pve.List{Tag}, Rest: pve.Settings{"vmid": strconv.Itoa(g.VMID), "ostype": "l26", "scsihw": "virtio-scsi-single"}}
 	e.editVM(&v, g, at, true)
+
 	var boot []string
 	if len(g.Disks) > 0 {
 		first := g.Disks[0]

@@ -34,12 +34,14 @@ func (e *Env) editDisk(config pve.Settings, want spec.Disk, at string) {
 	if isNew {
 		d.Volume = fmt.Sprintf("%s:%d", want.Storage, (int64(want.Size)+(1<<30)-1)>>30) // STORAGE:GiB creates a disk
 	}
+
 	changed := isNew
 	given := e.givenIn(at, isNew)
 	if given(want.Cache, "cache") && (isNew || cmp.Or(d.Options["cache"], "none") != want.Cache) {
 		changed = true
 		d.Options["cache"] = want.Cache
 	}
+
 	flag := func(key string, on bool, value string) {
 		if !given(on, key) || on == pve.On(d.Options[key]) {
 			return
@@ -53,6 +55,7 @@ func (e *Env) editDisk(config pve.Settings, want spec.Disk, at string) {
 	flag("discard", want.Discard, "on")
 	flag("ssd", want.SSD, "1")
 	flag("iothread", want.IOThread, "1")
+
 	maps.DeleteFunc(d.Options, func(_, value string) bool { return value == "" })
 	if changed {
 		config[want.Bus] = d.String()
@@ -67,12 +70,14 @@ func (e *Env) planDisks(g spec.Guest, is guest) []engine.Change {
 		if !exists {
 			continue
 		}
+
 		d := pve.ParseDrive(text)
 		size, err := spec.ParseBytes(d.Options["size"])
 		c := engine.Change{
 			Node: is.node, Path: fmt.Sprintf("vm/%d/%s/size", g.VMID, want.Bus), From: size.String(), To: want.Size.String(), Risk: engine.Low,
 			Text: fmt.Sprintf("change the size of disk %s of %s %s", want.Bus, guestText(g), fromTo(d.Options["size"], want.Size.String())),
 		}
+
 		switch {
 		case d.Storage() != want.Storage:
 			c.Path = fmt.Sprintf("vm/%d/%s/storage", g.VMID, want.Bus)
@@ -102,6 +107,7 @@ func (o *Op) misplacedDisks() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var problems []string
 	for _, g := range o.want().Guests {
 		is, exists := have[g.VMID]

@@ -32,6 +32,7 @@ func (o *Op) planHA() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if major < 9 {
 		groups, err := from(o, "", pve.HAGroups().ByName)
 		if err != nil {
@@ -39,6 +40,7 @@ func (o *Op) planHA() ([]engine.Change, error) {
 		}
 		return append(o.haGroups(groups), o.haResources(resources, false)...), nil // a resource needs its group
 	}
+
 	rules, err := from(o, "", pve.HARules().ByName)
 	if err != nil {
 		return nil, err
@@ -129,6 +131,7 @@ func (o *Op) haStarting() ([]string, error) {
 	if err != nil || len(guests) > 0 || len(o.haGuests()) == 0 {
 		return unstartedTexts(guests), err
 	}
+
 	// A manager starts some seconds after the first resource was created, also if no guest is to run.
 	h, err := o.operation().StateReader().HA(o.ctx, o.member)
 	if err != nil || h.Arming != pve.HAStandby {
@@ -168,6 +171,7 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 			state[r["sid"]] = pve.HAState(r["state"])
 		}
 	}
+
 	var unstarted []unstartedGuest
 	for _, g := range o.haGuests() {
 		if state[sid(g)] == pve.HAServiceMigrate { // a live migration, if the guest runs
@@ -179,6 +183,7 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 				continue
 			}
 		}
+
 		r, exists := resources[sid(g)]
 		wanted := r.State
 		if !exists {
@@ -189,6 +194,7 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 			unstarted = append(unstarted, unstartedGuest{Guest: g, state: is})
 		}
 	}
+
 	slices.SortFunc(unstarted, func(a, b unstartedGuest) int { return cmp.Compare(a.VMID, b.VMID) })
 	return unstarted, nil
 }

@@ -49,6 +49,7 @@ func (e *Env) haRules(have map[string]pve.HARule) []engine.Change {
 			members[g.HA.Group] = append(members[g.HA.Group], sid(g))
 		}
 	}
+
 	out := e.leaveOldRules(have, ruleOf)
 	for i, g := range e.want().HA.Groups {
 		c := ruleChange(g.Name)
@@ -104,6 +105,7 @@ func (e *Env) leaveOldRules(have map[string]pve.HARule, ruleOf map[string]string
 				", and a guest can be in only one node-affinity rule; change the rule by hand, or remove the HA group of the guest from the file"))
 			continue
 		}
+
 		edit := func(r *pve.HARule) { r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), leaves) }
 		changes := object(e, pve.HARules(), ruleChange(name), name, have, edit, nil)
 		have[name], _ = pve.Edit(r, edit)

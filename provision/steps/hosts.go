@@ -28,6 +28,7 @@ func (o *Op) planHosts(node string) ([]engine.Change, error) {
 			return nil, err
 		}
 	}
+
 	path := "/nodes/" + node + "/hosts"
 	is, err := read[nodes.Hosts](o, node, path)
 	if err != nil {
@@ -37,6 +38,7 @@ func (o *Op) planHosts(node string) ([]engine.Change, error) {
 	if text == is.Data {
 		return nil, nil
 	}
+
 	added := without(text, is.Data)
 	removed := without(is.Data, text)
 	var parts []string
@@ -46,6 +48,7 @@ func (o *Op) planHosts(node string) ([]engine.Change, error) {
 	if len(removed) > 0 {
 		parts = append(parts, "remove "+strings.Join(removed, ", "))
 	}
+
 	return []engine.Change{{
 		Node: node, Text: "change /etc/hosts: " + strings.Join(parts, "; "), Path: "/etc/hosts", Action: engine.Update,
 		From: strings.Join(removed, "\n"), To: strings.Join(added, "\n"),
@@ -83,6 +86,7 @@ func withHost(lines []string, n spec.Node) []string {
 			kept = append(kept, line)
 			continue
 		}
+
 		addr, err := netip.ParseAddr(words[0])
 		if addr == n.Management && own < 0 {
 			own = len(kept)
@@ -91,6 +95,7 @@ func withHost(lines []string, n spec.Node) []string {
 			kept = append(kept, line)
 			continue
 		}
+
 		line = words[0]
 		for _, name := range words[1:] {
 			if strings.HasPrefix(name, n.Name+".") {
@@ -107,6 +112,7 @@ func withHost(lines []string, n spec.Node) []string {
 		}
 		kept = append(kept, line)
 	}
+
 	if own < 0 {
 		own = len(kept)
 		kept = append(kept, n.Management.String()+" "+n.Name)

@@ -32,6 +32,7 @@ func (o *Op) planMembers() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var ring map[string]corosync.ConfNode
 	uncertified := ""
 	if m.Name != "" {
@@ -42,6 +43,7 @@ func (o *Op) planMembers() ([]engine.Change, error) {
 			return nil, err
 		}
 	}
+
 	return onNodes(o, o.names(), func(o *Op, name string) (changes []engine.Change, err error) {
 		n, _ := o.Spec.Node(name)
 		conf, listed := ring[name]
@@ -50,6 +52,7 @@ func (o *Op) planMembers() ([]engine.Change, error) {
 				return nil, err
 			}
 		}
+
 		if name == uncertified && len(changes) == 0 {
 			changes = append(changes, engine.Change{
 				Node: name, Text: "create the missing certificate of the API", Path: "member/" + name + "/certificate",
@@ -92,6 +95,7 @@ func (o *Op) planJoin(m pve.Members, n spec.Node, listed bool) ([]engine.Change,
 	if listed {
 		return o.planUnfinishedJoin(m, c)
 	}
+
 	own, err := o.clusterAt(n.Name)
 	if err != nil {
 		return nil, err
@@ -102,6 +106,7 @@ func (o *Op) planJoin(m pve.Members, n spec.Node, listed bool) ([]engine.Change,
 			return nil, err
 		}
 	}
+
 	switch {
 	case own.Name == o.name():
 		c.From = "believes to be a member"
@@ -132,6 +137,7 @@ func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change
 		own, err = o.clusterAt(c.Node)
 		return err
 	})
+
 	if err != nil && (o.ctx.Err() != nil || !restarts(err)) {
 		return nil, err
 	}
@@ -141,6 +147,7 @@ func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change
 	if err == nil && online && own.Name == o.name() && own.Quorate {
 		return nil, nil
 	}
+
 	c.Action = engine.Update
 	c.From = "listed, but not up"
 	c.Text = "remove the node from the cluster and join it again"
@@ -148,6 +155,7 @@ func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change
 	if o.RepairJoin {
 		return o.unlessHAResets(m, c)
 	}
+
 	c.Risk = engine.Safe
 	c.Text = "wait until the node has finished joining"
 	c.Summary = c.Text
@@ -165,6 +173,7 @@ func (o *Op) join(n spec.Node, listed bool) error {
 			return err
 		}
 	}
+
 	upid := ""
 	if !listed || o.RepairJoin {
 		// The request can fail although the node is a member by now. The rest can be repaired.
@@ -172,6 +181,7 @@ func (o *Op) join(n spec.Node, listed bool) error {
 			return err
 		}
 	}
+
 	if err := o.waitForJoin(m.Node, n.Name, upid); err != nil {
 		return err
 	}
@@ -196,6 +206,7 @@ func (o *Op) startJoin(m pve.Members, n spec.Node) (upid string, err error) {
 	if o.BySSH || password == "" && o.want().Access.API.Password.IsZero() {
 		return "", o.joinBySSH(n, m.Node, address)
 	}
+
 	// For some seconds after the previous join, the members cannot return this information.
 	var fingerprint string
 	err = o.wait("the join information of "+m.Node, answerLimit, func(o *Op) (done bool, state string, err error) {
@@ -210,6 +221,7 @@ func (o *Op) startJoin(m pve.Members, n spec.Node) (upid string, err error) {
 			return "", err
 		}
 	}
+
 	p := pve.Params{"hostname": address, "password": password, "fingerprint": fingerprint}
 	if upid, err = call[string](o, n.Name, "POST", "/cluster/config/join", addLinks(p, o.links(n))); err != nil {
 		return "", err
@@ -237,12 +249,14 @@ func (o *Op) waitForJoin(member, name, upid string) error {
 			}
 			return failed != nil, state, nil
 		}
+
 		own, err := o.clusterAt(name)
 		if err != nil {
 			return false, state + "; the node does not answer yet: " + err.Error(), nil
 		}
 		return own.Name == o.name() && own.Quorate, state + "; the node has no quorum yet", nil
 	})
+
 	switch {
 	case failed != nil:
 		return failed

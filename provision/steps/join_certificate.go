@@ -48,6 +48,7 @@ func (o *Op) certify(name string) error {
 		if uncertified != name || made {
 			return uncertified != name, "the certificate is missing", nil
 		}
+
 		o.report.Progress(name, "creating the certificate again, because it is missing after the join")
 		err = o.run(name, nodes.MakeCertificate(name)...)
 		made = err == nil

@@ -24,6 +24,7 @@ func (o *Op) unlessHAResets(m pve.Members, c engine.Change) ([]engine.Change, er
 	if len(members) == 0 {
 		return []engine.Change{c}, nil
 	}
+
 	h, err := o.operation().StateReader().HA(o.ctx, m.Node)
 	if err != nil {
 		return nil, err
@@ -31,6 +32,7 @@ func (o *Op) unlessHAResets(m pve.Members, c engine.Change) ([]engine.Change, er
 	if !usesWatchdogs(h) {
 		return []engine.Change{c}, nil
 	}
+
 	daemons, err := o.haDaemons(members)
 	if err != nil {
 		return nil, err
@@ -39,6 +41,7 @@ func (o *Op) unlessHAResets(m pve.Members, c engine.Change) ([]engine.Change, er
 		c.Note = fmt.Sprintf("HA is stopped: after the join, run %s on %s", startHACommand, strings.Join(members, ", "))
 		return []engine.Change{c}, nil
 	}
+
 	commands := stopHACommands
 	if !daemons.hasCRM {
 		commands = startCRMCommand + " (the LRM cannot stop without it), then " + commands

@@ -19,6 +19,7 @@ func (o *Op) removeNode(m pve.Members, name string) error {
 			return fmt.Errorf("%s has guests, such as %s: --repair-join works only for a node without guests", name, g)
 		}
 	}
+
 	o.report.Progress(name, "removing the node from the cluster")
 	if !m.Quorate {
 		if err := o.forceQuorum(m, name); err != nil {
@@ -31,6 +32,7 @@ func (o *Op) removeNode(m pve.Members, name string) error {
 	if err := o.run(name, nodes.LeaveCluster()...); err != nil {
 		return err
 	}
+
 	return o.wait(name+" to answer as a single node", answerLimit, func(o *Op) (bool, string, error) {
 		own, err := o.clusterAt(name)
 		return own.Name == "", "the node is still in cluster " + own.Name, err
@@ -48,12 +50,14 @@ func (o *Op) forceQuorum(m pve.Members, name string) error {
 		err := fmt.Errorf("%s has no quorum, and the cluster has %d nodes", m.Node, len(ring))
 		return advise(err, m.Node, "bring the other nodes online first: without quorum no node can be removed")
 	}
+
 	if err := o.run(name, nodes.Change("systemctl", "stop", "corosync")); err != nil {
 		return err
 	}
 	if err := o.run(m.Node, nodes.Change("pvecm", "expected", "1")); err != nil {
 		return err
 	}
+
 	return o.wait("quorum on "+m.Node, quorumLimit, func(o *Op) (bool, string, error) {
 		now, err := o.clusterAt(m.Node)
 		return now.Quorate, "no quorum yet", err

@@ -59,6 +59,7 @@ func (e *Env) differentLinks(n spec.Node, have map[int]string) []engine.Change {
 			same = false
 		}
 	}
+
 	if same || len(have) == 0 {
 		return nil
 	}

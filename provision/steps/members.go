@@ -33,6 +33,7 @@ func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
 	f := cluster.Find(ctx, e.name(), order, func(ctx context.Context, node string) (pve.Members, error) {
 		return nodes.MembersAt(ctx, e.Nodes, node)
 	})
+
 	first := slices.IndexFunc(f.Others, func(m pve.Members) bool { return m.Node == names[0] })
 	switch {
 	case f.Quorate.Node != "":
@@ -65,10 +66,12 @@ func (e *Env) Connect(ctx context.Context, patient bool) error {
 	if patient {
 		policy.Tries = 4
 	}
+
 	o := &Op{Env: e, ctx: ctx}
 	failed, _ := parallel.Map(names, func(node string) (error, error) { // the error of each node is needed by itself
 		return wait.Retry(ctx, policy, func(context.Context) error { return o.answers(node) }), nil
 	})
+
 	member := slices.Index(failed, nil)
 	var errs []error
 	for i, err := range failed {

@@ -96,6 +96,7 @@ func (o *Op) planNetwork(node string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &networkPlan{Env: o.Env, node: node, all: all, staged: staged != "", refused: pve.Network(all).Refused()}
 	if restoring {
 		p.changes = append(p.changes, engine.Change{
@@ -109,6 +110,7 @@ func (o *Op) planNetwork(node string) ([]engine.Change, error) {
 			p.nic(name, net, n.NICs[name])
 		}
 	}
+
 	if !p.staged && !slices.ContainsFunc(p.changes, engine.Change.Writes) {
 		return p.changes, nil
 	}
@@ -135,6 +137,7 @@ func (o *Op) activate(node string) error {
 	if err != nil {
 		return err
 	}
+
 	err = o.start(node, "PUT", "/nodes/"+node+"/network", nil)
 	if err == nil {
 		err = o.waitForNetworks(node)
@@ -167,6 +170,7 @@ func (o *Op) unreachable(node, network string) (problem string, err error) {
 		if other.Name == node || !exists {
 			continue
 		}
+
 		configured, err := o.pings(other.Name, nic.Address)
 		if err != nil { // one of the remaining nodes may answer
 			problem = fmt.Sprintf("it is not known whether %s has its address in network %s: %v", other.Name, network, err)
@@ -175,6 +179,7 @@ func (o *Op) unreachable(node, network string) (problem string, err error) {
 		if !configured {
 			continue // the other node does not have this address yet
 		}
+
 		if reached, err := o.pings(node, nic.Address); err != nil || reached {
 			return "", err
 		}

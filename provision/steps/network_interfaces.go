@@ -35,6 +35,7 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	}
 	c = changes[0]
 	p.all[name], _ = pve.Edit(p.all[name], edit)
+
 	now := p.all.Refused()
 	for _, other := range slices.Sorted(maps.Keys(now)) {
 		if why := now[other]; why != p.refused[other] {
@@ -45,6 +46,7 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	if lost := p.all[name].Dropped(); lost != "" {
 		c = forbidden(c, name+" has the option "+lost+", which Proxmox VE would remove; edit /etc/network/interfaces by hand")
 	}
+
 	write := c.Do
 	c.Do = func(ctx context.Context, report engine.Reporter) error {
 		err := write(ctx, report)
@@ -98,6 +100,7 @@ func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
 		Node: p.node, Path: strings.TrimSuffix("interface/"+a.target, "/"), To: a.address.String(), Action: engine.Forbidden,
 		Text: fmt.Sprintf("set the address %s on %s", a.address, cmp.Or(a.target, "an interface")),
 	}
+
 	switch {
 	case a.target == "":
 		c.Note = fmt.Sprintf("no interface has this address; add bridge: to network %s, or port: to the node, "+
@@ -140,6 +143,7 @@ func (p *networkPlan) attach(a attachment) {
 			p.raiseMTU(under, a.mtu)
 		}
 	}
+
 	note := ""
 	if bridged && a.port != "" && !a.isPort && len(is.Ports) > 0 && !p.Prune {
 		note = strings.Join(is.Ports, " ") + " remains a port too, and two ports to the same switch are a loop; --prune removes it"

@@ -19,12 +19,14 @@ func object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 	if len(differences) == 0 {
 		return nil
 	}
+
 	verb := "create"
 	c.Action = engine.Create
 	if exists {
 		verb = "change"
 		c.Action = engine.Update
 	}
+
 	var old, to, texts []string
 	for _, d := range differences {
 		isName := d.To == name && slices.Contains([]string{"storage", "sid", "group", "rule", "id", "iface"}, d.Field)
@@ -43,6 +45,7 @@ func object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 	c.To = strings.Join(to, ", ")
 	c.Text = verb + " " + c.Text
 	c = withDetails(c, strings.Join(texts, ", "))
+
 	c.Do = e.do(func(o *Op) (err error) {
 		if exists {
 			o.keep(strings.ReplaceAll(strings.TrimPrefix(c.Node+"-"+c.Path, "-"), "/", "-"), c.From)

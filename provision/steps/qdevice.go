@@ -32,10 +32,12 @@ func (o *Op) planQDevice() ([]engine.Change, error) {
 		}
 		host = device["QNetd host"]
 	}
+
 	want := o.want().Corosync.QDevice
 	if port, same := strings.CutPrefix(host, want+":"); host == want || same && !strings.Contains(port, ":") {
 		return nil, nil
 	}
+
 	c := engine.Change{
 		Text: "add the quorum device " + want, Path: "qdevice", From: host, To: want, Action: engine.Create, Risk: engine.Low,
 		Do: o.do(func(o *Op) error { return o.addQDevice(m.Node, want) }),

@@ -46,6 +46,7 @@ func (r retirement) drain(o *Op, newOSDFollows bool) (unplaced int, err error) {
 		if !rest.over(o.Clock.Now(), data.AtRest(r.ids)) {
 			return false, nil
 		}
+
 		// A working copy is not given up because its new place is down.
 		if down := missingOSDs(data.OSDMap); len(down) > 0 && slices.ContainsFunc(r.ids, data.Serves) {
 			err := fmt.Errorf("some data of %s has no other place while %s is down", osdNames(r.ids), osdNames(down))
@@ -64,6 +65,7 @@ func (r retirement) drain(o *Op, newOSDFollows bool) (unplaced int, err error) {
 		unplaced = data.Undersized(r.ids)
 		return true, nil
 	})
+
 	if err != nil {
 		o.report.Warning("", "", fmt.Sprintf("this command does not mark %s in again; to give up, run `ceph osd in %s`; no CRUSH weight was changed",
 			osdNames(r.ids), strings.Join(numbers(r.ids), " ")), nil)

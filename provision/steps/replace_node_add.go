@@ -65,10 +65,12 @@ func (a *NodeAddition) Steps(e *Env) []engine.Step {
 			return plan(o, v)
 		})
 	}
+
 	repos := repositories(e)
 	repos.Plan = e.planEach([]string{a.node}, (*Op).planRepositories)
 	activate := engine.Step{Name: "ceph-osds", Title: "OSDs on the disks of " + a.node, Wait: e.waitUntilNone("the OSDs", cephLimit, "", a.osdsDown)}
 	daemons := engine.Step{Name: "ceph-daemons", Title: "daemons of Ceph", Resume: e.resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
+
 	work := inOrder(slices.Concat([]engine.Step{
 		step("check", "state of "+a.node, a.planBegin),
 		repos, hosts(e), network(e),
@@ -84,6 +86,7 @@ func (a *NodeAddition) Steps(e *Env) []engine.Step {
 		step("ha-resume", "guests that HA ignores since an interrupted removal", a.planHAResume),
 		step("guests-start", "guests of "+a.node, a.planStarts),
 	}, monitoringSteps(e))...)
+
 	// The quorum device depends on a machine outside the cluster. Its failure must not keep OSDs and guests off, and theirs must
 	// not leave the cluster without it.
 	device := step("qdevice", "quorum device (QDevice)", a.planQDevice)
@@ -114,11 +117,13 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	if v.saved {
 		return nil, a.remarkLocalDisksAgain(o, v)
 	}
+
 	c.Text = "note what " + a.node + " gets, for a run after an interruption"
 	if v.OldSystem = a.replaces(v); v.OldSystem {
 		c.From = "dead"
 		c.Text = "save the configuration below " + backupDir + ", because " + a.node + " was installed again"
 	}
+
 	removal, err := readRecord[nodeRecord](o, v.state.Reader, "remove-"+a.node)
 	if err != nil {
 		return nil, err
@@ -128,6 +133,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 		v.Start = removal.Start
 		v.Replicated = removal.Replicated
 	}
+
 	for _, g := range v.guests(a.node) {
 		s, err := o.readStranded(v.state.Reader, g)
 		a.remarkCopy(g, s)
@@ -149,6 +155,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	if len(v.Start) > 0 {
 		c.Note = "its guests that start at boot are started at the end"
 	}
+
 	c.Do = o.do(func(o *Op) (err error) {
 		if v.OldSystem {
 			if v.Backup, err = o.saveConfiguration(a.node, v); err != nil {
@@ -218,6 +225,7 @@ func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	changes, err := o.planActivation(found)
 	for _, id := range v.ceph.osds {
 		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.present(), id) && !bool(osd.Up) {

@@ -78,6 +78,7 @@ func (c *nodeCeph) readOSDs(ceph cephShell, node string) error {
 	if c.data, err = ceph.data(); err != nil {
 		return err
 	}
+
 	for host, ids := range byHost {
 		short, _, _ := strings.Cut(host, ".")
 		c.osdHosts = append(c.osdHosts, short)
@@ -94,6 +95,7 @@ func (c *nodeCeph) readOSDs(ceph cephShell, node string) error {
 	c.osds = slices.DeleteFunc(c.osds, func(id int) bool { _, exists := c.data.OSD(id); return !exists })
 	slices.Sort(c.osds)
 	c.osds = slices.Compact(c.osds)
+
 	for _, id := range c.osds {
 		osd, _ := c.data.OSD(id)
 		for _, text := range []string{osd.PublicAddr, osd.ClusterAddr} {
@@ -121,6 +123,7 @@ func (c *nodeCeph) readDaemons(ceph cephShell, node string, recorded map[string]
 	if err != nil {
 		return err
 	}
+
 	c.quorum = status.Quorum
 	for _, m := range status.Map.Monitors {
 		c.monitors = append(c.monitors, m.Name)
@@ -131,6 +134,7 @@ func (c *nodeCeph) readDaemons(ceph cephShell, node string, recorded map[string]
 			return err
 		}
 	}
+
 	for _, m := range status.Map.Monitors {
 		for _, a := range m.Addresses.All {
 			if address := cephconf.Address(a.Addr); address.IsValid() && slices.Contains(c.own["mon"], m.Name) {
@@ -154,6 +158,7 @@ func (c *nodeCeph) readKind(ceph cephShell, node, kind string, recorded []string
 			c.elsewhere[kind] = append(c.elsewhere[kind], d.Host)
 		}
 	}
+
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		exists := slices.Contains(c.monitors, name)
@@ -196,6 +201,7 @@ func (d *departure) planDaemonRemoval(o *Op, v nodeView) ([]engine.Change, error
 			})
 		}
 	}
+
 	if v.ceph.via == "" {
 		return changes, nil
 	}
@@ -230,6 +236,7 @@ func (d *departure) removeDaemon(o *Op, kind, name string) error {
 	if err != nil {
 		return err
 	}
+
 	ceph := cephShell{o, v.ceph.via}
 	if kind != "mon" {
 		if v.online {
@@ -239,6 +246,7 @@ func (d *departure) removeDaemon(o *Op, kind, name string) error {
 		}
 		return ceph.change("auth", "rm", kind+"."+name)
 	}
+
 	if why := v.ceph.whyMonitorsStay(0); len(why) > 0 {
 		return errorOf(why)
 	}
@@ -303,6 +311,7 @@ func (o *Op) nodesForDaemon(v nodeView, kind string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	without := slices.DeleteFunc(slices.Clone(v.others), func(n string) bool { return slices.Contains(v.ceph.elsewhere[kind], n) })
 	free, err := onNodes(o, without, func(o *Op, node string) ([]string, error) {
 		if version, err := o.cephPackage(node); err != nil || version == "" {
@@ -319,6 +328,7 @@ func (o *Op) nodesForDaemon(v nodeView, kind string) ([]string, error) {
 		}
 		return []string{node}, nil
 	})
+
 	rank := func(node string) int {
 		if slices.Contains(v.ceph.elsewhere["mon"], node) {
 			return 0

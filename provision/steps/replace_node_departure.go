@@ -87,6 +87,7 @@ func (d *departure) read(o *Op) (v nodeView, err error) {
 	if unsure := v.state.Votes.Unsure; unsure != "" {
 		return v, fmt.Errorf("%s; check `systemctl status corosync` on that node", unsure)
 	}
+
 	for _, n := range v.state.Nodes {
 		if n.Name == d.node {
 			v.listed, v.online = true, n.Online
@@ -96,6 +97,7 @@ func (d *departure) read(o *Op) (v nodeView, err error) {
 			v.others = append(v.others, n.Name)
 		}
 	}
+
 	record, err := readRecord[nodeRecord](o, v.state.Reader, d.record)
 	if err != nil {
 		return v, err
@@ -103,6 +105,7 @@ func (d *departure) read(o *Op) (v nodeView, err error) {
 	if v.saved = record != nil; v.saved {
 		v.nodeRecord = *record
 	}
+
 	if v.ceph, err = o.readNodeCeph(d.node, v); err != nil {
 		return v, err
 	}
@@ -111,6 +114,7 @@ func (d *departure) read(o *Op) (v nodeView, err error) {
 			return v, err
 		}
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.first == nil {
@@ -130,6 +134,7 @@ func (d *departure) describe(o *Op, v nodeView) (r nodeRecord, err error) {
 	if err != nil {
 		return r, err
 	}
+
 	texts := slices.Collect(maps.Values(ring[d.node].Rings))
 	for _, n := range m.Nodes {
 		if n.Name == d.node {
@@ -144,6 +149,7 @@ func (d *departure) describe(o *Op, v nodeView) (r nodeRecord, err error) {
 	}
 	slices.SortFunc(r.Addresses, netip.Addr.Compare)
 	r.Addresses = slices.Compact(r.Addresses)
+
 	r.QDevice, err = o.qdeviceHost(m.Node)
 	return r, err
 }
@@ -178,6 +184,7 @@ func (d *departure) signsOfLife(o *Op, v nodeView) ([]string, error) {
 			signs = append(signs, "its Ceph monitor is in quorum")
 		}
 	}
+
 	var addresses []string
 	for _, a := range v.Addresses {
 		if v.listed && !slices.Contains(d.reused, a) { // later, another machine may get the address
@@ -296,6 +303,7 @@ func (d *departure) planMembership(o *Op, v nodeView) ([]engine.Change, error) {
 			if err != nil {
 				return err
 			}
+
 			ring, err := from(o, v.state.Reader, pve.ReadRing)
 			if err != nil {
 				return err
@@ -305,6 +313,7 @@ func (d *departure) planMembership(o *Op, v nodeView) ([]engine.Change, error) {
 					return err
 				}
 			}
+
 			return d.waitUntilUnlisted(o, v.others)
 		}),
 	}}, nil

@@ -77,6 +77,7 @@ func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Chan
 	if g.Kind == "lxc" && g.IsOn() {
 		c.Note = "the container restarts"
 	}
+
 	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
 		return forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
 	}
@@ -96,6 +97,7 @@ func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Chan
 	if held || isMoving(v.state, g) { // the step before changes the rule, and this step is planned again then
 		return c, nil
 	}
+
 	_, why, err := migrate.FindTarget(o.ctx, o.operation(), v.state, g, r.Accept)
 	if why != "" {
 		c = forbidden(c, why)
@@ -112,6 +114,7 @@ func (r *NodeRemoval) migrate(o *Op, g pve.Guest) error {
 		if err != nil {
 			return false, "", err
 		}
+
 		now, exists := s.Guest(g.VMID)
 		switch {
 		case !exists || now.Node != r.Node:
@@ -121,6 +124,7 @@ func (r *NodeRemoval) migrate(o *Op, g pve.Guest) error {
 		case tries == 2:
 			return false, "", fmt.Errorf("%s is still on %s after two migrations; see its tasks", g, r.Node)
 		}
+
 		target, why, err := migrate.FindTarget(ctx, c, s, now, r.Accept)
 		if err != nil || why != "" {
 			return false, "", cmp.Or(err, errors.New(why))
@@ -177,6 +181,7 @@ func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err erro
 	if err != nil {
 		return s, err
 	}
+
 	config := pve.ParseGuestFile(text)
 	s.mayBeCopy = pve.GuestLock(config["lock"]).IsOfMigration()
 	s.onBoot = pve.On(config["onboot"]) && !g.Template && !s.mayBeCopy
@@ -219,6 +224,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	if v.state.UnderHA(g) && haState == "" && left == "" { // if its file were moved too, the guest could run twice
 		return remark("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
 	}
+
 	c := guestChange(g)
 	s, err := o.readStranded(v.state.Reader, g)
 	if err != nil {
@@ -235,6 +241,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	if s.obstacles, err = o.startObstacles(v, g); err != nil {
 		return c, err
 	}
+
 	target := chooseTarget(v, s, replicas)
 	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
 	if len(replicas.found) > 0 {
@@ -247,6 +254,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 		c = withDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
 	}
 	start := s.onBoot && complete && haState == ""
+
 	r.remarkCopy(g, s)
 	switch {
 	case len(replicas.unread) > 0:
@@ -278,6 +286,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 		c.Note = "it stays off, because it does not start at boot"
 		r.remark("start " + g.String() + " if it ran before")
 	}
+
 	c.Do = o.do(func(o *Op) error {
 		if haState != "" {
 			if _, err := r.checkGone(o); err != nil {
@@ -318,6 +327,7 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 	if len(replicas.found) > 0 {
 		return replicas.found[0].node
 	}
+
 	room := map[string]int64{}
 	for _, n := range v.state.Nodes {
 		if slices.Contains(v.others, n.Name) && !slices.ContainsFunc(s.storages, func(s pve.Storage) bool { return !s.EnabledOn(n.Name) }) {
@@ -332,6 +342,7 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 			room[other.Node] -= other.Memory // it was moved, and starts later
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(room)) {
 		if target == "" || room[name] > room[target] {
 			target = name
@@ -351,6 +362,7 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guest
 		}
 		return nil
 	}
+
 	target := chooseTarget(v, s, replicas)
 	if target == "" {
 		return errors.New("no online node has the storages of " + g.String())
@@ -358,6 +370,7 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guest
 	if err := o.checkNoJobs(v, g); err != nil {
 		return err
 	}
+
 	if start && !slices.Contains(v.Start, g.VMID) {
 		if err := r.editRecord(o, func(record *nodeRecord) { record.Start = append(record.Start, g.VMID) }); err != nil {
 			return err
@@ -393,6 +406,7 @@ func (d *departure) planStarts(o *Op, v nodeView) ([]engine.Change, error) {
 		if !exists { // so its kind is not known
 			text = "start guest " + strconv.Itoa(vmid)
 		}
+
 		changes = append(changes, engine.Change{
 			Text: text, Path: "guest/" + strconv.Itoa(vmid), To: "running", Action: engine.Update, Risk: engine.Low,
 			Do: o.do(func(o *Op) error {

@@ -53,6 +53,7 @@ func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after pve.HARequest) error {
 	if err != nil {
 		return err
 	}
+
 	return o.wait("HA to release "+g.String(), failoverLimit, func(o *Op) (bool, string, error) {
 		s, err := o.operation().ReadState(o.ctx, r.Node)
 		if err := cmp.Or(err, o.interrupted()); err != nil {
@@ -61,6 +62,7 @@ func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after pve.HARequest) error {
 		if s.HA == nil {
 			return false, "the state of HA is unknown", nil
 		}
+
 		service, _ := s.HA.Service(g.SID())
 		next := pve.HARequestIgnored
 		if service.State == pve.HAServiceError {
@@ -90,6 +92,7 @@ func (d *departure) planHAResume(o *Op, v nodeView) ([]engine.Change, error) {
 				if err != nil {
 					return err
 				}
+
 				if pve.ParseHARequest(resources[sid].State) == pve.HARequestIgnored { // else the user has changed or removed it
 					if err := o.requestHAState(sid, state); err != nil {
 						return err

@@ -50,6 +50,7 @@ func (d *departure) planOSDDrain(o *Op, v nodeView) ([]engine.Change, error) {
 		text := "Ceph cannot make new copies of the data of " + osdNames(way.ids) + ": " + way.noRoom.String()
 		return []engine.Change{remark("", "osds", text)}, nil
 	}
+
 	if len(way.stillIn(v.ceph.data.OSDMap)) == 0 {
 		c := remark("", "osds", "the OSDs are out; they are removed when Ceph has moved their data")
 		c.Note = drainNote
@@ -78,6 +79,7 @@ func (d *departure) planOSDRemoval(o *Op, v nodeView) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for _, id := range v.ceph.osds {
 		osd, _ := v.ceph.data.OSD(id)
@@ -92,6 +94,7 @@ func (d *departure) planOSDRemoval(o *Op, v nodeView) ([]engine.Change, error) {
 	if !v.online && len(changes) > 0 {
 		changes = append(changes, remark("", "osds/intact", "if the disks of these OSDs are intact, `quorate node add` keeps them instead"))
 	}
+
 	if v.ceph.bucket {
 		changes = append(changes, engine.Change{
 			Text: "remove the host " + d.node + " from the CRUSH map", Path: "crush/" + d.node, From: "there", To: "removed", Action: engine.Update,
@@ -116,6 +119,7 @@ func (d *departure) removeOSD(o *Op, id int, uuid string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := o.removeRecord(osdRecordName(id)); err != nil { // of a replacement that waits for its disk
 		return err
 	}
@@ -127,5 +131,6 @@ func (d *departure) removeOSD(o *Op, id int, uuid string) error {
 	if err != nil {
 		return err
 	}
+
 	return cephShell{o, v.ceph.via}.purge(id)
 }

@@ -23,6 +23,7 @@ func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, err
 	if !a.evenAfterwards(o) {
 		return a.planQDeviceRemoval(o, v, human.Count(len(o.names()), "node")+" need none")
 	}
+
 	changes, err := a.planQDeviceRemoval(o, v, "it is added again at the end")
 	if err != nil || len(changes) == 0 || !changes[0].Writes() {
 		return changes, err
@@ -32,6 +33,7 @@ func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, err
 	if err != nil || len(why) == 0 {
 		return changes, err
 	}
+
 	byHand := "`pvecm qdevice remove`"
 	if v.listed { // that command needs all members online
 		byHand = "`pvecm delnode " + a.node + "` and " + byHand
@@ -76,6 +78,7 @@ func (a *NodeAddition) planQDevice(o *Op, v nodeView) ([]engine.Change, error) {
 	if host, err := o.qdeviceHost(v.state.Reader); err != nil || host != "" && v.online {
 		return nil, err
 	}
+
 	return []engine.Change{{
 		Text: "add the quorum device " + v.QDevice, Path: "qdevice", To: v.QDevice, Action: engine.Create, Risk: engine.Low,
 		Do: o.do(func(o *Op) error {

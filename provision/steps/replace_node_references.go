@@ -20,6 +20,7 @@ func (r *NodeRemoval) planRules(o *Op, v nodeView) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	groups, err := from(o, v.state.Reader, pve.HAGroups().ByName)
 	if err != nil && !pve.Says(err, "migrated to rules") {
 		return nil, err
@@ -31,6 +32,7 @@ func (r *NodeRemoval) planRules(o *Op, v nodeView) ([]engine.Change, error) {
 		left, why := r.weightsWithout(v, g.Nodes, g.Restricted.V)
 		changes = append(changes, refusedIf(why, object(o.Env, pve.HAGroups(), c, name, groups, func(g *pve.HAGroup) { g.Nodes = left }, nil))...)
 	}
+
 	if major < 9 {
 		return changes, nil
 	}
@@ -82,6 +84,7 @@ func (d *departure) planKeys(o *Op, v nodeView) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	names := []string{d.node}
 	for _, a := range v.Addresses {
 		names = append(names, a.String())
@@ -114,6 +117,7 @@ func (r *NodeRemoval) planDirectories(o *Op, v nodeView) ([]engine.Change, error
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	if exist[0] {
 		changes = append(changes, o.remove("", nodeDir(r.Node), "the directory "+nodeDir(r.Node), r.removeDirectory))
@@ -174,6 +178,7 @@ func (r *NodeRemoval) planStorages(o *Op, v nodeView) ([]engine.Change, error) {
 		edit := func(s *pve.Storage) { s.Nodes = slices.DeleteFunc(s.Nodes, func(n string) bool { return n == r.Node }) }
 		changes = append(changes, object(o.Env, pve.Storages(), engine.Change{Path: "storage/" + id, Text: "storage " + id}, id, storages, edit, nil)...)
 	}
+
 	jobs, err := from(o, v.state.Reader, pve.BackupJobs().List)
 	for _, job := range jobs {
 		if job.Node == r.Node {

@@ -51,6 +51,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 			return r.planSuccessors(o, v)
 		})
 	}
+
 	drained := e.do(func(o *Op) error {
 		v, err := view.get(o)
 		if err != nil {
@@ -64,6 +65,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		}
 		return r.remarkReplicas(o)
 	})
+
 	work := []engine.Step{
 		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode), // before a rule lets HA move a guest
 		step("ha-rules", "HA rules without "+r.Node, r.planRules),
@@ -84,6 +86,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		step("storages", "storages", r.planStorages),
 		step("hosts", "name of "+r.Node+" in /etc/hosts", r.planHostNames),
 	}
+
 	begin := step("check", "state of "+r.Node+", and a copy of the configuration", r.planBegin)
 	end := step("finish", "end of the removal", r.planEnd)
 	return judgedByState(e, inOrder(slices.Concat([]engine.Step{begin}, work, monitoringSteps(e), []engine.Step{end})...))
@@ -109,6 +112,7 @@ func (r *NodeRemoval) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 		members := strings.Join(v.state.NodeNames(), ", ")
 		return []engine.Change{remark("", "node/"+r.Node, r.Node+" is not in the cluster, whose members are "+members)}, err
 	}
+
 	c := engine.Change{Path: "node/" + r.Node, From: "dead", To: "saved", Action: engine.Create}
 	if v.online {
 		c.From = "online"
@@ -124,6 +128,7 @@ func (r *NodeRemoval) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	if v.saved {
 		return []engine.Change{remark("", c.Path, "an earlier run has saved the configuration in "+v.Backup)}, nil
 	}
+
 	c.Text = "save /etc/pve and the maps of Ceph below " + backupDir + " on another node"
 	c.Do = o.do(func(o *Op) (err error) {
 		if v.Backup, err = o.saveConfiguration(r.Node, v); err != nil {
@@ -145,6 +150,7 @@ func (r *NodeRemoval) refusal(o *Op, v nodeView) (operation.Reasons, error) {
 			return why, err
 		}
 	}
+
 	comingMonitors := 0
 	if v.online {
 		this, err := o.Program()
@@ -154,6 +160,7 @@ func (r *NodeRemoval) refusal(o *Op, v nodeView) (operation.Reasons, error) {
 		if host, _, _ := strings.Cut(this.Host, "."); host == r.Node {
 			return operation.Because(operation.OwnNode, "this command runs on it, and would switch it off; run the command on another node"), nil
 		}
+
 		nodes.LocateQDevice(o.ctx, o.Nodes, &v.state)
 		if why := r.whyVoteIsNeeded(v); len(why) > 0 {
 			return why, nil
@@ -164,6 +171,7 @@ func (r *NodeRemoval) refusal(o *Op, v nodeView) (operation.Reasons, error) {
 		}
 		comingMonitors = min(len(successors), 1)
 	}
+
 	if why, err := r.whyOSDsStay(o, v); err != nil || len(why) > 0 {
 		return why, err
 	}
@@ -190,6 +198,7 @@ func (o *Op) saveConfiguration(node string, v nodeView) (string, error) {
 	if err != nil && !nodes.ExitedWith(err, 1) { // 1: a file has changed while tar read it
 		return "", err
 	}
+
 	files := map[string]string{"etc-pve.tar.gz": archive}
 	for name, command := range nodes.CephInventory() {
 		if v.ceph.via == "" {
@@ -199,6 +208,7 @@ func (o *Op) saveConfiguration(node string, v nodeView) (string, error) {
 			return "", err
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := o.run(member, nodes.WriteFile(path.Join(dir, name), "0600", []byte(files[name]))); err != nil {
 			return "", err
@@ -233,6 +243,7 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 	if why := r.whyVoteIsNeeded(v); len(why) > 0 && v.online {
 		return errorOf(why)
 	}
+
 	if !v.SwitchedOff {
 		for _, name := range v.Daemons["mon"] {
 			if err := o.run(r.Node, disableDaemon("mon", name)); err != nil {
@@ -254,6 +265,7 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 			return err
 		}
 	}
+
 	// The connection can end before the answer arrives. The wait shows whether the node is off.
 	err = o.run(r.Node, nodes.Change("systemctl", "poweroff"))
 	disconnected := nodes.Unreachable(err) || nodes.ExitedWith(err, -1)

@@ -89,6 +89,7 @@ func (d *departure) readReplicas(o *Op, v nodeView, g pve.Guest, s strandedGuest
 	if err != nil {
 		return r, err
 	}
+
 	r.jobs = jobsOf(g.VMID, jobs)
 	for _, node := range d.replicaNodes(v, g.VMID, jobs) {
 		if !slices.Contains(v.others, node) {
@@ -107,6 +108,7 @@ func (d *departure) readReplicas(o *Op, v nodeView, g pve.Guest, s strandedGuest
 			r.found = append(r.found, one)
 		}
 	}
+
 	slices.SortStableFunc(r.found, func(a, b replica) int {
 		return cmp.Or(cmp.Compare(len(a.missing), len(b.missing)), b.time.Compare(a.time), cmp.Compare(len(a.newer), len(b.newer)))
 	})
@@ -146,6 +148,7 @@ func (o *Op) readReplica(node string, volumes []localVolume) (replica, error) {
 			}
 			pools[volume.pool] = times
 		}
+
 		at, exists := pools[volume.pool][volume.dataset]
 		switch {
 		case !exists:
@@ -154,6 +157,7 @@ func (o *Op) readReplica(node string, volumes []localVolume) (replica, error) {
 			r.time = at
 		}
 	}
+
 	for _, volume := range volumes {
 		if pools[volume.pool][volume.dataset].After(r.time) {
 			r.newer = append(r.newer, volume.id)
@@ -187,6 +191,7 @@ func (a *NodeAddition) remarkLocalDisks(o *Op, v nodeView, g pve.Guest, s strand
 	if err != nil {
 		return err
 	}
+
 	text := "check that the disks of " + g.String() + " on " + strings.Join(s.local, ", ") + " still exist"
 	switch {
 	case len(r.unread) > 0:

@@ -31,12 +31,14 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *Op, v nodeView) ([]engine.Change, er
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for _, job := range jobs {
 		g, _ := v.state.Guest(int(job.Guest.V))
 		if g.Node != r.Node && job.Source != r.Node {
 			continue
 		}
+
 		c := r.jobRemoval(v, job)
 		r.remarkSnapshots(job)
 		c.Do = o.do(func(o *Op) error {
@@ -164,6 +166,7 @@ func (r *NodeRemoval) remarkReplicas(o *Op) error {
 	if err != nil {
 		return err
 	}
+
 	for _, g := range v.state.Guests {
 		if len(v.Replicated[g.VMID]) == 0 {
 			continue
@@ -172,6 +175,7 @@ func (r *NodeRemoval) remarkReplicas(o *Op) error {
 		if err != nil {
 			return err
 		}
+
 		replicas, err := r.readReplicas(o, v, g, s)
 		switch {
 		case err != nil:

@@ -88,6 +88,7 @@ func (r *OSDReplacement) Steps(e *Env) []engine.Step {
 		}
 		return o.tasks().Resume(o.ctx, []string{v.Node}, o.report, "cephcreateosd")
 	})
+
 	moved := e.do(func(o *Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.moves() {
@@ -96,6 +97,7 @@ func (r *OSDReplacement) Steps(e *Env) []engine.Step {
 		_, err = v.drain(o, v.canBeFirst())
 		return err
 	})
+
 	restMoved := e.do(func(o *Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.moves() || v.target.osd == nil || v.newFirst {
@@ -104,6 +106,7 @@ func (r *OSDReplacement) Steps(e *Env) []engine.Step {
 		_, err = v.drain(o, false)
 		return err
 	})
+
 	return inOrder(
 		view.step(e, engine.Step{Name: "osd-record", Title: "disk and settings of " + osdName(r.ID)}, r.planRecord),
 		view.step(e, engine.Step{Name: "osd-add", Title: "new OSD beside the old one", Resume: resume}, r.planNewFirst),
@@ -126,6 +129,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	if ceph.node, err = o.findCeph(m, ""); err != nil || ceph.node == "" {
 		return v, cmp.Or(err, errNoCeph)
 	}
+
 	record, err := readRecord[osdRecord](o, m.Node, osdRecordName(r.ID), "uuid")
 	if err != nil {
 		return v, err
@@ -142,6 +146,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	if err != nil || v.done != "" {
 		return v, err
 	}
+
 	if osd, exists := v.data.WithUUID(v.UUID); exists {
 		v.old = &osd
 	}
@@ -150,6 +155,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	if v.uses, err = o.readDiskUses(v.disks, v.data.OSDMap); err != nil {
 		return v, err
 	}
+
 	if v.target, err = r.findNewDisk(o, v); err != nil {
 		return v, err
 	}
@@ -176,6 +182,7 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osd
 	if osd.Destroyed() {
 		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; step 5 of `quorate runbook replace-disk` shows how to create the new OSD", osdName(r.ID))
 	}
+
 	meta, err := ceph.osdMetadata(r.ID)
 	if err != nil {
 		return err
@@ -186,6 +193,7 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osd
 	if v.osdRecord, err = ceph.describeOSD(osd, meta, v.disks); err != nil {
 		return err
 	}
+
 	// The new OSD usually has the ID of the old one. The same command must not destroy it too.
 	if disk, why := v.disks.named(r.Disk); len(why) == 0 && v.disks.stableName(disk) == v.Data.Name {
 		v.done = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", osdName(r.ID), r.Disk)
@@ -218,6 +226,7 @@ func (r *OSDReplacement) findFinished(o *Op, m pve.Members, v *osdView) error {
 func (r *OSDReplacement) decide(ceph cephShell, v *osdView) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.decision == nil {
 		var leaving []int
 		if v.old != nil || v.placeholder { // else the ID can be that of the new OSD
@@ -232,6 +241,7 @@ func (r *OSDReplacement) decide(ceph cephShell, v *osdView) (err error) {
 		}
 		r.decision = &d
 	}
+
 	v.osdDecision = *r.decision
 	if r.last.UUID == "" || r.last.UUID == v.UUID { // at the end, the ID is that of the new OSD
 		r.last = *v
@@ -246,6 +256,7 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 	if v.done != "" {
 		return []engine.Change{remark("", name, v.done)}, nil
 	}
+
 	changes := []engine.Change{remark(v.Node, name+"/disk", "the old disk of "+name+": "+v.Data.String()+r.whereIs(v))}
 	if uses := v.uses.besideOSD(v.osdRecord); len(uses) > 0 {
 		changes = append(changes, remark(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
@@ -253,10 +264,12 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 	if v.target.osd != nil {
 		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+osdName(v.target.osd.ID)+" already, so no OSD is created"))
 	}
+
 	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
 	c.Text = "save the settings of " + name
 	c = withDetails(c, v.settings())
 	c.Do = o.do(func(o *Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
+
 	why := r.whyUnsupported(v)
 	if len(why) == 0 {
 		why = v.target.refusal
@@ -270,6 +283,7 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 			return nil, err
 		}
 	}
+
 	if len(why) > 0 {
 		c.Text = "replace " + name
 		return append(changes, refused(c, why)), nil
@@ -302,6 +316,7 @@ func (r *OSDReplacement) planDrain(o *Op, v osdView) ([]engine.Change, error) {
 	if v.canBeFirst() && !v.newFirst {
 		note = "this can take hours; if Ceph finds no other OSD for some data, the new OSD is created first, with another ID"
 	}
+
 	switch {
 	case v.old == nil:
 		return nil, nil
@@ -314,6 +329,7 @@ func (r *OSDReplacement) planDrain(o *Op, v osdView) ([]engine.Change, error) {
 		c.Note = note
 		return []engine.Change{c}, nil
 	}
+
 	return []engine.Change{{
 		Text: "mark " + name + " out, and wait until Ceph has moved its data", Path: name + "/data", From: "in", To: "out",
 		Action: engine.Update, Risk: engine.Medium, Note: note, Do: o.do(v.markOut),
@@ -341,6 +357,7 @@ func (r *OSDReplacement) destroy(o *Op, v osdView) error {
 			return err
 		}
 	}
+
 	m, err := ceph.osdMap()
 	if err != nil {
 		return err
@@ -351,6 +368,7 @@ func (r *OSDReplacement) destroy(o *Op, v osdView) error {
 	if err := v.secondFault(m.Up()); err != nil {
 		return err
 	}
+
 	return ceph.change("osd", "destroy", strconv.Itoa(r.ID), "--yes-i-really-mean-it")
 }
 
@@ -366,6 +384,7 @@ func (r *OSDReplacement) planErase(o *Op, v osdView) ([]engine.Change, error) {
 	if len(places) == 0 || v.done != "" {
 		return nil, nil
 	}
+
 	slices.Sort(places)
 	return []engine.Change{{
 		Node: v.Node, Text: "erase the volumes of " + osdName(r.ID) + " (" + strings.Join(places, "; ") + ")", Path: osdName(r.ID) + "/volumes",

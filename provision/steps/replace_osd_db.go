@@ -119,6 +119,7 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 		return operation.Because(volumeGroupNotOfCeph, "the name of its volume group (%s) does not begin with ceph-",
 			cmp.Or(group.Group, "none"))
 	}
+
 	free := group.Free
 	if volume, _ := v.volume(place.old.kind); slices.Contains(volume.Devices, place.device()) {
 		free += (place.old.Bytes + lvmExtent - 1) / lvmExtent * lvmExtent
@@ -161,11 +162,13 @@ func (r *OSDReplacement) planGroups(o *Op, v osdView) ([]engine.Change, error) {
 	if v.done != "" || v.target.osd != nil || v.target.creating || r.replacedByHand(v) {
 		return nil, nil
 	}
+
 	var changes []engine.Change
 	for _, place := range r.dbPlaces(v.osdRecord, v.disks) {
 		if !v.needsGroup(place) {
 			continue
 		}
+
 		kind := place.old.kind
 		changes = append(changes, engine.Change{
 			Node: v.Node, Text: "create a volume group for the new " + strings.ToUpper(kind) + " on " + place.device(),

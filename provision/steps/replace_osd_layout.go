@@ -56,6 +56,7 @@ func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons
 	_, hasVolume := v.volume(db.kind)
 	// A dead disk that is still in the node shows no volumes.
 	replaced := r.DBDisk != "" && v.onDiskOfDB(db) && !v.uses.hasPartitions(disk)
+
 	switch {
 	case !gone && db.Name == v.Data.Name:
 		return operation.Because(layoutUnsupported, "the %s is a separate volume on the disk of the OSD", what)
@@ -83,10 +84,12 @@ func (v osdView) whyNoSimpleVolume(kind, what string) operation.Reasons {
 		}
 		return nil
 	}
+
 	disk, partition, found := v.disks.under(volume)
 	if !found {
 		return operation.Because(layoutUnsupported, "the %s is on %s, which Proxmox VE does not list as a disk", what, strings.Join(volume.Devices, ", "))
 	}
+
 	own := v.uses.physicalVolume(disk.Dev + partition)
 	for _, other := range v.uses.physical {
 		if own.Group != "" && other.Group == own.Group && other.Device != own.Device {

@@ -36,12 +36,14 @@ func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 	if d.Disk, d.refusal = v.disks.named(r.Disk); len(d.refusal) > 0 {
 		return d, nil
 	}
+
 	d.name = v.disks.stableName(d.Disk)
 	tasks, err := ofNode(o, v.Node, pve.RunningTasks)
 	if err != nil {
 		return d, err
 	}
 	d.creating = slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Type == "cephcreateosd" && "/dev/"+string(t.ID) == d.Dev })
+
 	volumes := v.disks.volumesOn(d.Disk)
 	for _, volume := range volumes {
 		if osd, ours := v.data.WithUUID(volume.UUID); ours && volume.UUID != v.UUID && !slices.Contains(v.Earlier, volume.UUID) {
@@ -49,6 +51,7 @@ func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 			return d, nil
 		}
 	}
+
 	uses := v.uses.of(d.Disk)
 	onlyOld := len(uses) == 1 && len(volumes) == 1 && volumes[0].UUID == v.UUID && v.Data.Partition == "" // it is empty when its turn comes
 	if !d.Empty() && !onlyOld && !d.creating {
@@ -106,6 +109,7 @@ func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pv
 	p = pve.Params{"dev": data.Dev}
 	addOptional(p, "crush-device-class", record.Class)
 	addOptional(p, "encrypted", record.Encrypted)
+
 	if record.DB == nil && r.DBDisk != "" {
 		return nil, operation.Because(osdHadNoDB, "the old OSD had no disk for its DB; leave out --db-disk")
 	}
@@ -120,6 +124,7 @@ func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pv
 		if place.disk.Dev == data.Dev {
 			return nil, operation.Because(dbDiskIsDataDisk, "the new disk is also the disk for the DB or WAL; name another")
 		}
+
 		p[place.old.kind+"_dev"] = place.device()
 		p[place.old.kind+"_dev_size"] = place.old.newGiB()
 	}
@@ -225,6 +230,7 @@ func (r *OSDReplacement) waitForNewOSD(o *Op, v osdView) (osd ceph.OSD, err erro
 	if len(volumes) == 0 {
 		return osd, fmt.Errorf("the new disk %s has no OSD", v.target.name)
 	}
+
 	err = o.wait("the new OSD to be up and in", cephLimit, func(o *Op) (bool, string, error) {
 		if err := o.interrupted(); err != nil {
 			return false, "", err
@@ -265,6 +271,7 @@ func (r *OSDReplacement) finish(o *Op, v osdView) error {
 	if err != nil {
 		return err
 	}
+
 	v.others = append(slices.Clone(v.others), osd.ID)
 	var rest restTimer
 	filled := func(data copies.Cluster) (bool, error) {
@@ -282,6 +289,7 @@ func (r *OSDReplacement) finish(o *Op, v osdView) error {
 		}
 		return true, nil
 	}
+
 	if err := v.waitForData(o, "Ceph to fill "+osdName(osd.ID), filled); err != nil {
 		return err
 	}
@@ -310,6 +318,7 @@ func (r *OSDReplacement) Next() []string {
 	if r.replacedByHand(v) {
 		return []string{"`" + r.Again + "` replaces the OSD that is " + osdName(r.ID) + " now"}
 	}
+
 	var next []string
 	old, gone := v.disks.named(v.Data.Name)
 	pull := cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")")
@@ -322,6 +331,7 @@ func (r *OSDReplacement) Next() []string {
 	case present && old.Dev != v.target.Dev:
 		next = append(next, pull)
 	}
+
 	if r.Disk == "" {
 		if n := v.data.Undersized([]int{r.ID}); n > 0 {
 			next = append(next, "do that soon, because a copy of "+human.Count(n, "placement group")+" is missing")
@@ -329,6 +339,7 @@ func (r *OSDReplacement) Next() []string {
 	} else if edit := fileEditForDisk(r.file, v); edit != "" {
 		next = append(next, edit)
 	}
+
 	if down := slices.DeleteFunc(missingOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID }); len(down) > 0 {
 		next = append(next, osdNames(down)+" is still down, so some data has too few copies: repair or replace that too")
 	}
@@ -344,6 +355,7 @@ func fileEditForDisk(file *spec.Cluster, v osdView) string {
 	if file.File() == "" || !listed {
 		return ""
 	}
+
 	old := pve.Disk{Dev: v.Data.Dev, Serial: pve.Text(v.Data.Serial)}
 	if disk, why := v.disks.named(v.Data.Name); len(why) == 0 {
 		old = disk
@@ -355,6 +367,7 @@ func fileEditForDisk(file *spec.Cluster, v osdView) string {
 			return "" // the file selects the new disk
 		}
 	}
+
 	for _, want := range node.OSDs {
 		if found, _ := want.Choose([]pve.Disk{old}, map[string]bool{}); len(found) > 0 && want.Match == nil {
 			return where + "replace `" + entryOf(want) + "` with `" + entry + "`"

@@ -38,6 +38,7 @@ func (o *Op) whyNoCephFiles(node string) (operation.Reasons, error) {
 	if !hasConfig { // Proxmox VE creates the link
 		return nil, nil
 	}
+
 	target, err := o.output(node, nodes.Query("readlink", nodes.CephConfigFile))
 	if err != nil && !nodes.ExitedWith(err, 1) { // 1: it is no link
 		return nil, err
@@ -59,6 +60,7 @@ func (o *Op) whyNoOSDAddress(node string) (operation.Reasons, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	network := cmp.Or(conf["global"]["cluster_network"], conf["global"]["public_network"])
 	if network == "" {
 		return nil, nil
@@ -67,6 +69,7 @@ func (o *Op) whyNoOSDAddress(node string) (operation.Reasons, error) {
 		return operation.Because(noOSDAddress, "it accepts only one network for OSDs, but %s has %s; "+
 			"follow \"Replace the disk by hand\" (`quorate runbook replace-disk`), and create the OSD with ceph-volume", cephConfPath, network), nil
 	}
+
 	found, err := o.output(node, nodes.Query("ip", "address", "show", "to", network, "up"))
 	if err != nil || strings.TrimSpace(found) != "" {
 		return nil, err

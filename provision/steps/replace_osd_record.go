@@ -97,6 +97,7 @@ func (c cephShell) describeOSD(osd ceph.OSD, meta osdMetadata, disks nodeDisks) 
 	if r.Encrypted, err = c.exitsZero([]string{"config-key", "exists", "dm-crypt/osd/" + osd.UUID + "/luks"}, cephNotFound); err != nil {
 		return r, err
 	}
+
 	r.Data = meta.device(disks, osd.UUID, "block", meta.Devices, meta.Bytes.V)
 	if meta.HasDB == "1" {
 		r.DB = new(meta.device(disks, osd.UUID, "db", meta.DBDevices, meta.DBBytes.V))
@@ -104,6 +105,7 @@ func (c cephShell) describeOSD(osd ceph.OSD, meta osdMetadata, disks nodeDisks) 
 	if meta.HasWAL == "1" {
 		r.WAL = new(meta.device(disks, osd.UUID, "wal", meta.WALDevices, meta.WALBytes.V))
 	}
+
 	for _, v := range disks.volumes {
 		if v.UUID != osd.UUID && !slices.Contains(r.Earlier, v.UUID) {
 			r.Earlier = append(r.Earlier, v.UUID)
@@ -118,6 +120,7 @@ func (m osdMetadata) device(disks nodeDisks, uuid, kind, name string, bytes int6
 	describe := func(d pve.Disk, partition string) osdDevice {
 		return osdDevice{Name: disks.stableName(d), Partition: partition, Model: string(d.Model), Serial: serialOf(d), Bytes: bytes, Dev: d.Dev}
 	}
+
 	for _, v := range disks.volumesOf(uuid) {
 		if disk, partition, found := disks.under(v); found && v.Kind == kind {
 			return describe(disk, partition)
@@ -127,6 +130,7 @@ func (m osdMetadata) device(disks nodeDisks, uuid, kind, name string, bytes int6
 	if disk, found := disks.withDeviceID(id); found {
 		return describe(disk, "")
 	}
+
 	gone := osdDevice{Bytes: bytes, Dev: "/dev/" + name}
 	if i := strings.LastIndex(id, "_"); i >= 0 {
 		gone.Model = id[:i]

@@ -52,6 +52,7 @@ func (r retirement) whyNoRoom(o *Op, data copies.Cluster) (operation.Reasons, er
 	if full := data.Progress().TooFull; full > 0 {
 		return operation.Because(osdsTooFull, "%s cannot move because an OSD is too full", human.Count(full, "placement group")), nil
 	}
+
 	bytesDown := data.BytesDown(layout)
 	in := r.stillIn(data.OSDMap)
 	if len(in) < len(r.ids) {
@@ -63,6 +64,7 @@ func (r retirement) whyNoRoom(o *Op, data copies.Cluster) (operation.Reasons, er
 	if len(in) == 0 {
 		return nil, nil
 	}
+
 	r.addUseOfDead(layout, bytesDown)
 	if fill := cluster.FillWithout(layout, r.ids); fill > layout.BackfillFull-roomMargin {
 		return wouldBeFull(fill), nil
@@ -154,6 +156,7 @@ func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (b
 		if err := o.interrupted(); err != nil {
 			return false, "", err
 		}
+
 		data, err := cephShell{o, r.cephNode}.data()
 		if err != nil {
 			return false, "", err
@@ -161,10 +164,12 @@ func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (b
 		if err := r.secondFault(data.Up()); err != nil {
 			return false, "", err
 		}
+
 		progress := data.Progress()
 		if finished, err := done(data); err != nil || finished {
 			return finished, "", err
 		}
+
 		state := progress.String()
 		if flags := data.Hindrances(); len(flags) > 0 { // placement groups that a flag holds back still count as moving
 			state += "; Ceph has the flag " + flagNames(flags)
@@ -198,6 +203,7 @@ func (r retirement) checkCopies(o *Op) error {
 		if why := data.Without(r.ids, data.Up()).Reason(); why != "" {
 			return false, why, nil
 		}
+
 		answering, err := ceph.answering()
 		if err != nil {
 			return false, "", err
@@ -225,6 +231,7 @@ func (r retirement) stopAndCheck(o *Op, node string, others ...func(*Op) error) 
 	if err := check(); err != nil {
 		return err
 	}
+
 	ceph := cephShell{o, r.cephNode}
 	before, err := ceph.osdMap()
 	if err != nil {
@@ -236,6 +243,7 @@ func (r retirement) stopAndCheck(o *Op, node string, others ...func(*Op) error) 
 	if err == nil {
 		return nil
 	}
+
 	for _, id := range r.ids {
 		if slices.Contains(before.Up(), id) && o.ctx.Err() == nil {
 			o.report.Progress(node, "starting "+osdName(id)+" again")

@@ -38,6 +38,7 @@ func (o *Op) wantedRepositories(node string) ([]string, error) {
 	if member && !o.given(repo, "spec.pve.repository") {
 		return nil, nil
 	}
+
 	release := o.want().Ceph.Release
 	given := o.given(release, "spec.ceph.release")
 	if release == "" || member && !given {
@@ -66,6 +67,7 @@ func (o *Op) planRepositories(node string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for _, f := range found.Files {
 		for i, r := range f.Repositories {
@@ -81,6 +83,7 @@ func (o *Op) planRepositories(node string) ([]engine.Change, error) {
 			})
 		}
 	}
+
 	enabled := map[string]bool{}
 	for _, r := range found.Standard {
 		enabled[r.Handle] = r.Status.V
@@ -100,6 +103,7 @@ func (o *Op) planRepositories(node string) ([]engine.Change, error) {
 		}
 		changes = append(changes, c)
 	}
+
 	if len(changes) > 0 {
 		last := &changes[len(changes)-1]
 		write := last.Do

@@ -101,6 +101,7 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 		}
 		changes = append(changes, ca...)
 	}
+
 	keyring := ""
 	if m.Cephx.Name != "" {
 		if keyring, err = o.cephKeyring(); err != nil {
@@ -115,6 +116,7 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 		}
 		changes = append(changes, keyType...)
 	}
+
 	ofNodes, err := onNodes(o, o.names(), func(o *Op, node string) ([]engine.Change, error) {
 		key, err := o.planKeyring(node, keyring)
 		if err != nil || !m.Exporter.Install {
@@ -126,6 +128,7 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	targets, err := o.planTargets()
 	if err != nil {
 		return nil, err
@@ -155,6 +158,7 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 	if active {
 		stop = []nodes.Command{nodes.Change("systemctl", "stop", exporterUnit)}
 	}
+
 	// An exporter whose flags name the certificate does not start without it. The installation of the package starts it.
 	before, after, err := o.planCertificate(node, want.security, stop)
 	if err != nil {
@@ -165,6 +169,7 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 		return nil, err
 	}
 	changes := slices.Concat(before, files, after)
+
 	have, err := o.readFile(node, exporterToken)
 	if err != nil {
 		return nil, err
@@ -175,6 +180,7 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 		write := func(o *Op) error { return o.writeToken(node, stop) }
 		changes = append(changes, o.replace(node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))
 	}
+
 	if !active || len(changes) > 0 {
 		changes = append(changes, engine.Change{
 			Node: node, Text: "start the service " + exporterUnit, Path: "service/" + exporterUnit, To: "running", Action: engine.Create,

@@ -46,6 +46,7 @@ func (o *Op) planCA(s security) ([]engine.Change, error) {
 	if s.secrets.CA == "" {
 		return nil, nil
 	}
+
 	refusals := o.refuseUncovered(s.secrets)
 	begun := s.secrets.OldCAs != ""
 	if o.RotateCA && (!begun || len(refusals) > 0) {
@@ -58,6 +59,7 @@ func (o *Op) planCA(s security) ([]engine.Change, error) {
 	if len(refusals) > 0 {
 		return refusals, nil
 	}
+
 	changes, err := o.planTrust(s.secrets)
 	if err != nil || !begun {
 		return changes, err

@@ -65,6 +65,7 @@ func (o *Op) planKeyring(node, keyring string) ([]engine.Change, error) {
 	if keyring != "" && keyOf(have) == keyOf(keyring) {
 		return nil, nil
 	}
+
 	text := "write the key of " + want.Name + " to " + want.Keyring
 	c := o.replace(node, text, "keyring"+want.Keyring, have, "key of "+want.Name, func(o *Op) error { return o.writeKeyring(node) })
 	if cephconf.TypeOf(keyOf(keyring)) == cephconf.AES256K {
@@ -89,6 +90,7 @@ func (o *Op) writeKeyring(node string) error {
 	if have != "" && keyOf(have) == keyOf(keyring) {
 		return nil
 	}
+
 	write := nodes.WriteFile(m.Cephx.Keyring, "0600", []byte(keyring))
 	if have == "" || !m.Exporter.Install {
 		return o.run(node, write)
@@ -100,6 +102,7 @@ func (o *Op) writeKeyring(node string) error {
 	if !active {
 		return o.run(node, write)
 	}
+
 	if err := o.run(node, nodes.Change("systemctl", "stop", exporterUnit), write); err != nil {
 		return err
 	}

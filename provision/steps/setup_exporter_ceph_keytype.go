@@ -29,6 +29,7 @@ func (o *Op) planKeyType(keyring string) ([]engine.Change, error) {
 		c.Text = "the key of " + name + " keeps the insecure type aes: " + obstacle
 		return []engine.Change{c}, nil
 	}
+
 	c.Action = engine.Update
 	c.From = string(cephconf.AES)
 	c.To = string(cephconf.AES256K)
@@ -70,6 +71,7 @@ func (o *Op) otherKeyUsers(keyring string) (string, error) {
 	case o.SomeNodes:
 		return "all nodes need the new key; run this command without --nodes", nil
 	}
+
 	members, err := o.cluster()
 	if err != nil {
 		return "", err

@@ -39,6 +39,7 @@ func (e *Env) exporterFiles(secured bool) ([]file, error) {
 			{kind: "unit", path: unitPath, mode: "0644", to: "as in this quorate", data: unit, text: "write the service file " + unitPath},
 		}, nil
 	}
+
 	// The program and the unit of an installation without a package would replace those of the package. The program becomes a
 	// link, because the pager can use its path. The unit is removed last, because systemd needs one to stop the service.
 	link := "link to " + packagedPath
@@ -66,6 +67,7 @@ func (e *Env) exporterSettings(secured bool) file {
 	if secured {
 		flags = append(flags, secure.Flag)
 	}
+
 	if flags == nil {
 		return removed("settings", dropInPath)
 	}
@@ -86,6 +88,7 @@ func (e *Env) exporterProgram() (name string, deb, program []byte, err error) {
 		}
 		return filepath.Base(file), deb, nil, nil
 	}
+
 	p, err := e.Program()
 	if err != nil {
 		return "", nil, nil, err
@@ -111,6 +114,7 @@ func (o *Op) planExporterFiles(node string, files []file, stop []nodes.Command) 
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	for _, f := range files {
 		differs, err := o.differs(node, f, sums)
@@ -120,6 +124,7 @@ func (o *Op) planExporterFiles(node string, files []file, stop []nodes.Command) 
 		if !differs {
 			continue
 		}
+
 		changes = append(changes, o.replace(node, f.text, f.kind+f.path, sums[f.path], f.to, func(o *Op) error {
 			commands, err := o.upload(node, f)
 			if err != nil {
@@ -172,6 +177,7 @@ func (o *Op) upload(node string, f file) ([]nodes.Command, error) {
 		if err := o.run(node, nodes.WriteFile(upload, f.mode, f.data)); err != nil {
 			return nil, err
 		}
+
 		err := o.run(node, nodes.Query(upload, "--version")) // the old program stays if the new one does not run
 		if commandFailed(err) {
 			err = advise(err, node, "use a quorate that was built on Debian 12, or set spec.monitoring.exporter.package to a .deb file")

@@ -45,6 +45,7 @@ func (o *Op) readSecurity() (s security, err error) {
 	if password != "" {
 		s.stored = append(s.stored, secure.PasswordFile)
 	}
+
 	secured, err := o.nodesWith(dropInPath, func(text string) bool { return strings.Contains(text, secure.Flag) })
 	if err != nil {
 		return s, err
@@ -52,10 +53,12 @@ func (o *Op) readSecurity() (s security, err error) {
 	if s.ownTLS, err = o.nodesWith(packaging.FlagsFile, webConfigFlag.MatchString); err != nil {
 		return s, err
 	}
+
 	s.on = secrets != "" || len(secured) > 0
 	if o.Secure != nil {
 		s.on = *o.Secure
 	}
+
 	if s.on && secrets != "" {
 		if s.secrets, err = secure.ParseSecrets(secrets); err != nil {
 			return s, advise(err, "", "remove the file, and run `quorate setup --secure` to make new certificates")
@@ -109,6 +112,7 @@ func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
 		c := engine.Change{Path: "secure", To: "on", Text: "create a new CA and password"}
 		return []engine.Change{forbidden(c, "all nodes need them: run `quorate setup` without --nodes")}, nil
 	}
+
 	create := func(path, text string, content func(*Op) ([]byte, error)) engine.Change {
 		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.do(func(o *Op) error {
 			data, err := content(o)
@@ -118,6 +122,7 @@ func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
 			return o.writeClusterFile(path, data)
 		})}
 	}
+
 	if s.password == "" {
 		changes = append(changes, create(secure.PasswordFile, "create a password for the user "+secure.User, func(o *Op) ([]byte, error) {
 			password := secure.NewPassword()
@@ -196,6 +201,7 @@ func (o *Op) planOpening(s security, nodesChange bool) (changes []engine.Change)
 	if s.on || !o.want().Monitoring.Exporter.Install {
 		return nil
 	}
+
 	if o.Secure != nil && len(s.stored) > 0 {
 		changes = append(changes, o.remove("", "files"+secure.SecretsFile, "the CA and the password of the exporters", func(o *Op) error {
 			m, err := o.cluster()
@@ -205,6 +211,7 @@ func (o *Op) planOpening(s security, nodesChange bool) (changes []engine.Change)
 			return o.run(m.Node, nodes.RemoveFile(s.stored...))
 		}))
 	}
+
 	if nodesChange && len(s.ownTLS) < len(o.names()) {
 		changes = append(changes, engine.Change{
 			Path: "secure", Action: engine.Noop,

@@ -55,6 +55,7 @@ func (o *Op) planAccess() ([]engine.Change, error) {
 		c := engine.Change{Path: "role/" + m.Role, To: "exists", Text: "use the role " + m.Role}
 		return []engine.Change{forbidden(c, "the role does not exist; the exporter needs PVEAuditor")}, nil
 	}
+
 	acl, err := read[[]proxmox.ACL](o, "", "/access/acl")
 	if err != nil {
 		return nil, err
@@ -67,6 +68,7 @@ func (o *Op) planAccess() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	if user.ID == "" {
 		changes = append(changes, engine.Change{

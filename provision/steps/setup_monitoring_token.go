@@ -46,6 +46,7 @@ func (o *Op) tokenToRotate() (bool, error) {
 	if old == nil || old.Expire.V == 0 {
 		return false, nil
 	}
+
 	options, err := from(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return false, err
@@ -69,6 +70,7 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 	if old == nil {
 		return []engine.Change{o.planNewToken(options[""])}, nil
 	}
+
 	rotate, err := o.tokenToRotate()
 	if err != nil {
 		return nil, err
@@ -80,6 +82,7 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 		}
 		rotate = pending != ""
 	}
+
 	id := o.tokenID()
 	switch {
 	case rotate:
@@ -148,6 +151,7 @@ func (o *Op) rotateToken(acl []proxmox.ACL, old pve.Token, expiry int64) error {
 	if err := o.send("", "DELETE", o.tokenPath(), nil); err != nil {
 		return err
 	}
+
 	p := pve.Params{"privsep": old.PrivSep.V || o.want().Monitoring.Token.PrivSep} // a policy can require it
 	addOptional(p, "comment", old.Comment)
 	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
@@ -156,6 +160,7 @@ func (o *Op) rotateToken(acl []proxmox.ACL, old pve.Token, expiry int64) error {
 	if err := o.createToken(p, expiry); err != nil {
 		return err
 	}
+
 	for _, r := range acl { // Proxmox VE removes them together with the token
 		if r.UGID != o.tokenID() {
 			continue
@@ -206,6 +211,7 @@ func (o *Op) knownToken() (string, error) {
 			return "", err
 		}
 	}
+
 	var candidates []string
 	if local != "" {
 		candidates = append(candidates, local)
@@ -218,12 +224,14 @@ func (o *Op) knownToken() (string, error) {
 	for _, text := range candidates {
 		o.Redact.Add(secretOf(text))
 	}
+
 	if len(candidates) == 0 {
 		return "", nil
 	}
 	if len(candidates) == 1 {
 		return candidates[0], nil
 	}
+
 	m, err := o.cluster()
 	if err != nil {
 		return "", err

@@ -56,6 +56,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 		return nil, err
 	}
 	changes := append(o.pagerNotes(c), settings...)
+
 	ofNodes, err := onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]engine.Change, error) {
 		i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
 		if i < 0 {
@@ -65,6 +66,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		check := func(o *Op) error { return o.checkPagerFiles(node, c, files) }
 		if c.Alerts.HasOwnRules() {
 			// In the plan, so that the exporters get no new certificate that the pagers then lack. A new pager has no promtool yet.
@@ -72,6 +74,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 				return nil, err
 			}
 		}
+
 		changes, err := o.planPagerOn(node, c, files, check)
 		if err != nil || len(changes) == 0 {
 			return nil, err
@@ -81,6 +84,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if len(ofNodes) > 0 {
 		changes = append(changes, contentNotes(c)...)
 	}
@@ -113,6 +117,7 @@ func (o *Op) pagerNotes(c install.Config) []engine.Change {
 			})
 		}
 	}
+
 	if wanted := min(pager.Wanted, len(c.Nodes)); len(c.Pagers) < wanted {
 		notes = append(notes, engine.Change{
 			Path: "pagers", Action: engine.Noop,
@@ -136,6 +141,7 @@ func (o *Op) planPagerOn(node string, c install.Config, files []install.File, ch
 	if err != nil {
 		return nil, err
 	}
+
 	units := install.Units()
 	grafana, err := o.existing(node, install.GrafanaConfig)
 	if err != nil {
@@ -149,11 +155,13 @@ func (o *Op) planPagerOn(node string, c install.Config, files []install.File, ch
 		files = append(files, more...)
 		units = append(units, install.GrafanaUnit)
 	}
+
 	written, restart, err := o.planPagerFiles(node, files, check)
 	if err != nil {
 		return nil, err
 	}
 	changes = append(changes, written...)
+
 	for _, unit := range units {
 		active, err := o.isActive(node, unit)
 		if err != nil {
@@ -183,6 +191,7 @@ func (o *Op) planPagerPackages(node string) ([]engine.Change, error) {
 	if len(missing) == 0 {
 		return nil, nil
 	}
+
 	names := strings.Join(missing, ", ")
 	return []engine.Change{{
 		Node: node, Text: "install the packages " + names, Path: "packages", To: names, Action: engine.Create,
@@ -204,6 +213,7 @@ func (o *Op) planPagerFiles(node string, files []install.File, check func(*Op) e
 	if err != nil {
 		return nil, nil, err
 	}
+
 	restart = map[string]bool{}
 	var writes []nodes.Command
 	for _, f := range files {
@@ -222,6 +232,7 @@ func (o *Op) planPagerFiles(node string, files []install.File, check func(*Op) e
 	if len(writes) == 0 {
 		return nil, restart, nil
 	}
+
 	// An interrupted run leaves these services stopped, and the next run starts them with all new files.
 	var stops []nodes.Command
 	for _, unit := range install.Units() {
@@ -229,6 +240,7 @@ func (o *Op) planPagerFiles(node string, files []install.File, check func(*Op) e
 			stops = append(stops, nodes.Change("systemctl", "stop", unit))
 		}
 	}
+
 	c := engine.Change{
 		Node: node, Text: describePagerWrites(len(writes)),
 		Path: "files" + pager.Dir, To: fmt.Sprintf("%d of %d files", len(writes), len(files)), Action: engine.Create,
@@ -261,6 +273,7 @@ func (o *Op) installStopped(node string, packages []string) error {
 	if err := o.run(node, nodes.KeepStopped(packages...)); err != nil {
 		return err
 	}
+
 	install := nodes.InstallPackages(append([]string{"--no-install-recommends"}, packages...)...)
 	err := o.run(node, install)
 	if commandFailed(err) { // the package lists can be too old
@@ -270,6 +283,7 @@ func (o *Op) installStopped(node string, packages []string) error {
 		}
 		err = o.run(node, install)
 	}
+
 	if commandFailed(err) {
 		return errors.Join(err, o.run(node, nodes.LeaveStopped(packages...)[0])) // there are no services to disable
 	}

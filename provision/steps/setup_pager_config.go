@@ -36,6 +36,7 @@ func (o *Op) pagerConfig() (c install.Config, err error) {
 	if err := o.readPagerInputs(&c); err != nil {
 		return c, err
 	}
+
 	security, err := o.readSecurity()
 	if err != nil {
 		return c, err
@@ -45,12 +46,14 @@ func (o *Op) pagerConfig() (c install.Config, err error) {
 		c.CA = cmp.Or(security.secrets.Trusted(), notMadeYet)
 		c.Password = cmp.Or(security.secrets.Login, notMadeYet)
 	}
+
 	// Commands list the nodes in different orders. Another order in the files would restart all pagers.
 	byName := func(a, b spec.Node) int { return cmp.Compare(a.Name, b.Name) }
 	for _, n := range slices.SortedFunc(slices.Values(o.want().Nodes), byName) {
 		if !n.Management.IsValid() {
 			return c, advise(errors.New("its address is unknown"), n.Name, "start the node, or write its name and address into /etc/hosts")
 		}
+
 		node := install.Node{Name: n.Name, Addr: n.Management}
 		login, err := o.exporterAccess(&node)
 		if err != nil {
@@ -66,6 +69,7 @@ func (o *Op) pagerConfig() (c install.Config, err error) {
 			o.Redact.Add(c.Password)
 		}
 		c.Nodes = append(c.Nodes, node)
+
 		// A pager that this run does not change must stay a peer of the others, or each message would come twice.
 		unit, err := o.readFile(n.Name, pager.AlertmanagerUnitFile)
 		if err != nil {
@@ -94,6 +98,7 @@ func (o *Op) installedProgram() (string, error) {
 		}
 		return programPath, nil
 	}
+
 	paths := ProgramPaths()
 	for _, n := range m.Pager.Nodes {
 		var err error
@@ -123,6 +128,7 @@ func (o *Op) exporterAccess(n *install.Node) (login bool, err error) {
 	if found := listenFlag.FindStringSubmatch(flags); found != nil {
 		n.Port, _ = strconv.Atoi(found[1])
 	}
+
 	found := webConfigFlag.FindStringSubmatch(flags)
 	if found == nil {
 		return false, nil
@@ -150,6 +156,7 @@ func (o *Op) pagerAddresses() ([]relay.Address, error) {
 	if slices.ContainsFunc(own, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
 		return own, nil
 	}
+
 	var kept []relay.Address
 	var from string // the node of kept
 	for _, n := range p.Nodes {
@@ -163,6 +170,7 @@ func (o *Op) pagerAddresses() ([]relay.Address, error) {
 				installed = append(installed, a.Upgraded())
 			}
 		}
+
 		switch {
 		case len(installed) == 0:
 		case kept == nil:

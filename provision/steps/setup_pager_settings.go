@@ -29,6 +29,7 @@ func (o *Op) readPagerInputs(c *install.Config) (err error) {
 		}
 	}
 	c.Guests = max(c.Guests, len(o.want().Guests))
+
 	stored, err := o.storedPagerSettings()
 	if err != nil {
 		return err
@@ -40,6 +41,7 @@ func (o *Op) readPagerInputs(c *install.Config) (err error) {
 		o.Redact.Add(secret)
 	}
 	text, err := o.readFile(c.Members.Node, alertconfig.Path)
+
 	if err != nil {
 		return err
 	}

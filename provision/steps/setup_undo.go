@@ -49,12 +49,14 @@ func (e *Env) withClusterFiles(ofNodes func(context.Context) ([]engine.Change, e
 		if err != nil || e.SomeNodes {
 			return changes, err
 		}
+
 		path := "files" + paths[0]
 		m, err := o.cluster()
 		var found []string
 		if err == nil {
 			found, err = o.existing(m.Node, paths...)
 		}
+
 		switch {
 		case err != nil:
 			return append(changes, later("", path, text, err)...), nil

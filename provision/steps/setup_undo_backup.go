@@ -15,6 +15,7 @@ func (o *Op) removeBackupTimer(node string, removed []string) ([]engine.Change, 
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
+
 	service, err := o.readFile(node, nodes.BackupServiceFile)
 	if err != nil {
 		return nil, err
@@ -25,6 +26,7 @@ func (o *Op) removeBackupTimer(node string, removed []string) ([]engine.Change, 
 			return nil, err
 		}
 	}
+
 	var commands []nodes.Command
 	if slices.Contains(found, nodes.BackupTimerFile) {
 		commands = append(commands, nodes.Change("systemctl", "disable", "--now", nodes.BackupUnit+".timer"))

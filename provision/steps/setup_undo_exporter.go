@@ -49,6 +49,7 @@ func (o *Op) removeExporter(node string) (changes []engine.Change, removed []str
 	if err != nil {
 		return nil, nil, err
 	}
+
 	own := slices.Contains(found, packagePath) // quorate has installed the package
 	var kept []string
 	if packaged && !own {
@@ -65,6 +66,7 @@ func (o *Op) removeExporter(node string) (changes []engine.Change, removed []str
 		text := "the exporter is kept, because " + unitPath + " was not written by quorate"
 		return []engine.Change{{Node: node, Path: "exporter", Action: engine.Noop, Text: text}}, nil, nil
 	}
+
 	var commands []nodes.Command
 	if unit != "" {
 		commands = append(commands, nodes.Change("systemctl", "disable", "--now", exporterUnit))

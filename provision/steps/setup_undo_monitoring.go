@@ -30,6 +30,7 @@ func (o *Op) removeAccess() ([]engine.Change, error) {
 		text := "the API account and the Ceph user are kept, because the Debian package quorate uses them"
 		return []engine.Change{{Path: "account", Action: engine.Noop, Text: text}}, nil
 	}
+
 	m := o.want().Monitoring
 	account, err := o.removeAccount()
 	if err != nil {
@@ -77,6 +78,7 @@ func (o *Op) removeAccount() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []engine.Change
 	others := len(user.Tokens) // tokens that stay
 	if t := tokenOf(user, m.Token.ID); t != nil && string(t.Comment) == tokenComment {
@@ -123,6 +125,7 @@ func (o *Op) removeCephUser() ([]engine.Change, error) {
 	if err != nil || keyring == "" {
 		return nil, err
 	}
+
 	name := o.want().Monitoring.Cephx.Name
 	for i := 0; i < len(cephCaps); i += 2 {
 		if !strings.Contains(keyring, fmt.Sprintf("caps %s = %q", cephCaps[i], cephCaps[i+1])) {

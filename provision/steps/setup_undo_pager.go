@@ -29,6 +29,7 @@ func (o *Op) removePager(node string) ([]engine.Change, error) {
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
+
 	var commands []nodes.Command
 	for _, u := range slices.Backward(install.Units()) {
 		if slices.Contains(found, unitFile(u)) {

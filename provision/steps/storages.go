@@ -90,6 +90,7 @@ func (e *Env) editStorage(s *pve.Storage, want spec.Storage, at string) {
 	set(given(want.Content, "content"), &s.Content, e.list(s.Content, want.Content...))
 	set(len(want.Nodes) > 0 && (isNew || e.Prune || len(s.Nodes) > 0), &s.Nodes, e.list(s.Nodes, want.Nodes...)) // no nodes means all nodes
 	s.Prune = e.retention(s.Prune, want.Prune)
+
 	s.Pool = cmp.Or(want.Pool, s.Pool)
 	if p, _ := e.Spec.Pool(want.Pool); p.Erasure != nil {
 		s.Pool = want.Pool + "-metadata"
@@ -103,6 +104,7 @@ func (e *Env) editStorage(s *pve.Storage, want spec.Storage, at string) {
 	if !strings.EqualFold(s.Fingerprint, want.Fingerprint) {
 		s.Fingerprint = cmp.Or(want.Fingerprint, s.Fingerprint)
 	}
+
 	s.Server = cmp.Or(want.Server, s.Server)
 	s.Datastore = cmp.Or(want.Datastore, s.Datastore)
 	s.Namespace = cmp.Or(want.Namespace, s.Namespace)
@@ -123,6 +125,7 @@ func (o *Op) inactiveStorages() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		var problems []string
 		for _, st := range o.want().Storage {
 			active := slices.ContainsFunc(onNode, func(s pve.Settings) bool { return s["storage"] == st.ID && pve.On(s["active"]) })

@@ -29,6 +29,7 @@ func (o *Op) planUpgrade(node string) ([]engine.Change, error) {
 	if err != nil || len(pending) == 0 {
 		return nil, err
 	}
+
 	return []engine.Change{{
 		Node: node, Text: "install " + human.Count(len(pending), "package update"), Path: "packages",
 		From: fmt.Sprintf("%d updates pending", len(pending)), To: "up to date",

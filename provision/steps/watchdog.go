@@ -29,6 +29,7 @@ func (o *Op) planWatchdog(node string) ([]engine.Change, error) {
 	if is == want {
 		return nil, nil
 	}
+
 	return []engine.Change{{
 		Node: node, Text: "change the watchdog module " + fromTo(is, want), Path: "watchdog", From: is, To: want,
 		Action: engine.Update, Risk: engine.Low, Note: "takes effect at the next boot",
