@@ -26,6 +26,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 			code, err = engine.ExitError, cerr
 		}
 	}()
+
 	p, err := s.plan(ctx, true)
 	if err == nil {
 		err = s.confirm(ctx, p, want)
@@ -34,17 +35,20 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		return s.fail(err, false)
 	}
 	dir.KeepPlan(p)
+
 	if s.hasRunner() {
 		return s.Runner.Run(ctx, PlannedJob{Plan: p, session: s, dir: dir})
 	}
 	if s.Confirm == nil && want == nil {
 		p = nil // nobody has confirmed this plan, so the changes can differ when the run starts
 	}
+
 	res, err := s.runAndShow(ctx, p, dir)
 	if err != nil {
 		code, err = s.fail(err, res.Touched)
 		return code, s.unfinished(res, err, code == engine.ExitInterrupted, dir.Path)
 	}
+
 	if s.job != nil {
 		s.Next = s.job.next(ctx)
 	}
@@ -62,6 +66,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 				"check again with `quorate provision verify`")
 		}
 	}
+
 	if err != nil {
 		return engine.ExitError, err
 	}
@@ -106,6 +111,7 @@ func (s *Session) confirm(ctx context.Context, p, want *engine.Plan) error {
 	} else if s.Confirm != nil && want == nil {
 		err = p.WriteText(s.Redact.Writer(s.Err), false)
 	}
+
 	if err == nil {
 		err = p.Blocked()
 	}
@@ -115,6 +121,7 @@ func (s *Session) confirm(ctx context.Context, p, want *engine.Plan) error {
 	if err == nil && s.hasRunner() {
 		s.Runner.Prepare(ctx, p)
 	}
+
 	if err != nil || p.Writes() == 0 || s.Confirm == nil || want != nil {
 		return err
 	}
@@ -152,6 +159,7 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 		dir.Record(e)
 		show(e)
 	}
+
 	request := nodes.LockRequest{
 		For: "provision apply", Who: s.running.Who, Wait: s.Wait, Report: engine.WaitEvents(opt.OnEvent),
 		WithoutQuorum: true, // an interrupted join can have taken the quorum
@@ -170,6 +178,7 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 			opt.OnEvent(engine.Event{Time: s.Clock.Now(), Event: engine.EventWarning, Text: text})
 		}
 	}()
+
 	if s.running.Announce != nil {
 		if err := s.running.Announce(ctx); err != nil {
 			return &engine.Result{}, err
@@ -207,6 +216,7 @@ func (s *Session) writeResult(res *engine.Result, r *Report) error {
 			return err
 		}
 	}
+
 	switch s.Format {
 	case FormatJSON:
 		return engine.WriteJSON(s.Out, map[string]any{
@@ -215,6 +225,7 @@ func (s *Session) writeResult(res *engine.Result, r *Report) error {
 	case FormatJSONL:
 		return ui.WriteJSONLine(s.Out, map[string]any{"event": "verify", "report": r})
 	}
+
 	out := s.Redact.Writer(s.Out)
 	if r != nil {
 		if err := r.WriteText(out); err != nil {

@@ -47,6 +47,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 			return nil, err
 		}
 	}
+
 	ssh, err := secrets.ssh(ctx, access.SSH)
 	if err != nil {
 		return nil, err
@@ -62,6 +63,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 		ssh.Password = o.SSHPassword
 		redact.Add(ssh.Password)
 	}
+
 	file := ""
 	if c.Metadata.Name != "" { // new machines have no cluster yet
 		file = filepath.Join(o.StateDir, c.Metadata.Name, "certificates.pem")
@@ -70,6 +72,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 	if err != nil {
 		return nil, err
 	}
+
 	return nodes.NewFleet(nodes.FleetConfig{
 		Hosts:        hosts(c),
 		Via:          o.Via,
@@ -134,6 +137,7 @@ func (a accessSecrets) ssh(ctx context.Context, access spec.SSHAccess) (ssh node
 	if ssh.Password, err = a.read(ctx, "ssh.password", access.Password); err != nil {
 		return ssh, err
 	}
+
 	if client, err := exec.LookPath("ssh"); err == nil {
 		ssh.Client = []string{client}
 	} else {
@@ -147,6 +151,7 @@ func (a accessSecrets) ssh(ctx context.Context, access spec.SSHAccess) (ssh node
 			return ssh, fmt.Errorf("spec.access.ssh.keyFile: %w", err)
 		}
 	}
+
 	if in, ok := a.resolver.(*Terminal); ok && IsTerminal(in.In) {
 		ssh.Ask = func(question string) (string, error) {
 			answer, err := in.Prompt(ctx, question)

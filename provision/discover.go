@@ -74,6 +74,7 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 		m.Name = m.Node
 		m.Nodes = []pve.Member{{Name: m.Node}}
 	}
+
 	c := &spec.Cluster{Metadata: spec.Metadata{Name: m.Name}}
 	all, _ := read(ctx, "priv/known_hosts") // until Proxmox VE 8.1; newer releases have a file for each node
 	file := filepath.Join(dir, m.Name, "known_hosts")
@@ -81,6 +82,7 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 	var known strings.Builder
 	addressFile := filepath.Join(dir, m.Name, "addresses")
 	seen, addresses := readAddresses(addressFile), ""
+
 	for _, n := range m.Nodes {
 		if n.IP == "" { // pmxcfs has not seen the node since its start, and SSH may not be allowed on the network of corosync
 			n.IP = seen[n.Name]
@@ -90,6 +92,7 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 		}
 		node := spec.Node{Name: n.Name, Management: memberAddress(ctx, n, read)}
 		c.Spec.Nodes = append(c.Spec.Nodes, node)
+
 		host := knownhosts.Normalize(node.Host())
 		own, _ := read(ctx, "nodes/"+n.Name+"/ssh_known_hosts")
 		keys := keysOf(string(own)+"\n"+string(all), host, n.Name, node.Host())
@@ -100,10 +103,12 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 		}
 		known.WriteString(keys)
 	}
+
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), OSFiles{}.Write(file, []byte(known.String()), 0o600)); err != nil {
 		return nil, fmt.Errorf("save the SSH host keys of the cluster: %w", err)
 	}
 	_ = OSFiles{}.Write(addressFile, []byte(addresses), 0o600) // without it, the address of corosync is used
+
 	c.Spec.Access.SSH = rootSSH()
 	c.Spec.Access.SSH.KnownHosts = file
 	return c, nil
@@ -147,6 +152,7 @@ func memberAddress(ctx context.Context, m pve.Member, read ClusterFile) netip.Ad
 	if addr := conf.Nodes[i].Address(); addr.IsValid() {
 		return addr
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the DNS server can be offline too
 	defer cancel()
 	for _, link := range slices.Sorted(maps.Keys(conf.Nodes[i].Rings)) {

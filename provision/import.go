@@ -22,6 +22,7 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 	if err := found.Members.Err(); err != nil {
 		return nil, fmt.Errorf("read the members of the cluster: %w", err)
 	}
+
 	c := spec.FromInventory(found)
 	c.Spec.Access = s.Spec.Spec.Access
 	for i := range c.Spec.Nodes {
@@ -34,6 +35,7 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 		n.HostKey = known.HostKey
 		n.Fingerprint = known.Fingerprint
 	}
+
 	if s.changesRepositories(ctx, c) {
 		omitRepository(&c.Spec.PVE)
 	}

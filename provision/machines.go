@@ -46,6 +46,7 @@ func ReadMachines(ctx context.Context, c *spec.Cluster, set nodes.Set, want node
 	if err != nil {
 		return nil, distinct(err)
 	}
+
 	targets := make([]nodes.Target, len(out))
 	for i, m := range out {
 		at := c.Spec.Nodes[i].Name
@@ -55,6 +56,7 @@ func ReadMachines(ctx context.Context, c *spec.Cluster, set nodes.Set, want node
 				c.Spec.Nodes[j].Name, at, m.Name)
 		}
 	}
+
 	for i, n := range nodes.TakeInventory(ctx, targets, want).Nodes {
 		if err := errors.Join(n.Version.Err(), n.Disks.Err()); err != nil {
 			return nil, fmt.Errorf("%s: %w", n.Name, err)
@@ -96,6 +98,7 @@ func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine
 	case is.Node == "":
 		return m, fmt.Errorf("%s does not report its host name", at.Name)
 	}
+
 	m.Name = is.Node
 	if m.Network, err = pve.Interfaces(m.Name).ByName(ctx, api); err != nil {
 		return m, err
@@ -103,6 +106,7 @@ func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine
 	if m.Ceph, err = pve.ReadCephPackage(ctx, api, m.Name); err != nil {
 		return m, err
 	}
+
 	direct := m.Network.Holding(at.Management) != ""
 	if !direct { // there is a router or a tunnel
 		if m.Address, err = netip.ParseAddr(is.Nodes[0].IP); err != nil {

@@ -81,6 +81,7 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 		s.Spec.Spec.Monitoring = declared
 		return err
 	}
+
 	monitored, err := parallel.Map(s.Spec.NodeNames(), func(node string) (bool, error) {
 		units, err := nodes.ReadUnits(ctx, s.nodes().Shell(node), "quorate")
 		return units["quorate"].Enabled || units["quorate"].Active, err
@@ -92,6 +93,7 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 		return cmp.Or(err, errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: "+
 			"run the command on a node, or download the Debian package of quorate and add --package=FILE"))
 	}
+
 	err = s.PrepareSetup(ctx, c.Package)
 	s.Options.Target = nil // the job selects its steps
 	return err
@@ -106,6 +108,7 @@ func (s *Session) RemoveNode(ctx context.Context, c NodeChange, accept []string)
 	if err != nil {
 		return s.fail(err, false)
 	}
+
 	file := s.Spec
 	defer func() { s.Spec = file }()
 	s.Spec = &spec.Cluster{Metadata: file.Metadata}
@@ -115,6 +118,7 @@ func (s *Session) RemoveNode(ctx context.Context, c NodeChange, accept []string)
 			s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, n)
 		}
 	}
+
 	r := steps.NewNodeRemoval(c.Node, c.StaysOff, s.asks(c))
 	r.Accept = accept
 	j := &job{Job: r, command: "node remove"}

@@ -46,6 +46,7 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 		return nil, fmt.Errorf("%s is offline, but a node can only join while all members are online: start it, or run `quorate node remove %s`",
 			strings.Join(offline, ", "), offline[0])
 	}
+
 	s.Spec = &spec.Cluster{Metadata: file.Metadata}
 	for _, member := range m.Nodes {
 		n, known := file.Node(member.Name)
@@ -56,6 +57,7 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 		}
 	}
 	s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, machine)
+
 	set := nodes.ReadOnly(s.nodes())
 	if err := s.env(set).Connect(ctx, true); err != nil {
 		return nil, fmt.Errorf("connect to the nodes: %w", err)
@@ -63,6 +65,7 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 	if err := s.waitForOldNetwork(ctx, set, machine); err != nil {
 		return nil, err
 	}
+
 	found := nodes.TakeInventory(ctx, nodes.Targets(s.Spec.NodeNames(), set), nodes.Want{Parallel: s.Options.Parallel, Now: s.Clock.Now})
 	if old, listed := file.Node(machine.Name); listed && file.File() != "" {
 		for _, name := range slices.Sorted(maps.Keys(old.NICs)) {
@@ -78,6 +81,7 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 		grown.Spec.PVE.Repository = file.Spec.PVE.Repository
 		grown.Spec.PVE.Hosts = file.Spec.PVE.Hosts
 	}
+
 	s.Spec = grown
 	if err := s.checkMachine(found); err != nil {
 		return nil, err

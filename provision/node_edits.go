@@ -21,6 +21,7 @@ func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, nod
 	if _, listed := file.Node(node); !listed || file.File() == "" {
 		return nil
 	}
+
 	edits := []string{"spec.nodes: remove " + node}
 	for _, g := range file.Spec.HA.Groups {
 		if _, names := g.Nodes[node]; names {
@@ -37,6 +38,7 @@ func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, nod
 			edits = append(edits, pve.IDOfVM(g.VMID).Named(g.Name)+": write another node")
 		}
 	}
+
 	return editsOf(file, append(edits, s.editsOfLists(ctx, file, node)...))
 }
 
@@ -79,6 +81,7 @@ func nodeEntry(file, found *spec.Cluster, n spec.Node) string {
 			if hasNoSubnet := cidr.IsSingleIP() && cidr == found.Spec.Networks[own].CIDR; !hasNoSubnet && !cidr.Contains(nic.Address) {
 				continue
 			}
+
 			text += fmt.Sprintf("\n        %s: {address: %q", name, nic.Address)
 			if vlan := found.Spec.Networks[own].VLAN; nic.Port != "" && vlan != 0 && file.Spec.Networks[name].VLAN == 0 {
 				text += fmt.Sprintf(", port: %s.%d", nic.Port, vlan)
@@ -106,6 +109,7 @@ func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed 
 	if pagers := s.Spec.Spec.Monitoring.Pager.Nodes; len(file.Spec.Monitoring.Pager.Nodes) > 0 && len(pagers) > 0 {
 		differs("spec.monitoring.pager.nodes", file.Spec.Monitoring.Pager.Nodes, slices.Clone(pagers))
 	}
+
 	unknown := func(err error) []string {
 		return append(edits, "the rest could not be read, `quorate provision plan` shows it: "+err.Error())
 	}
@@ -116,6 +120,7 @@ func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed 
 	if file.HasQDevice() && !state.Votes.QDevice {
 		edits = append(edits, "spec.corosync.qdevice: none")
 	}
+
 	if !file.Spec.Ceph.Declared() || !state.Ceph.Runs() {
 		return edits
 	}

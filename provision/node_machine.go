@@ -23,6 +23,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 		return spec.Node{}, err
 	}
 	machine := probe.Spec.Nodes[0]
+
 	m, err := s.members(ctx, "")
 	if err != nil {
 		return machine, err
@@ -32,6 +33,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 			return n, nil
 		}
 	}
+
 	dir, err := os.MkdirTemp("", "quorate-")
 	if err != nil {
 		return machine, err
@@ -44,6 +46,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 		machine.HostKey = keys[0].Fingerprint
 		return confirm(keys)
 	}
+
 	fleet, err := Connect(ctx, probe, s.Resolver, s.Redact, how)
 	if err != nil {
 		return machine, err
@@ -52,6 +55,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	if err := errors.Join(err, fleet.Close()); err != nil {
 		return machine, err
 	}
+
 	own, err := pve.ParseMembers([]byte(members))
 	if err != nil || !spec.IsNodeName(own.Node) {
 		return machine, fmt.Errorf("%s does not report its name in /etc/pve/.members: check `systemctl status pve-cluster` there", address)
@@ -63,6 +67,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 		return machine, fmt.Errorf("the machine at %s is no new installation, but an offline member of the cluster %s: "+
 			"check corosync there, and run this again when it is online; or install it again", address, own.Name)
 	}
+
 	machine.Name = own.Node
 	machine.Endpoint.API = net.JoinHostPort(machine.Host(), pve.DefaultPort) // its address in the cluster can be another
 	machine.Endpoint.SSH = cmp.Or(machine.Endpoint.SSH, hosts(probe)[0].SSH)

@@ -67,6 +67,7 @@ func (s *Session) Plan(ctx context.Context, file string, detailed bool) (int, er
 	} else if err == nil {
 		err = engine.WriteJSON(s.Out, p.Redacted(s.Redact))
 	}
+
 	if err == nil && file != "" {
 		err = s.save(p, file)
 	}
@@ -80,6 +81,7 @@ func (s *Session) Plan(ctx context.Context, file string, detailed bool) (int, er
 		}
 		err = s.writeNext(next)
 	}
+
 	switch {
 	case err != nil:
 		return s.fail(err, false)

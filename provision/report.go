@@ -47,6 +47,7 @@ func (r Report) WriteText(w io.Writer) error {
 	for _, c := range r.Checks {
 		width = max(width, len(c.Name))
 	}
+
 	for _, c := range r.Checks {
 		fmt.Fprintf(&b, "%s %-*s  %s", marks[c.Result], width, plaintext.Line(c.Name), plaintext.Line(c.Found))
 		if c.Result == OK {
@@ -56,6 +57,7 @@ func (r Report) WriteText(w io.Writer) error {
 		}
 		b.WriteByte('\n')
 	}
+
 	fmt.Fprintf(&b, "%s: %d of %d checks passed\n", plaintext.Line(r.Cluster), passed, len(r.Checks))
 	_, err := io.WriteString(w, b.String())
 	return err

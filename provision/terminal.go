@@ -111,6 +111,7 @@ func (*Terminal) File(_ context.Context, path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
+
 	// Check the open file, because the path can lead to another file a moment later.
 	i, err := f.Stat()
 	if err != nil {
@@ -119,6 +120,7 @@ func (*Terminal) File(_ context.Context, path string) (string, error) {
 	if m := i.Mode().Perm(); m&0o077 != 0 {
 		return "", fmt.Errorf("other users can read %s (mode %04o): run `chmod 600 %[1]s`", path, m)
 	}
+
 	data, err := textfile.ReadRest(f, textfile.MaxConfig)
 	if err != nil {
 		return "", err
@@ -142,6 +144,7 @@ func (t *Terminal) Prompt(_ context.Context, text string) (string, error) {
 	if !IsTerminal(t.In) {
 		return "", errors.New("no terminal to ask for this secret: use env: or file: in the cluster file")
 	}
+
 	fmt.Fprintf(t.Out, "%s: ", text)
 	secret, err := term.ReadPassword(int(t.In.Fd()))
 	fmt.Fprintln(t.Out)

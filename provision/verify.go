@@ -39,6 +39,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		}
 		r.Checks = append(r.Checks, c)
 	}
+
 	// none adds a check that passes if the list is empty.
 	none := func(needed bool, name, want, prefix string, list func(context.Context) ([]string, error)) {
 		if needed {
@@ -51,6 +52,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 			})
 		}
 	}
+
 	file := e.Spec.Spec
 	s, err := e.State(ctx)
 	check("quorate", "cluster "+r.Cluster+" has quorum", func() (bool, string, error) {
@@ -64,6 +66,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		}
 		return s.Name == r.Cluster, "cluster " + s.Name + " has quorum", nil
 	})
+
 	check("votes", "all votes are present", func() (bool, string, error) {
 		if s.Votes == nil {
 			return false, "", cmp.Or(err, s.Unread[cluster.PartVotes])
@@ -73,6 +76,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 	none(true, "nodes-online", "all nodes of the cluster file", "offline: ", func(context.Context) ([]string, error) {
 		return slices.DeleteFunc(e.Spec.NodeNames(), func(name string) bool { n, _ := s.Node(name); return n.Online }), err
 	})
+
 	// ceph adds a check of Ceph.
 	ceph := func(name, want string, read func(v *cluster.Ceph) (ok bool, found string)) {
 		if file.Ceph.Declared() {
@@ -85,6 +89,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 			})
 		}
 	}
+
 	health := "HEALTH_OK"
 	if len(accept) > 0 {
 		health += ", or only " + strings.Join(accept, ", ")
@@ -100,6 +105,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		}
 		return len(s.Accept(accept).Ceph.Codes()) == 0, found
 	})
+
 	ceph("ceph-monitors", "all in quorum", func(v *cluster.Ceph) (bool, string) {
 		missing := slices.DeleteFunc(slices.Clone(file.Ceph.Monitors), func(n string) bool { return slices.Contains(v.Quorum, n) })
 		if len(missing) > 0 {
@@ -107,6 +113,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		}
 		return true, "in quorum: " + strings.Join(v.Quorum, ", ")
 	})
+
 	osds := spec.CountOSDs(file.Nodes...)
 	if s.Ceph.Runs() { // OSDs that the file does not list must run too
 		osds = max(osds, s.Ceph.Num)
@@ -114,6 +121,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 	ceph("ceph-osds", fmt.Sprintf("%d OSDs, all up and in", osds), func(v *cluster.Ceph) (bool, string) {
 		return v.Up == v.Num && v.In == v.Num && v.Num >= osds, fmt.Sprintf("%d OSDs, %d up, %d in", v.Num, v.Up, v.In)
 	})
+
 	ceph("ceph-placement-groups", "all active and clean", func(v *cluster.Ceph) (bool, string) {
 		if onlyMoves(v, changed) {
 			return true, fmt.Sprintf("all %d are active, and data still moves: %s", v.PGs, strings.Join(v.States, ", "))
@@ -123,6 +131,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		}
 		return true, fmt.Sprintf("all %d", v.PGs)
 	})
+
 	haGuests := slices.ContainsFunc(file.Guests, func(g spec.Guest) bool { return g.HA != nil })
 	none(true, "same-view", "every node reports all other nodes online", "", e.Problems(steps.DifferentViews))
 	none(len(file.Storage) > 0, "storages", "active on all their nodes", "not active: ", e.Problems(steps.InactiveStorages))
@@ -150,6 +159,7 @@ func (s *Session) Verify(ctx context.Context, accept []string) (int, error) {
 			return s.fail(err, false)
 		}
 	}
+
 	r := Verify(ctx, e, accept).redacted(s.Redact)
 	var err error
 	switch s.Format {
@@ -164,6 +174,7 @@ func (s *Session) Verify(ctx context.Context, accept []string) (int, error) {
 				"`quorate provision apply" + file + "` corrects differences from the cluster file")
 		}
 	}
+
 	switch {
 	case err != nil:
 		return engine.ExitError, err
