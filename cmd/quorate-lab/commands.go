@@ -27,6 +27,7 @@ func (p *program) labCommands(app *kingpin.Application) {
 	up.Flag("pve", "Add a simulated Proxmox VE: API, /etc/pve, guests and HA.").BoolVar(&o.PVE)
 	up.Flag("pve-version", "Release of the simulated Proxmox VE.").Default("9.2").EnumVar(&o.PVEVersion, "8.4", "9.2")
 	haPaceFlag(up, &o)
+
 	p.add(up, func(ctx context.Context) error {
 		began := time.Now()
 		o.Dir, o.Log = p.dir, p.log()
@@ -35,18 +36,23 @@ func (p *program) labCommands(app *kingpin.Application) {
 		if err != nil {
 			return err
 		}
+
 		until, err := l.Leave()
 		if err != nil {
 			return errors.Join(err, l.Down(context.WithoutCancel(ctx)))
 		}
+
 		fmt.Printf("%d nodes up in %s after %s. %s\n", len(l.Nodes()), l.Dir(), time.Since(began).Round(100*time.Millisecond), until)
 		return nil
 	})
+
 	p.demo(app)
 	p.messages(app)
+
 	p.add(app.Command("down", "Remove the lab: end its processes and delete its directory."), func(ctx context.Context) error {
 		return lab.Remove(ctx, p.dir, p.log())
 	})
+
 	p.inLab(app.Command("status", "Show the nodes, the health of Ceph and the active faults."), func(ctx context.Context, l *lab.Lab) error {
 		fmt.Println(strings.Join(l.Status(ctx), "\n"))
 		if l.IsDemo() {
@@ -66,6 +72,7 @@ func (p *program) labCommands(app *kingpin.Application) {
 		if (*argv)[0] == "--" && len(*argv) > 1 {
 			*argv = (*argv)[1:]
 		}
+
 		dir, err := os.Getwd()
 		if err != nil {
 			return err
@@ -77,6 +84,7 @@ func (p *program) labCommands(app *kingpin.Application) {
 			note(lab.DemoNote)
 			defer func() { note(l.DemoProblem()) }()
 		}
+
 		cmd := l.RootCommand(context.WithoutCancel(ctx), *node, append([]string{"env", "--chdir", dir}, *argv...)...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 		return runToEnd(cmd)

@@ -26,6 +26,7 @@ func (p *program) demo(app *kingpin.Application) {
 	foreground := c.Flag("foreground", "Keep running, and remove the demo at Ctrl-C.").Bool()
 	c.Flag("queue", "Wait until other labs have left enough cores and memory.").Hidden().BoolVar(&o.Queue)
 	empty := c.Flag("empty", "Start machines with a new installation of Proxmox VE instead, to try `quorate provision`.").Bool()
+
 	p.add(c, func(ctx context.Context) error {
 		if *empty {
 			l, err := lab.EmptyDemo(ctx, lab.Options{Dir: p.dir, Log: p.log(), Queue: o.Queue}, os.Stdout)
@@ -34,6 +35,7 @@ func (p *program) demo(app *kingpin.Application) {
 			}
 			return keepDemo(ctx, l, *foreground)
 		}
+
 		if o.Program == "" {
 			self, err := os.Executable()
 			if err != nil {
@@ -41,6 +43,7 @@ func (p *program) demo(app *kingpin.Application) {
 			}
 			o.Program = filepath.Join(filepath.Dir(self), "quorate")
 		}
+
 		o.Dir, o.Log, o.Pace = p.dir, p.log(), lab.Pace(*pace)
 		o.Dashboards, o.Provisioning = dashboardjson.Files(), provisioning.Files()
 		l, err := lab.Demo(ctx, o, os.Stdout)
@@ -77,6 +80,7 @@ func (p *program) messages(app *kingpin.Application) {
 		}
 		note("these e-mails are from the real pager, and do not leave this machine")
 		note(l.DemoProblem())
+
 		switch {
 		case *until != "":
 			return waitForMessage(ctx, l, *until, *limit)
@@ -90,6 +94,7 @@ func (p *program) messages(app *kingpin.Application) {
 			}
 			return err
 		}
+
 		all, err := l.Messages()
 		for _, m := range all {
 			fmt.Println(m)

@@ -35,20 +35,24 @@ type program struct {
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	app := kingpin.New("quorate-lab", "Start a cluster with real corosync and Ceph on one machine, and test how it reacts to faults. Needs root.")
 	app.HelpFlag.Short('h')
 	p := &program{commands: map[string]run{}}
 	app.Flag("dir", "Directory of the lab.").Default(lab.DefaultDir).Envar("QUORATE_LAB_DIR").StringVar(&p.dir)
 	app.Flag("verbose", "Log each action.").Short('v').BoolVar(&p.verbose)
+
 	p.labCommands(app)
 	p.shell(app)
 	p.faultCommands(app)
 	p.vmCommands(app.Command("vm", "Start real virtual machines on the nodes, and migrate them."))
+
 	name, err := app.Parse(verbatim(os.Args[1:]))
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "quorate-lab: %v (see quorate-lab --help)\n", err)
 		os.Exit(exitUsage)
 	}
+
 	err = p.commands[name](ctx)
 	var exit *exec.ExitError
 	switch {
@@ -59,6 +63,7 @@ func main() {
 	case ctx.Err() != nil:
 		err = fmt.Errorf("interrupted: %w", err)
 	}
+
 	fmt.Fprintf(os.Stderr, "quorate-lab: %s\n", strings.ReplaceAll(err.Error(), "\n", "; "))
 	if errors.Is(err, lab.ErrUsage) {
 		os.Exit(exitUsage)

@@ -37,12 +37,14 @@ func (p *program) vmCommands(vm *kingpin.CmdClause) {
 		if err != nil {
 			return err
 		}
+
 		w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 		for _, v := range vms {
 			fmt.Fprintf(w, "%d\t%s\t%s\tpid %d\t%d MiB\t%s\n", v.ID, v.Name, lab.NodeName(v.Node), l.VMPid(v.ID), v.MemoryMiB, v.Drive)
 		}
 		return w.Flush()
 	})
+
 	p.migrate(vm)
 }
 
@@ -61,12 +63,14 @@ func (p *program) migrate(vm *kingpin.CmdClause) {
 	c.Flag("kill-destination-after", "Kill the destination this long after the transfer started.").DurationVar(&o.KillDestinationAfter)
 	c.Flag("no-resume", "Leave the VM paused on the destination.").BoolVar(&o.NoResume)
 	log := c.Flag("log", "Show the task log.").Bool()
+
 	p.inLab(c, func(ctx context.Context, l *lab.Lab) error {
 		o.Bandwidth, o.Refuse = *bandwidth<<20, lab.Refusal(*refuse)
 		r, err := l.Migrate(ctx, *id, *to, o)
 		if err != nil {
 			return err
 		}
+
 		if *log {
 			for _, line := range r.Log {
 				fmt.Println(line)

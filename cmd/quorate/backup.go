@@ -80,6 +80,7 @@ func newBackupShow(parent *kingpin.CmdClause) subcommand {
 	key := identityFlag(c)
 	files := c.Arg("archive", "The archive. Give two to compare them, the older one first.").Required().Strings()
 	format := outputFlag(c, provision.FormatText, provision.FormatJSON)
+
 	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
 		if len(*files) > 2 {
 			return exitSyntax, fmt.Errorf("give one archive to list it, or two to compare them, not %d", len(*files))
@@ -88,6 +89,7 @@ func newBackupShow(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
+
 		var r *operate.ArchiveReport
 		if len(*files) == 1 {
 			r, err = operate.ShowArchive((*files)[0], ids)
@@ -97,6 +99,7 @@ func newBackupShow(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
+
 		if *format == provision.FormatJSON {
 			return 0, engine.WriteJSON(stdout, r)
 		}

@@ -87,6 +87,7 @@ func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings,
 	for _, warning := range content.Warnings {
 		say(stderr, "warning: %s\n", warning)
 	}
+
 	hasNodes := len(settings.Clusters) > 0
 	switch {
 	case compose:
@@ -115,6 +116,7 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 	case !strings.Contains(string(text), bundle.ScrapeFile):
 		say(stdout, "%s: to scrape these nodes, replace its jobs for Quorate with `scrape_config_files: [%s]`\n", config, bundle.ScrapeFile)
 	}
+
 	yours, err := packaging.BeginBundle(dir, []packaging.Part{{Files: packaging.Examples(), Pattern: "*/*.yml"}})
 	if err != nil {
 		return err
@@ -122,6 +124,7 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 	for _, name := range yours {
 		say(stdout, "%s/%s: complete this file; later runs do not overwrite it\n", dir, name)
 	}
+
 	if len(yours) > 0 {
 		say(stdout, "Then run `docker compose up -d` in %s.\n", dir)
 	} else {

@@ -39,6 +39,7 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 	if err := choice.CompleteFrom(text); err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
+
 	settings, err := bundle.ReadSettings(cmp.Or(choice.Bundle, filepath.Join(filepath.Dir(file), "quorate")))
 	if err != nil {
 		return err
@@ -57,6 +58,7 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 	if err != nil {
 		return err
 	}
+
 	for _, note := range merged.Notes {
 		say(stderr, "%s\n", note)
 	}

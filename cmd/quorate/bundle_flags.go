@@ -74,6 +74,7 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 			s.AlertsFile = alertconfig.Path
 		}
 	}
+
 	f.alertsFile.update(&s.AlertsFile)
 	f.runbookURL.update(&s.RunbookURL)
 	if f.mimirGiven {
@@ -92,12 +93,14 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	if !f.cluster.given {
 		return s, errors.New("no cluster given: add --cluster with the name that `pvecm status` shows")
 	}
+
 	s.Clusters = slices.Clone(s.Clusters)
 	i := slices.IndexFunc(s.Clusters, func(c bundle.Cluster) bool { return c.Name == f.cluster.value })
 	if i < 0 {
 		i = len(s.Clusters)
 		s.Clusters = append(s.Clusters, bundle.Cluster{Name: f.cluster.value})
 	}
+
 	c := &s.Clusters[i]
 	if f.nodes.given {
 		c.Nodes = list(f.nodes.value)

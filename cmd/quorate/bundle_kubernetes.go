@@ -30,6 +30,7 @@ func printKubernetesObjects(stdout, stderr io.Writer, dir string, labels map[str
 	if len(settings.Clusters) == 0 {
 		return fmt.Errorf("%s has no bundle with nodes: first run `quorate bundle write` with --cluster and --nodes", dir)
 	}
+
 	content, err := bundle.Render(settings.BesideOthers()) // a Prometheus in Kubernetes has node_exporter
 	if err != nil {
 		return err
@@ -38,6 +39,7 @@ func printKubernetesObjects(stdout, stderr io.Writer, dir string, labels map[str
 	if err != nil {
 		return err
 	}
+
 	secrets := kube.Secrets(content.Jobs)
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		say(stderr, "The ScrapeConfigs need the Secret %s in their namespace, with: %s\n", name, strings.Join(secrets[name], ", "))

@@ -34,6 +34,7 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 	if f.BundleDir, err = filepath.Abs(cmp.Or(dir, filepath.Join(f.Dir, "quorate"))); err != nil {
 		return err
 	}
+
 	settings, err := bundle.ReadSettings(f.BundleDir)
 	if err != nil {
 		return err
@@ -67,6 +68,7 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 		say(stderr, "warning: the rules of the bundle do not read these jobs yet: use --write, or run `quorate bundle write %s %s`\n",
 			f.BundleDir, merged.Settings.NameFlags())
 	}
+
 	_, err = stdout.Write(merged.Text)
 	return err
 }

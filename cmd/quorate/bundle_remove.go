@@ -49,6 +49,7 @@ func removeBundle(stdout io.Writer, files []string, write bool) error {
 		_, err := stdout.Write(all[0].text)
 		return err
 	}
+
 	for i, restored := range all {
 		if err := replaceConfig(stdout, restored.service, files[i], restored.text); err != nil {
 			return err

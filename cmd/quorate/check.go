@@ -26,6 +26,7 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 	alertmanager := c.Flag("alertmanager", "With --prometheus: read Alertmanager at this address (default: the address that Prometheus uses).").PlaceHolder("URL").String()
 	testAlert := c.Flag("test-alert", "With --prometheus: send a critical test alert for each cluster through your routes, and wait until Alertmanager has sent it.").Bool()
 	flags := c.Arg("serve-flags", "Check with these flags of `quorate serve` (default: the flags of the service). Write them after --.").Strings()
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		overSSH := *all || *f.host != "" || *f.file != defaultFile
 		switch {
@@ -43,11 +44,13 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 				return f.writeChecks(stdout, check.Overview(reports, *f.verbose), reports...)
 			})
 		}
+
 		ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 		defer cancel()
 		if len(*flags) == 0 {
 			*flags = check.ServiceFlags(ctx)
 		}
+
 		serve := kingpin.New("quorate", "")
 		log := &promslog.Config{}
 		promslogflag.AddFlags(serve, log)
@@ -55,6 +58,7 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		if _, err := serve.Parse(append([]string{"serve"}, *flags...)); err != nil {
 			return exitSyntax, fmt.Errorf("flags of quorate serve: %w", err)
 		}
+
 		r, err := check.Here(ctx, *program)
 		if err != nil {
 			return exitFailed, err

@@ -100,10 +100,12 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
 	stop := interrupts(ctx, cancel)
+
 	dir, err := f.stateDir()
 	if err != nil {
 		return exitFailed, err
 	}
+
 	redact, terminal := &engine.Redactor{}, &provision.Terminal{In: os.Stdin, Out: stderr, Stop: stop.Done()}
 	level := slog.LevelWarn
 	if *f.verbose {
@@ -114,12 +116,14 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		Confirm: terminal.HostKeys(*f.accept),
 		Log:     slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level})),
 	}
+
 	c := f.machines
 	if c == nil {
 		if c, code, err = f.cluster(ctx, terminal, redact, &how); err != nil {
 			return code, err
 		}
 	}
+
 	fleet, err := provision.Connect(ctx, c, terminal, redact, how)
 	if errors.Is(err, spec.ErrNotSet) && f.host != nil && c.File() == defaultFile { // the command needs no file
 		if err = useLoginOfNode(ctx, c, provision.OnThisNode(), dir, err); err == nil {
@@ -131,6 +135,7 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		return exitUnreachable, err
 	}
 	defer fleet.Close()
+
 	return do(ctx, connection{c, fleet, terminal, redact, dir, stop, how})
 }
 
@@ -180,6 +185,7 @@ func interrupts(ctx context.Context, cancel context.CancelFunc) context.Context 
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	first, stop := context.WithCancelCause(context.Background())
+
 	go func() {
 		defer signal.Stop(signals)
 		select {
@@ -191,12 +197,14 @@ func interrupts(ctx context.Context, cancel context.CancelFunc) context.Context 
 		case <-ctx.Done():
 			return
 		}
+
 		select {
 		case <-signals:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
+
 	return first
 }
 

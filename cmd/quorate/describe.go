@@ -23,11 +23,13 @@ func describe(app *kingpin.Application) cli.Program {
 		Environment:  environment(),
 		Files:        knownFiles(),
 	}
+
 	model := app.Model()
 	for _, f := range model.Flags {
 		choices, _, _ := app.FlagCompletion(f.Name, "")
 		p.Root.Flags = append(p.Root.Flags, describeFlag(f, choices))
 	}
+
 	for _, c := range model.Commands {
 		if c.Name != "help" { // the parser adds it at its first run
 			p.Root.Commands = append(p.Root.Commands, describeCommand(app.GetCommand(c.Name), p.CommonFlags))
@@ -49,6 +51,7 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 	if code, ok := specialExitCodes()[model.FullCommand]; ok {
 		c.ExitCodes = []cli.Entry{code}
 	}
+
 	for _, a := range model.Args {
 		list, isList := a.Value.(interface{ IsCumulative() bool })
 		c.Args = append(c.Args, cli.Arg{
@@ -60,6 +63,7 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 			Choices:  argumentChoices(model.FullCommand + " " + a.Name),
 		})
 	}
+
 	for _, m := range model.Flags {
 		choices, _, _ := clause.FlagCompletion(m.Name, "")
 		f := describeFlag(m, choices)
@@ -71,6 +75,7 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 		c.Flags = append(c.Flags, f)
 	}
 	slices.SortStableFunc(c.Flags, func(a, b cli.Flag) int { return flagRank(a) - flagRank(b) })
+
 	for _, sub := range model.Commands {
 		c.Commands = append(c.Commands, describeCommand(clause.GetCommand(sub.Name), common))
 	}
@@ -91,10 +96,12 @@ func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
 	if m.Short != 0 {
 		f.Short = string(m.Short)
 	}
+
 	if m.IsBoolFlag() {
 		f.On = slices.Equal(m.Default, []string{"true"})
 		return f
 	}
+
 	f.Value = m.FormatPlaceHolder()
 	f.IsPath = slices.ContainsFunc([]string{"FILE", "DIR", ".json", `"/`}, func(sign string) bool { return strings.Contains(f.Value, sign) })
 	if value, ok := m.Value.(kingpin.Getter); ok {

@@ -48,6 +48,7 @@ func specialExitCodes() map[string]cli.Entry {
 	drill := found("The drill failed, for example because the cluster did not recover or a write was lost, or a time of `--budget` was exceeded.")
 	guestOff := found("A guest that ran before does not run.")
 	notStarted := found("All changes were made, but a guest did not start.")
+
 	return map[string]cli.Entry{
 		"status":              found("The cluster has a problem, or would not survive the loss of a node and that risk is not accepted, or one of these is unknown."),
 		"check":               found("A check failed, or its result is unknown."),

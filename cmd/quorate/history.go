@@ -25,6 +25,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").String()
 	prometheus := c.Flag("prometheus", "Read this Prometheus, which needs the alert rules of Quorate (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String()
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		to := time.Now()
 		from, err := human.ParseTime(*since, to)
@@ -34,6 +35,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		if !from.Before(to) {
 			return exitSyntax, fmt.Errorf("--since: %q is not in the past: write it as 12h or 7d", *since)
 		}
+
 		var report history.Report
 		readOne := func(address string) (code int, err error) {
 			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
@@ -49,6 +51,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			report, err = history.ReadAll(ctx, sources, from, to)
 			return exitFailed, err
 		}
+
 		var code int
 		if *prometheus != "" {
 			code, err = readOne(*prometheus)
@@ -63,9 +66,11 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		if err != nil {
 			return code, err
 		}
+
 		if note := report.Note(); note != "" {
 			fmt.Fprintln(stderr, note)
 		}
+
 		if *f.format == provision.FormatJSON {
 			return 0, writeCompactJSON(stdout, map[string]any{"from": from, "to": to, "events": append([]history.Event{}, report.Events...)})
 		}

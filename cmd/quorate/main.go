@@ -42,12 +42,14 @@ func run(args []string, stdout, stderr io.Writer) int {
 	case args[0] == "help":
 		args = slices.Concat(args[1:], []string{"--help"})
 	}
+
 	app.UsageWriter(stdout).ErrorWriter(stderr)
 	exit := -1 // set by --help and --version
 	app.Terminate(func(code int) {
 		exit = code
 		app.UsageWriter(io.Discard) // kingpin would also complain that there is no command
 	})
+
 	command, err := app.Parse(args)
 	switch {
 	case exit >= 0:
@@ -56,6 +58,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		say(stderr, "quorate: %s\n", describe(app).Explain(args, err))
 		return exitSyntax
 	}
+
 	i := slices.IndexFunc(all, func(s subcommand) bool { return s.clause.FullCommand() == command })
 	stderr = provision.Screen(stderr)
 	code, err := all[i].runWithNotice(stdout, stderr)

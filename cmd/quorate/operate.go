@@ -45,12 +45,14 @@ func withCluster[R interface {
 	return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
 		report, err := do(d.untilHangup(), d.cluster)
 		d.printer.Close()
+
 		var none R
 		if report != none {
 			if werr := f.writeResult(stdout, report); werr != nil {
 				return exitFailed, errors.Join(err, werr)
 			}
 		}
+
 		if err != nil {
 			return d.fail(err)
 		}
@@ -85,17 +87,20 @@ func withDisplay(f *connectionFlags, stdout, stderr io.Writer, do func(context.C
 func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, stderr io.Writer, percent bool) (_ *display, end func()) {
 	interruptible, cancel := context.WithCancel(ctx)
 	context.AfterFunc(l.stop, cancel)
+
 	printer := &engine.Printer{Out: l.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose, Percent: percent}
 	endRefresh := refresh(ctx, printer) // also after the first interrupt: the cleanup has waits too
 	onEvent := printer.Print
 	if *f.format == provision.FormatJSONL {
 		onEvent = engine.JSONLines(l.redact.Writer(stdout))
 	}
+
 	name, names := l.spec.Metadata.Name, l.spec.NodeNames()
 	cluster := &operate.Cluster{
 		Name: name, Names: names, Nodes: namedInNotice(l.fleet, stderr), Clock: wait.WallClock{}, OnEvent: onEvent, Wait: f.wait != nil && *f.wait,
 		Here: runner.OwnNode(ctx, localMembers, name, names),
 	}
+
 	d := &display{
 		connection: l, cluster: cluster, interruptible: interruptible, printer: printer, stdout: stdout, stderr: stderr, format: *f.format,
 	}

@@ -39,7 +39,9 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 	alertmanager := c.Flag("alertmanager", "Alertmanager to check for the alert. Default: the pager on the nodes of the cluster.").Envar(alertmanagerVariable).PlaceHolder("URL").String()
 	prometheus := c.Flag("prometheus", "Prometheus that sends alerts to this Alertmanager.").Envar(prometheusVariable).PlaceHolder("URL").String()
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: recovery (until all HA guests run again), back (until the node is online again), gap (measured by --probe), pause (the longest wait of a write to Ceph).").PlaceHolder("recovery=240s,…").String()
+
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		var err error
 		if d.Budget, err = operate.ParseBudget(*budget, operate.BudgetRecovery, operate.BudgetBack, operate.BudgetGap, operate.BudgetPause); err != nil {
@@ -51,11 +53,13 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 		if (*alertmanager == "") != (*prometheus == "") {
 			return exitSyntax, fmt.Errorf("give both --alertmanager and --prometheus, or none of them; %s and %s count as these flags", alertmanagerVariable, prometheusVariable)
 		}
+
 		if *alertmanager != "" {
 			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithBundleNames()
 			d.Pager = &own
 		}
 		d.Probe, d.Accept = prober(*probe), list(*accept)
+
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.DrillReport, error) {
 			return cluster.NodeDown(ctx, d)
 		})

@@ -90,6 +90,7 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 				return d.fail(err)
 			}
 		}
+
 		r := runner.Request{
 			ID: runner.NewID(time.Now()), Kind: o.kind, Name: o.name, Command: command,
 			Nodes: d.cluster.Names, Transport: *f.via, Who: caller(), Wait: d.cluster.Wait, AtBoot: o.atBoot,
@@ -98,6 +99,7 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 		if !call.attached {
 			host = d.chooseHost(call.avoid)
 		}
+
 		if call.confirm != nil {
 			planned := *d.cluster
 			planned.Here = cmp.Or(host.Node, planned.Here)
@@ -106,9 +108,11 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 				return d.fail(err)
 			}
 		}
+
 		if r.Options, err = json.Marshal(options); err != nil {
 			return d.fail(err)
 		}
+
 		if result, ran := d.runUnit(ctx, host, r, d.cluster.OnEvent); ran {
 			return d.write(result)
 		}
@@ -199,6 +203,7 @@ func (d *display) follow(ctx context.Context, f runner.Follower, stops bool) run
 			leave()
 		}
 	})()
+
 	stop := make(chan struct{})
 	defer context.AfterFunc(d.stop, func() {
 		if stops && errors.Is(context.Cause(d.stop), errCtrlC) {
@@ -207,6 +212,7 @@ func (d *display) follow(ctx context.Context, f runner.Follower, stops bool) run
 			leave()
 		}
 	})()
+
 	f.Shell = d.cluster.Nodes.Shell(f.Node)
 	f.Cluster = d.anyNode()
 	f.Stop = stop
@@ -247,6 +253,7 @@ func (d *display) write(r runner.Result) (int, error) {
 	if d.format != provision.FormatText {
 		fmt.Fprint(d.stderr, plaintext.Lines(r.Note))
 	}
+
 	var err error
 	switch d.format {
 	case provision.FormatText:
@@ -256,6 +263,7 @@ func (d *display) write(r runner.Result) (int, error) {
 	default:
 		_, err = io.WriteString(d.stdout, r.JSON)
 	}
+
 	if err != nil {
 		r.Exit = exitFailed
 	}

@@ -47,11 +47,13 @@ func newMaintenance(c *kingpin.CmdClause, o longOperation[operate.Maintenance], 
 	f.wait = new(bool)
 	wait := c.Flag("wait", "Wait until the guests have moved. If you give --wait, the command also waits for another run that is changing the cluster.").Default("true").IsSetByUser(f.wait).Bool()
 	force := c.Flag("force", "Continue even if the cluster may lose quorum or access to data.").Bool()
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		guests, err := leftGuests(*leave)
 		if err != nil {
 			return exitSyntax, err
 		}
+
 		*f.wait = *f.wait && *wait
 		m := operate.Maintenance{Node: *node, Accept: list(*accept), Force: *force, NoWait: !*wait}
 		call := longRequest[operate.Maintenance]{attached: m.NoWait, avoid: m.Node}

@@ -24,6 +24,7 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 	back := c.Arg("other", "Second node, only with --bench.").String()
 	rates := c.Flag("writes", "With --bench: MiB of memory that the guest writes per second during the migrations. With several values, such as 0,50,200, all migrations are repeated for each value. Needs the guest agent.").Default("0").Strings()
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if _, err := pve.ParseGuestSelector(*guest); err != nil {
 			return exitSyntax, err
@@ -35,6 +36,7 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 		if (*rounds > 0) != (*back != "") {
 			return exitSyntax, errors.New("--bench needs two nodes, and two nodes need --bench: `quorate migrate --bench 5 100 pve1 pve2`")
 		}
+
 		if *rounds > 0 {
 			bench := operate.MigrationBench{Guest: *guest, Nodes: [2]string{*target, *back}, Rounds: *rounds, Probe: prober(*probe), Accept: list(*accept)}
 			if bench.Rates, err = numbers("--writes", strings.Join(*rates, ","), "whole numbers in MiB/s, such as 0,50,200"); err != nil {
@@ -44,6 +46,7 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 				return cluster.BenchMigration(ctx, bench)
 			})
 		}
+
 		m := operate.Move{Guest: *guest, Target: *target, Budget: b, Probe: prober(*probe), Accept: list(*accept)}
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.MoveReport, error) {
 			r, err := cluster.Migrate(ctx, m)

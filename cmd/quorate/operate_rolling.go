@@ -25,12 +25,14 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	accept := acceptFlag(c)
 	plan := c.Flag("plan", "Only show the plan, from the current package lists. Changes nothing.").Bool()
 	yes := yesFlag(c)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		guests, err := leftGuests(*leave)
 		if err != nil {
 			return exitSyntax, err
 		}
 		o := rollingOptions{Nodes: list(*names), Reboot: *reboot, Accept: list(*accept)}
+
 		if *plan {
 			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.RollingReport, error) {
 				cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
@@ -44,6 +46,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 				return cluster.PlanRollingUpdate(ctx, o.update())
 			})
 		}
+
 		call := longRequest[rollingOptions]{}
 		call.prepare = func(ctx context.Context, cluster *operate.Cluster) (command string, _ rollingOptions, err error) {
 			o.Leave, err = operationOf(cluster).VMIDs(ctx, guests)

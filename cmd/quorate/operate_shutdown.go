@@ -26,6 +26,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 	skip := c.Flag("skip-missing", "With --undo: do not wait for nodes and storages that are missing. Their guests start when they are back.").Bool()
 	resume := c.Flag("resume", "Continue the shutdown or the start, without a new request. The unit of each node runs this.").Hidden().Bool()
 	yes := yesFlag(c)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if (*undo || *resume) && (*plan || *stay || *limit != 0) || *limit < 0 {
 			return exitSyntax, errors.New("--undo cannot be used with --within, --stay-on or --plan, and --within must be positive")
@@ -33,6 +34,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 		if *skip && !*undo {
 			return exitSyntax, errors.New("--skip-missing needs --undo")
 		}
+
 		d := operate.Shutdown{Within: *limit, StayOn: *stay}
 		if _, err := os.Stat("/lib/systemd/system/pve-guests.service"); err == nil { // only a real node may get the files of a shutdown
 			d.Local = runner.LocalShell{Node: "this node"}
@@ -42,6 +44,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 				return cluster.PlanShutdown(ctx, d)
 			})
 		}
+
 		// It runs in this process, because it must not depend on another one. The units of the nodes continue it if this one ends.
 		call := longRequest[struct{}]{command: "shutdown --undo", attached: true}
 		do := func(ctx context.Context, cluster *operate.Cluster) (operate.Report, error) {
@@ -71,6 +74,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 				}
 			}
 		}
+
 		return longOperation[struct{}]{
 			kind: progress.Shutdown,
 			name: "shutdown",

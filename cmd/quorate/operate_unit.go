@@ -34,6 +34,7 @@ func newOperationCommands(app *kingpin.Application) []subcommand {
 func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("follow", "Show the progress and the result of the last operation. Has the output and the exit code of the command that started it. Ctrl-C ends only the display.")
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(ctx context.Context, d *display) (int, error) {
 			r, _, found, err := runner.ChooseRecord(d.interruptible, operationOf(d.cluster))
@@ -46,6 +47,7 @@ func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 				return d.fail(fmt.Errorf("`quorate %s` was run in a terminal on %s, and its output is only there; `quorate status` shows whether it still runs", r.Command, r.Host))
 			}
 			code, err := d.write(d.follow(ctx, runner.Follower{ID: r.ID, Kind: r.Kind, AtBoot: !r.Ended, Node: r.Host, OnEvent: d.cluster.OnEvent}, false))
+
 			if r.Ended && code == r.Exit {
 				_ = runner.MarkSeen(d.interruptible, d.anyNode(), r) // else `quorate status` shows the result for a day
 			}
@@ -57,16 +59,19 @@ func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 func newStopCommand(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("stop", "Stop the operation that runs, as Ctrl-C does. Does not take its changes back.")
 	f := newLivingFlags(c, provision.FormatText)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
 			r, now, found, err := runner.ChooseRecord(d.interruptible, operationOf(d.cluster))
 			if err != nil {
 				return d.fail(err)
 			}
+
 			if !found || r.Ended {
 				say(stdout, "No operation runs\n")
 				return 0, runner.ForgetResults(d.interruptible, d.anyNode())
 			}
+
 			if err := runner.Stop(d.interruptible, d.cluster.Nodes, d.anyNode(), r, now); err != nil {
 				return d.fail(err)
 			}
@@ -160,12 +165,14 @@ func (l *nodeLogin) work(r runner.Request) runner.Work {
 	if r.Name == replacementName {
 		return l.replacementWork(r)
 	}
+
 	return func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
 		all := longOperations()
 		i := slices.IndexFunc(all, func(o unitOperation) bool { return o.is(r.Name) })
 		if i < 0 {
 			return nil, fmt.Errorf("this version of quorate cannot run the operation %q", r.Name)
 		}
+
 		if err := r.CheckQuorum(ctx, job, localMembers); err != nil {
 			return nil, err
 		}
@@ -173,6 +180,7 @@ func (l *nodeLogin) work(r runner.Request) runner.Work {
 		if err != nil {
 			return nil, err
 		}
+
 		c.Names = r.Nodes
 		c.Wait = r.Wait || job.Resumed
 		c.Job = job

@@ -48,17 +48,20 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	heartbeat := c.Flag("heartbeat", "Request this URL once a minute. A service outside the cluster, such as healthchecks.io, can alert you when the requests stop.").PlaceHolder("URL").String()
 	settings := pagerSettingFlags(c)
 	undo := c.Flag("undo", "Remove the pager and its data from every node that answers. The Debian packages stay installed.").Bool()
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		flags := settings()
 		// The label can be for a URL that the cluster has stored.
 		if _, err := (install.Settings{RemoteWrite: "stored"}).With(install.SettingFlags(flags), provision.OSFiles{}.Read); err != nil {
 			return exitSyntax, err
 		}
+
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			if *undo {
 				s.Undo = steps.UndoPager
 				return s.Apply(ctx, nil)
 			}
+
 			p := &s.Spec.Spec.Monitoring.Pager
 			if nodes := list(*on); len(nodes) > 0 {
 				p.Nodes = nodes
@@ -73,9 +76,11 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 				p.Notify = *notify
 			}
 			p.Heartbeat = cmp.Or(*heartbeat, p.Heartbeat)
+
 			s.Preflight, s.Options.Target = false, []string{"pager"}
 			s.Pager = flags
 			s.Next = "run `quorate pager test" + f.where() + "` and check that the messages arrive"
+
 			code, err := s.Apply(ctx, nil)
 			if err != nil || s.Confirm == nil || s.Format != provision.FormatText {
 				return code, err
@@ -135,12 +140,14 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 			return nil
 		}
 		out, err := set.Shell(node).Run(ctx, nodes.Change(program, "pager", "test", "--here"))
+
 		mu.Lock()
 		defer mu.Unlock()
 		tested = append(tested, node)
 		for line := range strings.Lines(out.Stdout) {
 			say(stdout, "%s: %s", node, line)
 		}
+
 		if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
 			err = errors.New(strings.TrimSpace(failed.Stderr))
 		}
@@ -149,12 +156,14 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 		}
 		return nil
 	})
+
 	if err != nil {
 		return exitFailed, err
 	}
 	if len(tested) == 0 {
 		return exitFailed, errors.New("no node has a pager: install it with `quorate pager install`")
 	}
+
 	slices.Sort(tested)
 	say(stdout, "The test messages of %s were accepted or queued. Check that they arrive, one from each node.\n", strings.Join(tested, ", "))
 	return 0, nil
@@ -169,11 +178,13 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	// The unit has no flags for these, so that it also starts an earlier version of the program.
 	stateDir := c.Flag("state-dir", "Keep critical messages that were not sent yet in this directory.").Envar("STATE_DIRECTORY").String()
 	credentials := c.Flag("credentials-dir", "Read the password for the exporters from this directory.").Envar("CREDENTIALS_DIRECTORY").String()
+
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {
 		text, err := textfile.Read(*file, textfile.MaxConfig)
 		if err != nil {
 			return exitFailed, err
 		}
+
 		log := slog.New(slog.NewTextHandler(stderr, nil))
 		to := relay.ParseInstalled(string(text))
 		for _, a := range to {
@@ -181,6 +192,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 				log.Error("an address gets no messages", "err", a.Problem())
 			}
 		}
+
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 		defer stop()
 		go stopWhenReplaced(ctx, stop)
@@ -188,6 +200,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
+
 		sender, proxy := relay.ReadDatacenter(*datacenter)
 		r := relay.New(relay.Config{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: relay.NewClient(proxy), State: *state, Shutdown: operate.ShutdownMetrics})
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
@@ -200,6 +213,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		} else {
 			log.Warn("the service has no state directory, so a reset can lose a message: run `quorate setup`")
 		}
+
 		err = r.Serve(ctx, l)
 		return 0, err
 	}}

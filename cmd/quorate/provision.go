@@ -88,12 +88,14 @@ func newProvisionImport(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("import", "Print a cluster file for an existing cluster. Run it on a node, or give --host or -f. Read-only.")
 	f := newProvisionFlags(c, "yaml")
 	f.host = hostFlag(c)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			cluster, err := s.Import(ctx)
 			if err != nil {
 				return exitUnreachable, err
 			}
+
 			text, err := spec.Marshal(cluster)
 			if err == nil {
 				_, err = stdout.Write(text)
@@ -120,11 +122,13 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 	rotate := c.Flag("rotate-token", rotateHelp).Bool()
 	rotateCA := rotateCAFlag(c)
 	repair := c.Flag("repair-join", "Repair an interrupted join: remove the node from the cluster, and join it again. The node must have no guests.").Bool()
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		want, err := readPlan(*plan)
 		if err != nil {
 			return exitFailed, err
 		}
+
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			s.AllowWipe, s.Prune, s.RotateToken, s.RepairJoin = *wipe, *prune, *rotate, *repair
 			s.RotateCA = *rotateCA

@@ -23,6 +23,7 @@ func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 	f := newConnectionFlags(c)
 	name := c.Flag("name", "Name of the cluster, at most 15 characters.").String()
 	machines := c.Arg("address", "Address of each machine, or ADDRESS:PORT if SSH does not use port 22. The first machine creates the cluster.").Strings()
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if _, err := os.Stat(*f.file); err == nil {
 			return exitFailed, fmt.Errorf("%s already exists: choose another name with -f", *f.file)
@@ -30,6 +31,7 @@ func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 		if len(*machines) == 0 {
 			return writeNew(stdout, *f.file, spec.Starter(), "edit the file, then run `quorate provision validate -f "+*f.file+"`")
 		}
+
 		password := spec.SecretPrompt("Password of root on the machines")
 		if os.Getenv(rootPassword) != "" {
 			password = spec.SecretEnv(rootPassword)
@@ -39,11 +41,13 @@ func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 			return exitSyntax, err
 		}
 		f.machines = fresh
+
 		return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
 			found, err := provision.ReadMachines(ctx, fresh, l.fleet, nodes.Want{Now: time.Now})
 			if err != nil {
 				return exitUnreachable, errors.New(l.redact.Clean(err.Error()))
 			}
+
 			if *name == "" {
 				*name = provision.ClusterName(found)
 			}

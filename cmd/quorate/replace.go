@@ -57,6 +57,7 @@ func (r *replacement) run(ctx context.Context, l connection, session func(connec
 	case r.Address == "":
 		return session(l).RemoveNode(ctx, r.nodeChange(l.terminal), r.Accept)
 	}
+
 	if ssh := &l.spec.Spec.Access.SSH; ssh.Password.IsZero() && os.Getenv(rootPassword) != "" {
 		ssh.Password = spec.SecretEnv(rootPassword)
 	}
@@ -66,6 +67,7 @@ func (r *replacement) run(ctx context.Context, l connection, session func(connec
 	}
 	r.Node = machine.Name
 	r.HostKey = machine.HostKey
+
 	if l.fleet, err = provision.Connect(ctx, provision.WithNode(l.spec, machine), l.terminal, l.redact, l.how); err != nil {
 		return exitUnreachable, err
 	}
@@ -142,12 +144,14 @@ func (s *replacementStarter) Run(ctx context.Context, job provision.PlannedJob) 
 	if s.session.Confirm != nil {
 		confirmed = job.Plan
 	}
+
 	r := runner.Request{ID: runner.NewID(time.Now()), Name: replacementName, Transport: s.how.Via, Who: caller(), Wait: s.session.Wait}
 	r.Kind, r.Command = s.call.describe()
 	var err error
 	if r.Input, err = s.input(confirmed); err != nil {
 		return s.fail(err)
 	}
+
 	result, ran := s.runUnit(ctx, s.host, r, func(e ui.Event) {
 		job.Record(e)
 		s.cluster.OnEvent(e)
@@ -155,6 +159,7 @@ func (s *replacementStarter) Run(ctx context.Context, job provision.PlannedJob) 
 	if !ran {
 		result = s.runAttached(r, job.Work(ctx, confirmed, s.machine()))
 	}
+
 	code, err := s.write(result)
 	if s.interruptible.Err() == nil {
 		s.showCriticalProblems(s.interruptible)

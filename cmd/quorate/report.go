@@ -24,6 +24,7 @@ func newReportCommand(app *kingpin.Application) subcommand {
 	until := c.Flag("until", "End of the period, in the same form (default: now).").PlaceHolder("TIME").String()
 	to := c.Flag("to", "New file for the report (default: quorate-report-DATE-TIME.txt).").PlaceHolder("FILE").String()
 	f := newLivingFlags(c, provision.FormatText)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		now := time.Now()
 		period, err := report.ParsePeriod(*since, *until, now)
@@ -31,16 +32,19 @@ func newReportCommand(app *kingpin.Application) subcommand {
 			return exitSyntax, err
 		}
 		name := cmp.Or(*to, "quorate-report-"+now.Format("20060102-150405")+".txt")
+
 		return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
 			file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if err != nil {
 				return exitFailed, fmt.Errorf("cannot create the report: %w; name a new file with --to", err)
 			}
+
 			say(stderr, "reading %s; a node or a daemon that hangs can delay this by a few minutes\n", human.Count(len(d.cluster.Names), "node"))
 			gaps, err := collectReport(d, period, file)
 			if err = errors.Join(err, file.Close()); err != nil {
 				return d.fail(errors.Join(err, os.Remove(name)))
 			}
+
 			d.printer.Close()
 			say(stdout, "wrote %s\n", name)
 			for _, gap := range gaps {

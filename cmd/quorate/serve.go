@@ -31,9 +31,11 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		p.Collectors[spec.Name] = is
 		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(spec.On && (withCgo || !spec.Cgo))).IsSetByUser(&is.Asked).BoolVar(&is.On)
 	}
+
 	durationVar(c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape.").Default("3s"), &p.Timeout)
 	c.Flag("cluster-scope", "Select the nodes that export metrics of the whole cluster: all, leader (the online node with the lowest node ID, if there is quorum) or none.").
 		Default(string(collector.ScopeAll)).EnumVar((*string)(&p.Clusters), string(collector.ScopeAll), string(collector.ScopeLeader), string(collector.ScopeNone))
+
 	p.Web = toolkit.AddFlags(c, ":9921")
 	c.GetFlag("web.listen-address").Help("Listen on this address, such as :9921 or [::1]:9921. Repeat the flag for more addresses.")
 	c.GetFlag("web.config.file").Help("Read the settings for TLS and logins from this file, in the format of Prometheus's exporter-toolkit.").PlaceHolder("FILE")
@@ -43,18 +45,22 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	ofPager := "http://127.0.0.1:" + strconv.Itoa(pager.PrometheusPort)
 	c.Flag("web.prometheus-url", "Read the alerts and events of the status page from this Prometheus, which needs the alert rules of Quorate.").
 		Default(ofPager).StringVar(&p.Prometheus)
+
 	addSourceFlags(c, &p.Sources)
 	c.Flag(strings.TrimPrefix(exporter.HalfFlag, "--"), "Set by the program itself.").Hidden().StringVar(&p.Half)
+
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {
 		if p.Prometheus == ofPager {
 			p.Alertmanager = "http://127.0.0.1:" + strconv.Itoa(pager.AlertmanagerPort)
 			p.PagerUnit = pager.AlertmanagerUnitFile
 		}
+
 		log.Writer = stderr
 		logger := promslog.New(log)
 		if !withCgo {
 			logger.Warn(noCgo)
 		}
+
 		err := p.Run(logger)
 		if err != nil { // errors of YAML have several lines, but logs need one
 			err = errors.New(strings.Join(strings.Fields(err.Error()), " "))
@@ -81,10 +87,12 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 		Default("/etc/corosync/authkey").StringVar(&f.Probe.Authkey)
 	c.Flag("link-probe.port", "Use this UDP port for the link probe. It must be the same on all nodes.").Default(fmt.Sprint(linkprobe.DefaultPort)).Uint16Var(&f.Probe.Port)
 	durationVar(c.Flag("link-probe.interval", "Probe each peer on each link at this interval.").Default("1s"), &f.Probe.Interval)
+
 	c.Flag("ceph.config", "Read this ceph.conf. If the default file does not exist, the exporter does not read Ceph.").
 		Default(ceph.DefaultConf).IsSetByUser(&f.Ceph.ConfGiven).StringVar(&f.Ceph.ConfFile)
 	c.Flag("ceph.user", "Connect to Ceph as this user. It needs the caps mon 'allow r' mgr 'allow r'.").Default("client.quorate").StringVar(&f.Ceph.User)
 	c.Flag("ceph.keyring", "Read the key of the Ceph user from this keyring (default: the keyring set in ceph.conf, else the default paths of Ceph).").PlaceHolder("FILE").StringVar(&f.Ceph.Keyring)
+
 	c.Flag("qmp.dir", "Read the QEMU monitor sockets VMID.qmp in this directory.").
 		Default(qemu.DefaultDir).IsSetByUser(&f.QMP.DirGiven).StringVar(&f.QMP.Dir)
 	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. The systemd unit sets it.").

@@ -27,6 +27,7 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 	rotateCA := rotateCAFlag(c)
 	dropOldCA := c.Flag("drop-old-ca", "Finish what --rotate-ca has begun: give all exporters a certificate from the new CA, and remove the old CA from the nodes.").Bool()
 	deb := c.Flag("package", "Install this Debian package of quorate on the nodes. The default is the program that runs.").PlaceHolder("FILE").String()
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if !withCgo && *deb == "" && !*undo {
 			return exitSyntax, errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: download the Debian package of quorate, and add --package=FILE")
@@ -40,12 +41,14 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 		if (*rotateCA || *dropOldCA) && (*f.nodes != "" || *undo || secureGiven) {
 			return exitSyntax, errors.New("--rotate-ca and --drop-old-ca change all nodes of a secure cluster: use them without --nodes, --undo, --secure and --no-secure")
 		}
+
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			if *undo {
 				s.Next = "`quorate setup" + f.where() + "` installs the exporters again"
 				s.Spec.Spec.Monitoring, s.Undo = provision.Exporters(s.TokenFile(), true), steps.Undo
 				return s.Apply(ctx, nil)
 			}
+
 			if err := s.PrepareSetup(ctx, *deb); err != nil {
 				return exitUnreachable, err
 			}
@@ -55,6 +58,7 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 			if secureGiven {
 				s.Secure = secured
 			}
+
 			s.Next = afterSetup(s.Spec, f.where())
 			if len(s.Spec.Spec.Monitoring.Pager.Nodes) > 0 {
 				s.Next = "`quorate pager test" + f.where() + "` sends a test alert"
@@ -73,6 +77,7 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 			if *dropOldCA {
 				s.Next = "remove the old Quorate CA from your browsers, and copy " + secure.CAFile + " again to your own Prometheus and Grafana: it now has only the new CA"
 			}
+
 			code, err := s.Apply(ctx, nil)
 			if err == nil && len(s.Spec.Spec.Nodes) > 1 && s.Format == provision.FormatText {
 				sayFirewall(ctx, stdout, s)

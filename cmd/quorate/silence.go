@@ -43,6 +43,7 @@ func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, client.Pager, []client.Silence) error) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
+
 	if *f.alertmanager != "" {
 		own := client.Proxied("", *f.alertmanager)
 		all, err := own.Silences(ctx)
@@ -51,12 +52,14 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 		}
 		return 0, do(ctx, own, all)
 	}
+
 	if *f.host == "" && *f.file == defaultFile && !describesCluster(*f.file) {
 		here := client.Here()
 		if all, err := here.Silences(ctx); err == nil { // otherwise the pager of another node is used
 			return 0, do(ctx, here, all)
 		}
 	}
+
 	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
 		failures := []error{errors.New("no pager answers: install it with `quorate pager install`, or use --alertmanager")}
 		for _, node := range l.spec.NodeNames() {
@@ -64,6 +67,7 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 			if chain == nil {
 				continue
 			}
+
 			all, err := chain.Silences(ctx)
 			if err == nil {
 				return 0, do(ctx, *chain, all)
@@ -112,6 +116,7 @@ func (f selectorFlags) parse() (s silence.Selection, err error) {
 			*flag.into = flag.values[0]
 		}
 	}
+
 	if guest != "" {
 		if s.Guest, err = pve.ParseGuestSelector(guest); err != nil {
 			return s, fmt.Errorf("--guest: %w", err)
@@ -130,6 +135,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 	duration := c.Flag("for", "End the silence after this time, such as 30m or 3d.").Default("2h").String()
 	c.Flag("comment", "The reason, for others who see the silence.").PlaceHolder("TEXT").StringVar(&r.Comment)
 	f := newSilenceFlags(c, provision.FormatText, provision.FormatJSON)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		period, err := human.ParseDuration(*duration)
 		if err != nil || period < time.Minute {
@@ -142,10 +148,12 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 		if selection.Guest.Name != "" && *f.alertmanager != "" {
 			return exitSyntax, errors.New("--guest: Alertmanager has no names of guests: write its VMID, or leave out --alertmanager")
 		}
+
 		return f.withPager(stderr, func(ctx context.Context, chain client.Pager, _ []client.Silence) error {
 			if r.Selector, err = selection.Resolve(ctx, chain); err != nil {
 				return err
 			}
+
 			r.By = author()
 			r.Begins = time.Now().Truncate(time.Second)
 			r.Ends = r.Begins.Add(period)
@@ -153,6 +161,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 			if err != nil {
 				return err
 			}
+
 			if *f.format == provision.FormatJSON {
 				return writeCompactJSON(stdout, added)
 			}

@@ -83,24 +83,28 @@ func parseQuorate(argv []string) (action simdemo.Action, r simdemo.Request, err 
 	app.Command(string(simdemo.Status), "Show the state of the cluster.")
 	app.Command(string(simdemo.WhatIf), "Show what happens if nodes fail.").Arg("node", "Default: each node in turn.").StringsVar(&r.Args)
 	since := app.Command(string(simdemo.History), "Show what happened.").Flag("since", "Start of the period, such as 10m.").Default("24h").String()
+
 	switch {
 	case slices.Equal(argv[:min(2, len(argv))], []string{"quorate", "migrate"}):
 		return "", r, fmt.Errorf("here, `bin/quorate-lab vm migrate GUEST NODE` starts a migration. `quorate migrate` needs %s", needsRealDemo)
 	case len(argv) < 2 || argv[0] != "quorate" || app.GetCommand(argv[1]) == nil:
 		return "", r, fmt.Errorf("simulated nodes run only `quorate status`, `history` and `what-if`. Other commands need %s", needsRealDemo)
 	}
+
 	name, err := app.Parse(argv[1:])
 	if err != nil {
 		return "", r, fmt.Errorf("%w: --help lists the flags that work in the simulated demo", err)
 	}
 	action = simdemo.Action(name)
 	r.JSON = *format == "json"
+
 	if action != simdemo.History {
 		return action, r, nil
 	}
 	if r.JSON {
 		return "", r, fmt.Errorf("the history as JSON needs %s", needsRealDemo)
 	}
+
 	now := time.Now()
 	if r.Since, err = human.ParseTime(*since, now); err != nil || !r.Since.Before(now) {
 		return "", r, fmt.Errorf("--since: %q is not a time in the past: write it as 10m or 2h", *since)

@@ -35,6 +35,7 @@ func (p *program) demoCommands(app *kingpin.Application) {
 	c.Flag("healthy", "Do not begin with a lost node.").BoolVar(&s.Healthy)
 	c.Flag("owner", "End with this process (default: with the terminal).").Hidden().IntVar(&s.Owner)
 	serve := c.Flag("serve", "Be the process of the cluster.").Hidden().Bool()
+
 	p.add(c, func(ctx context.Context) error {
 		switch {
 		case s.Nodes < chaos.MinDemoNodes || s.Nodes > chaos.MaxDemoNodes:
@@ -46,12 +47,14 @@ func (p *program) demoCommands(app *kingpin.Application) {
 		}
 		return p.start(ctx, s)
 	})
+
 	p.add(app.Command("down", "Remove the demo."), p.remove)
 	p.add(app.Command("status", "Show the addresses of the pages, and the active faults."), func(ctx context.Context) error {
 		state, err := p.demo.State(ctx)
 		if err != nil {
 			return err
 		}
+
 		for _, f := range state.Faults {
 			fmt.Printf("Active fault: %s, since %s\n", f.Text, f.Since.Format(time.TimeOnly))
 		}
@@ -80,9 +83,11 @@ func (p *program) start(ctx context.Context, s simdemo.Settings) error {
 			return err
 		}
 	}
+
 	if err := p.remove(ctx); err != nil {
 		return err
 	}
+
 	fmt.Printf("Starting %d nodes: %s.\n", s.Nodes, simdemo.Note)
 	serve := exec.Command(self, "demo", "--serve", fmt.Sprint("--nodes=", s.Nodes), fmt.Sprint("--port=", s.Port), fmt.Sprint("--owner=", s.Owner))
 	if s.Healthy {
@@ -92,6 +97,7 @@ func (p *program) start(ctx context.Context, s simdemo.Settings) error {
 	if err != nil {
 		return err
 	}
+
 	if !s.Healthy {
 		fmt.Printf("\nThe demo begins with a fault: pve3 lost power a minute ago. Open %s\n", state.Addresses.Nodes[0])
 	}

@@ -17,6 +17,7 @@ func (p *program) messages(app *kingpin.Application) {
 	follow := c.Flag("follow", "Also show new messages, until Ctrl-C.").Short('f').Bool()
 	until := c.Flag("until", "Show the messages since the last fault, and end after one with this text in its subject.").PlaceHolder("TEXT").String()
 	limit := c.Flag("timeout", "Give up --until after this time.").Default("10m").Duration()
+
 	p.add(c, func(ctx context.Context) error {
 		state, err := p.demo.State(ctx)
 		switch {
@@ -36,6 +37,7 @@ func (p *program) messages(app *kingpin.Application) {
 		case len(state.Messages) == 0:
 			fmt.Println("No message yet. --follow waits for them.")
 		}
+
 		for _, m := range state.Messages {
 			fmt.Println(m)
 		}
@@ -62,6 +64,7 @@ func (p *program) followMessages(ctx context.Context, since time.Time, last stri
 		if err != nil {
 			return err
 		}
+
 		for ; seen < len(state.Messages); seen++ {
 			m := state.Messages[seen]
 			if m.Time.Before(since) {
@@ -72,6 +75,7 @@ func (p *program) followMessages(ctx context.Context, since time.Time, last stri
 				return nil
 			}
 		}
+
 		if err := wait.Sleep(ctx, time.Second/2); err != nil {
 			return err
 		}
