@@ -80,6 +80,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 		return nil, err
 	}
 	defer unlock()
+
 	before, err := nodes.ReadAccepted(ctx, c.Nodes.Shell(s.Reader))
 	if err != nil {
 		return nil, fmt.Errorf("read the accepted risks: %w", err)
@@ -87,6 +88,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 	if code, err := AcceptableRisk(a.Risk); err == nil { // undo also takes the names of other releases
 		a.Risk = string(code)
 	}
+
 	r := &AcceptReport{Cluster: s.Name}
 	known := subjectsIn(s, cluster.Code(a.Risk))
 	if !undo && a.Subject != "" {
@@ -94,6 +96,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 			r.Warnings = append(r.Warnings, fmt.Sprintf("cannot check that %s exists: %v", a.Subject, err))
 		}
 	}
+
 	if undo {
 		r.Accepted, err = removeAcceptance(before, known, a)
 	} else {
@@ -107,6 +110,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 			return nil, fmt.Errorf("write the accepted risks: %w", err)
 		}
 	}
+
 	for _, have := range r.Accepted {
 		if err := mistakeIn(s, have); err != nil {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s has no effect: %v", entryName(have), err))

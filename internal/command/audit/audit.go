@@ -85,6 +85,7 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 	if !s.HasQuorum() {
 		return nil, fmt.Errorf("%w; `quorate status` shows what is wrong", nodes.ErrNoQuorum)
 	}
+
 	r := &Report{At: s.At, Cluster: s.Name, Findings: []Finding{}}
 	var names []string
 	for _, n := range s.Nodes {
@@ -94,12 +95,14 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 			r.notRead("%s is offline, does not answer, or is not in the cluster file", n.Name)
 		}
 	}
+
 	inventory := nodes.TakeInventory(ctx, nodes.Targets(names, c.Nodes), nodes.Want{Now: c.Clock.Now})
 	r.checkState(s)
 	file := r.importCluster(inventory)
 	if file != nil {
 		r.checkPreflight(ctx, c, inventory, file)
 	}
+
 	hosts := readHosts(ctx, c.Nodes, inventory)
 	r.checkCorosync(inventory, file, hosts)
 	r.checkTimeout(inventory, len(s.Nodes))
@@ -108,6 +111,7 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 		r.checkHost(h, s.HA != nil && len(s.HA.Services) > 0)
 	}
 	r.checkHeartbeat(hosts)
+
 	if s.Failover != nil {
 		r.accept(s.Failover.Accepted)
 		r.checkAcceptances(s)
@@ -152,6 +156,7 @@ func (r *Report) checkState(s cluster.State) {
 			r.notRead("whether the cluster survives the loss of a node: %s", unknown)
 		}
 	}
+
 	verdict := s.Verdict()
 	for _, p := range slices.Concat(verdict.Problems, verdict.Risks) {
 		if risk, known := findRisk(p.Code); known && risk.ofVerdict {
@@ -160,6 +165,7 @@ func (r *Report) checkState(s cluster.State) {
 			r.notRead("%s", p.Text)
 		}
 	}
+
 	for _, what := range s.Unchecked {
 		r.notRead("%s", what)
 	}
@@ -205,6 +211,7 @@ func (r *Report) Summary() string {
 			open++
 		}
 	}
+
 	text := fmt.Sprintf("Cluster %s has %s", r.Cluster, human.Count(open, "risk"))
 	if open == 0 {
 		text = fmt.Sprintf("Cluster %s has no known risk", r.Cluster)
@@ -227,12 +234,14 @@ func (r *Report) Text() string {
 	for _, group := range r.groups() {
 		writeGroup(&b, group)
 	}
+
 	if len(r.NotRead)+len(r.NotChecked)+len(r.Unused)+len(r.Mistakes) > 0 {
 		b.WriteString("\n")
 	}
 	for _, what := range r.NotRead {
 		fmt.Fprintf(&b, "not read: %s\n", what)
 	}
+
 	if len(r.NotChecked) > 0 {
 		first := r.NotChecked[0]
 		if more := len(r.NotChecked) - 1; more > 0 {
@@ -241,12 +250,14 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "not checked: %s\n", first)
 		b.WriteString("To check the MTU, allow the macro Ping on the networks of Ceph.\n")
 	}
+
 	for _, mistake := range r.Mistakes {
 		fmt.Fprintf(&b, "no effect: %s\n", mistake)
 	}
 	for _, a := range r.Unused {
 		fmt.Fprintf(&b, "accepted, but not found: `quorate accept --undo %s` removes it\n", entryName(a))
 	}
+
 	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Accepted && canAccept(f.Name) }) {
 		b.WriteString("\nIf a risk is wanted, accept it with `quorate accept NAME [SUBJECT]`.\n")
 	}
@@ -272,6 +283,7 @@ func writeGroup(b *strings.Builder, group []Finding) {
 		title += " (accepted)"
 	}
 	fmt.Fprintf(b, "\n%s\n", title)
+
 	var repairs []string
 	for _, f := range group {
 		found := f.Found
@@ -283,6 +295,7 @@ func writeGroup(b *strings.Builder, group []Finding) {
 			repairs = append(repairs, f.Repair)
 		}
 	}
+
 	fmt.Fprintf(b, "  consequence:  %s\n", first.Consequence)
 	for _, repair := range repairs {
 		fmt.Fprintf(b, "  repair:       %s\n", repair)

@@ -56,6 +56,7 @@ func (r *Report) checkLinks(h host) {
 			r.notRead("%s: the port of corosync link %d: no interface in /etc/network/interfaces has %s", h.name, number, h.links[number])
 			continue
 		}
+
 		ports := below(h.network, holder)
 		for _, port := range ports {
 			linksOn[port] = append(linksOn[port], strconv.Itoa(number))
@@ -68,6 +69,7 @@ func (r *Report) checkLinks(h host) {
 			}
 		}
 	}
+
 	for _, port := range slices.Sorted(maps.Keys(linksOn)) {
 		if len(h.links) > 1 && len(linksOn[port]) == len(h.links) {
 			found := fmt.Sprintf("the corosync links %s of %s all end on %s", strings.Join(linksOn[port], ", "), h.name, port)

@@ -54,6 +54,7 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 	if h.units, err = nodes.ReadUnits(ctx, shell, slices.Concat(timeUnits(), clusterUnits(), haUnits())...); err != nil {
 		return err
 	}
+
 	exist, err := nodes.PathsExist(ctx, shell,
 		"/etc/network/interfaces.new", "/var/log/journal", "/etc/kernel/proxmox-boot-uuids", pager.AlertmanagerUnitFile)
 	if err != nil {
@@ -61,16 +62,19 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 	}
 	h.pendingNetwork = exist[0]
 	h.pager = exist[3]
+
 	storage, err := grep(ctx, shell, "^Storage=", "/etc/systemd/journald.conf", "/etc/systemd/journald.conf.d")
 	if err != nil {
 		return err
 	}
 	h.journal = isPersistent(storage, exist[1])
+
 	h.nameRules, err = grep(ctx, shell, `^Name=|^[^#]*NAME="|net\.naming.scheme=`,
 		"/etc/systemd/network", "/usr/local/lib/systemd/network", "/etc/udev/rules.d", "/proc/cmdline")
 	if err != nil {
 		return err
 	}
+
 	if exist[2] {
 		out, err := shell.Run(ctx, nodes.Query("proxmox-boot-tool", "status"))
 		if err != nil {
@@ -78,6 +82,7 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 		}
 		h.bootStatus = out.Stdout + out.Stderr
 	}
+
 	if h.pager {
 		// Only the word, because the addresses are secret.
 		found, err := grep(ctx, shell, `^\s*heartbeat\s`, "--only-matching", pager.NotifyFile)
@@ -117,11 +122,13 @@ func (h *host) readBonds(ctx context.Context, shell nodes.Shell) error {
 		if i.Kind != "bond" || i.Rest["active"] != "1" {
 			continue
 		}
+
 		dir := "/sys/class/net/" + name + "/bonding/"
 		text, err := nodes.Run(ctx, shell, nodes.Query("cat", dir+"mode", dir+"lacp_rate"))
 		if err != nil {
 			return err
 		}
+
 		switch words := strings.Fields(text); {
 		case len(words) == 0:
 			return fmt.Errorf("%smode is empty", dir)
@@ -140,6 +147,7 @@ func (r *Report) checkHost(h host, usesHA bool) {
 		r.notRead("%s: its network, services and boot configuration: %s", h.name, first)
 		return
 	}
+
 	if ports := h.unpinnedPorts(); ports != nil {
 		r.add(PortNamesNotPinned, h.name, "%s has no pinned name for the %s %s", h.name, human.Plural(len(ports), "port", "ports"), human.ShortList(ports))
 	}
@@ -150,9 +158,11 @@ func (r *Report) checkHost(h host, usesHA bool) {
 		}
 		r.addWithRepair(NetworkChangePending, h.name, h.name+" has /etc/network/interfaces.new", repair)
 	}
+
 	if stale := staleBoot(h.bootStatus); stale != "" {
 		r.add(BootPartitionStale, h.name, "on %s, %s", h.name, stale)
 	}
+
 	needed := clusterUnits()
 	if usesHA {
 		needed = append(needed, haUnits()...)
@@ -160,6 +170,7 @@ func (r *Report) checkHost(h host, usesHA bool) {
 	if disabled := slices.DeleteFunc(needed, func(unit string) bool { return h.units[unit].Enabled }); len(disabled) > 0 {
 		r.add(ServiceNotEnabled, h.name, "%s does not start %s at boot", h.name, strings.Join(disabled, ", "))
 	}
+
 	if !slices.ContainsFunc(timeUnits(), func(unit string) bool { return h.units[unit].Active }) {
 		r.add(NoTimeService, h.name, "no time service runs on %s", h.name)
 	}

@@ -16,6 +16,7 @@ func below(network pve.Network, name string) (ends []string) {
 		name := next[0]
 		i := network[name]
 		parent, _, isVLAN := strings.Cut(name, ".")
+
 		switch {
 		case seen[name]:
 		case len(i.Ports)+len(i.OVSPorts) > 0:

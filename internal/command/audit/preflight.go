@@ -36,6 +36,7 @@ func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inven
 		probes[i].Latency = false
 	}
 	inventory.Measure(ctx, c.Nodes, probes)
+
 	complete := len(r.NotRead) == 0
 	for _, check := range preflight.Checks() {
 		risk, known := findRisk(cluster.Code(check.Name))
@@ -47,6 +48,7 @@ func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inven
 		case check.Name == "PoolSize" && !complete: // without a node, its OSDs are missing in the file
 			continue
 		}
+
 		for _, f := range check.Findings(preflight.Input{Spec: file, Facts: &inventory, Now: r.At}) {
 			switch {
 			case f.PingBlocked:

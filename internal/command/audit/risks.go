@@ -46,6 +46,7 @@ func forecastRisks() []Risk {
 		off   = "if its node fails, the guest stays off"
 		maybe = "if its node fails, the guest can stay off"
 	)
+
 	all := []Risk{
 		{Name: cluster.NoAllowedNode, Consequence: off + " until that node is back"},
 		{Name: cluster.LocalDisk, Consequence: off + ", and HA moves its configuration away from its disks"},
@@ -66,6 +67,7 @@ func forecastRisks() []Risk {
 	for i := range all {
 		all[i].ofGuests = true
 	}
+
 	return append(all, []Risk{
 		{Name: cluster.QuorumWouldBeLost, Consequence: "no guest starts, and nodes with HA guests reset themselves"},
 		{Name: cluster.MonitorQuorumWouldBeLost, Consequence: "all guests on Ceph hang"},
@@ -79,6 +81,7 @@ func verdictRisks() []Risk {
 		diskFails = "the disk can fail soon"
 		replace   = "replace the disk"
 	)
+
 	all := []Risk{
 		{Name: cluster.ReplicaOld, ofGuests: true, Consequence: "if its node fails, the guest loses all newer data"},
 		{Name: cluster.GuestLockLeftOver, ofGuests: true, Consequence: "its backups fail, and its node cannot go into maintenance"},
@@ -96,6 +99,7 @@ func verdictRisks() []Risk {
 		{Name: cluster.DiskWearOut, Consequence: diskFails, Repair: replace},
 		{Name: cluster.AlertsNotDelivered, Consequence: "an outage can stay unnoticed", Repair: "`quorate pager test` shows the error"},
 	}
+
 	for i := range all {
 		all[i].ofVerdict = true
 	}
@@ -128,6 +132,7 @@ func hostRisks() []Risk {
 		reset    = "nodes with HA guests reset themselves"
 		noQuorum = "nodes lose quorum, and those with HA guests reset themselves"
 	)
+
 	return []Risk{
 		{Name: CorosyncRedundant, Consequence: "if the network of this link fails, " + noQuorum},
 		{Name: CorosyncSeparateNIC, Consequence: "this traffic can delay corosync until " + noQuorum},

@@ -82,6 +82,7 @@ func readSubjects(ctx context.Context, api pve.API, s cluster.State, risk cluste
 	case ofClass:
 		all.names, err = pve.ReadDeviceClasses(ctx, api, s.Reader)
 	}
+
 	all.unread = err != nil
 	return all, err
 }
