@@ -47,6 +47,7 @@ func fillArchive(f *os.File, files []archiveEntry, recipients []age.Recipient) e
 	if err != nil {
 		return err
 	}
+
 	compressed := gzip.NewWriter(encrypted)
 	out := tar.NewWriter(compressed)
 	for _, file := range files {
@@ -61,6 +62,7 @@ func fillArchive(f *os.File, files []archiveEntry, recipients []age.Recipient) e
 	if err := errors.Join(out.Close(), compressed.Close(), encrypted.Close(), f.Sync()); err != nil {
 		return err
 	}
+
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -81,6 +83,7 @@ func readArchive(r io.Reader, identities []age.Identity, do func(*tar.Header, io
 	if err != nil {
 		return err
 	}
+
 	for files := tar.NewReader(data); ; {
 		h, err := files.Next()
 		if errors.Is(err, io.EOF) {
@@ -89,6 +92,7 @@ func readArchive(r io.Reader, identities []age.Identity, do func(*tar.Header, io
 		} else if err != nil {
 			return err
 		}
+
 		if err := do(h, files); err != nil {
 			return fmt.Errorf("%s: %w", h.Name, err)
 		}
@@ -124,6 +128,7 @@ func unpack(data, dir string) (out []archiveEntry, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for r := tar.NewReader(uncompressed); ; {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -135,6 +140,7 @@ func unpack(data, dir string) (out []archiveEntry, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", h.Name, err)
 		}
+
 		h.Name = path.Join(dir, h.Name)
 		h.Format = tar.FormatPAX
 		switch h.Typeflag {

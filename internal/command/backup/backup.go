@@ -63,6 +63,7 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	if err := os.MkdirAll(b.Dir, 0o755); err != nil {
 		return nil, err
 	}
+
 	at := c.Clock.Now().UTC()
 	parts := readParts(ctx, c)
 	if ctx.Err() != nil {
@@ -71,6 +72,7 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	if len(parts.files) == 0 {
 		return nil, fmt.Errorf("no file could be read: %s", strings.Join(parts.missing, "; "))
 	}
+
 	r := &BackupReport{Cluster: c.Name, At: at, Missing: parts.missing, WithoutQuorum: parts.withoutQuorum, Files: 1} // manifest.json
 	for _, f := range parts.files {
 		if f.Typeflag != tar.TypeDir {
@@ -81,11 +83,13 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	if err != nil {
 		return nil, err
 	}
+
 	name := "quorate-" + c.Name + "-" + r.At.Format(archiveTime)
 	if !r.OK() {
 		name += archiveIncomplete
 	}
 	r.Archive = filepath.Join(b.Dir, name+archiveSuffix)
+
 	err = writeArchive(r.Archive, append([]archiveEntry{textFile("manifest.json", r.At, string(manifest))}, parts.files...), b.Recipients)
 	if err != nil {
 		if diskFull(err) {
@@ -96,12 +100,14 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	if info, err := os.Stat(r.Archive); err == nil {
 		r.Bytes = info.Size()
 	}
+
 	if !r.OK() {
 		return r, nil
 	}
 	if r.Removed, err = removeOld(b.Dir, c.Name, b.Keep); err != nil {
 		return r, err
 	}
+
 	r.Noted = slices.ContainsFunc(c.Names, func(n string) bool { // /etc/pve can be written only with quorum
 		return operation.Within(ctx, commandLimit, func(ctx context.Context) error {
 			return c.Run(ctx, n, nodes.NoteBackup(r.At)...)
@@ -115,10 +121,12 @@ func removeOld(dir, cluster string, keep int) (removed []string, err error) {
 	if keep == 0 {
 		return nil, nil
 	}
+
 	entries, err := os.ReadDir(dir) // sorted by name, and so by time
 	if err != nil {
 		return nil, err
 	}
+
 	ours := regexp.MustCompile(`^quorate-` + regexp.QuoteMeta(cluster) + `-\d{8}T\d{6}Z(` +
 		archiveIncomplete + `)?` + regexp.QuoteMeta(archiveSuffix) + `$`)
 	complete := 0
@@ -133,6 +141,7 @@ func removeOld(dir, cluster string, keep int) (removed []string, err error) {
 				continue
 			}
 		}
+
 		if err := os.Remove(filepath.Join(dir, e.Name())); err != nil {
 			return removed, err
 		}

@@ -41,6 +41,7 @@ func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) 
 			withoutQuorum = append(withoutQuorum, found)
 		}
 	}
+
 	switch {
 	case len(withoutQuorum) > 0:
 		addCopiesWithoutQuorum(p, withoutQuorum)
@@ -99,6 +100,7 @@ func addCopiesWithoutQuorum(p *collection, copies []clusterCopy) {
 	first := copies[0]
 	p.add(first.files)
 	p.withoutQuorum = first.node
+
 	var doubts []string
 	if len(first.members.Nodes) == 0 {
 		doubts = append(doubts, "its corosync.conf lists no nodes")
@@ -108,6 +110,7 @@ func addCopiesWithoutQuorum(p *collection, copies []clusterCopy) {
 			doubts = append(doubts, "the copy of "+m.Name+" could not be read")
 		}
 	}
+
 	contents := first.contents()
 	for _, other := range copies[1:] {
 		if maps.Equal(contents, other.contents()) {
@@ -120,6 +123,7 @@ func addCopiesWithoutQuorum(p *collection, copies []clusterCopy) {
 		p.add(other.files)
 		doubts = append(doubts, "the copy of "+other.node+" differs, and is saved as "+dir+"etc/pve")
 	}
+
 	if len(doubts) > 0 {
 		p.add(nil, "/etc/pve of a node with quorum: the copy of "+first.node+" may be outdated; "+strings.Join(doubts, "; "))
 	}

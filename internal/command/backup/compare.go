@@ -94,6 +94,7 @@ func CompareArchives(older, newer string, identities []age.Identity) (*ArchiveRe
 	if err != nil {
 		return nil, err
 	}
+
 	r := &ArchiveReport{Archive: older, Other: newer}
 	all := maps.Clone(before)
 	maps.Copy(all, after)

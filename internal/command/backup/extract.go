@@ -22,6 +22,7 @@ func ExtractArchive(name, dir string, identities []age.Identity, names ...string
 	} else if rerr != nil && !errors.Is(rerr, fs.ErrNotExist) {
 		return 0, rerr
 	}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return 0, err
 	}
@@ -30,6 +31,7 @@ func ExtractArchive(name, dir string, identities []age.Identity, names ...string
 		return 0, err
 	}
 	defer root.Close()
+
 	err = openArchive(name, identities, func(h *tar.Header, r io.Reader) error {
 		selected := len(names) == 0 || slices.ContainsFunc(names, func(want string) bool {
 			return h.Name == want || strings.HasPrefix(h.Name, strings.TrimSuffix(want, "/")+"/")
@@ -40,6 +42,7 @@ func ExtractArchive(name, dir string, identities []age.Identity, names ...string
 		n++
 		return extract(root, h, r)
 	})
+
 	if err == nil && n == 0 {
 		err = fmt.Errorf("%s does not contain these files; list its files with `quorate backup show`", name)
 	}

@@ -52,6 +52,7 @@ func InstallTimer(ctx context.Context, c *operation.Cluster, node string, b Back
 	if err != nil {
 		return err
 	}
+
 	args := []string{"--to=" + b.Dir, "--keep=" + strconv.Itoa(b.Keep)}
 	for _, r := range b.Recipients {
 		args = append(args, fmt.Sprintf("--for=%s", r))
@@ -61,6 +62,7 @@ func InstallTimer(ctx context.Context, c *operation.Cluster, node string, b Back
 	for _, a := range args {
 		line += ` "` + escape.Replace(a) + `"`
 	}
+
 	commands := append([]nodes.Command{
 		nodes.WriteFile(nodes.BackupServiceFile, "0644", fmt.Appendf(nil, backupService, program, line)),
 		nodes.WriteFile(nodes.BackupTimerFile, "0644", []byte(backupTimer)),
