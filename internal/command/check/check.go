@@ -64,6 +64,7 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 			missing = append(missing, c.Name)
 		}
 	}
+
 	var own Scrape
 	if missing != nil {
 		var err error
@@ -71,11 +72,13 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 			return []Item{m.failed("exporter", "", fmt.Errorf("cannot start: %w", err))}
 		}
 	}
+
 	for _, c := range m.Specs {
 		if !slices.Contains(missing, c.Name) {
 			items = append(items, m.judge(*m.Running, c)...)
 			continue
 		}
+
 		found := m.judge(own, c)
 		if m.Running != nil && found[0].State == OK {
 			found = []Item{{title(c.Name), Failed, "available, but the running exporter does not read it", "systemctl restart quorate"}}
@@ -113,9 +116,11 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 	case c.Name == "pager" && !s.Off[c.Name]:
 		absent = "none from this node"
 	}
+
 	if s.Off[c.Name] || !s.has(c) || c.Name == "corosync" && s.count("corosync_quorate") == 0 {
 		return []Item{{name, Absent, absent, ""}}
 	}
+
 	items := []Item{{name, OK, s.summary(c.Name), ""}}
 	if c.Name == "ceph" {
 		items = append(items, m.cephKey(s)...)

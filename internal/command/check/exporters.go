@@ -22,12 +22,14 @@ var errLogin = errors.New("login required")
 func (e Exporters) fetch(ctx context.Context, address, path string) (body string, cert *x509.Certificate, err error) {
 	ctx, cancel := context.WithTimeout(ctx, exporterLimit)
 	defer cancel()
+
 	trust, err := e.Login.TLS()
 	if err != nil {
 		return "", nil, err
 	}
 	verified := e.Login.CA != nil
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: trust}}
+
 	get := func(scheme string) (resp *http.Response, text string, err error) {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+address+path, nil)
 		if err != nil {
@@ -36,6 +38,7 @@ func (e Exporters) fetch(ctx context.Context, address, path string) (body string
 		if e.Login.Password != "" && (verified || strings.HasPrefix(address, "127.0.0.1:")) {
 			req.SetBasicAuth(secure.PagerUser, e.Login.Password)
 		}
+
 		if resp, err = client.Do(req); err != nil {
 			return nil, "", err
 		}
@@ -43,6 +46,7 @@ func (e Exporters) fetch(ctx context.Context, address, path string) (body string
 		b, err := io.ReadAll(io.LimitReader(resp.Body, 64<<20))
 		return resp, string(b), err
 	}
+
 	scheme := "http://"
 	if verified {
 		scheme = "https://"
@@ -54,6 +58,7 @@ func (e Exporters) fetch(ctx context.Context, address, path string) (body string
 	if err != nil {
 		return "", nil, err
 	}
+
 	if resp.TLS != nil {
 		cert = resp.TLS.PeerCertificates[0]
 	}

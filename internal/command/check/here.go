@@ -60,11 +60,13 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	if err != nil {
 		return r, fmt.Errorf("--web.listen-address: %w", err)
 	}
+
 	exporters := Exporters{}
 	if *p.Web.WebConfigFile != "" {
 		// Without root's rights there is no login, and the report says so.
 		exporters.Login, _ = exporter.ReadLogin(*p.Web.WebConfigFile, p.Sources.Probe.Authkey)
 	}
+
 	running, items := exporters.Running(ctx, address, node)
 	r.Items = append(items, Pager(pager.UndeliveredFile)...)
 	if exporter.Exists(pager.AlertmanagerUnitFile) {
@@ -81,6 +83,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	served.Go(func() { _ = p.Sources.ServeRoot(ctx, root, p.On, "", log) })
 	defer served.Wait()
 	defer client.Close()
+
 	m := Machine{
 		Specs:   slices.DeleteFunc(collector.Specs(), func(c collector.Spec) bool { return !p.On(c.Name) || c.Name == "faults" || c.Name == "certificate" }), // these read nothing
 		Running: running, Root: os.Geteuid() == 0, Node: node,
@@ -89,6 +92,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	if p.On("ceph") {
 		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the collector reports that error
 	}
+
 	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
 	return r, nil
 }
@@ -108,6 +112,7 @@ func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, l
 	if err != nil || api == nil {
 		return nil
 	}
+
 	if missing, err := api.MissingRights(ctx); err == nil {
 		i := Item{"rights of the token", OK, "complete", ""}
 		if len(missing) > 0 {
@@ -115,9 +120,11 @@ func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, l
 		}
 		items = append(items, i)
 	}
+
 	if until, err := api.TokenExpiry(ctx); err == nil && !until.IsZero() {
 		items = append(items, expiry("API token", until, "quorate setup"))
 	}
+
 	for _, address := range p.Sources.PVE.Endpoints() {
 		if u, err := url.Parse(address); err == nil {
 			if c, err := nodes.CertificateShown(ctx, u.Host); err == nil {
@@ -183,6 +190,7 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 	default:
 		return nil, []Item{{item.Name, Failed, err.Error(), "systemctl restart quorate; journalctl -u quorate -n 50"}}
 	}
+
 	items := []Item{item}
 	if cert != nil {
 		items = append(items, expiry("certificate of the exporter", cert.NotAfter, e.renewal()))
@@ -190,12 +198,14 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 	if err != nil {
 		return nil, items
 	}
+
 	families, err := promtext.Parse(text)
 	s := &Scrape{Facts: families, Errors: map[string]error{}}
 	const success = "quorate_scrape_collector_success"
 	if err != nil || s.count(success) == 0 {
 		return nil, []Item{{item.Name, Failed, "another program answers on " + address, "ss -ltnp   # shows the program; to use another port, set --web.listen-address in /etc/default/quorate"}}
 	}
+
 	for collector, ok := range s.By(success, "collector") {
 		if ok == 0 {
 			s.Errors[collector] = errors.New("the running exporter cannot read it")
@@ -234,11 +244,13 @@ func readOnce(ctx context.Context, p exporter.Program, client *privsep.Client, n
 		cancel(nil)
 		return s, err
 	}
+
 	finished := src.Start(ctx, func(error) {}) // the collectors report the same errors
 	defer func() {
 		cancel(nil)
 		<-finished
 	}()
+
 	p.Timeout = sourceLimit // Proxmox VE takes 3 s to refuse a token
 	p.Collectors = maps.Clone(p.Collectors)
 	for name, is := range p.Collectors {
@@ -248,10 +260,12 @@ func readOnce(ctx context.Context, p exporter.Program, client *privsep.Client, n
 	if err != nil {
 		return s, err
 	}
+
 	s.Off = map[string]bool{}
 	for _, name := range names {
 		s.Off[name] = !slices.Contains(e.Names(), name)
 	}
+
 	for began := time.Now(); ; _ = wait.Sleep(ctx, time.Second) {
 		scrape := e.Scrape(ctx, collector.Filter{})
 		families, err := scrape.Gather()

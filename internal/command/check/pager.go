@@ -18,6 +18,7 @@ func PagerHealth(ctx context.Context, own client.Pager) []Item {
 	if err != nil {
 		return []Item{{name, Failed, "cannot read Prometheus: " + err.Error(), "journalctl -u quorate-prometheus -n 50"}}
 	}
+
 	history := Item{name, OK, human.Days(stored.Age), ""}
 	lacking := strings.Join(install.Lacking(stored.Age), ", ")
 	switch {
@@ -32,6 +33,7 @@ func PagerHealth(ctx context.Context, own client.Pager) []Item {
 	case lacking != "":
 		history.Found += " so far; these alerts do not yet see their whole period: " + lacking
 	}
+
 	return []Item{history, countPagers(ctx, own)}
 }
 

@@ -45,6 +45,7 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 	if p.Alertmanager != "" {
 		return append(items, d.checkAlertmanager(ctx, p, true)...)
 	}
+
 	for _, address := range all {
 		var same bool
 		p.Alertmanager, same = addressFromHere(*address, p.Prometheus)

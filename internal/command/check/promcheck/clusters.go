@@ -67,6 +67,7 @@ func (s snapshot) checkClusters() []check.Item {
 			clusters[t.cluster] = append(clusters[t.cluster], t)
 		}
 	}
+
 	items := s.checkLabels(clusters)
 	for _, label := range sortedKeys(clusters) {
 		whole := clusters[label]
@@ -75,6 +76,7 @@ func (s snapshot) checkClusters() []check.Item {
 				whole = slices.Concat(whole, clusters[other])
 			}
 		}
+
 		of := ""
 		if len(clusters) > 1 && label != "" {
 			of = " of " + label
@@ -90,9 +92,11 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 		name   = "labels"
 		repair = "set `labels: {cluster: NAME}` on the targets of both jobs, with one name for each cluster"
 	)
+
 	if without := s.named(func(t target) bool { return t.cluster == "" }); without != nil {
 		items = append(items, failed(name, "no label cluster on "+list(without), repair))
 	}
+
 	labels := slices.DeleteFunc(sortedKeys(clusters), func(label string) bool { return label == "" })
 	for i, label := range labels {
 		if clusters[label].isSeveral() {
@@ -104,6 +108,7 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 			}
 		}
 	}
+
 	differing := s.named(func(t target) bool {
 		return slices.ContainsFunc(s.targets, func(main target) bool {
 			return main.isMain() && main.sameExporter(t) && main.cluster != t.cluster && main.cluster != "" && t.cluster != ""
@@ -112,6 +117,7 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 	if differing != nil {
 		items = append(items, failed(name, "the label cluster differs from that in the job "+s.names.NodeJob+" on "+list(differing), repair))
 	}
+
 	if with := s.named(func(t target) bool { return t.Labels["node"] != "" }); with != nil {
 		items = append(items, failed(name, "a target label node makes alerts name the wrong node: "+list(with),
 			"remove the label node from the targets and from relabel_configs"))
@@ -124,6 +130,7 @@ func (c cluster) checkNodes(name string) (items []check.Item) {
 	if len(members) == 0 {
 		return []check.Item{unknown(name, "no target reports the nodes of the cluster", "repair the targets; if they are up, run `quorate check` on a node")}
 	}
+
 	var unidentified, seen, twice []string
 	for _, t := range c {
 		switch {
@@ -134,9 +141,11 @@ func (c cluster) checkNodes(name string) (items []check.Item) {
 		}
 		seen = append(seen, t.node)
 	}
+
 	if twice != nil && !c.isSeveral() {
 		items = append(items, failed(name, "more than one target for "+list(twice), "keep one target for each node, and give each cluster its own label"))
 	}
+
 	missing := slices.DeleteFunc(slices.Clone(members), c.scrapes)
 	switch {
 	case len(missing) == 0:

@@ -21,10 +21,12 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 	if err != nil {
 		return []check.Item{unknown(name, "cannot be read: "+err.Error(), "allow access to /metrics of Alertmanager")}
 	}
+
 	if reloaded, known := metrics.One("alertmanager_config_last_reload_successful"); known && reloaded == 0 {
 		items = append(items, failed(alertmanagerItem, "the last reload failed, so Alertmanager uses an older configuration",
 			"correct the error in the log of Alertmanager, and reload it"))
 	}
+
 	attempts, failures := readCounters(metrics)
 	var counts []string
 	for _, kind := range sortedKeys(attempts) {
@@ -40,6 +42,7 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", kind, attempts[kind]-failures[kind], failures[kind]))
 		}
 	}
+
 	if counts == nil && items == nil {
 		return []check.Item{untested(name, "none since Alertmanager started, so delivery is unknown", "add --test-alert; for a pager, run `quorate pager test`")}
 	}

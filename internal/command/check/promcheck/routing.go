@@ -179,6 +179,7 @@ func (c routing) checkReceivers(example routing, samples []amroute.Labels) (item
 		repair = "enter your own service in alertmanager.yml, or route these alerts to it, and reload Alertmanager; " +
 			"for a pager, run `quorate pager install --notify ADDRESS`"
 	)
+
 	var used, empty, placeholders []string
 	hidden := ""
 	for _, alert := range samples {
@@ -199,6 +200,7 @@ func (c routing) checkReceivers(example routing, samples []amroute.Labels) (item
 			}
 		}
 	}
+
 	if empty != nil {
 		items = append(items, failed(name, "no address in "+list(empty), repair))
 	}

@@ -168,6 +168,7 @@ func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.It
 			}
 		}
 	}
+
 	if twice != nil {
 		var files []string
 		for _, r := range have[slices.Min(twice)] {
@@ -176,6 +177,7 @@ func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.It
 		items = append(items, failed(name, fmt.Sprintf("%s loaded twice, such as %s from %s", human.Count(len(twice), "rule"), slices.Min(twice), list(files)),
 			"remove one copy from rule_files, and reload Prometheus"))
 	}
+
 	switch {
 	case different != nil: // another version also explains missing rules
 		items = append(items, failed(name, "from an older or newer version of Quorate, or edited: "+list(different),
@@ -184,6 +186,7 @@ func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.It
 		items = append(items, failed(name, "partly loaded: rules of "+list(missingFiles)+" are missing, such as "+slices.Min(missing),
 			"run `quorate bundle write DIR` again, check that rule_files has DIR/rules/*.yaml, and reload Prometheus"))
 	}
+
 	found := human.Count(len(loaded), "rule") + " loaded"
 	if off != nil {
 		found += "; switched off or removed: " + list(off)

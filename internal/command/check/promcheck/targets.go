@@ -60,12 +60,14 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 	if err != nil {
 		return nil, nil, err
 	}
+
 	// A job that the rules do not read can have the names without the prefix.
 	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|corosync_member_up|`+
 		`(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status)"}`, time.Time{})
 	if err != nil {
 		return nil, nil, err
 	}
+
 	cephIn = map[string]bool{}
 	for _, a := range active {
 		t := target{Target: a, job: string(a.Labels["job"]), instance: string(a.Labels["instance"]), cluster: string(a.Labels["cluster"])}
@@ -91,6 +93,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 			targets = append(targets, t)
 		}
 	}
+
 	slices.SortFunc(targets, func(a, b target) int { return strings.Compare(a.String(), b.String()) })
 	return targets, cephIn, nil
 }
