@@ -97,21 +97,25 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		return
 	}
 	a.read = now
+
 	active, err := a.chain.AlertsOf(ctx, a.cluster)
 	if err != nil {
 		return
 	}
+
 	after := operation.SecondsOf(now.Sub(d.began))
 	for _, known := range a.alerts {
 		if !slices.ContainsFunc(active, func(t client.Alert) bool { return alertID(t) == known.id }) {
 			known.Ended = cmp.Or(known.Ended, after)
 		}
 	}
+
 	for _, t := range active {
 		id := alertID(t)
 		if slices.Contains(a.before, id) || t.Name() == pager.HeartbeatAlert { // the heartbeat always fires
 			continue
 		}
+
 		i := slices.IndexFunc(a.alerts, func(known *DrillAlert) bool { return known.id == id })
 		if i >= 0 {
 			a.alerts[i].Ended = nil
@@ -120,6 +124,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 			}
 			continue
 		}
+
 		alert := &DrillAlert{
 			Name:         t.Name(),
 			Severity:     t.Labels["severity"],
@@ -133,6 +138,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		}
 		a.alerts = append(a.alerts, alert)
 		d.log.Change(d.node, fmt.Sprintf("after %s: alert %s fires", after, t.Name()+operation.Brackets(alert.About)))
+
 		if alert.Expected && a.name == nodeDownAlert {
 			if err := a.chain.CheckRoute(ctx, t); err != nil {
 				a.broken = append(a.broken, err.Error())
@@ -168,14 +174,17 @@ func (a *alertWatch) finish(ctx context.Context, d *drill) {
 		}
 	}
 	r.Failed = append(r.Failed, a.broken...)
+
 	if a.expected() {
 		return
 	}
+
 	offline := time.Duration(0)
 	if from := r.after(phaseOffline); from != nil {
 		until := cmp.Or(r.after(phaseBack), operation.SecondsOf(d.observed.Sub(d.began)))
 		offline = until.Duration() - from.Duration()
 	}
+
 	why := func() error { return a.chain.WhyNotReceived(ctx, a.name, a.read.Sub(r.At)+alertsEvery) }
 	switch {
 	case a.name == nodeAwayAlert:

@@ -147,15 +147,18 @@ func (d *drill) observe(ctx context.Context) error {
 		}
 	default:
 	}
+
 	defer d.writer.keep(ctx) // after the phases, whose times it must not change
 	v, err := d.view(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+
 	now := d.c.Clock.Now()
 	if d.alerts != nil {
 		d.alerts.observe(ctx, d, now)
 	}
+
 	before := d.observed
 	d.observed = now
 	d.unread = err
@@ -163,6 +166,7 @@ func (d *drill) observe(ctx context.Context) error {
 		d.blind += now.Sub(before)
 		return nil
 	}
+
 	d.last = v
 	d.observeGuests(ctx)
 	for i := range d.report.Phases {
@@ -207,6 +211,7 @@ func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 	if !v.Quorate {
 		return v, fmt.Errorf("%s: %w", node, nodes.ErrNoQuorum)
 	}
+
 	if v.ha, err = d.c.StateReader().HA(ctx, node); err != nil {
 		return v, err
 	}
@@ -215,6 +220,7 @@ func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 		listed, _ := v.Has(n.Name)
 		return !listed
 	})
+
 	_ = operation.Within(ctx, cephViewLimit, func(ctx context.Context) error {
 		ceph, err := pve.ReadCephStatus(ctx, d.c.Nodes.API(node), node)
 		if err == nil {

@@ -18,6 +18,7 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 	if err != nil {
 		return loss, err
 	}
+
 	if _, exists := s.Node(n.Node); exists {
 		tasks, err := c.TaskReasons(ctx, s, n.Node, n.Accept)
 		if err != nil {
@@ -27,12 +28,14 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 		if _, err := c.Members(ctx, n.Node); err != nil {
 			reasons.Add(operation.NoObserver, "no other node can observe the drill: %v", err)
 		}
+
 		if !w.byHand {
 			reasons = append(reasons, needSSH(ctx, c, n.Node)...)
 		}
 		if w.nodeReasons != nil {
 			reasons = append(reasons, w.nodeReasons(ctx, c, n.Node)...)
 		}
+
 		if w.orderly {
 			more, err := n.shutdownReasons(ctx, c, s)
 			if err != nil {
@@ -42,6 +45,7 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 		}
 		reasons = append(reasons, operation.ProbeReasons(ctx, n.Probe)...)
 	}
+
 	return loss, cmp.Or(ctx.Err(), operation.Refuse("take "+n.Node+" down", reasons))
 }
 
@@ -59,10 +63,12 @@ func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 			"HA does not restart these guests, so they stay off until %s is back: %s; move or stop them, or use --lose-guests",
 			n.Node, strings.Join(alone, ", "))
 	}
+
 	if !n.Any && !n.VM && !slices.ContainsFunc(ha, func(g pve.Guest) bool { return !isDrillVM(g) }) {
 		reasons.Add(operation.NoHAGuest,
 			"no HA guest runs on %s, so no failover can be tested; use --vm to create a test VM, or --any to continue without one", n.Node)
 	}
+
 	for _, g := range s.Guests {
 		if leftover := isDrillVM(g) && g.Lock.IsOfMigration(); g.Node == n.Node && g.Lock.IsSet() && !leftover {
 			reasons = append(reasons, operation.UnlessAccepted(n.Accept, operation.AcceptTasks,

@@ -25,6 +25,7 @@ func LinkDown(
 		return nil, err
 	}
 	defer unlock()
+
 	concerns := func(subject string) bool { return subject != node && !operation.IsCeph(subject) }
 	reasons := slices.Concat(ownNodeReasons(c, s, node), operation.OfflineReasons(s, node), operation.ProblemReasons(s, accept, concerns))
 	observer, err := c.Members(ctx, node)
@@ -34,6 +35,7 @@ func LinkDown(
 	if reasons == nil {
 		reasons = slices.Concat(needSSH(ctx, c, node), needNFT(ctx, c, node), needSSH(ctx, c, observer.Node))
 	}
+
 	if reasons == nil {
 		links, err := c.ReadLinks(ctx, node)
 		if err != nil {
@@ -44,6 +46,7 @@ func LinkDown(
 	if err := operation.Refuse(what, reasons); err != nil {
 		return nil, err
 	}
+
 	d := &drill{c: c, log: c.Log("drill"), accepted: accept}
 	d.failure = failure{
 		node:     node,
@@ -58,6 +61,7 @@ func LinkDown(
 		Observer: observer.Node,
 		Phases:   d.linkPhases(ctx, cluster.Link{Peer: node, Number: fmt.Sprint(link)}),
 	}
+
 	return d.recorded(ctx, func() (*DrillReport, error) { return d.runShort(ctx, budget) })
 }
 
@@ -68,6 +72,7 @@ func (d *drill) linkPhases(ctx context.Context, link cluster.Link) []Phase {
 		return err == nil && slices.Contains(links, operation.CorosyncLink{Link: link, Connected: want})
 	}
 	offline := func(m pve.Member) bool { return !m.Online.V }
+
 	return []Phase{{
 		Name:     phaseDown,
 		Text:     "the link is down for the other nodes",
@@ -99,9 +104,11 @@ func linkReasons(links []operation.CorosyncLink, number string) (reasons operati
 			connected[l.Peer] = true
 		}
 	}
+
 	if !slices.Contains(numbers, number) {
 		return operation.Because(operation.NoSuchLink, "corosync has no link %s on this node; its links are %v", number, numbers)
 	}
+
 	for _, l := range links {
 		if l.Number == number && !l.Connected {
 			reasons.Add(operation.LinkAlreadyDown, "%s is already disconnected on this link; repair the link first", l.Peer)

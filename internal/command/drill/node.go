@@ -79,12 +79,14 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 		return nil, &operation.UsageError{Text: fmt.Sprintf("unknown way %q; use one of %s", n.Way, strings.Join(Ways(), ", "))}
 	}
 	n.VM = n.VM || n.Golden || w.migrates
+
 	log := c.Log("drill")
 	if n.Pager == nil {
 		if n.Pager = PagerBeside(ctx, c, n.Node); n.Pager == nil {
 			log.Progress("", "no pager found, so this drill does not check alerts; name one with --alertmanager and --prometheus")
 		}
 	}
+
 	c, s, unlock, err := c.Begin(ctx, "drill node-down "+n.Node, "take "+n.Node+" down")
 	if err != nil {
 		return nil, err
@@ -93,6 +95,7 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 	if _, err := checkNodeDown(ctx, c, s, n, w); err != nil {
 		return nil, err
 	}
+
 	d := &nodeDrill{
 		NodeDown: n,
 		way:      w,
@@ -102,6 +105,7 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 	if n.Golden {
 		d.report.Drill = "golden-path"
 	}
+
 	return d.recorded(ctx, func() (*DrillReport, error) { return d.run(ctx, s) })
 }
 
@@ -112,12 +116,14 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		d.writer.abort(ctx)
 		return nil, discardVM(ctx, d.c, d.vm, d.log, err)
 	}
+
 	if d.way.migrates {
 		if err := d.beginMigration(ctx); err != nil {
 			d.writer.abort(ctx)
 			return nil, discardVM(ctx, d.c, d.vm, d.log, err)
 		}
 	}
+
 	stop := operation.WatchProbe(ctx, d.Probe, &d.report.ProbeResult)
 	striking, cancel := context.WithCancel(ctx)
 	err := d.takeDown(striking)
@@ -127,6 +133,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	if err != nil {
 		return nil, d.interrupted(ctx, err)
 	}
+
 	r := d.report
 	d.checkWatchdog(ctx)
 	d.finishMigration(ctx)
@@ -142,6 +149,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 			r.Failed = append(r.Failed, "the data on "+r.Image+" has changed")
 		}
 	}
+
 	d.finish()
 	for _, g := range d.guests {
 		now, _ := d.last.ha.Service(g.SID())
@@ -158,6 +166,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		s.mayStayOff = d.mayStayOff(s.SID) || d.freezes()
 		r.Services = append(r.Services, s)
 	}
+
 	d.compareForecast()
 	switch {
 	case d.seen(phaseBack):
@@ -170,6 +179,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	default:
 		r.Left = append(r.Left, "turn on "+d.Node+", and wait until Ceph has recovered")
 	}
+
 	if d.alerts != nil {
 		d.alerts.finish(ctx, &d.drill)
 	}
@@ -191,9 +201,11 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 			return err
 		}
 	}
+
 	if err := d.measureWrites(ctx, s, s.Ceph.UpOSDs(d.Node), d.Budget, false); err != nil {
 		return err
 	}
+
 	s, err := d.c.ReadState(ctx)
 	if err != nil {
 		return err
@@ -202,6 +214,7 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err != nil {
 		return err
 	}
+
 	d.cephBefore = s.Ceph
 	d.guests = slices.DeleteFunc(s.HAGuests(d.Node), isDrillVM)
 	if d.vm != nil {
@@ -212,6 +225,7 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 			return err
 		}
 	}
+
 	if d.way.orderly {
 		if d.report.Policy, err = shutdownPolicy(ctx, d.c, s); err != nil {
 			return err
@@ -221,10 +235,12 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if !d.freezes() {
 		d.showForecast(loss)
 	}
+
 	d.addPhases(offlineTime(ctx, d.c, s), len(s.Ceph.UpOSDs(d.Node)) > 0)
 	if d.way.phases != nil {
 		d.report.Phases = d.way.phases(d, d.report.Phases)
 	}
+
 	if d.Pager == nil {
 		return nil
 	}
@@ -260,6 +276,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	if err := d.cause(ctx); err != nil {
 		return err
 	}
+
 	limit := d.way.limit
 	offline := func() (bool, []string) { return d.seen(phaseOffline), nil }
 	if err := d.until(ctx, d.Node+" to go offline", limit, offline); err != nil {
@@ -269,6 +286,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 		return fmt.Errorf("%s did not go offline within %s", d.Node, limit)
 	}
 	d.checkMigrationWasCut(ctx)
+
 	if d.way.byHand { // it is unknown when the plug was pulled, so the times count from here
 		moved := d.report.after(phaseOffline).Duration()
 		d.began = d.began.Add(moved)
@@ -279,6 +297,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 			}
 		}
 	}
+
 	if err := d.until(ctx, "HA to restart guests", restartLimit, d.restarted); err != nil {
 		return err
 	}
@@ -288,6 +307,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if !d.way.returns {
 		return nil
 	}
@@ -355,6 +375,7 @@ func (d *nodeDrill) recovered() bool {
 			d.missing = append(d.missing, fmt.Sprintf(format, args...))
 		}
 	}
+
 	expect(d.seen(phaseBack), "%s is offline", d.Node)
 	for _, n := range d.last.ha.Nodes {
 		expect(n.State == pve.HANodeOnline, "the HA state of %s is %q", n.Name, n.State)
@@ -364,16 +385,19 @@ func (d *nodeDrill) recovered() bool {
 		runs := s.State == pve.HAServiceStarted && s.Running
 		expect(staysOff || runs, "the HA state of %s is %q on %s", d.named(s.SID), s.State, s.Node)
 	}
+
 	if s := d.last.ceph; s != nil {
 		lack := d.cephLack(s)
 		expect(lack == "", "%s", lack)
 	} else {
 		expect(!slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean }), "Ceph does not answer")
 	}
+
 	if d.alerts != nil {
 		active := d.alerts.active()
 		expect(active == nil, "alert %s is still active", strings.Join(active, ", "))
 	}
+
 	if d.missing != nil {
 		d.healthy = time.Time{}
 		return false
@@ -391,6 +415,7 @@ func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
 	if d.started() { // else the timer may belong to another drill
 		d.unblock(ctx)
 	}
+
 	state := d.Node + " did not go offline yet"
 	switch {
 	case !d.started():
@@ -406,6 +431,7 @@ func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
 	case d.seen(phaseOffline):
 		state = d.Node + " is offline until you turn it on"
 	}
+
 	next := "check `quorate status`"
 	if d.vm != nil {
 		rerr := errors.New("the HA manager fences the node") // and cannot stop the VM at the same time

@@ -53,6 +53,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	g := d.vm.guest
 	g.Status = pve.StatusRunning
 	target, why, err := migrate.FindTarget(ctx, d.c, s, g, d.Accept)
@@ -62,6 +63,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	if target == "" {
 		return errors.New("the test VM cannot migrate: " + why)
 	}
+
 	cut := &CutMigration{Guest: g.SID(), Source: d.Node, Target: target, name: g.Name}
 	d.report.Cut = cut
 	d.log.Change(d.Node, fmt.Sprintf("start a live migration of %s to %s", g, target))
@@ -69,6 +71,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	if err := api.Do(ctx, "POST", fmt.Sprintf("/nodes/%s/qemu/%d/migrate", d.Node, g.VMID), pve.Params{"target": target, "online": true}, nil); err != nil {
 		return err
 	}
+
 	p := wait.Poll{
 		Clock: d.c.Clock, What: "the migration of " + g.String(), Every: migrationPoll, Limit: migrationStartLimit,
 		Show: d.log.ShowWait(d.Node),
@@ -83,6 +86,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 				return false, "", errors.New("the cluster has changed since the checks: " + why)
 			}
 		}
+
 		tasks, err := pve.Read[[]pve.Task](ctx, api, fmt.Sprintf("/nodes/%s/tasks?source=active&typefilter=qmigrate&vmid=%d", d.Node, g.VMID))
 		if err != nil {
 			return false, "", err
@@ -94,6 +98,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 		case i < 0:
 			return false, "", d.endedEarly(ctx, cut.UPID)
 		}
+
 		cut.UPID = tasks[i].UPID
 		const lastLines = 50
 		lines, err := d.c.Tasks(operation.TaskLimit).Log(cut.UPID, lastLines).Read(ctx)
@@ -188,6 +193,7 @@ func (m *CutMigration) rows() (rows []Row) {
 	add := func(ok bool, name, format string, args ...any) {
 		rows = append(rows, Row{Mark: markOf(ok), Name: name, Text: fmt.Sprintf(format, args...), noTime: true})
 	}
+
 	switch {
 	case m.Interrupted == nil:
 		add(false, "migration", "it is unknown whether the loss interrupted the migration of %s; run the drill again", guest)
@@ -198,6 +204,7 @@ func (m *CutMigration) rows() (rows []Row) {
 	case m.Lock != nil:
 		add(false, "migration", "the loss interrupted the migration of %s to %s; the VM does not run, its state on %s is %s", guest, m.Target, m.Node, m.Status)
 	}
+
 	switch {
 	case m.Lock == nil:
 		add(false, "lock", "the state and the lock of %s are unknown: %s", guest, m.Unknown)
@@ -206,6 +213,7 @@ func (m *CutMigration) rows() (rows []Row) {
 	default:
 		add(false, "lock", "%s is still locked (%s); HA removes the lock only if it fences the node, so such a guest needs `qm unlock`", guest, *m.Lock)
 	}
+
 	switch {
 	case m.StrayEnded:
 		text := fmt.Sprintf("a QEMU process on %s still waited for %s, and the drill has ended it; after a real loss, you have to do that", m.Target, guest)

@@ -19,11 +19,13 @@ func (d *nodeDrill) addPhases(offline time.Duration, osds bool) {
 			d.report.Phases = append(d.report.Phases, p)
 		}
 	}
+
 	ha := len(d.guests) > 0
 	started := "all HA guests of the node run again"
 	if slices.ContainsFunc(d.guests, func(g pve.Guest) bool { return d.mayStayOff(g.SID()) }) {
 		started += ", except those that the forecast has named"
 	}
+
 	online := func(v view) bool { _, online := v.Has(d.Node); return online }
 	clean := func(v view) bool {
 		n, _ := v.ceph.Dirty()
@@ -35,6 +37,7 @@ func (d *nodeDrill) addPhases(offline time.Duration, osds bool) {
 		}
 	}
 	fence := service(func(s pve.HAService) bool { return s.State == pve.HAServiceFence })
+
 	add(true, Phase{
 		Name:     phaseOffline,
 		Text:     "the other nodes lose contact with the node",

@@ -52,6 +52,7 @@ func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s c
 	if err != nil {
 		return nil, err
 	}
+
 	guests := slices.DeleteFunc(s.HAGuests(n.Node), isDrillVM)
 	switch {
 	case policy == policyFreeze && n.VM:
@@ -100,6 +101,7 @@ func (d *nodeDrill) shutdownPhases(crash []Phase) (phases []Phase) {
 		case p.Name == phaseStarted && policy == policyFreeze:
 			p = Phase{Name: phaseFrozen, Text: "HA has frozen all HA guests of the node", Needed: true, seen: d.allFrozen}
 		}
+
 		phases = append(phases, p)
 	}
 	return phases

@@ -24,10 +24,12 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 		return nil, err
 	}
 	defer unlock()
+
 	node, err := checkOSDDown(ctx, c, s, id, what, accept)
 	if err != nil {
 		return nil, err
 	}
+
 	d := &drill{c: c, log: c.Log("drill"), accepted: accept}
 	d.failure = failure{
 		node:     node,
@@ -42,11 +44,13 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 		Observer: s.Ceph.Node,
 		Phases:   d.osdPhases(s.Ceph.Up),
 	}
+
 	return d.recorded(ctx, func() (*DrillReport, error) {
 		if err := d.measureWrites(ctx, s, []int{id}, budget, true); err != nil {
 			return nil, err
 		}
 		defer d.writer.abort(ctx)
+
 		if s, err = c.ReadState(ctx); err == nil { // the start of the writer has taken time
 			_, err = checkOSDDown(ctx, c, s, id, what, accept)
 		}
@@ -83,6 +87,7 @@ func (d *drill) osdPhases(up int) []Phase {
 	ceph := func(is func(s *pve.CephStatus) bool) func(view) bool {
 		return func(v view) bool { return v.ceph != nil && is(v.ceph) }
 	}
+
 	var inactiveSince time.Time
 	staysInactive := func(s *pve.CephStatus) bool {
 		now := d.c.Clock.Now()
@@ -93,6 +98,7 @@ func (d *drill) osdPhases(up int) []Phase {
 		}
 		return !inactiveSince.IsZero() && now.Sub(inactiveSince) >= peeringTime
 	}
+
 	return []Phase{{
 		Name:     phaseDown,
 		Text:     "Ceph marks the OSD down",

@@ -28,10 +28,12 @@ func (d *drill) recorded(ctx context.Context, run func() (*DrillReport, error)) 
 		}
 		return d.changeRecords(ctx, func(all pve.Drills) pve.Drills { return all.With(r.Drill, entry) })
 	}
+
 	before, startErr := store(pve.DrillUnfinished)
 	if startErr != nil {
 		d.log.Warning("", "", "cannot store the start of the drill: "+startErr.Error(), nil)
 	}
+
 	report, err := run()
 	if _, refused := errors.AsType[*operation.RefusedError](err); refused && startErr == nil {
 		if _, err := d.changeRecords(ctx, func(pve.Drills) pve.Drills { return before }); err != nil {
@@ -41,6 +43,7 @@ func (d *drill) recorded(ctx context.Context, run func() (*DrillReport, error)) 
 	if err != nil {
 		return report, err
 	}
+
 	result := pve.DrillFailed
 	if r.OK() {
 		result = pve.DrillPassed
@@ -55,6 +58,7 @@ func (d *drill) recorded(ctx context.Context, run func() (*DrillReport, error)) 
 func (d *drill) changeRecords(ctx context.Context, change func(pve.Drills) pve.Drills) (pve.Drills, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordLimit)
 	defer cancel()
+
 	var except []string
 	if d.report.Way != "" { // the node may be off
 		except = []string{d.node}
@@ -63,6 +67,7 @@ func (d *drill) changeRecords(ctx context.Context, change func(pve.Drills) pve.D
 	if err != nil {
 		return nil, err
 	}
+
 	text, err := nodes.ReadDrillsFile(ctx, d.c.Nodes.Shell(m.Node))
 	if err != nil {
 		return nil, err
@@ -71,6 +76,7 @@ func (d *drill) changeRecords(ctx context.Context, change func(pve.Drills) pve.D
 	if err != nil {
 		before = pve.Drills{} // a damaged file is replaced
 	}
+
 	commands, err := nodes.WriteDrills(change(before))
 	if err != nil {
 		return nil, err

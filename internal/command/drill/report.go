@@ -126,6 +126,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 	if r.Policy != "" {
 		rows = append(rows, Row{Mark: "-", Name: "policy", Text: r.Policy + ": " + policyEffect(r.Policy), noTime: true})
 	}
+
 	for _, p := range r.Phases {
 		mark := "ok"
 		switch {
@@ -138,6 +139,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 		}
 		rows = append(rows, Row{Mark: mark, Name: p.Name, Took: p.After, Text: p.Text, Expected: p.Expected})
 	}
+
 	for _, s := range r.Services {
 		mark := "ok"
 		text := "runs on " + s.Node
@@ -152,11 +154,13 @@ func (r *DrillReport) Rows() (rows []Row) {
 		}
 		rows = append(rows, Row{Mark: mark, Name: s.SID, Took: s.Started, Text: text, title: s.guest()})
 	}
+
 	rows = append(rows, r.Cut.rows()...)
 	rows = append(rows, r.writeRows()...)
 	for _, c := range r.Forecast {
 		rows = append(rows, c.row())
 	}
+
 	for _, a := range r.Alerts {
 		mark := "-"
 		if a.Expected {
@@ -183,6 +187,7 @@ func (r *DrillReport) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Drill %s on %s: %s%s at %s, observed from %s\n", r.Drill, r.Cluster,
 		plaintext.Line(r.What), operation.Brackets(r.Way), human.UTC(r.At), r.Observer)
+
 	rows := r.Rows()
 	width := 10
 	for _, row := range rows {
@@ -195,6 +200,7 @@ func (r *DrillReport) Text() string {
 		}
 		b.WriteByte('\n')
 	}
+
 	if r.Gap != nil {
 		fmt.Fprintf(&b, "longest gap: %s\n", operation.ProbeText(r.ProbeResult))
 	}
@@ -204,6 +210,7 @@ func (r *DrillReport) Text() string {
 	if r.Blind != nil {
 		fmt.Fprintf(&b, "no node answered for %s, so some times can be too long\n", r.Blind)
 	}
+
 	for _, part := range []struct {
 		title string
 		lines []string

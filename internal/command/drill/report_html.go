@@ -52,6 +52,7 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 		}
 		return []bar{{kind, float64(*from / end * 100), float64(width / end * 100), text}}
 	}
+
 	failure := new(operation.Seconds)
 	if r.after(phaseOffline) != nil {
 		back := r.after(phaseBack)
@@ -65,6 +66,7 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 		bars := append(before, span("good", s.Started, nil, "running on "+s.Node)...)
 		lanes = append(lanes, lane{Name: s.guest(), Bars: bars})
 	}
+
 	if from, clean := r.after(phaseDegraded), r.after(phaseClean); from != nil {
 		bars := append(span("warning", from, clean, "degraded"), span("good", clean, nil, "active and clean")...)
 		lanes = append(lanes, lane{Name: "Ceph", Bars: bars})
@@ -74,6 +76,7 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 			lanes = append(lanes, lane{a.Name, span("alert", a.Active, a.Ended, "alert is active")})
 		}
 	}
+
 	step := 10 * time.Second
 	for _, s := range []time.Duration{30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, time.Hour} {
 		if end.Duration()/step > 8 {

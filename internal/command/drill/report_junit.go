@@ -12,12 +12,14 @@ import (
 func (r *DrillReport) WriteJUnit(w io.Writer) error {
 	suite := ui.Suite{Title: "quorate drill " + r.Drill + " " + r.What, Cluster: r.Cluster, At: r.At.UTC()}
 	results := map[string]ui.Result{"ok": ui.OK, "slow": ui.OK, "FAIL": ui.Failed}
+
 	rows := r.Rows()
 	for i := range rows {
 		if took := rows[i].Time(); took != "" {
 			rows[i].Text = took + ": " + rows[i].Text
 		}
 	}
+
 	if data := r.Data(); data != "" && *r.Same { // else it is in Failed
 		rows = append(rows, Row{Mark: "ok", Name: "data", Text: data})
 	}
@@ -27,6 +29,7 @@ func (r *DrillReport) WriteJUnit(w io.Writer) error {
 	for _, t := range r.Failed {
 		rows = append(rows, Row{Mark: "FAIL", Name: "recovery", Text: t, Expected: "the cluster recovers"})
 	}
+
 	for _, row := range rows {
 		if result, counts := results[row.Mark]; counts {
 			took := cmp.Or(row.Took, new(operation.Seconds))
@@ -39,6 +42,7 @@ func (r *DrillReport) WriteJUnit(w io.Writer) error {
 			})
 		}
 	}
+
 	if w := r.Writes; w != nil && w.NotMeasured != "" {
 		suite.Checks = append(suite.Checks, ui.Check{Name: "writes", Result: ui.Skipped, Found: "not measured: " + w.NotMeasured})
 	}

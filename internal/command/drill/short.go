@@ -16,6 +16,7 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 	if err != nil && !d.started() {
 		return nil, err
 	}
+
 	if err == nil {
 		err = d.until(ctx, "the failure of "+d.report.What, effectLimit, func() (bool, []string) {
 			if !d.seen(first) {
@@ -25,6 +26,7 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 			return over, []string{fmt.Sprintf("its effects are observed for %s", effectTime)}
 		})
 	}
+
 	if err == nil {
 		d.log.Change(d.node, "end the failure with `"+d.undo[0].String()+"`")
 		err = d.end(ctx, false)
@@ -35,6 +37,7 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 	if err != nil {
 		return nil, d.interrupted(ctx, err)
 	}
+
 	d.finish()
 	d.writer.finish(ctx, d.report)
 	measured := map[string]*operation.Seconds{}

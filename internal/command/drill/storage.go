@@ -90,12 +90,14 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
+
 	const what = "measure the storage"
 	c, s, unlock, err := c.Begin(ctx, "drill storage", what)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
+
 	d := &storageDrill{Storage: o, drill: drill{c: c, log: c.Log("drill")}}
 	d.report = &DrillReport{
 		Drill:    "storage",
@@ -107,6 +109,7 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 	if err := operation.Refuse(what, o.reasons(s)); err != nil {
 		return nil, err
 	}
+
 	refuse := func(err error) error {
 		if unavailable, ok := errors.AsType[*unavailableError](err); ok {
 			return operation.Refuse(what, operation.Because(operation.NoWriter, "%s", unavailable.why))
@@ -118,6 +121,7 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 		return nil, refuse(err)
 	}
 	d.report.What = pool.Storage
+
 	return d.recorded(ctx, func() (*DrillReport, error) {
 		if err := d.start(ctx, s, pool); err != nil {
 			return nil, refuse(err)
@@ -178,12 +182,14 @@ func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
 	r := d.report
 	r.At = d.c.Clock.Now()
 	d.checked = r.At
+
 	d.log.Change(d.writer.node, fmt.Sprintf("measure at rest for %s", d.Time))
 	err := d.watch(ctx, rbdwriter.OrderWrite, func() bool { return d.c.Clock.Now().Sub(r.At) >= d.Time })
 	if err == nil {
 		d.log.Change(d.writer.node, fmt.Sprintf("write %d MiB/s for %s to a second image of %d MiB", d.Rate, d.Time, loadSize>>20))
 		err = d.watch(ctx, rbdwriter.OrderLoad, func() bool { return d.writer.state.Load != nil && d.writer.state.Load.Stage == rbdwriter.LoadDone })
 	}
+
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -192,6 +198,7 @@ func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
 		r.Failed = append(r.Failed, "the drill has stopped early: "+err.Error())
 		d.log.Change(d.writer.node, "stop: "+err.Error())
 	}
+
 	d.writer.finish(ctx, r)
 	r.addLoad(d.writer.state)
 	if err == nil && r.Writes.Latency != nil && r.Writes.UnderLoad == nil {
@@ -224,6 +231,7 @@ func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done fu
 		Clock: d.c.Clock, What: "the measurement on " + d.writer.node, Every: time.Second, Limit: d.Time + time.Minute,
 		Show: d.log.ShowWait(d.writer.node),
 	}
+
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		var v view
 		err := operation.Within(ctx, blindLimit, func(ctx context.Context) (err error) {
@@ -236,6 +244,7 @@ func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done fu
 			}
 			err = d.writer.tell(ctx, order)
 		}
+
 		switch state := d.writer.state; {
 		case err != nil && d.c.Clock.Now().Sub(d.checked) >= blindLimit:
 			return false, "", fmt.Errorf("the state of the cluster has been unknown for %s: %w", blindLimit, err)
@@ -246,6 +255,7 @@ func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done fu
 		case state.Load != nil && state.Load.Stage == rbdwriter.LoadStopped:
 			return false, "", fmt.Errorf("the writer has stopped the load, after an error or %s without an order", loadLease)
 		}
+
 		d.checked = d.c.Clock.Now()
 		return done(), "", nil
 	})
@@ -263,6 +273,7 @@ func worse(before, now view) string {
 			return n.Name + " is offline"
 		}
 	}
+
 	added := slices.DeleteFunc(now.ceph.Codes(), func(code string) bool { return slices.Contains(before.ceph.Codes(), code) })
 	switch status := now.ceph.BlockingStatus(); {
 	case len(added) > 0 || status == "HEALTH_ERR" && before.ceph.BlockingStatus() != status:
@@ -274,6 +285,7 @@ func worse(before, now view) string {
 	case inactive(now.ceph) && !inactive(before.ceph):
 		return "placement groups are inactive"
 	}
+
 	for _, s := range now.ha.Services {
 		if was, _ := before.ha.Service(s.SID); s.State == pve.HAServiceError && was.State != s.State {
 			return "the HA state of " + s.SID + " is error"

@@ -53,6 +53,7 @@ func createTestVM(
 	if err != nil {
 		return nil, err
 	}
+
 	status, err := pve.Read[struct {
 		CPU struct {
 			HVM pve.Text `json:"hvm"` // "1" if the CPU supports virtualization, which that of a virtual node often does not
@@ -61,6 +62,7 @@ func createTestVM(
 	if err != nil {
 		return nil, err
 	}
+
 	vm = &drillVM{
 		guest: pve.Guest{VMID: int(id.V), Kind: "qemu", Name: drillVMName, Node: node, Memory: drillMemory, Tags: drillVMName},
 	}
@@ -76,9 +78,11 @@ func createTestVM(
 	if status.CPU.HVM != "1" {
 		p["kvm"] = 0
 	}
+
 	if err := c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "POST", "/nodes/"+node+"/qemu", p, log.Reporter); err != nil {
 		return vm, fmt.Errorf("cannot create the test VM %s: %w", vm.guest, err)
 	}
+
 	config, err := pve.Read[pve.Settings](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/config", node, id.V))
 	if err != nil {
 		return vm, err
@@ -92,6 +96,7 @@ func createTestVM(
 	if vm.sum, err = checksum(ctx, c, s.Ceph.Node, vm); err != nil {
 		return vm, err
 	}
+
 	resource := pve.Params{"sid": sid, "state": "started", "comment": drillVMName}
 	if err := api.Do(ctx, "POST", "/cluster/ha/resources", resource, nil); err != nil {
 		return vm, err
@@ -153,11 +158,13 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	if !exists {
 		return nil, nil
 	}
+
 	sid := g.SID()
 	api := c.Nodes.API(s.Reader)
 	if !isDrillVM(g) && g.Name != "" { // a VM that could not be created completely may have no name
 		return nil, fmt.Errorf("%s has the name %q, so it is no test VM of a drill", sid, g.Name)
 	}
+
 	log.Change(g.Node, "remove the test VM "+g.String())
 	if _, ha := s.HA.Service(sid); ha {
 		// The request "disabled" stops the VM, and also ends its HA state "error".
@@ -179,6 +186,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 			return nil, err
 		}
 	}
+
 	if vm.sum != "" {
 		sum, err := checksum(ctx, c, s.Ceph.Node, vm)
 		if err != nil {
@@ -190,6 +198,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 			return same, errors.New("the data on its disk has changed, so the VM is kept")
 		}
 	}
+
 	now, err := c.FindGuest(ctx, g.VMID) // the HA manager can have moved it
 	if err != nil {
 		return same, err
@@ -199,6 +208,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 			return same, err
 		}
 	}
+
 	path := fmt.Sprintf("/nodes/%s/qemu/%d?purge=1", now.Node, g.VMID)
 	return same, c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "DELETE", path, nil, log.Reporter)
 }

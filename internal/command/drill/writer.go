@@ -54,6 +54,7 @@ func (d *drill) measureWrites(ctx context.Context, s cluster.State, osds []int, 
 		}
 		d.writer, err = startWriter(ctx, d.c, d.log, candidates, plan)
 	}
+
 	unavailable, ok := errors.AsType[*unavailableError](err)
 	if !ok {
 		return err
@@ -62,6 +63,7 @@ func (d *drill) measureWrites(ctx context.Context, s cluster.State, osds []int, 
 		return operation.Refuse("measure the pause of writes", operation.Because(operation.NoWriter,
 			"%s; correct this, or remove %s from --budget", unavailable.why, BudgetPause))
 	}
+
 	d.report.Writes = &Writes{NotMeasured: unavailable.why}
 	d.report.NotChecked = append(d.report.NotChecked, "whether writes pause or get lost: "+unavailable.why)
 	d.log.Progress("", "this drill does not measure writes: "+unavailable.why)
@@ -133,6 +135,7 @@ func (w *writer) start(ctx context.Context, plan rbdwriter.Plan) error {
 		w.process, err = rbdwriter.Start(ctx, w.c.Unguarded.Shell(w.node), plan)
 		return err
 	})
+
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
 		lines := strings.Split(strings.TrimSpace(failed.Stderr), "\n") // a traceback ends with the error
 		return &unavailableError{fmt.Sprintf("python3 on %s ended with exit code %d: %s", w.node, failed.Code, lines[len(lines)-1])}
@@ -140,6 +143,7 @@ func (w *writer) start(ctx context.Context, plan rbdwriter.Plan) error {
 	if err != nil {
 		return &unavailableError{"cannot start the writer: " + err.Error()}
 	}
+
 	err = w.await(ctx, rbdwriter.OrderWrite, "the first writes", writerStartLimit, func(s rbdwriter.State) bool {
 		return s.Stage == rbdwriter.Writing || s.Ended()
 	})
@@ -219,6 +223,7 @@ func (w *writer) finish(ctx context.Context, r *DrillReport) {
 	if w == nil {
 		return
 	}
+
 	w.log.Progress(w.node, "reading the acknowledged writes back")
 	err := w.await(ctx, rbdwriter.OrderFinish, "the result of the writer", writerResultLimit, rbdwriter.State.Ended)
 	if err == nil && w.state.Result == nil {
@@ -226,6 +231,7 @@ func (w *writer) finish(ctx context.Context, r *DrillReport) {
 	}
 	r.Writes = newWrites(w.node, w.state, err)
 	r.Failed = append(r.Failed, r.Writes.failures()...)
+
 	if ctx.Err() != nil {
 		return // abort follows
 	}
@@ -235,5 +241,6 @@ func (w *writer) finish(ctx context.Context, r *DrillReport) {
 	if w.state.Stage != rbdwriter.Done {
 		r.Left = append(r.Left, w.leftover())
 	}
+
 	w.process = nil
 }

@@ -163,6 +163,7 @@ func (r *DrillReport) writeRows() (rows []Row) {
 	case w.Latency == nil || w.Counts == nil:
 		return []Row{{Mark: "FAIL", Name: "writes", Text: "no result: " + w.Error, noTime: true}}
 	}
+
 	n := w.Counts
 	latencyRow := func(name string, ok bool, l Latency, text string) {
 		mark := markOf(ok && !slices.Contains(r.slow, name))
@@ -171,6 +172,7 @@ func (r *DrillReport) writeRows() (rows []Row) {
 	describe := func(l *Latencies) string {
 		return fmt.Sprintf("99th percentile of %d writes of 4 KiB from %s, median %s", l.Count, w.Node, l.Median)
 	}
+
 	if r.Load == nil {
 		latencyRow("writes", n.Errors == 0, w.Latency.P99, describe(w.Latency))
 	} else {
@@ -180,6 +182,7 @@ func (r *DrillReport) writeRows() (rows []Row) {
 		}
 		rows = append(rows, r.Load.row())
 	}
+
 	text := fmt.Sprintf("longest wait of a write; the test image on %s is in %d placement groups", w.Storage, w.PGs)
 	if w.AffectedPGs > 0 {
 		text += fmt.Sprintf(", %d of them on the tested OSDs", w.AffectedPGs)
@@ -188,6 +191,7 @@ func (r *DrillReport) writeRows() (rows []Row) {
 		text = fmt.Sprintf("at least; writes that still hang: %d", n.Hanging)
 	}
 	latencyRow(BudgetPause, n.Hanging == 0, w.latencies()[BudgetPause], text)
+
 	var wrong string
 	if n.Lost > 0 || n.Unread > 0 {
 		wrong = fmt.Sprintf("of %d acknowledged writes, %d were LOST and %d could not be read", n.Acknowledged, n.Lost, n.Unread)
