@@ -27,6 +27,7 @@ func Begin(ctx context.Context, c *operation.Cluster, command, what string) (*op
 	if !c.Job.Resumed || c.Unguarded != nil {
 		return c.Begin(ctx, command, what)
 	}
+
 	var locked *operation.Cluster
 	var unlock func()
 	noShutdown := func(ctx context.Context) (bool, error) {
@@ -37,6 +38,7 @@ func Begin(ctx context.Context, c *operation.Cluster, command, what string) (*op
 		began, err := shutdown.Began(ctx, c, m.Node)
 		return err == nil && began.IsZero(), err
 	}
+
 	poll := wait.Poll{
 		Clock: c.Clock, What: "the start after `quorate shutdown`", Every: startPollEvery, Limit: startLimit,
 		Again: operation.Passing, Show: c.Log("lock").ShowWait(""),
@@ -44,6 +46,7 @@ func Begin(ctx context.Context, c *operation.Cluster, command, what string) (*op
 	done := c.Waiting(progress.Wait{For: poll.What, Until: c.Clock.Now().Add(poll.Limit)})
 	err := poll.Until(ctx, func(ctx context.Context) (free bool, state string, err error) {
 		state = "the cluster is shut down, or starts"
+
 		if free, err = noShutdown(ctx); !free {
 			return false, state, err
 		}
@@ -59,6 +62,7 @@ func Begin(ctx context.Context, c *operation.Cluster, command, what string) (*op
 	if err != nil {
 		return nil, cluster.State{}, nil, err
 	}
+
 	s, err := operation.ReadStateWithin(ctx, locked, servicesLimit)
 	if err != nil {
 		unlock()

@@ -22,11 +22,13 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 		return nil, err
 	}
 	defer unlock()
+
 	if m.Force {
 		m.Accept = operation.Acceptable()
 	} else if s, err = c.WaitLostOSDs(ctx, s, m.Accept); err != nil {
 		return nil, err
 	}
+
 	began := c.Clock.Now()
 	e := &enableRun{c: c, s: s, m: m, log: c.Log("maintenance"), report: &Report{Cluster: c.Name, Node: m.Node, On: true, guests: s.Guests}}
 	e.node, _ = s.Node(m.Node)
@@ -49,6 +51,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 		}
 		return e.report, nil
 	}
+
 	reasons, err := e.reasons(ctx)
 	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
 		return nil, err
@@ -64,6 +67,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	if m.NoWait {
 		return e.report, nil
 	}
+
 	if err := e.evacuate(ctx); err != nil {
 		return nil, stillInMaintenance(ctx, c, e.m, err)
 	}

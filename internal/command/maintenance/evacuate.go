@@ -28,6 +28,7 @@ func evacuate(
 	watch := watchMoves(ctx, c, reader, log, func(t pve.Task) bool { return t.Node == m.Node })
 	tries := map[int]int{} // of this run, by VMID
 	reported := -1         // guests that have moved
+
 	empty := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		if n, _ := s.Node(m.Node); !n.Online {
 			return false, "", wentOffline(m.Node)
@@ -36,6 +37,7 @@ func evacuate(
 		if err != nil {
 			return false, "", err
 		}
+
 		gone := max(len(all)-len(guests), 0)
 		log.Percent = 100 * gone / max(len(all), 1)
 		state := fmt.Sprintf("%d of %d guests moved after %s", gone, len(all), c.Clock.Now().Sub(began).Round(time.Second))
@@ -43,6 +45,7 @@ func evacuate(
 			log.Progress(m.Node, state)
 			reported = gone
 		}
+
 		left := busyServices(s, m)
 		for _, g := range guests {
 			switch {
@@ -57,10 +60,12 @@ func evacuate(
 				return false, "", err
 			}
 		}
+
 		if len(guests)+len(left) > 0 {
 			waiting := cmp.Or(strings.Join(left, ", "), cluster.WithMemory(guests))
 			return false, waiting + "; " + state, watch.check(ctx, s, "still on the node: "+waiting)
 		}
+
 		watch.report(ctx, s)
 		for _, g := range all {
 			if now, ok := s.Guest(g.VMID); ok {
@@ -69,6 +74,7 @@ func evacuate(
 		}
 		return true, "", nil
 	}
+
 	err = c.ShownIn(log, m.Node).WaitState(ctx, "guests to leave "+m.Node, operation.PollEvery, movesLimit, empty)
 	return moved, err
 }

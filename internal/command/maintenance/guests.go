@@ -68,6 +68,7 @@ func (l *GuestList) save(ctx context.Context) (err error) {
 	if !l.EndedOffline {
 		l.EndedAt = 0
 	}
+
 	switch {
 	case reflect.DeepEqual(l.maintenanceGuests, l.saved):
 	case reflect.ValueOf(l.maintenanceGuests).IsZero():
@@ -114,6 +115,7 @@ func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) er
 	if err != nil {
 		return err
 	}
+
 	var left, moving []int
 	for _, id := range ids {
 		if slices.Contains(m.Leave, id) {
@@ -122,11 +124,13 @@ func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) er
 			moving = append(moving, id)
 		}
 	}
+
 	if len(left)+len(l.Left) > 0 {
 		if err := l.noticeReboot(ctx); err != nil {
 			return err
 		}
 	}
+
 	l.Left = operation.Union(left, nil)
 	l.Moving = operation.Union(l.Moving, moving)
 	for _, id := range ids {
@@ -170,12 +174,14 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 	if err := l.noticeReboot(ctx); err != nil || len(l.Off) == 0 {
 		return err
 	}
+
 	var off, names []string
 	afterBoot := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		tasks, err := l.c.ClusterTasks(ctx, s.Reader)
 		if err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == l.node && t.Type == pve.TaskStartAll && t.Runs() }) {
 			return false, "its task startall runs", err
 		}
+
 		running, err := l.c.RunningOn(ctx, s.Reader, l.node)
 		off = nil
 		names = nil
@@ -188,11 +194,13 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 		}
 		return err == nil, "", err
 	}
+
 	what := l.node + ` to start its guests with "Start at boot"`
 	err := l.c.ShownIn(log, l.node).WaitState(ctx, what, operation.PollEvery, guestStartLimit, afterBoot)
 	if err != nil || off == nil {
 		return err
 	}
+
 	log.Change(l.node, "start the guests that the reboot has stopped: "+strings.Join(names, ", "))
 	return l.startAll(ctx, l.node, off, log)
 }

@@ -72,6 +72,7 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 			return false, "", err
 		}
 		progress(s)
+
 		var moving, away []string
 		for _, v := range s.HA.Services {
 			starts := v.State == pve.HAServiceStarted && !v.Running
@@ -84,6 +85,7 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 				away = append(away, named(s.Guests, v.SID)+" is not back on "+home)
 			}
 		}
+
 		if moving != nil {
 			lastMove = c.Clock.Now()
 		}
@@ -92,12 +94,14 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 		if moving == nil {
 			state = strings.Join(away, ", ")
 		}
+
 		if done {
 			watch.report(ctx, s)
 			return true, state, nil
 		}
 		return false, state, watch.check(ctx, s, state)
 	}
+
 	return c.ShownIn(watch.log, "").WaitState(ctx, "HA migrations", operation.PollEvery, limit, finished)
 }
 

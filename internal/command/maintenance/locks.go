@@ -57,6 +57,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 	if n, _ := s.Node(l.node); !n.Online || len(l.Moving) == 0 {
 		return nil, nil
 	}
+
 	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
 	if err != nil {
 		return nil, err
@@ -66,10 +67,12 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 			guests = append(guests, g)
 		}
 	}
+
 	guests = slices.DeleteFunc(guests, func(g pve.Guest) bool { return !g.Lock.IsOfMigration() || !slices.Contains(l.Moving, g.VMID) })
 	if len(guests) == 0 {
 		return nil, nil
 	}
+
 	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
 	if err != nil {
 		return nil, err
@@ -79,6 +82,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		if !failed {
 			continue
 		}
+
 		taskLog, err := pve.ReadTaskLog(ctx, l.c.Nodes.API(s.Reader), task.Node, task.UPID)
 		if err != nil {
 			return nil, err
@@ -101,6 +105,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 				"check its configuration, then run `%s` on %s", g, volumes, before, operation.UnlockGuest(g), g.Node), nil)
 			continue
 		}
+
 		now, err := l.c.GuestStatus(ctx, g)
 		if err != nil {
 			return nil, err
@@ -191,6 +196,7 @@ func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *ope
 	if ctx.Err() != nil {
 		return failure
 	}
+
 	// What has broken the migration, such as a restart of pmxcfs, can still last.
 	var unlocked []pve.Guest
 	offBefore := len(l.Off)
@@ -210,12 +216,14 @@ func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *ope
 		}
 		return nil
 	})
+
 	if err != nil { // the next run tries it again
 		log.Warning(l.node, "", err.Error(), nil)
 	}
 	if len(unlocked) == 0 {
 		return failure
 	}
+
 	if migration, ok := errors.AsType[*operation.UnfinishedError](failure); ok {
 		failure = migration.Unwrap()
 	}

@@ -115,12 +115,14 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 		return nil, err
 	}
 	defer unlock()
+
 	began := c.Clock.Now()
 	r := &Report{Cluster: c.Name, Node: m.Node, guests: s.Guests}
 	manager, err := ReadHAManager(ctx, c, s.Reader)
 	if err != nil {
 		return nil, err
 	}
+
 	var away []string       // HA guests that the maintenance has moved away
 	var started []pve.Guest // those that have to run
 	for _, v := range s.HA.Services {
@@ -133,10 +135,12 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 			started = append(started, g)
 		}
 	}
+
 	n, exists := s.Node(m.Node)
 	if !exists || !n.Online && !m.Force {
 		return nil, operation.Refuse(what, operation.OfflineReasons(s, m.Node))
 	}
+
 	list, err := ReadGuestList(ctx, c, m.Node)
 	if err != nil {
 		return nil, err
@@ -150,6 +154,7 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 		}
 		return r, nil
 	}
+
 	log := c.Log("maintenance")
 	if !manager.Requested(m.Node) && n.HA != pve.HANodeMaintenance && away == nil && !list.EndedOffline {
 		// An interrupted run can have left the list. If other means have ended the maintenance, no guest is started any more.
@@ -172,6 +177,7 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 		}
 		return r, nil
 	}
+
 	r.Changed = true
 	if r.Stay, err = list.dropStarted(ctx, s); err != nil {
 		return nil, err
@@ -187,12 +193,14 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 			return nil, stillInMaintenance(ctx, c, m, err)
 		}
 	}
+
 	if manager.Requested(m.Node) {
 		log.Change(m.Node, "end the maintenance mode")
 		if err := setMaintenance(ctx, c, s, m.Node, false); err != nil {
 			return nil, err
 		}
 	}
+
 	r.Stay = append(r.Stay, "guests that are not under HA do not move back")
 	if m.NoWait {
 		r.Stay = append(r.Stay, list.Describe(s)...)
@@ -201,6 +209,7 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 		}
 		return r, nil
 	}
+
 	watch := watchMoves(ctx, c, s.Reader, log, func(t pve.Task) bool {
 		return slices.ContainsFunc(away, func(sid string) bool {
 			id, _ := pve.ParseGuestID(sid)
@@ -235,6 +244,7 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 	if err != nil {
 		return nil, guestsNotBack(err, m.Node)
 	}
+
 	r.Stay = append(r.Stay, stay...)
 	r.completed(c.Clock.Now().Sub(began))
 	return r, nil

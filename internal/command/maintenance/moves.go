@@ -59,11 +59,13 @@ func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pv
 	if err != nil {
 		return nil, err
 	}
+
 	first := w.known == nil
 	if first {
 		w.known = map[string]bool{}
 	}
 	w.follow(tasks, first)
+
 	for _, t := range tasks {
 		if t.Runs() && (operation.IsMigration(t) || t.Type == pve.TaskBackup) {
 			w.active = w.c.Clock.Now()
@@ -109,6 +111,7 @@ func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) er
 		return err
 	}
 	w.progress.Report(ctx, w.moves, s)
+
 	for _, t := range failed {
 		why := w.c.Tasks(operation.TaskLimit).Failure(ctx, t.UPID, string(t.Status)).Reason()
 		vmid, _ := strconv.Atoi(string(t.ID))
@@ -121,6 +124,7 @@ func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) er
 			return fmt.Errorf("the migration of %s from %s has failed %d times: %s", g, t.Node, maxFailures, why)
 		}
 	}
+
 	if state != w.state {
 		w.state = state
 		w.active = w.c.Clock.Now()

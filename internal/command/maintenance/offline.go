@@ -23,6 +23,7 @@ func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, request
 		})
 		l.EndedAt = l.c.Clock.Now().Unix()
 	}
+
 	if err := l.restoreHAStates(ctx, s, log); err != nil {
 		return err
 	}
@@ -32,6 +33,7 @@ func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, request
 			return err
 		}
 	}
+
 	r.offline = true
 	r.Stay = l.Describe(s)
 	if l.EndedOffline || len(l.NoBoot) > 0 {
@@ -51,10 +53,12 @@ func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences
 	if n, _ := s.Node(l.node); !l.EndedOffline || !n.Online {
 		return nil, nil
 	}
+
 	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, g := range guests {
 		if s.UnderHA(g) || !slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
 			continue
@@ -66,6 +70,7 @@ func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences
 		if !ran {
 			continue
 		}
+
 		l.Left = withoutID(l.Left, g.VMID)
 		l.Off = withoutID(l.Off, g.VMID)
 		if !g.IsOn() {

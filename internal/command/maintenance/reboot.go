@@ -69,6 +69,7 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 	for _, g := range off {
 		l.NoBoot = operation.Union(l.NoBoot, []int{g.VMID})
 	}
+
 	var stop []pve.Guest
 	for _, g := range s.Guests {
 		v, _ := s.HA.Service(g.SID())
@@ -77,16 +78,19 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 			l.HAStopped = operation.Union(l.HAStopped, []int{g.VMID})
 		}
 	}
+
 	l.Off = operation.Union(l.Off, l.HAStopped)
 	if err := l.save(ctx); err != nil {
 		return err
 	}
+
 	for _, g := range off {
 		log.Change(l.node, fmt.Sprintf("switch off \"Start at boot\" of %s until after the reboot, because the guest is off", g))
 		if err := l.setOnBoot(ctx, g, false, log); err != nil {
 			return err
 		}
 	}
+
 	for _, g := range stop {
 		log.Change(l.node, fmt.Sprintf("stop %s, which HA rules allow on no other node", g))
 		if err := l.requestHAState(ctx, s, g, pve.HARequestStopped); err != nil {

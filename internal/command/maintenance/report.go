@@ -55,6 +55,7 @@ func (r *Report) Text() string {
 		verb = "enters"
 		where = "away"
 	}
+
 	var b strings.Builder
 	switch {
 	case r.offline:
@@ -66,6 +67,7 @@ func (r *Report) Text() string {
 	default:
 		fmt.Fprintf(&b, "%s is %s; %s moved %s in %s\n", r.Node, state, human.Count(len(r.Moved), "guest"), where, r.Duration)
 	}
+
 	for _, s := range r.NotRunning {
 		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(s))
 	}
@@ -75,6 +77,7 @@ func (r *Report) Text() string {
 	for _, s := range r.Stay {
 		fmt.Fprintf(&b, "  %s\n", plaintext.Line(s))
 	}
+
 	if r.On {
 		fmt.Fprintf(&b, "Next step: when your work on %s is done, run `quorate maintenance disable %s`\n", r.Node, r.Node)
 	}

@@ -22,6 +22,7 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 	if err := l.endHAReset(ctx); err != nil {
 		return nil, l.afterFailedHAReset(ctx, err)
 	}
+
 	s, stranded, err := l.stranded(ctx)
 	var tried []int
 	backupsEnd := l.c.Clock.Now().Add(backupLimit)
@@ -39,6 +40,7 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 				return nil, err
 			}
 		}
+
 		var sentences []string
 		if sentences, err = operation.WaitRunning(ctx, l.c, vmids); err != nil {
 			break
@@ -47,6 +49,7 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 			l.Moving = nil
 			return nil, nil
 		}
+
 		s, stranded, err = l.stranded(ctx) // HA can have given up during the wait
 		if err == nil && len(operation.Union(tried, stranded)) == len(tried) {
 			l.Moving = stranded
@@ -88,6 +91,7 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 	if len(l.Moving) == 0 {
 		return s, nil, nil
 	}
+
 	read := func(ctx context.Context, now cluster.State) (bool, string, error) {
 		s = now
 		vmids = nil
@@ -99,6 +103,7 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 		if err != nil {
 			return false, "", err
 		}
+
 		for _, g := range s.Guests {
 			if slices.Contains(running, g.VMID) || !slices.Contains(l.Moving, g.VMID) {
 				continue
@@ -113,6 +118,7 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 		}
 		return true, "", nil
 	}
+
 	err = l.c.WaitState(ctx, "the state of the guests that have moved", operation.PollEvery, haStateLimit, read)
 	return s, vmids, err
 }
@@ -162,12 +168,14 @@ func (l *GuestList) restart(ctx context.Context, s cluster.State, vmid int) erro
 	if !s.UnderHA(g) {
 		return l.restartContainer(ctx, g, log)
 	}
+
 	l.repaired = true
 	l.HADisabled = vmid
 	l.HADisabledAt = l.c.Clock.Now().Unix()
 	if err := l.save(ctx); err != nil {
 		return err
 	}
+
 	log.Change(g.Node, fmt.Sprintf("let HA start %s again, which has the HA state error", g))
 	if err := operation.BeginHAReset(ctx, l.c.Nodes.API(s.Reader), g.SID()); err != nil {
 		return l.afterFailedHAReset(ctx, err)
@@ -217,6 +225,7 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 	if l.HADisabled == 0 {
 		return nil
 	}
+
 	var reset operation.HAReset
 	requested := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		v := operation.HAServiceOf(s.HA, l.HADisabled)
@@ -234,10 +243,12 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 		}
 		return reset.Finish(ctx, l.c.Nodes.API(s.Reader), v, namedList(s, []int{l.HADisabled}))
 	}
+
 	what := fmt.Sprintf("guest %d to leave the HA state error", l.HADisabled)
 	if err := l.c.WaitState(ctx, what, operation.PollEvery, haStateLimit, requested); err != nil {
 		return err
 	}
+
 	l.HADisabled = 0
 	l.HADisabledAt = 0
 	return l.save(ctx)

@@ -26,6 +26,7 @@ func editUpdateRecord(ctx context.Context, c *operation.Cluster, s cluster.State
 	if err != nil || record["current"] == nil {
 		return err
 	}
+
 	var current map[string]json.RawMessage
 	if err := json.Unmarshal(record["current"], &current); err != nil {
 		return err
