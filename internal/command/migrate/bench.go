@@ -38,6 +38,7 @@ func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchR
 	if err != nil {
 		return nil, err
 	}
+
 	between := fmt.Sprintf("repeatedly between %s and %s", b.Nodes[0], b.Nodes[1])
 	what := fmt.Sprintf("migrate %s %s", selector, between)
 	c, s, unlock, err := c.Begin(ctx, what, what)
@@ -45,6 +46,7 @@ func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchR
 		return nil, err
 	}
 	defer unlock()
+
 	g, reasons, err := benchReasons(ctx, c, s, b, selector)
 	if g.VMID != 0 {
 		what = fmt.Sprintf("migrate %s %s", g, between)
@@ -52,12 +54,14 @@ func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchR
 	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
 		return nil, err
 	}
+
 	r := &BenchReport{Guest: g.SID(), name: g.Name}
 	for _, rate := range b.Rates {
 		if err = benchRate(ctx, c, b, rate, g, r); err != nil {
 			break
 		}
 	}
+
 	var unfinishedMove *operation.UnfinishedError
 	if (len(r.Runs) > 0 && err != nil) || errors.As(err, &unfinishedMove) {
 		all := 2 * b.Rounds * len(b.Rates)
@@ -84,6 +88,7 @@ func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate
 			}
 		}()
 	}
+
 	for i := range 2 * b.Rounds {
 		to := b.Nodes[0]
 		if to == at {
@@ -94,6 +99,7 @@ func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate
 		if err != nil {
 			return err
 		}
+
 		at = to
 		run := MigrationRun{Rate: rate, To: to, MoveReport: m}
 		if s := m.Duration.Duration().Seconds(); s > 0 {
@@ -114,6 +120,7 @@ func benchReasons(
 	if listed.Kind == "qemu" {
 		g, err = c.GuestStatus(ctx, listed)
 	}
+
 	switch {
 	case notFound != nil:
 		reasons.Add(operation.NoSuchGuest, "%v", notFound)

@@ -33,6 +33,7 @@ func (r *BenchReport) Text() string {
 	if len(r.Runs) == 0 {
 		return ""
 	}
+
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: median of the migrations (maximum in brackets)\n", namedGuest(r.Guest, r.name))
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -41,11 +42,13 @@ func (r *BenchReport) Text() string {
 		if i > 0 && first.Rate == r.Runs[i-1].Rate {
 			continue
 		}
+
 		load := "none"
 		sent := 0.0
 		if first.Rate > 0 {
 			load = fmt.Sprintf("%d MiB/s", first.Rate)
 		}
+
 		var durations, downtimes, gaps []*operation.Seconds
 		for _, m := range r.Runs {
 			if m.Rate == first.Rate {
@@ -55,10 +58,12 @@ func (r *BenchReport) Text() string {
 				sent += m.Throughput
 			}
 		}
+
 		n := len(durations)
 		fmt.Fprintf(t, "%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, n, median(durations),
 			sent/float64(n)/(1<<20), median(downtimes), median(gaps))
 	}
+
 	_ = t.Flush() // to a strings.Builder, which does not fail
 	if i := slices.IndexFunc(r.Runs, func(m MigrationRun) bool { return len(m.Warnings) > 0 }); i >= 0 {
 		fmt.Fprintf(&b, "warning: %s\n", strings.Join(r.Runs[i].Warnings, "; "))

@@ -52,6 +52,7 @@ func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) s
 	command := func(verb string) string {
 		return fmt.Sprintf("`%s %s %d` on %s", now.Program(), verb, now.VMID, now.Node)
 	}
+
 	task, err := v.runningTask(ctx)
 	unlock := ""
 	switch {
@@ -64,6 +65,7 @@ func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) s
 	case now.Lock.IsSet():
 		unlock = "remove the lock with " + command("unlock") + ", because no task works on the guest any more; "
 	}
+
 	start := ""
 	switch {
 	case now.Paused():

@@ -16,6 +16,7 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 	target, exists := s.Node(m.Target)
 	source, _ := s.Node(g.Node)
 	ha := s.UnderHA(g)
+
 	switch {
 	case !exists:
 		reasons.Add(operation.NoSuchNode, "%s", operation.NoSuchNodeText(m.Target, s.NodeNames()))
@@ -28,18 +29,21 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		}
 		reasons = operation.Unaccepted([]cluster.Problem{p}, m.Accept)
 	}
+
 	if !source.Online {
 		reasons.Add(cluster.NodeOffline, "%s is on %s, which is offline; start that node first", g, g.Node)
 	}
 	if g.Lock.IsSet() {
 		reasons.Add(operation.GuestLocked, "%s", operation.LockedText(g))
 	}
+
 	if unknown := cluster.UnknownMemory([]pve.Guest{g}, target); unknown != "" && target.Online && g.IsOn() {
 		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory, "%s; try again in a minute", unknown)...)
 	} else if free := s.Room(target); target.Online && g.IsOn() && g.MemoryNeeded() > free {
 		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
 			"%s can use %s of memory, but %s has only %s free", g, human.Size(g.MemoryNeeded()), m.Target, human.Size(free))...)
 	}
+
 	service, _ := s.HA.Service(g.SID())
 	switch {
 	case !ha:
@@ -54,6 +58,7 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		reasons.Add(operation.HANotReady,
 			"the HA state of %s is %q; wait until it is started, or see `ha-manager status`", g, service.State)
 	}
+
 	if ha && exists {
 		rules, err := ReadHARules(ctx, c, s.Reader)
 		if err != nil {
@@ -63,6 +68,7 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 			reasons.Add(operation.HARuleForbids, "%s", why)
 		}
 	}
+
 	reasons = append(reasons, operation.ProbeReasons(ctx, m.Probe)...)
 	if reasons != nil { // the node of the guest may not answer
 		return reasons, ctx.Err()

@@ -27,6 +27,7 @@ func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, ta
 	if err != nil {
 		return nil, err
 	}
+
 	local := "" // a volume that Proxmox VE copies without its snapshots
 	for _, key := range slices.Sorted(maps.Keys(config)) {
 		if !mountPoint.MatchString(key) || config[key] == "" {
@@ -42,6 +43,7 @@ func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, ta
 			}
 			continue
 		}
+
 		id, _, _ := strings.Cut(volume, ":")
 		s, known := storages[id]
 		switch {
@@ -55,6 +57,7 @@ func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, ta
 			reasons.Add(operation.LocalVolume, "the volume %s is on storage %s, and Proxmox VE cannot copy it to another node", key, id)
 		}
 	}
+
 	if reasons != nil || local == "" {
 		return reasons, nil
 	}

@@ -43,6 +43,7 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 	if err != nil {
 		return nil, err
 	}
+
 	for _, device := range p.Local {
 		if _, mapped := p.Mapped[device]; mapped {
 			continue
@@ -60,6 +61,7 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 			reasons.Add(operation.LocalDevice, "the VM uses %s (mapped device %s) and can move only while it is stopped", device, d.Name)
 		}
 	}
+
 	var replicas []string // nodes to which storage replication copies the disks
 	if len(p.Disks) > 0 {
 		jobs, err := pve.Read[[]pve.ReplicationJob](ctx, api, "/cluster/replication")
@@ -72,6 +74,7 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 			}
 		}
 	}
+
 	replicated := slices.Contains(replicas, m.Target)
 	if p.Running.V && !ha && !replicated && len(replicas) > 0 {
 		reasons.Add(operation.LocalVolume,
@@ -80,6 +83,7 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 	for _, d := range p.Disks {
 		reasons = append(reasons, d.reason(p.Running.V, replicated, ha, m.Accept)...)
 	}
+
 	if p.Allowed != nil && !slices.Contains(*p.Allowed, m.Target) {
 		var why []string // storages or mapped devices that the target does not have, or services that must not be on the same node
 		for what, which := range p.Refused[m.Target] {

@@ -54,6 +54,7 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 	if err != nil {
 		return nil, err
 	}
+
 	what := fmt.Sprintf("migrate %s to %s", selector, m.Target)
 	optional := *c
 	optional.LockOptional = true // Proxmox VE itself locks the guest
@@ -62,6 +63,7 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 		return nil, err
 	}
 	defer unlock()
+
 	listed, err := selector.Find(s.Guests)
 	if err != nil {
 		return nil, operation.Refuse(what, operation.Because(operation.NoSuchGuest, "%v", err))
@@ -73,16 +75,19 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 			return nil, err
 		}
 	}
+
 	r := &MoveReport{Cluster: c.Name, Guest: g.SID(), Name: g.Name, Source: g.Node, Target: m.Target, HA: s.UnderHA(g.Guest)}
 	if g.Node == m.Target {
 		return r, nil
 	}
+
 	finder := NewTargetFinder(c, s, g.Guest)
 	finder.nodes = []string{g.Node, m.Target}
 	reasons, err := finder.moveReasons(ctx, g.Guest, m)
 	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
 		return nil, err
 	}
+
 	r.Moved = true
 	r.Way = MoveLive
 	if g.IsOff() {
@@ -90,6 +95,7 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 	} else if g.Kind == "lxc" {
 		r.Way = MoveRestart
 	}
+
 	v := &runningMove{c: c, guest: g.Guest, log: c.Log("migrate"), show: show, report: r}
 	if show == nil {
 		v.show = c.MigrationReporter(v.log).ReportTask
@@ -124,9 +130,11 @@ func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 	if v.before, err = v.taskIDs(ctx); err != nil {
 		return err
 	}
+
 	r := v.report
 	stop := operation.WatchProbe(ctx, m.Probe, &r.ProbeResult)
 	defer stop()
+
 	v.log.Change(v.guest.Node, fmt.Sprintf("move %s to %s (%s migration)", v.guest, m.Target, r.Way))
 	began := v.c.Clock.Now()
 	if err := v.start(ctx); err != nil {
@@ -138,6 +146,7 @@ func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 		}
 	}
 	r.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(began))
+
 	if m.Probe != nil { // the gap ends with the next answer, which can come after the migration
 		v.log.Progress(m.Target, wait.Line(m.Probe.String()+" to answer", ""))
 		if err := operation.AwaitAnswer(ctx, m.Probe, operation.AnswerAfter); err != nil {
@@ -145,6 +154,7 @@ func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 		}
 	}
 	stop()
+
 	v.readTaskLog(ctx)
 	r.Over = operation.Exceeded(m.Budget, map[string]*operation.Seconds{
 		BudgetDowntime: r.Downtime,
@@ -164,6 +174,7 @@ func (v *runningMove) start(ctx context.Context) error {
 	case MoveRestart:
 		p["restart"] = true
 	}
+
 	var upid string
 	path := fmt.Sprintf("/nodes/%s/%s/%d/migrate", v.guest.Node, v.guest.Kind, v.guest.VMID)
 	err := v.c.Nodes.API(v.guest.Node).Do(ctx, "POST", path, p, &upid)
@@ -173,6 +184,7 @@ func (v *runningMove) start(ctx context.Context) error {
 		}
 		v.log.Progress(v.guest.Node, "the reply of the API was lost, but the migration has started: "+upid)
 	}
+
 	v.report.UPID = upid
 	v.log.Task(v.guest.Node, upid)
 	return v.c.Tasks(moveLimit).WaitWith(ctx, upid, v.log.Reporter, func(ctx context.Context, status operation.TaskStatus) string {
@@ -223,6 +235,7 @@ func (v *runningMove) waitHA(ctx context.Context) error {
 	ended := false
 	arrived := false
 	c := v.c.ShownIn(v.log, v.guest.Node)
+
 	return c.WaitService(ctx, "move", v.guest, moveLimit, func(ctx context.Context, s pve.HAService) (bool, string, error) {
 		if task == "" {
 			if task = v.newTask(ctx); task != "" {
@@ -230,6 +243,7 @@ func (v *runningMove) waitHA(ctx context.Context) error {
 				v.log.Task(v.guest.Node, task)
 			}
 		}
+
 		if task != "" && !ended {
 			// If the source has failed, its task cannot be read, and only the HA manager knows the result.
 			status, err := v.c.Tasks(moveLimit).Status(ctx, task)
@@ -239,6 +253,7 @@ func (v *runningMove) waitHA(ctx context.Context) error {
 				return false, "", v.c.Tasks(moveLimit).Failure(ctx, task, status.Exit)
 			}
 		}
+
 		moved = moved || s.State.Phase() == pve.HAMoving || s.Node == v.report.Target
 		if leavesTarget := s.Node != v.report.Target || s.Target != ""; ended && arrived && leavesTarget {
 			if why := c.WhyNotStarted(ctx, v.guest.VMID, v.report.Target); why != "" {
@@ -246,6 +261,7 @@ func (v *runningMove) waitHA(ctx context.Context) error {
 			}
 		}
 		arrived = arrived || s.Node == v.report.Target
+
 		runs := s.State == pve.HAServiceStarted && s.Running
 		switch {
 		case s.SID == "":

@@ -40,6 +40,7 @@ func (r *MoveReport) Text() string {
 	if !r.Moved {
 		return fmt.Sprintf("%s is already on %s; nothing was changed\n", guest, r.Target)
 	}
+
 	var b strings.Builder
 	line := func(name, text string) { fmt.Fprintf(&b, "%-16s %s\n", name, plaintext.Line(text)) }
 	fmt.Fprintf(&b, "%s moved from %s to %s (%s migration)\n", guest, r.Source, r.Target, r.Way)
@@ -47,6 +48,7 @@ func (r *MoveReport) Text() string {
 	if r.Transferred > 0 {
 		line("memory sent", human.Size(r.Transferred))
 	}
+
 	switch {
 	case r.Downtime != nil:
 		line("downtime", r.Downtime.String()+", measured by QEMU")
@@ -59,6 +61,7 @@ func (r *MoveReport) Text() string {
 	case r.Way != MoveOffline:
 		line("longest gap", "not measured (use --probe ADDRESS to measure it)")
 	}
+
 	for _, t := range r.Warnings {
 		line("warning", t)
 	}
