@@ -72,6 +72,7 @@ func Collect(ctx context.Context, c *operation.Cluster, request Request) (*Repor
 	for _, name := range c.Names {
 		r.nodes = append(r.nodes, &node{name: name, shell: nodes.ReadOnly(c.Nodes).Shell(name)})
 	}
+
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		r.statusErr = operation.Within(ctx, statusLimit, func(ctx context.Context) (err error) {
@@ -79,6 +80,7 @@ func Collect(ctx context.Context, c *operation.Cluster, request Request) (*Repor
 			return err
 		})
 	})
+
 	silent := parallel.Each(r.nodes, func(n *node) error {
 		if n.silent = n.readClock(ctx, c.Clock.Now); n.silent == nil {
 			// The clock can have been right or wrong in the period.
@@ -90,15 +92,18 @@ func Collect(ctx context.Context, c *operation.Cluster, request Request) (*Repor
 		}
 		return n.silent
 	})
+
 	answered := r.answered()
 	readCeph(ctx, answered, readClusterFiles(ctx, answered))
 	wg.Wait()
+
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	if len(answered) == 0 {
 		return nil, fmt.Errorf("no node answers over SSH:\n%w", silent)
 	}
+
 	r.learnSecrets()
 	return r, nil
 }
@@ -124,6 +129,7 @@ func (n *node) readClock(ctx context.Context, now func() time.Time) error {
 		if _, err := n.shell.Run(ctx, nodes.Query("true")); err != nil {
 			return err
 		}
+
 		before := now()
 		out, err := n.shell.Run(ctx, nodes.Query("date", "+%s.%N"))
 		after := now()
@@ -132,6 +138,7 @@ func (n *node) readClock(ctx context.Context, now func() time.Time) error {
 			n.gap("clock: %v", err)
 			return nil
 		}
+
 		switch theirs := time.UnixMilli(int64(seconds * 1000)); {
 		case theirs.Before(before):
 			n.ahead = theirs.Sub(before)

@@ -79,10 +79,12 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 		n.gap("boots: %v", err)
 		return
 	}
+
 	n.bootsAll = !all[0].First.After(p.From)
 	if !n.bootsAll {
 		n.gap("journal: it begins at %s. Older entries were removed, or the journal is not persistent: check that /var/log/journal exists", human.UTC(all[0].First))
 	}
+
 	for i := len(all) - 1; i > 0; i-- {
 		// A boot after the period counts if the one before it ended in the period.
 		if !p.contains(all[i].First) && !p.contains(all[i-1].Last) {

@@ -61,20 +61,25 @@ func (r *Report) Text() string {
 	for _, gap := range gaps {
 		b.WriteString(gap + "\n")
 	}
+
 	b.WriteString("\n== Boots ==\n")
 	for _, n := range r.nodes {
 		r.writeBoots(b, n)
 	}
+
 	b.WriteString("\n== State ==\n")
 	if r.statusErr == nil {
 		writeBlock(b, "quorate status", r.secrets.Text(r.status))
 	}
 	r.writeOutputs(b, stateSection)
+
 	b.WriteString("\n== Timeline (UTC) ==\n")
 	r.writeClocks(b)
 	r.writeTimeline(b)
+
 	b.WriteString("\n== Versions ==\n")
 	r.writeOutputs(b, versionSection)
+
 	b.WriteString("\n== Configuration ==\n")
 	r.writeFiles(b)
 	return b.String()
@@ -104,6 +109,7 @@ func (r *Report) writeBoots(b *strings.Builder, n *node) {
 			fmt.Fprintf(b, "  before: %s %s (%s)\n", human.UTC(s.Entry.Time), s.What, r.line(s.Entry.Message))
 		}
 	}
+
 	switch {
 	case !n.bootsAll && len(n.boots) > 0:
 		fmt.Fprintf(b, "%s: earlier boots are unknown, see \"Not read\"\n", name)

@@ -68,6 +68,7 @@ func (s *Scrubber) configLine(line string, syntax Syntax) string {
 	if notAddress == nil || structure.MatchString(line) || loneFlag.MatchString(line) || syntax == Sections && sectionHead.MatchString(line) {
 		return s.Text(line)
 	}
+
 	pattern := plainSetting
 	if syntax == INI {
 		pattern = iniSetting
@@ -76,6 +77,7 @@ func (s *Scrubber) configLine(line string, syntax Syntax) string {
 	if m == nil {
 		return Mark
 	}
+
 	name, value := strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(m[2])), strings.TrimSpace(m[4])
 	start := m[1] + s.Text(m[2]) + m[3]
 	switch {

@@ -116,6 +116,7 @@ func findURLs(text string) (found []span) {
 	if !containsAny(text, []string{":/", `:\/`, "%2F", "%2f"}) {
 		return nil
 	}
+
 	for _, m := range anyURL.FindAllStringSubmatchIndex(text, -1) {
 		scheme, from := strings.ToLower(text[m[2]:m[3]]), m[4]
 		to := from + len(strings.TrimRight(text[from:m[5]], `"'):,.`))
@@ -123,10 +124,12 @@ func findURLs(text string) (found []span) {
 			found = append(found, span{from, to})
 			continue
 		}
+
 		if at := strings.LastIndex(text[from:to], "@"); at >= 0 {
 			found = append(found, span{from, from + at})
 			from += at + 1
 		}
+
 		from += len(urlHost.FindString(text[from:to]))
 		from += len(ownPath.FindString(text[from:to]))
 		if strings.HasPrefix(text[from:to], "/") || strings.HasPrefix(text[from:to], "?") {

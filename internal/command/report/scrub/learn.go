@@ -58,8 +58,10 @@ func (s *Scrubber) learnURL(address string) {
 	if err != nil {
 		return // findURLs removes it as a whole
 	}
+
 	password, _ := u.User.Password()
 	s.Add(password)
+
 	parts := strings.Split(u.Path, "/")
 	for _, values := range u.Query() {
 		parts = append(parts, values...)
@@ -70,6 +72,7 @@ func (s *Scrubber) learnURL(address string) {
 	if !strings.HasPrefix(u.Scheme, "http") && !strings.Contains(u.Host, ".") && len(u.Host) >= 12 {
 		parts = append(parts, u.Host)
 	}
+
 	for _, part := range parts {
 		if len(part) >= 6 && !slices.Contains(commonParts, part) {
 			s.Add(part)

@@ -34,6 +34,7 @@ func findNamed(text string) (found []span) {
 	if !containsAny(strings.ToLower(text), nameHints) {
 		return nil
 	}
+
 	found = findEach(named, text, func(m []int) span {
 		name := text[max(m[2], m[4]):max(m[3], m[5])]
 		isDirectory := name == "PWD" && strings.HasPrefix(text[m[1]:], "/") // sudo logs it
@@ -46,6 +47,7 @@ func findNamed(text string) (found []span) {
 		}
 		return valueAt(text, m[1], name, m[4] >= 0)
 	})
+
 	return append(found, findEach(spoken, text, func(m []int) span {
 		if prose.MatchString(text[m[1]:]) || statement.MatchString(text[m[1]:]) {
 			return span{}
