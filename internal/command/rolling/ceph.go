@@ -91,6 +91,7 @@ func notRecovered(s cluster.State, node string, accept []string) operation.Reaso
 	if !s.Ceph.Runs() {
 		return nil
 	}
+
 	var missing operation.Reasons
 	if up := len(s.Ceph.Quorum); up < s.Ceph.Monitors {
 		missing.Add(operation.MonitorDown, "%d of %d monitors in quorum", up, s.Ceph.Monitors)
@@ -100,6 +101,7 @@ func notRecovered(s cluster.State, node string, accept []string) operation.Reaso
 			missing.Add(operation.OSDDown, "%s is down", pve.OSDID(o.ID))
 		}
 	}
+
 	if s.Ceph.Unclean > 0 {
 		states := strings.Join(s.Ceph.States, ", ")
 		missing.Add(cluster.PGsNotClean, "%d of %d placement groups not clean (%s)", s.Ceph.Unclean, s.Ceph.PGs, states)

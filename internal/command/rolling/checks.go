@@ -26,6 +26,7 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 	if s, err = r.c.ShownIn(log, "").WaitLostOSDs(ctx, s, r.update.Accept); err != nil {
 		return err
 	}
+
 	failures := refreshAll(ctx, r.c, s, r.left)
 	var refused operation.RefusedError
 	var blocked []string
@@ -38,6 +39,7 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 			refused.Reasons = append(refused.Reasons, err.Error())
 		}
 	}
+
 	// After a change by this update, the first node waits until the cluster has calmed down.
 	check := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, r.saved)
@@ -50,6 +52,7 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 	if err := r.c.ShownIn(log, "").WaitState(ctx, "the checks of all nodes to succeed", recoveryEvery, limit, check); err != nil {
 		return err
 	}
+
 	for _, n := range r.plan.Nodes {
 		if n.Blocks {
 			blocked = append(blocked, n.Node)
@@ -58,6 +61,7 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 	if blocked == nil {
 		return nil
 	}
+
 	slices.Sort(blocked)
 	refused.What = "update " + strings.Join(slices.Compact(blocked), ", ")
 	refused.Reasons = append(refused.Reasons, r.plan.obstacles()...)
@@ -122,11 +126,13 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 			return err
 		}
 	}
+
 	v.Reboot = v.update.willReboot(v.Node, v.Host, v.Resumed)
 	v.Skipped = n.Online && !v.Resumed && !v.hasUpdates() && !v.Reboot
 	if v.Skipped {
 		return nil
 	}
+
 	if first {
 		v.noteCephWarnings(s)
 	}
@@ -134,6 +140,7 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 	if err != nil {
 		return err
 	}
+
 	if v.Reboot && n.Online {
 		rules, err := migrate.ReadHARules(ctx, v.c, s.Reader)
 		if err != nil {
@@ -149,11 +156,13 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 			reasons = append(reasons, guests...)
 		}
 	}
+
 	for _, reason := range reasons {
 		if !slices.Contains(v.Reasons, reason.Text) {
 			v.Reasons = append(v.Reasons, reason.Text)
 		}
 	}
+
 	lasts := func(r operation.Reason) bool { return r.Code != operation.TaskRunning }
 	switch {
 	case first:

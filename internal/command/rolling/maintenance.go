@@ -97,6 +97,7 @@ func (v *nodeRun) leaveMaintenance(ctx context.Context, s cluster.State) error {
 	if err != nil { // the guests have stayed, so the list is not of this update; the last check reads it again and warns
 		return v.markFinished(ctx)
 	}
+
 	r, err := maintenance.Disable(ctx, v.c, maintenance.Request{Node: v.Node})
 	if err != nil {
 		return err

@@ -50,6 +50,7 @@ func (v *nodeRun) run(ctx context.Context) error {
 	if err := v.begin(ctx); err != nil {
 		return v.failed(ctx, err)
 	}
+
 	work := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || v.started != "" && !v.Resumed
 	work = work && !v.rebooted
 	if !work && !v.Resumed {
@@ -58,6 +59,7 @@ func (v *nodeRun) run(ctx context.Context) error {
 		v.Done = true
 		return nil
 	}
+
 	steps := []func(context.Context, cluster.State) error{v.adoptNoout}
 	switch {
 	case !work:
@@ -67,11 +69,13 @@ func (v *nodeRun) run(ctx context.Context) error {
 		steps = []func(context.Context, cluster.State) error{v.check, v.remember, v.upgrade, v.reboot}
 	}
 	steps = append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
+
 	err := v.do(ctx, steps...)
 	*v.NodeUpdate = v.result()
 	if err != nil {
 		return v.failed(ctx, err)
 	}
+
 	v.Done = true
 	v.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(v.began))
 	v.log.Send(ui.Event{Event: ui.EventDone, Node: v.Node, Text: "(" + human.Count(len(v.Updates), "update") + ")"})
@@ -243,6 +247,7 @@ func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 			return err
 		}
 	}
+
 	if v.hasUpdates() || v.started == "" || !v.Resumed {
 		if err := v.c.Run(ctx, v.Node, nodes.WriteFile(startedFile, "0644", []byte(v.bootID+"\n"))); err != nil {
 			return err
@@ -251,11 +256,13 @@ func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 	if !v.hasUpdates() {
 		return nil
 	}
+
 	v.log.Change(v.Node, "install "+human.Count(len(v.Updates), "update")+" (apt-get dist-upgrade)")
 	stop := context.AfterFunc(ctx, func() { v.log.Change(v.Node, "interrupted; stopping when apt has finished") })
 	defer stop()
 	end := "nothing does, because packages would be half installed; `quorate operation stop` stops the update when apt has finished"
 	defer v.c.Waiting(progress.Wait{For: "apt on " + v.Node, Until: v.c.Clock.Now().Add(upgradeLimit), End: end})()
+
 	err := operation.Within(context.WithoutCancel(ctx), upgradeLimit, func(ctx context.Context) error {
 		return v.c.Run(ctx, v.Node, nodes.InstallPackages())
 	})
@@ -291,12 +298,14 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	if len(h.Updates) > 0 {
 		v.Notes = append(v.Notes, human.Count(len(h.Updates), "update")+" still available")
 	}
+
 	if v.Reboot = v.update.reboots(v.Node, h, v.Resumed); !v.Reboot {
 		v.noteOldVersions(h)
 		return nil
 	}
 	v.Kernel = h.Kernel
 	v.Boots = h.Boots
+
 	// The upgrade has taken time, in which a guest may have started on the node, or another node may have failed.
 	if err := v.do(ctx, v.enterMaintenance, v.setNoout, v.check, v.prepareReboot); err != nil {
 		return err
@@ -304,6 +313,7 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	if err := v.save(ctx); err != nil {
 		return err
 	}
+
 	if v.Node == v.c.OwnNode && v.c.Job.AtBoot {
 		v.announceOwnReboot()
 	} else if v.Node == v.c.OwnNode {
@@ -314,6 +324,7 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	if err := v.c.Run(ctx, v.Node, nodes.Reboot()); err != nil && !errors.As(err, &lost) {
 		return err
 	}
+
 	if err := v.waitOnline(ctx, v.Node+" to reboot", h.bootID); err != nil {
 		return &operation.Advice{Node: v.Node, Err: err, Do: "check the console of this node"}
 	}
@@ -394,6 +405,7 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 		if n, _ := s.Node(v.Node); !n.Online {
 			return false, "it is offline", nil
 		}
+
 		err := operation.Within(ctx, answerLimit, func(ctx context.Context) error {
 			m, err := nodes.MembersAt(ctx, v.c.Nodes, v.Node)
 			if err != nil || !m.Quorate {
@@ -404,6 +416,7 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 			state = "it has not shut down"
 			return err
 		})
+
 		if err != nil { // also an unusual one, because the services of the node are starting
 			return false, err.Error(), nil
 		}
@@ -423,8 +436,10 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 	if !v.touched {
 		return err
 	}
+
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
+
 	var state, undo []string
 	if s, serr := v.c.ReadState(ctx, v.Node); serr != nil {
 		state = []string{"the state of " + v.Node + " is unknown"}
@@ -436,6 +451,7 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 				undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
 			}
 		}
+
 		if !n.Online {
 			state = append(state, v.Node+" is offline")
 		}
@@ -445,6 +461,7 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 				undo = slices.Insert(undo, 0, "`ceph osd unset noout`") // first, so that the maintenance command sees it
 			}
 		}
+
 		if guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node); err == nil {
 			state = append(state, guests.Describe(s)...)
 		}
@@ -452,6 +469,7 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 			state = []string{v.Node + " is online"}
 		}
 	}
+
 	next := "correct the cause, then run this command again to continue with " + v.Node
 	if undo != nil {
 		next += "; or stop the update here with " + strings.Join(undo, " and ")

@@ -59,6 +59,7 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 		}
 		*r.into = strings.TrimSpace(out)
 	}
+
 	h.Updates, h.Removes = parseUpgrade(upgrade)
 	h.pinned = pinned != ""
 	h.Boots = cmp.Or(pinned, newestKernel(boot), h.Kernel)

@@ -82,6 +82,7 @@ func (r *Report) Text() string {
 	for _, t := range slices.Concat(r.NotRunning, r.Warnings) {
 		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(t))
 	}
+
 	for i, n := range r.Nodes {
 		fmt.Fprintf(&b, "%d. %s: %s\n", i+1, n.Node, n.text(r.Planned))
 		for _, p := range n.Updates[:min(len(n.Updates), shownPackages)] {
@@ -100,6 +101,7 @@ func (r *Report) Text() string {
 			fmt.Fprintf(&b, "     cannot start now: %s\n", plaintext.Line(t))
 		}
 	}
+
 	if r.Planned {
 		b.WriteString(r.listsText())
 	}
@@ -126,6 +128,7 @@ func (n NodeUpdate) text(planned bool) string {
 	if planned && n.unread() {
 		return "offline, so its updates and its reboot are unknown"
 	}
+
 	words := []string{human.Count(len(n.Updates), "update")}
 	if n.Resumed {
 		words = append([]string{"continued from an earlier run"}, words...)
@@ -142,6 +145,7 @@ func (n NodeUpdate) text(planned bool) string {
 	default:
 		words = append(words, "no reboot")
 	}
+
 	if planned && n.Resumed && n.ownsMaintenance {
 		words = append(words, "then the end of its maintenance mode")
 	}

@@ -37,6 +37,7 @@ func refreshLists(ctx context.Context, c *operation.Cluster, node string, report
 	if err != nil && !failed {
 		return fmt.Errorf("cannot refresh the package lists of %s: %w", node, err)
 	}
+
 	log, logErr := tasks.Log(upid, 500).Read(ctx)
 	switch causes := aptErrors(log); {
 	case len(causes) > 0:

@@ -130,6 +130,7 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if u.Confirm != nil {
 		plan, err := Plan(ctx, c, u)
 		if err != nil {
@@ -140,11 +141,13 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 		}
 		u.NoReboot = plan.WithoutReboot()
 	}
+
 	c, _, unlock, err := maintenance.Begin(ctx, c, "rolling-update", "update "+strings.Join(left, ", "))
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
+
 	r := &rollingRun{c: c, update: u, left: left, all: len(left), report: &Report{Cluster: c.Name}}
 	if r.saved, r.sameJob, err = readSavedUpdate(ctx, c); err != nil {
 		return nil, err
@@ -153,6 +156,7 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 		r.report.Nodes = append(r.report.Nodes, n)
 		r.left = without(r.left, n.Node)
 	}
+
 	if err = r.run(ctx); err != nil {
 		err = r.stopped(ctx, err)
 	}
@@ -178,11 +182,13 @@ func (r *rollingRun) run(ctx context.Context) error {
 	if err := maintenance.WaitReturn(ctx, r.c, checkLimit); err != nil {
 		return err
 	}
+
 	for len(r.left) > 0 {
 		if err := r.updateNext(ctx); err != nil {
 			return err
 		}
 	}
+
 	stranded, unchecked, err := maintenance.StrandedGuests(ctx, r.c) // also by an earlier run
 	if err != nil {
 		return err
@@ -191,6 +197,7 @@ func (r *rollingRun) run(ctx context.Context) error {
 	if r.report.NotRunning, err = operation.WaitRunning(ctx, r.c, operation.Union(r.saved.Ran, stranded)); err != nil {
 		return err
 	}
+
 	if err := r.finish(ctx); err != nil {
 		return err
 	}
@@ -224,6 +231,7 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	node, resumed := next.Node, next.Resumed
 	v := &nodeRun{NodeUpdate: next, c: r.c, update: r.update, saved: r.saved, touched: resumed}
 	if !resumed && r.plan == nil {
@@ -231,6 +239,7 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 			return err
 		}
 	}
+
 	v.log = r.c.Log("rolling-update")
 	v.log.Percent = 100 * (r.all - len(r.left)) / r.all
 	v.fresh = !resumed && r.report.unchanged()
@@ -241,11 +250,13 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 		v.earlier = n
 		v.sameJob = r.sameJob
 	}
+
 	err = v.run(ctx)
 	r.report.Nodes = append(r.report.Nodes, *v.NodeUpdate)
 	if err != nil {
 		return err
 	}
+
 	r.left = without(r.left, node)
 	r.saved.Done = r.report.Nodes
 	if v.Skipped && v.earlier == nil {
@@ -255,6 +266,7 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 	if err := r.saved.save(ctx, r.c); err != nil {
 		return err
 	}
+
 	if len(v.notStarted) > 0 && len(r.left) > 0 { // the same can happen on the other nodes
 		return fmt.Errorf("after the update of %s: %s", node, strings.Join(v.notStarted, "; "))
 	}
@@ -265,11 +277,13 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 func (r *rollingRun) stopped(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
+
 	if len(r.saved.Ran) > 0 {
 		if s, err := r.c.ReadState(ctx); err == nil { // the update has failed anyway
 			r.report.NotRunning, _ = operation.NotRunning(ctx, r.c, s, r.saved.Ran)
 		}
 	}
+
 	var done []string
 	for _, n := range r.report.Nodes {
 		if n.Done && !n.Skipped {
@@ -280,6 +294,7 @@ func (r *rollingRun) stopped(ctx context.Context, err error) error {
 	if errors.As(err, &already) || done == nil {
 		return err
 	}
+
 	state := "updated: " + strings.Join(done, ", ")
 	if len(r.left) > 0 {
 		state += "; not updated yet: " + strings.Join(r.left, ", ")
