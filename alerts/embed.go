@@ -53,12 +53,14 @@ func Load(dir fs.FS) ([]Group, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []Group
 	for _, name := range names {
 		text, err := fs.ReadFile(dir, name)
 		if err != nil {
 			return nil, err
 		}
+
 		var file struct {
 			Groups []Group `yaml:"groups"`
 		}
@@ -67,6 +69,7 @@ func Load(dir fs.FS) ([]Group, error) {
 		if err := d.Decode(&file); err != nil {
 			return nil, fmt.Errorf("rule file %s: %w", name, err)
 		}
+
 		for _, g := range file.Groups {
 			g.File = name
 			all = append(all, g)
