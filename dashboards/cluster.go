@@ -69,6 +69,7 @@ func guestsOffTable() Panel {
 		{Label: "name", Title: "Name"},
 		{Label: "node", Title: "Node", Link: uidGuests, Width: 70},
 	}
+
 	return table("Guests that are off or lost", about, keys,
 		Column{
 			Title: "State",

@@ -8,9 +8,11 @@ func forecastTable() Panel {
   or 3 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"}
 )
 or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="unknown"})`
+
 	// A reason that hits all guests, such as the loss of quorum, has no series.
 	const otherReason = `label_replace(group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome=~"may-not-start|stays-off"}),
   "text", "quorate what-if shows the reason", "", "")`
+
 	return table("If its node fails", "Whether each HA guest starts on another node, and one reason if not. `quorate what-if` shows all reasons.",
 		[]Key{
 			{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name", Width: 150},

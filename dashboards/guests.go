@@ -149,6 +149,7 @@ func diskTable() Panel {
 		return code + ` * ` + disk(`state{CLUSTER, node=~"$node", state=~"`+states+`"}`)
 	}
 	states := disk(`failing{CLUSTER, node=~"$node"}`) + ` or ` + state("2", "unreadable|missing") + ` or ` + state("3", "no_data")
+
 	return table("Disks", "Disks of each node, also those that are lost or have no health data.",
 		[]Key{
 			{Label: "node", Title: "Node", Width: 90}, {Label: "device", Title: "Disk", Width: 80}, {Label: "use", Title: "Used for"},

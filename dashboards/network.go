@@ -4,6 +4,7 @@ package dashboards
 func networkRow() Row {
 	const onPorts = ` * on (cluster, job, instance, device) group_left (node)
 group by (cluster, job, instance, device, node) (quorate_network_port_up{CLUSTER, node=~"$node"})`
+
 	return Row{Title: "Ports and the networks of Ceph", Panels: []Panel{
 		timeline("Networks of Ceph", "Nodes that had no working port in a network of Ceph, or reached no other node there.",
 			orAllNodes(`(0 * max by (cluster, node, network) (quorate:ceph_network_down{CLUSTER, node=~"$node"}) or min by (cluster, node, network) (quorate:ceph_network_member{CLUSTER, node=~"$node"}))

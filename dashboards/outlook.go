@@ -20,6 +20,7 @@ func outlooks() []outlook {
 		// hosts is the number of hosts with an OSD that is up.
 		hosts = `count by (cluster) (count by (cluster, node) (ceph_daemon:ceph_osd_up:max == 1))`
 	)
+
 	return append(withoutData(), []outlook{
 		{"NodeDown", `and on (cluster, node) quorate:guest_restart:seconds`, "HA restarts its HA guests", blue},
 		{"NodeDown", `and on (cluster, node) quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}`, "HA tries to restart its HA guests", orange},

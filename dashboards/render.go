@@ -41,6 +41,7 @@ func (d Dashboard) JSON() ([]byte, error) {
 	for _, a := range Annotations() {
 		b.Annotation(a.render())
 	}
+
 	for _, r := range d.Rows {
 		row := dashboard.NewRowBuilder(r.Title).Collapsed(r.Collapsed)
 		if r.Collapsed { // only a collapsed row contains its panels
@@ -55,11 +56,13 @@ func (d Dashboard) JSON() ([]byte, error) {
 			b.WithPanel(p.render())
 		}
 	}
+
 	page, err := b.Build()
 	if err != nil {
 		return nil, fmt.Errorf("dashboard %s: %w", d.UID, err)
 	}
 	numberPanels(page.Panels)
+
 	text, err := json.Marshal(page)
 	if err != nil {
 		return nil, fmt.Errorf("dashboard %s: %w", d.UID, err)

@@ -21,6 +21,7 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 		ShowPoints(common.VisibilityModeNever).
 		Legend(p.legend()).
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeMulti).Sort(common.SortOrderDescending))
+
 	if len(p.Steps) > 0 {
 		b.ThresholdsStyle(common.NewGraphThresholdsStyleConfigBuilder().Mode(common.GraphThresholdsStyleModeDashed))
 	}
@@ -33,6 +34,7 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 	if p.Bars {
 		b.DrawStyle(common.GraphDrawStyleBars).FillOpacity(80).Decimals(0)
 	}
+
 	for i, q := range p.Queries {
 		if q.Colour != "" {
 			fixed := dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(q.Colour)}

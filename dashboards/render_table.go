@@ -46,9 +46,11 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 	if p.Matrix {
 		return p.renderMatrix(b)
 	}
+
 	// One table of the results of all queries, with a row for each set of keys.
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: struct{}{}})
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: p.organizeColumns()})
+
 	for _, k := range append(slices.Clone(p.Keys), Key{Title: clusterColumn, Width: 70}) {
 		if k.Title != "" {
 			b.OverrideByName(k.Title, k.properties())
@@ -108,12 +110,14 @@ func (k Key) properties() []property {
 		// The length of a label has no limit. With inspect, a click shows all of it.
 		all = append(all, property{Id: "custom.minWidth", Value: k.minWidth()}, property{Id: "custom.inspect", Value: k.Texts == nil})
 	}
+
 	if k.Runbook {
 		all = append(all, onClick("Runbook of ${__value.raw}", runbookURL+"${__value.raw}.md"))
 	}
 	if k.Link != "" {
 		all = append(all, onClick("More about ${__value.raw}", fmt.Sprintf("/d/%s?var-%s=${__value.raw}&%s", k.Link, k.Label, keepContext)))
 	}
+
 	results := map[string]dashboard.ValueMappingResult{}
 	if k.Texts != nil {
 		for value, text := range k.Texts() {
@@ -129,6 +133,7 @@ func (k Key) properties() []property {
 	if len(results) > 0 {
 		all = append(all, property{Id: "mappings", Value: valueMap(results)})
 	}
+
 	if k.guest {
 		all = append(all, property{Id: "mappings", Value: k.guestMappings()})
 	}
@@ -157,6 +162,7 @@ func (c Column) properties() []property {
 		}
 		all = append(all, property{Id: "mappings", Value: wordMap(c.Words)}, cell)
 	}
+
 	if len(c.Steps) > 0 {
 		thresholds := dashboard.ThresholdsConfig{Mode: dashboard.ThresholdsModeAbsolute, Steps: thresholdSteps(grey, c.Steps)}
 		all = append(all, property{Id: "thresholds", Value: thresholds})
@@ -164,6 +170,7 @@ func (c Column) properties() []property {
 			all = append(all, property{Id: "custom.cellOptions", Value: common.NewTableColorTextCellOptions()})
 		}
 	}
+
 	if c.whole {
 		all = append(all, property{Id: "decimals", Value: 0})
 	}
