@@ -34,11 +34,13 @@ func Render(s Settings) (c Content, err error) {
 	if err := s.Validate(); err != nil {
 		return c, err
 	}
+
 	c.Jobs = s.Jobs()
 	c.MountedAt = s.MountedAt
 	if c.Dashboards, err = packaging.ReadParts(packaging.Part{Files: dashboardjson.Files(), Pattern: "*.json"}); err != nil {
 		return c, err
 	}
+
 	var changes []byte
 	if s.AlertsFile != "" {
 		if changes, err = textfile.Read(s.AlertsFile, alertconfig.MaxSize); err != nil {

@@ -68,6 +68,7 @@ func (c Content) Files(compose bool) (map[string][]byte, error) {
 	if compose {
 		parts = append(parts, packaging.Part{Files: packaging.Examples(), Pattern: "compose/compose.yaml"})
 	}
+
 	files, err := packaging.ReadParts(parts...)
 	if err != nil {
 		return nil, err
@@ -87,6 +88,7 @@ func (c Content) Files(compose bool) (map[string][]byte, error) {
 	for name, text := range c.Dashboards {
 		files["dashboards/"+name] = text
 	}
+
 	if len(c.Jobs) > 0 {
 		files[ScrapeFile], err = marshal("# Written by `quorate bundle write`, from "+SettingsFile+".\n", map[string][]Job{"scrape_configs": c.Jobs})
 	}

@@ -157,6 +157,7 @@ func (f PrometheusFile) keepCephLabels(jobs []Job, s Settings) []Job {
 	if yaml.Unmarshal(f.Text, &file) != nil {
 		return jobs
 	}
+
 	jobs = slices.Clone(jobs)
 	for _, n := range file.Jobs {
 		var old Job
@@ -167,6 +168,7 @@ func (f PrometheusFile) keepCephLabels(jobs []Job, s Settings) []Job {
 		if len(s.JobLabels) > 0 && !slices.Contains(s.Names().OtherJobs, label) {
 			continue
 		}
+
 		for i, ours := range jobs {
 			if old.Name == ours.Name || isCopy(&n, []Job{ours}) {
 				group := ours.Static[0]

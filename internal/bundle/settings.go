@@ -108,6 +108,7 @@ func (s Settings) Validate() error {
 			return fmt.Errorf("cluster %s is listed twice: remove one entry", c.Name)
 		}
 		names[c.Name] = true
+
 		for _, target := range c.Targets() {
 			target = strings.ToLower(target)
 			switch other := clusterOf[target]; other {
@@ -134,6 +135,7 @@ func (c Cluster) validate() error {
 	case c.User != "" && c.PasswordFile == "":
 		return fmt.Errorf("cluster %s has a user but no password: add --password-file", c.Name)
 	}
+
 	if err := c.validateLabels(); err != nil {
 		return fmt.Errorf("cluster %s: %w", c.Name, err)
 	}
@@ -175,6 +177,7 @@ func ReadSettings(dir string) (Settings, error) {
 	if err != nil {
 		return Settings{}, err
 	}
+
 	var stored storedSettings
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	d.KnownFields(true)
@@ -188,6 +191,7 @@ func ReadSettings(dir string) (Settings, error) {
 	if err != nil {
 		return Settings{}, fmt.Errorf("%s: %w (correct the file, or remove it and give all flags again)", file, err)
 	}
+
 	stored.Stored = true
 	return stored.Settings, nil
 }

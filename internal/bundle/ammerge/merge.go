@@ -66,6 +66,7 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	theirs, err := readConfig(text)
 	if err != nil {
 		return nil, err

@@ -51,6 +51,7 @@ func ReadMatchers(n *yaml.Node, prefix string) (Matchers, error) {
 	invalid := fmt.Errorf("line %d: cannot read a matcher: check the file with `amtool check-config`", n.Line)
 	type condition struct{ label, operator, value string }
 	var conditions []condition
+
 	for key, operator := range map[string]string{"match": "=", "match_re": "=~"} {
 		if labels := yamledit.Get(n, prefix+key); labels != nil && labels.Kind == yaml.MappingNode {
 			for pair := range slices.Chunk(labels.Content, 2) {
@@ -58,6 +59,7 @@ func ReadMatchers(n *yaml.Node, prefix string) (Matchers, error) {
 			}
 		}
 	}
+
 	unescape := strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\n`, "\n")
 	for _, item := range yamledit.Items(n, prefix+"matchers") {
 		rest := strings.TrimSpace(strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(item.Value), "{"), "}"))
@@ -70,6 +72,7 @@ func ReadMatchers(n *yaml.Node, prefix string) (Matchers, error) {
 			rest = rest[len(found[0]):]
 		}
 	}
+
 	var all Matchers
 	for _, c := range conditions {
 		if !strings.HasSuffix(c.operator, "~") {

@@ -64,6 +64,7 @@ func scrapeConfig(job bundle.Job, labels map[string]string) object[scrapeSpec] {
 	for _, rename := range job.Renames {
 		spec.Renames = append(spec.Renames, relabeling(rename))
 	}
+
 	secret := secretName(job)
 	if job.TLS != nil {
 		spec.TLS.CA.Secret = secretKey{secret, caKey}
@@ -72,6 +73,7 @@ func scrapeConfig(job bundle.Job, labels map[string]string) object[scrapeSpec] {
 	if job.Login != nil {
 		spec.Login = basicAuth{User: secretKey{secret, userKey}, Password: secretKey{secret, passwordKey}}
 	}
+
 	return object[scrapeSpec]{
 		APIVersion: "monitoring.coreos.com/v1alpha1",
 		Kind:       "ScrapeConfig",

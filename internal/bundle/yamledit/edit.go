@@ -49,6 +49,7 @@ func replaceBlocks(text []byte, with string) ([]byte, error) {
 			}
 			begun = i + 1
 		}
+
 		if begun > 0 {
 			s.lines[i] = with
 		}
@@ -59,6 +60,7 @@ func replaceBlocks(text []byte, with string) ([]byte, error) {
 			begun = 0
 		}
 	}
+
 	if begun > 0 {
 		return nil, fmt.Errorf("line %d: %q has no %q: add it below the entries of Quorate", begun, beginMarker, endMarker)
 	}
@@ -75,6 +77,7 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := newSource(stripped)
 	var positions []int
 	for _, b := range blocks {
@@ -87,6 +90,7 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 			return nil, refusal(b.Path)
 		}
 	}
+
 	for i, b := range blocks {
 		if err := s.addBlock(b, positions[i], want); err != nil {
 			return nil, err
@@ -132,6 +136,7 @@ func (s *source) addKeys(path []string, want *yaml.Node) bool {
 		if err != nil || parent == nil {
 			return false
 		}
+
 		empty := "{}"
 		if i == len(path)-1 {
 			empty = "[]"
@@ -160,6 +165,7 @@ func (s *source) addKeys(path []string, want *yaml.Node) bool {
 			indent := parent.Content[0].Column - 1
 			s.insertAfter(s.lastLine(parent, indent), indent, name+":")
 		}
+
 		if Get(want, name) == nil {
 			if want.Kind != yaml.MappingNode {
 				*want = yaml.Node{Kind: yaml.MappingNode}
@@ -178,6 +184,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 		return fmt.Errorf("entries for %s: %w", strings.Join(b.Path, "."), err)
 	}
 	items := Items(parsed, "items")
+
 	root, err := parseAsWritten(s.bytes())
 	if err != nil {
 		return err
@@ -187,6 +194,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	if key == nil {
 		return refusal(b.Path)
 	}
+
 	line := key.Line
 	indent := indentation(s.lines[line-1]) + 2
 	switch {
@@ -208,6 +216,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 			line = s.lastLine(list.Content[at-1], indent)
 		}
 	}
+
 	head := beginMarker + ": `quorate bundle` replaces this block. Put your own entries outside of it.\n"
 	if b.Note != "" {
 		head += "# " + strings.ReplaceAll(b.Note, "\n", "\n# ") + "\n"
@@ -262,6 +271,7 @@ func CommentOut(text []byte, path []string, isObsolete func(*yaml.Node) bool) ([
 	if !slices.ContainsFunc(items, isObsolete) {
 		return text, 0, nil
 	}
+
 	original, edited := newSource(text), newSource(text)
 	var kept []*yaml.Node
 	for _, item := range items {
@@ -275,6 +285,7 @@ func CommentOut(text []byte, path []string, isObsolete func(*yaml.Node) bool) ([
 			edited.lines[i] = replacedMarker + original.lines[i]
 		}
 	}
+
 	Get(want, path...).Content = kept
 	if got, err := Theirs(edited.bytes()); err != nil || Canonical(got) != Canonical(want) {
 		return nil, 0, refusal(path)

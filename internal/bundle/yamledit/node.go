@@ -34,6 +34,7 @@ func parseAsWritten(text []byte) (*yaml.Node, error) {
 	if !utf8.Valid(text) || strings.ContainsAny(strings.ReplaceAll(string(text), "\r\n", ""), "\x00\r\u0085\u2028\u2029") {
 		return nil, errors.New("unsupported encoding or line ends: save the file as UTF-8, with LF or CRLF")
 	}
+
 	var document, second yaml.Node
 	decoder := yaml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte(byteOrderMark))))
 	err := decoder.Decode(&document)
@@ -46,6 +47,7 @@ func parseAsWritten(text []byte) (*yaml.Node, error) {
 	if err != nil {
 		return nil, Redact(err)
 	}
+
 	if err := decoder.Decode(&second); err == nil && second.Content[0].Tag != nullTag {
 		return nil, fmt.Errorf("line %d: a second YAML document begins: remove it", second.Line)
 	} else if err != nil && !errors.Is(err, io.EOF) {

@@ -23,6 +23,7 @@ func Remove(text, original []byte, commented string, others ...[]string) ([]byte
 	if _, err := Theirs(text); err != nil || !HasBlocks(text) {
 		return text, err
 	}
+
 	s := newSource(text)
 	s.joinBrackets(newSource(original).lines)
 	stripped, err := Strip(s.bytes())
@@ -37,6 +38,7 @@ func Remove(text, original []byte, commented string, others ...[]string) ([]byte
 			s.removeEmptyKey(path)
 		}
 	}
+
 	if err := s.restoreComments(commented); err != nil {
 		return nil, err
 	}
