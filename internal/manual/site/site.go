@@ -48,11 +48,13 @@ func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		status = http.StatusNotFound
 		content = func() ([]byte, error) { return notFound(r.URL.Path, root) }
 	}
+
 	data, err := content()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
+
 	w.Header().Set("Content-Type", http.DetectContentType(data))
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; img-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'")
 	w.WriteHeader(status)
