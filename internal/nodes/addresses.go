@@ -28,6 +28,7 @@ func parseAddresses(out string) ([]netip.Prefix, error) {
 	if err := json.Unmarshal([]byte(out), &links); err != nil {
 		return nil, err
 	}
+
 	var all []netip.Prefix
 	for _, link := range links {
 		if !slices.Contains(link.Flags, "UP") {

@@ -85,6 +85,7 @@ func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 	if err != nil {
 		return fmt.Errorf("%s: %w", a.host.Name, err)
 	}
+
 	reads := a.reads.Load()
 	err = c.Do(ctx, method, path, p, out)
 	if pve.IsKind(err, pve.TLS) && a.f.cfg.Pin != PinCA && ctx.Err() == nil {
@@ -94,11 +95,13 @@ func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 		}
 		err = c.Do(ctx, method, path, p, out)
 	}
+
 	if method != http.MethodGet && pve.IsKind(err, pve.Unauthorized) && ctx.Err() == nil {
 		// The write was not carried out, because its ticket was too old, or the node has joined a cluster with another key.
 		// The client logs in again, but repeats only reads.
 		err = c.Do(ctx, method, path, p, out)
 	}
+
 	if id := a.f.cfg.TokenID; id != "" && pve.IsKind(err, pve.Forbidden) {
 		err = fmt.Errorf("%w (the API token %s does not have this right; to create a cluster, join nodes or create OSDs, set spec.access.api.password instead)", err, id)
 	}

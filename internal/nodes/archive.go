@@ -34,6 +34,7 @@ func Unpack(archive string, limit int64) (files []PackedFile, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("output of tar: %w", err)
 	}
+
 	limited := &io.LimitedReader{R: unzipped, N: limit}
 	for r := tar.NewReader(limited); ; {
 		header, err := r.Next()
@@ -43,6 +44,7 @@ func Unpack(archive string, limit int64) (files []PackedFile, err error) {
 		if errors.Is(err, io.EOF) {
 			return files, nil
 		}
+
 		var text []byte
 		if err == nil {
 			text, err = io.ReadAll(r)

@@ -43,6 +43,7 @@ func readClusterFiles(ctx context.Context, shell Shell, names []string) (map[str
 	for _, name := range names {
 		args = append(args, root+name)
 	}
+
 	out, err := shell.Run(ctx, pack(args...))
 	if err != nil {
 		return nil, err
@@ -52,6 +53,7 @@ func readClusterFiles(ctx context.Context, shell Shell, names []string) (map[str
 			return nil, errors.New(strings.TrimSpace(line))
 		}
 	}
+
 	packed, err := Unpack(out.Stdout, maxClusterFiles)
 	if err != nil {
 		return nil, fmt.Errorf("read the files of /etc/pve: %w", err)

@@ -86,6 +86,7 @@ func (e Exporter) read(ctx context.Context, path string, options ...string) (Out
 	if e.Secure {
 		return e.shell.Run(ctx, request("https://"+secure.ServerName+path, "--config", secure.CurlConfig, "--connect-to", "::"+e.address))
 	}
+
 	get := func(scheme string) (Output, error) {
 		url := scheme + e.address + path
 		if e.password == "" {
@@ -95,6 +96,7 @@ func (e Exporter) read(ctx context.Context, path string, options ...string) (Out
 		c.Stdin = fmt.Appendf(nil, "user = \"%s:%s\"\n", secure.PagerUser, e.password)
 		return e.shell.Run(ctx, c)
 	}
+
 	if !e.ownConfig {
 		return get("http://")
 	}

@@ -86,6 +86,7 @@ func completeOffer(ctx context.Context, shell Shell, node string, config pve.Fai
 	}
 	offer.NoWatchdog = err == nil && !units[WatchdogUnit].Active
 	maps.Copy(offer.Has, config.USBMappings(node, q.Needs, func() (map[string]string, error) { return readUSBFiles(ctx, shell) }))
+
 	var names, paths []string
 	for _, n := range q.Needs {
 		has, known := offer.Has[n.Name]
@@ -95,6 +96,7 @@ func completeOffer(ctx context.Context, shell Shell, node string, config pve.Fai
 			paths = append(paths, path)
 		}
 	}
+
 	exist, err := PathsExist(ctx, shell, paths...)
 	if err != nil {
 		return
@@ -129,6 +131,7 @@ func readFailoverFiles(ctx context.Context, shell Shell, nodes []string, moving 
 	if err != nil {
 		return pve.FailoverConfig{}, err
 	}
+
 	needs := map[pve.GuestID]pve.GuestNeeds{}
 	texts := map[pve.GuestID]string{}
 	for name, text := range files {

@@ -67,6 +67,7 @@ func NewFleet(c FleetConfig) (*Fleet, error) {
 	}
 	c.Timeout = cmp.Or(c.Timeout, 60*time.Second)
 	c.Certificates = cmp.Or(c.Certificates, &Certificates{})
+
 	f := &Fleet{cfg: c, apis: map[string]pve.API{}, shells: map[string]Shell{}}
 	for _, h := range c.Hosts {
 		f.shells[h.Name] = f.newShell(h)

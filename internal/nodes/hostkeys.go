@@ -173,11 +173,13 @@ func (f *Fleet) meetUnknownHosts(ctx context.Context, connect func(s *sshShell, 
 		confirmed    = make(chan struct{})
 		pending, all sync.WaitGroup
 	)
+
 	for _, h := range f.cfg.Hosts {
 		s, ok := f.Shell(h.Name).(*sshShell)
 		if !ok || h.HostKey != "" {
 			continue
 		}
+
 		pending.Add(1)
 		done := sync.OnceFunc(pending.Done)
 		all.Go(func() {
@@ -195,6 +197,7 @@ func (f *Fleet) meetUnknownHosts(ctx context.Context, connect func(s *sshShell, 
 			})
 		})
 	}
+
 	pending.Wait()
 	if len(keys) > 0 {
 		slices.SortFunc(keys, func(a, b HostKey) int { return strings.Compare(a.Node, b.Node) })

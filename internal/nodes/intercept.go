@@ -193,6 +193,7 @@ var (
 func Cached(s Set) Set {
 	var mu sync.Mutex
 	replies := map[string]func() (json.RawMessage, error){} // by node and request
+
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
 		// A task of another run ends unnoticed, but its caller reads its status.
 		if (!c.reads || strings.Contains(c.what, "/tasks/")) && changesSlow.MatchString(c.what) {
@@ -205,6 +206,7 @@ func Cached(s Set) Set {
 		if !slowRequest.MatchString(c.what) {
 			return send(ctx, c.out)
 		}
+
 		mu.Lock()
 		read := replies[c.node+c.what]
 		if read == nil {
@@ -215,6 +217,7 @@ func Cached(s Set) Set {
 			replies[c.node+c.what] = read
 		}
 		mu.Unlock()
+
 		data, err := read()
 		if err != nil {
 			mu.Lock()

@@ -184,8 +184,10 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 		i.Totem = known(pve.ReadTotem(ctx, api))
 		i.QDevice = known(pve.ReadQDevice(ctx, api))
 	}
+
 	i.Options = only(pve.ClusterOptions().List(ctx, api))
 	i.Storages = known(pve.Storages().List(ctx, api))
+
 	i.HAResources = known(pve.HAResources().List(ctx, api))
 	i.HAGroups = known(pve.HAGroups().List(ctx, api))
 	if pve.Says(i.HAGroups.Err(), "migrated to rules") {
@@ -195,6 +197,7 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 	if major, _ := m.Version.Or(pve.Version{}).Numbers(); major != 8 {
 		i.HARules = known(pve.HARules().List(ctx, api))
 	}
+
 	i.Guests = known(pve.ReadGuests(ctx, api))
 	i.BackupJobs = known(pve.BackupJobs().List(ctx, api))
 	i.Users = known(pve.Read[[]pve.User](ctx, api, "/access/users?full=1"))
@@ -214,10 +217,12 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 			break
 		}
 	}
+
 	if from.API == nil {
 		i.Ceph = CephFound{Is(map[string]string{}), Is([]pve.CephDaemon{}), Is([]pve.CephDaemon{}), Is([]pve.CephDaemon{}), Is([]pve.Pool{}), Is([]pve.CephSetting{}), Is([]pve.Filesystem{})}
 		return
 	}
+
 	i.Ceph = CephFound{
 		Global:      known(pve.ReadCephConf(ctx, from.API, from.Name)),
 		Mons:        known(pve.ReadCephDaemons(ctx, from.API, from.Name, "mon")),

@@ -21,6 +21,7 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 	if s.Votes == nil || s.Votes.Server.Host == "" {
 		return
 	}
+
 	var online []string
 	for _, n := range s.Nodes {
 		if n.Online {
@@ -36,6 +37,7 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 		m.Network = known[pve.Network](pve.Interfaces(node).ByName(ctx, set.API(s.Reader)))
 		return m, m.Network.Err()
 	})
+
 	v := *s.Votes // copies of the state share them
 	node, guest, err := Locate(ctx, set.Shell(s.Reader), v.Server.Host, machines, s.Guests)
 	v.Server.Node = node
@@ -126,6 +128,7 @@ func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip
 		mac, _, _ := strings.Cut(rest, " ")
 		sign = "=" + mac
 	}
+
 	dirs := []string{}
 	for _, g := range guests {
 		if dir := pve.GuestDir(g.Node, g.Kind); !slices.Contains(dirs, dir) {
@@ -135,6 +138,7 @@ func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip
 	if len(dirs) == 0 {
 		return nil, nil
 	}
+
 	files, err := readClusterFiles(ctx, shell, dirs)
 	if err != nil {
 		return nil, err

@@ -126,11 +126,13 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 	if err != nil {
 		return nil, fmt.Errorf("name of this machine: %w", err)
 	}
+
 	l := &Lock{nodes: nodes, names: names, takes: r.TakeOver, busy: make(chan struct{}, 1), ended: make(chan struct{})}
 	l.holder = Holder{Who: cmp.Or(r.Who, os.Getenv("SUDO_USER"), userName()), Host: host, PID: os.Getpid(), For: r.For, Token: rand.Text()}
 	if r.Report == nil {
 		r.Report = func(string, string) {}
 	}
+
 	began, expiry := time.Now(), time.Time{}
 	for {
 		l.holder.Since = time.Now().UTC().Truncate(time.Second)
@@ -144,10 +146,12 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 			go l.renew(ctx)
 			return l, nil
 		}
+
 		held, ok := errors.AsType[*HeldError](err)
 		if !ok {
 			return nil, err
 		}
+
 		state := "waited " + time.Since(began).Round(time.Second).String()
 		// A lock without a holder gets one at once, or is the rest of an interrupted command and expires.
 		undecided := held.Holder.Token == "" && !r.TakeOver && time.Since(began) < lockExpiry+lockSilent
@@ -159,6 +163,7 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 		} else if !r.Wait && !undecided {
 			return nil, err
 		}
+
 		r.Report("waiting for another run: "+held.Holder.String(), state)
 		if err := wait.Sleep(ctx, lockRetry); err != nil {
 			return nil, fmt.Errorf("%w while waiting for another run: %s", err, held.Holder)
@@ -209,6 +214,7 @@ func (l *Lock) findPlaces(ctx context.Context) (places []*lockPlace, err error) 
 	case f.Others == nil:
 		return nil, errors.Join(f.Failed...)
 	}
+
 	for _, m := range f.Others {
 		places = append(places, &lockPlace{node: m.Node})
 	}
@@ -256,10 +262,12 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 		return err
 	}
 	defer func() { err = errors.Join(err, l.removeOwnDir(ctx, node, lockGate)) }()
+
 	_, holder, err := l.read(ctx, node)
 	if err != nil {
 		return err
 	}
+
 	if again {
 		if holder.Token != l.holder.Token {
 			return l.lose(holder)
@@ -269,6 +277,7 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 			return err
 		}
 	}
+
 	made, err := l.makeLock(ctx, node, lockDir)
 	if err == nil && !made {
 		held := l.heldError(ctx, node, holder)
@@ -283,6 +292,7 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 	if err != nil || !made {
 		return errors.Join(fmt.Errorf("%s: cannot create %s", node, lockDir), err)
 	}
+
 	text, err := json.Marshal(l.holder)
 	if err != nil {
 		return err
@@ -405,6 +415,7 @@ func (l *Lock) confirm(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	if l.lost != nil {
 		return l.lost
 	}
@@ -414,6 +425,7 @@ func (l *Lock) confirm(ctx context.Context) error {
 		}
 		return nil
 	}
+
 	began := time.Now()
 	l.joinPlaces(ctx)
 	for _, p := range l.places {
@@ -473,11 +485,13 @@ func (l *Lock) confirmAt(ctx context.Context, p *lockPlace) error {
 		case holder.Token != l.holder.Token:
 			return l.lose(holder)
 		}
+
 		if node == p.node && l.isCertain() {
 			if _, renewed, err := l.run(ctx, node, Change("touch", lockDir+"/.")); renewed || err != nil {
 				return err
 			}
 		}
+
 		if err := l.acquireAt(ctx, node, true); err != nil {
 			return err
 		}

@@ -35,11 +35,13 @@ func (p pvesh) Do(ctx context.Context, method, path string, params pve.Params, o
 	if out == nil {
 		return nil
 	}
+
 	// A task writes its log before its UPID, which is the last line.
 	text := strings.TrimSpace(o.Stdout)
 	if i := strings.LastIndexByte(text, '\n'); i >= 0 && !json.Valid([]byte(text)) {
 		text = text[i+1:]
 	}
+
 	if raw, ok := out.(*json.RawMessage); ok && text == "" {
 		*raw = json.RawMessage("null")
 		return nil
@@ -56,10 +58,12 @@ func pveshCommand(verb, path string, params pve.Params) (Command, error) {
 	if err != nil {
 		return Command{}, fmt.Errorf("path %s: %w", path, err)
 	}
+
 	argv := []string{"pvesh", verb, path}
 	for _, k := range slices.Sorted(maps.Keys(values)) {
 		argv = append(argv, "--"+k, values.Get(k))
 	}
+
 	var secrets []string
 	wire := params.Wire()
 	for _, k := range slices.Sorted(maps.Keys(wire)) {
@@ -69,6 +73,7 @@ func pveshCommand(verb, path string, params pve.Params) (Command, error) {
 		}
 		argv = append(argv, "--"+k, fmt.Sprint(wire[k]))
 	}
+
 	c := Command{Argv: append(argv, "--output-format", "json"), reads: verb == verbs[http.MethodGet]}
 	if len(secrets) > 0 {
 		c.Argv = slices.Concat(pveshWithStdin, c.Argv[1:])

@@ -98,14 +98,17 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 	case <-ctx.Done():
 		return Output{}, lost(ctx.Err())
 	}
+
 	session, client, err := s.session(ctx)
 	if err != nil {
 		return Output{}, err
 	}
+
 	var stdout, stderr bytes.Buffer
 	session.Stdout, session.Stderr, session.Stdin = &stdout, &stderr, bytes.NewReader(c.Stdin)
 	done := make(chan error, 1)
 	go func() { done <- session.Run(commandLine(c)) }()
+
 	select {
 	case err = <-done:
 	case <-ctx.Done():
@@ -119,6 +122,7 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 		}
 		return Output{}, lost(ctx.Err())
 	}
+
 	var exit *ssh.ExitError
 	switch {
 	case err == nil:
@@ -158,6 +162,7 @@ func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *s
 		if client, err = s.open(ctx); err != nil {
 			return nil, nil, err
 		}
+
 		// NewSession has no context, and a node without power does not refuse it.
 		opened := client // a return sets client to nil while this function can still run
 		stop := context.AfterFunc(ctx, func() { s.drop(opened, nil) })
@@ -167,6 +172,7 @@ func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *s
 			session, err = client.NewSession()
 			return err
 		})
+
 		switch {
 		case !stop():
 			return nil, nil, &LostError{s.name, "open an SSH session", ctx.Err()}
@@ -224,6 +230,7 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	if s.failed != nil && (!Passing(s.failed) && !s.keyRefused(s.failed) || s.f.cfg.Now().Before(s.until)) {
 		return nil, s.failed
 	}
+
 	client, err := s.dial(ctx, confirm)
 	if err != nil {
 		if ctx.Err() == nil { // else the node may be reachable
@@ -235,6 +242,7 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 		}
 		return nil, err
 	}
+
 	s.client, s.dropped, s.failed, s.pause = client, nil, nil, 0
 	go s.keepAlive(client)
 	return client, nil
@@ -284,6 +292,7 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	if err := s.resolve(ctx); err != nil {
 		return nil, err
 	}
+
 	cfg, addr := s.f.cfg.SSH, s.host.SSH
 	var limit *time.Timer
 	byPerson := func() func() { // stops the time limit while a person reads or types
@@ -296,11 +305,13 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 			return ask(question)
 		}
 	}
+
 	auth, closeAgent, err := cfg.auth(s.options)
 	if err != nil {
 		return nil, &LoginError{s.name, addr, err}
 	}
 	defer closeAgent()
+
 	conn, err := s.connection(ctx)
 	if err != nil {
 		return nil, &LostError{s.name, "connect over SSH to " + addr, withoutAddress(err)}
@@ -309,6 +320,7 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	limit = time.AfterFunc(sshDial, func() { _ = conn.Close() })
 	defer limit.Stop()
+
 	known := readKnownKeys(cfg.KnownHosts, s.host, s.options.first("hostkeyalias"))
 	var untrusted error
 	c, channels, requests, err := ssh.NewClientConn(conn, addr, &ssh.ClientConfig{
@@ -328,6 +340,7 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
+
 	switch {
 	case err == nil:
 		return ssh.NewClient(c, channels, requests), nil

@@ -32,6 +32,7 @@ func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) 
 	if err != nil {
 		host, port = h.SSH, ""
 	}
+
 	text := ""
 	if len(c.Client) > 0 {
 		if text, err = c.printOptions(ctx, host, port); err != nil {
@@ -47,6 +48,7 @@ func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) 
 			}
 		}
 	}
+
 	o := sshOptions{}
 	if len(c.Client) == 0 {
 		o["identityfile"] = c.KeyFiles
@@ -55,6 +57,7 @@ func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) 
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		o[name] = append(o[name], value)
 	}
+
 	o["hostname"] = []string{cmp.Or(o.first("hostname"), host)}
 	o["port"] = []string{cmp.Or(port, o.first("port"), "22")}
 	return o, nil
@@ -136,6 +139,7 @@ func dialProxy(command []string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	here, there := os.NewFile(uintptr(fds[0]), "here"), os.NewFile(uintptr(fds[1]), "there")
 	defer here.Close()
 	defer there.Close()
@@ -143,6 +147,7 @@ func dialProxy(command []string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = there, there, os.Stderr
 	if err := cmd.Start(); err != nil {

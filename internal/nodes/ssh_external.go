@@ -29,11 +29,13 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 	}
 	args = append(args, "-o", "BatchMode=yes", "-o", fmt.Sprintf("ServerAliveInterval=%d", int(sshKeepAlive.Seconds())),
 		"-o", fmt.Sprintf("ServerAliveCountMax=%d", int(sshSilence/sshKeepAlive)), s.cfg.User+"@"+host, "--", commandLine(c))
+
 	cmd := exec.CommandContext(ctx, s.cfg.Command[0], args...)
 	cmd.WaitDelay = sshKill
 	var stdout, stderr bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), &stdout, &stderr
 	err = cmd.Run()
+
 	var exit *exec.ExitError
 	switch {
 	case err == nil:

@@ -27,6 +27,7 @@ func (c SSHConfig) auth(o sshOptions) ([]ssh.AuthMethod, func(), error) {
 		closeAgent()
 		return nil, nil, keyErr
 	}
+
 	if o.first("identitiesonly") != "yes" {
 		for _, s := range held {
 			if !slices.ContainsFunc(signers, samePublicKey(s.PublicKey())) {
@@ -34,6 +35,7 @@ func (c SSHConfig) auth(o sshOptions) ([]ssh.AuthMethod, func(), error) {
 			}
 		}
 	}
+
 	var out []ssh.AuthMethod
 	if len(signers) > 0 {
 		out = append(out, ssh.PublicKeys(signers[:min(len(signers), maxKeys)]...))
@@ -45,6 +47,7 @@ func (c SSHConfig) auth(o sshOptions) ([]ssh.AuthMethod, func(), error) {
 			}
 			return c.Ask(PasswordQuestion(c.User))
 		}
+
 		// Servers with PAM ask questions instead, also for a second factor.
 		answer := func(_, _ string, questions []string, _ []bool) (answers []string, err error) {
 			for _, q := range questions {
@@ -66,6 +69,7 @@ func (c SSHConfig) auth(o sshOptions) ([]ssh.AuthMethod, func(), error) {
 		}
 		out = append(out, ssh.PasswordCallback(password), ssh.KeyboardInteractive(answer))
 	}
+
 	if len(out) == 0 {
 		closeAgent()
 		return nil, nil, cmp.Or(keyErr, errors.New("no key in the ssh-agent, no key file and no password"))
@@ -97,6 +101,7 @@ func (c SSHConfig) fileKeys(o sshOptions, held []ssh.Signer) (all []ssh.Signer, 
 		k, err := c.parseKey("the private key", c.Key, nil)
 		return []ssh.Signer{k}, err
 	}
+
 	for _, path := range o.files("identityfile") {
 		text, _ := os.ReadFile(path) // most of the default names do not exist
 		public, rerr := os.ReadFile(path + ".pub")
@@ -104,6 +109,7 @@ func (c SSHConfig) fileKeys(o sshOptions, held []ssh.Signer) (all []ssh.Signer, 
 			public = text // IdentityFile can name the public key of one in the agent
 		}
 		pub, _, _, _, _ := ssh.ParseAuthorizedKey(public)
+
 		if i := slices.IndexFunc(held, samePublicKey(pub)); i >= 0 {
 			all = append(all, held[i])
 		} else if text != nil {
@@ -129,6 +135,7 @@ func (c SSHConfig) parseKey(name string, pem []byte, public ssh.PublicKey) (s ss
 	} else {
 		s, err = ssh.ParsePrivateKey(pem)
 	}
+
 	locked, ok := errors.AsType[*ssh.PassphraseMissingError](err)
 	if !ok {
 		if err != nil {
@@ -136,12 +143,14 @@ func (c SSHConfig) parseKey(name string, pem []byte, public ssh.PublicKey) (s ss
 		}
 		return s, err
 	}
+
 	if locked.PublicKey != nil {
 		public = locked.PublicKey
 	}
 	if c.Ask == nil || public == nil {
 		return nil, fmt.Errorf("%s has a passphrase: load the key into ssh-agent, or set spec.access.ssh.keyPassphrase", name)
 	}
+
 	return &lockedKey{public: public, open: sync.OnceValues(func() (ssh.AlgorithmSigner, error) {
 		passphrase, err := c.Ask("passphrase of " + name)
 		if err != nil {

@@ -28,6 +28,7 @@ func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 		s.Nodes = append(s.Nodes, cluster.Node{Name: n.Name, Online: n.Online.V})
 	}
 	slices.SortFunc(s.Nodes, func(a, b cluster.Node) int { return slices.Index(r.Names, a.Name) - slices.Index(r.Names, b.Name) })
+
 	setVotes := func(ctx context.Context, s *cluster.State) error {
 		v, err := readVotes(ctx, r.Nodes, m)
 		if err != nil {
@@ -36,6 +37,7 @@ func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 		s.Votes = &v
 		return nil
 	}
+
 	for _, part := range []struct {
 		name cluster.Part
 		read func(context.Context, *cluster.State) error
@@ -100,6 +102,7 @@ func (r StateReader) readResources(ctx context.Context, s *cluster.State) error 
 		return err
 	}
 	s.SetGuests(pve.Guests(rows))
+
 	for _, row := range rows {
 		if row.Type == "storage" {
 			s.Storages = append(s.Storages, cluster.Storage{
@@ -111,6 +114,7 @@ func (r StateReader) readResources(ctx context.Context, s *cluster.State) error 
 				Available: row.Status == "available",
 			}.WithUsage(row.MaxDisk, row.Disk))
 		}
+
 		i := slices.IndexFunc(s.Nodes, func(n cluster.Node) bool { return row.Type == "node" && n.Name == row.Node })
 		if i >= 0 {
 			n := &s.Nodes[i]
@@ -132,6 +136,7 @@ func (r StateReader) ReadCeph(ctx context.Context, s *cluster.State) error {
 			ask = append(ask, n.Name)
 		}
 	}
+
 	for _, node := range ask {
 		status, err := pve.ReadCephStatus(ctx, r.Nodes.API(node), node)
 		switch {
@@ -169,6 +174,7 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 	if err != nil {
 		return nil, err
 	}
+
 	v := &cluster.Ceph{Node: node, Health: status.Health.Status, Monitors: status.Monitors(), Quorum: status.Quorum, PGs: status.PGMap.Num, Needed: map[string]bool{}}
 	v.SetOSDs(osds)
 	v.Num, v.Up, v.In = status.OSDMap.Num, status.OSDMap.Up, status.OSDMap.In // as ceph status reports them
@@ -178,6 +184,7 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 	}
 	v.ToRecover = int((status.PGMap.Degraded + status.PGMap.Misplaced).Or(0)) // 0 is not shown
 	v.RecoveryRate = status.PGMap.RecoveryRate.Or(0)
+
 	for _, code := range slices.Sorted(maps.Keys(status.Health.Checks)) {
 		k := status.Health.Checks[code]
 		v.Checks = append(v.Checks, cluster.Check{Code: code, Message: k.Summary.Message, Muted: k.Muted.V, Error: k.Severity == "HEALTH_ERR"})
@@ -189,6 +196,7 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 			v.MonsDown = append(v.MonsDown, cluster.Monitor{Name: m.Name, Node: m.Host})
 		}
 	}
+
 	v.Flags = flags
 	v.GroupFlags = groupFlags
 	v.GroupFlagsUnread = !complete

@@ -41,11 +41,13 @@ func PathsExist(ctx context.Context, shell Shell, paths ...string) ([]bool, erro
 	if len(paths) == 0 {
 		return nil, nil
 	}
+
 	const script = `for p in "$@"; do if test -e "$p"; then echo yes; else echo no; fi; done`
 	out, err := shell.Run(ctx, Query(append([]string{"bash", "-c", script, "exist"}, paths...)...))
 	if err != nil {
 		return nil, err
 	}
+
 	var exist []bool
 	for _, word := range strings.Fields(out.Stdout) {
 		is, err := yes(word)

@@ -36,12 +36,14 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 			} `json:"lv"`
 		} `json:"report"`
 	}
+
 	if err := json.Unmarshal([]byte(out), &answer); err != nil {
 		return nil, err
 	}
 	if len(answer.Report) != 1 || answer.Report[0].Segments == nil {
 		return nil, errors.New("the output has no report")
 	}
+
 	var all []OSDVolume
 	index := map[string]int{} // a volume has a row for each of its segments
 	for _, s := range answer.Report[0].Segments {
@@ -50,6 +52,7 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 			name, value, _ := strings.Cut(tag, "=")
 			tags[name] = value
 		}
+
 		if id := tags["ceph.osd_id"]; id == "" || id == "null" { // null: ceph-volume has not finished
 			continue
 		}
@@ -57,11 +60,13 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the tag ceph.osd_id of a volume on %s: %w", s.Devices, err)
 		}
+
 		if _, seen := index[s.UUID]; !seen {
 			index[s.UUID] = len(all)
 			open := len(s.Attributes) > 5 && s.Attributes[5] == 'o'
 			all = append(all, OSDVolume{OSD: id, UUID: tags["ceph.osd_fsid"], Kind: tags["ceph.type"], Open: open})
 		}
+
 		v := &all[index[s.UUID]]
 		for extent := range strings.SplitSeq(s.Devices, ",") {
 			if device, _, _ := strings.Cut(extent, "("); !slices.Contains(v.Devices, device) {
