@@ -37,6 +37,7 @@ func ReadEnds() (Ends, error) {
 			if rule.End == "" {
 				continue
 			}
+
 			title, err := parseEnd(rule.End, functions)
 			if err != nil {
 				return nil, fmt.Errorf("alerts/source/%s: end of %s: %w", file.name, rule.Alert, err)

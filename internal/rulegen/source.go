@@ -71,6 +71,7 @@ func readSource(dir fs.FS) ([]sourceFile, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		file := sourceFile{name: name}
 		decoder := yaml.NewDecoder(bytes.NewReader(text))
 		decoder.KnownFields(true)
