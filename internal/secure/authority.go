@@ -28,6 +28,7 @@ func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err e
 		PermittedDNSDomainsCritical: true,
 		PermittedDNSDomains:         []string{ServerName},
 	}
+
 	for _, n := range nodes {
 		ca.PermittedDNSDomains = append(ca.PermittedDNSDomains, strings.ToLower(n.Name))
 		if n.Addr.IsValid() {
@@ -35,6 +36,7 @@ func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err e
 			ca.PermittedIPRanges = append(ca.PermittedIPRanges, &net.IPNet{IP: n.ip(), Mask: net.CIDRMask(bits, bits)})
 		}
 	}
+
 	// A permitted name includes all names below it (RFC 5280, 4.2.1.10), and a node can be called "cloud" or "com". With a leading
 	// dot, a constraint matches only the names below.
 	for _, name := range ca.PermittedDNSDomains {
@@ -47,6 +49,7 @@ func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err e
 			{IP: net.IPv6zero, Mask: net.CIDRMask(0, 8*net.IPv6len)},
 		}
 	}
+
 	return sign(ca, nil, nil)
 }
 

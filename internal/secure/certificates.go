@@ -43,6 +43,7 @@ func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
 	if !s.Covers(n) {
 		return nil, errors.New("the CA is limited to other names and addresses: run `quorate setup --rotate-ca`")
 	}
+
 	template := &x509.Certificate{
 		Subject:     pkix.Name{Organization: []string{"Quorate"}, CommonName: n.Name},
 		NotBefore:   now.Add(-backdated),
@@ -54,6 +55,7 @@ func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
 	if n.Addr.IsValid() {
 		template.IPAddresses = []net.IP{n.ip()}
 	}
+
 	cert, key, err := sign(template, ca, caKey)
 	return append(cert, key...), err
 }

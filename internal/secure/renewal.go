@@ -48,6 +48,7 @@ func (r *Renewer) renew(stored []byte, now time.Time, secrets func() (Secrets, e
 	if err != nil {
 		return errors.New(KeyPairFile + " has no valid certificate and key: run `quorate setup`")
 	}
+
 	age := now.Sub(pair.Leaf.NotBefore)
 	if age < 0 {
 		return errors.New("the certificate in " + KeyPairFile + " is not valid yet: check the clock of this node")
@@ -56,6 +57,7 @@ func (r *Renewer) renew(stored []byte, now time.Time, secrets func() (Secrets, e
 	if start.Equal(r.start) && bytes.Equal(stored, r.stored) {
 		return nil
 	}
+
 	s, err := secrets()
 	if err != nil {
 		return fmt.Errorf("read the key of the CA: %w", err)
@@ -75,6 +77,7 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
+
 	leaf := stored.Leaf
 	otherCA := leaf.CheckSignatureFrom(ca) != nil // clients may not trust the present one yet
 	switch {
@@ -85,6 +88,7 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 	case start.Add(year + overlap).After(ca.NotAfter):
 		return nil, fmt.Errorf("the CA expires on %s: check the clock of this node, or run `quorate setup --rotate-ca`", ca.NotAfter.Format(time.DateOnly))
 	}
+
 	serial := sha256.Sum256(binary.AppendVarint(leaf.SerialNumber.Bytes(), start.Unix()))
 	template := &x509.Certificate{
 		SerialNumber: new(big.Int).SetBytes(serial[:16]),
@@ -101,6 +105,7 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
+
 	key, err := x509.MarshalPKCS8PrivateKey(stored.PrivateKey)
 	if err != nil {
 		return nil, err
