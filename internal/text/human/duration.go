@@ -78,6 +78,7 @@ func ParseDuration(text string) (time.Duration, error) {
 		if err != nil || unit == 0 {
 			return 0, notADuration(text)
 		}
+
 		length := math.Round(number * float64(unit))
 		if length >= float64(math.MaxInt64-total) {
 			return 0, fmt.Errorf("%q is too long: the longest duration is 292y", text)

@@ -73,6 +73,7 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	if t, ok := lastWeekday(rest, now); ok {
 		return t, nil
 	}
+
 	for _, layout := range []string{dayLayout, dashboardLayout} {
 		if t, err := time.Parse(layout, rest); err == nil {
 			return lastDayOfYear(t, now), nil

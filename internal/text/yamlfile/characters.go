@@ -36,6 +36,7 @@ func checkScalars(n *yaml.Node, isKey bool) *Error {
 			return err
 		}
 	}
+
 	if n.Kind != yaml.ScalarNode {
 		return nil
 	}
@@ -48,6 +49,7 @@ func checkScalars(n *yaml.Node, isKey bool) *Error {
 	if isKey && strings.ContainsFunc(n.Value, textfile.IsOddSpace) || hasOddSeparator(n.Value) {
 		return &Error{Line: n.Line, Text: "the line " + textfile.Cause("\u00a0")}
 	}
+
 	first, size := utf8.DecodeRuneInString(n.Value)
 	if !textfile.IsCurlyQuote(first) {
 		return nil
@@ -87,6 +89,7 @@ func syntaxError(text string, err error) *Error {
 		before, _, _ := strings.Cut(text, "*"+a[1])
 		return &Error{Line: 1 + strings.Count(before, "\n"), Text: m[2], Anchor: a[1], Syntax: true}
 	}
+
 	named, _ := strconv.Atoi(m[1])
 	named = max(named, 1)
 	var elsewhere *Error // the library can name the line in which a mapping begins, far above the cause
@@ -101,6 +104,7 @@ func syntaxError(text string, err error) *Error {
 			elsewhere = &Error{Line: number, Text: "the line " + cause, Syntax: true}
 		}
 	}
+
 	if elsewhere != nil {
 		return elsewhere
 	}

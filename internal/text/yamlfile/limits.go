@@ -31,6 +31,7 @@ func checkLimits(text string) *Error {
 		dashes := len(indent) - strings.Count(indent, " ")
 		depth := dashes
 		values += dashes
+
 		for i := len(indent); i < len(line); i++ {
 			switch line[i] {
 			case '[', '{':
@@ -43,6 +44,7 @@ func checkLimits(text string) *Error {
 				values++
 			}
 		}
+
 		if depth > maxDepth {
 			return &Error{Line: number, Text: fmt.Sprintf("the file is nested too deeply: the maximum is %d levels", maxDepth)}
 		}
@@ -64,6 +66,7 @@ func (m *measure) add(n *yaml.Node, depth, aliasLine int) *Error {
 		}
 		n = n.Alias
 	}
+
 	line := n.Line
 	m.values++
 	m.bytes += len(n.Value)
@@ -71,6 +74,7 @@ func (m *measure) add(n *yaml.Node, depth, aliasLine int) *Error {
 		line = aliasLine
 		m.aliased++
 	}
+
 	exceeded := ""
 	switch {
 	case depth > maxDepth && len(n.Content) > 0: // an alias can contain itself
@@ -85,6 +89,7 @@ func (m *measure) add(n *yaml.Node, depth, aliasLine int) *Error {
 	if exceeded != "" {
 		return &Error{Line: max(line, 1), Text: "the file has more than " + exceeded + " after all aliases are replaced"}
 	}
+
 	for _, child := range n.Content {
 		if err := m.add(child, depth+1, aliasLine); err != nil {
 			return err

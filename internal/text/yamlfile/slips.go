@@ -24,6 +24,7 @@ func findSlip(text string, named int, was error) *Error {
 	tries := max(1, (1<<20)/len(text)) // each one parses the file
 	lines := strings.Split(text, "\n")
 	const above = 10 // comments and empty lines can be between the mistake and the named line
+
 	for i := max(named-above, 0); i < len(lines) && tries > 0; i++ {
 		cause := noSpaceAfterColon
 		found := keyWithoutSpace.FindStringSubmatch(lines[i])
@@ -34,6 +35,7 @@ func findSlip(text string, named int, was error) *Error {
 		if found == nil {
 			continue
 		}
+
 		tries--
 		repaired := slices.Clone(lines)
 		repaired[i] = found[1] + ": x"
