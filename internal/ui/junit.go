@@ -43,6 +43,7 @@ func WriteJUnit(w io.Writer, s Suite) error {
 	var cases strings.Builder
 	results := map[Result]int{}
 	total := 0.0
+
 	for _, c := range s.Checks {
 		results[c.Result]++
 		total += c.Took
@@ -58,6 +59,7 @@ func WriteJUnit(w io.Writer, s Suite) error {
 		}
 		cases.WriteString("</testcase>\n")
 	}
+
 	suite := fmt.Sprintf(`<testsuite name="%s" tests="%d" failures="%d" errors="%d" time="%.3f" timestamp="%s">`,
 		inXML(s.Title), len(s.Checks), results[Failed], results[Unknown], total, s.At.Format(time.RFC3339))
 	_, err := fmt.Fprintf(w, "%s%s\n%s</testsuite>\n", xml.Header, suite, cases.String())

@@ -81,10 +81,12 @@ func (p *Printer) current(now time.Time) string {
 func (p *Printer) Print(e Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if e.Migration != nil {
 		p.printMigration(e)
 		return
 	}
+
 	text, temporary := p.line(e)
 	switch e.Event {
 	case EventStart, EventChange, EventTask, EventProgress:
@@ -94,6 +96,7 @@ func (p *Printer) Print(e Event) {
 		p.since = time.Time{}
 		p.migrations = nil
 	}
+
 	switch {
 	case text == "":
 	case temporary && p.Terminal:
@@ -131,11 +134,13 @@ func (p *Printer) line(e Event) (text string, temporary bool) {
 	if p.Percent {
 		head = fmt.Sprintf("[%3d%%] %s", e.Pct, who)
 	}
+
 	took := time.Duration(e.Seconds * float64(time.Second)).Round(time.Second)
 	timed := head
 	if took > 0 {
 		timed += " " + took.String()
 	}
+
 	switch e.Event {
 	case EventStart:
 		return timed + ": checking", true

@@ -29,6 +29,7 @@ func (p *Printer) printMigration(e Event) {
 		i = len(p.migrations)
 		p.migrations = append(p.migrations, shownMigration{})
 	}
+
 	m := &p.migrations[i]
 	firstTrouble := now.Troubled() && !m.warned
 	changed := m.Phase != now.Phase || firstTrouble
@@ -36,6 +37,7 @@ func (p *Printer) printMigration(e Event) {
 	due := !p.Terminal && (changed || p.Verbose || e.Time.Sub(m.written) >= maxSilence)
 	m.Progress = now
 	m.received = time.Now()
+
 	if due || now.Ended() {
 		text, _ := p.line(e)
 		p.clear()
@@ -43,6 +45,7 @@ func (p *Printer) printMigration(e Event) {
 		p.written = time.Now()
 		m.written = e.Time
 	}
+
 	if now.Ended() {
 		p.migrations = slices.Delete(p.migrations, i, i+1)
 	}

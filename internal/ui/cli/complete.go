@@ -19,12 +19,14 @@ func (p Program) Complete(words []string) string {
 	if err != nil {
 		return ""
 	}
+
 	if name, value, hasValue := strings.Cut(last, "="); hasValue && strings.HasPrefix(name, "--") {
 		if l.add(name) != nil || l.open == nil {
 			return ""
 		}
 		last = value
 	}
+
 	var candidates []Entry
 	isFlag := strings.HasPrefix(last, "-") && !l.onlyArgs
 	switch arg := l.nextArg(); {
@@ -43,6 +45,7 @@ func (p Program) Complete(words []string) string {
 			}
 		}
 	}
+
 	var b strings.Builder
 	for _, c := range candidates {
 		if strings.HasPrefix(c.Term, last) {

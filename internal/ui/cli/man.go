@@ -20,6 +20,7 @@ func (p Program) ManPages() map[string]string {
 func (p Program) MainManPage() string {
 	m := newManPage(p.Root, []*Command{p.Root})
 	m.paragraphs(p.Introduction)
+
 	m.WriteString(".SH COMMANDS\n")
 	for _, g := range p.Groups {
 		fmt.Fprintf(m, ".SS %s\n.PD 0\n", g.Title)
@@ -28,6 +29,7 @@ func (p Program) MainManPage() string {
 		}
 		m.WriteString(".PD\n")
 	}
+
 	own, _ := p.Root.splitFlags()
 	m.list(".SH OPTIONS", flagEntries(own))
 	m.list(".SS Commands that connect to a cluster", flagEntries(p.CommonFlags))
@@ -35,6 +37,7 @@ func (p Program) MainManPage() string {
 	m.list(".SH ENVIRONMENT", p.Environment)
 	m.list(".SH FILES", p.Files)
 	m.list(".SH EXAMPLES", p.Root.Examples)
+
 	var others []string
 	for _, c := range p.Root.visible() {
 		others = append(others, ".BR "+roff(c.slug())+" (1)")

@@ -64,6 +64,7 @@ func (l *line) unknownFlag(flag, word string) error {
 			return fmt.Errorf("%s is not valid here: write it after the command", flag)
 		}
 	}
+
 	var names, meant []string
 	for _, f := range l.flags() {
 		if value := strings.TrimLeft(word, "-"); f.Name == "output" && slices.Contains(f.Choices, value) {
@@ -76,6 +77,7 @@ func (l *line) unknownFlag(flag, word string) error {
 	for _, name := range similar(strings.TrimLeft(word, "-"), names) {
 		meant = append(meant, "--"+name)
 	}
+
 	if meant == nil {
 		return fmt.Errorf("unknown flag %.40s", flag)
 	}

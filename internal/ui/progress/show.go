@@ -71,6 +71,7 @@ func (r Record) show(now time.Time) Operation {
 	o := Operation{Command: r.Command, State: r.State(now), Host: r.Host, Unit: r.Unit, Began: r.Began}
 	name := "`quorate " + r.Command + "`"
 	add := func(format string, args ...any) { o.Details = append(o.Details, fmt.Sprintf(format, args...)) }
+
 	switch o.State {
 	case Running:
 		o.Text = fmt.Sprintf("%s runs on %s since %s", name, r.Host, human.ExactClock(r.Began, now))
@@ -85,18 +86,21 @@ func (r Record) show(now time.Time) Operation {
 	case Done:
 		o.Text = fmt.Sprintf("%s on %s finished at %s", name, r.Host, human.ExactClock(r.Alive, now))
 	}
+
 	if r.Step != "" && !r.Ended {
 		add("last step: %s", r.Step)
 	}
 	for line := range strings.Lines(r.Error) {
 		add("%s", strings.TrimSpace(line))
 	}
+
 	switch {
 	case o.Wait != nil && o.Wait.Until.IsZero():
 		add("waits for %s, without a time limit", o.Wait.For)
 	case o.Wait != nil:
 		add("waits for %s, until %s at most (%s left)", o.Wait.For, human.ExactClock(o.Wait.Until, now), human.Duration(max(o.Wait.Until.Sub(now), 0)))
 	}
+
 	switch {
 	case o.Wait != nil:
 		add("to end the wait: %s", cmp.Or(o.Wait.End, stopCommand+" stops the operation"))
