@@ -77,12 +77,14 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 	if p.Every <= 0 {
 		p.Every = 2 * time.Second
 	}
+
 	end := p.Clock.Now().Add(p.Limit)
 	var (
 		seen    string // the last state that could be read
 		shown   string
 		shownAt time.Time
 	)
+
 	for {
 		done, state, err := check(ctx)
 		switch {
@@ -97,12 +99,14 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 		default:
 			seen = state
 		}
+
 		now := p.Clock.Now()
 		if line := Line(p.What, state); p.Show != nil && (line != shown || now.Sub(shownAt) >= ShowAgain) {
 			p.Show(line)
 			shown = line
 			shownAt = now
 		}
+
 		if !now.Before(end) {
 			return fmt.Errorf("%w: waited %s for %s%s", ErrTimeout, p.Limit, p.What, after("; now: ", state))
 		}
@@ -137,11 +141,13 @@ func Retry(ctx context.Context, p Policy, do func(context.Context) error) error 
 	if p.Clock == nil {
 		p.Clock = WallClock{}
 	}
+
 	for try := 1; ; try++ {
 		err := do(ctx)
 		if err == nil || try >= p.Tries || ctx.Err() != nil || p.Again != nil && !p.Again(err) {
 			return err
 		}
+
 		var pause time.Duration
 		if n := len(p.Pauses); n > 0 {
 			pause = p.Pauses[min(try, n)-1]
@@ -149,6 +155,7 @@ func Retry(ctx context.Context, p Policy, do func(context.Context) error) error 
 		if end, ok := ctx.Deadline(); ok && p.Clock == Clock(WallClock{}) && time.Until(end) < 2*pause {
 			return err
 		}
+
 		if p.Report != nil {
 			p.Report(err)
 		}
