@@ -88,6 +88,7 @@ func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, e
 	if len(changed) > 0 && !force {
 		return Report{}, &ChangedError{Dir: dir, Files: changed}
 	}
+
 	report.Updated = append(report.Updated, changed...)
 	slices.Sort(report.Updated)
 	for _, name := range slices.Concat(report.New, report.Updated) {
@@ -100,6 +101,7 @@ func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, e
 			return Report{}, err
 		}
 	}
+
 	var sums bytes.Buffer
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		fmt.Fprintf(&sums, "%x  %s\n", sha256.Sum256(want[name]), name)
@@ -127,6 +129,7 @@ func compare(dir string, want map[string][]byte, before map[string]string) (r Re
 		have, err := os.ReadFile(filepath.Join(dir, name))
 		text, wanted := want[name]
 		own := before[name] == fmt.Sprintf("%x", sha256.Sum256(have))
+
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			if wanted {

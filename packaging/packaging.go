@@ -85,6 +85,7 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 	if err != nil {
 		return "", nil, err
 	}
+
 	read := func(name string) []byte {
 		text, _ := debFiles.ReadFile(name) // it is in the program
 		return text
@@ -95,6 +96,7 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		{"usr/lib/systemd/system/quorate.service", 0o644, []byte(unit)},
 		{PackagedCopyright[1:], 0o644, d.Copyright},
 	}
+
 	completions, err := completionFiles()
 	if err != nil {
 		return "", nil, err
@@ -108,10 +110,12 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		return "", nil, err
 	}
 	data = slices.Concat(data, completions, manPages, nutExamples)
+
 	pages := manual.Files()
 	for _, name := range manual.Names() {
 		data = append(data, debFile{"usr/share/doc/quorate/" + name, 0o644, pages[name]})
 	}
+
 	var sums strings.Builder
 	size := 0
 	for _, f := range data {
@@ -121,6 +125,7 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		}
 	}
 	control := strings.NewReplacer("@VERSION@", DebVersion(d.Version), "@ARCH@", arch, "@SIZE@", fmt.Sprint(size>>10)).Replace(string(read("deb/control")))
+
 	controlTar, err := tarGz([]debFile{
 		{"conffiles", 0o644, []byte("/etc/default/quorate\n")},
 		{"control", 0o644, []byte(control)},
@@ -130,6 +135,7 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		{"prerm", 0o755, read("deb/prerm")},
 	})
 	dataTar, derr := tarGz(append(directories(data), data...))
+
 	name = debFileName(d.Version, arch)
 	return name, arArchive(debFile{name: "debian-binary", data: []byte("2.0\n")}, debFile{name: "control.tar.gz", data: controlTar}, debFile{name: "data.tar.gz", data: dataTar}), errors.Join(err, derr)
 }
