@@ -38,6 +38,7 @@ func Apply(ctx context.Context, steps []Step, want *Plan, opt Options) (*Result,
 	res := &Result{}
 	begun := opt.Clock.Now()
 	defer func() { res.Took = opt.Clock.Now().Sub(begun) }()
+
 	plan, err := MakePlan(ctx, steps, opt)
 	if err != nil {
 		return res, err
@@ -49,6 +50,7 @@ func Apply(ctx context.Context, steps []Step, want *Plan, opt Options) (*Result,
 	if want != nil && !plan.Matches(want) {
 		return res, ErrChanged
 	}
+
 	r := &run{opt: opt}
 	err = r.steps(ctx, steps, res)
 	res.Changed, res.Warnings, res.Touched = int(r.changed.Load()), int(r.warnings.Load()), r.touched.Load()
@@ -93,6 +95,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 	for _, p := range res.Plan.Steps {
 		changes[p.ID] = len(Of(p.Changes, Create, Update))
 	}
+
 	counts := map[string]int{} // of the steps to run, for the percentage
 	for _, s := range slices.Backward(steps) {
 		n, planned := changes[s.Name]
@@ -107,6 +110,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 			r.total += n + 1
 		}
 	}
+
 	ended := 0                    // changes and checks of the steps before
 	failed := map[string]string{} // the step whose failure is the cause, by the steps that failed or cannot run
 	var errs []error
@@ -119,6 +123,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 		if counts[s.Name] == 0 {
 			continue
 		}
+
 		r.done.Store(int64(ended))
 		ended += counts[s.Name]
 		if cause := failed[s.Name]; cause != "" {
@@ -126,6 +131,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 			r.send(s, Event{Event: EventSkip, Text: fmt.Sprintf("skipped, because step %s failed", cause)})
 			continue
 		}
+
 		err := r.step(ctx, s, ended)
 		switch {
 		case err == nil:
@@ -134,6 +140,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 		case errors.Is(err, ErrInterrupted), ctx.Err() != nil:
 			return errors.Join(append(errs, err)...)
 		}
+
 		failed[s.Name] = s.Name
 		for _, err := range parts(err) {
 			e := stepError(s, nil, err)
@@ -167,6 +174,7 @@ func (r *run) send(s Step, e Event) {
 func (r *run) step(ctx context.Context, s Step, ended int) error {
 	began := r.opt.Clock.Now()
 	r.send(s, Event{Event: EventStart, Text: s.Title})
+
 	changed := 0
 	policy := wait.Policy{
 		Clock: r.opt.Clock, Tries: r.opt.Attempts, Pauses: []time.Duration{2 * time.Second, 5 * time.Second, 10 * time.Second, 20 * time.Second, 40 * time.Second},
@@ -182,6 +190,7 @@ func (r *run) step(ctx context.Context, s Step, ended int) error {
 	if err != nil {
 		return err
 	}
+
 	text := ""
 	if changed > 0 {
 		text = "(" + Count(changed, "change") + ")"
@@ -205,12 +214,14 @@ func (r *run) try(ctx context.Context, s Step, began time.Time) (changed int, er
 	if s.Unused {
 		return 0, nil
 	}
+
 	report := r.reporter(s, began, "")
 	if resume := s.resume(); resume != nil {
 		if err := resume(ctx, report); err != nil {
 			return 0, stepError(s, nil, err)
 		}
 	}
+
 	todo, err := r.read(ctx, s)
 	if err != nil {
 		return 0, err
@@ -218,6 +229,7 @@ func (r *run) try(ctx context.Context, s Step, began time.Time) (changed int, er
 	if err := r.nodes(ctx, s, todo, began); err != nil {
 		return 0, err
 	}
+
 	if s.Wait != nil {
 		if err := s.Wait(ctx, report); err != nil {
 			return 0, stepError(s, nil, err)
@@ -226,6 +238,7 @@ func (r *run) try(ctx context.Context, s Step, began time.Time) (changed int, er
 	if len(todo) == 0 {
 		return 0, nil
 	}
+
 	var left []Change
 	// A change on one node can be visible on the others a moment later.
 	p := wait.Poll{Clock: r.opt.Clock, What: "the changes to be visible", Limit: 10 * time.Second, Show: report.ShowWait("")}
@@ -236,6 +249,7 @@ func (r *run) try(ctx context.Context, s Step, began time.Time) (changed int, er
 		}
 		return false, left[0].String(), err
 	})
+
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return 0, err
 	}
@@ -269,12 +283,14 @@ func (r *run) nodes(ctx context.Context, s Step, todo []Change, began time.Time)
 		width = r.opt.Parallel
 	}
 	free := make(chan struct{}, max(width, 1))
+
 	var names []string
 	for _, c := range todo {
 		if !slices.Contains(names, c.Node) {
 			names = append(names, c.Node)
 		}
 	}
+
 	errs := make([]error, len(names))
 	var changing sync.WaitGroup
 	for i, name := range names {
@@ -299,6 +315,7 @@ func (r *run) changes(ctx context.Context, s Step, changes []Change, began time.
 			return errors.Join(append(errs, ErrInterrupted)...)
 		default:
 		}
+
 		r.send(s, Event{Event: EventChange, Node: c.Node, Path: c.Path, Text: c.String()})
 		if err := c.Do(ctx, r.reporter(s, began, c.Path)); err != nil {
 			errs = append(errs, stepError(s, &c, err))

@@ -72,12 +72,14 @@ func (o Options) withDefaults() Options {
 	if o.Keep == nil {
 		o.Keep = func(string, []byte) {}
 	}
+
 	if o.OnEvent == nil {
 		o.OnEvent = o.Tell
 	}
 	if o.OnEvent == nil {
 		o.OnEvent = func(Event) {}
 	}
+
 	if o.Awaitable == nil {
 		o.Awaitable = o.Again
 	}
@@ -110,6 +112,7 @@ func Order(steps []Step) ([]Step, error) {
 		}
 		byName[s.Name] = s
 	}
+
 	var ordered []Step
 	placed := map[string]bool{}
 	var place func(s Step, trail []string) error
@@ -120,6 +123,7 @@ func Order(steps []Step) ([]Step, error) {
 		if placed[s.Name] {
 			return nil
 		}
+
 		for _, name := range s.Needs {
 			needed, ok := byName[name]
 			if !ok {
@@ -133,6 +137,7 @@ func Order(steps []Step) ([]Step, error) {
 		ordered = append(ordered, s)
 		return nil
 	}
+
 	for _, s := range steps {
 		if err := place(s, nil); err != nil {
 			return nil, err

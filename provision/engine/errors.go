@@ -52,12 +52,14 @@ func stepError(s Step, c *Change, err error) *StepError {
 	if errors.As(err, &e) {
 		return e
 	}
+
 	e = &StepError{Step: s.Name, Err: err}
 	if c != nil {
 		e.Node = c.Node
 		e.Path = c.Path
 		e.Text = cmp.Or(c.Summary, c.Text)
 	}
+
 	if errors.As(err, &advice) {
 		e.Node = cmp.Or(advice.Node, e.Node)
 		e.Hint = advice.Do

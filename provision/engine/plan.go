@@ -56,6 +56,7 @@ func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 	if err := check(steps, opt.Target); err != nil {
 		return nil, err
 	}
+
 	p := &Plan{Cluster: opt.Cluster, Made: opt.Clock.Now().UTC()}
 	var selected []Step
 	for _, s := range steps {
@@ -63,6 +64,7 @@ func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 			selected = append(selected, s)
 		}
 	}
+
 	p.Steps, _ = parallel.MapLimit(selected, max(opt.Parallel, 1), func(s Step) (StepPlan, error) {
 		step := StepPlan{ID: s.Name, Title: s.Title, Needs: s.Needs}
 		step.read(ctx, s, opt)
@@ -71,6 +73,7 @@ func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	p.Hash = p.hash()
 	return p, nil
 }

@@ -13,6 +13,7 @@ import (
 func (p *Plan) WriteText(w io.Writer, color bool) error {
 	marks := map[Action]string{Create: "+", Update: "~", Noop: " ", Forbidden: "!"}
 	colors := map[Action]string{Create: "\x1b[32m", Update: "\x1b[33m", Noop: "\x1b[2m", Forbidden: "\x1b[31m"}
+
 	var b strings.Builder
 	fmt.Fprintf(&b, "Plan for cluster %s\n", plaintext.Line(p.Cluster))
 	var failed error
@@ -25,6 +26,7 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 			fmt.Fprintf(&b, "\n%s (%s)\n  ? the current state cannot be read: %s\n", s.ID, s.Title, plaintext.Line(s.Unknown))
 			continue
 		}
+
 		for i, c := range s.Changes {
 			if i == 0 {
 				fmt.Fprintf(&b, "\n%s (%s)\n", s.ID, s.Title)
@@ -36,6 +38,7 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 			b.WriteString(line + "\n")
 		}
 	}
+
 	b.WriteString("\n" + p.Summary() + "\n")
 	_, err := io.WriteString(w, b.String())
 	return err

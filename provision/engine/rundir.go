@@ -33,11 +33,13 @@ func OpenRunDir(base, cluster string, now time.Time, r *Redactor) (*RunDir, erro
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return nil, err
 	}
+
 	lock, err := os.OpenFile(filepath.Join(home, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	d := &RunDir{redact: r, lock: lock}
+
 	// The kernel releases this lock when the process ends.
 	err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
