@@ -19,11 +19,13 @@ func cephVersion(r *run) {
 	const at = "spec.ceph.release"
 	newest, all := spec.NewestCeph(major), spec.CephReleases()
 	use := "write release: " + newest.Name
+
 	i := slices.IndexFunc(all, func(release spec.CephRelease) bool { return release.Name == c.Release })
 	if i < 0 {
 		r.add(Error, at, use, "there is no Ceph release %q", c.Release)
 		return
 	}
+
 	ended, end := !all[i].End.IsZero() && r.Now.After(all[i].End), all[i].End.Format(time.DateOnly)
 	switch supported := slices.Contains(all[i].PVE, major); {
 	case !supported && ended:
@@ -168,6 +170,7 @@ func pgTarget(r *run) {
 	if osds == 0 || len(pools) == 0 {
 		return
 	}
+
 	copies := 3 // of all placement groups; the pool .mgr has one
 	for _, p := range pools {
 		if p.Erasure == nil {
@@ -179,6 +182,7 @@ func pgTarget(r *run) {
 	for _, f := range filesystems {
 		copies += 3 * (f.PGNum + f.PGNum/4)
 	}
+
 	share := max(1, osds*targetPGs/3/(len(pools)+len(filesystems)))
 	fix := fmt.Sprintf("use about pgNum: %d for each of the %d pools", powerOfTwo(share), len(pools))
 	const at = "spec.ceph.pools"

@@ -134,6 +134,7 @@ func Probes(c *spec.Cluster) []nodes.Probe {
 	for _, l := range c.Links() {
 		links[l.Network] = true
 	}
+
 	all, measured := c.Spec.Nodes, map[[2]int]bool{}
 	for i, from := range all {
 		for _, j := range []int{(i + 1) % len(all), (i + 2) % len(all)} {
@@ -141,6 +142,7 @@ func Probes(c *spec.Cluster) []nodes.Probe {
 				continue
 			}
 			measured[[2]int{i, j}] = true
+
 			to := all[j]
 			out = append(out, nodes.Probe{From: from.Name, To: to.Name, Addr: to.Management, Latency: links[""], Ports: []int{22, 8006}})
 			for _, name := range c.NetworkNames() {
@@ -206,6 +208,7 @@ func corosyncLatency(r *run) {
 		if !ok {
 			return
 		}
+
 		way := fmt.Sprintf("to %s at %s", p.To, p.Addr)
 		switch p99 := pings.P99(); {
 		case len(pings.RTT) == 0:
@@ -259,10 +262,12 @@ func cephNet10G(r *run) {
 			if r.spec.Networks[name].Ceph == "none" || port == "" {
 				continue
 			}
+
 			speeds, ok := fact(r, n.Name, "the speed of "+port, n.facts.Host.Speeds)
 			if !ok {
 				continue
 			}
+
 			mbit := speeds[port]
 			if mbit == 0 && n.facts.Network.Or(nil).Holding(n.NICs[name].Address) == "" {
 				continue // the port is not configured yet, so its state says nothing about the cable

@@ -181,6 +181,7 @@ func fromCron(s string) string {
 	if word := strings.TrimPrefix(s, "@"); slices.Contains(calendarWords, word) {
 		return word
 	}
+
 	s = strings.Join(strings.Fields(s), " ")
 	if m := everyCron.FindStringSubmatch(s); m != nil {
 		return m[1]
@@ -189,6 +190,7 @@ func fromCron(s string) string {
 	if m == nil {
 		return ""
 	}
+
 	minute, _ := strconv.Atoi(m[1])
 	event := fmt.Sprintf("*:%02d", minute)
 	if hour, err := strconv.Atoi(m[2]); err == nil {

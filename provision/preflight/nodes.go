@@ -75,6 +75,7 @@ func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 		a, err := netip.ParseAddr(m.IP)
 		return m.Name == n.Name && err == nil && a == n.Management
 	})
+
 	for _, a := range addresses {
 		switch {
 		case a.IsLoopback():
@@ -228,6 +229,7 @@ func timeSync(r *run) {
 		if on, ok := a.facts.Host.NTP.Get(); ok && !on {
 			r.addNode(a.Name, Warning, "run `systemctl enable --now chrony` on this node", "its clock is not synchronized: Ceph warns if clocks differ by more than 0.05 s")
 		}
+
 		for _, b := range all[:i] {
 			x, ok1 := a.facts.Host.Skew.Get()
 			y, ok2 := b.facts.Host.Skew.Get()
@@ -242,6 +244,7 @@ func timeSync(r *run) {
 			r.addNode(a.Name, level, "run `systemctl enable --now chrony` on both nodes, and wait", "its clock differs by %s from the clock of %s", apart.Round(100*time.Millisecond), b.Name)
 		}
 	}
+
 	r.unread("the clocks of ", func(n nodes.Machine) error { return n.Host.Skew.Err() })
 }
 
@@ -250,6 +253,7 @@ func exporterProgram(r *run) {
 	if !e.Install || e.Package != "" {
 		return
 	}
+
 	const at, fix = "spec.monitoring.exporter", "use a quorate that was built with `make build` on Debian 12, or write package: with a .deb from `make deb`"
 	p, err := r.Program()
 	built := p.OS + "/" + p.Arch
@@ -263,6 +267,7 @@ func exporterProgram(r *run) {
 	case !p.Cgo:
 		r.add(Error, at, fix, "apply copies this quorate to the nodes, but it was built without cgo and can read neither corosync nor Ceph")
 	}
+
 	for _, n := range r.nodes() {
 		if m, ok := fact(r, n.Name, "its CPU architecture", n.facts.Host.Machine); ok && m != p.Machine() {
 			r.addNode(n.Name, Error, fix, "has the CPU architecture %s, but this quorate was built for %s", m, built)
@@ -304,12 +309,14 @@ func ramForOSD(r *run) {
 		if !ok {
 			continue
 		}
+
 		var guests int64 // MiB
 		for _, g := range r.spec.Guests {
 			if g.Node == n.Name {
 				guests += int64(g.Memory)
 			}
 		}
+
 		// An OSD needs 4 GiB by default, and 8 are recommended. A monitor or manager needs 2, and the system 1.
 		base := int64(2*others+1)*gib + guests<<20
 		least, good := base+int64(4*osds)*gib, base+int64(8*osds)*gib
@@ -317,6 +324,7 @@ func ramForOSD(r *run) {
 		if guests > 0 {
 			what += fmt.Sprintf(" with %d MiB for guests", guests)
 		}
+
 		switch {
 		case memory < least:
 			r.addNode(n.Name, Error, "add memory, or move guests and OSDs to other nodes", "has %d GiB of memory, but %s need at least %d GiB", memory/gib, what, least/gib)
@@ -380,12 +388,14 @@ func enterpriseRepo(r *run) {
 	if r.spec.PVE.Repository == "enterprise" {
 		return
 	}
+
 	var replaced []string
 	for _, n := range r.nodes() {
 		repos, ok := fact(r, n.Name, "its repositories", n.facts.Repositories)
 		if !ok {
 			continue
 		}
+
 		on := slices.ContainsFunc(repos.On(), nodes.Repository.Enterprise)
 		member := n.facts.Members.Or(pve.Members{}).Name != ""
 		left := r.spec.PVE.Repository == "leave" || member && !r.Spec.Given("spec.pve.repository", r.spec.PVE.Repository)
@@ -396,6 +406,7 @@ func enterpriseRepo(r *run) {
 			replaced = append(replaced, n.Name)
 		}
 	}
+
 	if len(replaced) > 0 {
 		r.add(Info, "spec.pve.repository", "no action needed", "apply replaces the enterprise repository on %s by %s", strings.Join(replaced, ", "), r.spec.PVE.Repository)
 	}

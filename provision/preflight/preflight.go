@@ -103,16 +103,19 @@ func Run(in Input, ignore []string) (Report, error) {
 			return Report{}, fmt.Errorf("unknown check %q: see the list in docs/reference/preflight.md", name)
 		}
 	}
+
 	report := Report{Findings: []Finding{}, Passed: []string{}}
 	existing := in.existingErrors(checks)
 	for _, c := range checks {
 		if c.Facts && in.Facts == nil {
 			continue
 		}
+
 		found := c.findings(in)
 		if len(found) == 0 {
 			report.Passed = append(report.Passed, c.Name)
 		}
+
 		known := in.Facts == nil && slices.Contains(in.Spec.Spec.KnownErrors, c.Name)
 		for _, f := range found {
 			f.Ignored = f.Level == Error && (slices.Contains(ignore, c.Name) || slices.Contains(ignore, All))
@@ -123,6 +126,7 @@ func Run(in Input, ignore []string) (Report, error) {
 			report.Findings = append(report.Findings, f)
 		}
 	}
+
 	slices.SortStableFunc(report.Findings, func(a, b Finding) int { return int(b.Level) - int(a.Level) })
 	return report, nil
 }

@@ -32,6 +32,7 @@ func (r Report) WriteText(w io.Writer, title string, least Level) error {
 		f.Node = node
 		lines = append(lines, f)
 	}
+
 	var b strings.Builder
 	shown, hidden := map[string]int{}, 0
 	for _, f := range lines {
@@ -41,6 +42,7 @@ func (r Report) WriteText(w io.Writer, title string, least Level) error {
 		}
 		fmt.Fprintln(&b, f)
 	}
+
 	if hidden > 0 {
 		fmt.Fprintf(&b, "… and %d more findings of these checks (see all with quorate provision preflight -o json)\n", hidden)
 	}
