@@ -82,6 +82,7 @@ var (
 func (d *decoder) value(path string, n *yaml.Node, v reflect.Value, r rules) {
 	isFreeText := v.Kind() == reflect.String && !r.hasForm && r.enum == nil
 	n = d.visible(path, n, isFreeText)
+
 	switch {
 	case d.errs.full():
 	case n.Style&yaml.TaggedStyle != 0:
@@ -171,6 +172,7 @@ func (d *decoder) object(path string, n *yaml.Node, v reflect.Value) {
 		d.fail(path, n, "its keys are "+strings.Join(known, ", "), "must be a mapping, not %s", what(n))
 		return
 	}
+
 	given := map[string]bool{}
 	d.entries(path, n, func(at, name string, key, value *yaml.Node) {
 		i := slices.Index(known, name)
@@ -184,6 +186,7 @@ func (d *decoder) object(path string, n *yaml.Node, v reflect.Value) {
 		}
 		d.value(at, value, v.Field(i), rulesOf(v.Type().Field(i)))
 	})
+
 	for i, name := range known {
 		if rulesOf(v.Type().Field(i)).need && !given[name] {
 			d.fail(join(path, name), n, "add "+name+":", "the key is missing")
@@ -242,6 +245,7 @@ func (d *decoder) string(path string, n *yaml.Node, v reflect.Value, r rules) {
 	if i := slices.IndexFunc(r.enum, func(e string) bool { return strings.EqualFold(e, word) }); i >= 0 {
 		word = r.enum[i]
 	}
+
 	allowed := strings.Join(r.enum, ", ")
 	if len(r.enum) > 1 {
 		allowed = "one of " + allowed

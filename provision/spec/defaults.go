@@ -22,6 +22,7 @@ func (c *Cluster) derivedDefaults() {
 			ceph.Managers = append(ceph.Managers, ceph.Monitors...)
 		}
 	}
+
 	for i := range s.Storage {
 		st := &s.Storage[i]
 		if len(st.Content) == 0 {
@@ -31,6 +32,7 @@ func (c *Cluster) derivedDefaults() {
 			or(&st.Filesystem, fs[0].Name)
 		}
 	}
+
 	if m := &s.Monitoring; m.Declared() {
 		or(&m.Role, "PVEAuditor")
 		or(&m.Token.ID, "quorate")

@@ -22,12 +22,14 @@ func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, e
 	if err := unreadForJoin(members, own); err != nil {
 		return nil, fmt.Errorf("read the cluster and the machine: %w", err)
 	}
+
 	if !own.Has(machine.Management) { // there is a router or a tunnel
 		machine.Management = ownAddress(own)
 	}
 	if !machine.Management.IsValid() {
 		return nil, fmt.Errorf("%s does not report its address", machine.Name)
 	}
+
 	imported := FromInventory(members)
 	c := &Cluster{APIVersion: APIVersion, Kind: Kind, Metadata: imported.Metadata}
 	c.Spec = Spec{PVE: imported.Spec.PVE, Networks: imported.Spec.Networks, Nodes: imported.Spec.Nodes}
@@ -35,6 +37,7 @@ func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, e
 	if listsAllNodes(members.Nodes[0], c.Spec.Nodes) {
 		c.Spec.PVE.Hosts = "all"
 	}
+
 	g := grower{c: c, members: members, own: own, machine: machine, chosen: chosen, rings: found.Ring.Or(nil)[machine.Name].Rings}
 	machine.NICs = map[string]NIC{}
 	for _, name := range c.NetworkNames() {
@@ -44,6 +47,7 @@ func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, e
 		}
 		machine.NICs[name] = nic
 	}
+
 	for _, n := range c.Spec.Nodes {
 		for name, nic := range n.NICs {
 			n.NICs[name] = NIC{Address: nic.Address, Unmanaged: true}
@@ -196,6 +200,7 @@ func (g grower) withPort(name string, nic NIC) (NIC, error) {
 			return nic, fmt.Errorf("the network %s is configured by hand, as in a mesh: give %s its address there, and run the command again",
 				net.CIDR, g.machine.Name)
 		}
+
 		m, _ := g.members.Node(n.Name)
 		if i := m.Network.Or(nil)[theirs.Port]; i.Kind == "vlan" && i.VLAN > 0 {
 			net.VLAN = i.VLAN
@@ -204,6 +209,7 @@ func (g grower) withPort(name string, nic NIC) (NIC, error) {
 		ports = append(ports, theirs.Port)
 	}
 	g.c.Spec.Networks[name] = net
+
 	if ports = slices.Compact(ports); nic.Port == "" && len(ports) == 1 {
 		nic.Port = ports[0]
 	}

@@ -27,6 +27,7 @@ func FromInventory(f nodes.Inventory) *Cluster {
 		API: APIAccess{User: "root@pam", Password: SecretEnv("PVE_ROOT_PASSWORD"), TLS: TLS{Pin: "trust-on-first-use"}},
 		SSH: SSHAccess{User: "root", Port: 22, Agent: true, KnownHosts: "~/.ssh/known_hosts"},
 	}
+
 	s.Networks = map[string]Network{}
 	i.nodes(m)
 	i.networks()
@@ -36,6 +37,7 @@ func FromInventory(f nodes.Inventory) *Cluster {
 	i.ha()
 	i.guests()
 	i.jobs()
+
 	i.unread()
 	for _, u := range f.Users.Or(nil) {
 		for _, t := range u.Tokens {
@@ -131,6 +133,7 @@ func (i *importer) nodes(m pve.Members) {
 			i.omit("node %s: its address is unknown (start the node, and run this again)", s.Name)
 			continue
 		}
+
 		n := Node{Name: s.Name, Management: a, NICs: map[string]NIC{}}
 		f, _ := i.f.Node(s.Name)
 		for _, d := range f.Disks.Or(nil) {

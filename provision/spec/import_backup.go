@@ -21,6 +21,7 @@ func (i *importer) jobs() {
 		case "1":
 			j.Compress = "" // the default of vzdump
 		}
+
 		switch {
 		case f.Node != "":
 			i.omit("backup job %s: it backs up the guests of one node", f.ID)
@@ -30,6 +31,7 @@ func (i *importer) jobs() {
 			all = append(all, j)
 		}
 	}
+
 	i.c.Spec.Backup.Jobs = valid(i, "spec.backup", all,
 		func(j BackupJob) string { return "backup job " + j.ID },
 		func(s *Spec, one []BackupJob) { s.Backup.Jobs = one })

@@ -13,10 +13,12 @@ func (i *importer) ceph() {
 	if len(f.Global.Or(nil)) == 0 {
 		return
 	}
+
 	c.Release = i.cephRelease()
 	c.Monitors = i.hosts(f.Mons.Or(nil))
 	c.Managers = i.hosts(f.Mgrs.Or(nil))
 	c.MDS = i.hosts(f.MDSs.Or(nil))
+
 	c.Config = map[string]map[string]Value{}
 	for _, s := range f.Config.Or(nil) {
 		section := s.Who()
@@ -29,6 +31,7 @@ func (i *importer) ceph() {
 		}
 		c.Config[section][s.Name] = Value(s.Value)
 	}
+
 	i.pools()
 	c.Pools = valid(i, "spec.ceph.pools", c.Pools,
 		func(p Pool) string { return "pool " + p.Name },
@@ -71,18 +74,21 @@ func (i *importer) pools() {
 	named := func(name string) (pve.Pool, bool) {
 		return find(all, func(p pve.Pool) bool { return p.Name == name })
 	}
+
 	done := map[string]bool{}
 	for _, fs := range f.Filesystems.Or(nil) {
 		done[fs.MetadataPool], done[fs.DataPool] = true, true
 		data, _ := named(fs.DataPool)
 		c.Filesystems = append(c.Filesystems, Filesystem{Name: fs.Name, PGNum: max(data.PGNum, 8)})
 	}
+
 	for _, p := range all {
 		base, isData := strings.CutSuffix(p.Name, "-data")
 		meta, ok := named(base + "-metadata")
 		if !p.Erasure() || !isData || !ok {
 			continue
 		}
+
 		done[p.Name], done[meta.Name] = true, true
 		e := &Erasure{K: p.MinSize - 1, M: p.Size - p.MinSize + 1}
 		if e.M < 2 || e.K < 2 { // Ceph sets min_size to k if m is 1, else to k+1
@@ -93,6 +99,7 @@ func (i *importer) pools() {
 		p.MinSize = meta.MinSize
 		c.Pools = append(c.Pools, toPool(p, e))
 	}
+
 	for _, p := range all {
 		switch {
 		case done[p.Name], strings.HasPrefix(p.Name, "."):

@@ -53,6 +53,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 			i.omit("%s of %s", key, f)
 		}
 	}
+
 	drives, cards := vm.Drives(), vm.Cards()
 	for _, bus := range slices.Sorted(maps.Keys(drives)) {
 		d := drives[bus]
@@ -68,12 +69,14 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 			Discard: pve.On(d.Options["discard"]), SSD: pve.On(d.Options["ssd"]), IOThread: pve.On(d.Options["iothread"]),
 		})
 	}
+
 	for _, name := range slices.SortedFunc(maps.Keys(cards), func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }) {
 		c := cards[name]
 		if c.Bridge == "" {
 			i.omit("%s of %s: it is not connected to a bridge", name, f)
 			continue
 		}
+
 		n := Interface{Device: name, Bridge: c.Bridge, Model: c.Model, VLAN: c.VLAN, MAC: c.MAC}
 		if name == fmt.Sprintf("net%d", len(g.Net)) {
 			n.Device = ""

@@ -11,6 +11,7 @@ import (
 func (i *importer) ha() {
 	h := &i.c.Spec.HA
 	h.ShutdownPolicy = i.f.Options.Or(pve.Options{}).HA["shutdown_policy"]
+
 	var watchdogs []string
 	for _, n := range i.f.Nodes {
 		watchdogs = append(watchdogs, n.Host.Watchdog.Or(""))
@@ -19,6 +20,7 @@ func (i *importer) ha() {
 	if len(watchdogs) == 1 && slices.Contains([]string{"softdog", "ipmi_watchdog", "iTCO_wdt"}, watchdogs[0]) {
 		h.Watchdog = watchdogs[0]
 	}
+
 	for _, g := range i.f.HAGroups.Or(nil) {
 		h.Groups = append(h.Groups, HAGroup{Name: g.Name, Nodes: members(i, g.Nodes), Restricted: g.Restricted.V, NoFailback: g.NoFailback.V})
 	}
@@ -31,6 +33,7 @@ func (i *importer) ha() {
 			i.omit("HA rule %s of type %s", r.Name, r.Type)
 			continue
 		}
+
 		// Failback is a setting of each resource. The file has it only for all guests of a group.
 		stay := 0
 		for _, s := range i.f.HAResources.Or(nil) {
@@ -41,6 +44,7 @@ func (i *importer) ha() {
 		noFailback := stay > 0 && stay == len(r.Resources)
 		h.Groups = append(h.Groups, HAGroup{Name: r.Name, Nodes: members(i, r.Nodes), Restricted: r.Strict.V, NoFailback: noFailback})
 	}
+
 	h.Groups = valid(i, "spec.ha.groups", h.Groups,
 		func(g HAGroup) string { return "HA group " + g.Name },
 		func(s *Spec, one []HAGroup) { s.HA.Groups = one })

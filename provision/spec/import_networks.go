@@ -38,10 +38,12 @@ func (i *importer) cephNetworks() {
 	if len(i.f.Ceph.Global.Or(nil)) == 0 {
 		return
 	}
+
 	monitors := nodeAddresses{}
 	for _, d := range i.f.Ceph.Mons.Or(nil) {
 		monitors[d.Host] = d.Address()
 	}
+
 	public := i.cephSubnets("public_network")
 	cluster := i.cephSubnets("cluster_network")
 	if len(public) == 0 { // the monitors listen on the address of the host name
@@ -50,6 +52,7 @@ func (i *importer) cephNetworks() {
 			public[0] = smallestNetwork(public[0].Addr(), monitors)
 		}
 	}
+
 	if len(cluster) == 0 || cluster[0] == public[0] {
 		i.network("storage", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public+cluster" })
 		return
@@ -264,12 +267,14 @@ func (i *importer) addNetwork(name string, subnet netip.Prefix, addresses nodeAd
 			found = append(found, here)
 		}
 	}
+
 	n := Network{CIDR: subnet, Ceph: "none"}
 	n.MTU = common(found, func(n Network) int { return n.MTU })
 	n.Bridge = common(found, func(n Network) string { return n.Bridge })
 	if gateway := common(found, func(n Network) netip.Addr { return n.Gateway }); !i.hasGateway(gateway) {
 		n.Gateway = gateway
 	}
+
 	if slices.ContainsFunc(found, func(here Network) bool { return here.Bridge != n.Bridge }) {
 		for _, node := range i.c.Spec.Nodes {
 			if nic, ok := node.NICs[name]; ok {
@@ -300,12 +305,14 @@ func (i *importer) nic(node Node, address, subnet netip.Prefix) (NIC, Network) {
 	if len(holders) != 1 || !subnet.Contains(address.Addr()) || all[holders[0]].Family(subnet) != address || node.manages(address.Addr()) {
 		return NIC{Address: address.Addr(), Unmanaged: true}, Network{}
 	}
+
 	iface := all[holders[0]]
 	nic := NIC{Address: address.Addr()}
 	here := Network{CIDR: subnet, MTU: uniformMTU(all, iface)}
 	if gateway := here.gateway(iface); gateway.Zone() == "" {
 		here.Gateway = gateway
 	}
+
 	valid := forms["interface"].text.MatchString
 	switch {
 	case !valid(iface.Name):

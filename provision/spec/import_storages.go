@@ -16,6 +16,7 @@ func (i *importer) storages() {
 		if slices.Contains(builtin, f.ID) {
 			continue
 		}
+
 		s := Storage{ID: f.ID, Type: f.Type, Content: slices.Sorted(slices.Values(f.Content)), Prune: toPrune(f.Prune)}
 		// Proxmox VE keeps the names of removed nodes.
 		s.Nodes = slices.DeleteFunc(slices.Sorted(slices.Values(f.Nodes)), func(n string) bool { return !slices.Contains(i.c.NodeNames(), n) })
@@ -27,6 +28,7 @@ func (i *importer) storages() {
 			i.omit("storage %s: it is on another Ceph cluster", f.ID)
 			continue
 		}
+
 		switch f.Type {
 		case StorageRBD:
 			s.Pool = cmp.Or(f.Pool, "rbd")
@@ -54,11 +56,13 @@ func (i *importer) storages() {
 			s.Path = f.Path
 			s.Shared = f.Shared.V
 		}
+
 		if why := i.invalid("spec.storage", func(spec *Spec) { spec.Storage = []Storage{s} }); why != "" {
 			i.omit("storage %s of type %s: %s", f.ID, f.Type, why)
 			continue
 		}
 		i.c.Spec.Storage = append(i.c.Spec.Storage, s)
+
 		if f.Disabled.V {
 			i.omit("storage %s: it is in the file, but it stays disabled", f.ID)
 		}

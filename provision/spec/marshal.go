@@ -62,6 +62,7 @@ func encode(v reflect.Value, path string, comments map[string]string) *yaml.Node
 		text, _ := x.MarshalText() // these types never return an error
 		return plainNode(string(text))
 	}
+
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	switch v.Kind() {
 	case reflect.Pointer:

@@ -48,6 +48,7 @@ func document(name string, data []byte) (*yaml.Node, *Error) {
 	if len(data) > maxSize {
 		return fail(1, 1, fmt.Sprintf("the file is too large: it has %d bytes, the maximum is %d", len(data), maxSize), "")
 	}
+
 	docs, err := yamlfile.Documents(data)
 	switch {
 	case err != nil && err.Anchor != "":
@@ -63,6 +64,7 @@ func document(name string, data []byte) (*yaml.Node, *Error) {
 	case len(docs) > 1:
 		return fail(docs[1].Line, docs[1].Column, "a second YAML document begins here", "use one file for each cluster")
 	}
+
 	body, err := yamlfile.Flatten(docs[0])
 	if err != nil {
 		return fail(err.Line, 1, err.Text, "use fewer aliases and <<")

@@ -49,10 +49,12 @@ func Propose(cluster string, password Secret, machines []Machine) ([]byte, error
 			p.Release = r.Name
 		}
 	}
+
 	if err := p.managementNetwork(machines); err != nil {
 		return nil, err
 	}
 	p.storageNetwork(machines)
+
 	hosts := 0
 	for i, m := range machines {
 		p.Nodes[i].disks()
@@ -62,10 +64,12 @@ func Propose(cluster string, password Secret, machines []Machine) ([]byte, error
 			p.Monitors = append(p.Monitors, m.Name)
 		}
 	}
+
 	p.Copies, p.PGs = min(hosts, 3), 32
 	for p.Copies > 0 && 2*p.PGs*p.Copies <= 128*p.OSDs && p.PGs < 1024 {
 		p.PGs *= 2
 	}
+
 	t, err := template.New("proposal").Funcs(template.FuncMap{"join": strings.Join}).Parse(proposalText)
 	if err != nil {
 		return nil, err
@@ -74,6 +78,7 @@ func Propose(cluster string, password Secret, machines []Machine) ([]byte, error
 	if err := t.Execute(&b, p); err != nil {
 		return nil, err
 	}
+
 	if _, err := Parse(cluster+".yaml", b.Bytes()); err != nil {
 		return nil, fmt.Errorf("cannot write a cluster file for these machines: %w", err)
 	}
@@ -126,6 +131,7 @@ func (n *proposedNode) disks() {
 		case d.Size.V < minOSD:
 			why = "smaller than 20 GB"
 		}
+
 		name := "dev: " + d.Dev
 		if d.ByID != "" {
 			name = "byId: " + strings.TrimPrefix(d.ByID, byIDFolder)
@@ -146,11 +152,13 @@ func (p *proposal) managementNetwork(machines []Machine) error {
 	}) {
 		bridge = "" // the addresses are on network cards, bonds or VLANs
 	}
+
 	for i, m := range machines {
 		name := m.Network.Holding(m.Address)
 		if name == "" {
 			return fmt.Errorf("%s has no interface with the address %s", m.Name, m.Address)
 		}
+
 		iface := m.Network[name]
 		network := iface.Family(netip.PrefixFrom(m.Address, 0)).Masked()
 		if i == 0 {
@@ -160,6 +168,7 @@ func (p *proposal) managementNetwork(machines []Machine) error {
 		if network != p.Management.CIDR {
 			return fmt.Errorf("%s is in network %s and %s is in %s: put all machines in the same network", machines[0].Name, p.Management.CIDR, m.Name, network)
 		}
+
 		port := name
 		if bridge != "" {
 			port = portOf(iface)
@@ -181,12 +190,14 @@ func (p *proposal) storageNetwork(machines []Machine) {
 			}
 		}
 	}
+
 	network := netip.MustParsePrefix("10.10.10.0/24")
 	if network.Overlaps(p.Management.CIDR) {
 		network = netip.MustParsePrefix("172.31.10.0/24")
 	}
 	address := network.Addr().As4()
 	complete := len(machines) <= 200
+
 	for i, m := range machines {
 		free := m.unused()
 		slices.SortStableFunc(free, func(a, b string) int { return m.Speeds[b] - m.Speeds[a] })
@@ -200,6 +211,7 @@ func (p *proposal) storageNetwork(machines []Machine) {
 			p.Unused = append(p.Unused, m.Name+" "+strings.Join(free, " "))
 		}
 	}
+
 	if complete {
 		p.Storage, p.NewStorage = Network{CIDR: network}, true
 	}

@@ -192,11 +192,13 @@ func (o OSD) names(d pve.Disk) bool {
 	case d.ByID == byIDFolder+name:
 		return true
 	}
+
 	kind, id, _ := strings.Cut(name, "-")
 	wwn := strings.TrimPrefix(string(d.WWN), "0x")
 	if hasValue(wwn) && (strings.EqualFold(strings.TrimPrefix(id, "0x"), wwn) || kind == "scsi" && strings.EqualFold(id, "3"+wwn)) {
 		return true
 	}
+
 	serial := strings.Join(strings.Fields(string(d.Serial)), "_")
 	ends := func(id string) bool { return hasValue(serial) && (id == serial || strings.HasSuffix(id, "_"+serial)) }
 	if m := nvmeDisk.FindStringSubmatch(d.Dev); m != nil {
@@ -225,6 +227,7 @@ func (m Match) choose(disks []pve.Disk, taken map[string]bool) ([]pve.Disk, stri
 			fit = append(fit, d)
 		}
 	}
+
 	slices.SortStableFunc(fit, func(a, b pve.Disk) int {
 		return cmp.Or(-cmp.Compare(min(1, len(a.OSDs())), min(1, len(b.OSDs()))), cmp.Compare(len(a.Dev), len(b.Dev)), cmp.Compare(a.Dev, b.Dev))
 	})

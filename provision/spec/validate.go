@@ -92,11 +92,13 @@ func (v *validator) networks() {
 			uses[use] = name
 		}
 	}
+
 	for _, name := range v.c.NetworkNames() {
 		n, at := v.c.Spec.Networks[name], "spec.networks."+name
 		v.require(forms["id"].text.MatchString(name), at, forms["host"].fix, "%q is not a valid name", name)
 		v.require(n.CIDR.IsValid() && n.CIDR == n.CIDR.Masked(), at+".cidr", "write "+n.CIDR.Masked().String(), "%s is an address, not a network", n.CIDR)
 		v.require(!n.Gateway.IsValid() || n.Reaches(n.Gateway), at+".gateway", "", "the gateway %s is not in the network %s", n.Gateway, n.CIDR)
+
 		once("the gateway of IPv4", name, at+".gateway", n.Gateway.Is4())
 		once("the gateway of IPv6", name, at+".gateway", n.Gateway.Is6())
 		once("migration", name, at+".migration", n.Migration)
@@ -106,6 +108,7 @@ func (v *validator) networks() {
 			once(fmt.Sprintf("corosync link %d", *n.CorosyncLink), name, at+".corosyncLink", true)
 		}
 	}
+
 	if v.c.Spec.Ceph.Declared() {
 		public, _ := v.c.CephNetworks()
 		v.require(public.IsValid(), "spec.networks", "add ceph: public+cluster to a network", "Ceph needs a public network")
@@ -117,6 +120,7 @@ func (v *validator) nodes() {
 	v.require(len(nodes) > 0, "spec.nodes", "add the nodes", "the list of nodes is empty")
 	unique(v, "spec.nodes", nodes, "name", func(n Node) string { return n.Name })
 	unique(v, "spec.nodes", nodes, "management", func(n Node) string { return n.Management.String() })
+
 	owner := map[netip.Addr]string{}
 	managed := map[netip.Addr]bool{}
 	for i, n := range nodes {
@@ -129,6 +133,7 @@ func (v *validator) nodes() {
 			inside := !ok || nic.Unmanaged || net.CIDR.Contains(nic.Address)
 			v.require(inside, at+".address", "", "the address %s is not in the network %s", nic.Address, net.CIDR)
 			v.require(!nic.Unmanaged || nic.Port == "", at+".port", "remove port: or unmanaged:", "an unmanaged address has no port")
+
 			// Networks can overlap. Only one of them configures the address.
 			other, used := owner[nic.Address]
 			free := !used || other == n.Name && (nic.Unmanaged || !managed[nic.Address])
@@ -136,6 +141,7 @@ func (v *validator) nodes() {
 			owner[nic.Address] = n.Name
 			managed[nic.Address] = managed[nic.Address] || !nic.Unmanaged
 		}
+
 		v.osds(n, at+".osds")
 		v.rack(n, at+".rack")
 	}
@@ -227,18 +233,21 @@ func (v *validator) storages() {
 	for i, s := range v.c.Spec.Storage {
 		at, kind, fields := fmt.Sprintf("spec.storage[%d]", i), storageTypes[s.Type], reflect.ValueOf(s)
 		v.areNodes(at+".nodes", s.Nodes)
+
 		supported := slices.Concat([]string{"id", "type", "content", "nodes"}, kind.need, kind.optional)
 		for i, name := range keys(fields.Type()) {
 			given := !fields.Field(i).IsZero()
 			v.require(given || !slices.Contains(kind.need, name), at, "add "+name+":", "a storage of type %s needs %s", s.Type, name)
 			v.require(!given || slices.Contains(supported, name), at+"."+name, "remove it", "a storage of type %s does not support %s", s.Type, name)
 		}
+
 		v.require(len(s.Content) > 0, at, "add content: with one or more of "+strings.Join(kind.content, ", "), "no content types given")
 		for j, content := range s.Content {
 			// Preflight reports backups on RBD, and says what to use instead.
 			ok := slices.Contains(kind.content, content) || s.Type == StorageRBD && content == "backup"
 			v.require(ok, fmt.Sprintf("%s.content[%d]", at, j), suggest(content, kind.content), "a storage of type %s supports %s, not %q", s.Type, strings.Join(kind.content, ", "), content)
 		}
+
 		if s.Type == StorageRBD && s.Pool != "" {
 			_, ok := v.c.Pool(s.Pool)
 			v.require(ok, at+".pool", "add it to spec.ceph.pools", "there is no pool %q", s.Pool)
@@ -281,6 +290,7 @@ func (v *validator) guests() {
 		at := fmt.Sprintf("spec.guests[%d]", i)
 		v.isNode(at+".node", g.Node)
 		v.require(g.Memory >= 64, at+".memory", fmt.Sprintf("write %dG for GiB", g.Memory), "%d MiB is too small for a VM", g.Memory)
+
 		unique(v, at+".disks", g.Disks, "bus", func(d Disk) string { return d.Bus })
 		for j, d := range g.Disks {
 			at := fmt.Sprintf("%s.disks[%d]", at, j)
@@ -288,10 +298,12 @@ func (v *validator) guests() {
 			v.stores(at+".storage", d.Storage, "images")
 			v.require(!d.IOThread || strings.HasPrefix(d.Bus, "scsi") || strings.HasPrefix(d.Bus, "virtio"), at+".iothread", "use a scsi or virtio disk", "%s does not support I/O threads", d.Bus)
 		}
+
 		if g.HA != nil && g.HA.Group != "" {
 			_, ok := v.c.Group(g.HA.Group)
 			v.require(ok, at+".ha.group", "add it to spec.ha.groups", "there is no group %q", g.HA.Group)
 		}
+
 		v.require(g.Template.Import == "" || len(g.Disks) > 0, at+".template.import", "add disks:", "the import needs a disk")
 		if _, image, ok := strings.Cut(g.Template.Import, ":import/"); ok {
 			v.require(slices.Contains([]string{".qcow2", ".raw", ".vmdk"}, path.Ext(image)), at+".template.import", "rename the file; a cloud image with the name .img usually has the format qcow2",
@@ -377,6 +389,7 @@ func (v *validator) forms() {
 		case netip.Addr:
 			v.require(x.Zone() == "", path, "remove the % and the text after it", "the address of a node cannot have a zone")
 		}
+
 		switch value.Kind() {
 		case reflect.String:
 			v.text(path, value.String(), tag.Get("form"))

@@ -126,6 +126,7 @@ func (s Secret) Resolve(ctx context.Context, r Resolver) (value string, err erro
 	default:
 		err = ErrNoSecret
 	}
+
 	if value = strings.TrimRight(value, "\r\n"); value == "" && err == nil {
 		place := "the prompt"
 		switch s.kind {
