@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -49,9 +50,11 @@ func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	return newEvidence(r).aftermath(ctx, first, first.firstBegan())
 }
 
-// firstBegan is began, or an earlier start of which the receiver has got no end. After a reset, a message can have a later time.
+// firstBegan returns the start of a fault if an exporter has seen it. Otherwise a message after a reset has a later time than the
+// first message, and the earlier of the two counts.
 func (a Alert) firstBegan() time.Time {
-	if !a.firstStart.IsZero() && a.firstStart.Before(a.began()) {
+	isWitnessed := a.since.Kind == collector.FaultStart
+	if !isWitnessed && !a.firstStart.IsZero() && a.firstStart.Before(a.began()) {
 		return a.firstStart
 	}
 	return a.began()

@@ -57,3 +57,13 @@ func TestEachBootHasItsOwnTime(t *testing.T) {
 		t.Errorf("got %q, want %q", body, want)
 	}
 }
+
+func TestTheGuestsOfAnEndAreFromBeforeItsTimeOnlyIfTheStartIsUnknown(t *testing.T) {
+	first, second := endNow().Add(-time.Hour), endNow().Add(-time.Minute)
+	for kind, want := range map[collector.FaultTimeKind]time.Time{collector.FaultStart: second, collector.FaultSeen: first} {
+		a := Alert{Status: "resolved", firstStart: first, since: collector.FaultTime{At: second, Kind: kind}}
+		if got := a.firstBegan(); !got.Equal(want) {
+			t.Errorf("%s: %s, want %s", kind, got, want)
+		}
+	}
+}
