@@ -59,3 +59,19 @@ func TestAThirdNodeShowsAMigrationAndAsksOnlyDuringIt(t *testing.T) {
 	wantPage("", 2, "paused for at least 33ms")
 	wantPage("", 0, "paused for at least 33ms")
 }
+
+func TestTheStoryNamesAMigrationToALostNode(t *testing.T) {
+	api := &migrationAPI{log: `[{"t":"1970-01-01 00:00:01 starting migration of VM 100 to node 'pve2' (10.0.0.2)"}]`}
+	state := cluster.State{
+		Reader:  "pve1",
+		Quorate: new(true),
+		Nodes:   []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2"}, {Name: "pve3", Online: true}},
+		Guests:  []pve.Guest{{VMID: 100, Kind: pve.KindVM, Name: "web", Node: "pve1", Lock: "migrate"}},
+	}
+
+	story := storyPage{Config{API: api}}.tell(t.Context(), state, nil, cluster.Alert{Code: cluster.NodeDown, Node: "pve2"})
+	const want = "- vm:100 (web) is being migrated from pve1 to pve2, which is offline"
+	if got := strings.Join(story.Lines, "\n"); !strings.Contains(got, want) {
+		t.Errorf("the story lacks %q:\n%s", want, got)
+	}
+}

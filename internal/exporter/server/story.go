@@ -18,12 +18,26 @@ type storyPage struct{ cfg Config }
 
 func (p storyPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
 	return query.Encode(), func(ctx context.Context) http.Handler {
-		state, _ := p.cfg.readState(ctx)
+		state, facts := p.cfg.readState(ctx)
+		story := p.tell(ctx, state, facts, client.AlertOfStory(query))
+
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			_ = json.NewEncoder(w).Encode(state.Story(client.AlertOfStory(query))) // to memory
+			_ = json.NewEncoder(w).Encode(story) // to memory
 		})
 	}, nil
+}
+
+// storyMigrationsLimit is the time by which a running migration can delay a story. The relay waits only 2 s for all of it.
+const storyMigrationsLimit = 500 * time.Millisecond
+
+// tell returns the story of a state, with the migrations that the status page shows too.
+func (p storyPage) tell(ctx context.Context, state cluster.State, facts collector.Facts, about cluster.Alert) cluster.Story {
+	ctx, cancel := context.WithTimeout(ctx, storyMigrationsLimit)
+	defer cancel()
+
+	state.Migrations = newMigrationReader(p.cfg, time.Now).read(ctx, state, facts).progress()
+	return state.Story(about)
 }
 
 // readState scrapes all collectors, and adds what the pager reports.
