@@ -3,9 +3,12 @@ package relay
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 const (
@@ -150,7 +153,7 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 	switch {
 	case wasReported && e.isOver(ctx, a):
 		return classifyPastStart(a)
-	case a.known && a.Labels["subject"] == EventSubject:
+	case a.known && a.Labels["subject"] == EventSubject, state.isOpen() && e.isAboutVMOfLostNode(ctx, a):
 		return isOutdated
 	case a.known:
 		return e.classifyRepetition(ctx, a, e.now.Sub(state.start))
@@ -169,6 +172,19 @@ func classifyPastStart(a Alert) relevance {
 		return isOutdated
 	}
 	return mustWait
+}
+
+// isAboutVMOfLostNode returns whether an alert is about the state of a VM whose node has since been lost. The rule keeps the last
+// state that it has read, so a further message would describe a VM that is off.
+func (e *evidence) isAboutVMOfLostNode(ctx context.Context, a Alert) bool {
+	if a.Labels["vmid"] == "" {
+		return false
+	}
+
+	id := pve.GuestIDOfKind(pve.KindVM, a.Labels["vmid"])
+	query := fmt.Sprintf(`quorate:guest_node_lost{cluster=%q, id=%q}`, a.Labels["cluster"], id.Label())
+	lost, _ := e.query(ctx, query, e.now) // two messages are better than none
+	return len(lost) > 0
 }
 
 func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {

@@ -23,6 +23,23 @@ func TestAnAlertThatOutlastsAResetOfAllPagersIsSentAgain(t *testing.T) {
 	}
 }
 
+func TestAHaltedVMIsNotSentAgainAfterTheLossOfItsNode(t *testing.T) {
+	for nodeLost, want := range map[string][]string{"[]": toBoth("CRITICAL home: VMStoppedByError"), samples("", 1): nil} {
+		l := newResetLab(t)
+		a := l.fire("VMStoppedByError", "active")
+		a.Labels["vmid"] = "105"
+		l.webhook(a, "firing")
+		l.messages = nil
+
+		l.reset()
+		l.now = l.now.Add(10 * time.Minute)
+		l.results[`quorate:guest_node_lost{cluster="home", id="qemu/105"}`] = nodeLost
+		a.StartsAt = l.now
+		l.webhook(a, "firing")
+		l.want(nodeLost, want...)
+	}
+}
+
 func TestAForcedQuorumDoesNotEndAnOutageAfterAReset(t *testing.T) {
 	l, _ := newLabWithOpenAlert(t, pager.QuorumAlert)
 	l.results[forcedVotes] = samples("", 1)
