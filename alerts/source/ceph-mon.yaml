@@ -43,7 +43,7 @@ groups:
           {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }}
           Nodes with OSDs that do not answer: $nodes(.).
           If one of them is down, all guests with disks in Ceph hang.
-          {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }}$affected_guests(monitors, Guests with disks in Ceph)
+          {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }}$affected_guests(monitors, These guests have disks in Ceph)
           The values in Ceph's own dashboard are old.
           {{- end }}
 

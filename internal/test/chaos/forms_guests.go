@@ -44,7 +44,7 @@ func guestForms() []form {
 		says(`Guests that were off: {G}`, duringItsFault(guestsAreOff)),
 		says(`guest {G} runs again`, guestsRunAgain),
 		says(`Guests whose storage does not work: {G}`, guestsLackStorage),
-		says(`Guests with disks in Ceph: {G}`, cephIsUnread),
+		says(`These guests have disks in Ceph: {G}`, cephIsUnread),
 		details(`Other alerts, also pending ones: .+`), // the views check the same list
 		says(`Guests whose storage did not work: {G}`, duringItsFault(guestsLackStorage)),
 		says(`Affected \((storage \w+: .+|Ceph network is down)\): {X} guests?: {G}`, guestsLackStorage),
