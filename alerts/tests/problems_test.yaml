@@ -69,3 +69,31 @@ tests:
     promql_expr_test:
       - {expr: count(quorate:problem), eval_time: 1m, exp_samples: []}
       - {expr: count by (alertname) (quorate:problem), eval_time: 6m, exp_samples: [{labels: '{alertname="MigrationNotConverging"}', value: 1}]}
+
+  - name: the alert about a lost node lists what else is down in its cluster, and no other warning
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x60'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '1x19 0x40'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
+      - {series: 'quorate_node_absent_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 290x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x19 0x40'}
+      - {series: 'quorate_node_alive{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 0x40'}
+      - {series: 'ALERTS{cluster="a",alertname="CephOSDDown",severity="warning",subject="ceph",node="pve1",ceph_daemon="osd.0",alertstate="pending"}', values: '1x60'}
+      - {series: 'ALERTS_FOR_STATE{cluster="a",alertname="CephOSDDown",severity="warning",subject="ceph",node="pve1",ceph_daemon="osd.0"}', values: '0x60'}
+      - {series: 'ALERTS{cluster="a",alertname="GuestBackupOld",severity="warning",subject="backups",id="qemu/100",alertstate="firing"}', values: '1x60'}
+      - {series: 'ALERTS_FOR_STATE{cluster="a",alertname="GuestBackupOld",severity="warning",subject="backups",id="qemu/100"}', values: '0x60'}
+      - {series: 'ALERTS{cluster="b",alertname="CephOSDDown",severity="warning",subject="ceph",node="pve3",ceph_daemon="osd.5",alertstate="pending"}', values: '1x60'}
+      - {series: 'ALERTS_FOR_STATE{cluster="b",alertname="CephOSDDown",severity="warning",subject="ceph",node="pve3",ceph_daemon="osd.5"}', values: '0x60'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: NodeDown
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
+            exp_annotations:
+              summary: 'Node pve2 is down (a)'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail). Other alerts, also pending ones: CephOSDDown (osd.0 on pve1).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md

@@ -20,10 +20,6 @@ tests:
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",state="started"}', values: '1x60'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="lxc/102",node="pve2",name="old",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="lxc/102"}', values: '0x60'}
-      - {series: 'quorate:problem{cluster="a",alertname="CephOSDDown",what="osd.0 on pve1"}', values: '1x60'}
-      - {series: 'quorate:problem{cluster="a",alertname="NodeDown",what="pve2"}', values: '1x60'}
-      - {series: 'quorate:problem{cluster="a",alertname="GuestBackupOld",what="100 mail"}', values: '1x60'}
-      - {series: 'quorate:problem{cluster="b",alertname="CephOSDDown",what="osd.5 on pve3"}', values: '1x60'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
       - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
       - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x20 1x40'}
@@ -35,7 +31,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail). Other alerts, also pending ones: CephOSDDown (osd.0 on pve1).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the node was the HA master
