@@ -3,6 +3,7 @@ package collector
 import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var guestAffected = NewGauge("quorate_guest_affected_info",
@@ -11,7 +12,7 @@ var guestAffected = NewGauge("quorate_guest_affected_info",
 
 // addAffectedGuests reports only the guests of this node: a node that does not reach Ceph cannot tell whether others do.
 func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
-	r := stateReader{Facts: f, up: f.By("pve_up", "id"), State: state}
+	r := stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), State: state}
 	r.readStorages()
 	r.LocalPools = f.ClusterPools()
 	r.Networks = f.ClusterNetworks()

@@ -6,19 +6,20 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Both series of a boot have its reason as labels. So old series from before a restart of Prometheus never mix with new ones.
 var (
-	bootTime = NewGauge("quorate_boot_timestamp_seconds",
+	bootTime = NewGauge(metricname.BootTimestamp,
 		"Time of the last boot of the node. reason is orderly, ha_watchdog, panic, hardware_error or unknown. "+
 			"before is a fault of the last 3 minutes before an unexpected end, or empty. "+
 			"journal is read, missing or unreadable; the reason is unknown unless it is read.", "node", "reason", "before", "journal")
-	bootNumber = NewGauge("quorate_boot_id",
+	bootNumber = NewGauge(metricname.BootID,
 		"A number that is different for each boot of the node: the first 32 bits of the kernel's boot ID.", "node", "reason", "before", "journal")
-	watchdogNearMiss = NewGauge("quorate_watchdog_near_miss_timestamp_seconds",
+	watchdogNearMiss = NewGauge(metricname.WatchdogNearMissTimestamp,
 		"Last time in this boot at which an HA daemon updated the watchdog less than 10 s before it expired.", "node")
-	guestKilled = NewGauge("quorate_guest_oom_kill_timestamp_seconds",
+	guestKilled = NewGauge(metricname.GuestOOMKillTimestamp,
 		"Last time in this boot at which the kernel killed the guest for lack of memory. Present for a day.", "node", "id")
 )
 

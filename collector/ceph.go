@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // The metrics have the names, types and labels of Ceph's manager module, so published rules and dashboards work.
@@ -52,11 +53,11 @@ func addCeph(m *Metrics, s ceph.Snapshot) {
 func id(n int64) string { return strconv.FormatInt(n, 10) }
 
 var (
-	cephHealthStatus = newUntyped("ceph_health_status",
+	cephHealthStatus = newUntyped(metricname.CephHealthStatus,
 		"Cluster health: 0 HEALTH_OK, 1 HEALTH_WARN, 2 HEALTH_ERR. Absent while the monitors have no quorum. Degraded or inactive PGs alone raise only a warning, so HEALTH_WARN can mean an outage.")
-	cephHealthDetail = NewGauge("ceph_health_detail",
+	cephHealthDetail = NewGauge(metricname.CephHealthDetail,
 		"1 while the health check is raised, 0 after it was raised and cleared since the exporter started. Label severity is the current severity.", "name", "severity")
-	cephHealthMuted = NewGauge("quorate_ceph_health_muted",
+	cephHealthMuted = NewGauge(metricname.CephHealthMuted,
 		"1 for each health check that is raised and muted.", "name")
 	cephSlowOps = NewGauge("ceph_healthcheck_slow_ops",
 		"Number of slow operations in the health check SLOW_OPS.")
@@ -116,9 +117,9 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 }
 
 var (
-	cephMonQuorum = NewGauge("ceph_mon_quorum_status",
+	cephMonQuorum = NewGauge(metricname.CephMonQuorumStatus,
 		"1 if the monitor is in quorum.", "ceph_daemon")
-	cephMonMetadata = newUntyped("ceph_mon_metadata",
+	cephMonMetadata = newUntyped(metricname.CephMonMetadata,
 		"1 for each monitor in the monitor map.", "ceph_daemon", "hostname", "public_addr", "rank", "ceph_version")
 	cephMgrStatus = NewGauge("ceph_mgr_status",
 		"1 for the active manager, 0 for a standby.", "ceph_daemon")

@@ -9,13 +9,14 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	cephOSDUp     = newUntyped("ceph_osd_up", "1 if the OSD is up.", "ceph_daemon")
-	cephOSDIn     = newUntyped("ceph_osd_in", "1 if the OSD is in.", "ceph_daemon")
+	cephOSDUp     = newUntyped(metricname.CephOSDUp, "1 if the OSD is up.", "ceph_daemon")
+	cephOSDIn     = newUntyped(metricname.CephOSDIn, "1 if the OSD is in.", "ceph_daemon")
 	cephOSDWeight = newUntyped("ceph_osd_weight", "Reweight of the OSD, from 0 to 1.", "ceph_daemon")
-	cephOSDMeta   = newUntyped("ceph_osd_metadata",
+	cephOSDMeta   = newUntyped(metricname.CephOSDMetadata,
 		"1 for each OSD that has started at least once.",
 		"back_iface", "ceph_daemon", "cluster_addr", "device_class", "front_iface", "hostname", "objectstore", "public_addr", "ceph_version")
 	cephDisk = newUntyped("ceph_disk_occupation",
@@ -26,9 +27,9 @@ var (
 		"Last apply latency of the OSD in milliseconds.", "ceph_daemon")
 	cephOSDCommit = NewGauge("ceph_osd_commit_latency_ms",
 		"Last commit latency of the OSD in milliseconds.", "ceph_daemon")
-	cephOSDBytes = NewGauge("ceph_osd_stat_bytes",
+	cephOSDBytes = NewGauge(metricname.CephOSDStatBytes,
 		"Size of the OSD in bytes. Absent while the OSD is down.", "ceph_daemon")
-	cephOSDBytesUsed = NewGauge("ceph_osd_stat_bytes_used",
+	cephOSDBytesUsed = NewGauge(metricname.CephOSDStatBytesUsed,
 		"Used bytes of the OSD. Absent while the OSD is down.", "ceph_daemon")
 	cephOSDNumPG = NewGauge("ceph_osd_numpg",
 		"Number of PGs on the OSD. Absent while the OSD is down.", "ceph_daemon")

@@ -8,18 +8,19 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	cephPGTotal = NewGauge("ceph_pg_total", "Number of PGs in the pool.", "pool_id")
+	cephPGTotal = NewGauge(metricname.CephPGTotal, "Number of PGs in the pool.", "pool_id")
 
-	cephDegraded  = NewGauge("ceph_num_objects_degraded", "Number of object copies that are missing.")
-	cephMisplaced = NewGauge("ceph_num_objects_misplaced", "Number of object copies that are not on the OSDs that CRUSH selects.")
+	cephDegraded  = NewGauge(metricname.CephNumObjectsDegraded, "Number of object copies that are missing.")
+	cephMisplaced = NewGauge(metricname.CephNumObjectsMisplaced, "Number of object copies that are not on the OSDs that CRUSH selects.")
 	cephUnfound   = NewGauge("ceph_num_objects_unfound", "Number of objects for which Ceph finds no current copy.")
 
 	quorateSurvivable = NewGauge("quorate_ceph_osd_down_survivable",
 		"How many more OSDs, hosts or other failure domains can fail before a PG has fewer copies than its pool's min_size. Negative if a PG has fewer already.", "failure_domain")
-	quorateHostNeeded = NewGauge("quorate_ceph_host_needed",
+	quorateHostNeeded = NewGauge(metricname.CephHostNeeded,
 		"1 if a PG would have fewer copies than its pool's min_size without the OSDs of the host, else 0. Only for hosts with OSDs that are up.", "hostname")
 	quorateRecovery = NewGauge("quorate_ceph_recovery_bytes_per_second",
 		"Bytes per second that recovery and backfill move in the whole cluster.")
@@ -86,13 +87,14 @@ var (
 	cephClassUsed    = NewGauge("ceph_cluster_by_class_total_used_bytes", "Raw bytes used by data on OSDs of the device class, without the internal metadata of the OSDs.", "device_class")
 	cephClassUsedRaw = NewGauge("ceph_cluster_by_class_total_used_raw_bytes", "Raw bytes used on OSDs of the device class, including the internal metadata of the OSDs.", "device_class")
 
-	cephPoolMetadata = newUntyped("ceph_pool_metadata",
+	cephPoolMetadata = newUntyped(metricname.CephPoolMetadata,
 		"1 for each pool. Label application exists since Ceph 20.",
 		"pool_id", "name", "type", "description", "compression_mode", "application")
-	cephPoolMetadataOld = newUntyped("ceph_pool_metadata", cephPoolMetadata.Help, cephPoolMetadata.Labels[:5]...)
+	cephPoolMetadataOld = newUntyped(metricname.CephPoolMetadata, cephPoolMetadata.Help, cephPoolMetadata.Labels[:5]...)
 
-	quoratePoolCopies    = NewGauge("quorate_ceph_pool_copies", "Number of copies or shards that the pool keeps: its size.", "pool_id")
-	quoratePoolMinCopies = NewGauge("quorate_ceph_pool_min_copies", "Number of copies or shards without which a PG of the pool is inactive: its min_size.", "pool_id")
+	quoratePoolCopies    = NewGauge(metricname.CephPoolCopies, "Number of copies or shards that the pool keeps: its size.", "pool_id")
+	quoratePoolMinCopies = NewGauge(metricname.CephPoolMinCopies,
+		"Number of copies or shards without which a PG of the pool is inactive: its min_size.", "pool_id")
 
 	cephPoolRepaired = newCounter("ceph_pool_objects_repaired",
 		"Objects in the pool that scrubs have repaired. Before Ceph 17.2.7 the label is poolid.", "pool_id")
@@ -101,13 +103,13 @@ var (
 
 // cephPoolUse are the fields of `df detail` by pool.
 var cephPoolUse = map[string]*Family{
-	"max_avail":            NewGauge("ceph_pool_max_avail", "Bytes that can still be stored in the pool.", "pool_id"),
+	"max_avail":            NewGauge(metricname.CephPoolMaxAvail, "Bytes that can still be stored in the pool.", "pool_id"),
 	"avail_raw":            NewGauge("ceph_pool_avail_raw", "Raw bytes that are available to the pool.", "pool_id"),
-	"stored":               NewGauge("ceph_pool_stored", "Bytes stored in the pool, each object counted once.", "pool_id"),
+	"stored":               NewGauge(metricname.CephPoolStored, "Bytes stored in the pool, each object counted once.", "pool_id"),
 	"stored_raw":           NewGauge("ceph_pool_stored_raw", "Bytes stored in the pool, including all copies.", "pool_id"),
 	"objects":              NewGauge("ceph_pool_objects", "Number of objects in the pool.", "pool_id"),
 	"dirty":                NewGauge("ceph_pool_dirty", "Number of objects in a cache pool that are not flushed yet.", "pool_id"),
-	"quota_bytes":          NewGauge("ceph_pool_quota_bytes", "Quota of the pool in bytes, 0 if there is none.", "pool_id"),
+	"quota_bytes":          NewGauge(metricname.CephPoolQuotaBytes, "Quota of the pool in bytes, 0 if there is none.", "pool_id"),
 	"quota_objects":        NewGauge("ceph_pool_quota_objects", "Quota of the pool in objects, 0 if there is none.", "pool_id"),
 	"rd":                   newCounter("ceph_pool_rd", "Read operations on the pool.", "pool_id"),
 	"rd_bytes":             newCounter("ceph_pool_rd_bytes", "Bytes read from the pool.", "pool_id"),
@@ -116,12 +118,12 @@ var cephPoolUse = map[string]*Family{
 	"compress_bytes_used":  NewGauge("ceph_pool_compress_bytes_used", "Raw bytes that compressed data occupies.", "pool_id"),
 	"compress_under_bytes": NewGauge("ceph_pool_compress_under_bytes", "Size in bytes of the compressed data before its compression.", "pool_id"),
 	"bytes_used":           NewGauge("ceph_pool_bytes_used", "Raw bytes used by the pool.", "pool_id"),
-	"percent_used":         NewGauge("ceph_pool_percent_used", "Used share of the pool. Despite the name it is a ratio from 0 to 1.", "pool_id"),
+	"percent_used":         NewGauge(metricname.CephPoolPercentUsed, "Used share of the pool. Despite the name it is a ratio from 0 to 1.", "pool_id"),
 }
 
 // cephPoolRates are the fields of `osd pool stats`.
 var cephPoolRates = newFields([]string{"pool_id"}, []field[ceph.PoolRates]{
-	{"ceph_pool_recovering_objects_per_sec", func(r ceph.PoolRates) reading { return measurement(r.Recovery.ObjectsPerSec) },
+	{metricname.CephPoolRecoveringObjectsPerSec, func(r ceph.PoolRates) reading { return measurement(r.Recovery.ObjectsPerSec) },
 		"Objects per second that recovery moves in the pool."},
 	{"ceph_pool_recovering_bytes_per_sec", func(r ceph.PoolRates) reading { return measurement(r.Recovery.BytesPerSec) },
 		"Bytes per second that recovery moves in the pool."},

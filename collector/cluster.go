@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // ClusterState returns the state that the metrics show. If a collector is off, the cluster counts as one without its subject.
@@ -30,17 +31,17 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 
 // readLossState reads only what State.Losses needs, because each scrape does that.
 func (f Facts) readLossState(at time.Time) *stateReader {
-	r := &stateReader{Facts: f, up: f.By("pve_up", "id"), sources: f.By("quorate_source_up", "source")}
+	r := &stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), sources: f.By(metricname.SourceUp, "source")}
 	r.State = cluster.State{At: at, Unread: map[cluster.Part]error{}}
-	r.uptime = f.By("pve_uptime_seconds", "id")
-	r.memory = f.By("pve_memory_size_bytes", "id")
-	r.memoryUsed = f.By("pve_memory_usage_bytes", "id")
-	r.haStates = f.States("pve_ha_state")
+	r.uptime = f.By(metricname.PVEUptimeSeconds, "id")
+	r.memory = f.By(metricname.PVEMemorySizeBytes, "id")
+	r.memoryUsed = f.By(metricname.PVEMemoryUsageBytes, "id")
+	r.haStates = f.States(metricname.PVEHAState)
 
-	for c := range f.Each("pve_cluster_info") {
+	for c := range f.Each(metricname.PVEClusterInfo) {
 		r.Name = strings.TrimPrefix(c.Label("id"), "cluster/")
 	}
-	for c := range f.Each("pve_vm_migrate_total") {
+	for c := range f.Each(metricname.PVEVMMigrateTotal) {
 		r.Reader = c.Label("node")
 	}
 	if r.down("corosync") {
@@ -78,7 +79,7 @@ func (r *stateReader) down(source string) bool {
 
 // readQuorum reads the quorum from the metrics of corosync. If corosync does not answer, it uses those of the API.
 func (r *stateReader) readQuorum() {
-	quorum, known := r.One("pve_cluster_quorum")
+	quorum, known := r.One(metricname.PVEClusterQuorum)
 	if !known || r.down("corosync") {
 		quorum, known = r.up["cluster/"+r.Name]
 	}
@@ -93,7 +94,7 @@ func (r *stateReader) readQuorum() {
 // cluster file system works. Without quorum the API keeps the last state of the nodes, so it does not count.
 func (r *stateReader) readNodes() {
 	online := map[string]bool{}
-	for m, v := range r.Each("corosync_member_up") {
+	for m, v := range r.Each(metricname.CorosyncMemberUp) {
 		online[m.Label("node")] = v == 1
 	}
 	for id, v := range r.up {
@@ -105,7 +106,7 @@ func (r *stateReader) readNodes() {
 	r.Votes = r.votes(online)
 
 	cpus := map[string]int{}
-	for m, n := range r.Each("pve_cpu_usage_limit") {
+	for m, n := range r.Each(metricname.PVECPUUsageLimit) {
 		if name, isNode := strings.CutPrefix(m.Label("id"), "node/"); isNode {
 			cpus[name] = int(n)
 		}
@@ -121,7 +122,7 @@ func (r *stateReader) readNodes() {
 		})
 	}
 
-	for l, v := range r.Each("corosync_link_connected") {
+	for l, v := range r.Each(metricname.CorosyncLinkConnected) {
 		if v != 1 {
 			r.Links = append(r.Links, cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")})
 		}
@@ -131,7 +132,7 @@ func (r *stateReader) readNodes() {
 // listsWithoutStatus reports whether Proxmox VE lists a storage or a guest of a node, but does not know its status, and knows of
 // none that works. Only this shows that pvestatd is silent if no node has an uptime.
 func (r *stateReader) listsWithoutStatus(node string) (lists bool) {
-	for _, metric := range []string{"pve_storage_info", "pve_guest_info"} {
+	for _, metric := range []string{metricname.PVEStorageInfo, metricname.PVEGuestInfo} {
 		for m := range r.Each(metric) {
 			switch up, known := r.up[m.Label("id")]; {
 			case up == 1:
@@ -145,28 +146,28 @@ func (r *stateReader) listsWithoutStatus(node string) (lists bool) {
 }
 
 func (r *stateReader) readHA() {
-	if _, on := r.By("quorate_scrape_collector_success", "collector")["ha"]; on && !r.Is("pve_ha_quorate", 1) {
+	if _, on := r.By(metricname.ScrapeCollectorSuccess, "collector")["ha"]; on && !r.Is(metricname.PVEHAQuorate, 1) {
 		r.Unread[cluster.PartHA] = errors.New("its state cannot be read on this node")
 		return
 	}
 
 	r.HA = &pve.HA{Arming: pve.HAStandby}
 	switch {
-	case r.Is("pve_ha_armed", 1):
+	case r.Is(metricname.PVEHAArmed, 1):
 		r.HA.Arming = pve.HAArmed
-	case r.Is("pve_ha_disarmed", 1):
+	case r.Is(metricname.PVEHADisarmed, 1):
 		r.HA.Arming = pve.HADisarmed
 	}
-	for m := range r.Each("pve_ha_manager_info") {
+	for m := range r.Each(metricname.PVEHAManagerInfo) {
 		r.HA.Master = m.Label("node")
 	}
 
-	requested := r.States("pve_ha_requested_state")
+	requested := r.States(metricname.PVEHARequestedState)
 	nodes := make(map[string]string, len(requested))
-	for m := range r.Each("pve_ha_service_node_info") {
+	for m := range r.Each(metricname.PVEHAServiceNodeInfo) {
 		nodes[m.Label("id")] = m.Label("node")
 	}
-	failed := r.By("pve_ha_service_failed_starts", "id")
+	failed := r.By(metricname.PVEHAServiceFailedStarts, "id")
 
 	r.HA.Services = slices.Grow(r.HA.Services, len(requested))
 	for _, id := range slices.Sorted(maps.Keys(requested)) {
@@ -196,13 +197,13 @@ func (r *stateReader) readGuests() {
 		}
 	}
 
-	locks := r.States("pve_lock_state")
+	locks := r.States(metricname.PVELockState)
 	others := map[string]pve.GuestStatus{}
 	for g := range r.Each(guestStatus.Name) {
 		others[g.Label("id")] = pve.GuestStatus(g.Label("status"))
 	}
 
-	for g := range r.Each("pve_guest_info") {
+	for g := range r.Each(metricname.PVEGuestInfo) {
 		id := g.Label("id")
 		guestID, _ := pve.ParseGuestID(id)
 		guest := pve.Guest{
@@ -238,22 +239,22 @@ func (r *stateReader) readHATimes() {
 	if r.HA == nil {
 		return
 	}
-	if at, known := r.One("pve_ha_manager_last_update_timestamp_seconds"); known {
+	if at, known := r.One(metricname.PVEHAManagerLastUpdateTimestamp); known {
 		r.HA.Updated = time.Unix(int64(at), 0)
 	}
-	for m, at := range r.Each("pve_ha_lrm_last_update_timestamp_seconds") {
+	for m, at := range r.Each(metricname.PVEHALRMLastUpdateTimestamp) {
 		r.HA.LRMs = append(r.HA.LRMs, pve.HALRM{Node: m.Label("node"), Updated: time.Unix(int64(at), 0)})
 	}
 }
 
 // readStoppedGuests reads the guests of this node that have crashed, or that QEMU does not run.
 func (r *stateReader) readStoppedGuests() {
-	onBoot := r.By("pve_onboot_status", "id")
-	started := r.By("quorate_guest_start_timestamp_seconds", "id")
-	stopped := r.By("quorate_guest_stop_timestamp_seconds", "id")
+	onBoot := r.By(metricname.PVEOnBootStatus, "id")
+	started := r.By(metricname.GuestStartTimestamp, "id")
+	stopped := r.By(metricname.GuestStopTimestamp, "id")
 
 	r.Locking = map[string]pve.LockingTasks{}
-	for m, running := range r.Each("quorate_guest_tasks_running") {
+	for m, running := range r.Each(metricname.GuestTasksRunning) {
 		tasks := r.Locking[m.Label("node")]
 		if m.Label("kind") == "backup" {
 			tasks.Backups = int(running)
@@ -274,12 +275,12 @@ func (r *stateReader) readStoppedGuests() {
 
 // HaltedVMs returns the VMs of the exporter's node that QEMU does not run, or whose QEMU does not answer.
 func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
-	paused := f.By("qemu_paused_after_migration_seconds", "vmid")
-	for vm := range f.Each("qemu_vm_halted") {
+	paused := f.By(metricname.QEMUPausedAfterMigrationSeconds, "vmid")
+	for vm := range f.Each(metricname.QEMUVMHalted) {
 		vmid := vm.Label("vmid")
 		all = append(all, cluster.HaltedVM{VMID: vmid, Status: pve.GuestStatus(vm.Label("status")), AfterMigration: time.Duration(paused[vmid]) * time.Second})
 	}
-	for vm, seconds := range f.Each("qemu_vm_silent_seconds") {
+	for vm, seconds := range f.Each(metricname.QEMUVMSilentSeconds) {
 		if seconds > 0 {
 			all = append(all, cluster.HaltedVM{VMID: vm.Label("vmid"), Status: cluster.NoAnswer, Silent: time.Duration(seconds) * time.Second})
 		}
@@ -294,13 +295,13 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 		return pve.Float{V: v, Known: known}
 	}
 	damage := map[string]int{}
-	for d, n := range f.Each("quorate_disk_errors") {
+	for d, n := range f.Each(metricname.DiskErrors) {
 		if d.Label("type") == "media" {
 			damage[d.Label("device")] = int(n)
 		}
 	}
 
-	for d := range f.Each("quorate_disk_state") {
+	for d := range f.Each(metricname.DiskState) {
 		if state := d.Label("state"); state == "missing" || state == "unreadable" {
 			all = append(all, cluster.Disk{
 				Node: d.Label("node"), Device: d.Label("device"), Path: d.Label("path"), Model: d.Label("model"), Use: d.Label("use"), Lost: true,
@@ -308,7 +309,7 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 		}
 	}
 
-	for d := range f.Each("quorate_disk_info") {
+	for d := range f.Each(metricname.DiskInfo) {
 		device := d.Label("device")
 		all = append(all, cluster.Disk{
 			Node:     d.Label("node"),
@@ -316,13 +317,13 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 			Path:     d.Label("path"),
 			Model:    d.Label("model"),
 			Use:      d.Label("use"),
-			Failing:  value("quorate_disk_failing", device).V == 1,
-			SpareLow: value("quorate_disk_spare_low", device).V == 1,
-			Pending:  int(value("quorate_disk_pending_sectors", device).V),
+			Failing:  value(metricname.DiskFailing, device).V == 1,
+			SpareLow: value(metricname.DiskSpareLow, device).V == 1,
+			Pending:  int(value(metricname.DiskPendingSectors, device).V),
 			Errors:   damage[device],
-			Wear:     value("quorate_disk_wear_ratio", device),
-			Celsius:  value("quorate_disk_temperature_celsius", device),
-			Limit:    value("quorate_disk_temperature_limit_celsius", device),
+			Wear:     value(metricname.DiskWearRatio, device),
+			Celsius:  value(metricname.DiskTemperatureCelsius, device),
+			Limit:    value(metricname.DiskTemperatureLimitCelsius, device),
 		})
 	}
 	return all
@@ -330,11 +331,11 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 
 // ClusterPools returns the ZFS pools and thin pools of the exporter's node.
 func (f Facts) ClusterPools() (all []cluster.LocalPool) {
-	for p := range f.Each("quorate_zfs_pool_state") {
+	for p := range f.Each(metricname.ZFSPoolState) {
 		all = append(all, cluster.LocalPool{Node: p.Label("node"), Name: p.Label("pool"), ZFSState: p.Label("state")})
 	}
-	metadata := f.By("quorate_thin_pool_metadata_ratio", "pool")
-	for p, failed := range f.Each("quorate_thin_pool_failed") {
+	metadata := f.By(metricname.ThinPoolMetadataRatio, "pool")
+	for p, failed := range f.Each(metricname.ThinPoolFailed) {
 		name := p.Label("pool")
 		all = append(all, cluster.LocalPool{Node: p.Label("node"), Name: name, ThinMetadata: metadata[name], ThinFailed: failed == 1})
 	}
@@ -343,7 +344,7 @@ func (f Facts) ClusterPools() (all []cluster.LocalPool) {
 
 // readActiveStorages reads only which storages each node has.
 func (r *stateReader) readActiveStorages() {
-	for s := range r.Each("pve_storage_info") {
+	for s := range r.Each(metricname.PVEStorageInfo) {
 		r.Storages = append(r.Storages, cluster.Storage{Name: s.Label("storage"), Node: s.Label("node"), Available: r.up[s.Label("id")] == 1})
 	}
 }
@@ -351,10 +352,10 @@ func (r *stateReader) readActiveStorages() {
 // readStorages reads the storages and the root file systems.
 func (r *stateReader) readStorages() {
 	r.Storages = nil
-	size := r.By("pve_disk_size_bytes", "id")
-	used := r.By("pve_disk_usage_bytes", "id")
-	shared := r.By("pve_storage_shared", "id")
-	for s := range r.Each("pve_storage_info") {
+	size := r.By(metricname.PVEDiskSizeBytes, "id")
+	used := r.By(metricname.PVEDiskUsageBytes, "id")
+	shared := r.By(metricname.PVEStorageShared, "id")
+	for s := range r.Each(metricname.PVEStorageInfo) {
 		id := s.Label("id")
 		r.Storages = append(r.Storages, cluster.Storage{
 			Name:      s.Label("storage"),
@@ -378,7 +379,7 @@ func lookUp(values map[string]float64, id string) pve.Int {
 
 func (r *stateReader) readCeph() {
 	_, has := r.sources["ceph"]
-	health, known := r.One("ceph_health_status")
+	health, known := r.One(metricname.CephHealthStatus)
 	switch {
 	case known:
 		r.Ceph = &cluster.Ceph{Health: []string{"HEALTH_OK", "HEALTH_WARN", "HEALTH_ERR"}[min(int(health), 2)]}
@@ -397,16 +398,16 @@ func (r *stateReader) readCeph() {
 	}
 
 	c := r.Ceph
-	c.PGs = r.Sum("ceph_pg_total")
-	c.Unclean = c.PGs - r.Sum("ceph_pg_clean")
+	c.PGs = r.Sum(metricname.CephPGTotal)
+	c.Unclean = c.PGs - r.Sum(metricname.CephPGClean)
 	r.readPGs(c)
-	c.ToRecover = r.Sum("ceph_num_objects_degraded") + r.Sum("ceph_num_objects_misplaced")
-	for _, rate := range r.Each("ceph_pool_recovering_objects_per_sec") {
+	c.ToRecover = r.Sum(metricname.CephNumObjectsDegraded) + r.Sum(metricname.CephNumObjectsMisplaced)
+	for _, rate := range r.Each(metricname.CephPoolRecoveringObjectsPerSec) {
 		c.RecoveryRate += rate
 	}
 
-	muted := r.By("quorate_ceph_health_muted", "name")
-	for k, raised := range r.Each("ceph_health_detail") {
+	muted := r.By(metricname.CephHealthMuted, "name")
+	for k, raised := range r.Each(metricname.CephHealthDetail) {
 		if code := k.Label("name"); raised == 1 {
 			c.Checks = append(c.Checks, cluster.Check{Code: code, Muted: muted[code] == 1, Error: k.Label("severity") == "HEALTH_ERR"})
 		}
@@ -458,16 +459,16 @@ func (r *stateReader) readFlags(c *cluster.Ceph) {
 // separately, so a placement group can be in several of them.
 func (r *stateReader) readPGs(c *cluster.Ceph) {
 	c.NoPGs = r.down("ceph_mgr") && c.PGs == 0
-	c.UnknownPGs = r.Sum("ceph_pg_unknown")
-	notActive := max(c.PGs-r.Sum("ceph_pg_active")-c.UnknownPGs, 0)
-	c.Peering = min(r.Sum("ceph_pg_peering")+r.Sum("ceph_pg_activating")+r.Sum("ceph_pg_creating"), notActive)
-	c.Inactive = max(notActive, r.Sum("ceph_pg_stale")+c.Peering)
-	degraded := r.By("ceph_pg_degraded", "pool_id")
-	for pool, undersized := range r.By("ceph_pg_undersized", "pool_id") {
+	c.UnknownPGs = r.Sum(metricname.CephPGUnknown)
+	notActive := max(c.PGs-r.Sum(metricname.CephPGActive)-c.UnknownPGs, 0)
+	c.Peering = min(r.Sum(metricname.CephPGPeering)+r.Sum(metricname.CephPGActivating)+r.Sum(metricname.CephPGCreating), notActive)
+	c.Inactive = max(notActive, r.Sum(metricname.CephPGStale)+c.Peering)
+	degraded := r.By(metricname.CephPGDegraded, "pool_id")
+	for pool, undersized := range r.By(metricname.CephPGUndersized, "pool_id") {
 		c.Degraded += int(max(undersized, degraded[pool]))
 	}
-	needed := r.By("quorate_ceph_pool_min_copies", "pool_id")
-	for p := range r.Each("ceph_pool_metadata") {
+	needed := r.By(metricname.CephPoolMinCopies, "pool_id")
+	for p := range r.Each(metricname.CephPoolMetadata) {
 		copies, _ := strconv.Atoi(strings.TrimPrefix(p.Label("description"), "replica:")) // 0 for erasure coding
 		c.Pools = append(c.Pools, pve.Pool{Name: p.Label("name"), Type: p.Label("type"), Size: copies, MinSize: int(needed[p.Label("pool_id")])})
 	}
@@ -475,13 +476,13 @@ func (r *stateReader) readPGs(c *cluster.Ceph) {
 
 func (r *stateReader) readDaemons(c *cluster.Ceph) {
 	hosts := map[string]string{}
-	for _, name := range []string{"ceph_mon_metadata", "ceph_osd_metadata"} {
+	for _, name := range []string{metricname.CephMonMetadata, metricname.CephOSDMetadata} {
 		for d := range r.Each(name) {
 			hosts[d.Label("ceph_daemon")], _, _ = strings.Cut(d.Label("hostname"), ".")
 		}
 	}
 
-	for m, in := range r.Each("ceph_mon_quorum_status") {
+	for m, in := range r.Each(metricname.CephMonQuorumStatus) {
 		c.Monitors++
 		if daemon := m.Label("ceph_daemon"); in == 1 {
 			c.Quorum, c.MonNodes = append(c.Quorum, strings.TrimPrefix(daemon, "mon.")), append(c.MonNodes, hosts[daemon])
@@ -492,13 +493,13 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 	}
 
 	c.Needed, c.Unsure = map[string]bool{}, "the Ceph manager does not report the placement groups"
-	for h, needed := range r.Each("quorate_ceph_host_needed") {
+	for h, needed := range r.Each(metricname.CephHostNeeded) {
 		c.Needed[h.Label("hostname")] = needed == 1
 	}
 
 	var osds []pve.OSD
-	in := r.By("ceph_osd_in", "ceph_daemon")
-	for o, up := range r.Each("ceph_osd_up") {
+	in := r.By(metricname.CephOSDIn, "ceph_daemon")
+	for o, up := range r.Each(metricname.CephOSDUp) {
 		daemon := o.Label("ceph_daemon")
 		id, _ := pve.ParseOSDID(daemon)
 		osds = append(osds, pve.OSD{ID: int(id), Node: hosts[daemon], Up: up == 1, In: in[daemon] == 1})

@@ -7,29 +7,30 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	clusterQuorum = NewGauge("pve_cluster_quorum",
+	clusterQuorum = NewGauge(metricname.PVEClusterQuorum,
 		"1 if this node's partition has quorum, or if the node is not in a cluster. 0 if there is no quorum, or if corosync does not answer. Always present.")
-	corosyncMemberUp = NewGauge("corosync_member_up",
+	corosyncMemberUp = NewGauge(metricname.CorosyncMemberUp,
 		"1 if the configured node is a member of this node's partition.", "node_id", "node")
 	corosyncMemberVotes = NewGauge("corosync_member_votes",
 		"Votes of the node.", "node_id", "node")
 )
 
 var corosyncVotes = newFields(nil, []field[corosync.Snapshot]{
-	{"corosync_quorate", func(s corosync.Snapshot) reading { return truth(s.Quorate) },
+	{metricname.CorosyncQuorate, func(s corosync.Snapshot) reading { return truth(s.Quorate) },
 		"1 if this node's partition has quorum, as reported by votequorum."},
-	{"corosync_expected_votes", func(s corosync.Snapshot) reading { return number(s.ExpectedVotes) },
+	{metricname.CorosyncExpectedVotes, func(s corosync.Snapshot) reading { return number(s.ExpectedVotes) },
 		"Expected votes, from which the quorum is calculated. Lower than corosync_configured_votes after the command pvecm expected."},
 	{"corosync_highest_expected_votes", func(s corosync.Snapshot) reading { return number(s.HighestExpectedVotes) },
 		"Highest number of expected votes of all members of the partition."},
 	{"corosync_total_votes", func(s corosync.Snapshot) reading { return number(s.TotalVotes) },
 		"Votes present in this node's partition, including the vote of the quorum device."},
-	{"corosync_quorum_votes", func(s corosync.Snapshot) reading { return number(s.QuorumVotes) },
+	{metricname.CorosyncQuorumVotes, func(s corosync.Snapshot) reading { return number(s.QuorumVotes) },
 		"Votes needed for quorum."},
-	{"corosync_configured_votes", func(s corosync.Snapshot) reading { return number(s.ConfiguredVotes) },
+	{metricname.CorosyncConfiguredVotes, func(s corosync.Snapshot) reading { return number(s.ConfiguredVotes) },
 		"Votes of all nodes and of the quorum device in the configuration."},
 	{"corosync_last_man_standing", func(s corosync.Snapshot) reading { return truth(s.LastManStanding) },
 		"1 if last_man_standing or allow_downscale is on. Corosync then lowers the expected votes itself when nodes leave."},
@@ -44,25 +45,25 @@ var corosyncRing = newFields(nil, []field[corosync.Snapshot]{
 		"Sequence number of the ring. It increases with each change of membership."},
 	{"corosync_config_version", func(s corosync.Snapshot) reading { return corosyncCount(s.ConfigVersion) },
 		"config_version of the configuration that corosync has loaded."},
-	{"corosync_qdevice_configured", func(s corosync.Snapshot) reading { return truth(s.QDevice.Configured) },
+	{metricname.CorosyncQDeviceConfigured, func(s corosync.Snapshot) reading { return truth(s.QDevice.Configured) },
 		"1 if a quorum device is configured."},
 	{"corosync_qdevice_registered", func(s corosync.Snapshot) reading { return truth(s.QDevice.Registered) },
 		"1 if corosync-qdevice is registered with the local votequorum."},
 	{"corosync_qdevice_alive", func(s corosync.Snapshot) reading { return truth(s.QDevice.Alive) },
 		"1 if corosync-qdevice polls the local votequorum in time."},
-	{"corosync_qdevice_cast_vote", func(s corosync.Snapshot) reading { return truth(s.QDevice.CastVote) },
+	{metricname.CorosyncQDeviceCastVote, func(s corosync.Snapshot) reading { return truth(s.QDevice.CastVote) },
 		"1 if the quorum device votes for this node's partition. 0 while its server does not answer."},
 })
 
 // corosyncLinks has the metrics of a knet link from this node to another one.
 var corosyncLinks = newFields([]string{"peer", "link"}, []field[corosync.Link]{
-	{"corosync_link_connected", func(l corosync.Link) reading { return corosyncTruth(l.Connected) },
+	{metricname.CorosyncLinkConnected, func(l corosync.Link) reading { return corosyncTruth(l.Connected) },
 		"1 if the peer answers heartbeats on the link."},
 	{"corosync_link_enabled", func(l corosync.Link) reading { return corosyncTruth(l.Enabled) },
 		"1 if the link is enabled in the configuration."},
 	{"corosync_link_up_total", func(l corosync.Link) reading { return corosyncCount(l.UpCount) },
 		"Number of times that the link came up since corosync started."},
-	{"corosync_link_down_total", func(l corosync.Link) reading { return corosyncCount(l.DownCount) },
+	{metricname.CorosyncLinkDownTotal, func(l corosync.Link) reading { return corosyncCount(l.DownCount) },
 		"Number of times that the link went down since corosync started. A link that has never been up has the value 1."},
 	{"corosync_link_mtu_bytes", func(l corosync.Link) reading { return corosyncCount(l.MTU) },
 		"Largest packet size that works on the link, as measured by knet. Absent while the link is down."},

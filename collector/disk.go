@@ -10,36 +10,37 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // All metrics of Quorate about a disk have these labels, so that alerts name the disk without a join.
 func newDiskGauge(name, help string, more ...string) *Family {
-	return NewGauge("quorate_disk_"+name, help, append([]string{"node", "device", "path", "model", "serial", "use"}, more...)...)
+	return NewGauge(name, help, append([]string{"node", "device", "path", "model", "serial", "use"}, more...)...)
 }
 
 var (
-	diskInfo = newDiskGauge("info",
+	diskInfo = newDiskGauge(metricname.DiskInfo,
 		"A disk, what it is used for, and its type. Always 1. `path` selects the disk in smartctl.", "type")
-	diskState = newDiskGauge("state",
+	diskState = newDiskGauge(metricname.DiskState,
 		"The state of each disk that the node has or had. Always 1. ok: it has answered with health data. asleep: it is in standby. "+
 			"no_data: it has never had health data. virtual: it needs none. unreadable: it no longer answers. missing: it is gone. "+
 			"denied: the exporter may no longer open it.", "state")
-	diskReadAt = newDiskGauge("report_timestamp_seconds",
+	diskReadAt = newDiskGauge("quorate_disk_report_timestamp_seconds",
 		"Time of the last report of the disk. Absent if there never was one.")
-	diskPending = newDiskGauge("pending_sectors",
+	diskPending = newDiskGauge(metricname.DiskPendingSectors,
 		"Sectors that a SATA hard disk cannot read now.")
-	diskFailing = newDiskGauge("failing",
+	diskFailing = newDiskGauge(metricname.DiskFailing,
 		"1 if the disk reports that it fails, else 0. Unlike smartctl_device_smart_status, it is 0 for an NVMe disk that is only too hot or worn out.")
-	diskErrors = newDiskGauge("errors",
+	diskErrors = newDiskGauge(metricname.DiskErrors,
 		"Errors since the disk was made. Type media: data that could not be read, and bad sectors. Type link: damaged transfers, mostly because of a cable. "+
 			"Absent if the disk does not report them.", "type")
-	diskSpareLow = newDiskGauge("spare_low",
+	diskSpareLow = newDiskGauge(metricname.DiskSpareLow,
 		"1 if an NVMe disk has fewer spare blocks than its vendor allows, else 0.")
-	diskWear = newDiskGauge("wear_ratio",
+	diskWear = newDiskGauge(metricname.DiskWearRatio,
 		"Used part of the rated endurance of an SSD. It can exceed 1. Absent if the disk has no value with a known meaning.")
-	diskTemperature = newDiskGauge("temperature_celsius",
+	diskTemperature = newDiskGauge(metricname.DiskTemperatureCelsius,
 		"Temperature. Absent while the disk sleeps.")
-	diskHot = newDiskGauge("temperature_limit_celsius",
+	diskHot = newDiskGauge(metricname.DiskTemperatureLimitCelsius,
 		"A disk of this type is too hot above this temperature.")
 
 	osdDiskLost = NewGauge("quorate_osd_disk_lost",

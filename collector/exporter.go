@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A ClusterScope selects the nodes that export metrics of the whole cluster.
@@ -339,11 +340,11 @@ func (r *runner) run(ctx context.Context) *result {
 }
 
 var (
-	collectorSuccess = NewGauge("quorate_scrape_collector_success",
+	collectorSuccess = NewGauge(metricname.ScrapeCollectorSuccess,
 		"1 if the collector finished in time and without an error, else 0.", "collector")
 	collectorDuration = NewGauge("quorate_scrape_collector_duration_seconds",
 		"Duration of the collector in this scrape.", "collector")
-	sourceUp = NewGauge("quorate_source_up",
+	sourceUp = NewGauge(metricname.SourceUp,
 		"1 if the source answered the last request, else 0. Present on every machine that has the source.", "source")
 	sourceStuck = NewGauge("quorate_source_stuck_seconds",
 		"Age of a call to the source that has not returned, 0 if there is none.", "source")

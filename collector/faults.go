@@ -8,10 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	ownNode = NewGauge("quorate_node_info",
+	ownNode = NewGauge(metricname.NodeInfo,
 		"1, with the node on which this exporter runs. Absent on a machine outside of the cluster.", "node")
 	nodeNotJoined = NewGauge("quorate_node_not_joined",
 		"1 if this node is known to have had no quorum since its boot, else 0. Its guests are off then.", "node")
@@ -21,7 +22,7 @@ var (
 		"1 if the exporter cannot save what it remembers, else 0.", "node")
 	quorumLostAt = NewGauge("quorate_quorum_lost_timestamp_seconds",
 		"Time at which this node lost quorum. Absent if it has quorum, or did not see the loss.")
-	ringChangedAt = NewGauge("quorate_ring_change_timestamp_seconds",
+	ringChangedAt = NewGauge(metricname.RingChangeTimestamp,
 		"Time at which a node last joined or left the ring of this one. Only while a node is absent.")
 	nodeAbsentAt = NewGauge("quorate_node_absent_timestamp_seconds",
 		"Time at which this node lost contact with the other one. Absent if that is a member, or if the loss was not seen.", "node")

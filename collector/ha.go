@@ -10,34 +10,35 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	haState = NewGauge("pve_ha_state",
+	haState = NewGauge(metricname.PVEHAState,
 		"State of the node or guest in the HA manager: 1 for the current state, 0 for the others. Without quorum the values are outdated: see pve_ha_quorate.", "id", "state")
-	haRequestedState = NewGauge("pve_ha_requested_state",
+	haRequestedState = NewGauge(metricname.PVEHARequestedState,
 		"Requested state of the HA guest in the configuration: 1 for the requested state, 0 for the others.", "id", "state")
-	haServiceNode = NewGauge("pve_ha_service_node_info",
+	haServiceNode = NewGauge(metricname.PVEHAServiceNodeInfo,
 		"Node of the HA guest, as recorded by the HA manager.", "id", "node")
-	haManagerInfo = NewGauge("pve_ha_manager_info",
+	haManagerInfo = NewGauge(metricname.PVEHAManagerInfo,
 		"Node whose cluster resource manager (CRM) is the master, or was the last master.", "node")
-	haManagerUpdate = NewGauge("pve_ha_manager_last_update_timestamp_seconds",
+	haManagerUpdate = NewGauge(metricname.PVEHAManagerLastUpdateTimestamp,
 		"Time of the last status update by the master. There is one every 10 s while HA is in use and the cluster has quorum.")
 	haLRMState = NewGauge("pve_ha_lrm_state",
 		"Last reported state of the node's local resource manager (LRM). The value is always 1.", "node", "state")
-	haLRMUpdate = NewGauge("pve_ha_lrm_last_update_timestamp_seconds",
+	haLRMUpdate = NewGauge(metricname.PVEHALRMLastUpdateTimestamp,
 		"Time of the last status update by the node's LRM. There is one every 5 s.", "node")
-	haArmed = NewGauge("pve_ha_armed",
+	haArmed = NewGauge(metricname.PVEHAArmed,
 		"1 if HA is armed and a master is active. Only then a lost node is fenced and its HA guests are recovered.")
-	haDisarmed = NewGauge("pve_ha_disarmed",
+	haDisarmed = NewGauge(metricname.PVEHADisarmed,
 		"1 if HA is disarmed or is being disarmed. A lost node is then not fenced, and its HA guests stay off until HA is armed again.")
-	haQuorate = NewGauge("pve_ha_quorate",
+	haQuorate = NewGauge(metricname.PVEHAQuorate,
 		"1 if the node that answered has quorum. While the value is 0, all other HA states are outdated.")
-	haFences = newCounter("pve_ha_fence_total",
+	haFences = newCounter(metricname.PVEHAFenceTotal,
 		"Number of times that the node was fenced since the exporter started.", "node")
-	haFailovers = newCounter("pve_ha_failover_total",
+	haFailovers = newCounter(metricname.PVEHAFailoverTotal,
 		"HA guests that were recovered on another node after this node was lost, since the exporter started.", "node")
-	haFailoversFailed = newCounter("pve_ha_failover_failed_total",
+	haFailoversFailed = newCounter(metricname.PVEHAFailoverFailedTotal,
 		"Failovers from this node that failed or were late, since the exporter started. The guest got the HA state error, stayed in recovery for more than 60 s, "+
 			"or stayed on the lost node for more than 180 s. If the guest is recovered later, pve_ha_failover_total counts it too.", "node")
 	haFailoverDuration = newHistogram("pve_ha_failover_duration_seconds",
@@ -64,12 +65,12 @@ var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
 		"Maximum number of attempts to restart the guest on the same node after a failed start."},
 	{"pve_ha_service_max_relocate", func(s pve.HAService) reading { return pveInt(s.MaxRelocate) },
 		"Maximum number of relocations to another node after failed starts. After these the HA state of the guest is error."},
-	{"pve_ha_service_failed_starts", func(s pve.HAService) reading { return optional(float64(s.FailedNodes), s.Known) },
+	{metricname.PVEHAServiceFailedStarts, func(s pve.HAService) reading { return optional(float64(s.FailedNodes), s.Known) },
 		"Number of nodes on which all attempts to start the guest have failed since it last ran."},
 })
 
 // haStateNumbers are those that readLossState reads.
-var haStateNumbers = haServiceNumbers.only("pve_ha_service_failed_starts")
+var haStateNumbers = haServiceNumbers.only(metricname.PVEHAServiceFailedStarts)
 
 func HASpec() Spec {
 	// A failover usually takes about 140 s, or 200 s if the master was on the lost node.

@@ -8,14 +8,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	linkProbeRTT = newHistogram("corosync_link_probe_rtt_seconds",
+	linkProbeRTT = newHistogram(metricname.CorosyncLinkProbeRTTSeconds,
 		"Round-trip time of the answered probes. Time that processes waited for a CPU is not included.", "peer", "link")
 	linkProbeLost = newCounter("corosync_link_probe_lost_total",
 		"Probes that were not answered in time. If the peer has not answered a single probe since the exporter started, for example because of a firewall, nothing is counted.", "peer", "link")
-	linkProbeSent = newCounter("corosync_link_probe_sent_total",
+	linkProbeSent = newCounter(metricname.CorosyncLinkProbeSentTotal,
 		"Probes that were answered or lost. If the value does not increase, the exporter does not measure the link to this peer.", "peer", "link")
 )
 

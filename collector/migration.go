@@ -10,16 +10,17 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorate/quorate/internal/source/qemu"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	migrationActive = NewGauge("qemu_migration_active",
+	migrationActive = NewGauge(metricname.QEMUMigrationActive,
 		"1 while the VM migrates from this node to another. Snapshots with memory are not included.", "vmid")
 	migrationIncoming = NewGauge("qemu_migration_incoming",
 		"1 while this node waits for the memory of a VM that migrates to it.", "vmid")
 	migrationStatus = NewGauge("qemu_migration_status",
 		"Status of a running migration in QEMU: 1 for the current status, 0 for the others. Status other means one that this exporter does not know.", "vmid", "status")
-	migrationConverging = NewGauge("qemu_migration_converging",
+	migrationConverging = NewGauge(metricname.QEMUMigrationConverging,
 		"0 if the guest changes its memory about as fast as QEMU sends it, so that the migration may never finish. Both conditions must be true: the dirty rate is at least 0.9 of the throughput, and this pass started with at least 0.9 of the bytes of the previous pass. Also 0 if nothing was sent for 30 s. Else it is 1 with postcopy, and absent during the first pass.", "vmid")
 	migrationResults = newCounter("qemu_migrations_total",
 		"Finished live migrations since the exporter started. The source node counts them as outgoing, with the result from QEMU or from the task log. Result failed includes migrations that Proxmox VE refused; result unknown means that neither QEMU nor the task log had a result. The target node counts them as incoming: completed if the guest runs there, failed if its QEMU process ended before.", "direction", "result")
@@ -31,11 +32,11 @@ var (
 		"Time for which guests were paused on this node after their migration to it, from the end of the transfer until they ran. The accuracy at each end is half a sampling interval. The downtime that the source node reports is not included.")
 	migrationTransferred = newCounter("qemu_migration_transferred_bytes_total",
 		"Bytes sent by finished migrations from this node to others, including failed and cancelled ones. Bytes after the last sample of a migration are not included.")
-	migrationStopped = NewGauge("qemu_paused_after_migration_seconds",
+	migrationStopped = NewGauge(metricname.QEMUPausedAfterMigrationSeconds,
 		"Time for which a guest has been paused on this node since its migration. A few seconds are normal; after minutes the guest must be resumed by hand. A guest that was suspended before its migration has this series too.", "vmid")
-	vmHalted = NewGauge("qemu_vm_halted",
+	vmHalted = NewGauge(metricname.QEMUVMHalted,
 		"1 for each VM that QEMU does not run, with the status: io-error after an error of a disk, internal-error, guest-panicked, watchdog, paused by a command, or suspended by the guest.", "vmid", "status")
-	vmSilent = NewGauge("qemu_vm_silent_seconds",
+	vmSilent = NewGauge(metricname.QEMUVMSilentSeconds,
 		"For each VM whose status is unknown: the time for which its QEMU monitor has not answered. 0 if the monitor is only busy for a few seconds.", "vmid")
 	migrationSourceStopped = NewGauge("qemu_migration_source_stopped_timestamp_seconds",
 		"Time when the guest stopped running on this node because of its migration to another. Present for 10 minutes.", "vmid")
@@ -55,19 +56,19 @@ var (
 )
 
 var migrationGauges = newFields([]string{"vmid"}, []field[qemu.Running]{
-	{"qemu_migration_ram_total_bytes", func(r qemu.Running) reading { return pveFloat(r.RAMTotal) },
+	{metricname.QEMUMigrationRAMTotalBytes, func(r qemu.Running) reading { return pveFloat(r.RAMTotal) },
 		"Memory of the guest that QEMU has to send."},
-	{"qemu_migration_ram_transferred_bytes", func(r qemu.Running) reading { return pveFloat(r.RAMTransferred) },
+	{metricname.QEMUMigrationRAMTransferredBytes, func(r qemu.Running) reading { return pveFloat(r.RAMTransferred) },
 		"Bytes sent so far."},
-	{"qemu_migration_ram_remaining_bytes", func(r qemu.Running) reading { return pveFloat(r.RAMRemaining) },
+	{metricname.QEMUMigrationRAMRemainingBytes, func(r qemu.Running) reading { return pveFloat(r.RAMRemaining) },
 		"Memory that QEMU still has to send in this pass."},
-	{"qemu_migration_dirty_bytes_per_second", func(r qemu.Running) reading { return pveFloat(r.DirtyRate) },
+	{metricname.QEMUMigrationDirtyBytesPerSecond, func(r qemu.Running) reading { return pveFloat(r.DirtyRate) },
 		"Rate at which the guest changes its memory. 0 until the second pass."},
-	{"qemu_migration_throughput_bytes_per_second", func(r qemu.Running) reading { return pveFloat(r.Throughput) },
+	{metricname.QEMUMigrationThroughputBytesPerSecond, func(r qemu.Running) reading { return pveFloat(r.Throughput) },
 		"Current transfer rate."},
 	{"qemu_migration_expected_downtime_seconds", func(r qemu.Running) reading { return pveFloat(r.ExpectedDowntime) },
 		"Expected downtime of the guest, as estimated by QEMU. Until the second pass it is the downtime limit."},
-	{"qemu_migration_iterations", func(r qemu.Running) reading { return pveFloat(r.Iterations) },
+	{metricname.QEMUMigrationIterations, func(r qemu.Running) reading { return pveFloat(r.Iterations) },
 		"Number of passes over the memory that QEMU has started."},
 	{"qemu_migration_cpu_throttle_ratio", func(r qemu.Running) reading { return pveFloat(r.CPUThrottle) },
 		"Share of CPU time that QEMU takes from the guest so that the migration can finish. Absent while QEMU does not throttle the guest."},

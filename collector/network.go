@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/source/linkprobe"
 	"github.com/quorate/quorate/internal/source/netports"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
@@ -19,13 +20,13 @@ var (
 		"node", "network", "device", "unknown")
 	networkUp = NewGauge("quorate_network_up",
 		"1 if the node has its address in the network, and a port below it works, else 0. Absent if the ports are not known.", "node", "network")
-	networkFault = NewGauge("quorate_network_fault_info",
+	networkFault = NewGauge(metricname.NetworkFaultInfo,
 		"1 if the network is down on the node. Label text says why, such as \"eno2 has no carrier\".", "node", "network", "text")
 	networkMTU = NewGauge("quorate_network_mtu_bytes",
 		"MTU of the interface with the address. Absent if the network is routed.", "node", "network")
 	portInfo = NewGauge("quorate_network_port_info",
 		"1 for each physical port below the address of a network.", "node", "network", "device")
-	portUp = NewGauge("quorate_network_port_up",
+	portUp = NewGauge(metricname.NetworkPortUp,
 		"1 if the port has a carrier and its bond can use it, else 0. Label bond is empty if it is in none.", "node", "device", "bond")
 	portDirect = NewGauge("quorate_network_port_direct",
 		"1 for each port of a mesh: it is in a bond with the mode broadcast, or shares its address with another port.", "node", "device")

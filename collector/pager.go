@@ -3,30 +3,32 @@ package collector
 import (
 	"context"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-var pagerSent = NewGauge("quorate_pager_sent_timestamp_seconds",
+var pagerSent = NewGauge(metricname.PagerSentTimestamp,
 	"Time when the pager of this node last sent a message about the alert with this kind of service.", "alertname", "kind")
 
-var pagerBootSent = NewGauge("quorate_pager_boot_sent_timestamp_seconds",
+var pagerBootSent = NewGauge(metricname.PagerBootSentTimestamp,
 	"Time when the pager of this node sent the reason for a boot to a receiver. Present for 2 hours. boot is the value of quorate_boot_id.",
 	"to", "node", "boot")
 
-var pagerAlertSent = NewGauge("quorate_pager_alert_sent_timestamp_seconds",
+var pagerAlertSent = NewGauge(metricname.PagerAlertSentTimestamp,
 	"Time when a pager last sent the start (firing) or the end (resolved) of one alert to a receiver, according to the pager of this node. Present for at least a day.",
 	"alertname", "fingerprint", "to", "status")
 
-var pagerAlertStart = NewGauge("quorate_pager_alert_start_timestamp_seconds",
+var pagerAlertStart = NewGauge(metricname.PagerAlertStartTimestamp,
 	"Start of a critical alert or a warning that the Alertmanager of this node has now.", "alertname", "fingerprint")
 
-var pagerAlertSince = NewGauge("quorate_pager_alert_since_timestamp_seconds",
+var pagerAlertSince = NewGauge(metricname.PagerAlertSinceTimestamp,
 	"Time that the pager of this node has named in its message about an alert that has not ended. Label kind is start, or seen if the fault can be older.",
 	"alertname", "fingerprint", "to", "kind")
 
-var pagerFileUnsaved = NewGauge("quorate_pager_file_unsaved",
+var pagerFileUnsaved = NewGauge(metricname.PagerFileUnsaved,
 	"1 if the pager of this node cannot save a file, else 0. A reset of the node can then lose a message.", "node", "file")
 
-var pagerFileLost = NewGauge("quorate_pager_file_lost_timestamp_seconds",
+var pagerFileLost = NewGauge(metricname.PagerFileLostTimestamp,
 	"Time when the pager of this node started without a file that it could not read. With outbox.json, unsent messages are lost. "+
 		"Present until its next start.", "node", "file")
 

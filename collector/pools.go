@@ -3,6 +3,8 @@ package collector
 import (
 	"context"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
@@ -11,12 +13,12 @@ var (
 	poolsComplete = NewGauge("quorate_pools_complete",
 		"1 if all local pools were read, the node has run for 5 minutes, and all its ZFS and LVM-thin storages are available. Else absent. "+
 			"A pool that is then not reported was removed.", "node")
-	zfsPoolState = NewGauge("quorate_zfs_pool_state",
+	zfsPoolState = NewGauge(metricname.ZFSPoolState,
 		"The state of an imported ZFS pool, as in `zpool status`: online, degraded, suspended, faulted and others. Always 1.",
 		"node", "pool", "state")
-	thinPoolMetadata = NewGauge("quorate_thin_pool_metadata_ratio",
+	thinPoolMetadata = NewGauge(metricname.ThinPoolMetadataRatio,
 		"Used part of the metadata of an LVM thin pool. It can be full while the pool has free space for data.", "node", "pool")
-	thinPoolFailed = NewGauge("quorate_thin_pool_failed",
+	thinPoolFailed = NewGauge(metricname.ThinPoolFailed,
 		"1 if an LVM thin pool has failed, or if its metadata is read-only or needs a repair, else 0.", "node", "pool")
 )
 
@@ -57,7 +59,7 @@ func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
 		return false
 	}
 
-	up := f.By("pve_up", "id")
+	up := f.By(metricname.PVEUp, "id")
 	listed := false
 	for s := range f.Each(pveStorageInfo.Name) {
 		if s.Label("node") != node {
@@ -70,6 +72,6 @@ func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
 		}
 	}
 
-	_, hasAPI := f.By("quorate_source_up", "source")["pve"]
+	_, hasAPI := f.By(metricname.SourceUp, "source")["pve"]
 	return listed || !hasAPI
 }

@@ -8,45 +8,46 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // The metrics in this file have the names, types and labels of prometheus-pve-exporter 3.10, so rules and dashboards for
 // it work. Some names do not follow the rules of Prometheus.
 var (
-	pveUp = NewGauge("pve_up",
+	pveUp = NewGauge(metricname.PVEUp,
 		"1 if the node is online, the guest is running or the storage is available. A VM that is paused or was stopped by an error has 1, except on /pve. For the ID of a cluster: 1 if the node that answered has quorum. Absent for guests and storages of an online node whose pvestatd reports nothing.", "id")
 	pveVersionInfo = NewGauge("pve_version_info",
 		"Proxmox VE version of the node that answered.", "release", "repoid", "version")
-	pveNodeInfo = NewGauge("pve_node_info",
+	pveNodeInfo = NewGauge(metricname.PVENodeInfo,
 		"1 for each node of the cluster. Label level is the level of its subscription.", "id", "level", "name", "nodeid")
-	pveClusterInfo = NewGauge("pve_cluster_info",
+	pveClusterInfo = NewGauge(metricname.PVEClusterInfo,
 		"Number of nodes, quorum and configuration version of the cluster, as labels. Absent if the node is not in a cluster.", "id", "nodes", "quorate", "version")
 	pveQDeviceUp = NewGauge("pve_qdevice_up",
 		"1 if corosync-qdevice of the node that answered is connected. Absent without a quorum device.", "id")
 	pveQDeviceInfo = NewGauge("pve_qdevice_info",
 		"Status of corosync-qdevice on the node that answered, as labels.", "id", "model", "algorithm", "qnetd_host", "tie_breaker", "state")
-	pveNotBackedUp = NewGauge("pve_not_backed_up_total",
+	pveNotBackedUp = NewGauge(metricname.PVENotBackedUpTotal,
 		"Number of guests without a backup job.", "id")
-	pveNotBackedUpInfo = NewGauge("pve_not_backed_up_info",
+	pveNotBackedUpInfo = NewGauge(metricname.PVENotBackedUpInfo,
 		"1 for each guest without a backup job.", "id")
 	pveFactsRead = NewGauge("quorate_pve_facts_read_timestamp_seconds",
 		"Time when pve_version_info, pve_not_backed_up_*, pve_qdevice_* and pve_subscription_* were last read. The exporter reads them once a minute, and for /pve at each scrape.")
 	pveTokenExpiry = NewGauge("quorate_pve_token_expiry_timestamp_seconds",
 		"Time when the API token of the exporter expires. Absent if it does not expire.")
-	pveGuestInfo = NewGauge("pve_guest_info",
+	pveGuestInfo = NewGauge(metricname.PVEGuestInfo,
 		"Node, name, type and tags of the guest, as labels.", "id", "node", "name", "type", "template", "tags")
 	guestStatus = NewGauge("quorate_guest_status",
 		"1 for a VM whose status in Proxmox VE is neither running nor stopped, such as paused, prelaunch or io-error.", "id", "node", "status")
-	pveStorageInfo = NewGauge("pve_storage_info",
+	pveStorageInfo = NewGauge(metricname.PVEStorageInfo,
 		"1 for each storage on each node. Label content is sorted.", "id", "node", "storage", "plugintype", "content")
-	pveStorageShared = NewGauge("pve_storage_shared",
+	pveStorageShared = NewGauge(metricname.PVEStorageShared,
 		"1 if the storage is shared: all nodes see the same content.", "id")
-	pveLockState = NewGauge("pve_lock_state",
+	pveLockState = NewGauge(metricname.PVELockState,
 		"1 for the lock in the configuration of the guest. Guests without a lock have series only with --collector.pve.full-state-sets.", "id", "state")
 
-	pveOnBoot = NewGauge("pve_onboot_status",
+	pveOnBoot = NewGauge(metricname.PVEOnBootStatus,
 		"1 if the guest starts when its node boots. On /pve it is absent if the guest's configuration has no such setting.", "id", "node", "type")
-	pveReplicationInfo = NewGauge("pve_replication_info",
+	pveReplicationInfo = NewGauge(metricname.PVEReplicationInfo,
 		"1 for each storage replication job of this node's guests.", "id", "type", "source", "target", "guest")
 	pveSubscriptionInfo = NewGauge("pve_subscription_info",
 		"Level of the node's subscription. Label level is unknown if there is no subscription.", "id", "level")
@@ -57,19 +58,19 @@ var (
 )
 
 var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
-	{"pve_cpu_usage_ratio", func(r *pve.Resource) reading { return pveFloat(r.CPU) },
+	{metricname.PVECPUUsageRatio, func(r *pve.Resource) reading { return pveFloat(r.CPU) },
 		"CPU usage of the node or guest, from 0 to 1. The value 1 means all CPUs of pve_cpu_usage_limit."},
-	{"pve_cpu_usage_limit", func(r *pve.Resource) reading { return pveFloat(r.MaxCPU) },
+	{metricname.PVECPUUsageLimit, func(r *pve.Resource) reading { return pveFloat(r.MaxCPU) },
 		"Number of CPUs of the node or guest."},
-	{"pve_memory_size_bytes", func(r *pve.Resource) reading { return pveInt(r.MaxMem) },
+	{metricname.PVEMemorySizeBytes, func(r *pve.Resource) reading { return pveInt(r.MaxMem) },
 		"Memory of the node or guest."},
-	{"pve_memory_usage_bytes", func(r *pve.Resource) reading { return pveInt(r.Mem) },
+	{metricname.PVEMemoryUsageBytes, func(r *pve.Resource) reading { return pveInt(r.Mem) },
 		"Used memory of the node or guest."},
-	{"pve_disk_size_bytes", func(r *pve.Resource) reading { return pveInt(r.MaxDisk) },
+	{metricname.PVEDiskSizeBytes, func(r *pve.Resource) reading { return pveInt(r.MaxDisk) },
 		"Size of the storage, of the node's root file system or of the guest's boot disk."},
-	{"pve_disk_usage_bytes", func(r *pve.Resource) reading { return pveInt(r.Disk) },
+	{metricname.PVEDiskUsageBytes, func(r *pve.Resource) reading { return pveInt(r.Disk) },
 		"Used part of pve_disk_size_bytes. Always 0 for VMs, because Proxmox VE does not read their file systems."},
-	{"pve_uptime_seconds", func(r *pve.Resource) reading { return pveInt(r.Uptime) },
+	{metricname.PVEUptimeSeconds, func(r *pve.Resource) reading { return pveInt(r.Uptime) },
 		"Time since the node or guest was started."},
 	{"pve_network_transmit_bytes_total", func(r *pve.Resource) reading { return pveInt(r.NetOut) },
 		"Bytes that the guest sent on its network since its start."},
@@ -90,18 +91,18 @@ var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
 })
 
 // guestStateNumbers are the numbers of a guest that readLossState reads, for the faults and the forecast.
-var guestStateNumbers = pveNumbers.only("pve_memory_size_bytes", "pve_memory_usage_bytes", "pve_uptime_seconds")
+var guestStateNumbers = pveNumbers.only(metricname.PVEMemorySizeBytes, metricname.PVEMemoryUsageBytes, metricname.PVEUptimeSeconds)
 
 var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
 	{"pve_replication_duration_seconds", func(j pve.ReplicationJob) reading { return pveFloat(j.Duration) },
 		"Duration of the last replication."},
-	{"pve_replication_last_sync_timestamp_seconds", func(j pve.ReplicationJob) reading { return pveInt(j.LastSync) },
+	{metricname.PVEReplicationLastSyncTimestamp, func(j pve.ReplicationJob) reading { return pveInt(j.LastSync) },
 		"Time of the last successful replication, 0 if there was none."},
 	{"pve_replication_last_try_timestamp_seconds", func(j pve.ReplicationJob) reading { return pveInt(j.LastTry) },
 		"Time of the last replication, successful or not. 0 if there was none."},
 	{"pve_replication_next_sync_timestamp_seconds", func(j pve.ReplicationJob) reading { return pveInt(j.NextSync) },
 		"Time of the next replication."},
-	{"pve_replication_failed_syncs", func(j pve.ReplicationJob) reading { return pveInt(j.FailCount) },
+	{metricname.PVEReplicationFailedSyncs, func(j pve.ReplicationJob) reading { return pveInt(j.FailCount) },
 		"Number of failed replications since the last successful one."},
 })
 

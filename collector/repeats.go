@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
@@ -89,8 +90,8 @@ func (f Facts) corosyncStates() (all []faults.PartState) {
 		add("corosync", up == 1)
 	}
 	// Without quorum it is correct that the device votes for the other nodes.
-	if f.Is("corosync_qdevice_configured", 1) && f.Is("corosync_quorate", 1) {
-		add("corosync-qdevice", f.Is("corosync_qdevice_cast_vote", 1))
+	if f.Is(metricname.CorosyncQDeviceConfigured, 1) && f.Is(metricname.CorosyncQuorate, 1) {
+		add("corosync-qdevice", f.Is(metricname.CorosyncQDeviceCastVote, 1))
 	}
 	return all
 }

@@ -3,6 +3,8 @@ package collector
 import (
 	"context"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
@@ -13,7 +15,7 @@ var (
 			"0 if there was none since a job began to select the guest.", "id", "storage")
 	guestBackupSince = NewGauge("quorate_guest_backup_scheduled_timestamp_seconds",
 		"A job for this storage has selected the guest at least since this time.", "id", "storage")
-	guestCreated = NewGauge("quorate_guest_created_timestamp_seconds",
+	guestCreated = NewGauge(metricname.GuestCreatedTimestamp,
 		"The guest is not older than this. Absent if it is not known.", "id")
 )
 

@@ -1,11 +1,15 @@
 package collector
 
-import "context"
+import (
+	"context"
+
+	"github.com/quorate/quorate/internal/text/metricname"
+)
 
 var (
 	sensorChip = NewGauge("node_hwmon_chip_names",
 		"Name of the driver of a chip. Always 1.", "chip", "chip_name")
-	sensorLabel = NewGauge("node_hwmon_sensor_label",
+	sensorLabel = NewGauge(metricname.NodeHwmonSensorLabel,
 		"What a sensor measures, as the driver names it. Always 1.", "chip", "sensor", "label")
 )
 

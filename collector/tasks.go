@@ -4,10 +4,11 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
-	taskMigrations = newCounter("pve_vm_migrate_total",
+	taskMigrations = newCounter(metricname.PVEVMMigrateTotal,
 		"Finished migrations of guests from this node to others since the exporter started, including failed ones.", "node")
 	taskMigrationsFailed = newCounter("pve_vm_migrate_failed_total",
 		"Failed migrations of guests from this node to others since the exporter started.", "node")
@@ -19,21 +20,21 @@ var (
 		"Finished tasks of this node since the exporter started. If the HA manager starts a guest, the type is qmstart or vzstart; hastart is the request of a user.", "type")
 	taskFailed = newCounter("pve_task_failed_total",
 		"Failed tasks of this node since the exporter started. Tasks with warnings are not included.", "type")
-	guestStarted = NewGauge("quorate_guest_start_timestamp_seconds",
+	guestStarted = NewGauge(metricname.GuestStartTimestamp,
 		"Time of the last task of this node that started the guest, successful or not. A backup in mode stop counts as a start.", "id")
-	guestStartFailed = NewGauge("quorate_guest_start_failed_timestamp_seconds",
+	guestStartFailed = NewGauge(metricname.GuestStartFailedTimestamp,
 		"End of the last task of this node that started the guest, if it has failed. cause is the class of its error: "+
 			"storage, network, device, memory, cpu, lock, quorum, hookscript, timeout or other.", "node", "id", "cause")
-	guestBackup = NewGauge("quorate_guest_backup_timestamp_seconds",
+	guestBackup = NewGauge(metricname.GuestBackupTimestamp,
 		"End of the last backup task of this node that saved the guest. The backup can have been deleted or damaged since. "+
 			"Absent if the task log no longer exists.", "id")
 	guestBackupStorage = NewGauge("quorate_guest_backup_storage_timestamp_seconds",
 		"End of the last backup task of this node that saved the guest to this storage.", "id", "storage")
-	nodeBackupFailed = NewGauge("quorate_node_backup_failed",
+	nodeBackupFailed = NewGauge(metricname.NodeBackupFailed,
 		"1 if a backup task of this node has failed and its guests have not been saved since, else 0.", "node")
-	guestBackupFailed = NewGauge("quorate_guest_backup_failed",
+	guestBackupFailed = NewGauge(metricname.GuestBackupFailed,
 		"1 for each guest that such a task is known to have left without a backup. storage is empty if it is not known.", "node", "id", "storage")
-	guestReplaced = NewGauge("quorate_guest_replaced_timestamp_seconds",
+	guestReplaced = NewGauge(metricname.GuestReplacedTimestamp,
 		"Time of the last task of this node that destroyed or created a guest with this ID. Older backups are of another guest.", "id")
 	guestBackupInterval = NewGauge("quorate_guest_backup_interval_seconds",
 		"Time between the last two backup tasks of this node that saved the guest.", "id")
@@ -46,9 +47,9 @@ var (
 	guestInterrupted = NewGauge("quorate_guest_interrupted",
 		"1 for a guest that was started before this node failed, 0 if a task had stopped it. "+
 			"Present for a day after the boot, until the next task of the guest.", "node", "id")
-	tasksRunning = NewGauge("quorate_guest_tasks_running",
+	tasksRunning = NewGauge(metricname.GuestTasksRunning,
 		"Tasks that run on this node and can lock a guest. kind is backup or other. A lock without such a task is left over.", "node", "kind")
-	guestStopped = NewGauge("quorate_guest_stop_timestamp_seconds",
+	guestStopped = NewGauge(metricname.GuestStopTimestamp,
 		"Time of the last task of this node that stopped the guest, asked it in vain to shut down, or migrated it away. Absent if it was part of the last shutdown of the node.", "id")
 )
 

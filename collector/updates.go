@@ -1,8 +1,12 @@
 package collector
 
-import "context"
+import (
+	"context"
 
-var updatesPending = NewGauge("quorate_updates_pending",
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+var updatesPending = NewGauge(metricname.UpdatesPending,
 	"Packages of this node with an update, from the daily check of Proxmox VE. Absent if packages were changed after the check.")
 
 func UpdatesSpec() Spec {

@@ -5,19 +5,20 @@ import (
 
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var corosyncMemberDevice = NewGauge("corosync_member_qdevice_votes",
 	"Votes that the member gets from the quorum device. Absent without a quorum device.", "node_id", "node")
 
 var corosyncForecast = newFields(nil, []field[corosync.Snapshot]{
-	{"corosync_two_node", func(s corosync.Snapshot) reading { return optional(1, s.Settings.TwoNode()) },
+	{metricname.CorosyncTwoNode, func(s corosync.Snapshot) reading { return optional(1, s.Settings.TwoNode()) },
 		"1 if two_node is in effect, else absent."},
-	{"corosync_qdevice_ffsplit", func(s corosync.Snapshot) reading { return optional(1, s.Settings.FiftyFifty()) },
+	{metricname.CorosyncQDeviceFFSplit, func(s corosync.Snapshot) reading { return optional(1, s.Settings.FiftyFifty()) },
 		"1 if a quorum device uses the algorithm ffsplit, else absent."},
-	{"corosync_qdevice_keeps_vote", func(s corosync.Snapshot) reading { return optional(1, s.Settings.KeepsVote()) },
+	{metricname.CorosyncQDeviceKeepsVote, func(s corosync.Snapshot) reading { return optional(1, s.Settings.KeepsVote()) },
 		"1 if the vote of the quorum device stays when the device fails, as with lms and wait_for_all, else absent."},
-	{"corosync_tie_breaker_node_id", func(s corosync.Snapshot) reading { return optional(s.TieBreaker(), s.Settings.BreaksTies()) },
+	{metricname.CorosyncTieBreakerNodeID, func(s corosync.Snapshot) reading { return optional(s.TieBreaker(), s.Settings.BreaksTies()) },
 		"ID of the node that decides a tie: if the votes split in half, its side keeps quorum. 0 without quorum, " +
 			"or if no node of auto_tie_breaker_node is online. Absent unless auto_tie_breaker is in effect."},
 	{"corosync_quorum_at_risk", func(s corosync.Snapshot) reading { return optional(boolean(s.Votes().AtRisk()), s.Quorate) },
@@ -36,25 +37,25 @@ func (m *Metrics) addQuorumForecast(s corosync.Snapshot) {
 
 // votes returns the votes of a cluster in which these nodes are online, or nil if corosync was not read.
 func (f Facts) votes(online map[string]bool) *votequorum.Votes {
-	expected, known := f.One("corosync_expected_votes")
+	expected, known := f.One(metricname.CorosyncExpectedVotes)
 	if !known {
 		return nil
 	}
 
-	needed, _ := f.One("corosync_quorum_votes")
+	needed, _ := f.One(metricname.CorosyncQuorumVotes)
 	v := &votequorum.Votes{
 		Expected:   int(expected),
 		Majority:   int(needed),
-		QDevice:    f.Is("corosync_qdevice_configured", 1),
-		FiftyFifty: f.Is("corosync_qdevice_ffsplit", 1),
-		KeepsVote:  f.Is("corosync_qdevice_keeps_vote", 1),
-		TwoNode:    f.Is("corosync_two_node", 1),
+		QDevice:    f.Is(metricname.CorosyncQDeviceConfigured, 1),
+		FiftyFifty: f.Is(metricname.CorosyncQDeviceFFSplit, 1),
+		KeepsVote:  f.Is(metricname.CorosyncQDeviceKeepsVote, 1),
+		TwoNode:    f.Is(metricname.CorosyncTwoNode, 1),
 	}
-	if f.Is("corosync_qdevice_cast_vote", 1) {
-		v.Device = f.Sum("corosync_configured_votes") - f.Sum(corosyncMemberVotes.Name)
+	if f.Is(metricname.CorosyncQDeviceCastVote, 1) {
+		v.Device = f.Sum(metricname.CorosyncConfiguredVotes) - f.Sum(corosyncMemberVotes.Name)
 	}
 
-	tieBreaker := fmt.Sprint(f.Sum("corosync_tie_breaker_node_id"))
+	tieBreaker := fmt.Sprint(f.Sum(metricname.CorosyncTieBreakerNodeID))
 	fromDevice := f.By(corosyncMemberDevice.Name, "node")
 	var nodes []votequorum.Node
 	for m, votes := range f.Each(corosyncMemberVotes.Name) {

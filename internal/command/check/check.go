@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/ui"
 )
 
@@ -117,7 +118,7 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 		absent = "none from this node"
 	}
 
-	if s.Off[c.Name] || !s.has(c) || c.Name == "corosync" && s.count("corosync_quorate") == 0 {
+	if s.Off[c.Name] || !s.has(c) || c.Name == "corosync" && s.count(metricname.CorosyncQuorate) == 0 {
 		return []Item{{name, Absent, absent, ""}}
 	}
 
@@ -138,25 +139,25 @@ func (m Machine) failed(name, collector string, err error) Item {
 }
 
 func (s Scrape) summary(collector string) string {
-	health, _ := s.One("ceph_health_status")
+	health, _ := s.One(metricname.CephHealthStatus)
 	switch collector {
 	case "corosync":
 		quorum := "no quorum"
-		if s.Is("corosync_quorate", 1) {
+		if s.Is(metricname.CorosyncQuorate, 1) {
 			quorum = "quorum"
 		}
-		return fmt.Sprintf("%s, %d of %d nodes", quorum, s.Sum("corosync_member_up"), s.count("corosync_member_up"))
+		return fmt.Sprintf("%s, %d of %d nodes", quorum, s.Sum(metricname.CorosyncMemberUp), s.count(metricname.CorosyncMemberUp))
 	case "ceph":
 		return []string{"HEALTH_OK", "HEALTH_WARN", "HEALTH_ERR"}[min(int(health), 2)]
 	case "pve":
-		return fmt.Sprintf("%d nodes, %d guests", s.count("pve_node_info"), s.count("pve_guest_info"))
+		return fmt.Sprintf("%d nodes, %d guests", s.count(metricname.PVENodeInfo), s.count(metricname.PVEGuestInfo))
 	}
 	return "readable"
 }
 
 // links has an item for each other node and link. A node that never answered is only in this metric.
 func (s Scrape) links() (items []Item) {
-	for l, sent := range s.Each("corosync_link_probe_sent_total") {
+	for l, sent := range s.Each(metricname.CorosyncLinkProbeSentTotal) {
 		i := Item{fmt.Sprintf("link %s to %s", l.Label("link"), l.Label("peer")), OK, "measured", ""}
 		if sent == 0 {
 			i.State, i.Found, i.Repair = Failed, "no answer to the link probe", repair("links", "silent")

@@ -24,6 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/text/promtext"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -201,12 +202,11 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 
 	families, err := promtext.Parse(text)
 	s := &Scrape{Facts: families, Errors: map[string]error{}}
-	const success = "quorate_scrape_collector_success"
-	if err != nil || s.count(success) == 0 {
+	if err != nil || s.count(metricname.ScrapeCollectorSuccess) == 0 {
 		return nil, []Item{{item.Name, Failed, "another program answers on " + address, "ss -ltnp   # shows the program; to use another port, set --web.listen-address in /etc/default/quorate"}}
 	}
 
-	for collector, ok := range s.By(success, "collector") {
+	for collector, ok := range s.By(metricname.ScrapeCollectorSuccess, "collector") {
 		if ok == 0 {
 			s.Errors[collector] = errors.New("the running exporter cannot read it")
 		}

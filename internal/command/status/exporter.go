@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/text/promtext"
 )
 
@@ -84,7 +85,7 @@ func parseCollector(answer string, readErr error) (collector.Facts, error) {
 		return nil, fmt.Errorf("sends no valid metrics (%w)", err)
 	}
 	facts := collector.Facts(families)
-	if facts.Is("quorate_scrape_collector_success", 0) {
+	if facts.Is(metricname.ScrapeCollectorSuccess, 0) {
 		return facts, errors.New("fails")
 	}
 	return facts, nil

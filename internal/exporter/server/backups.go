@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // backups is what this node and its pager have about backups and storage replication.
@@ -34,13 +35,13 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 		guests:      guests,
 		allTasks:    latest.Backup != nil && latest.BackupFailed != nil,
 		allReplicas: latest.Replication != nil,
-		taskFailed:  f.Is("quorate_node_backup_failed", 1),
-		withoutJob:  f.By("pve_not_backed_up_info", "id"),
-		failed:      f.By("quorate_guest_backup_failed", "id"),
+		taskFailed:  f.Is(metricname.NodeBackupFailed, 1),
+		withoutJob:  f.By(metricname.PVENotBackedUpInfo, "id"),
+		failed:      f.By(metricname.GuestBackupFailed, "id"),
 		saved:       ownBackups(f, s),
 		replicas:    replicasByGuest(f, latest),
 	}
-	_, b.jobsKnown = f.One("pve_not_backed_up_total")
+	_, b.jobsKnown = f.One(metricname.PVENotBackedUpTotal)
 	maps.Copy(b.failed, latest.BackupFailed)
 	for id, at := range latest.Backup {
 		b.saved[id] = max(b.saved[id], at)
@@ -59,8 +60,8 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 
 // ownBackups returns when this node last saved each of its guests. A backup of an earlier guest with the same ID does not count.
 func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
-	saved, replaced := f.By("quorate_guest_backup_timestamp_seconds", "id"), f.By("quorate_guest_replaced_timestamp_seconds", "id")
-	created := f.By("quorate_guest_created_timestamp_seconds", "id")
+	saved, replaced := f.By(metricname.GuestBackupTimestamp, "id"), f.By(metricname.GuestReplacedTimestamp, "id")
+	created := f.By(metricname.GuestCreatedTimestamp, "id")
 	own := map[string]float64{}
 	for _, g := range s.Guests {
 		if id := g.ID().Label(); g.Node == s.Reader && saved[id] > max(replaced[id], created[id]) {
@@ -74,8 +75,8 @@ func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history.Replication {
 	jobs := map[string]history.Replication{}
 	maps.Copy(jobs, latest.Replication)
-	synced, failures := f.By("pve_replication_last_sync_timestamp_seconds", "id"), f.By("pve_replication_failed_syncs", "id")
-	for job := range f.Each("pve_replication_info") {
+	synced, failures := f.By(metricname.PVEReplicationLastSyncTimestamp, "id"), f.By(metricname.PVEReplicationFailedSyncs, "id")
+	for job := range f.Each(metricname.PVEReplicationInfo) {
 		id := job.Label("id")
 		jobs[id] = history.Replication{Target: strings.TrimPrefix(job.Label("target"), "node/"), Synced: synced[id], Failures: int(failures[id])}
 	}

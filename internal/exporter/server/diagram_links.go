@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A link is the connection of a node to a corosync link or to a network of Ceph.
@@ -22,7 +23,7 @@ type link struct {
 func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
 	connected := map[cluster.Link]bool{}
 	numbers := map[string]bool{}
-	for l, v := range f.Each("corosync_link_connected") {
+	for l, v := range f.Each(metricname.CorosyncLinkConnected) {
 		connected[cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")}] = v == 1
 		numbers[l.Label("link")] = true
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // shownTables leaves out the tables and columns of what the cluster does not have, and moves the faults up.
@@ -28,13 +29,13 @@ type loads struct{ cpu, cpus, memory, memorySize, disk, diskSize, uptime map[str
 
 func newLoads(f collector.Facts) loads {
 	return loads{
-		cpu:        f.By("pve_cpu_usage_ratio", "id"),
-		cpus:       f.By("pve_cpu_usage_limit", "id"),
-		memory:     f.By("pve_memory_usage_bytes", "id"),
-		memorySize: f.By("pve_memory_size_bytes", "id"),
-		disk:       f.By("pve_disk_usage_bytes", "id"),
-		diskSize:   f.By("pve_disk_size_bytes", "id"),
-		uptime:     f.By("pve_uptime_seconds", "id"),
+		cpu:        f.By(metricname.PVECPUUsageRatio, "id"),
+		cpus:       f.By(metricname.PVECPUUsageLimit, "id"),
+		memory:     f.By(metricname.PVEMemoryUsageBytes, "id"),
+		memorySize: f.By(metricname.PVEMemorySizeBytes, "id"),
+		disk:       f.By(metricname.PVEDiskUsageBytes, "id"),
+		diskSize:   f.By(metricname.PVEDiskSizeBytes, "id"),
+		uptime:     f.By(metricname.PVEUptimeSeconds, "id"),
 	}
 }
 
@@ -220,9 +221,9 @@ func osdTable(f collector.Facts, s cluster.State) table {
 		t.Unknown = true
 	}
 
-	used, total := f.By("ceph_osd_stat_bytes_used", "ceph_daemon"), f.By("ceph_osd_stat_bytes", "ceph_daemon")
+	used, total := f.By(metricname.CephOSDStatBytesUsed, "ceph_daemon"), f.By(metricname.CephOSDStatBytes, "ceph_daemon")
 	classes := map[string]string{}
-	for m := range f.Each("ceph_osd_metadata") {
+	for m := range f.Each(metricname.CephOSDMetadata) {
 		classes[m.Label("ceph_daemon")] = m.Label("device_class")
 	}
 

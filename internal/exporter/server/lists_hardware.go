@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // hardwareTable has the disks and temperature sensors of this node.
@@ -23,10 +24,10 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 	}
 
 	names := map[string]string{}
-	for m := range f.Each("node_hwmon_sensor_label") {
+	for m := range f.Each(metricname.NodeHwmonSensorLabel) {
 		names[m.Label("chip")+" "+m.Label("sensor")] = m.Label("label")
 	}
-	for m, v := range f.Each("node_hwmon_temp_celsius") {
+	for m, v := range f.Each(metricname.NodeHwmonTempCelsius) {
 		id := m.Label("chip") + " " + m.Label("sensor")
 		t.Rows = append(t.Rows, []cell{plain(cmp.Or(names[id], id)), plain("sensor"), {}, {}, celsius(v), {}, {}})
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // poolTable has the pools of Ceph. Sizes are without the copies, as in `ceph df`.
@@ -20,11 +21,11 @@ func poolTable(f collector.Facts, s cluster.State) table {
 	}
 
 	by := func(metric string) map[string]float64 { return f.By(metric, "pool_id") }
-	copies, needed := by("quorate_ceph_pool_copies"), by("quorate_ceph_pool_min_copies")
-	ratios, stored := by("ceph_pool_percent_used"), by("ceph_pool_stored")
-	available, quotas := by("ceph_pool_max_avail"), by("ceph_pool_quota_bytes")
+	copies, needed := by(metricname.CephPoolCopies), by(metricname.CephPoolMinCopies)
+	ratios, stored := by(metricname.CephPoolPercentUsed), by(metricname.CephPoolStored)
+	available, quotas := by(metricname.CephPoolMaxAvail), by(metricname.CephPoolQuotaBytes)
 
-	for pool := range f.Each("ceph_pool_metadata") {
+	for pool := range f.Each(metricname.CephPoolMetadata) {
 		id := pool.Label("pool_id")
 		pgs := poolPGs(f, id)
 		var clean, used, free cell
@@ -60,11 +61,11 @@ func poolTable(f collector.Facts, s cluster.State) table {
 func poolPGs(f collector.Facts, id string) cluster.PoolPGs {
 	count := func(metric string) int { return int(f.By(metric, "pool_id")[id]) }
 	return cluster.PoolPGs{
-		Total:    count("ceph_pg_total"),
-		Active:   count("ceph_pg_active"),
-		Clean:    count("ceph_pg_clean"),
-		Degraded: max(count("ceph_pg_degraded"), count("ceph_pg_undersized")),
-		Stale:    count("ceph_pg_stale"),
-		Unknown:  count("ceph_pg_unknown"),
+		Total:    count(metricname.CephPGTotal),
+		Active:   count(metricname.CephPGActive),
+		Clean:    count(metricname.CephPGClean),
+		Degraded: max(count(metricname.CephPGDegraded), count(metricname.CephPGUndersized)),
+		Stale:    count(metricname.CephPGStale),
+		Unknown:  count(metricname.CephPGUnknown),
 	}
 }

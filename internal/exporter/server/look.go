@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A view is the cluster as the page at / shows it.
@@ -61,7 +62,7 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 
 	v.Lists = shownTables(
 		nodeTable(s, verdict, load, latest),
-		guestTable(s, guests, f.States("pve_ha_state"), load),
+		guestTable(s, guests, f.States(metricname.PVEHAState), load),
 		storageTable(s, latest),
 		poolTable(f, s),
 		osdTable(f, s),
@@ -100,11 +101,11 @@ func (v *view) addHistory(day history.Day, err error) {
 // failovers is empty until a node is fenced.
 func failovers(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Failovers", Severity: cluster.Info}}
-	if n := f.Sum("pve_ha_fence_total"); n > 0 {
-		t.Value = human.Count(f.Sum("pve_ha_failover_total"), "guest")
+	if n := f.Sum(metricname.PVEHAFenceTotal); n > 0 {
+		t.Value = human.Count(f.Sum(metricname.PVEHAFailoverTotal), "guest")
 		t.Note = "after " + human.Count(n, "fence") + " since the exporter started"
 	}
-	if n := f.Sum("pve_ha_failover_failed_total"); n > 0 {
+	if n := f.Sum(metricname.PVEHAFailoverFailedTotal); n > 0 {
 		t.Note += fmt.Sprintf("; %d failed or late", n)
 	}
 	return t
@@ -114,8 +115,8 @@ func failovers(f collector.Facts) cluster.Tile {
 func unread(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
 	for _, kind := range []struct{ metric, label, name string }{
-		{"quorate_source_up", "source", "sources that cannot be read"},
-		{"quorate_scrape_collector_success", "collector", "collectors that fail"},
+		{metricname.SourceUp, "source", "sources that cannot be read"},
+		{metricname.ScrapeCollectorSuccess, "collector", "collectors that fail"},
 	} {
 		var names []string
 		for s, up := range f.Each(kind.metric) {

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const (
@@ -124,7 +125,7 @@ func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clus
 
 // canJudge returns an error if the setup of the exporter hides faults that `quorate status` finds when it asks each node.
 func canJudge(s cluster.State, f collector.Facts) error {
-	ran := f.By("quorate_scrape_collector_success", "collector")
+	ran := f.By(metricname.ScrapeCollectorSuccess, "collector")
 	// The verdict takes a collector that is off for a cluster without its subject.
 	for _, name := range []string{"corosync", "ceph", "ha", "pve", "tasks", "forecast", "migration", "faults"} {
 		if _, on := ran[name]; !on {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A bootKey identifies a boot.
@@ -18,8 +19,8 @@ func (b *builder) boots() {
 	read := func(metric string) []span {
 		return b.queryEach(b.whileRunning("max by (cluster, node, reason, before, journal) (" + metric + " unless on (cluster, job, instance) (up == 0))"))
 	}
-	times := read("quorate_boot_timestamp_seconds")
-	b.bootIDs = read("quorate_boot_id")
+	times := read(metricname.BootTimestamp)
+	b.bootIDs = read(metricname.BootID)
 
 	b.bootTimes = map[bootKey]time.Time{}
 	reported := map[bootKey]int{} // index in b.events
@@ -50,10 +51,10 @@ func (b *builder) boots() {
 
 // incidents reports near resets by the watchdog, and guests that the kernel has killed.
 func (b *builder) incidents() {
-	for _, s := range b.moments("max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds)") {
+	for _, s := range b.moments("max by (cluster, node) (" + metricname.WatchdogNearMissTimestamp + ")") {
 		b.addMoment("boot", s, "the HA watchdog of "+s.label("node")+" nearly expired")
 	}
-	for _, s := range b.moments("max by (cluster, node, id) (quorate_guest_oom_kill_timestamp_seconds)") {
+	for _, s := range b.moments("max by (cluster, node, id) (" + metricname.GuestOOMKillTimestamp + ")") {
 		b.addMoment("guest", s, "the kernel of "+s.label("node")+" killed "+b.nameOf(guestOf(s), s)+" for lack of memory")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A Chart is a line of values over the last 24 hours.
@@ -49,7 +50,7 @@ func byteRate(v float64) string { return human.Size(v) + "/s" }
 func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
 	r.step = chartStep
 	for _, q := range []chartQuery{
-		{"CPU of the busiest node", `max(pve_cpu_usage_ratio{id=~"node/.+"})`, percent, 1},
+		{"CPU of the busiest node", `max(` + metricname.PVECPUUsageRatio + `{id=~"node/.+"})`, percent, 1},
 		{"Memory of the fullest node", `max(pve_memory_usage_bytes{id=~"node/.+"} / pve_memory_size_bytes)`, percent, 1},
 		{"Fullest OSD", `max(cluster:ceph_osd_use:max)`, percent, 1},
 		{"Data that guests read and write in Ceph", `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes[15m]) + deriv(ceph_pool_wr_bytes[15m])), 0))`, byteRate, 1024},

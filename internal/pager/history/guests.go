@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // fastestFailover is the least time from the loss of a node, as Prometheus sees it, until HA gives its guests another node.
@@ -245,7 +246,7 @@ func (b *builder) nodeOfOffGuest(s span) string {
 
 // halted reports VMs that QEMU did not run, although they had a process.
 func (b *builder) halted() {
-	halted := fault{selector: `qemu_vm_halted{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"}
+	halted := fault{selector: metricname.QEMUVMHalted + `{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"}
 	for _, s := range b.readFault(halted) {
 		b.add("guest", s, "QEMU had stopped %s with the status %s", b.nameOf(guestOf(s), s), s.label("status"))
 		b.events[len(b.events)-1].alone = true

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // allGuests selects the guests of the reader's cluster.
@@ -55,13 +56,13 @@ type lostGuest struct {
 func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outage span) ([]lostGuest, error)) (guestFacts, error) {
 	running := guestStates{
 		inBlock:  `avg by (cluster, id) (avg_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
-		metric:   "pve_up",
+		metric:   metricname.PVEUp,
 		atStep:   `max by (cluster, id) (%s)`,
 		statesOf: onAndOff,
 	}
 	placed := guestStates{
 		inBlock:  `max by (cluster, id, node, name) (present_over_time(pve_guest_info` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
-		metric:   "pve_guest_info",
+		metric:   metricname.PVEGuestInfo,
 		atStep:   `max by (cluster, id, node, name) (%s)`,
 		statesOf: func(runs []span) []span { return runs },
 	}
@@ -263,7 +264,7 @@ func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 		}
 	}
 
-	runs, err := r.readSteps(ctx, `max by (cluster, id) (quorate_guest_stop_timestamp_seconds{GUESTS})`, guests)
+	runs, err := r.readSteps(ctx, `max by (cluster, id) (`+metricname.GuestStopTimestamp+`{GUESTS})`, guests)
 	if err != nil {
 		return err
 	}
@@ -272,7 +273,7 @@ func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 		f.stops[run.label("id")] = append(f.stops[run.label("id")], time.Unix(int64(run.value), 0))
 	}
 
-	locks, err := r.readSteps(ctx, `max by (cluster, id) (pve_lock_state{GUESTS}) == 1`, guests)
+	locks, err := r.readSteps(ctx, `max by (cluster, id) (`+metricname.PVELockState+`{GUESTS}) == 1`, guests)
 	f.locks = map[string][]span{}
 	for _, s := range locks {
 		f.locks[s.label("id")] = append(f.locks[s.label("id")], s)

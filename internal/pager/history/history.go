@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 type Event struct {
@@ -379,7 +380,7 @@ func (b *builder) shutdowns() {
 }
 
 // cephUnreadQuery has a value while no exporter can read Ceph.
-const cephUnreadQuery = `max by (cluster) (quorate_source_up{source="ceph"}) == 0`
+const cephUnreadQuery = `max by (cluster) (` + metricname.SourceUp + `{source="ceph"}) == 0`
 
 // cephUnread reports why no exporter could read Ceph.
 func (b *builder) cephUnread() {
@@ -471,7 +472,7 @@ func (b *builder) notStarted(failure rise) []string {
 	if b.err != nil {
 		return nil
 	}
-	failed := fmt.Sprintf("quorate_guest_start_failed_timestamp_seconds{cluster=%q, node=%q}", failure.labels["cluster"], failure.labels["node"])
+	failed := fmt.Sprintf("%s{cluster=%q, node=%q}", metricname.GuestStartFailedTimestamp, failure.labels["cluster"], failure.labels["node"])
 	// After a boot, the series of an old failure is new too.
 	expr := fmt.Sprintf(`group by (cluster, id) (%[1]s > time() - %[2]d unless %[1]s == %[1]s offset %[3]ds)`,
 		failed, (together+b.step)/time.Second, 2*b.step/time.Second)
@@ -487,7 +488,7 @@ func (b *builder) notStarted(failure rise) []string {
 // alerts reports the alerts. If the relay of the pager reports its messages, alerts without one are left out: they are only
 // effects of another.
 func (b *builder) alerts() {
-	sent := b.times(b.query("max by (cluster, alertname, kind) (quorate_pager_sent_timestamp_seconds)"))
+	sent := b.times(b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")"))
 	for _, group := range groups(b.firing(), "alertname") {
 		s := whole(group)
 		name := s.label("alertname")

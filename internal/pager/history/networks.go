@@ -1,6 +1,10 @@
 package history
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/text/metricname"
+)
 
 // networks reports networks without a working port, nodes that were cut off from a network of Ceph in another way, and the ports
 // that bonds lost. Only a node that runs reports these, so the loss of a node explains none of them.
@@ -10,7 +14,7 @@ func (b *builder) networks() {
 		b.events[len(b.events)-1].alone = true
 	}
 
-	down := fault{selector: "quorate_network_fault_info", value: 1, by: "cluster, node, network, text"}
+	down := fault{selector: metricname.NetworkFaultInfo, value: 1, by: "cluster, node, network, text"}
 	for _, group := range groups(b.readFault(down), "network") {
 		s := whole(group)
 		nodes := names(group, "node")
@@ -32,7 +36,7 @@ func (b *builder) networks() {
 		}
 	}
 
-	lostPort := fault{selector: `quorate_network_port_up{bond!=""}`, value: 0, by: "cluster, node, device, bond"}
+	lostPort := fault{selector: metricname.NetworkPortUp + `{bond!=""}`, value: 0, by: "cluster, node, device, bond"}
 	for _, s := range b.readFault(lostPort) {
 		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))
 	}

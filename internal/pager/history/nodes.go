@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // outagesQuery has the nodes that the cluster has lost. Without quorum, these are the nodes that do not answer.
@@ -154,7 +156,8 @@ func (b *builder) timesDown(s span) int {
 	}
 	from := s.from.Add(-together)
 	to := s.to.Add(min(together, b.to.Sub(s.to)))
-	counter := fmt.Sprintf("corosync_link_down_total{cluster=%q, peer=%q, link=%q}", s.label("cluster"), s.label("node"), s.label("link"))
+	counter := fmt.Sprintf("%s{cluster=%q, peer=%q, link=%q}",
+		metricname.CorosyncLinkDownTotal, s.label("cluster"), s.label("node"), s.label("link"))
 	counts, err := b.vector(b.ctx, fmt.Sprintf("min(%s - %[1]s offset %ds >= 0)", counter, to.Sub(from)/time.Second), to)
 	if b.err = err; len(counts) == 0 {
 		return 0

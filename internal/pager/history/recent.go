@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const (
@@ -141,15 +142,15 @@ type Latest struct {
 
 func (r reader) latest(ctx context.Context) (l Latest, failed error) {
 	const byNode = ` * on (cluster, instance) group_left (node) quorate:instance_node)`
-	const backup = `max by (id) (quorate_guest_backup_timestamp_seconds)`
+	const backup = `max by (id) (` + metricname.GuestBackupTimestamp + `)`
 	for _, one := range []struct {
 		to   *map[string]float64
 		expr string
 	}{
-		{&l.Temperature, `max by (node) (node_hwmon_temp_celsius` + byNode},
-		{&l.Updates, `max by (node) (quorate_updates_pending` + byNode},
+		{&l.Temperature, `max by (node) (` + metricname.NodeHwmonTempCelsius + byNode},
+		{&l.Updates, `max by (node) (` + metricname.UpdatesPending + byNode},
 		{&l.Backup, backup + ` unless (` + backup + ` < max by (id) (quorate:guest_created_timestamp_seconds:max))`},
-		{&l.BackupFailed, `max by (id) (quorate_guest_backup_failed)`},
+		{&l.BackupFailed, `max by (id) (` + metricname.GuestBackupFailed + `)`},
 		{&l.Full, `min by (node, storage) (quorate:storage_full:seconds) < 365 * 86400`},
 	} {
 		v, err := r.vector(ctx, one.expr, r.to)

@@ -3,6 +3,8 @@ package history
 import (
 	"context"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A Replication is a storage replication job.
@@ -19,7 +21,7 @@ func (r reader) replications(ctx context.Context) (map[string]Replication, error
 	if err != nil {
 		return nil, err
 	}
-	failed, err := r.vector(ctx, `max by (id) (pve_replication_failed_syncs)`, r.to)
+	failed, err := r.vector(ctx, `max by (id) (`+metricname.PVEReplicationFailedSyncs+`)`, r.to)
 	if err != nil {
 		return nil, err
 	}

@@ -10,15 +10,22 @@ import (
 	"github.com/quorate/quorate/collector"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // readByCommands are the metrics that `quorate history`, the relay, the status page and the runbooks read, but no rule and no dashboard.
 func readByCommands() []string {
 	return []string{
-		"quorate_pager_sent_timestamp_seconds", "quorate_pager_boot_sent_timestamp_seconds",
-		"quorate_pager_alert_sent_timestamp_seconds", "quorate_pager_alert_start_timestamp_seconds", "quorate_updates_pending",
-		"quorate_pager_alert_since_timestamp_seconds", "quorate_ring_change_timestamp_seconds", "quorate_pager_file_lost_timestamp_seconds",
-		"quorate_guest_stop_timestamp_seconds", "qemu_migration_ram_transferred_bytes",
+		metricname.PagerSentTimestamp,
+		metricname.PagerBootSentTimestamp,
+		metricname.PagerAlertSentTimestamp,
+		metricname.PagerAlertStartTimestamp,
+		metricname.UpdatesPending,
+		metricname.PagerAlertSinceTimestamp,
+		metricname.RingChangeTimestamp,
+		metricname.PagerFileLostTimestamp,
+		metricname.GuestStopTimestamp,
+		metricname.QEMUMigrationRAMTransferredBytes,
 	}
 }
 
@@ -57,7 +64,7 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 
 	all := []relabelConfig{
 		{Source: []string{"__name__"}, Regex: strings.Join(slices.Compact(keep), "|"), Action: "keep"},
-		{Source: []string{"__name__", "le"}, Regex: "corosync_link_probe_rtt_seconds_bucket;(?:" + finerBuckets + ")", Action: "drop"},
+		{Source: []string{"__name__", "le"}, Regex: metricname.CorosyncLinkProbeRTTSeconds + "_bucket;(?:" + finerBuckets + ")", Action: "drop"},
 	}
 	// The shipped rules and dashboards read these two only of nodes and storages.
 	if !bytes.Contains(rules[alertconfig.OwnFile], []byte("pve_disk_")) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
@@ -49,8 +50,12 @@ func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
 			}
 		}
 	}
+	constants := testkit.MetricNames(t, "../../..")
+	queries := regexp.MustCompile(`\bmetricname\.\w+`).ReplaceAllStringFunc(source.String(), func(use string) string {
+		return constants[strings.TrimPrefix(use, "metricname.")]
+	})
 	for _, name := range ExportedNames() {
-		if !kept.MatchString(name) && regexp.MustCompile(`\b`+name+`\b`).MatchString(source.String()) {
+		if !kept.MatchString(name) && regexp.MustCompile(`\b`+name+`\b`).MatchString(queries) {
 			t.Errorf("a command reads %s: add it to readByCommands", name)
 		}
 	}

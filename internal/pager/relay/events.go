@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // EventSubject is that of the alerts about something that has happened. They end after some time, and that solves nothing.
@@ -40,7 +41,7 @@ func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState)
 
 // lastNearMissIsBefore takes the place of a label: the alerts about all near misses of a node are equal.
 func (e *evidence) lastNearMissIsBefore(ctx context.Context, a Alert, sentAt time.Time) bool {
-	const before = `max(last_over_time(quorate_watchdog_near_miss_timestamp_seconds{cluster=%q, node=%q}[1h])) < %d`
+	const before = `max(last_over_time(` + metricname.WatchdogNearMissTimestamp + `{cluster=%q, node=%q}[1h])) < %d`
 	misses, err := e.query(ctx, fmt.Sprintf(before, a.Labels["cluster"], a.Labels["node"], sentAt.Unix()), e.now)
 	return err == nil && len(misses) > 0
 }

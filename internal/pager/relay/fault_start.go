@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // withFaultTimes adds the time of its fault to each alert of a message. A new alert has the time that the views show. A reminder and an
@@ -96,7 +97,7 @@ func (e *evidence) sentTime(ctx context.Context, t receiver, a Alert) collector.
 		return collector.FaultTime{}
 	}
 	// A pager that was off can still export the time of an earlier fault.
-	const named = `topk by (fingerprint) (1, last_over_time(quorate_pager_alert_since_timestamp_seconds{alertname=%q, to=%q}[%ds]))`
+	const named = `topk by (fingerprint) (1, last_over_time(` + metricname.PagerAlertSinceTimestamp + `{alertname=%q, to=%q}[%ds]))`
 	ago := max(int(e.now.Sub(state.start).Seconds()), 1)
 	all, _ := e.query(ctx, fmt.Sprintf(named, a.Labels["alertname"], t.path, ago), e.now) // the views have a time too
 	fingerprint := a.fingerprint()

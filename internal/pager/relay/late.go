@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
@@ -119,7 +120,7 @@ func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntr
 	if entry.Alert.isUrgent() {
 		window = 30 * time.Second
 	}
-	const sameAlert = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%q, kind=%q}[%ds])`
+	const sameAlert = `max_over_time(` + metricname.PagerSentTimestamp + `{alertname=%q, kind=%q}[%ds])`
 	// A node that has booted since then was a part of the outage, and has not seen it.
 	const lostNode = `quorate_pager_sent_timestamp_seconds{alertname=~"NodeDown|NodeCorosyncDown", kind=%q}
 		and on (cluster, instance) (last_over_time(quorate_boot_timestamp_seconds[30s]) < %d)`

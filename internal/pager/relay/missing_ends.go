@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Alertmanager sends no end of an alert that is suppressed at that moment, or that ends while it is off. The relay then sends it.
@@ -167,7 +169,7 @@ func (e *evidence) isOnlySurvivor(ctx context.Context, record sentRecord) bool {
 		return false
 	}
 	// A pager exports this series only for the open alerts that it has sent itself.
-	const count = `count by (fingerprint) (quorate_pager_alert_since_timestamp_seconds{alertname=%q, to=%q})`
+	const count = `count by (fingerprint) (` + metricname.PagerAlertSinceTimestamp + `{alertname=%q, to=%q})`
 	senders, err := e.byFingerprint(ctx, fmt.Sprintf(count, record.Alert.Labels["alertname"], record.To), e.now)
 	return err == nil && senders[record.Alert.fingerprint()] == 1
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // The relays do not talk to each other. The exporter beside each one exports its shared log, and the alerts of its Alertmanager. Each
@@ -81,7 +82,7 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiver
 		s.end = own.At
 	}
 
-	const sent = `max by (fingerprint) (max_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%q, to=%q, status=%q}[%s]))`
+	const sent = `max by (fingerprint) (max_over_time(` + metricname.PagerAlertSentTimestamp + `{alertname=%q, to=%q, status=%q}[%s]))`
 	lastSent := func(status string) (time.Time, error) {
 		at, err := e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, e.unread))
 		if at.Before(e.relay.sentLog.addressSince(t.path)) {

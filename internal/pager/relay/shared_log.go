@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // sharedEvery is the time between two reads of the messages of all pagers.
@@ -86,7 +87,7 @@ func (r *Relay) readSharedLog(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	e := newEvidence(r)
-	const sent = `max by (alertname, fingerprint, to, status) (max_over_time(quorate_pager_alert_sent_timestamp_seconds[%s]))`
+	const sent = `max by (alertname, fingerprint, to, status) (max_over_time(` + metricname.PagerAlertSentTimestamp + `[%s]))`
 	all, err := e.query(ctx, fmt.Sprintf(sent, e.unread), e.now)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/text/atomicfile"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A Storage keeps the files of a relay across a reset of its node. Saves of different files can run at the same time.
@@ -123,9 +124,9 @@ func (r *Relay) fileMetrics() string {
 		if f.Unsaved {
 			value = 1
 		}
-		fmt.Fprintf(&unsaved, "quorate_pager_file_unsaved{node=%q,file=%q} %d\n", f.Node, f.Name, value)
+		fmt.Fprintf(&unsaved, "%s{node=%q,file=%q} %d\n", metricname.PagerFileUnsaved, f.Node, f.Name, value)
 		if !f.LostAt.IsZero() {
-			fmt.Fprintf(&lost, "quorate_pager_file_lost_timestamp_seconds{node=%q,file=%q} %d\n", f.Node, f.Name, f.LostAt.Unix())
+			fmt.Fprintf(&lost, "%s{node=%q,file=%q} %d\n", metricname.PagerFileLostTimestamp, f.Node, f.Name, f.LostAt.Unix())
 		}
 	}
 	return unsaved.String() + lost.String()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Metrics are those of one exporter.
@@ -16,7 +17,7 @@ type Metrics interface {
 // Samples returns the running migrations in the metrics of a node, if QEMU has reported their numbers.
 func Samples(node string, metrics Metrics) []Sample {
 	var all []Sample
-	for _, vmid := range slices.Sorted(maps.Keys(metrics.By("qemu_migration_active", "vmid"))) {
+	for _, vmid := range slices.Sorted(maps.Keys(metrics.By(metricname.QEMUMigrationActive, "vmid"))) {
 		lookup := func(metric string) (float64, bool) {
 			v, known := metrics.By(metric, "vmid")[vmid]
 			return v, known
@@ -30,7 +31,7 @@ func Samples(node string, metrics Metrics) []Sample {
 
 // NewSample returns the running migration of a VM. lookup returns the value of a metric of this VM.
 func NewSample(vmid int, node string, lookup func(metric string) (v float64, known bool)) (s Sample, complete bool) {
-	active, _ := lookup("qemu_migration_active")
+	active, _ := lookup(metricname.QEMUMigrationActive)
 	complete = active == 1
 	value := func(metric string) float64 {
 		v, known := lookup(metric)
@@ -41,14 +42,14 @@ func NewSample(vmid int, node string, lookup func(metric string) (v float64, kno
 	s = Sample{
 		VMID:      vmid,
 		Source:    node,
-		Pass:      int(value("qemu_migration_iterations")),
-		Sent:      int64(value("qemu_migration_ram_transferred_bytes")),
-		Total:     int64(value("qemu_migration_ram_total_bytes")),
-		Remaining: int64(value("qemu_migration_ram_remaining_bytes")),
-		Rate:      value("qemu_migration_throughput_bytes_per_second"),
-		DirtyRate: value("qemu_migration_dirty_bytes_per_second"),
+		Pass:      int(value(metricname.QEMUMigrationIterations)),
+		Sent:      int64(value(metricname.QEMUMigrationRAMTransferredBytes)),
+		Total:     int64(value(metricname.QEMUMigrationRAMTotalBytes)),
+		Remaining: int64(value(metricname.QEMUMigrationRAMRemainingBytes)),
+		Rate:      value(metricname.QEMUMigrationThroughputBytesPerSecond),
+		DirtyRate: value(metricname.QEMUMigrationDirtyBytesPerSecond),
 	}
-	if converges, known := lookup("qemu_migration_converging"); known {
+	if converges, known := lookup(metricname.QEMUMigrationConverging); known {
 		s.Converges = new(converges == 1)
 	}
 	return s, complete

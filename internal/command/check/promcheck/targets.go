@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const (
@@ -83,7 +84,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 				continue
 			}
 			t.add(sample.Metric, s.names.Prefix)
-			if t.isRead && string(sample.Metric[model.MetricNameLabel]) == s.names.Prefix+"ceph_health_status" {
+			if t.isRead && string(sample.Metric[model.MetricNameLabel]) == s.names.Prefix+metricname.CephHealthStatus {
 				cephIn[t.cluster] = true
 			}
 		}
@@ -110,19 +111,19 @@ func (t target) has(m model.Metric) bool {
 func (t *target) add(m model.Metric, prefix string) {
 	node := string(cmp.Or(m["exported_node"], m["node"])) // a target label renames that of the exporter
 	switch string(m[model.MetricNameLabel]) {
-	case "quorate_build_info", "quorate_source_up":
+	case "quorate_build_info", metricname.SourceUp:
 		t.isExporter = true
-	case "quorate_node_info":
+	case metricname.NodeInfo:
 		t.node = node
 	case "quorate:instance_node":
 		t.recorded = node
-	case "corosync_member_up":
+	case metricname.CorosyncMemberUp:
 		t.members = distinct(append(t.members, node))
-	case prefix + "pve_node_info":
+	case prefix + metricname.PVENodeInfo:
 		t.members = distinct(append(t.members, string(cmp.Or(m["exported_name"], m["name"]))))
-	case prefix + "pve_storage_info":
+	case prefix + metricname.PVEStorageInfo:
 		t.storageTypes = distinct(append(t.storageTypes, string(m["plugintype"])))
-	case prefix + "pve_cluster_info":
+	case prefix + metricname.PVEClusterInfo:
 		t.clusterName = string(m["id"])
 	}
 }

@@ -1,0 +1,8 @@
+package metricname
+
+// The exporter itself.
+const (
+	ScrapeCollectorSuccess = "quorate_scrape_collector_success" // 1 if a collector has finished in time and without an error
+	SourceUp               = "quorate_source_up"                // 1 if a source has answered the last request
+	NodeInfo               = "quorate_node_info"                // names the node on which the exporter runs
+)
