@@ -323,7 +323,16 @@ func (l *Lab) startCeph(ctx context.Context, d cephDaemon, ready func() error) e
 	if ready != nil {
 		daemon.Ready = func(string) error { return ready() }
 	}
-	return l.StartDaemon(ctx, daemon)
+
+	for restarts := 0; ; restarts++ {
+		logged := l.cephLog(d)
+		err := l.StartDaemon(ctx, daemon)
+		crashed := crashReport(strings.TrimPrefix(l.cephLog(d), logged)) != ""
+		if err == nil || !crashed || restarts == maxCephRestarts {
+			return err
+		}
+		l.logCrash(d)
+	}
 }
 
 const (

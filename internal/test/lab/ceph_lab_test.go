@@ -165,9 +165,32 @@ func TestLabCeph(t *testing.T) {
 	t.Run("ClientMayReadAndNotWrite", func(t *testing.T) { clientOnlyReads(t, l) })
 	t.Run("ActiveManagerIsScraped", func(t *testing.T) { managerIsScraped(t, l) })
 	t.Run("RefusedFaultLeavesNoTrace", func(t *testing.T) { refusedFault(t, l) })
+	t.Run("CrashedManagerStartsAgain", func(t *testing.T) { crashedManagerStartsAgain(t, l) })
 	t.Run("ClusterRestarts", func(t *testing.T) { clusterRestarts(t, l) })
 	t.Run("FaultsHealInAnyOrder", func(t *testing.T) { faultsHealInAnyOrder(t, l) })
 	t.Run("Fault", func(t *testing.T) { cephFaultsOneByOne(t, l) })
+}
+
+// The fault: a manager gets SIGABRT, as after a failed assertion.
+func crashedManagerStartsAgain(t *testing.T, l *Lab) {
+	mgr := l.cephDaemons("mgr")[1]
+	r, err := l.record(mgr.Node, mgr.name())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := r.stop(t.Context(), syscall.SIGABRT); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := l.WaitCephHealthy(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if !l.Running(mgr.Node, mgr.name()) {
+		t.Errorf("%s does not run", mgr.name())
+	}
+	if report := crashReport(l.cephLog(mgr)); !strings.HasPrefix(report, "*** Caught signal (Aborted)") {
+		t.Errorf("the report of the crash is %q", report)
+	}
 }
 
 func daemonsOnTheirNodes(t *testing.T, l *Lab) {

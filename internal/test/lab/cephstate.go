@@ -1,10 +1,10 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -135,12 +135,20 @@ func (l *Lab) waitCeph(ctx context.Context, ready func(cephStatus) error) error 
 }
 
 // WaitCephHealthy returns when all daemons take part, all PGs are active+clean and the health is HEALTH_OK, with
-// statistics from after the call.
+// statistics from after the call. It starts a daemon again that has crashed.
 func (l *Lab) WaitCephHealthy(ctx context.Context) error {
 	daemons := l.cephDaemons("")
-	healthy := func(s cephStatus) error { return s.healthy(daemons) }
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
+	restarts := map[cephDaemon]int{}
+	healthy := func(s cephStatus) error {
+		if err := l.restartCrashed(ctx, daemons, restarts); err != nil {
+			return err
+		}
+		return s.healthy(daemons)
+	}
+
 	err := l.waitCeph(ctx, healthy)
 	if err == nil {
 		// After a restart of all daemons, the monitors still show an OSD as up that is booting and refuses commands.
@@ -155,8 +163,8 @@ func (l *Lab) WaitCephHealthy(ctx context.Context) error {
 	errs := []error{fmt.Errorf("wait for a healthy Ceph: %w", err)}
 	for _, d := range daemons {
 		if !l.Running(d.Node, d.name()) {
-			text, _ := os.ReadFile(l.cephData(d) + ".out")
-			errs = append(errs, fmt.Errorf("%s does not run: %s", d.name(), lastLine(string(text))))
+			log := l.cephLog(d)
+			errs = append(errs, fmt.Errorf("%s does not run: %s", d.name(), cmp.Or(crashReport(log), lastLine(log))))
 		}
 	}
 	return errors.Join(errs...)
