@@ -160,6 +160,18 @@ var faults = []fault{
 		told:  []string{"NodeDown", "CorosyncLinkDown", "CephOSDDown", "QuorateSourceDown"},
 	},
 	{
+		name: "while a node is down, guests of another one fail",
+		fires: []string{`NodeDown{node="pve3"}`, `GuestDown{node="pve1",id="qemu/100"}`, `GuestStillDown{node="pve1",id="qemu/101"}`,
+			`GuestRestartLoop{node="pve1",id="qemu/102"}`, `HAServiceError{node="pve1",id="qemu/103"}`, `GuestStorageLost{node="pve1",storage="nas"}`},
+		told: []string{"NodeDown", "GuestDown", "GuestStillDown", "GuestRestartLoop", "HAServiceError", "GuestStorageLost"},
+	},
+	{
+		name: "while a node is in maintenance, guests of another one fail",
+		fires: []string{`NodeAway{node="pve3"}`, `GuestDown{node="pve1",id="qemu/100"}`, `GuestStillDown{node="pve1",id="qemu/101"}`,
+			`GuestRestartLoop{node="pve1",id="qemu/102"}`, `HAServiceError{node="pve1",id="qemu/103"}`, `GuestStorageLost{node="pve1",storage="nas"}`},
+		told: []string{"GuestDown", "GuestStillDown", "GuestRestartLoop", "HAServiceError", "GuestStorageLost"},
+	},
+	{
 		name: "a node is rebooted for an upgrade",
 		fires: []string{`NodeAway{node="pve3"}`, `CephMonDown{node="pve3",ceph_daemon="mon.pve3"}`, `CephMonQuorumAtRisk`, `CephOSDHostDown{node="pve3"}`, `QuorateDown{node="pve3"}`, `QuorateSourceDown{node="pve3",source="corosync"}`, `HALRMDead{node="pve3"}`,
 			`CephDaemonsAway{daemon="mon"}`, `CephDaemonsAway{daemon="osd"}`},
