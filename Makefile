@@ -17,7 +17,7 @@ BUILD        = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
 .DEFAULT_GOAL := help
-.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down rules docs dashboards dashboards-table pictures page-pictures clean
+.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs race goceph test-on chaos fuzz soak bench demo demo-empty demo-down rules docs dashboards dashboards-table pictures page-pictures clean
 
 help: ## list the targets
 	@awk -F ':[^#]*## ' '/^[a-z-]+:.*## / { printf "%-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -35,7 +35,7 @@ release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9,
 	@.ci/release '$(VERSION)' '$(REVISION)'
 
 # Tests, and the programs that they build, use the packages that `make demo` and `make build` have compiled.
-stages lint vet staticcheck api short static long main-labs other-labs race mutants bench: export GOFLAGS = $(TESTFLAGS)
+stages lint vet staticcheck api core-tests core-rules short static long main-labs other-labs race mutants bench: export GOFLAGS = $(TESTFLAGS)
 TESTFLAGS   := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS 2>/dev/null)) $(COMPILE)
 
 # Runs targets one after the other, so that no lab shares the cores with other tests. Beside a lab, only the next one links its programs.
@@ -48,16 +48,36 @@ stages:
 	  echo "== make $$stage took $$((SECONDS - begun)) s"; \
 	done
 
-test: ## run lint, the quick tests, and then the main job on real daemons; without root, only test-simulated
+test: ## test the way from a fault to its message, also on real daemons; without root, only test-simulated
 ifeq ($(shell id -u),0)
 	@.ci/deps build lab
-	$(call STAGES,vet short test-simulated main-labs)
+	$(call STAGES,core-tests core-rules main-labs)
 else
 	@echo 'Without root, only the simulated demo is tested. For the other tests, run "make test" as root on Debian 12.'
 	@$(MAKE) --no-print-directory test-simulated
 endif
 
-.PHONY: test-simulated needs-root
+.PHONY: core-tests core-rules test-simulated needs-root
+
+# `make test` runs only the tests that are named here, and those of main-labs. No pattern matches packages, so a new one is not added by accident.
+SOURCES     := ./internal/source ./internal/source/corosync ./internal/source/ceph ./internal/source/qemu ./internal/source/linkprobe \
+               ./internal/source/netports ./internal/source/hardware ./internal/source/boot/bootreason ./internal/source/boot/bootwatch \
+               ./internal/pve/watch ./internal/pve/migration
+COLLECTOR   := ./collector
+VERDICT     := ./internal/cluster ./internal/cluster/faults
+PAGE        := ./internal/exporter/server
+RELAY       := ./internal/pager/relay
+
+core-tests:
+	QUORATE_SEED=$${QUORATE_SEED:-1} GOGC=400 $(GO) test -vet=off -p 4 -short $(SOURCES) $(COLLECTOR) $(VERDICT) $(PAGE) $(RELAY)
+
+# The files of alerts/tests for quorum, PGs, HA and migrations; the inhibitions; and that alerts/rules is generated from alerts/source.
+RULEFILES   := ^TestRulesPassTheirTests$$/^(quorum|ceph-pg|ha|migration)[-_]
+INHIBITIONS := ^TestAlertmanagerTellsTheCause$$
+GENERATED   := ^TestRulesAreCurrent$$
+
+core-rules:
+	QUORATE_LAB=required GOGC=400 $(GO) test -vet=off -run '$(RULEFILES)|$(INHIBITIONS)|$(GENERATED)' ./alerts ./internal/rulegen
 
 needs-root:
 	@[ "$$(id -u)" = 0 ] || { echo 'The tests on real daemons need root on Debian 12. "make test" and "make check" work without root.' >&2; exit 1; }
@@ -65,11 +85,8 @@ needs-root:
 test-simulated: ## test the simulated demo as a normal user; needs only Go
 	GOFLAGS='$(TESTFLAGS)' GOGC=400 CGO_ENABLED=0 $(GO) test -vet=off -count=1 ./cmd/quorate-lab/quorate-sim
 
-test-all: needs-root test ## run `make test`, staticcheck, and all other tests, also on real daemons
-	$(call STAGES,staticcheck python static long other-labs)
-
-rest:
-	$(call STAGES,long main-labs other-labs)
+test-all: needs-root test ## run `make test`, lint, and all other tests, also on real daemons
+	$(call STAGES,lint test-simulated static long other-labs)
 
 check: ## run lint, and the tests that need no daemons
 	@.ci/deps build
