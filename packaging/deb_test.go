@@ -10,7 +10,13 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
+
+// programs is built without flags, as the tests are, so that no package is compiled a second time.
+var programs = &testkit.Build{Programs: []string{"quorate"}, Env: []string{"CGO_ENABLED=1"}}
+
+func TestMain(m *testing.M) { programs.Main(m) }
 
 // need skips in short tests, and where the machine is not one that builds packages.
 func need(t *testing.T, programs ...string) {
@@ -34,18 +40,6 @@ func command(t *testing.T, name string, args ...string) string {
 		t.Fatalf("%s %q: %v\n%s", name, args, err, out)
 	}
 	return strings.TrimSpace(string(out))
-}
-
-// built builds quorate with the flags of the tests, so that no package is compiled once more.
-func built(t *testing.T) string {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "quorate")
-	build := exec.Command("go", "build", "-o", file, "../cmd/quorate")
-	build.Env = append(os.Environ(), "CGO_ENABLED=1")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return file
 }
 
 // packed writes the Debian package of a program and returns its path.
@@ -100,7 +94,7 @@ func linked(t *testing.T, program string) []string {
 
 func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 	need(t, "dpkg", "dpkg-deb", "objdump", "ldd")
-	program := built(t)
+	program := programs.Path(t, "quorate")
 	deb := packed(t, program, "v1.2.3-4-gabc")
 	if name := filepath.Base(deb); !strings.HasPrefix(name, "quorate_1.2.3+4+gabc_") {
 		t.Errorf("it is called %s", name)

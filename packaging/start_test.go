@@ -13,7 +13,7 @@ func TestTheStartOfTheProgramTakesLittleMemory(t *testing.T) {
 		t.Skip("builds the program: not under -short")
 	}
 	need(t, "ldd")
-	program := built(t)
+	program := programs.Path(t, "quorate")
 	if strings.Contains(command(t, "ldd", program), "librados") {
 		t.Error("the program is linked with librados")
 	}

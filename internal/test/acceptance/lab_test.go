@@ -1,41 +1,19 @@
 package acceptance
 
 import (
-	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"sync"
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// TestMain builds the program once for all tests that want it.
+var programs = &testkit.Build{Programs: []string{"..."}}
+
 func TestMain(m *testing.M) {
 	lab.Setup()
-	dir, err := os.MkdirTemp("", "quorate-acceptance-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	buildDir = dir
-	code := m.Run()
-	os.RemoveAll(dir)
-	os.Exit(code)
+	programs.Main(m)
 }
-
-var buildDir string
-
-// build builds the programs once, and returns the path of quorate.
-var build = sync.OnceValues(func() (string, error) {
-	// Not with -race: its memory and speed are no user's.
-	out, err := exec.Command("go", "build", "-o", buildDir+"/node/", "github.com/quorate/quorate/cmd/...").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return buildDir + "/node/quorate", nil
-})
 
 // program returns the path of the quorate that was built.
 func program(t testing.TB) string {
@@ -43,11 +21,7 @@ func program(t testing.TB) string {
 	if testing.Short() {
 		t.Skip("builds the program: not under -short")
 	}
-	path, err := build()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return programs.Path(t, "quorate")
 }
 
 // labProgram returns the path of the quorate-lab that was built.

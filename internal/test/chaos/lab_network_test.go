@@ -3,8 +3,6 @@ package chaos
 import (
 	"context"
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -30,10 +28,7 @@ type networkFault struct {
 func TestLabNetworkFaultsSendOneMessageWithTheCause(t *testing.T) {
 	lab.Soak(t)
 	lab.Need(t, true)
-	program := filepath.Join(t.TempDir(), "quorate")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "github.com/quorate/quorate/cmd/quorate").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	program := programs.Path(t, "quorate")
 	b, err := loadBundle()
 	if err != nil {
 		t.Fatal(err)

@@ -4,22 +4,22 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 var noQueue = flag.Bool("all-at-once", false, "start the labs of TestLabChaos without waiting for free cores")
 
+var programs = &testkit.Build{Programs: []string{"quorate"}}
+
 func TestMain(m *testing.M) {
 	lab.Setup()
-	os.Exit(m.Run())
+	programs.Main(m)
 }
 
 // labActions are the events that a lab can make.
@@ -63,10 +63,7 @@ func newLabPlan(seed uint64) plan {
 func TestLabChaos(t *testing.T) {
 	lab.Soak(t)
 	lab.Need(t, true)
-	program := filepath.Join(t.TempDir(), "quorate")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "github.com/quorate/quorate/cmd/quorate").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	program := programs.Path(t, "quorate")
 	b, err := loadBundle()
 	if err != nil {
 		t.Fatal(err)

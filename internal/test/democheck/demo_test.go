@@ -2,7 +2,6 @@ package democheck
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,18 +10,18 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
+
+var programs = &testkit.Build{Programs: []string{"quorate", "quorate-lab"}, Flags: []string{"-ldflags=-s -w"}}
+
+func TestMain(m *testing.M) { programs.Main(m) }
 
 // build returns a directory with the two programs of the demo.
 func build(t *testing.T) string {
 	t.Helper()
 	lab.Need(t, true)
-	bin := t.TempDir()
-	const cmd = "github.com/quorate/quorate/cmd/"
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin+"/", cmd+"quorate", cmd+"quorate-lab").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return bin
+	return programs.Dir(t)
 }
 
 // TestLabTour types the commands that the demo prints. Its fault is the loss of pve3.

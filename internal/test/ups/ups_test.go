@@ -2,14 +2,17 @@ package ups
 
 import (
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
+
+var programs = &testkit.Build{Programs: []string{"quorate"}}
+
+func TestMain(m *testing.M) { programs.Main(m) }
 
 func TestExamplesOfTheDocs(t *testing.T) {
 	lab.Soak(t)
@@ -20,10 +23,7 @@ func TestExamplesOfTheDocs(t *testing.T) {
 		}
 		t.Skip(why)
 	}
-	program := filepath.Join(t.TempDir(), "quorate")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "github.com/quorate/quorate/cmd/quorate").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	program := programs.Path(t, "quorate")
 	primary := exampleFiles(t, "primary")
 	secondary := exampleFiles(t, "secondary")
 	withCard := exampleFiles(t, "primary", "snmp-primary")
