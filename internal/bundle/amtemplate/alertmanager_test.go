@@ -7,11 +7,8 @@ import (
 	"io"
 	"mime"
 	"mime/multipart"
-	"net"
 	"net/http"
 	"net/http/httptest"
-	"net/mail"
-	"net/textproto"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/test/mailserver"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -61,7 +59,7 @@ func startAlertmanager(t *testing.T) *alertmanager {
 	t.Cleanup(services.Close)
 	config := "templates: [quorate.tmpl]\nroute: {receiver: all, group_wait: 0s, group_interval: 100ms}\nreceivers:\n  - name: all\n" +
 		receiver("discord", "webhook_url: MOCK/discord") +
-		receiver("email", "to: a@example.com, from: b@example.com, require_tls: false, smarthost: "+a.serveMail(t)) +
+		receiver("email", "to: a@example.com, from: b@example.com, require_tls: false, smarthost: "+mailserver.Server{Receive: a.storeMail}.Start(t)) +
 		receiver("opsgenie", "api_key: k, api_url: MOCK/opsgenie/") +
 		receiver("pagerduty", "routing_key: k, url: MOCK/pagerduty") +
 		receiver("slack", "api_url: MOCK/slack, footer: "+call("short.text")) + // the address of Pushover cannot be changed
@@ -110,38 +108,10 @@ func (a *alertmanager) store(name string, value any) {
 	}
 }
 
-// serveMail returns the address of a mail server.
-func (a *alertmanager) serveMail(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+func (a *alertmanager) storeMail(received mailserver.Mail) error {
+	m, err := received.Message()
 	if err != nil {
-		t.Fatal(err)
-	}
-	var server sync.WaitGroup
-	t.Cleanup(func() { l.Close(); server.Wait() })
-	server.Go(func() {
-		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			fmt.Fprint(c, "220 ready\r\n")
-			in := textproto.NewConn(c)
-			for line, err := in.ReadLine(); err == nil && line != "QUIT"; line, err = in.ReadLine() {
-				if line == "DATA" {
-					fmt.Fprint(c, "354 continue\r\n")
-					data, _ := in.ReadDotBytes()
-					a.storeMail(data)
-				}
-				fmt.Fprint(c, "250 ok\r\n")
-			}
-			fmt.Fprint(c, "221 bye\r\n")
-			c.Close()
-		}
-	})
-	return l.Addr().String()
-}
-
-// storeMail ignores what it cannot read: the end of a test can interrupt a mail.
-func (a *alertmanager) storeMail(data []byte) {
-	m, err := mail.ReadMessage(bytes.NewReader(data))
-	if err != nil {
-		return
+		return err
 	}
 	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
 	a.store("mail.subject", subject)
@@ -152,6 +122,7 @@ func (a *alertmanager) storeMail(data []byte) {
 		text, _ := io.ReadAll(p)
 		a.store("mail."+kind, string(text))
 	}
+	return nil
 }
 
 func eventually(t *testing.T, check func() error) {

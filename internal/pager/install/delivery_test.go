@@ -1,11 +1,9 @@
 package install
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -17,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/mailserver"
 )
 
 // The situations of a service. Their numbers are in the addresses, as COL0, COL1 and so on.
@@ -126,43 +126,30 @@ func (w *world) ServeHTTP(resp http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// serveMail is a mail server that offers a login.
-func (w *world) serveMail(l net.Listener) {
-	for {
-		conn, err := l.Accept()
-		if err != nil {
-			return
-		}
-		go func() {
-			defer conn.Close()
-			to, data := "", false
-			fmt.Fprint(conn, "220 mail.example ESMTP\r\n")
-			for lines := bufio.NewScanner(conn); lines.Scan(); {
-				line := lines.Text()
-				reply := "250 ok"
-				switch {
-				case data && line != ".":
-					continue
-				case data:
-					data = false
-					reply = map[int]string{200: "250 queued", 401: "550 refused", 429: "451 too many messages", 500: "451 try again later"}[w.answer("smtp", to)]
-				case strings.HasPrefix(line, "EHLO"):
-					reply = "250-mail.example\r\n250 AUTH PLAIN"
-				case strings.HasPrefix(line, "AUTH"):
-					reply = "235 ok"
-				case strings.HasPrefix(line, "RCPT"):
-					if to = line; strings.Contains(line, "missing") {
-						reply = "550 no such user"
-					}
-				case line == "DATA":
-					data, reply = true, "354 go ahead"
-				case line == "QUIT":
-					fmt.Fprint(conn, "221 bye\r\n")
-					return
-				}
-				fmt.Fprint(conn, reply+"\r\n")
+// mailServer returns a mail server that offers a login.
+func (w *world) mailServer() mailserver.Server {
+	return mailserver.Server{
+		Name:     "mail.example",
+		Logins:   []string{"PLAIN"},
+		User:     "user",
+		Password: "password",
+		CheckRecipient: func(address string) error {
+			if strings.Contains(address, "missing") {
+				return &mailserver.Refusal{Code: 550, Text: "no such user"}
 			}
-		}()
+			return nil
+		},
+		Receive: func(m mailserver.Mail) error {
+			switch w.answer("smtp", m.To[len(m.To)-1]) {
+			case http.StatusUnauthorized:
+				return &mailserver.Refusal{Code: 550, Text: "refused"}
+			case http.StatusTooManyRequests:
+				return &mailserver.Refusal{Code: 451, Text: "too many messages"}
+			case http.StatusInternalServerError:
+				return &mailserver.Refusal{Code: 451, Text: "try again later"}
+			}
+			return nil
+		},
 	}
 }
 
@@ -200,12 +187,7 @@ func TestEachReceiverGetsAMessageOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mail, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer mail.Close()
-	go w.serveMail(mail)
+	mailAddress := w.mailServer().Start(t)
 
 	var notify strings.Builder
 	want := map[string]int{}
@@ -218,7 +200,7 @@ func TestEachReceiverGetsAMessageOnce(t *testing.T) {
 			if i == oneOfTwoWrong {
 				one = strings.Replace(one, second[service][0], second[service][1], 1)
 			}
-			fmt.Fprintln(&notify, strings.NewReplacer("COL", fmt.Sprintf("COL%d", i), "SMTP", mail.Addr().String()).Replace(one))
+			fmt.Fprintln(&notify, strings.NewReplacer("COL", fmt.Sprintf("COL%d", i), "SMTP", mailAddress).Replace(one))
 			name, _, _ := strings.Cut(service, " ")
 			if name == "generic" {
 				name = "hook"

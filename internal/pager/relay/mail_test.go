@@ -1,83 +1,31 @@
 package relay
 
 import (
-	"bufio"
-	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/mailserver"
 )
 
-// mailServer accepts mails and returns their envelope sender, header From and recipient. It offers the login methods of
-// Microsoft 365, for the user me@example.com with the password secret.
-func mailServer(t *testing.T) (addr string, mails <-chan [3]string) {
+// mailServer starts a server that offers the login methods of Microsoft 365, for the user me@example.com with the password secret.
+func mailServer(t *testing.T) (addr string, mails <-chan mailserver.Mail) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	got := make(chan mailserver.Mail, 1)
+	server := mailserver.Server{
+		Logins:   []string{"LOGIN", "XOAUTH2"},
+		User:     "me@example.com",
+		Password: "secret",
+		Receive: func(m mailserver.Mail) error {
+			got <- m
+			return nil
+		},
 	}
-	t.Cleanup(func() { _ = l.Close() })
-	got := make(chan [3]string, 1)
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			var mail [3]string
-			data := false
-			fmt.Fprint(c, "220 pve1\r\n")
-			for lines := bufio.NewScanner(c); lines.Scan(); {
-				line := lines.Text()
-				switch {
-				case data && line != ".":
-					if from, ok := strings.CutPrefix(line, "From: "); ok {
-						mail[1] = from
-					}
-					continue
-				case strings.HasPrefix(line, "MAIL FROM:"):
-					mail[0], _, _ = strings.Cut(strings.TrimPrefix(line, "MAIL FROM:"), " ")
-				case strings.HasPrefix(line, "RCPT TO:"):
-					mail[2] = strings.TrimPrefix(line, "RCPT TO:")
-				case strings.HasPrefix(line, "EHLO "):
-					fmt.Fprint(c, "250-pve1\r\n250 AUTH LOGIN XOAUTH2\r\n")
-					continue
-				case strings.HasPrefix(line, "AUTH "):
-					answer := "504 5.7.4 Unrecognized authentication type\r\n"
-					if line == "AUTH LOGIN" {
-						fmt.Fprint(c, "334 VXNlcm5hbWU6\r\n") // Username:
-						lines.Scan()
-						user := lines.Text()
-						fmt.Fprint(c, "334 UGFzc3dvcmQ6\r\n") // Password:
-						lines.Scan()
-						answer = "535 5.7.3 Authentication unsuccessful\r\n"
-						if user+" "+lines.Text() == "bWVAZXhhbXBsZS5jb20= c2VjcmV0" {
-							answer = "235 ok\r\n"
-						}
-					}
-					fmt.Fprint(c, answer)
-					continue
-				case line == "DATA":
-					data = true
-					fmt.Fprint(c, "354 go ahead\r\n")
-					continue
-				}
-				data = false
-				if line == "QUIT" {
-					fmt.Fprint(c, "221 bye\r\n")
-					break
-				}
-				fmt.Fprint(c, "250 ok\r\n")
-			}
-			_ = c.Close()
-			got <- mail
-		}
-	}()
-	return l.Addr().String(), got
+	return server.Start(t), got
 }
 
 func TestMailHasTheSenderOfTheCluster(t *testing.T) {
@@ -103,8 +51,13 @@ func TestMailHasTheSenderOfTheCluster(t *testing.T) {
 		if err := r.send(t.Context(), Address{URL: to}, note{}); err != nil {
 			t.Fatal(err)
 		}
-		if got := <-mails; got[0] != c.envelope || got[1] != c.header {
-			t.Errorf("%q: MAIL FROM:%s, From: %s", c.config, got[0], got[1])
+		got := <-mails
+		message, err := got.Message()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if header := message.Header.Get("From"); "<"+got.From+">" != c.envelope || header != c.header {
+			t.Errorf("%q: MAIL FROM:<%s>, From: %s", c.config, got.From, header)
 		}
 	}
 }
@@ -116,8 +69,8 @@ func TestMailThroughMicrosoft365(t *testing.T) {
 	if err := r.send(t.Context(), Address{URL: to}, note{}); err != nil {
 		t.Fatal(err)
 	}
-	if got := <-mails; got[2] != "<me+alerts@example.com>" {
-		t.Errorf("sent to %s", got[2])
+	if got := <-mails; !slices.Equal(got.To, []string{"me+alerts@example.com"}) {
+		t.Errorf("sent to %s", got.To)
 	}
 }
 

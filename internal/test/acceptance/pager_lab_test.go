@@ -1,12 +1,8 @@
 package acceptance
 
 import (
-	"bufio"
 	"encoding/json"
 	"fmt"
-	"io"
-	"mime"
-	"mime/quotedprintable"
 	"net"
 	"net/http"
 	"os"
@@ -18,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/mailserver"
 )
 
 // A message is one that a person got.
@@ -49,57 +46,15 @@ func (p *people) since(n int) []message {
 
 // mail is the mail server that every node of Proxmox VE has.
 func (p *people) mail(by string) func(net.Conn) {
-	return func(c net.Conn) {
-		r := bufio.NewReader(c)
-		say := func(s string) { fmt.Fprint(c, s+"\r\n") }
-		say("220 " + by)
-		for {
-			line, err := r.ReadString('\n')
-			if err != nil {
-				return
-			}
-			switch word, _, _ := strings.Cut(strings.ToUpper(strings.TrimSpace(line)), " "); word {
-			case "DATA":
-				say("354 go on")
-				var text strings.Builder
-				for {
-					line, err := r.ReadString('\n')
-					if err != nil {
-						return
-					}
-					if line == ".\r\n" {
-						break
-					}
-					text.WriteString(line)
-				}
-				title, body := readMail(text.String())
-				p.take(message{by: by, way: "mail", title: title, body: body})
-				say("250 taken")
-			case "QUIT":
-				say("221 bye")
-				return
-			default:
-				say("250 " + by)
-			}
+	receive := func(m mailserver.Mail) error {
+		title, body, err := m.Text()
+		if err != nil {
+			return err
 		}
+		p.take(message{by: by, way: "mail", title: title, body: body})
+		return nil
 	}
-}
-
-func readMail(text string) (subject, body string) {
-	head, body, _ := strings.Cut(text, "\r\n\r\n")
-	for line := range strings.SplitSeq(head, "\r\n") {
-		if s, ok := strings.CutPrefix(line, "Subject: "); ok {
-			if subject, _ = new(mime.WordDecoder).DecodeHeader(s); subject == "" {
-				subject = s
-			}
-		}
-	}
-	if strings.Contains(head, "quoted-printable") {
-		if b, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(body))); err == nil {
-			body = string(b)
-		}
-	}
-	return subject, strings.TrimSpace(body)
+	return mailserver.Server{Name: by, Receive: receive}.ServeConn
 }
 
 func (p *people) hook(by string) http.Handler {

@@ -9,8 +9,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -20,6 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/mailserver"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/operate"
 )
@@ -184,6 +187,31 @@ func (b booted) install(t *testing.T) {
 	b.do(t, nodes.WriteFile("/usr/local/bin/quorate", "0755", text))
 }
 
+// startMailServer serves port 25 of the machine. senders returns the envelope senders of the mails that have arrived.
+func (b booted) startMailServer(t *testing.T) (senders func() []string) {
+	t.Helper()
+	listener, err := lab.ListenBeside(b.leader, "tcp4", "127.0.0.1:25")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var mu sync.Mutex
+	var all []string
+	receive := func(m mailserver.Mail) error {
+		mu.Lock()
+		defer mu.Unlock()
+		all = append(all, m.From)
+		return nil
+	}
+	mailserver.Server{Name: "pve1", Receive: receive}.StartOn(t, listener)
+
+	return func() []string {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(all)
+	}
+}
+
 // TestLabSystemdRunsThePager starts the units that `quorate pager install` writes under a real systemd, with their
 // own users, sandboxes and credentials, and sends a real alert through them.
 func TestLabSystemdRunsThePager(t *testing.T) {
@@ -205,6 +233,7 @@ func TestLabSystemdRunsThePager(t *testing.T) {
 	for _, f := range files {
 		b.do(t, nodes.WriteFile(f.Path, f.Mode, f.Data))
 	}
+	mailSenders := b.startMailServer(t)
 	b.sh(t, `cat >/telephone <<'end'
 import http.server
 class Telephone(http.server.BaseHTTPRequestHandler):
@@ -214,21 +243,7 @@ class Telephone(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 http.server.HTTPServer(("127.0.0.1", 8080), Telephone).serve_forever()
 end
-cat >/mailserver <<'end'
-import socketserver
-class Mail(socketserver.StreamRequestHandler):
-    def handle(self):
-        self.wfile.write(b"220 pve1\r\n")
-        data = False
-        for line in self.rfile:
-            open("/mail", "ab").write(line)
-            if not data or line == b".\r\n":
-                data = line == b"DATA\r\n"
-                self.wfile.write(b"354 go ahead\r\n" if data else b"221 bye\r\n" if line == b"QUIT\r\n" else b"250 ok\r\n")
-socketserver.ThreadingTCPServer(("127.0.0.1", 25), Mail).serve_forever()
-end
 systemd-run --unit=telephone python3 /telephone
-systemd-run --unit=mailserver python3 /mailserver
 # With the owner and mode that pmxcfs gives its files.
 mkdir /etc/pve
 echo "email_from: cluster@example.com" >/etc/pve/datacenter.cfg
@@ -245,8 +260,8 @@ chmod 640 /etc/pve/datacenter.cfg`)
 	if rang := b.sh(t, "cat /rang"); !strings.Contains(rang, "Test of the pager on pve1") {
 		t.Errorf("the telephone got %q", rang)
 	}
-	if mail := b.sh(t, "cat /mail"); !strings.Contains(mail, "MAIL FROM:<cluster@example.com>") {
-		t.Errorf("the mail server got %q", mail)
+	if senders := mailSenders(); !slices.Contains(senders, "cluster@example.com") {
+		t.Errorf("the mail server got mails from %q", senders)
 	}
 	t.Log("\n" + out.Stdout + b.sh(t, "systemctl show --property=Id,User,DynamicUser quorate-relay quorate-alertmanager quorate-prometheus"))
 	// An upgrade: the relay ends, and systemd starts the new program.

@@ -55,6 +55,16 @@ func (l *Lab) Listen(ctx context.Context, node int, network, addr string) (net.L
 	return inNode(l, node, func() (net.Listener, error) { return config.Listen(ctx, network, addr) })
 }
 
+// ListenBeside listens in the network namespace of a process, such as the systemd of a machine that a test has booted.
+func ListenBeside(pid, network, addr string) (net.Listener, error) {
+	namespace, err := os.Open("/proc/" + pid + "/ns/net")
+	if err != nil {
+		return nil, err
+	}
+	defer namespace.Close()
+	return inNamespace(namespace, func() (net.Listener, error) { return net.Listen(network, addr) })
+}
+
 // HTTPClient returns a client that connects from a node. A request takes at most 30 seconds.
 func (l *Lab) HTTPClient(node int) *http.Client {
 	return &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
@@ -72,6 +82,14 @@ func inNode[T any](l *Lab, node int, open func() (T, error)) (value T, err error
 		return value, fmt.Errorf("%s: its network is gone: %w", NodeName(node), err)
 	}
 	defer namespace.Close()
+	if value, err = inNamespace(namespace, open); err != nil {
+		return value, fmt.Errorf("%s: %w", NodeName(node), err)
+	}
+	return value, nil
+}
+
+// inNamespace calls open in a network namespace.
+func inNamespace[T any](namespace *os.File, open func() (T, error)) (value T, err error) {
 	done := make(chan struct{})
 	go onOwnThread(func() {
 		defer close(done)
@@ -80,10 +98,7 @@ func inNode[T any](l *Lab, node int, open func() (T, error)) (value T, err error
 		}
 	})
 	<-done
-	if err != nil {
-		return value, fmt.Errorf("%s: %w", NodeName(node), err)
-	}
-	return value, nil
+	return value, err
 }
 
 // onOwnThread calls do on a thread that ends with this goroutine, because it is never unlocked.
