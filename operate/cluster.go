@@ -26,7 +26,7 @@ type Cluster struct {
 	Limit   time.Duration  // of a short task of Proxmox VE; default 15 minutes
 	// Here is the node on which this program runs, "" on another machine. A rolling update takes it last, and a drill refuses it.
 	Here string
-	// Job is set by the program quorate, which runs long operations as units of systemd. Other programs leave it empty.
+	// Job is only for Quorate's own code, which runs long operations as systemd units. Other programs leave it empty.
 	Job operation.Job
 	// Prometheus is the URL from which Status reads the alerts. If it is "", Status reads those of the pagers.
 	Prometheus string

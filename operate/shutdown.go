@@ -29,13 +29,7 @@ func (c *Cluster) Shutdown(ctx context.Context, d Shutdown) (*ShutdownReport, er
 
 // PlanShutdown returns what Shutdown would do. It changes nothing.
 func (c *Cluster) PlanShutdown(ctx context.Context, d Shutdown) (*ShutdownReport, error) {
-	plan, err := shutdown.Plan(ctx, c.core(), d)
-	if err != nil || d.Within > 0 { // on battery, there is no time to read the whole status
-		return plan, err
-	}
-
-	plan.Warnings = append(plan.Warnings, status.CriticalProblems(ctx, c.core(), shutdown.ShownProblems(plan)...)...)
-	return plan, nil
+	return status.PlanShutdown(ctx, c.core(), d)
 }
 
 // UndoShutdown ends a running Shutdown, and starts everything that it has stopped. It waits for quorum.

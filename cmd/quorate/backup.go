@@ -7,7 +7,8 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/operate"
+	"github.com/quorate/quorate/internal/command/backup"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -21,7 +22,7 @@ func newBackupKey(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("key", "Create the key that decrypts the archives. Store it outside the cluster, because the archives contain all passwords and keys of the cluster.")
 	file := c.Arg("file", "New file for the key.").Required().String()
 	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
-		public, err := operate.NewBackupKey(*file)
+		public, err := backup.NewKey(*file)
 		if err != nil {
 			return exitFailed, err
 		}
@@ -31,11 +32,11 @@ func newBackupKey(parent *kingpin.CmdClause) subcommand {
 }
 
 // archiveFlags adds the flags for new archives, and returns a function that reads them.
-func archiveFlags(c *kingpin.CmdClause) func() (operate.Backup, error) {
-	dir := c.Flag("to", "Directory for the archives.").Default(operate.BackupDir).String()
+func archiveFlags(c *kingpin.CmdClause) func() (backup.Backup, error) {
+	dir := c.Flag("to", "Directory for the archives.").Default(backup.DefaultDir).String()
 	keep := c.Flag("keep", "Number of archives to keep. 0 keeps all.").Default("30").Int()
 	recipients := c.Flag("for", "Public key, printed by `quorate backup key`. Repeat the flag for several keys; each of them can decrypt the archive.").Required().PlaceHolder("age1…").Strings()
-	return func() (operate.Backup, error) { return operate.ParseBackup(*dir, *keep, *recipients) }
+	return func() (backup.Backup, error) { return backup.Parse(*dir, *keep, *recipients) }
 }
 
 func newBackupCreate(parent *kingpin.CmdClause) subcommand {
@@ -46,8 +47,8 @@ func newBackupCreate(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitSyntax, err
 		}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.BackupReport, error) {
-			return cluster.Backup(ctx, b)
+		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*backup.BackupReport, error) {
+			return backup.Create(ctx, cluster, b)
 		})
 	}}
 }
@@ -61,8 +62,8 @@ func newBackupTimer(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitSyntax, err
 		}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.BackupReport, error) {
-			err := cluster.BackupDaily(ctx, *node, b)
+		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*backup.BackupReport, error) {
+			err := backup.InstallTimer(ctx, cluster, *node, b)
 			if err == nil {
 				say(stdout, "%s creates an archive in %s every day; the first one is complete\nNext step: copy the archives regularly to a machine outside the cluster\n", *node, b.Dir)
 			}
@@ -85,16 +86,16 @@ func newBackupShow(parent *kingpin.CmdClause) subcommand {
 		if len(*files) > 2 {
 			return exitSyntax, fmt.Errorf("give one archive to list it, or two to compare them, not %d", len(*files))
 		}
-		ids, err := operate.ReadBackupKey(*key)
+		ids, err := backup.ReadKey(*key)
 		if err != nil {
 			return exitFailed, err
 		}
 
-		var r *operate.ArchiveReport
+		var r *backup.ArchiveReport
 		if len(*files) == 1 {
-			r, err = operate.ShowArchive((*files)[0], ids)
+			r, err = backup.ShowArchive((*files)[0], ids)
 		} else {
-			r, err = operate.CompareArchives((*files)[0], (*files)[1], ids)
+			r, err = backup.CompareArchives((*files)[0], (*files)[1], ids)
 		}
 		if err != nil {
 			return exitFailed, err
@@ -115,11 +116,11 @@ func newBackupExtract(parent *kingpin.CmdClause) subcommand {
 	archive := c.Arg("archive", "The archive.").Required().String()
 	names := c.Arg("name", "Files or directories to extract, such as nodes/pve1/etc/network. Default: all.").Strings()
 	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
-		ids, err := operate.ReadBackupKey(*key)
+		ids, err := backup.ReadKey(*key)
 		if err != nil {
 			return exitFailed, err
 		}
-		n, err := operate.ExtractArchive(*archive, *dir, ids, *names...)
+		n, err := backup.ExtractArchive(*archive, *dir, ids, *names...)
 		if err != nil {
 			return exitFailed, err
 		}

@@ -9,27 +9,16 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/command/audit"
+	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/command/whatif"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
 func newForecastCommands(app *kingpin.Application) []subcommand {
 	return []subcommand{newWhatIfCommand(app), newAuditCommand(app), newAcceptCommand(app)}
-}
-
-// operationOf returns a cluster as the packages below internal/ use it.
-func operationOf(c *operate.Cluster) *operation.Cluster {
-	core := operation.NewCluster(c.Name, c.Names, c.Nodes, c.Clock)
-	core.OnEvent = c.OnEvent
-	core.Wait = c.Wait
-	core.Limit = c.Limit
-	core.OwnNode = c.Here
-	core.Job = c.Job
-	return core
 }
 
 func newWhatIfCommand(app *kingpin.Application) subcommand {
@@ -38,9 +27,9 @@ func newWhatIfCommand(app *kingpin.Application) subcommand {
 	lost := c.Arg("node|osd.N", "Nodes and OSDs that fail at the same time. Default: each node in turn.").Strings()
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*whatif.Report, error) {
+		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*whatif.Report, error) {
 			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
-			return whatif.Run(ctx, operationOf(cluster), *lost)
+			return whatif.Run(ctx, cluster, *lost)
 		})
 	}}
 }
@@ -52,13 +41,13 @@ func newAuditCommand(app *kingpin.Application) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) { return withCluster(f, stdout, stderr, runAudit) }}
 }
 
-func runAudit(ctx context.Context, cluster *operate.Cluster) (*audit.Report, error) {
+func runAudit(ctx context.Context, cluster *operation.Cluster) (*audit.Report, error) {
 	cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
-	status, err := cluster.Status(ctx)
+	report, err := status.Read(ctx, cluster)
 	if err != nil {
 		return nil, err
 	}
-	return audit.Run(ctx, operationOf(cluster), status.State())
+	return audit.Run(ctx, cluster, report.State())
 }
 
 // auditLimit is the time that `quorate setup` has for counting the risks.
@@ -68,7 +57,7 @@ const auditLimit = 2 * time.Minute
 func sayRisks(ctx context.Context, w io.Writer, s *provisionSession, where string) {
 	ctx, cancel := context.WithTimeout(ctx, auditLimit)
 	defer cancel()
-	report, err := runAudit(ctx, &operate.Cluster{Name: s.Spec.Metadata.Name, Names: s.Spec.NodeNames(), Nodes: s.Nodes, Clock: s.Clock})
+	report, err := runAudit(ctx, operation.NewCluster(s.Spec.Metadata.Name, s.Spec.NodeNames(), s.Nodes, s.Clock))
 	switch {
 	case err != nil:
 		say(w, "The risks of the cluster were not counted; `quorate audit%s` shows why.\n", where)
@@ -93,8 +82,8 @@ func newAcceptCommand(app *kingpin.Application) subcommand {
 		if err := audit.CheckAcceptance(a); err != nil && !*undo { // the file can have a name of another release
 			return exitSyntax, err
 		}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*audit.AcceptReport, error) {
-			return audit.Accept(ctx, operationOf(cluster), a, *undo)
+		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*audit.AcceptReport, error) {
+			return audit.Accept(ctx, cluster, a, *undo)
 		})
 	}}
 }

@@ -14,11 +14,11 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -40,8 +40,8 @@ func newOperateCommands(app *kingpin.Application) []subcommand {
 // but tasks of Proxmox VE continue.
 func withCluster[R interface {
 	comparable
-	operate.Report
-}](f *connectionFlags, stdout, stderr io.Writer, do func(context.Context, *operate.Cluster) (R, error)) (int, error) {
+	runner.Report
+}](f *connectionFlags, stdout, stderr io.Writer, do func(context.Context, *operation.Cluster) (R, error)) (int, error) {
 	return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
 		report, err := do(d.untilHangup(), d.cluster)
 		d.printer.Close()
@@ -66,7 +66,7 @@ func withCluster[R interface {
 // A display is a connection to a cluster whose events are shown.
 type display struct {
 	connection
-	cluster       *operate.Cluster
+	cluster       *operation.Cluster
 	interruptible context.Context // ends at the first interrupt
 	printer       *engine.Printer
 	stdout        io.Writer
@@ -96,10 +96,10 @@ func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, s
 	}
 
 	name, names := l.spec.Metadata.Name, l.spec.NodeNames()
-	cluster := &operate.Cluster{
-		Name: name, Names: names, Nodes: namedInNotice(l.fleet, stderr), Clock: wait.WallClock{}, OnEvent: onEvent, Wait: f.wait != nil && *f.wait,
-		Here: runner.OwnNode(ctx, localMembers, name, names),
-	}
+	cluster := operation.NewCluster(name, names, namedInNotice(l.fleet, stderr), wait.WallClock{})
+	cluster.OnEvent = onEvent
+	cluster.Wait = f.wait != nil && *f.wait
+	cluster.OwnNode = runner.OwnNode(ctx, localMembers, name, names)
 
 	d := &display{
 		connection: l, cluster: cluster, interruptible: interruptible, printer: printer, stdout: stdout, stderr: stderr, format: *f.format,
@@ -124,7 +124,7 @@ func refresh(ctx context.Context, printer interface{ Refresh(context.Context) })
 // fail returns the exit code of an error, and the error without secrets.
 func (d *display) fail(err error) (int, error) {
 	d.printer.Close()
-	return operate.ExitCode(err, nodes.Unreachable), errors.New(d.redact.Clean(err.Error()))
+	return operation.ExitCode(err, nodes.Unreachable), errors.New(d.redact.Clean(err.Error()))
 }
 
 // writeText writes a result for people, on a terminal with its verdicts in color.
@@ -145,7 +145,7 @@ func writeCompactJSON(w io.Writer, v any) error {
 	return ui.WriteJSONLine(w, v)
 }
 
-func (f *connectionFlags) writeResult(w io.Writer, r operate.Report) error {
+func (f *connectionFlags) writeResult(w io.Writer, r runner.Report) error {
 	switch *f.format {
 	case provision.FormatText:
 		var verdicts []ui.Highlight
@@ -167,15 +167,15 @@ func (f *connectionFlags) writeResult(w io.Writer, r operate.Report) error {
 	return engine.WriteJSON(w, r)
 }
 
-// confirm shows a plan and asks. The error is operate.ErrNotConfirmed if the answer is not yes, or if ctx ends first.
-func confirm(ctx context.Context, stderr io.Writer, plan operate.Report, question string) error {
+// confirm shows a plan and asks. The error is operation.ErrNotConfirmed if the answer is not yes, or if ctx ends first.
+func confirm(ctx context.Context, stderr io.Writer, plan runner.Report, question string) error {
 	fmt.Fprint(stderr, plaintext.Lines(plan.Text()))
 	if !provision.IsTerminal(os.Stdin) {
 		return errors.New("cannot ask for confirmation without a terminal; add --yes")
 	}
 	terminal := &provision.Terminal{In: os.Stdin, Out: stderr, Stop: ctx.Done()}
 	if yes, err := terminal.Confirm(question); err != nil || !yes {
-		return cmp.Or(err, operate.ErrNotConfirmed)
+		return cmp.Or(err, operation.ErrNotConfirmed)
 	}
 	return nil
 }

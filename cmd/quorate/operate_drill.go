@@ -8,27 +8,29 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/command/drill"
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
 func newDrillCommands(app *kingpin.Application) []subcommand {
 	c := app.Command("drill", "Cause a real failure and measure the recovery. Ends the failure afterwards. Checks first that the cluster keeps quorum and access to its data.")
 	return []subcommand{
-		nodeDown(c.Command("golden-path", "Test live migration, failover and alerts in one run. Creates a test VM, moves it live to a node, and takes that node down. Checks that HA restarts the VM, that its data is unchanged, and that an alert fires. Removes the VM at the end."), operate.NodeDown{Golden: true}),
-		nodeDown(c.Command("node-down", "Take a node down and measure the recovery."), operate.NodeDown{}),
+		nodeDown(c.Command("golden-path", "Test live migration, failover and alerts in one run. Creates a test VM, moves it live to a node, and takes that node down. Checks that HA restarts the VM, that its data is unchanged, and that an alert fires. Removes the VM at the end."), drill.NodeDown{Golden: true}),
+		nodeDown(c.Command("node-down", "Take a node down and measure the recovery."), drill.NodeDown{}),
 		newDrillOSD(c),
 		newDrillNetwork(c),
 		newDrillStorage(c),
 	}
 }
 
-func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
+func nodeDown(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 	c.Arg("node", "Node to take down.").Required().StringVar(&d.Node)
 	confirmed := c.Flag("i-understand", "Confirm with the name of the node: the command really takes it down.").Required().PlaceHolder("NODE").String()
-	c.Flag("way", "How to take the node down: hard (reset), poweroff (at once), shutdown (orderly), isolate (block corosync), disconnect (block all networks), migration (reset while a test VM migrates away), manual (you pull the plug).").Default(operate.WayHard).EnumVar(&d.Way, operate.Ways()...)
+	c.Flag("way", "How to take the node down: hard (reset), poweroff (at once), shutdown (orderly), isolate (block corosync), disconnect (block all networks), migration (reset while a test VM migrates away), manual (you pull the plug).").Default(drill.WayHard).EnumVar(&d.Way, drill.Ways()...)
 	if !d.Golden {
 		c.Flag("vm", "Create a test VM under HA, check after the failover that its data is unchanged, and remove it.").BoolVar(&d.VM)
 		c.Flag("any", "Continue even if no HA guest runs on the node.").BoolVar(&d.Any)
@@ -44,7 +46,7 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		var err error
-		if d.Budget, err = operate.ParseBudget(*budget, operate.BudgetRecovery, operate.BudgetBack, operate.BudgetGap, operate.BudgetPause); err != nil {
+		if d.Budget, err = operation.ParseBudget(*budget, drill.BudgetRecovery, drill.BudgetBack, migrate.BudgetGap, drill.BudgetPause); err != nil {
 			return exitSyntax, err
 		}
 		if *confirmed != d.Node {
@@ -60,8 +62,8 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 		}
 		d.Probe, d.Accept = prober(*probe), list(*accept)
 
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.DrillReport, error) {
-			return cluster.NodeDown(ctx, d)
+		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*drill.DrillReport, error) {
+			return drill.RunNodeDown(ctx, cluster, d)
 		})
 	}}
 }
@@ -70,11 +72,11 @@ func probeFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("probe", "Address and TCP port of a service in the guest. The command connects to it every 100 ms and shows the longest time without an answer. Default port: 22.").PlaceHolder("ADDRESS[:PORT]").String()
 }
 
-func prober(address string) operate.Prober {
+func prober(address string) operation.Prober {
 	if address == "" {
 		return nil
 	}
-	return operate.NewTCPProbe(address)
+	return operation.NewTCPProbe(address)
 }
 
 func newDrillOSD(parent *kingpin.CmdClause) subcommand {
@@ -82,14 +84,14 @@ func newDrillOSD(parent *kingpin.CmdClause) subcommand {
 	osd := c.Arg("id", "OSD to stop: osd.3 or 3.").Required().String()
 	var id pve.OSDID
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: down, up and clean (since the OSD was stopped), pause (the longest wait of a write).").PlaceHolder("clean=120s,…").String()
-	drill := smallDrill(c, budget, operate.OSDBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
-		return cluster.OSDDown(ctx, int(id), b, accept...)
+	command := smallDrill(c, budget, drill.OSDBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
+		return drill.OSDDown(ctx, cluster, int(id), b, accept...)
 	})
 	return subcommand{c, func(stdout, stderr io.Writer) (_ int, err error) {
 		if id, err = pve.ParseOSDID(*osd); err != nil {
 			return exitSyntax, err
 		}
-		return drill.run(stdout, stderr)
+		return command.run(stdout, stderr)
 	}}
 }
 
@@ -98,42 +100,42 @@ func newDrillNetwork(parent *kingpin.CmdClause) subcommand {
 	node := c.Arg("node", "Name of the node.").Required().String()
 	link := numberArg(c, "link", "Number of the link: 0, 1, …")
 	budget := c.Flag("budget", "Maximum times since the link was blocked; the exit code is 6 if one is exceeded. Names: down, up.").PlaceHolder("down=5s,…").String()
-	return smallDrill(c, budget, operate.LinkBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
-		return cluster.LinkDown(ctx, *node, *link, b, accept...)
+	return smallDrill(c, budget, drill.LinkBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
+		return drill.LinkDown(ctx, cluster, *node, *link, b, accept...)
 	})
 }
 
 func newDrillStorage(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("storage", "Measure the latency of writes to Ceph, at rest and under a limited load. Uses test images, and stops the load if the cluster becomes unhealthy.")
-	var d operate.StorageDrill
+	var d drill.Storage
 	c.Flag("storage", "Storage of type rbd. Default: the first one by name.").PlaceHolder("NAME").StringVar(&d.Storage)
 	c.Flag("node", "Node that writes. Default: the first one with OSDs.").PlaceHolder("NODE").StringVar(&d.Node)
 	c.Flag("rate", "MiB that the load writes in a second, from 1 to 500. It overwrites an image of 256 MiB.").Default("20").IntVar(&d.Rate)
 	durationVar(c.Flag("time", "How long to measure at rest, and then under load; from 5s to 10m.").Default("30s"), &d.Time)
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: rest and load (the 99th percentile of each), pause (the longest wait of a write).").PlaceHolder("load=50ms,…").String()
-	drill := smallDrill(c, budget, operate.StorageBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
+	command := smallDrill(c, budget, drill.StorageBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
 		d.Budget = b
 		d.Accept = accept
-		return cluster.DrillStorage(ctx, d)
+		return drill.RunStorage(ctx, cluster, d)
 	})
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if err := d.Validate(); err != nil {
 			return exitSyntax, err
 		}
-		return drill.run(stdout, stderr)
+		return command.run(stdout, stderr)
 	}}
 }
 
 // smallDrill adds the flag --accept to a drill, and parses its --budget.
-func smallDrill(c *kingpin.CmdClause, budget *string, known []string, do func(context.Context, *operate.Cluster, operate.Budget, []string) (*operate.DrillReport, error)) subcommand {
+func smallDrill(c *kingpin.CmdClause, budget *string, known []string, do func(context.Context, *operation.Cluster, operation.Budget, []string) (*drill.DrillReport, error)) subcommand {
 	accept := acceptFlag(c)
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		b, err := operate.ParseBudget(*budget, known...)
+		b, err := operation.ParseBudget(*budget, known...)
 		if err != nil {
 			return exitSyntax, err
 		}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.DrillReport, error) {
+		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*drill.DrillReport, error) {
 			return do(ctx, cluster, b, list(*accept))
 		})
 	}}

@@ -20,7 +20,6 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -29,13 +28,13 @@ type longOperation[O any] struct {
 	kind   progress.Kind
 	name   string // unique; a unit of an earlier release can still use it
 	atBoot bool   // it continues after a boot of its node
-	do     func(context.Context, *operate.Cluster, O) (operate.Report, error)
+	do     func(context.Context, *operation.Cluster, O) (runner.Report, error)
 }
 
 // A unitOperation is a longOperation with any options.
 type unitOperation interface {
 	is(name string) bool
-	doJSON(context.Context, *operate.Cluster, json.RawMessage) (operate.Report, error)
+	doJSON(context.Context, *operation.Cluster, json.RawMessage) (runner.Report, error)
 }
 
 // longOperations are all that a unit can run, beside a replacement.
@@ -49,7 +48,7 @@ func longOperations() []unitOperation {
 
 func (o longOperation[O]) is(name string) bool { return o.name == name }
 
-func (o longOperation[O]) doJSON(ctx context.Context, c *operate.Cluster, text json.RawMessage) (operate.Report, error) {
+func (o longOperation[O]) doJSON(ctx context.Context, c *operation.Cluster, text json.RawMessage) (runner.Report, error) {
 	var options O
 	if err := json.Unmarshal(text, &options); err != nil {
 		return nil, fmt.Errorf("options of %s: %w", o.name, err)
@@ -60,8 +59,8 @@ func (o longOperation[O]) doJSON(ctx context.Context, c *operate.Cluster, text j
 // reportOf converts the results of an operation. A nil pointer becomes no report.
 func reportOf[R interface {
 	comparable
-	operate.Report
-}](report R, err error) (operate.Report, error) {
+	runner.Report
+}](report R, err error) (runner.Report, error) {
 	var none R
 	if report == none {
 		return nil, err
@@ -74,10 +73,10 @@ type longRequest[O any] struct {
 	command string // for people, without "quorate"
 	options O
 	// prepare returns command and options if they depend on the cluster. It may be nil.
-	prepare  func(context.Context, *operate.Cluster) (command string, options O, err error)
-	confirm  func(context.Context, *operate.Cluster, *O) error // shows the plan, asks, and can restrict the options to it; may be nil
-	attached bool                                              // run it in this process
-	avoid    string                                            // a node that should not run it
+	prepare  func(context.Context, *operation.Cluster) (command string, options O, err error)
+	confirm  func(context.Context, *operation.Cluster, *O) error // shows the plan, asks, and can restrict the options to it; may be nil
+	attached bool                                                // run it in this process
+	avoid    string                                              // a node that should not run it
 }
 
 // run asks for the confirmation, starts the operation, shows its progress and writes its report.
@@ -102,7 +101,7 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 
 		if call.confirm != nil {
 			planned := *d.cluster
-			planned.Here = cmp.Or(host.Node, planned.Here)
+			planned.OwnNode = cmp.Or(host.Node, planned.OwnNode)
 			planned.Job.AtBoot = o.atBoot && host.Node != ""
 			if err := call.confirm(d.interruptible, &planned, &options); err != nil {
 				return d.fail(err)
@@ -169,7 +168,7 @@ func (d *display) runAttached(r runner.Request, work runner.Work) runner.Result 
 // machine returns the name of this machine.
 func (d *display) machine() string {
 	name, _ := os.Hostname() // only for people
-	return cmp.Or(d.cluster.Here, name)
+	return cmp.Or(d.cluster.OwnNode, name)
 }
 
 // failure returns an error of this command as a result.
@@ -185,8 +184,8 @@ func caller() string {
 }
 
 // findHost returns the node for the unit, which must have this version of the program.
-func findHost(ctx context.Context, c *operate.Cluster, avoid string) (runner.Host, error) {
-	return runner.ChooseHost(ctx, operationOf(c), avoid, exactVersion())
+func findHost(ctx context.Context, c *operation.Cluster, avoid string) (runner.Host, error) {
+	return runner.ChooseHost(ctx, c, avoid, exactVersion())
 }
 
 // exactVersion is the same for the programs of one release, on all systems.
@@ -245,7 +244,7 @@ func (d *display) untilHangup() context.Context {
 }
 
 // anyNode reaches the cluster file system.
-func (d *display) anyNode() nodes.Shell { return runner.ClusterShell(operationOf(d.cluster)) }
+func (d *display) anyNode() nodes.Shell { return runner.ClusterShell(d.cluster) }
 
 // write writes the result of an operation, and returns its exit code and its error.
 func (d *display) write(r runner.Result) (int, error) {

@@ -9,9 +9,11 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/command/maintenance"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -26,21 +28,21 @@ func newMaintenanceCommands(app *kingpin.Application) []subcommand {
 	}
 }
 
-func enableMaintenanceOperation() longOperation[operate.Maintenance] {
-	do := func(ctx context.Context, c *operate.Cluster, m operate.Maintenance) (operate.Report, error) {
-		return reportOf(c.EnableMaintenance(ctx, m))
+func enableMaintenanceOperation() longOperation[maintenance.Request] {
+	do := func(ctx context.Context, c *operation.Cluster, m maintenance.Request) (runner.Report, error) {
+		return reportOf(maintenance.Enable(ctx, c, m))
 	}
-	return longOperation[operate.Maintenance]{kind: progress.Maintenance, name: "maintenance enable", atBoot: true, do: do}
+	return longOperation[maintenance.Request]{kind: progress.Maintenance, name: "maintenance enable", atBoot: true, do: do}
 }
 
-func disableMaintenanceOperation() longOperation[operate.Maintenance] {
-	do := func(ctx context.Context, c *operate.Cluster, m operate.Maintenance) (operate.Report, error) {
-		return reportOf(c.DisableMaintenance(ctx, m))
+func disableMaintenanceOperation() longOperation[maintenance.Request] {
+	do := func(ctx context.Context, c *operation.Cluster, m maintenance.Request) (runner.Report, error) {
+		return reportOf(maintenance.Disable(ctx, c, m))
 	}
-	return longOperation[operate.Maintenance]{kind: progress.Maintenance, name: "maintenance disable", atBoot: true, do: do}
+	return longOperation[maintenance.Request]{kind: progress.Maintenance, name: "maintenance disable", atBoot: true, do: do}
 }
 
-func newMaintenance(c *kingpin.CmdClause, o longOperation[operate.Maintenance], accept, leave *string) subcommand {
+func newMaintenance(c *kingpin.CmdClause, o longOperation[maintenance.Request], accept, leave *string) subcommand {
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	c.GetFlag("timeout").Default("5h") // the guests get 4 hours to move
 	node := c.Arg("node", "Name of the node.").Required().String()
@@ -55,10 +57,10 @@ func newMaintenance(c *kingpin.CmdClause, o longOperation[operate.Maintenance], 
 		}
 
 		*f.wait = *f.wait && *wait
-		m := operate.Maintenance{Node: *node, Accept: list(*accept), Force: *force, NoWait: !*wait}
-		call := longRequest[operate.Maintenance]{attached: m.NoWait, avoid: m.Node}
-		call.prepare = func(ctx context.Context, cluster *operate.Cluster) (command string, _ operate.Maintenance, err error) {
-			m.Leave, err = operationOf(cluster).VMIDs(ctx, guests)
+		m := maintenance.Request{Node: *node, Accept: list(*accept), Force: *force, NoWait: !*wait}
+		call := longRequest[maintenance.Request]{attached: m.NoWait, avoid: m.Node}
+		call.prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ maintenance.Request, err error) {
+			m.Leave, err = cluster.VMIDs(ctx, guests)
 			return o.name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept), m, err
 		}
 		return o.run(f, stdout, stderr, call)
@@ -67,7 +69,7 @@ func newMaintenance(c *kingpin.CmdClause, o longOperation[operate.Maintenance], 
 
 // acceptFlag adds --accept. It only applies to risks that the user can judge.
 func acceptFlag(c *kingpin.CmdClause) *string {
-	return c.Flag("accept", "Risks to accept, separated by commas. Names: "+strings.Join(operate.Acceptable(), ", ")+", or the code of a Ceph health check.").PlaceHolder("NAME,…").String()
+	return c.Flag("accept", "Risks to accept, separated by commas. Names: "+strings.Join(operation.Acceptable(), ", ")+", or the code of a Ceph health check.").PlaceHolder("NAME,…").String()
 }
 
 // numbers parses the value of a flag. what describes it in the error.

@@ -8,8 +8,9 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -29,7 +30,7 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 		if _, err := pve.ParseGuestSelector(*guest); err != nil {
 			return exitSyntax, err
 		}
-		b, err := operate.ParseBudget(*budget, operate.BudgetDowntime, operate.BudgetGap, operate.BudgetDuration)
+		b, err := operation.ParseBudget(*budget, migrate.BudgetDowntime, migrate.BudgetGap, migrate.BudgetDuration)
 		if err != nil {
 			return exitSyntax, err
 		}
@@ -38,18 +39,18 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 		}
 
 		if *rounds > 0 {
-			bench := operate.MigrationBench{Guest: *guest, Nodes: [2]string{*target, *back}, Rounds: *rounds, Probe: prober(*probe), Accept: list(*accept)}
+			bench := migrate.MigrationBench{Guest: *guest, Nodes: [2]string{*target, *back}, Rounds: *rounds, Probe: prober(*probe), Accept: list(*accept)}
 			if bench.Rates, err = numbers("--writes", strings.Join(*rates, ","), "whole numbers in MiB/s, such as 0,50,200"); err != nil {
 				return exitSyntax, err
 			}
-			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.BenchReport, error) {
-				return cluster.BenchMigration(ctx, bench)
+			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*migrate.BenchReport, error) {
+				return migrate.Bench(ctx, cluster, bench)
 			})
 		}
 
-		m := operate.Move{Guest: *guest, Target: *target, Budget: b, Probe: prober(*probe), Accept: list(*accept)}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.MoveReport, error) {
-			r, err := cluster.Migrate(ctx, m)
+		m := migrate.Move{Guest: *guest, Target: *target, Budget: b, Probe: prober(*probe), Accept: list(*accept)}
+		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*migrate.MoveReport, error) {
+			r, err := migrate.Run(ctx, cluster, m)
 			if err != nil {
 				return nil, err
 			}

@@ -10,8 +10,9 @@ import (
 
 	"github.com/quorate/quorate/internal/command/rolling"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -20,7 +21,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	c.GetFlag("timeout").Default("12h")
 	names := c.Flag("nodes", "Update only these nodes.").PlaceHolder("NODE,…").String()
-	reboot := c.Flag("reboot", "Reboot each node: auto (only for a new kernel), always, never.").Default(operate.RebootAuto).Enum(operate.RebootAuto, operate.RebootAlways, operate.RebootNever)
+	reboot := c.Flag("reboot", "Reboot each node: auto (only for a new kernel), always, never.").Default(rolling.RebootAuto).Enum(rolling.RebootAuto, rolling.RebootAlways, rolling.RebootNever)
 	leave := c.Flag("leave", "Guests that stay on their node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node reboots.").PlaceHolder("GUEST,…").String()
 	accept := acceptFlag(c)
 	plan := c.Flag("plan", "Only show the plan, from the current package lists. Changes nothing.").Bool()
@@ -34,26 +35,26 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 		o := rollingOptions{Nodes: list(*names), Reboot: *reboot, Accept: list(*accept)}
 
 		if *plan {
-			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.RollingReport, error) {
+			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*rolling.Report, error) {
 				cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
-				if o.Leave, err = operationOf(cluster).VMIDs(ctx, guests); err != nil {
+				if o.Leave, err = cluster.VMIDs(ctx, guests); err != nil {
 					return nil, err
 				}
 				if host, err := findHost(ctx, cluster, ""); err == nil {
-					cluster.Here = host.Node
+					cluster.OwnNode = host.Node
 					cluster.Job.AtBoot = true
 				}
-				return cluster.PlanRollingUpdate(ctx, o.update())
+				return rolling.Plan(ctx, cluster, o.update())
 			})
 		}
 
 		call := longRequest[rollingOptions]{}
-		call.prepare = func(ctx context.Context, cluster *operate.Cluster) (command string, _ rollingOptions, err error) {
-			o.Leave, err = operationOf(cluster).VMIDs(ctx, guests)
+		call.prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ rollingOptions, err error) {
+			o.Leave, err = cluster.VMIDs(ctx, guests)
 			return o.command(), o, err
 		}
 		if !*yes {
-			call.confirm = func(ctx context.Context, cluster *operate.Cluster, o *rollingOptions) error {
+			call.confirm = func(ctx context.Context, cluster *operation.Cluster, o *rollingOptions) error {
 				return confirmRollingUpdate(ctx, cluster, o, stderr)
 			}
 		}
@@ -62,12 +63,12 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 }
 
 // confirmRollingUpdate shows the plan and asks. It restricts the options to the reboots of this plan.
-func confirmRollingUpdate(ctx context.Context, cluster *operate.Cluster, o *rollingOptions, stderr io.Writer) error {
+func confirmRollingUpdate(ctx context.Context, cluster *operation.Cluster, o *rollingOptions, stderr io.Writer) error {
 	makePlan := rolling.RefreshAndPlan
 	if !provision.IsTerminal(os.Stdin) { // the command cannot ask, so it changes nothing
 		makePlan = rolling.Plan
 	}
-	plan, err := makePlan(ctx, operationOf(cluster), o.update())
+	plan, err := makePlan(ctx, cluster, o.update())
 	if err != nil {
 		return err
 	}
@@ -85,22 +86,22 @@ type rollingOptions struct {
 	NoReboot []string `json:"noReboot,omitempty"` // from the confirmed plan
 }
 
-func (o rollingOptions) update() operate.RollingUpdate {
-	return operate.RollingUpdate{Nodes: o.Nodes, Reboot: o.Reboot, Leave: o.Leave, Accept: o.Accept, NoReboot: o.NoReboot}
+func (o rollingOptions) update() rolling.Update {
+	return rolling.Update{Nodes: o.Nodes, Reboot: o.Reboot, Leave: o.Leave, Accept: o.Accept, NoReboot: o.NoReboot}
 }
 
 // command returns the command that a person types to continue.
 func (o rollingOptions) command() string {
 	text := "rolling-update" + listFlag("--nodes", o.Nodes)
-	if o.Reboot != operate.RebootAuto {
+	if o.Reboot != rolling.RebootAuto {
 		text += " --reboot " + o.Reboot
 	}
 	return text + listFlag("--leave", o.Leave) + listFlag("--accept", o.Accept)
 }
 
 func rollingOperation() longOperation[rollingOptions] {
-	do := func(ctx context.Context, c *operate.Cluster, o rollingOptions) (operate.Report, error) {
-		return reportOf(c.RollingUpdate(ctx, o.update()))
+	do := func(ctx context.Context, c *operation.Cluster, o rollingOptions) (runner.Report, error) {
+		return reportOf(rolling.Run(ctx, c, o.update()))
 	}
 	return longOperation[rollingOptions]{kind: progress.RollingUpdate, name: "rolling-update", atBoot: true, do: do}
 }

@@ -10,9 +10,11 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/command/shutdown"
+	"github.com/quorate/quorate/internal/command/status"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -35,38 +37,38 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 			return exitSyntax, errors.New("--skip-missing needs --undo")
 		}
 
-		d := operate.Shutdown{Within: *limit, StayOn: *stay}
+		d := shutdown.Shutdown{Within: *limit, StayOn: *stay}
 		if _, err := os.Stat("/lib/systemd/system/pve-guests.service"); err == nil { // only a real node may get the files of a shutdown
 			d.Local = runner.LocalShell{Node: "this node"}
 		}
 		if *plan {
-			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.ShutdownReport, error) {
-				return cluster.PlanShutdown(ctx, d)
+			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*shutdown.ShutdownReport, error) {
+				return status.PlanShutdown(ctx, cluster, d)
 			})
 		}
 
 		// It runs in this process, because it must not depend on another one. The units of the nodes continue it if this one ends.
 		call := longRequest[struct{}]{command: "shutdown --undo", attached: true}
-		do := func(ctx context.Context, cluster *operate.Cluster) (operate.Report, error) {
-			return reportOf(cluster.StartAfterShutdown(ctx, operate.StartOptions{SkipMissing: *skip}))
+		do := func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
+			return reportOf(shutdown.Start(ctx, cluster, shutdown.StartOptions{SkipMissing: *skip}))
 		}
 		switch {
 		case *resume, *undo && os.Getenv("PVE_LOG_ID") == "pve-guests": // an earlier release runs --undo in pve-guests.service
 			call.command = "shutdown --resume"
-			do = func(ctx context.Context, cluster *operate.Cluster) (operate.Report, error) {
-				return reportOf(cluster.ResumeShutdown(ctx))
+			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
+				return reportOf(shutdown.Resume(ctx, cluster, cluster.OwnNode))
 			}
 		case !*undo:
 			call.command = "shutdown"
 			if *limit > 0 {
 				call.command += " --within " + limit.String()
 			}
-			do = func(ctx context.Context, cluster *operate.Cluster) (operate.Report, error) {
-				return reportOf(cluster.Shutdown(ctx, d))
+			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
+				return reportOf(shutdown.Run(ctx, cluster, d))
 			}
 			if !*yes {
-				call.confirm = func(ctx context.Context, cluster *operate.Cluster, _ *struct{}) error {
-					plan, err := cluster.PlanShutdown(ctx, d)
+				call.confirm = func(ctx context.Context, cluster *operation.Cluster, _ *struct{}) error {
+					plan, err := status.PlanShutdown(ctx, cluster, d)
 					if err != nil {
 						return err
 					}
@@ -78,7 +80,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 		return longOperation[struct{}]{
 			kind: progress.Shutdown,
 			name: "shutdown",
-			do: func(ctx context.Context, cluster *operate.Cluster, _ struct{}) (operate.Report, error) {
+			do: func(ctx context.Context, cluster *operation.Cluster, _ struct{}) (runner.Report, error) {
 				signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // the way to the terminal often leads through a guest
 				return do(ctx, cluster)
 			},

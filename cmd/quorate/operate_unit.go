@@ -22,7 +22,6 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -37,7 +36,7 @@ func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(ctx context.Context, d *display) (int, error) {
-			r, _, found, err := runner.ChooseRecord(d.interruptible, operationOf(d.cluster))
+			r, _, found, err := runner.ChooseRecord(d.interruptible, d.cluster)
 			switch {
 			case err != nil:
 				return d.fail(err)
@@ -62,7 +61,7 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
-			r, now, found, err := runner.ChooseRecord(d.interruptible, operationOf(d.cluster))
+			r, now, found, err := runner.ChooseRecord(d.interruptible, d.cluster)
 			if err != nil {
 				return d.fail(err)
 			}
@@ -145,7 +144,7 @@ func (l *nodeLogin) describe(ctx context.Context, transport string) (connection,
 	return connection{spec: file, terminal: terminal, redact: l.redact, dir: dir, how: how}, nil
 }
 
-func (l *nodeLogin) connect(ctx context.Context, transport string) (*operate.Cluster, error) {
+func (l *nodeLogin) connect(ctx context.Context, transport string) (*operation.Cluster, error) {
 	c, err := l.describe(ctx, transport)
 	if err != nil {
 		return nil, err
@@ -157,7 +156,9 @@ func (l *nodeLogin) connect(ctx context.Context, transport string) (*operate.Clu
 	l.close()
 	l.fleets <- fleet
 	name, names := c.spec.Metadata.Name, c.spec.NodeNames()
-	return &operate.Cluster{Name: name, Names: names, Nodes: fleet, Clock: wait.WallClock{}, Here: runner.OwnNode(ctx, localMembers, name, names)}, nil
+	cluster := operation.NewCluster(name, names, fleet, wait.WallClock{})
+	cluster.OwnNode = runner.OwnNode(ctx, localMembers, name, names)
+	return cluster, nil
 }
 
 // work returns the operation of a request.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
@@ -28,7 +29,6 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/textfile"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
@@ -202,7 +202,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		}
 
 		sender, proxy := relay.ReadDatacenter(*datacenter)
-		r := relay.New(relay.Config{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: relay.NewClient(proxy), State: *state, Shutdown: operate.ShutdownMetrics})
+		r := relay.New(relay.Config{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: relay.NewClient(proxy), State: *state, Shutdown: shutdown.MetricsFile})
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
 		r.Alertmanager = fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
 		r.Exporters = relay.NewExporterClient(*credentials+"/"+install.ExportersCredential, install.CAFile)

@@ -118,11 +118,11 @@ type replacementStarter struct {
 // Prepare chooses the node of the unit. The node that leaves or joins gets neither the unit nor the record.
 func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 	s.cluster.Names = slices.DeleteFunc(s.session.Spec.NodeNames(), func(name string) bool { return name == s.call.Node })
-	if s.cluster.Here == s.call.Node {
-		s.cluster.Here = ""
+	if s.cluster.OwnNode == s.call.Node {
+		s.cluster.OwnNode = ""
 	}
 	changes := p.Changes(engine.Create, engine.Update)
-	if i := slices.IndexFunc(changes, steps.WritesLocalFile); i >= 0 && s.cluster.Here == "" {
+	if i := slices.IndexFunc(changes, steps.WritesLocalFile); i >= 0 && s.cluster.OwnNode == "" {
 		s.warnAttached("only this machine can " + changes[i].Text + "; to avoid that, run the command on a node that stays")
 	} else if len(changes) > 0 {
 		s.host = s.chooseHost("")
@@ -134,7 +134,7 @@ func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 
 // showCriticalProblems completes the plan or the result. It writes to stderr, so that the JSON of both stays as it is.
 func (s *replacementStarter) showCriticalProblems(ctx context.Context) {
-	text := status.CriticalText(status.CriticalProblems(ctx, operationOf(s.cluster)))
+	text := status.CriticalText(status.CriticalProblems(ctx, s.cluster))
 	fmt.Fprint(s.stderr, s.redact.Clean(text))
 }
 
@@ -177,7 +177,7 @@ func (s *replacementStarter) input(confirmed *engine.Plan) (_ []byte, err error)
 		in.APIPassword = s.fleet.APIPassword()
 		in.Password = cmp.Or(s.fleet.SSHPassword(), s.terminal.Answered(nodes.PasswordQuestion("root")))
 	}
-	if s.cluster.Here == "" {
+	if s.cluster.OwnNode == "" {
 		in.Files = s.files.Recorded()
 	} else {
 		in.StateDir = s.dir

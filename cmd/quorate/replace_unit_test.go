@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -74,7 +74,7 @@ func TestAUnitReadsTheFilesOfAWorkstationAndNotItsOwn(t *testing.T) {
 
 // starterOnPve3 replaces the node on which it runs.
 func starterOnPve3(l *operatelab.Lab, stderr io.Writer) *replacementStarter {
-	c := &operate.Cluster{Name: l.Cluster.Name, Nodes: l.Cluster.Nodes, Clock: l.Cluster.Clock, Here: "pve3"}
+	c := &operation.Cluster{Name: l.Cluster.Name, Nodes: l.Cluster.Nodes, Clock: l.Cluster.Clock, OwnNode: "pve3"}
 	return &replacementStarter{
 		display: &display{connection: connection{redact: &ui.Redactor{}}, cluster: c, stderr: stderr},
 		call:    &replacement{Node: "pve3"},
@@ -127,7 +127,7 @@ func TestAUnitLogsInToANewMachineWithThePasswordOfTheCommand(t *testing.T) {
 	}
 	defer c.fleet.Close()
 	command := &replacementStarter{
-		display: &display{connection: connection{spec: &spec.Cluster{}, fleet: c.fleet, terminal: c.terminal}, cluster: &operate.Cluster{}},
+		display: &display{connection: connection{spec: &spec.Cluster{}, fleet: c.fleet, terminal: c.terminal}, cluster: &operation.Cluster{}},
 		call:    &replacement{Address: w.Fake.Node(3).SSHAddr(), HostKey: w.Fake.Node(3).SSHHostKey(), StaysOff: "pve3"},
 		session: &provisionSession{},
 		files:   &runner.FileRecorder{},

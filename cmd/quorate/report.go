@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/version"
 
 	"github.com/quorate/quorate/internal/command/report"
+	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision"
@@ -62,16 +63,15 @@ func newReportCommand(app *kingpin.Application) subcommand {
 // collectReport collects and writes a report, and returns what it lacks.
 func collectReport(d *display, period report.Period, w io.Writer) (gaps []string, err error) {
 	d.cluster.Nodes = nodes.ReadOnly(d.cluster.Nodes)
-	c := operationOf(d.cluster)
-	r, err := report.Collect(d.interruptible, c, report.Request{
+	r, err := report.Collect(d.interruptible, d.cluster, report.Request{
 		Period:  period,
 		Version: cmp.Or(version.Version, "(unknown version)"),
 		Status: func(ctx context.Context) (string, error) {
-			status, err := d.cluster.Status(ctx)
+			current, err := status.Read(ctx, d.cluster)
 			if err != nil {
 				return "", err
 			}
-			return status.Text(), nil
+			return current.Text(), nil
 		},
 	})
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/text/plaintext"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -46,10 +46,10 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 			return 0, nil
 		}
 
-		return withCluster(f.connectionFlags, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.Status, error) {
+		return withCluster(f.connectionFlags, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*status.Report, error) {
 			cluster.Prometheus = *f.prometheus
 			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
-			return cluster.Status(ctx, list(*f.acceptedChecks)...)
+			return status.Read(ctx, cluster, list(*f.acceptedChecks)...)
 		})
 	}}
 }
