@@ -7,15 +7,14 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
@@ -99,7 +98,7 @@ func (f *connectionFlags) where() string {
 func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Context, connection) (int, error)) (code int, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
-	stop := interrupts(ctx, cancel)
+	stop := runner.WatchInterrupts(ctx, cancel)
 
 	dir, err := f.stateDir()
 	if err != nil {
@@ -167,6 +166,10 @@ func (f *connectionFlags) stateDir() (string, error) {
 	if *f.state != "" {
 		return *f.state, nil
 	}
+	return defaultStateDir()
+}
+
+func defaultStateDir() (string, error) {
 	if base := os.Getenv("XDG_STATE_HOME"); base != "" {
 		return filepath.Join(base, "quorate"), nil
 	}
@@ -175,37 +178,6 @@ func (f *connectionFlags) stateDir() (string, error) {
 		return "", errors.New("no home directory found: use --state-dir")
 	}
 	return filepath.Join(home, ".local", "state", "quorate"), nil
-}
-
-// errCtrlC is the cause if SIGINT has ended the context of interrupts.
-var errCtrlC = errors.New("SIGINT")
-
-// interrupts returns a context that ends at the first SIGINT or SIGTERM. It cancels at the second.
-func interrupts(ctx context.Context, cancel context.CancelFunc) context.Context {
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	first, stop := context.WithCancelCause(context.Background())
-
-	go func() {
-		defer signal.Stop(signals)
-		select {
-		case s := <-signals:
-			if s == os.Interrupt {
-				stop(errCtrlC)
-			}
-			stop(nil)
-		case <-ctx.Done():
-			return
-		}
-
-		select {
-		case <-signals:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-
-	return first
 }
 
 func isTerminal(w io.Writer) bool {

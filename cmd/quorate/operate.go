@@ -43,7 +43,7 @@ func withCluster[R interface {
 	runner.Report
 }](f *connectionFlags, stdout, stderr io.Writer, do func(context.Context, *operation.Cluster) (R, error)) (int, error) {
 	return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
-		report, err := do(d.untilHangup(), d.cluster)
+		report, err := do(runner.UntilHangup(d.interruptible), d.cluster)
 		d.printer.Close()
 
 		var none R

@@ -28,21 +28,21 @@ func newMaintenanceCommands(app *kingpin.Application) []subcommand {
 	}
 }
 
-func enableMaintenanceOperation() longOperation[maintenance.Request] {
+func enableMaintenanceOperation() runner.Operation[maintenance.Request] {
 	do := func(ctx context.Context, c *operation.Cluster, m maintenance.Request) (runner.Report, error) {
-		return reportOf(maintenance.Enable(ctx, c, m))
+		return runner.ReportOf(maintenance.Enable(ctx, c, m))
 	}
-	return longOperation[maintenance.Request]{kind: progress.Maintenance, name: "maintenance enable", atBoot: true, do: do}
+	return runner.Operation[maintenance.Request]{Kind: progress.Maintenance, Name: "maintenance enable", AtBoot: true, Do: do}
 }
 
-func disableMaintenanceOperation() longOperation[maintenance.Request] {
+func disableMaintenanceOperation() runner.Operation[maintenance.Request] {
 	do := func(ctx context.Context, c *operation.Cluster, m maintenance.Request) (runner.Report, error) {
-		return reportOf(maintenance.Disable(ctx, c, m))
+		return runner.ReportOf(maintenance.Disable(ctx, c, m))
 	}
-	return longOperation[maintenance.Request]{kind: progress.Maintenance, name: "maintenance disable", atBoot: true, do: do}
+	return runner.Operation[maintenance.Request]{Kind: progress.Maintenance, Name: "maintenance disable", AtBoot: true, Do: do}
 }
 
-func newMaintenance(c *kingpin.CmdClause, o longOperation[maintenance.Request], accept, leave *string) subcommand {
+func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request], accept, leave *string) subcommand {
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	c.GetFlag("timeout").Default("5h") // the guests get 4 hours to move
 	node := c.Arg("node", "Name of the node.").Required().String()
@@ -58,12 +58,12 @@ func newMaintenance(c *kingpin.CmdClause, o longOperation[maintenance.Request], 
 
 		*f.wait = *f.wait && *wait
 		m := maintenance.Request{Node: *node, Accept: list(*accept), Force: *force, NoWait: !*wait}
-		call := longRequest[maintenance.Request]{attached: m.NoWait, avoid: m.Node}
-		call.prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ maintenance.Request, err error) {
+		call := runner.Call[maintenance.Request]{Attached: m.NoWait, Avoid: m.Node}
+		call.Prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ maintenance.Request, err error) {
 			m.Leave, err = cluster.VMIDs(ctx, guests)
-			return o.name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept), m, err
+			return o.Name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept), m, err
 		}
-		return o.run(f, stdout, stderr, call)
+		return runLongOperation(f, stdout, stderr, o, call)
 	}}
 }
 

@@ -40,7 +40,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 				if o.Leave, err = cluster.VMIDs(ctx, guests); err != nil {
 					return nil, err
 				}
-				if host, err := findHost(ctx, cluster, ""); err == nil {
+				if host, err := runner.ChooseHost(ctx, cluster, ""); err == nil {
 					cluster.OwnNode = host.Node
 					cluster.Job.AtBoot = true
 				}
@@ -48,17 +48,17 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 			})
 		}
 
-		call := longRequest[rollingOptions]{}
-		call.prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ rollingOptions, err error) {
+		call := runner.Call[rollingOptions]{}
+		call.Prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ rollingOptions, err error) {
 			o.Leave, err = cluster.VMIDs(ctx, guests)
 			return o.command(), o, err
 		}
 		if !*yes {
-			call.confirm = func(ctx context.Context, cluster *operation.Cluster, o *rollingOptions) error {
+			call.Confirm = func(ctx context.Context, cluster *operation.Cluster, o *rollingOptions) error {
 				return confirmRollingUpdate(ctx, cluster, o, stderr)
 			}
 		}
-		return rollingOperation().run(f, stdout, stderr, call)
+		return runLongOperation(f, stdout, stderr, rollingOperation(), call)
 	}}
 }
 
@@ -99,11 +99,11 @@ func (o rollingOptions) command() string {
 	return text + listFlag("--leave", o.Leave) + listFlag("--accept", o.Accept)
 }
 
-func rollingOperation() longOperation[rollingOptions] {
+func rollingOperation() runner.Operation[rollingOptions] {
 	do := func(ctx context.Context, c *operation.Cluster, o rollingOptions) (runner.Report, error) {
-		return reportOf(rolling.Run(ctx, c, o.update()))
+		return runner.ReportOf(rolling.Run(ctx, c, o.update()))
 	}
-	return longOperation[rollingOptions]{kind: progress.RollingUpdate, name: "rolling-update", atBoot: true, do: do}
+	return runner.Operation[rollingOptions]{Kind: progress.RollingUpdate, Name: "rolling-update", AtBoot: true, Do: do}
 }
 
 // listFlag returns a flag with its values, "" if there are none.

@@ -48,26 +48,26 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 		}
 
 		// It runs in this process, because it must not depend on another one. The units of the nodes continue it if this one ends.
-		call := longRequest[struct{}]{command: "shutdown --undo", attached: true}
+		call := runner.Call[struct{}]{Command: "shutdown --undo", Attached: true}
 		do := func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
-			return reportOf(shutdown.Start(ctx, cluster, shutdown.StartOptions{SkipMissing: *skip}))
+			return runner.ReportOf(shutdown.Start(ctx, cluster, shutdown.StartOptions{SkipMissing: *skip}))
 		}
 		switch {
 		case *resume, *undo && os.Getenv("PVE_LOG_ID") == "pve-guests": // an earlier release runs --undo in pve-guests.service
-			call.command = "shutdown --resume"
+			call.Command = "shutdown --resume"
 			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
-				return reportOf(shutdown.Resume(ctx, cluster, cluster.OwnNode))
+				return runner.ReportOf(shutdown.Resume(ctx, cluster, cluster.OwnNode))
 			}
 		case !*undo:
-			call.command = "shutdown"
+			call.Command = "shutdown"
 			if *limit > 0 {
-				call.command += " --within " + limit.String()
+				call.Command += " --within " + limit.String()
 			}
 			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
-				return reportOf(shutdown.Run(ctx, cluster, d))
+				return runner.ReportOf(shutdown.Run(ctx, cluster, d))
 			}
 			if !*yes {
-				call.confirm = func(ctx context.Context, cluster *operation.Cluster, _ *struct{}) error {
+				call.Confirm = func(ctx context.Context, cluster *operation.Cluster, _ *struct{}) error {
 					plan, err := status.PlanShutdown(ctx, cluster, d)
 					if err != nil {
 						return err
@@ -77,13 +77,14 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 			}
 		}
 
-		return longOperation[struct{}]{
-			kind: progress.Shutdown,
-			name: "shutdown",
-			do: func(ctx context.Context, cluster *operation.Cluster, _ struct{}) (runner.Report, error) {
+		o := runner.Operation[struct{}]{
+			Kind: progress.Shutdown,
+			Name: "shutdown",
+			Do: func(ctx context.Context, cluster *operation.Cluster, _ struct{}) (runner.Report, error) {
 				signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // the way to the terminal often leads through a guest
 				return do(ctx, cluster)
 			},
-		}.run(f, stdout, stderr, call)
+		}
+		return runLongOperation(f, stdout, stderr, o, call)
 	}}
 }

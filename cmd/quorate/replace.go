@@ -123,9 +123,9 @@ func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 	}
 	changes := p.Changes(engine.Create, engine.Update)
 	if i := slices.IndexFunc(changes, steps.WritesLocalFile); i >= 0 && s.cluster.OwnNode == "" {
-		s.warnAttached("only this machine can " + changes[i].Text + "; to avoid that, run the command on a node that stays")
+		s.client().WarnAttached("only this machine can " + changes[i].Text + "; to avoid that, run the command on a node that stays")
 	} else if len(changes) > 0 {
-		s.host = s.chooseHost("")
+		s.host = s.client().ChooseHost("")
 	}
 	if len(changes) > 0 {
 		s.showCriticalProblems(ctx)
@@ -145,19 +145,20 @@ func (s *replacementStarter) Run(ctx context.Context, job provision.PlannedJob) 
 		confirmed = job.Plan
 	}
 
-	r := runner.Request{ID: runner.NewID(time.Now()), Name: replacementName, Transport: s.how.Via, Who: caller(), Wait: s.session.Wait}
+	r := runner.Request{ID: runner.NewID(time.Now()), Name: replacementName, Transport: s.how.Via, Who: runner.Caller(), Wait: s.session.Wait}
 	r.Kind, r.Command = s.call.describe()
 	var err error
 	if r.Input, err = s.input(confirmed); err != nil {
 		return s.fail(err)
 	}
 
-	result, ran := s.runUnit(ctx, s.host, r, func(e ui.Event) {
+	client := s.client()
+	result, ran := client.RunUnit(ctx, s.host, r, func(e ui.Event) {
 		job.Record(e)
 		s.cluster.OnEvent(e)
 	})
 	if !ran {
-		result = s.runAttached(r, job.Work(ctx, confirmed, s.machine()))
+		result = client.RunAttached(r, job.Work(ctx, confirmed, client.Machine()))
 	}
 
 	code, err := s.write(result)

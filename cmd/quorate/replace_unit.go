@@ -43,14 +43,14 @@ type replacementInput struct {
 
 // replacementWork returns the operation of a unit. The command has made a plan, so an error before this unit has the same plan is
 // probably one of this node. The unit then leaves the work to the command.
-func (l *nodeLogin) replacementWork(r runner.Request) runner.Work {
+func (n nodeConnector) replacementWork(r runner.Request) runner.Work {
 	return func(asked context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
 		deadline, _ := asked.Deadline()
 		ctx, cancel := context.WithDeadline(context.WithoutCancel(asked), deadline) // a change that has begun is completed
 		defer cancel()
 		u := &replacementUnit{request: r}
 		u.do = func(work runner.Work) (runner.Report, error) { return work(asked, job, onEvent) }
-		c, err := l.describe(ctx, r.Transport)
+		c, err := n.describe(ctx, r.Transport)
 		if err == nil {
 			err = u.plan(ctx, c)
 		}
@@ -60,7 +60,7 @@ func (l *nodeLogin) replacementWork(r runner.Request) runner.Work {
 		case asked.Err() != nil:
 			return nil, fmt.Errorf("%w: nothing was changed", asked.Err())
 		}
-		return runner.Rendered{Result: runner.Result{Declined: true, Exit: exitFailed, Error: l.redact.Clean(plain(err))}}, nil
+		return runner.Rendered{Result: runner.Result{Declined: true, Exit: exitFailed, Error: n.redact.Clean(plain(err))}}, nil
 	}
 }
 

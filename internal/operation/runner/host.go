@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/common/version"
+
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 )
@@ -17,13 +19,13 @@ var ErrNoNode = errors.New("no node answers")
 
 // ChooseHost returns the node for the unit. On a node, that is this one. Otherwise the node of the HA manager is preferred, because
 // a rolling update takes it last anyway.
-func ChooseHost(ctx context.Context, c *operation.Cluster, avoid, version string) (Host, error) {
+func ChooseHost(ctx context.Context, c *operation.Cluster, avoid string) (Host, error) {
 	if c.OwnNode != "" {
 		program, err := os.Executable()
 		if err != nil {
 			return Host{}, err
 		}
-		return FindHost(ctx, c.Nodes, []string{c.OwnNode}, []string{program}, version)
+		return FindHost(ctx, c.Nodes, []string{c.OwnNode}, []string{program}, ExactVersion())
 	}
 
 	m, err := c.Members(ctx)
@@ -52,5 +54,9 @@ func ChooseHost(ctx context.Context, c *operation.Cluster, avoid, version string
 		return 1
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), strings.Compare(a, b)) })
-	return FindHost(ctx, c.Nodes, names, nodes.ProgramPaths(), version)
+	return FindHost(ctx, c.Nodes, names, nodes.ProgramPaths(), ExactVersion())
 }
+
+// ExactVersion returns the version and the revision of this program. The programs of one release return the same text on all
+// operating systems. A node runs a unit only if its program has the version of the client.
+func ExactVersion() string { return version.Version + " " + version.GetRevision() }

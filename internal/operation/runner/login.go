@@ -2,63 +2,94 @@ package runner
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/wait"
 )
 
-// A MembersReader reads the members of the cluster as this node sees them, within a time limit.
-type MembersReader func(ctx context.Context, limit time.Duration) (pve.Members, error)
-
-// OwnNode returns the node of the cluster on which this program runs, "" on another machine. The host name is not enough: a node
-// of another cluster can have the same one.
-func OwnNode(ctx context.Context, localMembers MembersReader, clusterName string, names []string) string {
-	m, isNode := ThisNode(ctx, localMembers)
-	isOtherCluster := m.Name != clusterName && !m.NameOnly
-	if !isNode || isOtherCluster || !slices.Contains(names, m.Node) {
-		return ""
-	}
-	return m.Node
+// A Connection is the access from this node to all nodes of its cluster.
+type Connection struct {
+	ClusterName string
+	NodeNames   []string
+	Fleet       *nodes.Fleet
 }
 
-// LocalMembers are the members of the cluster as this node sees them.
-type LocalMembers struct {
-	pve.Members
-	NameOnly bool // pmxcfs is stopped or hangs, so only Node is known
+// A ConnectFunc logs in with the SSH key of root on this node. It needs neither a person nor an ssh-agent.
+type ConnectFunc func(ctx context.Context, transport string) (Connection, error)
+
+// A Login connects a unit to the cluster. It makes a new connection for each attempt of the operation, and closes the previous one.
+type Login struct {
+	connect      ConnectFunc
+	localMembers MembersReader
+	// lastFleet holds the fleet of the last attempt. It is a channel because Close can run while an attempt still connects.
+	lastFleet chan *nodes.Fleet
 }
 
-// ThisNode returns the node on which this program runs. isNode is false on another machine.
-func ThisNode(ctx context.Context, localMembers MembersReader) (m LocalMembers, isNode bool) {
-	members, err := localMembers(ctx, 3*time.Second)
-	if err == nil {
-		return LocalMembers{Members: members}, true
-	}
-	if _, err := os.Stat("/var/lib/pve-cluster"); errors.Is(err, fs.ErrNotExist) {
-		return m, false
-	}
-
-	host, _ := os.Hostname() // "" is no node
-	m.Node, _, _ = strings.Cut(host, ".")
-	m.NameOnly = true
-	return m, true
+// NewLogin returns a Login that has not connected yet.
+func NewLogin(connect ConnectFunc, localMembers MembersReader) *Login {
+	return &Login{connect: connect, localMembers: localMembers, lastFleet: make(chan *nodes.Fleet, 1)}
 }
 
-// CheckQuorum returns an error if a request is resumed after a boot, and this node has no quorum yet. The addresses of the nodes
-// are complete only with quorum.
-func (r Request) CheckQuorum(ctx context.Context, job operation.Job, localMembers MembersReader) error {
-	if !job.Resumed || !r.AtBoot {
-		return nil
+// Close closes the connection of the last attempt, if there is one.
+func (l *Login) Close() {
+	select {
+	case fleet := <-l.lastFleet:
+		_ = fleet.Close() // it always returns nil
+	default:
 	}
-	m, err := localMembers(ctx, 30*time.Second)
+}
+
+// openCluster replaces the connection of the last attempt with a new one.
+func (l *Login) openCluster(ctx context.Context, transport string) (*operation.Cluster, error) {
+	connection, err := l.connect(ctx, transport)
+	if err != nil {
+		return nil, err
+	}
+	l.Close()
+	l.lastFleet <- connection.Fleet
+
+	c := operation.NewCluster(connection.ClusterName, connection.NodeNames, connection.Fleet, wait.WallClock{})
+	c.OwnNode = OwnNode(ctx, l.localMembers, c.Name, c.Names)
+	return c, nil
+}
+
+// Work returns the work of a unit: it logs in, and runs the one of operations that the request names.
+func (l *Login) Work(r Request, operations []AnyOperation) Work {
+	return func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (Report, error) {
+		i := slices.IndexFunc(operations, func(o AnyOperation) bool { return o.hasName(r.Name) })
+		if i < 0 {
+			return nil, fmt.Errorf("this version of quorate cannot run the operation %q", r.Name)
+		}
+
+		if job.Resumed && r.AtBoot {
+			if err := l.checkQuorum(ctx); err != nil {
+				return nil, err
+			}
+		}
+		c, err := l.openCluster(ctx, r.Transport)
+		if err != nil {
+			return nil, err
+		}
+
+		c.Names = r.Nodes
+		c.Wait = r.Wait || job.Resumed
+		c.Job = job
+		c.OnEvent = onEvent
+		return operations[i].doJSON(ctx, c, r.Options)
+	}
+}
+
+// checkQuorum returns an error if this node has no quorum. After a boot, a unit must not connect before that, because the list of
+// members has the addresses of all nodes only with quorum.
+func (l *Login) checkQuorum(ctx context.Context) error {
+	m, err := l.localMembers(ctx, 30*time.Second)
 	if err != nil {
 		return err
 	}
@@ -68,13 +99,28 @@ func (r Request) CheckQuorum(ctx context.Context, job operation.Job, localMember
 	return nil
 }
 
-// CheckLogins logs in to all members that are online.
-func CheckLogins(ctx context.Context, set nodes.Set, m pve.Members) error {
+// checkLimit is the time limit of Login.Check. It is below commandLimit, for which the client waits for `quorate operation check`.
+const checkLimit = 12 * time.Second
+
+// Check logs in to all nodes that are online, to find out whether a unit on this node could do its work.
+func (l *Login) Check(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+
+	m, err := l.localMembers(ctx, time.Minute)
+	if err != nil {
+		return err
+	}
+	c, err := l.openCluster(ctx, nodes.ViaSSH)
+	if err != nil {
+		return err
+	}
+
 	return parallel.Each(m.Nodes, func(n pve.Member) error {
 		if !n.Online.V {
 			return nil
 		}
-		_, err := nodes.Run(ctx, set.Shell(n.Name), nodes.BootID())
+		_, err := nodes.Run(ctx, c.Nodes.Shell(n.Name), nodes.BootID())
 		return err
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,16 @@ type Unit struct {
 	// Work returns the operation of a request. It is called again for each attempt.
 	Work    func(Request) Work
 	OnEvent func(ui.Event) // for the journal
+}
+
+// LocalUnit returns the Unit with this ID on the node that runs this process. The caller sets Redact, Work and OnEvent.
+func LocalUnit(id string) (Unit, error) {
+	host, err := os.Hostname()
+	if err != nil {
+		return Unit{}, err
+	}
+	node, _, _ := strings.Cut(host, ".") // Proxmox VE names a node after its host name without the domain
+	return Unit{ID: id, Node: node, Shell: LocalShell{Node: node}}, nil
 }
 
 // starts is what a unit knows about its earlier starts.

@@ -1,0 +1,49 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A MembersReader reads the members of the cluster as this node sees them, within a time limit.
+type MembersReader func(ctx context.Context, limit time.Duration) (pve.Members, error)
+
+// OwnNode returns the node of the cluster on which this program runs, "" on another machine. The host name is not enough: a node
+// of another cluster can have the same one.
+func OwnNode(ctx context.Context, localMembers MembersReader, clusterName string, names []string) string {
+	m, isNode := ThisNode(ctx, localMembers)
+	isOtherCluster := m.Name != clusterName && !m.NameOnly
+	if !isNode || isOtherCluster || !slices.Contains(names, m.Node) {
+		return ""
+	}
+	return m.Node
+}
+
+// LocalMembers are the members of the cluster as this node sees them.
+type LocalMembers struct {
+	pve.Members
+	NameOnly bool // pmxcfs is stopped or hangs, so only Node is known
+}
+
+// ThisNode returns the node on which this program runs. isNode is false on another machine.
+func ThisNode(ctx context.Context, localMembers MembersReader) (m LocalMembers, isNode bool) {
+	members, err := localMembers(ctx, 3*time.Second)
+	if err == nil {
+		return LocalMembers{Members: members}, true
+	}
+	if _, err := os.Stat("/var/lib/pve-cluster"); errors.Is(err, fs.ErrNotExist) {
+		return m, false
+	}
+
+	host, _ := os.Hostname() // "" is no node
+	m.Node, _, _ = strings.Cut(host, ".")
+	m.NameOnly = true
+	return m, true
+}
