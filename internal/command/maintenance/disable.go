@@ -1,0 +1,239 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// Disable ends the maintenance mode of a node, and waits until the HA manager has moved its guests back. Guests
+// without HA do not move back. It starts the guests that stayed on the node and that its reboot has stopped.
+func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
+	what := "end the maintenance of " + m.Node
+	byPerson := c.Unguarded == nil // a rolling update calls Disable with the lock already taken
+	c, s, unlock, err := Begin(ctx, c, "maintenance disable "+m.Node, what)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+
+	d := &disableRun{c: c, s: s, m: m, began: c.Clock.Now(), report: &Report{Cluster: c.Name, Node: m.Node, guests: s.Guests}}
+	if err := d.readHAManager(ctx); err != nil {
+		return nil, err
+	}
+
+	node, exists := s.Node(m.Node)
+	canDisable := exists && (node.Online || m.Force)
+	if !canDisable {
+		return nil, operation.Refuse(what, operation.OfflineReasons(s, m.Node))
+	}
+
+	if d.list, err = ReadGuestList(ctx, c, m.Node); err != nil {
+		return nil, err
+	}
+	if byPerson {
+		takeFromUpdate(ctx, c, s, m.Node)
+	}
+
+	d.log = c.Log("maintenance")
+	switch {
+	case !node.Online:
+		err = d.endOffline(ctx)
+	case d.hasEnded(node):
+		err = d.completeEarlierRun(ctx)
+	default:
+		err = d.end(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return d.report, nil
+}
+
+// A disableRun is one call of Disable.
+type disableRun struct {
+	c      *operation.Cluster
+	s      cluster.State // read once, at the start of the run
+	m      Request
+	began  time.Time
+	log    *operation.EventLog
+	report *Report
+	list   *GuestList
+
+	requested   bool        // the HA manager has a request for the maintenance of the node
+	away        []string    // service IDs of the HA guests that the maintenance has moved away
+	runningAway []pve.Guest // the guests of away that run; they also have to run after their return
+}
+
+// readHAManager reads whether the maintenance is requested, and which HA guests have left the node because of it.
+func (d *disableRun) readHAManager(ctx context.Context) error {
+	manager, err := ReadHAManager(ctx, d.c, d.s.Reader)
+	if err != nil {
+		return err
+	}
+	d.requested = manager.Requested(d.m.Node)
+
+	for _, service := range d.s.HA.Services {
+		if manager.Services[service.SID].Home == d.m.Node {
+			d.away = append(d.away, service.SID)
+		}
+	}
+	for _, g := range d.s.Guests {
+		if g.IsOn() && slices.Contains(d.away, g.SID()) {
+			d.runningAway = append(d.runningAway, g)
+		}
+	}
+	return nil
+}
+
+// endOffline ends the maintenance of a node that is offline.
+func (d *disableRun) endOffline(ctx context.Context) error {
+	if err := d.list.disableOffline(ctx, d.s, d.requested, d.report); err != nil {
+		return operation.Unfinished(err, d.m.Node+" is offline, and its maintenance mode can still be requested", operation.RunAgain)
+	}
+	return nil
+}
+
+// hasEnded reports whether the HA manager has nothing left of the maintenance, and no guest waits for its start since the
+// maintenance was ended while the node was offline.
+func (d *disableRun) hasEnded(node cluster.Node) bool {
+	return !d.requested && node.HA != pve.HANodeMaintenance && d.away == nil && !d.list.EndedOffline
+}
+
+// completeEarlierRun handles a maintenance that has already ended. An interrupted run can have left the saved list of guests, so
+// their settings are restored and their state is checked. Guests that a reboot has stopped are not started: a person can have ended
+// the maintenance by other means, and can want them off.
+func (d *disableRun) completeEarlierRun(ctx context.Context) (err error) {
+	d.report.Changed = len(d.list.Describe(d.s)) > 0
+	if err := d.list.restoreSettings(ctx, d.s, d.log); err != nil {
+		return err
+	}
+
+	// Guests can still be on their way although d.away is empty: the HA manager forgets that a guest has left for a maintenance as
+	// soon as it begins to move the guest back.
+	isArriving := func(service pve.HAService) bool { return service.Target == d.m.Node }
+	if !d.m.NoWait && slices.ContainsFunc(d.s.HA.Services, isArriving) {
+		if err := WaitReturn(ctx, d.c, movesLimit); err != nil {
+			return guestsNotBack(err, d.m.Node)
+		}
+	}
+
+	if d.report.NotRunning, err = d.list.finish(ctx); err != nil {
+		return err
+	}
+	if d.list.repaired {
+		d.report.completed(d.c.Clock.Now().Sub(d.began))
+	}
+	return nil
+}
+
+// end ends the maintenance of a node that is online. Unless NoWait is set, it waits for the guests, and checks that they run.
+func (d *disableRun) end(ctx context.Context) (err error) {
+	d.report.Changed = true
+	if d.report.Stay, err = d.list.dropStarted(ctx, d.s); err != nil {
+		return err
+	}
+	if !d.m.NoWait {
+		if err := d.prepareGuests(ctx); err != nil {
+			return stillInMaintenance(ctx, d.c, d.m, err)
+		}
+	}
+
+	if d.requested {
+		d.log.Change(d.m.Node, "end the maintenance mode")
+		if err := setMaintenance(ctx, d.c, d.s, d.m.Node, false); err != nil {
+			return err
+		}
+	}
+
+	d.report.Stay = append(d.report.Stay, "guests that are not under HA do not move back")
+	if d.m.NoWait {
+		d.reportSkippedSteps()
+		return nil
+	}
+
+	if err := d.waitGuestsBack(ctx); err != nil {
+		return guestsNotBack(err, d.m.Node)
+	}
+	d.report.completed(d.c.Clock.Now().Sub(d.began))
+	return nil
+}
+
+// prepareGuests does what has to happen while the node is still in maintenance mode: it unlocks guests whose migration has failed,
+// starts the guests that a reboot has stopped, and saves which HA guests are going to return.
+func (d *disableRun) prepareGuests(ctx context.Context) error {
+	if _, err := d.list.removeStaleLocks(ctx, d.s, d.log); err != nil {
+		return err
+	}
+	if err := d.list.AfterReboot(ctx, d.s, d.log); err != nil {
+		return err
+	}
+	return d.list.rememberReturn(ctx, d.s, d.runningAway)
+}
+
+// reportSkippedSteps names what a run with NoWait leaves undone: settings that are not restored, and guests that are not started.
+func (d *disableRun) reportSkippedSteps() {
+	d.report.Stay = append(d.report.Stay, d.list.Describe(d.s)...)
+	if len(d.list.Left)+len(d.list.Off) > 0 {
+		d.report.Stay = append(d.report.Stay, "with --no-wait, the guests that stayed on the node are not started")
+	}
+}
+
+// waitGuestsBack waits until the HA manager has moved the guests back, and checks that all guests of the saved list run.
+func (d *disableRun) waitGuestsBack(ctx context.Context) (err error) {
+	watch := watchMoves(ctx, d.c, d.s.Reader, d.log, d.isTaskOfAwayGuest)
+	if err := waitHAState(ctx, d.c, d.m.Node, pve.HANodeOnline, d.log); err != nil {
+		return err
+	}
+
+	var notBack []string
+	shownCount := -1 // guests that were back at the last progress event
+	showProgress := func(now cluster.State) {
+		d.report.Moved, notBack = d.locateAwayGuests(now)
+		count := len(d.report.Moved)
+		d.log.Percent = 100 * count / max(len(d.away), 1)
+		if count != shownCount {
+			shownCount = count
+			d.log.Progress(d.m.Node, fmt.Sprintf("%d of %d HA guests moved back", count, len(d.away)))
+		}
+	}
+	if err := waitReturn(ctx, d.c, movesLimit, watch, showProgress); err != nil {
+		return err
+	}
+
+	d.report.Stay = append(d.report.Stay, notBack...)
+	d.report.NotRunning, err = d.list.finish(ctx)
+	return err
+}
+
+// isTaskOfAwayGuest reports whether a task belongs to a guest that the maintenance has moved away.
+func (d *disableRun) isTaskOfAwayGuest(t pve.Task) bool {
+	return slices.ContainsFunc(d.away, func(sid string) bool {
+		id, _ := pve.ParseGuestID(sid)
+		return strconv.Itoa(id.VMID) == string(t.ID)
+	})
+}
+
+// locateAwayGuests returns the guests that are back on the node and started, and a sentence for each that is on another node.
+func (d *disableRun) locateAwayGuests(now cluster.State) (back []MovedGuest, notBack []string) {
+	for _, sid := range d.away {
+		service, _ := now.HA.Service(sid)
+		if service.Node != d.m.Node {
+			notBack = append(notBack, fmt.Sprintf("%s stays on %s: the HA manager did not move it back", named(now.Guests, sid), service.Node))
+		} else if service.State == pve.HAServiceStarted {
+			back = append(back, MovedGuest{Guest: sid, Node: service.Node})
+		}
+	}
+	return back, notBack
+}
+
+// guestsNotBack adds the state and the next step to an error that occurs after the maintenance mode has ended.
+func guestsNotBack(err error, node string) error {
+	return operation.Unfinished(err, node+" is no longer in maintenance mode", "run this command again to wait until its HA guests are back")
+}
