@@ -66,8 +66,11 @@ func parseCPUTypes(custom string) map[string]CPUType {
 			all[name] = t
 		}
 	}
-	for _, model := range splitSections(custom, "name") {
-		all["custom-"+model["name"]] = all[cmp.Or(model["reported-model"], defaultCPUType)].With(ParseList(model["flags"]))
+
+	for _, model := range ParseSections(custom) {
+		settings := model.Settings()
+		base := all[cmp.Or(settings["reported-model"], defaultCPUType)]
+		all["custom-"+model.ID] = base.With(ParseList(settings["flags"]))
 	}
 	return all
 }

@@ -6,7 +6,6 @@ import (
 	"hash/fnv"
 	"io/fs"
 	"path"
-	"strings"
 )
 
 // FailoverFileNames returns the files below /etc/pve that a FailoverConfig is made of, beside those of the guests. Each can be missing.
@@ -40,11 +39,11 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) 
 	}
 	c.Drills, _ = ParseDrills(files[DrillsFile]) // a damaged file must not prevent a forecast; `quorate status` reports it
 
-	c.Rules = parseSections[HARule](files["ha/rules.cfg"], "rule")
-	c.Rules = append(c.Rules, RulesOfGroups(parseSections[HAGroup](files["ha/groups.cfg"], "group"), c.Resources)...)
+	c.Rules = parseObjects[HARule](files["ha/rules.cfg"], "rule")
+	c.Rules = append(c.Rules, RulesOfGroups(parseObjects[HAGroup](files["ha/groups.cfg"], "group"), c.Resources)...)
 
 	c.Storages["local"] = Storage{ID: "local", Type: "dir", Path: "/var/lib/vz"} // exists also without an entry
-	for _, s := range parseSections[Storage](files["storage.cfg"], "storage") {
+	for _, s := range parseObjects[Storage](files["storage.cfg"], "storage") {
 		if s.ID == "local" {
 			s.Nodes = nil // Proxmox VE ignores them
 		}
@@ -64,52 +63,16 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) 
 	return c
 }
 
-// parseSections returns the sections of a file as objects.
-func parseSections[T any](text, nameKey string) []T {
-	sections := splitSections(text, nameKey)
-	all := make([]T, len(sections))
-	for i, s := range sections {
-		readObject(s, &all[i])
-	}
-	return all
-}
-
-// splitSections reads a file with sections: a line "TYPE: NAME", and indented lines "KEY VALUE". A key without a value is true.
-// nameKey is the property of the name.
-func splitSections(text, nameKey string) []Settings {
-	var sections []Settings
-	for line := range strings.Lines(text) {
-		words := strings.Fields(line)
-		switch {
-		case len(words) == 0 || strings.HasPrefix(words[0], "#"):
-		case line[0] != ' ' && line[0] != '\t':
-			kind, name, _ := strings.Cut(line, ":")
-			sections = append(sections, Settings{"type": strings.ToLower(kind), nameKey: strings.TrimSpace(name)})
-		case len(sections) == 0:
-		case len(words) == 1:
-			sections[len(sections)-1][words[0]] = "1"
-		default:
-			sections[len(sections)-1][words[0]] = strings.Join(words[1:], " ")
-		}
-	}
-	return sections
-}
-
-// addMappings reads a file of mappings: a line with the name, and an indented line "map node=NODE,…" for each device.
+// addMappings adds the mappings in a file below mapping/. Each has a line "map node=NODE,…" for each of its devices.
 func (c FailoverConfig) addMappings(prefix, text string) {
-	devices := map[string][]MappedDevice{}
-	for line := range strings.Lines(text) {
-		words := strings.Fields(line)
-		switch {
-		case len(words) == 0 || strings.HasPrefix(words[0], "#"):
-		case line[0] != ' ' && line[0] != '\t':
-			devices = map[string][]MappedDevice{}
-			c.Mappings[prefix+words[0]] = devices
-		case words[0] == "map":
-			p := ParseProperties(strings.Join(words[1:], " "))
+	for _, mapping := range parseMappingSections(text) {
+		devices := map[string][]MappedDevice{} // by node
+		for _, value := range mapping.Values["map"] {
+			p := ParseProperties(value)
 			device := MappedDevice{Path: p["path"], ID: p["id"], Subsystem: p["subsystem-id"], IOMMUGroup: p["iommugroup"]}
 			devices[p["node"]] = append(devices[p["node"]], device)
 		}
+		c.Mappings[prefix+mapping.ID] = devices
 	}
 }
 

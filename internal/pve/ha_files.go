@@ -6,10 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"reflect"
-	"regexp"
-	"strings"
 	"time"
 )
 
@@ -103,21 +102,17 @@ func parseHAStatus[T any](text []byte) (status T, err error) {
 	return status, err
 }
 
-// haSection matches a section: a line "TYPE: NAME", and indented lines "KEY VALUE".
-var haSection = regexp.MustCompile(`(?m)^(\w+): *(\S+).*\n?((?:[ \t#].*\n?)*)`)
-
+// parseHAResources returns the resources in ha/resources.cfg by their IDs, such as vm:100.
 func parseHAResources(text string) map[string]HAResource {
 	all := map[string]HAResource{}
-	for _, section := range haSection.FindAllStringSubmatch(text, -1) {
+	for _, section := range ParseSections(text) {
 		settings := Settings{"state": string(HARequestStarted), "max_restart": "1", "max_relocate": "1"} // the defaults of Proxmox VE
-		for line := range strings.Lines(section[3]) {
-			key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-			settings[key] = strings.TrimSpace(value)
-		}
+		maps.Copy(settings, settingsOf[HAResource](section))
+
 		var r HAResource
 		readObject(settings, &r)
 		forgetNegative(&r.MaxRestart, &r.MaxRelocate)
-		all[section[1]+":"+section[2]] = r
+		all[section.Type+":"+section.ID] = r
 	}
 	return all
 }

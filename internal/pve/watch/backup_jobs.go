@@ -115,22 +115,15 @@ func poolMembers(userConfig, pool string) string {
 	return ""
 }
 
-// parseJobsConfig returns the sections "vzdump: ID" with their indented lines "KEY VALUE".
+// parseJobsConfig returns the backup jobs in jobs.cfg, which also has jobs of other types.
 func parseJobsConfig(text string) (jobs []vzdumpOptions) {
-	var job vzdumpOptions // nil in the section of another type
-	for line := range strings.Lines(text) {
-		fields := strings.Fields(line)
-		switch {
-		case len(fields) == 0 || strings.HasPrefix(fields[0], "#"):
-		case line[0] != ' ' && line[0] != '\t':
-			job = nil
-			if id, ok := strings.CutPrefix(line, "vzdump:"); ok {
-				job = vzdumpOptions{"id": strings.TrimSpace(id)}
-				jobs = append(jobs, job)
-			}
-		case job != nil:
-			job[fields[0]] = strings.Join(fields[1:], " ")
+	for _, section := range pve.ParseSections(text) {
+		if section.Type != "vzdump" {
+			continue
 		}
+		job := vzdumpOptions(section.Settings())
+		job["id"] = section.ID
+		jobs = append(jobs, job)
 	}
 	return jobs
 }
