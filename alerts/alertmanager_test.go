@@ -3,7 +3,6 @@ package alerts
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -461,27 +460,29 @@ func postAlerts(t *testing.T, api string, alerts []map[string]any) {
 func settledAlerts(t *testing.T, api string) []toldAlert {
 	t.Helper()
 	settled := false
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	poll := testkit.Poll{Every: 20 * time.Millisecond, Limit: 2 * time.Minute}
+	var all []toldAlert
+	poll.Until(t, "Alertmanager to hold an alert back", func() bool {
 		response, err := http.Get(api + "/api/v2/alerts")
 		if err != nil {
 			t.Fatal(err)
 		}
-		var all []toldAlert
+		all = nil
 		err = json.NewDecoder(response.Body).Decode(&all)
 		response.Body.Close()
 		if err != nil {
 			t.Fatal(err)
 		}
 		if settled {
-			return all
+			return true
 		}
 		// Other alerts of the same response may have been judged before the last pair arrived.
 		settled = slices.ContainsFunc(all, func(a toldAlert) bool {
 			return a.Labels["cluster"] == lastCluster && len(a.Status.InhibitedBy) > 0
 		})
-	}
-	t.Fatal("Alertmanager holds nothing back after two minutes")
-	return nil
+		return false
+	})
+	return all
 }
 
 // startAlertmanager runs Alertmanager with the example configuration and returns its address.
@@ -504,22 +505,23 @@ func startAlertmanager(t *testing.T) string {
 		cmd.Wait()
 	})
 	url := "http://" + address
-	deadline := time.Now().Add(2 * time.Minute)
-	for {
+	poll := testkit.Poll{Every: 50 * time.Millisecond, Limit: 2 * time.Minute}
+	var problem string
+	isReady := poll.Wait(func() bool {
 		response, err := http.Get(url + "/-/ready")
-		if err == nil {
-			io.Copy(io.Discard, response.Body)
-			response.Body.Close()
-			if response.StatusCode == http.StatusOK {
-				return url
-			}
-			err = fmt.Errorf("%s", response.Status)
+		if err != nil {
+			problem = err.Error()
+			return false
 		}
-		if time.Now().After(deadline) {
-			cmd.Process.Kill()
-			cmd.Wait()
-			t.Fatalf("Alertmanager is not ready: %v\n%s", err, log.String())
-		}
-		time.Sleep(50 * time.Millisecond)
+		io.Copy(io.Discard, response.Body)
+		response.Body.Close()
+		problem = response.Status
+		return response.StatusCode == http.StatusOK
+	})
+	if !isReady {
+		cmd.Process.Kill()
+		cmd.Wait()
+		t.Fatalf("Alertmanager is not ready: %s\n%s", problem, log.String())
 	}
+	return url
 }

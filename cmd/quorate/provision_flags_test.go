@@ -148,9 +148,8 @@ func TestAnInterruptEndsApplyBeforeItsNextChange(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for end := time.Now().Add(time.Minute); time.Now().Before(end) && len(written(w)) == 0; {
-			time.Sleep(20 * time.Millisecond)
-		}
+		poll := testkit.Poll{Every: 20 * time.Millisecond, Limit: time.Minute}
+		poll.Wait(func() bool { return len(written(w)) > 0 })
 		if err := syscall.Kill(os.Getpid(), syscall.SIGINT); err != nil {
 			t.Error(err)
 		}

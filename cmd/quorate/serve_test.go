@@ -63,20 +63,18 @@ func start(t *testing.T, args ...string) *program {
 func (p *program) get(t *testing.T, path string) string {
 	t.Helper()
 	client := http.Client{Timeout: 10 * time.Second}
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		res, err := client.Get(p.url + path)
-		if err == nil {
-			defer res.Body.Close()
-			body, err := io.ReadAll(res.Body)
-			if err != nil || res.StatusCode != http.StatusOK {
-				t.Fatalf("%s: %s, %v", path, res.Status, err)
-			}
-			return string(body)
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("it does not answer: %v", err)
-		}
+	poll := testkit.Poll{Every: 20 * time.Millisecond, Limit: 30 * time.Second}
+	var res *http.Response
+	poll.Eventually(t, func() (err error) {
+		res, err = client.Get(p.url + path)
+		return err
+	})
+	defer res.Body.Close()
+	body, err := io.ReadAll(res.Body)
+	if err != nil || res.StatusCode != http.StatusOK {
+		t.Fatalf("%s: %s, %v", path, res.Status, err)
 	}
+	return string(body)
 }
 
 // end ends the program as systemd does, and says how long both halves took.
@@ -146,14 +144,14 @@ func TestItEndsWhileItStarts(t *testing.T) {
 	dir := t.TempDir()
 	web := hanging(t, dir+"/web.yml") // without which it may not listen
 	p := start(t, "--web.config.file="+web, "--pve.etc="+dir+"/none", "--corosync.config="+dir+"/none")
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		if w, err := os.OpenFile(web, os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil { // somebody reads it
-			defer w.Close()
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatal("nobody reads the web configuration")
-		}
-	}
+	poll := testkit.Poll{Every: 20 * time.Millisecond, Limit: 30 * time.Second}
+	var w *os.File
+	poll.Until(t, "a reader of the web configuration", func() bool {
+		var err error
+		w, err = os.OpenFile(web, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails while the pipe has no reader
+		return err == nil
+	})
+	defer w.Close()
 	if took := p.end(t); took > 5*time.Second {
 		t.Errorf("it took %s to end", took)
 	}
@@ -291,13 +289,12 @@ func TestWhoTakesOverTheHalfWithoutRightsGetsNoFurther(t *testing.T) {
 	if took := p.end(t); took > 5*time.Second {
 		t.Errorf("it took %s to end", took)
 	}
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	poll := testkit.Poll{Every: 10 * time.Millisecond, Limit: 10 * time.Second}
+	poll.Eventually(t, func() error {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", root))
 		if err != nil || strings.Contains(string(text), "\nState:\tZ") { // nobody may have asked for its exit code
-			break
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("root's half is still there:\n%s", text)
-		}
-	}
+		return fmt.Errorf("root's half is still there:\n%s", text)
+	})
 }

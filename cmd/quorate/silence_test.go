@@ -43,18 +43,19 @@ func startAlertmanager(t *testing.T) alertmanager {
 		{"labels": {"alertname": "ReplicationFailed", "id": "100-0"}, "annotations": {"summary": "100 is not replicated"}},
 		{"labels": {"alertname": "VMStoppedByError", "vmid": "100"}, "annotations": {"summary": "100 was stopped"}},
 		{"labels": {"alertname": "DiskDamaged", "node": "pve2", "serial": "S1"}, "annotations": {"summary": "S1 is damaged"}}]`
-	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	poll := testkit.Poll{Every: 50 * time.Millisecond, Limit: time.Minute}
+	poll.Eventually(t, func() error {
 		resp, err := http.Post(a.url+"/api/v2/alerts", "application/json", strings.NewReader(alerts))
-		if err == nil {
-			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return a
-			}
+		if err != nil {
+			return err
 		}
-		if time.Now().After(end) {
-			t.Fatalf("Alertmanager takes no alerts: %v", err)
+		_ = resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			return fmt.Errorf("Alertmanager takes no alerts: %s", resp.Status)
 		}
-	}
+		return nil
+	})
+	return a
 }
 
 func (a alertmanager) silence(t *testing.T, want int, args ...string) string {

@@ -81,10 +81,9 @@ func (s *sshd) start() {
 	if err := s.cmd.Start(); err != nil {
 		s.t.Fatal(err)
 	}
-	for end := time.Now().Add(20 * time.Second); strings.Count(s.log(), ready) == had; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			s.t.Fatalf("sshd does not listen:\n%s", s.log())
-		}
+	poll := testkit.Poll{Every: 20 * time.Millisecond, Limit: 20 * time.Second}
+	if !poll.Wait(func() bool { return strings.Count(s.log(), ready) != had }) {
+		s.t.Fatalf("sshd does not listen:\n%s", s.log())
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func nodeAt(name, address string) Node { return Node{Name: name, Addr: netip.MustParseAddr(address)} }
@@ -223,11 +225,8 @@ func TestPrometheusUsesANewCAWithoutARestart(t *testing.T) {
 		return serve(t, keyPairOf(t, s, n), http.HandlerFunc(func(http.ResponseWriter, *http.Request) { scrapes.Add(1) }))
 	}
 	waitFor := func(what string, scrapes *atomic.Int64, count int64) {
-		for deadline := time.Now().Add(2 * time.Minute); scrapes.Load() < count; time.Sleep(50 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("Prometheus does not read the exporter with the %s CA", what)
-			}
-		}
+		poll := testkit.Poll{Every: 50 * time.Millisecond, Limit: 2 * time.Minute}
+		poll.Until(t, "Prometheus to read the exporter with the "+what+" CA", func() bool { return scrapes.Load() >= count })
 	}
 	caFile := tempFile(t, old.Trusted())
 	config := fmt.Sprintf("scrape_configs: [{job_name: x, scrape_interval: 1s, scheme: https, tls_config: {ca_file: %q, server_name: %s}, static_configs: [{targets: [%q, %q]}]}]",

@@ -125,18 +125,8 @@ func (a *alertmanager) storeMail(received mailserver.Mail) error {
 	return nil
 }
 
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
-}
+// poll waits for Alertmanager and its messages.
+var poll = testkit.Poll{Every: 20 * time.Millisecond, Limit: 20 * time.Second}
 
 func (a *alertmanager) post(t *testing.T, alerts ...alert) {
 	t.Helper()
@@ -144,7 +134,7 @@ func (a *alertmanager) post(t *testing.T, alerts ...alert) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		resp, err := http.Post(a.url+"/api/v2/alerts", "application/json", bytes.NewReader(body))
 		if err != nil {
 			return err
@@ -166,7 +156,7 @@ func (a *alertmanager) text(name string) string {
 // want waits until some fields have a text.
 func (a *alertmanager) want(t *testing.T, text string, names ...string) {
 	t.Helper()
-	eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		for _, name := range names {
 			if got := a.text(name); got != text {
 				return fmt.Errorf("%s is\n%q, want\n%q", name, got, text)

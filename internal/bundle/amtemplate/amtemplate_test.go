@@ -116,7 +116,7 @@ func TestALongMessageKeepsItsFirstStepAndCountsAllAlerts(t *testing.T) {
 	a.want(t, "CRITICAL pve: "+strings.Repeat("ü", 195)+"… (and 60 more)", "discord.embeds.title")
 	limits := map[string]int{"telegram.text": 4096, "discord.embeds.description": 4096, "slack.attachments.text": 4000, "slack.attachments.footer": 1024}
 	for name, limit := range limits {
-		eventually(t, func() error {
+		poll.Eventually(t, func() error {
 			if text := a.text(name); !strings.HasSuffix(text, fmt.Sprintf("… and %d more", 60-strings.Count(text, "\n- "))) {
 				return fmt.Errorf("%s does not count all alerts: %s", name, text)
 			}

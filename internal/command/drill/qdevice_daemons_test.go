@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"testing"
@@ -9,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/lab"
-	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestMain(m *testing.M) {
@@ -22,14 +21,14 @@ func awaitQuorum(t *testing.T, l *lab.Lab, node, members, votes int) {
 	t.Helper()
 	began := time.Now()
 	what := fmt.Sprintf("pve%d to have %d members and %d votes", node, members, votes)
-	poll := wait.Poll{Clock: wait.WallClock{}, What: what, Every: time.Second, Limit: 2 * time.Minute}
-	err := poll.Until(t.Context(), func(ctx context.Context) (bool, string, error) {
-		q, err := l.Quorum(ctx, node)
-		return len(q.Members) == members && q.Total == votes && q.Quorate == (votes > 1), fmt.Sprintf("%+v %v", q, err), nil
+	poll := testkit.Poll{Every: time.Second, Limit: 2 * time.Minute}
+	poll.Eventually(t, func() error {
+		q, err := l.Quorum(t.Context(), node)
+		if len(q.Members) != members || q.Total != votes || q.Quorate != (votes > 1) {
+			return fmt.Errorf("waiting for %s: %+v %v", what, q, err)
+		}
+		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	t.Logf("waited %s for %s", time.Since(began).Round(time.Second), what)
 }
 

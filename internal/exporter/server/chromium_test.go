@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // browserPatience is the time for an answer of Chromium, or for a change of a page.
@@ -120,15 +121,13 @@ func (b *browser) eval(expr string) string {
 // expect waits until an expression has a value.
 func (b *browser) expect(expr, want string) {
 	b.t.Helper()
-	for deadline := time.Now().Add(browserPatience); ; time.Sleep(50 * time.Millisecond) {
-		got := b.eval(expr)
-		if got == want {
-			return
+	poll := testkit.Poll{Every: 50 * time.Millisecond, Limit: browserPatience}
+	poll.Eventually(b.t, func() error {
+		if got := b.eval(expr); got != want {
+			return fmt.Errorf("%s\nis   %.300q\nwant %q", expr, got, want)
 		}
-		if time.Now().After(deadline) {
-			b.t.Fatalf("%s\nis   %.300q\nwant %q", expr, got, want)
-		}
-	}
+		return nil
+	})
 }
 
 // A screen is the window of a device.

@@ -200,20 +200,18 @@ func TestThePageIsBehindTheAuthenticationOfTheMetrics(t *testing.T) {
 	}()
 	defer func() { cancel(); <-ended }()
 	for _, path := range []string{"/", "/metrics", "/runbooks/NodeDown"} {
-		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		poll := testkit.Poll{Every: 10 * time.Millisecond, Limit: 10 * time.Second}
+		poll.Eventually(t, func() error {
 			resp, err := http.Get("http://" + address + path)
-			if err != nil && time.Now().Before(deadline) {
-				continue // it does not listen yet
-			}
 			if err != nil {
-				t.Fatal(err)
+				return err // it does not listen yet
 			}
 			resp.Body.Close()
 			if resp.StatusCode != http.StatusUnauthorized {
 				t.Errorf("%s without a password: %s", path, resp.Status)
 			}
-			break
-		}
+			return nil
+		})
 	}
 }
 

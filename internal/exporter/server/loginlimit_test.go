@@ -132,14 +132,11 @@ func TestTheToolkitsPasswordsAreBehindTheDoor(t *testing.T) {
 		code  int
 	}{{"", http.StatusUnauthorized}, {"prometheus:wrong@", http.StatusUnauthorized}, {"prometheus:right@", http.StatusOK}, {"prometheus:right@", http.StatusOK}} {
 		var res *http.Response
-		for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-			if res, err = http.Get("http://" + c.login + address + "/metrics"); err == nil || time.Now().After(deadline) {
-				break
-			}
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		poll := testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}
+		poll.Eventually(t, func() error {
+			res, err = http.Get("http://" + c.login + address + "/metrics")
+			return err
+		})
 		_ = res.Body.Close()
 		if res.StatusCode != c.code {
 			t.Errorf("%q got status %d", c.login, res.StatusCode)

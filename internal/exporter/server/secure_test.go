@@ -114,15 +114,8 @@ func TestAttacksOnTLSAndHTTP2KeepNoScrapeOut(t *testing.T) {
 		}
 		return err
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		err := scrape()
-		if err == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+	poll := testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}
+	poll.Eventually(t, scrape)
 	right := "Basic cHJvbWV0aGV1czpyaWdodA==" // prometheus:right
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

@@ -69,18 +69,19 @@ func (n *night) serve(t *testing.T, flags ...string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	poll := testkit.Poll{Every: 50 * time.Millisecond, Limit: time.Minute}
+	poll.Eventually(t, func() error {
 		resp, err := http.Get("http://" + address + "/-/ready")
-		if err == nil {
-			_ = resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return "http://" + address
-			}
+		if err != nil {
+			return err
 		}
-		if time.Now().After(end) {
-			t.Fatal("Prometheus does not start: ", err)
+		_ = resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			return fmt.Errorf("Prometheus does not start: %s", resp.Status)
 		}
-	}
+		return nil
+	})
+	return "http://" + address
 }
 
 func TestEventsOfANight(t *testing.T) {

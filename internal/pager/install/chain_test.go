@@ -203,9 +203,9 @@ func TestPagersReachPeople(t *testing.T) {
 	}
 	const exporters = "exporter of pve1, pve2, pve3, pve4: connection refused. If the node is online and the service runs there, allow port"
 	chain.Peers = []string{"127.0.9.12:9924", "127.0.9.13:9924", "127.0.9.99:9924"}
-	waitFor(t, "the warning of a missing peer", warns(exporters, "no connection to 127.0.9.99:9924"))
+	poll.Until(t, "the warning of a missing peer", warns(exporters, "no connection to 127.0.9.99:9924"))
 	chain.Peers = chain.Peers[:1]
-	waitFor(t, "the warning of an unknown peer", warns(exporters, "127.0.9.13:9924 is connected to Alertmanager and can silence"))
+	poll.Until(t, "the warning of an unknown peer", warns(exporters, "127.0.9.13:9924 is connected to Alertmanager and can silence"))
 
 	// All Alertmanagers have this alert.
 	for _, n := range nodes {
@@ -214,7 +214,7 @@ func TestPagersReachPeople(t *testing.T) {
 			t.Fatal(code, text)
 		}
 	}
-	waitFor(t, "the fault", func() bool { return people.with("A fault") > 0 })
+	poll.Until(t, "the fault", func() bool { return people.with("A fault") > 0 })
 	time.Sleep(othersWait)
 	if got := people.with("A fault"); got != 1 {
 		t.Errorf("what three pagers see came %d times", got)
@@ -225,7 +225,7 @@ func TestPagersReachPeople(t *testing.T) {
 	if _, err := nodes[0].chain.AddSilence(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "the silence on another pager", func() bool {
+	poll.Until(t, "the silence on another pager", func() bool {
 		var notes string
 		other := nodes[2].chain
 		other.Report = func(line string) { notes += line }
@@ -253,14 +253,8 @@ func TestPagersReachPeople(t *testing.T) {
 	}
 }
 
-func waitFor(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !is(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%s never came", what)
-		}
-	}
-}
+// poll waits for the daemons of a pager and for their messages.
+var poll = testkit.Poll{Every: 100 * time.Millisecond, Limit: 2 * time.Minute}
 
 func post(t *testing.T, url, body string) (int, string) {
 	t.Helper()

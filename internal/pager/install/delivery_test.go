@@ -219,7 +219,7 @@ func TestEachReceiverGetsAMessageOnce(t *testing.T) {
 		nodes = append(nodes, startNode(t, c, n, &http.Client{Transport: wayOut{w, to, i == 0}}))
 	}
 	for _, n := range nodes { // else each of them sends the message
-		waitFor(t, "the connection between the Alertmanagers", func() bool {
+		poll.Until(t, "the connection between the Alertmanagers", func() bool {
 			status, err := n.chain.Status(t.Context())
 			return err == nil && status.Cluster.Status == "ready" && len(status.Cluster.Peers) == len(nodes)
 		})
@@ -229,7 +229,7 @@ func TestEachReceiverGetsAMessageOnce(t *testing.T) {
 	w.mu.Unlock()
 	for _, n := range nodes {
 		fault := `[{"labels":{"alertname":"Fault","cluster":"home","severity":"critical"},"annotations":{"summary":"A fault"}}]`
-		waitFor(t, "Alertmanager", func() bool {
+		poll.Until(t, "Alertmanager", func() bool {
 			resp, err := http.Post(n.chain.Alertmanager+"/api/v2/alerts", "application/json", strings.NewReader(fault))
 			if err == nil {
 				_ = resp.Body.Close()
@@ -246,7 +246,7 @@ func TestEachReceiverGetsAMessageOnce(t *testing.T) {
 		}
 		return all
 	}
-	waitFor(t, "a message in each situation", func() bool {
+	poll.Until(t, "a message in each situation", func() bool {
 		have := accepted()
 		for key := range want {
 			if have[key] < want[key] {

@@ -17,7 +17,7 @@ func TestAGroupOfThousandsOfAlertsIsSent(t *testing.T) {
 	c := config(t, "generic+"+hook.URL+"/?template=json")
 	c.Pagers = c.Pagers[:1]
 	n := startNode(t, c, c.Pagers[0], http.DefaultClient)
-	waitFor(t, "Alertmanager", func() bool {
+	poll.Until(t, "Alertmanager", func() bool {
 		_, err := n.chain.Alerts(t.Context())
 		return err == nil
 	})
@@ -39,5 +39,5 @@ func TestAGroupOfThousandsOfAlertsIsSent(t *testing.T) {
 	if code, text := post(t, n.chain.Alertmanager+"/api/v2/alerts", string(body)); code != http.StatusOK {
 		t.Fatal(code, text)
 	}
-	waitFor(t, "the message", func() bool { return people.with("The group has 1500 further alerts") > 0 })
+	poll.Until(t, "the message", func() bool { return people.with("The group has 1500 further alerts") > 0 })
 }

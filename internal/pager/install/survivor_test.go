@@ -103,10 +103,9 @@ func newPowerCut(t *testing.T, network byte, place int) *powerCut {
 
 func (p *powerCut) waitFor(what string, is func() bool) {
 	p.t.Helper()
-	for end := time.Now().Add(6 * time.Minute); !is(); time.Sleep(time.Second) {
-		if time.Now().After(end) {
-			p.t.Fatalf("%s never came; messages: %v", what, p.arrivals())
-		}
+	slowPoll := testkit.Poll{Every: time.Second, Limit: 6 * time.Minute}
+	if !slowPoll.Wait(is) {
+		p.t.Fatalf("%s never came; messages: %v", what, p.arrivals())
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestMain(m *testing.M) {
@@ -157,12 +158,10 @@ func (r *reader) read() labReading {
 func (r *reader) until(what string, within time.Duration, ok func(labReading) bool) labReading {
 	r.t.Helper()
 	var last labReading
-	for end := time.Now().Add(within); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		if last = r.read(); ok(last) {
-			return last
-		}
+	poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: within}
+	if !poll.Wait(func() bool { last = r.read(); return ok(last) }) {
+		r.t.Fatalf("%s: not within %s, last %+v", what, within, last)
 	}
-	r.t.Fatalf("%s: not within %s, last %+v", what, within, last)
 	return last
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // dialerEnv makes the test binary connect from inside a node. It has the path of ceph.conf and that of the keyring.
@@ -102,10 +103,9 @@ func leavesNothing(t *testing.T, do func()) bool {
 	level := func(now footprint) bool {
 		return now.threads <= before.threads+5 && now.files <= before.files && now.memoryKiB <= before.memoryKiB+4096
 	}
-	after := readFootprint(t)
-	for end := time.Now().Add(10 * time.Second); !level(after) && time.Now().Before(end); after = readFootprint(t) {
-		time.Sleep(100 * time.Millisecond)
-	}
+	poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: 10 * time.Second}
+	var after footprint
+	poll.Wait(func() bool { after = readFootprint(t); return level(after) })
 	t.Logf("before %+v, after %+v", before, after)
 	return level(after)
 }

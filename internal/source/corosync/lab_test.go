@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestMain(m *testing.M) {
@@ -175,17 +176,12 @@ func (r *reader) read(timeout time.Duration) answer {
 // until reads until ok returns true.
 func (r *reader) until(what string, ok func(answer) bool) answer {
 	r.t.Helper()
-	deadline := time.Now().Add(2 * readTimeout)
-	for {
-		a := r.read(readTimeout)
-		if ok(a) {
-			return a
-		}
-		if time.Now().After(deadline) {
-			r.t.Fatalf("%s: not within %s: %v %+v", what, 2*readTimeout, a, a.Snapshot)
-		}
-		time.Sleep(5 * time.Millisecond)
+	poll := testkit.Poll{Every: 5 * time.Millisecond, Limit: 2 * readTimeout}
+	var a answer
+	if !poll.Wait(func() bool { a = r.read(readTimeout); return ok(a) }) {
+		r.t.Fatalf("%s: not within %s: %v %+v", what, poll.Limit, a, a.Snapshot)
 	}
+	return a
 }
 
 func startLab(t *testing.T, o lab.Options) *lab.Lab {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // The test kills corosync on one or two nodes, and compares the quorum and the votes of the others with the forecast.
@@ -119,18 +120,17 @@ func (c *votingCluster) killServer() {
 // await returns the state of some nodes when they are the only members, and ok is true for each.
 func (c *votingCluster) await(members []int, ok func(lab.Quorum) bool) (all []lab.Quorum) {
 	c.t.Helper()
-	deadline := time.Now().Add(readTimeout)
-	for len(all) < len(members) {
-		q, err := c.lab.Quorum(c.t.Context(), members[len(all)])
-		switch {
-		case err == nil && slices.Equal(q.Members, members) && ok(q):
+	poll := testkit.Poll{Every: 300 * time.Millisecond, Limit: readTimeout}
+	poll.Eventually(c.t, func() error {
+		for _, node := range members[len(all):] {
+			q, err := c.lab.Quorum(c.t.Context(), node)
+			if err != nil || !slices.Equal(q.Members, members) || !ok(q) {
+				return fmt.Errorf("waiting for the members %v: %+v, %v", members, q, err)
+			}
 			all = append(all, q)
-		case time.Now().After(deadline):
-			c.t.Fatalf("waiting for the members %v: %+v, %v", members, q, err)
-		default:
-			time.Sleep(300 * time.Millisecond)
 		}
-	}
+		return nil
+	})
 	return all
 }
 

@@ -95,16 +95,8 @@ func (t *recorder) count(m map[series]int, peer string, link int) int {
 	return m[series{peer, link}]
 }
 
-// eventually waits until ok returns true. Its limit is long, because the machine may be busy.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	const limit = 2 * time.Minute
-	for deadline := time.Now().Add(limit); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", limit, what)
-		}
-	}
-}
+// poll has a long limit, because the machine may be busy.
+var poll = testkit.Poll{Every: 5 * time.Millisecond, Limit: 2 * time.Minute}
 
 // lines is a log for tests.
 type lines struct {

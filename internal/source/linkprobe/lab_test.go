@@ -177,7 +177,7 @@ func gather(t *testing.T, n int, link string, exporters ...*nodeExporter) map[st
 		e.results()
 	}
 	sum := map[string]measured{}
-	eventually(t, fmt.Sprintf("%d rounds on %s", n, link), func() bool {
+	poll.Until(t, fmt.Sprintf("%d rounds on %s", n, link), func() bool {
 		time.Sleep(labInterval)
 		for _, e := range exporters {
 			for name, m := range e.results().Links {
@@ -241,7 +241,7 @@ func TestLabLinkProbeMeasuresDelayAndLoss(t *testing.T) {
 	// check tries again: the lab delays packets in user space, and is late on a busy machine.
 	check := func(t *testing.T, n int, delay time.Duration, loss float64) {
 		t.Helper()
-		eventually(t, "delay and loss are right", func() bool {
+		poll.Until(t, "delay and loss are right", func() bool {
 			wrong := compare(t, n, delay, loss)
 			if wrong != nil {
 				t.Log(wrong)
@@ -280,7 +280,7 @@ func TestLabLinkProbeMeasuresDelayAndLoss(t *testing.T) {
 		far.stop()
 		// The kernel of pve3 refuses the packets, but it limits the number of refusals. After three lost packets, the peers use
 		// ICMP too.
-		eventually(t, "the link is measured by ICMP", func() bool { return gather(t, 10, bad, exporters[1], exporters[2])[bad].Lost == 0 })
+		poll.Until(t, "the link is measured by ICMP", func() bool { return gather(t, 10, bad, exporters[1], exporters[2])[bad].Lost == 0 })
 		fault(t, "link-delay", "3", "0", "20")
 		check(t, 60, 40*time.Millisecond, 0)
 	})
@@ -331,12 +331,12 @@ func loseAddress(t *testing.T, l *lab.Lab, near, far *nodeExporter) {
 	far.stop()
 	ip("del")
 	far = exporterIn(t, l, 3)
-	eventually(t, "the exporter reports that an address is missing", func() bool { return !far.results().Up })
+	poll.Until(t, "the exporter reports that an address is missing", func() bool { return !far.results().Up })
 	if m := gather(t, 20, "pve1 1", far)["pve1 0"]; m.Sent != 0 {
 		t.Errorf("measured from an address that is not there: %v", m)
 	}
 	ip("add")
-	eventually(t, "the exporter finds the address", func() bool { return far.results().Up })
+	poll.Until(t, "the exporter finds the address", func() bool { return far.results().Up })
 	good(near, "pve3 0")
 	good(far, "pve1 0")
 }

@@ -36,7 +36,7 @@ func TestExportersMeasureEachOtherOnEveryLink(t *testing.T) {
 					name = member(i+1, nodes...).Peers[j].Name
 				}
 				what := fmt.Sprintf("node %d has measured 5 round trips to %s on link %d, one of them in a moment of calm", i+1, name, link)
-				eventually(t, what, func() bool {
+				poll.Until(t, what, func() bool {
 					_, _, rtts := e.of(name, link)
 					return len(rtts) >= 5 && slices.Min(rtts) > 0 && slices.Min(rtts) < 5*time.Millisecond
 				})
@@ -57,11 +57,11 @@ func TestExportersMeasureEachOtherOverIPv6(t *testing.T) {
 	// Loopback has only one IPv6 address, so the node is its own peer.
 	top := Topology{Self: 1, SelfLinks: links("::1"), Key: testKey, Peers: []Peer{{ID: 1, Name: "pve1", Links: links("::1")}}}
 	e := run(t, uint16(testkit.Port(t)), top)
-	eventually(t, "echo over IPv6", func() bool { _, _, rtts := e.of("pve1", 0); return len(rtts) >= 3 })
+	poll.Until(t, "echo over IPv6", func() bool { _, _, rtts := e.of("pve1", 0); return len(rtts) >= 3 })
 	top.Key = nil
 	needICMP(t)
 	e = run(t, uint16(testkit.Port(t)), top)
-	eventually(t, "ICMP echo over IPv6", func() bool { _, _, rtts := e.of("pve1", 0); return len(rtts) >= 3 })
+	poll.Until(t, "ICMP echo over IPv6", func() bool { _, _, rtts := e.of("pve1", 0); return len(rtts) >= 3 })
 }
 
 func TestPeerWithoutExporterIsMeasuredByICMPUntilItHasOne(t *testing.T) {
@@ -76,7 +76,7 @@ func TestPeerWithoutExporterIsMeasuredByICMPUntilItHasOne(t *testing.T) {
 	changes := func(want ...string) {
 		t.Helper()
 		sent, _, _ := e.of("pve2", 0)
-		eventually(t, fmt.Sprintf("the protocols are %q, and the last one measures", want), func() bool {
+		poll.Until(t, fmt.Sprintf("the protocols are %q, and the last one measures", want), func() bool {
 			now, _, _ := e.of("pve2", 0)
 			return slices.Equal(log.matches(`from=\w+ to=(\w+)`), want) && now > sent+2
 		})
@@ -101,7 +101,7 @@ func TestWithoutKeyOnlyICMPIsUsed(t *testing.T) {
 	top := member(1, links("127.0.4.1"), links("127.0.4.2"))
 	top.Key = nil
 	e := run(t, port, top)
-	eventually(t, "ICMP measures", func() bool { _, _, rtts := e.of("pve2", 0); return len(rtts) >= 3 })
+	poll.Until(t, "ICMP measures", func() bool { _, _, rtts := e.of("pve2", 0); return len(rtts) >= 3 })
 	s, err := openSock(udpSock, netip.AddrPortFrom(addr("127.0.4.1"), port), netip.AddrPort{})
 	if err != nil {
 		t.Fatalf("the port is in use without a key: %v", err)
@@ -126,20 +126,20 @@ func TestChangesOfTheNodelist(t *testing.T) {
 		before, _, _ := e.of(peer, 0)
 		return func() bool { now, _, _ := e.of(peer, 0); return now > before+2 }
 	}
-	eventually(t, "pve2 measured", grows("pve2"))
+	poll.Until(t, "pve2 measured", grows("pve2"))
 
 	set(member(1, one, two, three), nil)
-	eventually(t, "pve3 came", grows("pve3"))
+	poll.Until(t, "pve3 came", grows("pve3"))
 
 	set(Topology{}, errors.New("corosync.conf: no such file"))
-	eventually(t, "status has the error", func() bool { st := e.prober.Status(); return !st.Up && st.Errors["other"] > 0 })
-	eventually(t, "known peers are measured during the error", grows("pve3"))
+	poll.Until(t, "status has the error", func() bool { st := e.prober.Status(); return !st.Up && st.Errors["other"] > 0 })
+	poll.Until(t, "known peers are measured during the error", grows("pve3"))
 	if !e.prober.Status().Configured {
 		t.Error("an unreadable nodelist is not a standalone node")
 	}
 
 	set(member(1, one, two), nil)
-	eventually(t, "pve3 forgotten", func() bool { return e.count(e.forgotten, "pve3", 0) == 1 })
+	poll.Until(t, "pve3 forgotten", func() bool { return e.count(e.forgotten, "pve3", 0) == 1 })
 	if n := e.count(e.forgotten, "pve2", 0); n > 0 {
 		t.Error("pve2 forgotten though it stayed")
 	}
@@ -147,14 +147,14 @@ func TestChangesOfTheNodelist(t *testing.T) {
 	moved := member(1, one, links("127.0.5.4")) // same name, new address
 	set(moved, nil)
 	run(t, port, member(2, one, links("127.0.5.4")))
-	eventually(t, "pve2 measured at its new address", grows("pve2"))
+	poll.Until(t, "pve2 measured at its new address", grows("pve2"))
 	if n := e.count(e.known, "pve2", 0); n != 1 {
 		t.Errorf("pve2 became known %d times", n)
 	}
 
 	set(Topology{}, nil)
-	eventually(t, "standalone", func() bool { return !e.prober.Status().Configured })
-	eventually(t, "pve2 is forgotten", func() bool { return e.count(e.forgotten, "pve2", 0) > 0 })
+	poll.Until(t, "standalone", func() bool { return !e.prober.Status().Configured })
+	poll.Until(t, "pve2 is forgotten", func() bool { return e.count(e.forgotten, "pve2", 0) > 0 })
 	e.stop()
 	if n := e.count(e.forgotten, "pve2", 0); n != 1 {
 		t.Errorf("pve2 forgotten %d times", n)
@@ -189,8 +189,8 @@ func TestNewKeyIsUsed(t *testing.T) {
 	mu.Lock()
 	top.Key = testKey
 	mu.Unlock()
-	eventually(t, "our key is answered", udp)
-	eventually(t, "measured", func() bool { s, _, _ := e.of("pve2", 0); return s > 2 })
+	poll.Until(t, "our key is answered", udp)
+	poll.Until(t, "measured", func() bool { s, _, _ := e.of("pve2", 0); return s > 2 })
 }
 
 func TestMissingRingAddressIsReportedOnceAndNotCounted(t *testing.T) {
@@ -200,7 +200,7 @@ func TestMissingRingAddressIsReportedOnceAndNotCounted(t *testing.T) {
 		Interval: testInterval, Port: uint16(testkit.Port(t)), Reread: testInterval,
 		Peers: func(context.Context) (Topology, error) { return top, nil },
 	})
-	eventually(t, "discovery is over", func() bool { return e.prober.Status().Requests > 2*maxUndecided })
+	poll.Until(t, "discovery is over", func() bool { return e.prober.Status().Requests > 2*maxUndecided })
 	st := e.prober.Status()
 	if st.Up {
 		t.Error("up without an address to send from")
@@ -231,7 +231,7 @@ func TestNodelistThatHangs(t *testing.T) {
 		},
 	})
 	defer once.Do(func() { close(release) })
-	eventually(t, "measured while the nodelist hangs", func() bool { s, _, _ := e.of("pve2", 0); return s >= 3 })
+	poll.Until(t, "measured while the nodelist hangs", func() bool { s, _, _ := e.of("pve2", 0); return s >= 3 })
 	e.stop() // must return although Peers hangs
 }
 
@@ -261,7 +261,7 @@ func TestNoLeaksAfterRestarts(t *testing.T) {
 	run(t, port, member(2, nodes...))
 	cycle := func() {
 		e := run(t, port, member(1, nodes...))
-		eventually(t, "measured", func() bool { s, _, _ := e.of("pve2", 1); return s >= 1 })
+		poll.Until(t, "measured", func() bool { s, _, _ := e.of("pve2", 1); return s >= 1 })
 		e.stop()
 	}
 	cycle()
@@ -269,7 +269,7 @@ func TestNoLeaksAfterRestarts(t *testing.T) {
 	for range 10 {
 		cycle()
 	}
-	eventually(t, "goroutines and files are as before", func() bool {
+	poll.Until(t, "goroutines and files are as before", func() bool {
 		return openFiles(t) <= fds && runtime.NumGoroutine() <= goroutines
 	})
 }

@@ -26,7 +26,7 @@ func TestHelperReachInANode(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	p.Measure(ctx, []Path{path})
-	eventually(t, fmt.Sprint("state ", want), func() bool {
+	poll.Until(t, fmt.Sprint("state ", want), func() bool {
 		p.NoteListening(ctx, []netip.AddrPort{path.Daemon}, time.Now().Add(cephNotices))
 		all, _ := p.Results()
 		return len(all) == 1 && all[0].Reach == want

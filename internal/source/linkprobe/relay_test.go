@@ -72,7 +72,7 @@ func TestDelayAndLossAreMeasuredOnTheRightLink(t *testing.T) {
 
 	// Each fifth packet is lost. A busy machine loses and delays a few more.
 	const rounds = 60
-	eventually(t, "the results of both links are right", func() bool {
+	poll.Until(t, "the results of both links are right", func() bool {
 		sent, lost, rtts := e.of("pve2", 0)
 		fine, ofFine, direct := e.of("pve2", 1)
 		if sent < rounds || fine < rounds {

@@ -38,7 +38,7 @@ func respond(t *testing.T) (peer, stranger *sock) {
 	peer, stranger = dial("127.1.0.2"), dial("127.1.0.3")
 	first := good
 	first.nonce++
-	eventually(t, "the responder answers", func() bool {
+	poll.Until(t, "the responder answers", func() bool {
 		first.seq++
 		_, _ = peer.Write(first.seal(testKey))
 		return replies(t, peer, 1) == 1
@@ -148,10 +148,10 @@ func TestResponderWaitsForItsPort(t *testing.T) {
 	problems := newProblems(slog.New(slog.NewTextHandler(&log, nil)), source.NewStats("test", nil))
 	r := newResponder(1, 0, at, []target{{id: 2, name: "pve2", remote: addr("127.1.1.2")}}, testKey, problems)
 	task := start(t.Context(), func(ctx context.Context) { r.run(ctx, time.Millisecond) })
-	eventually(t, "the taken port is a fault", r.problems.any)
+	poll.Until(t, "the taken port is a fault", r.problems.any)
 	time.Sleep(20 * time.Millisecond) // many attempts
 	taken.close()
-	eventually(t, "the fault ends", func() bool { return !r.problems.any() })
+	poll.Until(t, "the fault ends", func() bool { return !r.problems.any() })
 	peer, err := openSock(udpSock, netip.MustParseAddrPort("127.1.1.2:0"), at)
 	if err != nil {
 		t.Fatal(err)

@@ -59,7 +59,7 @@ func startQEMU(t testing.TB, args ...string) realQEMU {
 		cmd.Wait()
 	})
 	// QEMU listens before it has set up its monitor, so the first client stays until it has got an answer.
-	waitFor(t, "QEMU answers", func() bool {
+	polling.Until(t, "QEMU answers", func() bool {
 		c, err := net.Dial("unix", path)
 		if err != nil {
 			return false
@@ -192,7 +192,7 @@ func TestLabMigrationIsSeen(t *testing.T) {
 	until := func(status string) Sample {
 		t.Helper()
 		var s Sample
-		waitFor(t, status, func() bool {
+		polling.Until(t, status, func() bool {
 			var err error
 			if s, err = c.Query(t.Context(), q.path, false); err != nil {
 				t.Fatal(err)
@@ -226,7 +226,7 @@ func TestLabHangingVMDoesNotDelayOthers(t *testing.T) {
 	hangs, well := startQEMU(t), startQEMU(t)
 	c := newClient(Client{startup: -1, replies: time.Minute})
 	// QEMU listens before its main loop runs.
-	waitFor(t, "both answer", func() bool {
+	polling.Until(t, "both answer", func() bool {
 		_, a := c.Query(t.Context(), hangs.path, false)
 		_, b := c.Query(t.Context(), well.path, false)
 		if a != nil || b != nil {
@@ -235,7 +235,7 @@ func TestLabHangingVMDoesNotDelayOthers(t *testing.T) {
 		return a == nil && b == nil
 	})
 	hangs.signal(t, syscall.SIGSTOP)
-	waitFor(t, "it has stopped", func() bool { return state(hangs.proc.Pid) == "T" })
+	polling.Until(t, "it has stopped", func() bool { return state(hangs.proc.Pid) == "T" })
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	patient := newClient(Client{startup: -1, greeting: time.Hour, replies: time.Hour})
@@ -256,10 +256,10 @@ func TestLabHangingVMDoesNotDelayOthers(t *testing.T) {
 		wants(t, fmt.Sprintf("query %d of the VM that hangs", i+2), queryError(c.Query(t.Context(), hangs.path, false)), want)
 	}
 	hangs.signal(t, syscall.SIGCONT)
-	waitFor(t, "it answers again", func() bool { _, err := c.Query(t.Context(), hangs.path, false); return err == nil })
+	polling.Until(t, "it answers again", func() bool { _, err := c.Query(t.Context(), hangs.path, false); return err == nil })
 
 	hangs.signal(t, syscall.SIGKILL)
-	waitFor(t, "the socket is stale", func() bool {
+	polling.Until(t, "the socket is stale", func() bool {
 		_, err := c.Query(t.Context(), hangs.path, false)
 		return errors.Is(err, ErrGone) && errors.Is(err, syscall.ECONNREFUSED)
 	})
@@ -293,5 +293,5 @@ func TestLabMonitorInUseByAnotherClient(t *testing.T) {
 		t.Error(err)
 	}
 	holder.Close()
-	waitFor(t, "our turn", func() bool { _, err := c.Query(t.Context(), q.path, false); return err == nil })
+	polling.Until(t, "our turn", func() bool { _, err := c.Query(t.Context(), q.path, false); return err == nil })
 }

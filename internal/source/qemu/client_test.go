@@ -222,7 +222,7 @@ func TestQueryWithUnusualMonitors(t *testing.T) {
 			if err != nil && !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("error %q, want %q", err, tc.says)
 			}
-			waitFor(t, "the connection is closed", func() bool { _, served, _, _ := f.tally(); return served > 0 })
+			polling.Until(t, "the connection is closed", func() bool { _, served, _, _ := f.tally(); return served > 0 })
 			if _, _, early, unread := f.tally(); early != 0 || unread != 0 {
 				t.Errorf("%d bytes before the greeting, %d connections closed with a reply owed", early, unread)
 			}
@@ -309,7 +309,7 @@ func TestQueryWaitsForTheReplyIfItIsCanceled(t *testing.T) {
 	if _, err := newClient(limitsFor("")).Query(ctx, f.path, false); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
-	waitFor(t, "the connection is closed", func() bool { _, served, _, _ := f.tally(); return served == 1 })
+	polling.Until(t, "the connection is closed", func() bool { _, served, _, _ := f.tally(); return served == 1 })
 	if commands, _, _, unread := f.tally(); len(commands) != 1 || unread != 0 {
 		t.Errorf("commands %q, %d connections closed without reading a reply", commands, unread)
 	}
@@ -380,7 +380,7 @@ func TestNoLeaksWithBrokenMonitors(t *testing.T) {
 			queryOften(t, serve, Client{greeting: 10 * time.Millisecond, replies: 50 * time.Millisecond, startup: startup})
 		}
 	}
-	waitFor(t, "its files are closed", func() bool { return openFiles(t) <= before })
+	polling.Until(t, "its files are closed", func() bool { return openFiles(t) <= before })
 }
 
 // queryOften sends many requests at the same time.

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func benching() bool { return os.Getenv("QUORATE_BENCH") != "" }
@@ -74,9 +76,8 @@ func TestLabContention(t *testing.T) {
 	}
 	all.Wait()
 	theirs := time.Since(began)
-	for ours.done.Load() < int64(conversations) && !t.Failed() && time.Since(began) < 5*time.Minute {
-		time.Sleep(time.Millisecond)
-	}
+	rest := testkit.Poll{Every: time.Millisecond, Limit: 5*time.Minute - time.Since(began)}
+	rest.Wait(func() bool { return ours.done.Load() >= int64(conversations) || t.Failed() })
 	done, took := ours.done.Load(), time.Since(began)
 	cancel()
 	sampling.Wait()

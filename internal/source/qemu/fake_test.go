@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const greeting = `{"QMP": {"version": {"qemu": {"micro": 22, "minor": 2, "major": 7}, "package": "Debian 1:7.2"}, "capabilities": ["oob"]}}`
@@ -205,16 +207,8 @@ func healthyQEMU(c *fakeClient) {
 	c.obey(nil)
 }
 
-// waitFor waits until ok returns true. Its limit is long, because the machine may be busy.
-func waitFor(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	const limit = 2 * time.Minute
-	for deadline := time.Now().Add(limit); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", limit, what)
-		}
-	}
-}
+// polling has a long limit, because the machine may be busy.
+var polling = testkit.Poll{Every: time.Millisecond, Limit: 2 * time.Minute}
 
 // newClient returns a Client with other limits. A limit of 0 means the default.
 func newClient(c Client) *Client {

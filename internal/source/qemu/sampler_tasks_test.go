@@ -145,15 +145,15 @@ func TestTaskListsWakeRestingVMs(t *testing.T) {
 	const never = 1000 * time.Hour
 	tasks := NewTaskLog(watch.TaskFiles{Root: os.DirFS(root)})
 	s := f.run(t, SamplerConfig{Tasks: tasks.Read, TaskDir: dir, Often: time.Millisecond, Idle: never, Rest: never, Task: never})
-	waitFor(t, "the task that is older than the sampler", func() bool { return f.count(100) > 5 && f.count(103) > 0 })
+	polling.Until(t, "the task that is older than the sampler", func() bool { return f.count(100) > 5 && f.count(103) > 0 })
 
 	replace("active", line(102, "0")+line(101, "0")+line(100, "0"))
-	waitFor(t, "two new tasks", func() bool { return f.count(101) > 5 && f.count(102) > 5 })
+	polling.Until(t, "two new tasks", func() bool { return f.count(101) > 5 && f.count(102) > 5 })
 
 	aborted := fmt.Sprintf("%08X migration aborted", now)
 	replace("index.1", line(100, aborted)+line(101, aborted)+line(102, aborted))
 	replace("active", "")
-	waitFor(t, "the ends in the rotated list", func() bool { return viewOf(s).Results[Outcome{Outgoing, Failed}] == 3 })
+	polling.Until(t, "the ends in the rotated list", func() bool { return viewOf(s).Results[Outcome{Outgoing, Failed}] == 3 })
 	if n := f.count(103); n != 1 {
 		t.Errorf("%d requests for the VM without a task, want 1", n)
 	}
@@ -161,7 +161,7 @@ func TestTaskListsWakeRestingVMs(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "index"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "a request because a list is unreadable", func() bool { return f.count(103) > 1 })
+	polling.Until(t, "a request because a list is unreadable", func() bool { return f.count(103) > 1 })
 }
 
 // pvestatd connects every 10 s. If QEMU hangs, two of these connections can fill its queue before the next sample of a resting VM.

@@ -152,21 +152,21 @@ func TestSamplerFindsVMsInANewDirectory(t *testing.T) {
 		}
 	}
 	f.start(t, 100, running)
-	waitFor(t, "a VM in a directory that was not there", shown(100))
+	polling.Until(t, "a VM in a directory that was not there", shown(100))
 	if err := os.RemoveAll(f.dir); err != nil {
 		t.Fatal(err)
 	}
 	f.set(100, nil)
-	waitFor(t, "nothing, without the directory", func() bool { return len(viewOf(s).Running) == 0 })
+	polling.Until(t, "nothing, without the directory", func() bool { return len(viewOf(s).Running) == 0 })
 	f.start(t, 101, running)
-	waitFor(t, "a VM in a directory that is there again", shown(101))
+	polling.Until(t, "a VM in a directory that is there again", shown(101))
 	for _, name := range []string{"102.qga", "103.qmp.tmp", "0104.qmp", "x.qmp", "-1.qmp"} {
 		if err := os.WriteFile(filepath.Join(f.dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	f.touch(t, 105)
-	waitFor(t, "the last of them", func() bool { return f.count(105) > 0 })
+	polling.Until(t, "the last of them", func() bool { return f.count(105) > 0 })
 	for _, id := range []int{102, 103, 104, -1, 1} {
 		if f.count(id) > 0 {
 			t.Errorf("%d was asked", id)
@@ -179,7 +179,7 @@ func TestSamplerRetriesWhileQEMUStarts(t *testing.T) {
 	f := newFakeQEMUs(t)
 	f.run(t, SamplerConfig{Idle: time.Hour, Often: 10 * time.Millisecond, List: 10 * time.Millisecond})
 	f.start(t, 100, nil)
-	waitFor(t, "a third request", func() bool { return f.count(100) > 2 })
+	polling.Until(t, "a third request", func() bool { return f.count(100) > 2 })
 }
 
 func TestSamplerIntervalsOfVMsThatMigrateOrHaveATask(t *testing.T) {
@@ -192,7 +192,7 @@ func TestSamplerIntervalsOfVMsThatMigrateOrHaveATask(t *testing.T) {
 	begun := time.Now()
 	c.Tasks = func() (map[int]time.Time, []Task, error) { return map[int]time.Time{101: begun}, nil, nil }
 	f.run(t, c)
-	waitFor(t, "100 requests for the VM that migrates and for the one with a task", func() bool { return f.count(101) > 100 && f.count(102) > 100 })
+	polling.Until(t, "100 requests for the VM that migrates and for the one with a task", func() bool { return f.count(101) > 100 && f.count(102) > 100 })
 	if n := f.count(100); n > f.count(101)/4 {
 		t.Errorf("%d requests for the idle VM", n)
 	}
@@ -221,7 +221,7 @@ func TestHangingVMsDoNotDelayOthers(t *testing.T) {
 	}
 	f.start(t, 1, alwaysReturns(stateRunning, numbers("active", 1, 1), 1))
 	s := f.run(t, testConfig())
-	waitFor(t, "requests for the VM that migrates", func() bool { return f.count(1) > 50 })
+	polling.Until(t, "requests for the VM that migrates", func() bool { return f.count(1) > 50 })
 	if v := viewOf(s); len(v.Running) != 1 || v.Running[0].VMID != 1 {
 		t.Errorf("shown are %+v", v.Running)
 	}
@@ -233,18 +233,18 @@ func TestNoNumbersOfAVMThatDoesNotAnswer(t *testing.T) {
 	f.start(t, 100, answers)
 	s := f.run(t, testConfig())
 	shown := func() bool { return len(viewOf(s).Running) == 1 }
-	waitFor(t, "numbers", shown)
+	polling.Until(t, "numbers", shown)
 	f.set(100, func(context.Context, bool) (Sample, error) { return Sample{}, ErrBusy })
 	before := f.count(100)
-	waitFor(t, "requests", func() bool { return f.count(100) > before+5 })
+	polling.Until(t, "requests", func() bool { return f.count(100) > before+5 })
 	if !shown() {
 		t.Error("a busy monitor costs a round, not the numbers of the last")
 	}
 	for _, kind := range []Kind{ErrNoGreeting, ErrTimeout, ErrDenied, ErrLost, ErrBackingOff} {
 		f.set(100, func(context.Context, bool) (Sample, error) { return Sample{}, kind })
-		waitFor(t, "no numbers with "+string(kind), func() bool { return !shown() })
+		polling.Until(t, "no numbers with "+string(kind), func() bool { return !shown() })
 		f.set(100, answers)
-		waitFor(t, "numbers again", shown)
+		polling.Until(t, "numbers again", shown)
 	}
 }
 
@@ -260,16 +260,16 @@ func TestSamplerCountsAMigrationWithItsTask(t *testing.T) {
 		return map[int]time.Time{}, nil, nil
 	}
 	s := f.run(t, c)
-	waitFor(t, "a request", func() bool { return f.count(100) > 0 })
+	polling.Until(t, "a request", func() bool { return f.count(100) > 0 })
 	f.set(100, alwaysReturns(stateRunning, numbers("active", 0, 1), 1))
-	waitFor(t, "the migration", func() bool { return len(viewOf(s).Running) == 1 })
+	polling.Until(t, "the migration", func() bool { return len(viewOf(s).Running) == 1 })
 	f.set(100, alwaysReturns(statePostmigrate, numbers(statusCompleted, 0.5, 1), 1))
-	waitFor(t, "its end", func() bool { return len(viewOf(s).Running) == 0 })
+	polling.Until(t, "its end", func() bool { return len(viewOf(s).Running) == 0 })
 	f.set(100, nil)
 	if err := os.Remove(f.path(100)); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "the end of the VM", func() bool {
+	polling.Until(t, "the end of the VM", func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return len(s.vms) == 0
@@ -278,7 +278,7 @@ func TestSamplerCountsAMigrationWithItsTask(t *testing.T) {
 		t.Errorf("counted %d before the end of the task", n)
 	}
 	ended.Store(true)
-	waitFor(t, "the result", func() bool { return viewOf(s).Results[Outcome{Outgoing, Completed}] == 1 })
+	polling.Until(t, "the result", func() bool { return viewOf(s).Results[Outcome{Outgoing, Completed}] == 1 })
 	if d := viewOf(s).Durations; len(d) != 1 {
 		t.Errorf("durations %v", d)
 	}
@@ -294,9 +294,9 @@ func TestSamplerCountsResultsOfQEMUWithoutATaskList(t *testing.T) {
 		return nil, nil, errors.New("no such directory")
 	}
 	s := f.run(t, c)
-	waitFor(t, "the migration", func() bool { return len(viewOf(s).Running) == 1 && asked.Load() > 1 })
+	polling.Until(t, "the migration", func() bool { return len(viewOf(s).Running) == 1 && asked.Load() > 1 })
 	f.set(100, alwaysReturns(statePostmigrate, numbers(statusCompleted, 0.5, 1), 1))
-	waitFor(t, "the result", func() bool { return viewOf(s).Results[Outcome{Outgoing, Completed}] == 1 })
+	polling.Until(t, "the result", func() bool { return viewOf(s).Results[Outcome{Outgoing, Completed}] == 1 })
 }
 
 func TestLateAnswerOfAnOldProcessIsIgnored(t *testing.T) {
@@ -311,11 +311,11 @@ func TestLateAnswerOfAnOldProcessIsIgnored(t *testing.T) {
 		return Sample{At: time.Now(), VMState: statePostmigrate, Migration: numbers(statusCompleted, 3, 1), Started: time.Unix(1, 0)}, nil
 	})
 	s := f.run(t, testConfig())
-	waitFor(t, "the late reply", late.Load)
+	polling.Until(t, "the late reply", late.Load)
 	if err := os.Remove(f.path(100)); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "no socket", func() bool {
+	polling.Until(t, "no socket", func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return s.vms[100] == nil
@@ -323,7 +323,7 @@ func TestLateAnswerOfAnOldProcessIsIgnored(t *testing.T) {
 	f.start(t, 100, alwaysReturns(stateRunning, Migration{}, 2))
 	before := f.count(100)
 	close(release)
-	waitFor(t, "requests for the new process", func() bool { return f.count(100) > before+3 })
+	polling.Until(t, "requests for the new process", func() bool { return f.count(100) > before+3 })
 	if n := viewOf(s).Results[Outcome{Outgoing, Completed}]; n != 0 {
 		t.Errorf("%d migrations counted: the result was history when the sampler began", n)
 	}
@@ -338,9 +338,9 @@ func TestSamplerEndsItsGoroutines(t *testing.T) {
 		}
 		f.start(t, 100, neverReturns)
 		f.run(t, testConfig())
-		waitFor(t, "requests for all VMs", func() bool { return f.count(1) > 2 && f.count(50) > 2 && f.count(100) > 0 })
+		polling.Until(t, "requests for all VMs", func() bool { return f.count(1) > 2 && f.count(50) > 2 && f.count(100) > 0 })
 	})
-	waitFor(t, "as many goroutines as before", func() bool { return runtime.NumGoroutine() <= before })
+	polling.Until(t, "as many goroutines as before", func() bool { return runtime.NumGoroutine() <= before })
 }
 
 // BenchmarkSampler measures the CPU time for 200 VMs as a share of one core, without the requests.

@@ -18,13 +18,13 @@ func TestSamplerReadsANewSocketAtOnce(t *testing.T) {
 	c := testConfig()
 	c.List = time.Hour // only inotify can find it
 	s := f.run(t, c)
-	waitFor(t, "the first listing", func() bool { return f.count(1) > 0 })
+	polling.Until(t, "the first listing", func() bool { return f.count(1) > 0 })
 	f.start(t, 100, alwaysReturns(stateRunning, numbers("active", 1, 1), 2))
-	waitFor(t, "the new VM", func() bool { return len(viewOf(s).Running) == 1 })
+	polling.Until(t, "the new VM", func() bool { return len(viewOf(s).Running) == 1 })
 	if err := os.Remove(f.path(100)); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "that it has gone", func() bool { return len(viewOf(s).Running) == 0 })
+	polling.Until(t, "that it has gone", func() bool { return len(viewOf(s).Running) == 0 })
 }
 
 // QEMU replaces the socket that a crashed process has left.
@@ -32,12 +32,12 @@ func TestSamplerReadsAReplacedSocketAtOnce(t *testing.T) {
 	f := newFakeQEMUs(t)
 	f.start(t, 100, alwaysReturns(stateRunning, Migration{}, 1))
 	f.run(t, SamplerConfig{Idle: time.Hour, Often: time.Millisecond, List: time.Hour})
-	waitFor(t, "the first request", func() bool { return f.count(100) > 0 })
+	polling.Until(t, "the first request", func() bool { return f.count(100) > 0 })
 	if err := os.Remove(f.path(100)); err != nil {
 		t.Fatal(err)
 	}
 	f.touch(t, 100)
-	waitFor(t, "a request to the new process", func() bool { return f.count(100) > 1 })
+	polling.Until(t, "a request to the new process", func() bool { return f.count(100) > 1 })
 }
 
 func TestSamplerFindsVMsWithoutInotify(t *testing.T) {
@@ -45,9 +45,9 @@ func TestSamplerFindsVMsWithoutInotify(t *testing.T) {
 	f.inotifyErr = syscall.EMFILE
 	f.touch(t, 1)
 	f.run(t, testConfig())
-	waitFor(t, "the first listing", func() bool { return f.count(1) > 0 })
+	polling.Until(t, "the first listing", func() bool { return f.count(1) > 0 })
 	f.start(t, 100, alwaysReturns(stateInmigrate, Migration{}, 1))
-	waitFor(t, "a request", func() bool { return f.count(100) > 0 })
+	polling.Until(t, "a request", func() bool { return f.count(100) > 0 })
 }
 
 func TestLostEventsCauseAListingAtOnce(t *testing.T) {

@@ -25,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // What honest scrapes must get, whatever happens beside them.
@@ -125,14 +126,13 @@ func TestLabHonestScrapesBesideEveryAttack(t *testing.T) {
 		t.Errorf("the log has %d lines, %v:\n%s", lines, err, x.logTail())
 	}
 	var after footprint
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
-		if after = x.footprint(t); after.fds <= before.fds+5 && after.goroutines <= before.goroutines+10 {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Errorf("something is left over: before %s, after %s", before, after)
-			break
-		}
+	poll := testkit.Poll{Every: time.Second, Limit: time.Minute}
+	isAsBefore := poll.Wait(func() bool {
+		after = x.footprint(t)
+		return after.fds <= before.fds+5 && after.goroutines <= before.goroutines+10
+	})
+	if !isAsBefore {
+		t.Errorf("something is left over: before %s, after %s", before, after)
 	}
 }
 

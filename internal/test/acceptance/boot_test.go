@@ -1,7 +1,6 @@
 package acceptance
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"strconv"
@@ -12,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/lab"
-	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -42,27 +41,18 @@ func (n *bootingNode) end(signal syscall.Signal) {
 	if err != nil || syscall.Kill(pid, signal) != nil {
 		n.t.Fatalf("no process %q", n.leader)
 	}
-	n.await("the end of the machine", func() (bool, string) { return syscall.Kill(pid, 0) != nil, "it runs" })
+	bootPoll.Until(n.t, "the end of the machine", func() bool { return syscall.Kill(pid, 0) != nil })
 }
 
-func (n *bootingNode) await(what string, done func() (bool, string)) {
-	n.t.Helper()
-	poll := wait.Poll{Clock: wait.WallClock{}, What: what, Every: 500 * time.Millisecond, Limit: patience + time.Minute}
-	err := poll.Until(n.t.Context(), func(context.Context) (bool, string, error) {
-		is, state := done()
-		return is, state, nil
-	})
-	if err != nil {
-		n.t.Fatal(err)
-	}
-}
+// bootPoll waits for a machine that boots or shuts down.
+var bootPoll = testkit.Poll{Every: 500 * time.Millisecond, Limit: patience + time.Minute}
 
 // scrape waits until the collector has a metric, and returns its line.
 func (n *bootingNode) scrape(metric string) (line string) {
 	n.t.Helper()
-	n.await(metric, func() (bool, string) {
+	bootPoll.Until(n.t, metric, func() bool {
 		line = n.sh(n.t, `curl -sg 'http://127.0.0.1:9921/metrics?collect[]=boot' | grep '^`+metric+`' || true`)
-		return line != "", "it is missing"
+		return line != ""
 	})
 	return strings.TrimSpace(line)
 }
@@ -138,8 +128,8 @@ func TestLabExporterNamesTheReasonForEachBoot(t *testing.T) {
 	n.startWatchdog()
 	t.Log(n.scrape("quorate_watchdog_near_miss_timestamp_seconds"))
 	n.sh(t, `systemd-run --quiet --wait --property=SyslogIdentifier=pmxcfs sh -c 'echo "[status] notice: node lost quorum canary"; sleep 1'; touch /run/no-quorum`)
-	n.await("the reset", func() (bool, string) {
-		return n.sh(t, "ls /run | grep watchdog-fired || true") != "", "the watchdog is updated"
+	bootPoll.Until(t, "the reset by the watchdog", func() bool {
+		return n.sh(t, "ls /run | grep watchdog-fired || true") != ""
 	})
 	t.Log(n.sh(t, "journalctl --quiet --boot --identifier=watchdog-mux --output=short-monotonic"))
 	n.end(syscall.SIGKILL)

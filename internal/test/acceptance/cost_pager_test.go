@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 type clusterSize struct{ nodes, guests int }
@@ -201,11 +202,8 @@ func (p installedPager) reload(t *testing.T, prometheus *unitRun) {
 	if err := prometheus.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(patience); loads() == before; time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("Prometheus has not reloaded %s", p.root+pager.Dir)
-		}
-	}
+	poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: patience}
+	poll.Until(t, "Prometheus to reload "+p.root+pager.Dir, func() bool { return loads() != before })
 }
 
 // checkData fails unless the rules have had the whole cluster to work on. An overloaded Prometheus can lose single scrapes.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // onlyMigration switches off the collectors that do work of their own.
@@ -28,11 +29,8 @@ func (b *bench) idleVMs(t *testing.T) {
 		pids := startMonitors(t, filepath.Join(l.NodeDir(1), "run/qemu-server"), vms)
 		x := startExportersOf(t, l, r.program, append(l.ExporterArgs(), onlyMigration...)...)[0]
 		samples := func() float64 { return ownMetrics(t, x.url)["quorate_qmp_sample_duration_seconds_count{}"] }
-		for deadline := time.Now().Add(patience); samples() < 2*vms; time.Sleep(time.Second) {
-			if time.Now().After(deadline) {
-				t.Fatalf("%d VMs were not sampled twice in %s", vms, patience)
-			}
-		}
+		poll := testkit.Poll{Every: time.Second, Limit: patience}
+		poll.Until(t, fmt.Sprintf("two samples of %d VMs", vms), func() bool { return samples() >= 2*vms })
 		before := samples()
 		exporter, qemus := meterCPU(t, x.pids(t)), meterCPU(t, pids)
 		span := b.span(time.Minute)
@@ -116,14 +114,11 @@ func startMonitor(t *testing.T, path string) (pid int, err error) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		if greeted(path) {
-			return cmd.Process.Pid, nil
-		}
-		if time.Now().After(deadline) {
-			return 0, errors.New(path + ": no greeting within a minute")
-		}
+	poll := testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}
+	if !poll.Wait(func() bool { return greeted(path) }) {
+		return 0, errors.New(path + ": no greeting within a minute")
 	}
+	return cmd.Process.Pid, nil
 }
 
 // greeted says whether a monitor serves its clients.

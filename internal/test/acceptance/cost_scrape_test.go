@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
@@ -70,15 +71,8 @@ func (x *exporter) mustScrape(t *testing.T, path string, want seriesSums) {
 // awaitScrape repeats a scrape until it has these sums.
 func (x *exporter) awaitScrape(t *testing.T, path string, want seriesSums) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
-		err := x.checkScrape(t, path, want)
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
+	poll := testkit.Poll{Every: time.Second, Limit: time.Minute}
+	poll.Eventually(t, func() error { return x.checkScrape(t, path, want) })
 }
 
 func collected(name string) string {

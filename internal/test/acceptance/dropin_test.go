@@ -1,6 +1,7 @@
 package acceptance
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/exposition"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // proveDropIn scrapes /ceph and the mgr module of the same cluster and compares them series by series, in
@@ -41,20 +43,17 @@ func proveDropIn(t *testing.T, l *lab.Lab, x *exporter) {
 			}
 			settle(t, []*exporter{x}, claims(t, s.settle), nil)
 			// The module's values are up to one of its intervals old: compare until both have the same.
-			deadline := time.Now().Add(patience)
-			for {
+			poll := testkit.Poll{Every: time.Second, Limit: patience}
+			poll.Eventually(t, func() error {
 				left, equal, known := compareOnce(t, l, x)
-				if len(left) == 0 {
-					if equal < 4*known {
-						t.Errorf("%d series are equal and %d differ for known reasons", equal, known)
-					}
-					break
+				if len(left) > 0 {
+					return fmt.Errorf("differences from the manager module:\n%v", left)
 				}
-				if time.Now().After(deadline) {
-					t.Fatalf("differences from the manager module:\n%v", left)
+				if equal < 4*known {
+					t.Errorf("%d series are equal and %d differ for known reasons", equal, known)
 				}
-				time.Sleep(time.Second)
-			}
+				return nil
+			})
 		})
 	}
 }

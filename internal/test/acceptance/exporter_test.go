@@ -83,19 +83,18 @@ func (x *exporter) name() string { return lab.NodeName(x.node) }
 
 func (x *exporter) waitReady(t *testing.T) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		resp, err := http.Get(x.url + "/-/ready")
-		if err == nil {
-			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return
-			}
+	poll := testkit.Poll{Every: 50 * time.Millisecond, Limit: patience}
+	var err error
+	isReady := poll.Wait(func() bool {
+		var resp *http.Response
+		if resp, err = http.Get(x.url + "/-/ready"); err != nil {
+			return false
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the exporter of %s is not ready: %v\n%s", x.name(), err, x.logTail())
-		}
-		time.Sleep(50 * time.Millisecond)
+		resp.Body.Close()
+		return resp.StatusCode == http.StatusOK
+	})
+	if !isReady {
+		t.Fatalf("the exporter of %s is not ready: %v\n%s", x.name(), err, x.logTail())
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // deadMount mounts a network file system whose server never answers, and makes it busy. The unit witness stops after the mount unit,
@@ -63,13 +64,12 @@ timeout 120 sh -c 'while systemctl list-units --all | grep -q quorate-unmount; d
 	prepare()
 	prepare()                                                        // as a second worker does
 	_, _ = b.Run(t.Context(), nodes.Change("systemctl", "poweroff")) // the machine can end before the command
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		if count, err := os.ReadFile(filepath.Join(result, "mounts")); err == nil {
-			if string(count) != "0\n" {
-				t.Error("the mount still exists when the node goes off")
-			}
-			return
+	poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: patience}
+	poll.Until(t, "the node to go off", func() bool {
+		count, err := os.ReadFile(filepath.Join(result, "mounts"))
+		if err == nil && string(count) != "0\n" {
+			t.Error("the mount still exists when the node goes off")
 		}
-	}
-	t.Error("the node does not go off")
+		return err == nil
+	})
 }

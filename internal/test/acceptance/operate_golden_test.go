@@ -3,6 +3,7 @@ package acceptance
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/http"
 	"net/http/httputil"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // TestLabTheGoldenPath runs `quorate drill golden-path` with real corosync, Ceph, QEMU, Prometheus and Alertmanager,
@@ -116,15 +118,14 @@ func TestLabANodeIsGoneForGood(t *testing.T) {
 	if err := l.Inject(t.Context(), "node-down", "3"); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(5 * time.Minute); ; time.Sleep(time.Second) { // as the page says: it is off for good
+	poll := testkit.Poll{Every: time.Second, Limit: 5 * time.Minute}
+	poll.Eventually(t, func() error { // as the page says: it is off for good
 		tree, err := l.Run(t.Context(), 1, "ceph", "osd", "tree", "down")
-		if err == nil && strings.Count(tree, "osd.") == 2 {
-			break
+		if err != nil || strings.Count(tree, "osd.") != 2 {
+			return fmt.Errorf("Ceph does not miss the host: %v\n%s", err, tree)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("Ceph does not miss the host: %v\n%s", err, tree)
-		}
-	}
+		return nil
+	})
 	given := 0
 	for _, c := range commandsOf(t, "remove-node") {
 		if !strings.Contains(c, "ceph ") { // the others are Proxmox VE's
@@ -151,15 +152,14 @@ func TestLabASplitClusterAndOneThatWasOff(t *testing.T) {
 	l := newLab(t, lab.Options{Nodes: 3, Token: time.Second})
 	quorate := func(node int, want bool) {
 		t.Helper()
-		for end := time.Now().Add(2 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: 2 * time.Minute}
+		poll.Eventually(t, func() error {
 			q, err := l.Quorum(t.Context(), node)
-			if err == nil && q.Quorate == want {
-				return
+			if err != nil || q.Quorate != want {
+				return fmt.Errorf("pve%d: quorate %v, want %v (%v)", node, q.Quorate, want, err)
 			}
-			if time.Now().After(end) {
-				t.Fatalf("pve%d: quorate %v, want %v (%v)", node, q.Quorate, want, err)
-			}
-		}
+			return nil
+		})
 	}
 	if err := l.Inject(t.Context(), "partition", "3"); err != nil {
 		t.Fatal(err)

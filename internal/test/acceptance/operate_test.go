@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // guestPort is where a guest of these tests answers.
@@ -53,11 +54,14 @@ func (g *gate) set(open bool) {
 	switch {
 	case open == (g.open != nil):
 	case open:
-		l, err := g.l.Listen(g.t.Context(), 3, "tcp4", guestPort)
+		var l net.Listener
+		var err error
 		// Any process that is being started keeps the closed socket until its exec.
-		for end := time.Now().Add(patience); errors.Is(err, syscall.EADDRINUSE) && time.Now().Before(end); time.Sleep(time.Millisecond) {
+		poll := testkit.Poll{Every: time.Millisecond, Limit: patience}
+		poll.Wait(func() bool {
 			l, err = g.l.Listen(g.t.Context(), 3, "tcp4", guestPort)
-		}
+			return !errors.Is(err, syscall.EADDRINUSE)
+		})
 		if err != nil {
 			g.t.Errorf("the guest's port: %v", err)
 			return
@@ -234,9 +238,6 @@ func interruptMigration(t *testing.T, l *lab.Lab, file, state string) {
 	if cmd.ProcessState.ExitCode() != 130 || !strings.Contains(said.String(), "continues in the cluster") || !strings.Contains(said.String(), "pvesh get /nodes/pve3/tasks/UPID:pve3:") {
 		t.Errorf("interrupted: %v\n%s", err, said.String())
 	}
-	for deadline := time.Now().Add(patience); whereabouts(t, l, quietVM.ID) != 1; time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the guest has not moved")
-		}
-	}
+	poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: patience}
+	poll.Until(t, "the guest to move", func() bool { return whereabouts(t, l, quietVM.ID) == 1 })
 }

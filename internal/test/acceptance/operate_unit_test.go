@@ -80,7 +80,7 @@ func TestLabSystemdRunsAnOperation(t *testing.T) {
 	}
 	shows := func(script string, words ...string) {
 		t.Helper()
-		eventually(t, func() error {
+		polling.Eventually(t, func() error {
 			out := b.sh(t, "export HOME=/root; "+script+" 2>&1 || true")
 			for _, w := range words {
 				if !strings.Contains(out, w) && strings.Contains(out, "\nexit ") {

@@ -215,7 +215,7 @@ func (u *usersSetup) messages() []string {
 // awaitMessage returns the first message with a text, after it has skipped some.
 func (u *usersSetup) awaitMessage(t *testing.T, skip int, text string) (message string) {
 	t.Helper()
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		all := u.messages()[skip:]
 		for _, message = range all {
 			if strings.Contains(message, text) {

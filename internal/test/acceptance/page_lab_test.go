@@ -200,7 +200,7 @@ func (p *paging) get(t *testing.T, url string) string {
 // fires no more.
 func (p *paging) waitCalm(t *testing.T) {
 	t.Helper()
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		if rules := slices.DeleteFunc(p.rules(t), func(r rule) bool { return r.State == "pending" || !p.comes(r) }); len(rules) > 0 {
 			return fmt.Errorf("not calm: true are %v", rules)
 		}
@@ -211,7 +211,7 @@ func (p *paging) waitCalm(t *testing.T) {
 // waitResolved returns when everything that was paged has been told to be over.
 func (p *paging) waitResolved(t *testing.T) {
 	t.Helper()
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		firing := slices.DeleteFunc(lab.Firing(p.notifications(t)), func(a lab.Paged) bool { return slices.Contains(p.stays, a.Name()) })
 		if len(firing) > 0 {
 			return fmt.Errorf("paged and never resolved are %v", names(firing))
@@ -220,21 +220,8 @@ func (p *paging) waitResolved(t *testing.T) {
 	})
 }
 
-// eventually fails the test unless claim becomes true in time.
-func eventually(t *testing.T, claim func() error) {
-	t.Helper()
-	begun := time.Now()
-	for {
-		err := claim()
-		if err == nil {
-			return
-		}
-		if time.Since(begun) > patience {
-			t.Fatalf("after %s: %v", patience, err)
-		}
-		time.Sleep(pollEvery)
-	}
-}
+// polling is the usual wait for a lab.
+var polling = testkit.Poll{Every: pollEvery, Limit: patience}
 
 const pollEvery = 200 * time.Millisecond // of the webhook and of Prometheus, to see what comes
 

@@ -58,7 +58,7 @@ func TestLabAnOutageIsOneAlert(t *testing.T) {
 	}
 	p := startPaging(t, newLab(t, o), pace)
 	for _, o := range outages {
-		eventually(t, func() error { // HA too must be done with what was before
+		polling.Eventually(t, func() error { // HA too must be done with what was before
 			for _, r := range p.rules(t) {
 				if r.Labels["severity"] == "critical" {
 					return fmt.Errorf("%s is true", r)

@@ -231,7 +231,7 @@ func (s *arrivals) look(t *testing.T) []rule {
 func (s *arrivals) await(t *testing.T, alerts ...string) {
 	t.Helper()
 	for _, want := range alerts {
-		eventually(t, func() error {
+		polling.Eventually(t, func() error {
 			s.look(t)
 			if !slices.ContainsFunc(s.all, func(a arrival) bool { return matches(want, a.Labels) }) {
 				return fmt.Errorf("was not paged: %s", want)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/mailserver"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A message is one that a person got.
@@ -195,11 +196,10 @@ func (p *people) story(t *testing.T, l *lab.Lab, begun time.Time, s pagerStory) 
 	}
 	wait := func(begins, contains string) {
 		t.Helper()
-		for end := time.Now().Add(10 * time.Minute); count(begins, contains) < 2; time.Sleep(time.Second) { // by mail and by the webhook
-			if time.Now().After(end) {
-				p.tell(t, begun, p.since(from))
-				t.Fatalf("%s: no message %q", s.what, begins+" … "+contains)
-			}
+		poll := testkit.Poll{Every: time.Second, Limit: 10 * time.Minute}
+		if !poll.Wait(func() bool { return count(begins, contains) >= 2 }) { // by mail and by the webhook
+			p.tell(t, begun, p.since(from))
+			t.Fatalf("%s: no message %q", s.what, begins+" … "+contains)
 		}
 	}
 	wait("CRITICAL", s.critical)

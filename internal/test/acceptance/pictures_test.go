@@ -55,7 +55,7 @@ func TestLabPictures(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		eventually(t, func() error {
+		polling.Eventually(t, func() error {
 			resp, err := http.Get(page.url + "/")
 			if err != nil {
 				return err

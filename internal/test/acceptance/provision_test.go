@@ -142,7 +142,7 @@ func broken(t *testing.T, l *lab.Lab, w *provisionproof.World) {
 	if err := l.StopDaemon(t.Context(), node, osd, syscall.SIGTERM); err != nil || node == 0 {
 		t.Fatalf("stop %s of node %d: %v", osd, node, err)
 	}
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		if s := askCeph[cephStatus](t, l, "status"); s.OSDs.Up != 8 {
 			return fmt.Errorf("OSDs %+v, want one down", s.OSDs)
 		}

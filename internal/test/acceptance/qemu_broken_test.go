@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // TestLabBrokenMonitorsHurtNobodyElse breaks the monitors of three VMs in three ways, migrates a
@@ -51,15 +52,14 @@ func TestLabBrokenMonitorsHurtNobodyElse(t *testing.T) {
 	if err := l.Heal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.Now().Add(patience) // a VM that did not answer is left alone for a while
-	after := x.footprint(t)
-	for after.goroutines > before.goroutines+2 || after.fds > before.fds+2 {
-		if time.Now().After(deadline) {
-			t.Fatalf("it held %s, with broken monitors %s, and when they were healed %s", before, broken, after)
+	poll := testkit.Poll{Every: 500 * time.Millisecond, Limit: patience}
+	var after footprint
+	poll.Eventually(t, func() error { // a VM that did not answer is left alone for a while
+		if after = x.footprint(t); after.goroutines > before.goroutines+2 || after.fds > before.fds+2 {
+			return fmt.Errorf("it held %s, with broken monitors %s, and when they were healed %s", before, broken, after)
 		}
-		time.Sleep(500 * time.Millisecond)
-		after = x.footprint(t)
-	}
+		return nil
+	})
 	t.Logf("it held %s, with broken monitors %s, and when they were healed %s", before, broken, after)
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // migrationKind is a way in which a VM is migrated.
@@ -101,14 +102,13 @@ func makeMigrations(t *testing.T, l *lab.Lab, all []*exporter, kinds []migration
 // awaitGrowth waits until a migration is counted on both nodes, and returns what was added.
 func awaitGrowth(t *testing.T, all []*exporter, before counters) counters {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for {
-		told := readCounters(t, all).less(before)
-		if told.outgoing()["completed"] > 0 && told.arrivals() > 0 || time.Now().After(deadline) {
-			return told // what is missing is found in the end
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	poll := testkit.Poll{Every: 50 * time.Millisecond, Limit: 20 * time.Second}
+	var told counters
+	poll.Wait(func() bool { // what is missing after the limit is found in the end
+		told = readCounters(t, all).less(before)
+		return told.outgoing()["completed"] > 0 && told.arrivals() > 0
+	})
+	return told
 }
 
 // migrationBook holds what was made against what was told.

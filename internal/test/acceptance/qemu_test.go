@@ -1,7 +1,6 @@
 package acceptance
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // The guests of these tests: one that writes little, and one that writes faster than the slower
@@ -80,11 +80,8 @@ func startWatchersOf(t *testing.T, l *lab.Lab, binary string, args ...string) []
 		}
 		return sum
 	}
-	for deadline := time.Now().Add(patience); looks() < float64(len(vms)); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d VMs were not looked at in %s", len(vms), patience)
-		}
-	}
+	poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: patience}
+	poll.Until(t, fmt.Sprintf("a sample of %d VMs", len(vms)), func() bool { return looks() >= float64(len(vms)) })
 	return all
 }
 
@@ -200,22 +197,19 @@ func (c counters) arrivals() int {
 // awaitCounters waits until the exporters say that so many migrations were made, and returns what they say.
 func awaitCounters(t *testing.T, all []*exporter, before counters, made map[string]int) counters {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience) // the task log is read every few seconds
-	defer cancel()
-	for {
-		now := readCounters(t, all).less(before)
-		if maps.Equal(now.outgoing(), made) && now.arrivals() == made["completed"] {
-			return now
+	poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: patience}
+	var now counters
+	isCounted := poll.Wait(func() bool { // the task log is read every few seconds
+		now = readCounters(t, all).less(before)
+		return maps.Equal(now.outgoing(), made) && now.arrivals() == made["completed"]
+	})
+	if !isCounted {
+		for _, x := range all {
+			t.Logf("%s says:\n%s", x.name(), x.logTail())
 		}
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-ctx.Done():
-			for _, x := range all {
-				t.Logf("%s says:\n%s", x.name(), x.logTail())
-			}
-			t.Fatalf("counted %v and %d arrivals, made %v", now.outgoing(), now.arrivals(), made)
-		}
+		t.Fatalf("counted %v and %d arrivals, made %v", now.outgoing(), now.arrivals(), made)
 	}
+	return now
 }
 
 // quantile is of sorted values.

@@ -69,11 +69,9 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	west.noQuorum.Store(true)
 	lost := time.Now()
 	reported := func(m message) bool { return strings.HasPrefix(m.title, "CRITICAL The cluster has no quorum (west)") }
-	for !slices.ContainsFunc(got.since(0), reported) {
-		if time.Since(lost) > patience {
-			t.Fatalf("while the store is down, the messages are %v", got.since(0))
-		}
-		time.Sleep(time.Second)
+	poll := testkit.Poll{Every: time.Second, Limit: patience - time.Since(lost)}
+	if !poll.Wait(func() bool { return slices.ContainsFunc(got.since(0), reported) }) {
+		t.Fatalf("while the store is down, the messages are %v", got.since(0))
 	}
 	t.Logf("without the store, the loss of quorum was reported after %s", time.Since(lost).Round(time.Second))
 	awaitResult(t, own["west"].prometheus(), "time() - prometheus_remote_storage_queue_highest_sent_timestamp_seconds > 15") // for RemoteWriteFails

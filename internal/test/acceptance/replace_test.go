@@ -83,7 +83,7 @@ func TestLabReplaceTheLargerOSD(t *testing.T) {
 	for _, serial := range []string{"S00101", "S00201", "S00301"} {
 		ceph(fmt.Sprintf("osd crush reweight osd.%d 4", r.on(serial).ID))
 	}
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		if s := askCeph[cephStatus](t, r.l, "status"); !s.well() {
 			return fmt.Errorf("with the new weights, Ceph is %+v", s)
 		}
@@ -135,7 +135,7 @@ func TestLabRemoveADeadNode(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		eventually(t, func() error {
+		polling.Eventually(t, func() error {
 			if code, said := remove(); code != engine.ExitOK { // it refuses until Ceph has noticed
 				return fmt.Errorf("exit code %d\n%s", code, said)
 			}
@@ -298,7 +298,7 @@ func (r *repairLab) stage(name string, do func()) {
 		t.Fatal(err)
 	}
 	do()
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		if s := askCeph[cephStatus](t, r.l, "status"); !s.well() && !r.degraded || s.OSDs.All != r.osds {
 			return fmt.Errorf("%s: Ceph is %+v, want it healthy with %d OSDs", name, s, r.osds)
 		}

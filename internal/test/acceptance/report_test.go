@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/command/report"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -28,10 +29,8 @@ func TestLabReportReadsARealJournal(t *testing.T) {
 		if err != nil || syscall.Kill(pid, signal) != nil {
 			t.Fatalf("no process %q", b.leader)
 		}
-		poll := wait.Poll{Clock: wait.WallClock{}, What: "the end of the machine", Every: 100 * time.Millisecond, Limit: patience}
-		if err := poll.Until(t.Context(), func(context.Context) (bool, string, error) { return syscall.Kill(pid, 0) != nil, "it runs", nil }); err != nil {
-			t.Fatal(err)
-		}
+		poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: patience}
+		poll.Until(t, "the end of the machine", func() bool { return syscall.Kill(pid, 0) != nil })
 	}
 	const service = `service() { systemd-run --quiet --wait --property=SyslogIdentifier="$1" sh -c "cat /lines; sleep 0.5"; journalctl --sync; }` + "\n"
 	const powerOff = syscall.Signal(38) // SIGRTMIN+4

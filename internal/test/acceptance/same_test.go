@@ -92,7 +92,7 @@ func (s toldStatus) parts() map[string]string {
 // tellsTheSame returns when the page and `quorate status` say the same, and have problems if and only if the lab has a fault.
 func (x *exporter) tellsTheSame(t *testing.T, file, state string) {
 	t.Helper()
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		out, failed := operates(t, x.lab, x.node, "status", "-f", file, "--state-dir", state, "--accept-new-host-keys", "-o", "json")
 		var s toldStatus
 		if err := json.Unmarshal([]byte(out), &s); err != nil {

@@ -171,13 +171,13 @@ func ask(t *testing.T, url, expr string) (model.Vector, error) {
 // awaitResult returns the first result of a query that is not empty.
 func awaitResult(t *testing.T, url, expr string) model.Vector {
 	t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(500 * time.Millisecond) {
-		result, err := ask(t, url, expr)
-		if len(result) > 0 {
-			return result
+	poll := testkit.Poll{Every: 500 * time.Millisecond, Limit: patience}
+	var result model.Vector
+	poll.Eventually(t, func() (err error) {
+		if result, err = ask(t, url, expr); len(result) == 0 {
+			return fmt.Errorf("%s has no result: %v", expr, err)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("%s has no result: %v", expr, err)
-		}
-	}
+		return nil
+	})
+	return result
 }

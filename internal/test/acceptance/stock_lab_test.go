@@ -105,7 +105,7 @@ func (f stockFault) prove(t *testing.T, p *paging) {
 	begun := time.Now()
 	f.run(t, p.l, f.steps)
 	missing := slices.Clone(f.alerts)
-	eventually(t, func() error {
+	polling.Eventually(t, func() error {
 		var health []string
 		for _, r := range p.rules(t) {
 			missing = slices.DeleteFunc(missing, func(name string) bool { return r.State == "firing" && r.Labels["alertname"] == name })

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/mailserver"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/operate"
 )
@@ -114,15 +115,20 @@ exec unshare --cgroup sh -ec 'mount -t tmpfs none /sys/fs/cgroup; mount -t cgrou
 		text, err := os.ReadFile("/proc/" + pid + "/task/" + pid + "/children")
 		return strings.TrimSpace(string(text)), err
 	}
-	for end := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
-		nspawn, err := child(strconv.Itoa(cmd.Process.Pid))
-		var b booted
+	poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: patience}
+	var b booted
+	var err error
+	hasBooted := poll.Wait(func() bool {
+		var nspawn string
+		nspawn, err = child(strconv.Itoa(cmd.Process.Pid))
+		b = booted{}
 		if err == nil && nspawn != "" {
 			b.leader, err = child(nspawn)
 		}
 		if err == nil && b.leader != "" {
-			if out, _ := b.Run(t.Context(), nodes.Command{Argv: []string{"systemctl", "is-system-running"}}); strings.Contains("running degraded", strings.TrimSpace(out.Stdout)) && out.Stdout != "" {
-				return b
+			out, _ := b.Run(t.Context(), nodes.Command{Argv: []string{"systemctl", "is-system-running"}})
+			if strings.Contains("running degraded", strings.TrimSpace(out.Stdout)) && out.Stdout != "" {
+				return true
 			}
 		}
 		select {
@@ -130,10 +136,12 @@ exec unshare --cgroup sh -ec 'mount -t tmpfs none /sys/fs/cgroup; mount -t cgrou
 			t.Fatalf("systemd-nspawn has ended:\n%s", console.String())
 		default:
 		}
-		if time.Now().After(end) {
-			t.Fatalf("systemd does not boot: %v\n%s", err, console.String())
-		}
+		return false
+	})
+	if !hasBooted {
+		t.Fatalf("systemd does not boot: %v\n%s", err, console.String())
 	}
+	return b
 }
 
 // newCgroup returns the name of a cgroup of version 2, below that of this process. It is removed with the test.
@@ -154,15 +162,15 @@ func newCgroup(t *testing.T) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) { // its processes need a moment to end
-			out, err := exec.Command("find", dir, "-depth", "-type", "d", "-delete").CombinedOutput()
-			if err == nil {
-				return
-			}
-			if time.Now().After(end) {
-				t.Errorf("remove the cgroup: %v: %s", err, out)
-				return
-			}
+		poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: patience}
+		var out []byte
+		var err error
+		isRemoved := poll.Wait(func() bool { // its processes need a moment to end
+			out, err = exec.Command("find", dir, "-depth", "-type", "d", "-delete").CombinedOutput()
+			return err == nil
+		})
+		if !isRemoved {
+			t.Errorf("remove the cgroup: %v: %s", err, out)
 		}
 	})
 	return strings.TrimPrefix(dir, root)

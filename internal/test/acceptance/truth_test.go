@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A truth says what exporters must tell about a fault: which series change, and to what; that healing brings
@@ -109,20 +110,20 @@ func settle(t *testing.T, exporters []*exporter, cs []claim, watch func(map[stri
 func await(t *testing.T, exporters []*exporter, cs []claim, before map[string]answer, watch func(map[string]answer)) (map[string]answer, *time.Duration) {
 	t.Helper()
 	begun := time.Now()
-	for {
-		now := scrapeAll(t, exporters)
+	poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: patience}
+	var now map[string]answer
+	allHold := poll.Wait(func() bool {
+		now = scrapeAll(t, exporters)
 		if watch != nil {
 			watch(now)
 		}
-		if firstFalse(cs, before, now) == nil {
-			took := time.Since(begun)
-			return now, &took
-		}
-		if time.Since(begun) > patience {
-			return now, nil
-		}
-		time.Sleep(200 * time.Millisecond) // a scrape interval, not a wait for something
+		return firstFalse(cs, before, now) == nil
+	})
+	if !allHold {
+		return now, nil
 	}
+	took := time.Since(begun)
+	return now, &took
 }
 
 func firstFalse(cs []claim, before, now map[string]answer) error {

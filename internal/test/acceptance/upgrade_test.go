@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // TestLabSystemdUpgrade installs a release with three pagers under real systemd, upgrades it as the README says, and loses a
@@ -66,15 +67,13 @@ func query(expr, at string) string {
 // until repeats a script until it succeeds.
 func (b booted) until(t *testing.T, what, script string) {
 	t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(time.Second) {
-		out, err := b.Run(t.Context(), nodes.Command{Argv: []string{"sh", "-ec", script}})
-		if err == nil {
-			return
+	poll := testkit.Poll{Every: time.Second, Limit: patience}
+	poll.Eventually(t, func() error {
+		if out, err := b.Run(t.Context(), nodes.Command{Argv: []string{"sh", "-ec", script}}); err != nil {
+			return fmt.Errorf("waited in vain for %s: %w\n%s", what, err, out.Stdout)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s: %v\n%s", what, err, out.Stdout)
-		}
-	}
+		return nil
+	})
 }
 
 // runIn runs a script in a source tree, and returns the file that the script writes to $0.
@@ -239,9 +238,8 @@ func (c bootedCluster) checkLostNodeIsReported(t *testing.T) {
 		slices.Sort(ways)
 		return ways
 	}
-	for end := time.Now().Add(10 * time.Minute); len(ways()) < 2 && time.Now().Before(end); {
-		time.Sleep(time.Second)
-	}
+	poll := testkit.Poll{Every: time.Second, Limit: 10 * time.Minute}
+	poll.Wait(func() bool { return len(ways()) >= 2 })
 	c.people.tell(t, lost, c.people.since(from))
 	if got := ways(); !slices.Equal(got, []string{"mail", "webhook"}) {
 		t.Errorf("the message came by %v", got)

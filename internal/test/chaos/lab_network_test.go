@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A networkFault is a fault of the lab, and what the product must say about it.
@@ -135,9 +136,10 @@ func (s *labSequence) playNetworkFault(t *testing.T, f networkFault) {
 // await gives the relay the webhooks of Alertmanager until something is true.
 func (s *labSequence) await(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(12 * time.Minute); !is(); time.Sleep(2 * time.Second) {
-		if time.Now().After(deadline) {
-			t.Fatalf("gave up waiting until %s", what)
+	poll := testkit.Poll{Every: 2 * time.Second, Limit: 12 * time.Minute}
+	isTrue := poll.Wait(func() bool {
+		if is() {
+			return true
 		}
 		s.world.now = time.Since(s.start).Round(time.Second)
 		before := len(s.messages)
@@ -147,6 +149,10 @@ func (s *labSequence) await(t *testing.T, what string, is func() bool) {
 		for _, m := range s.messages[before:] {
 			t.Logf("%s: %s", m.at, m.text)
 		}
+		return false
+	})
+	if !isTrue {
+		t.Fatalf("gave up waiting until %s", what)
 	}
 	t.Logf("%s: %s", time.Since(s.start).Round(time.Second), what)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // The checks of drills and operations look at the real daemons, also while the command runs.
@@ -74,15 +75,18 @@ func (c *command) wait() Result {
 // until waits for something that has to happen before the command ends.
 func (c *command) until(t *testing.T, what string, happened func() bool) {
 	t.Helper()
-	for limit := time.After(commandLimit); !happened(); {
+	hasWaited := false
+	testkit.Poll{Every: time.Second, Limit: commandLimit}.Until(t, what, func() bool {
 		select {
 		case <-c.ended:
-			t.Fatalf("the command has ended while the test waited for %s", what)
-		case <-limit:
-			t.Fatalf("timeout in the wait for %s", what)
-		case <-time.After(time.Second):
+			if hasWaited {
+				t.Fatalf("the command has ended while the test waited for %s", what)
+			}
+		default:
 		}
-	}
+		hasWaited = true
+		return happened()
+	})
 }
 
 // kill ends the command with SIGKILL, so that it cannot clean up.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // The limits are long, because the machine can be busy.
@@ -120,7 +121,7 @@ func Contains(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// Lacks is Contains with an error, for Eventually.
+// Lacks is Contains with an error, for a poll.
 func Lacks(text string, parts ...string) error {
 	flat := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	for _, part := range parts {
@@ -192,19 +193,8 @@ func (d *Demo) Check(t *testing.T, e Entry) {
 	}
 }
 
-// Eventually ends the test if check does not return nil within ten minutes.
-func Eventually(t *testing.T, check func() error) {
-	t.Helper()
-	for end := time.Now().Add(waitLimit); ; time.Sleep(2 * time.Second) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
-}
+// poll waits for a state of the demo.
+var poll = testkit.Poll{Every: 2 * time.Second, Limit: waitLimit}
 
 // Pages returns the addresses of the demo.
 func (d *Demo) Pages(t *testing.T) lab.DemoPages {
@@ -219,7 +209,7 @@ func (d *Demo) Pages(t *testing.T) lab.DemoPages {
 // WaitPage waits until a page has each of the texts. address is HOST:PORT/PATH.
 func WaitPage(t *testing.T, address string, texts ...string) {
 	t.Helper()
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		page, err := get(t.Context(), &http.Transport{}, "http://"+address)
 		if err != nil {
 			return err

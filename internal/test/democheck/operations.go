@@ -66,7 +66,7 @@ func checkMaintenanceEnable(t *testing.T, d *Demo) {
 	d.bringVM(t, 2)
 	d.Quorate(t, "maintenance", "enable", "pve2").Want(t, 0, "pve2 is in maintenance mode")
 	d.wantVMAway(t, 2)
-	Eventually(t, func() error { // it changes nothing until the unit has ended
+	poll.Eventually(t, func() error { // it changes nothing until the unit has ended
 		return Lacks(d.Tool(t, "heal").Want(t, 0).Text(), "quorate maintenance disable pve2")
 	})
 	d.WaitHealthy(t)
@@ -89,7 +89,7 @@ func checkOperationStop(t *testing.T, d *Demo) {
 	d.QuorateOn(t, 3, "operation", "stop").Want(t, 0, "was asked to stop")
 	running.wait().Want(t, 130)
 	d.wantCeph(t, "osd stat", "noout")
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		d.Tool(t, "heal").Want(t, 0) // it changes nothing until the unit has ended
 		return Lacks(d.wantCeph(t, "health"), "HEALTH_OK")
 	})
@@ -131,7 +131,7 @@ func checkUpdateOfOwnNode(t *testing.T, d *Demo) {
 
 func checkShutdown(t *testing.T, d *Demo) {
 	d.Quorate(t, "shutdown", "--yes").Want(t, 0)
-	Eventually(t, func() error { return Lacks(d.Tool(t, "status").Stdout, "pve1 is off", "pve2 is off", "pve3 is off") })
+	poll.Eventually(t, func() error { return Lacks(d.Tool(t, "status").Stdout, "pve1 is off", "pve2 is off", "pve3 is off") })
 	for _, node := range d.Lab.Nodes() {
 		d.wantOff(t, node)
 	}
@@ -143,7 +143,7 @@ func checkShutdown(t *testing.T, d *Demo) {
 // waitStarted waits until the start after a shutdown has started the real VM and removed the flag noout.
 func (d *Demo) waitStarted(t *testing.T) {
 	t.Helper()
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		if d.vmNode(realVM) == 0 {
 			return errors.New("the real VM does not run")
 		}
@@ -199,7 +199,7 @@ func (d *Demo) addAgain(t *testing.T) {
 	t.Helper()
 	d.Tool(t, "reinstall", "3").Want(t, 0, "quorate node add 10.77.0.3")
 	d.Tool(t, "heal").Want(t, 1, "cannot repair that pve3 was installed again")
-	Eventually(t, func() error { return Lacks(d.wantCeph(t, "osd stat"), "4 up") })
+	poll.Eventually(t, func() error { return Lacks(d.wantCeph(t, "osd stat"), "4 up") })
 	d.Quorate(t, "node", "add", "10.77.0.3", "--stays-off", "pve3", "--accept-new-host-keys", "--yes").Want(t, 0)
 	d.wantRanAsUnit(t)
 	d.wantMembers(t, 1, 2, 3)
@@ -216,8 +216,8 @@ func checkNodeAdd(t *testing.T, d *Demo) {
 
 func checkNodeRemove(t *testing.T, d *Demo) {
 	d.Tool(t, "fault", "node-down", "3").Want(t, 0)
-	Eventually(t, func() error { return Lacks(d.wantCeph(t, "osd stat"), "4 up") })
-	Eventually(t, func() error { // it refuses until HA has moved the guests
+	poll.Eventually(t, func() error { return Lacks(d.wantCeph(t, "osd stat"), "4 up") })
+	poll.Eventually(t, func() error { // it refuses until HA has moved the guests
 		if r := d.Quorate(t, "node", "remove", "pve3", "--stays-off", "pve3", "--yes"); r.Exit != 0 {
 			return errors.New(r.Text())
 		}

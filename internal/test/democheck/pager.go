@@ -65,7 +65,7 @@ func crash(t *testing.T, d *Demo, node int, service string) {
 	if err := d.Lab.Signal(node, service, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		if pid := d.Lab.Pid(node, service); pid == 0 || pid == old {
 			return fmt.Errorf("%s was not started again", service)
 		}
@@ -76,7 +76,7 @@ func crash(t *testing.T, d *Demo, node int, service string) {
 func checkRelay(t *testing.T, d *Demo) {
 	began := time.Now()
 	crash(t, d, 2, "quorate-relay")
-	Eventually(t, func() error { return Lacks(d.QuorateOn(t, 2, "pager", "test", "--here").Stdout, "queued") })
+	poll.Eventually(t, func() error { return Lacks(d.QuorateOn(t, 2, "pager", "test", "--here").Stdout, "queued") })
 	if m := d.WaitMessage(t, began, "Test of the pager on pve2"); m.Node != "pve2" {
 		t.Errorf("%s has sent the message", m.Node)
 	}
@@ -94,7 +94,7 @@ func checkTargets(t *testing.T, d *Demo) {
 	if _, err := d.Lab.Run(t.Context(), 1, "sh", "-c", `printf %s "$1" >"$0"`, file, two); err != nil {
 		t.Fatal(err)
 	}
-	Eventually(t, func() error { return Lacks(read(), "pve3:9921") })
+	poll.Eventually(t, func() error { return Lacks(read(), "pve3:9921") })
 }
 
 // addSilence silences pve2, and returns the ID.
@@ -114,14 +114,14 @@ func checkSilenceAdd(t *testing.T, d *Demo) {
 func checkSilenceList(t *testing.T, d *Demo) {
 	id := addSilence(t, d, "new fan")
 	t.Cleanup(func() { d.Quorate(t, "silence", "end", id).Want(t, 0) })
-	Eventually(t, func() error { return Lacks(d.QuorateOn(t, 3, "silence", "list").Stdout, id, "new fan") })
+	poll.Eventually(t, func() error { return Lacks(d.QuorateOn(t, 3, "silence", "list").Stdout, id, "new fan") })
 }
 
 func checkSilenceEnd(t *testing.T, d *Demo) {
 	id := addSilence(t, d, "new cable")
-	Eventually(t, func() error { return Lacks(d.QuorateOn(t, 3, "silence", "list").Stdout, id) })
+	poll.Eventually(t, func() error { return Lacks(d.QuorateOn(t, 3, "silence", "list").Stdout, id) })
 	d.Quorate(t, "silence", "end", id).Want(t, 0, "Ended the silence")
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		if strings.Contains(d.QuorateOn(t, 3, "silence", "list").Want(t, 0).Stdout, id) {
 			return errors.New("pve3 still has the silence")
 		}

@@ -24,7 +24,7 @@ func reportEntries() []Entry {
 // WaitHealthy waits until `quorate status` reports a healthy cluster. It asks each node, because the next command needs their API and SSH.
 func (d *Demo) WaitHealthy(t *testing.T) {
 	t.Helper()
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		return Lacks(d.Quorate(t, "status", "--direct").Stdout, "Cluster quorate-lab: healthy", "survives the loss of any one node")
 	})
 }
@@ -32,14 +32,14 @@ func (d *Demo) WaitHealthy(t *testing.T) {
 // waitStatusOn waits until `quorate status` on a node has some texts. It reads the copy of /etc/pve, which the lab writes with a delay.
 func (d *Demo) waitStatusOn(t *testing.T, node int, want ...string) {
 	t.Helper()
-	Eventually(t, func() error { return Lacks(d.QuorateOn(t, node, "status").Stdout, want...) })
+	poll.Eventually(t, func() error { return Lacks(d.QuorateOn(t, node, "status").Stdout, want...) })
 }
 
 func checkStatus(t *testing.T, d *Demo) {
 	d.Quorate(t, "status").Want(t, 0, "Cluster quorate-lab: healthy", "3 of 3 online", "6 of 6 up, 6 in", "firing, read from pve", "are simulated")
 	d.Quorate(t, "status", "--direct").Want(t, 0, "Cluster quorate-lab: healthy", "firing, read from pve")
 	d.Tool(t, "fault", "osd-down", "4").Want(t, 0)
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		status := d.Quorate(t, "status").Stdout
 		if strings.Contains(status, "survives the loss of any one node") {
 			return errors.New("status says that a node can fail, but an OSD is down")
@@ -88,7 +88,7 @@ func checkReport(t *testing.T, d *Demo) {
 
 func checkHistory(t *testing.T, d *Demo) {
 	d.Tool(t, "fault", "backup-fail", "2").Want(t, 0)
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		return Lacks(d.Quorate(t, "history", "--since", "1h").Stdout, "backup", "pve2", "failed")
 	})
 }

@@ -44,7 +44,7 @@ func waitExporters(t *testing.T, d *Demo) {
 // waitCheck waits until `quorate check` passes on all nodes.
 func waitCheck(t *testing.T, d *Demo) {
 	t.Helper()
-	Eventually(t, func() error {
+	poll.Eventually(t, func() error {
 		r := d.Quorate(t, "check", "--all")
 		if r.Exit != 0 {
 			return errors.New(r.Text())
@@ -86,7 +86,7 @@ func checkSecure(t *testing.T, d *Demo) {
 	t.Cleanup(func() { d.Quorate(t, "setup", "--yes", "--no-secure").Want(t, 0) })
 	d.Quorate(t, "setup", "--yes", "--secure").Want(t, 0)
 	read := func(file string) (text string) {
-		Eventually(t, func() (err error) {
+		poll.Eventually(t, func() (err error) {
 			text, err = d.Lab.Run(t.Context(), 1, "cat", file)
 			return err
 		})

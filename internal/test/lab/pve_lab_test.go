@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // pveClient asks the API from inside a node, with the lab's CA and token as an exporter does.
@@ -125,7 +126,9 @@ func members(ctx context.Context, l *lab.Lab, node int) (online []string, quorat
 func untilSeen(t *testing.T, c *pveClient, node int, wantOnline string, wantQuorate bool) {
 	t.Helper()
 	began := time.Now()
-	eventually(t, func(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(t.Context(), pvePoll.Limit)
+	defer cancel()
+	pvePoll.Eventually(t, func() error {
 		online, quorate, err := c.clusterStatus(ctx, node)
 		if err != nil || strings.Join(online, " ") != wantOnline || quorate != wantQuorate {
 			return fmt.Errorf("API of pve%d: online %v, quorate %t, %v", node, online, quorate, err)
@@ -143,22 +146,8 @@ func untilSeen(t *testing.T, c *pveClient, node int, wantOnline string, wantQuor
 	t.Logf("pve%d sees %s, quorate %t after %s", node, wantOnline, wantQuorate, time.Since(began).Round(10*time.Millisecond))
 }
 
-func eventually(t *testing.T, claim func(context.Context) error) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	for {
-		err := claim(ctx)
-		if err == nil {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatal(err)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-}
+// pvePoll waits for the simulated Proxmox VE.
+var pvePoll = testkit.Poll{Every: 100 * time.Millisecond, Limit: 5 * time.Minute}
 
 func pveLab(t *testing.T, o lab.Options) *lab.Lab {
 	t.Helper()
@@ -216,8 +205,10 @@ func TestLabPVEFollowsTheFaultsOfTheLab(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := before
-	eventually(t, func(ctx context.Context) error { // the other side goes on
-		now, err := l.Run(ctx, 2, "cat", "/etc/pve/ha/manager_status")
+	pollCtx, stopPoll := context.WithTimeout(t.Context(), pvePoll.Limit)
+	defer stopPoll()
+	pvePoll.Eventually(t, func() error { // the other side goes on
+		now, err := l.Run(pollCtx, 2, "cat", "/etc/pve/ha/manager_status")
 		if err == nil && now == other {
 			other, err = now, errors.New("manager_status of pve2 stands still")
 		}

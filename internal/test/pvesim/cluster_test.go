@@ -33,13 +33,8 @@ func TestStartMovesTheClusterWithTheWallClock(t *testing.T) {
 	defer cancel()
 	begin := c.Now()
 	c.Start(ctx)
-	deadline := time.Now().Add(time.Minute)
-	for c.Now().Equal(begin) {
-		if time.Now().After(deadline) {
-			t.Fatal("the clock does not move")
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+	poll := testkit.Poll{Every: 20 * time.Millisecond, Limit: time.Minute}
+	poll.Until(t, "the clock to move", func() bool { return !c.Now().Equal(begin) })
 }
 
 func TestCallsThatAreNotPlayedAnswer501(t *testing.T) {

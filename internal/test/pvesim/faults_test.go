@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestFaults(t *testing.T) {
@@ -157,10 +159,8 @@ func TestAHangingClientDoesNotStopClose(t *testing.T) {
 		defer close(done)
 		_, _ = cl.try(context.Background(), 1, "GET", "/version", nil) // fails when Close cuts it
 	}()
-	deadline := time.Now().Add(time.Minute)
-	for len(c.Calls()) == 0 && time.Now().Before(deadline) {
-		time.Sleep(5 * time.Millisecond)
-	}
+	poll := testkit.Poll{Every: 5 * time.Millisecond, Limit: time.Minute}
+	poll.Wait(func() bool { return len(c.Calls()) > 0 })
 	c.Close()
 	select {
 	case <-done:

@@ -20,7 +20,7 @@ const (
 	module = "github.com/quorate/quorate/"
 )
 
-// file is one Go file that is not a test.
+// file is one Go file.
 type file struct {
 	name    string // from the project's root
 	dir     string
@@ -29,7 +29,21 @@ type file struct {
 	imports []string
 }
 
+// files returns the Go files whose names do not end with _test.go.
 func files(t *testing.T) []file {
+	t.Helper()
+	return parseFiles(t, func(name string) bool { return !strings.HasSuffix(name, "_test.go") })
+}
+
+// testCode returns the tests, and all files below internal/test.
+func testCode(t *testing.T) []file {
+	t.Helper()
+	return parseFiles(t, func(name string) bool {
+		return strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/internal/test/")
+	})
+}
+
+func parseFiles(t *testing.T, isWanted func(name string) bool) []file {
 	t.Helper()
 	var all []file
 	err := filepath.WalkDir(root, func(p string, d fs.DirEntry, err error) error {
@@ -39,7 +53,7 @@ func files(t *testing.T) []file {
 		if d.IsDir() && strings.HasPrefix(d.Name(), ".") && p != root {
 			return filepath.SkipDir
 		}
-		if d.IsDir() || !strings.HasSuffix(p, ".go") || strings.HasSuffix(p, "_test.go") {
+		if d.IsDir() || !strings.HasSuffix(p, ".go") || !isWanted(p) {
 			return nil
 		}
 		text, err := os.ReadFile(p)

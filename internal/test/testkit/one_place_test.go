@@ -5,12 +5,13 @@ import (
 	"go/token"
 	"go/types"
 	"regexp"
+	"slices"
 	"testing"
 )
 
-// phrases returns the source of each string, composite literal and call in a file. Of a composite literal, it has only the type.
-func phrases(f file) (all []string) {
-	ast.Inspect(f.ast, func(n ast.Node) bool {
+// phrases returns the source of each string, composite literal and call in some code. Of a composite literal, it has only the type.
+func phrases(code ast.Node) (all []string) {
+	ast.Inspect(code, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.BasicLit:
 			if n.Kind == token.STRING {
@@ -49,11 +50,50 @@ func TestEachJobHasOnePlace(t *testing.T) {
 	} {
 		private := regexp.MustCompile(job.private)
 		for _, f := range all {
-			for _, phrase := range phrases(f) {
+			for _, phrase := range phrases(f.ast) {
 				if private.MatchString(phrase) && !isIn(f.dir, job.places...) {
 					t.Errorf("%s has %s: use %s", f.name, phrase, job.use)
 				}
 			}
+		}
+	}
+}
+
+// ownPolls counts the loops that sleep and compare the time with a deadline.
+func ownPolls(f file) (count int) {
+	ast.Inspect(f.ast, func(n ast.Node) bool {
+		loop, ok := n.(*ast.ForStmt)
+		if !ok {
+			return true
+		}
+		calls := phrases(loop)
+		hasDeadline := slices.Contains(calls, "time.Now().After()") || slices.Contains(calls, "time.Now().Before()")
+		if hasDeadline && slices.Contains(calls, "time.Sleep()") {
+			count++
+		}
+		return true
+	})
+	return count
+}
+
+func TestEachJobOfTheTestsHasOnePlace(t *testing.T) {
+	var (
+		smtpReply = regexp.MustCompile(`"354\s`) // to the command DATA
+		goBuild   = regexp.MustCompile(`exec\.Command\w*\(.*"go", "build"`)
+	)
+	knownPolls := map[string]int{
+		"internal/test/testkit/poll.go":                     1,
+		"internal/test/acceptance/operate_shutdown_test.go": 1, // switches the nodes off, and sleeps for each
+	}
+	for _, f := range testCode(t) {
+		if smtpReply.Match(f.text) && f.dir != "internal/test/mailserver" {
+			t.Errorf("%s has a mail server: use the package mailserver", f.name)
+		}
+		if goBuild.Match(f.text) && f.dir != "internal/test/testkit" {
+			t.Errorf("%s builds a program: use testkit.Build", f.name)
+		}
+		if n := ownPolls(f); n != knownPolls[f.name] {
+			t.Errorf("%s has %d loops that poll, want %d: use testkit.Poll", f.name, n, knownPolls[f.name])
 		}
 	}
 }

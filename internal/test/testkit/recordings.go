@@ -1,5 +1,5 @@
-// Package testkit is what the tests of several packages share: recordings of real daemons, a check for goroutines that
-// nobody ended, and a reader of PromQL. Its own tests are about the layout of the project.
+// Package testkit is what the tests of several packages share: recordings of real daemons, polling, the build of the programs,
+// a check for leaked goroutines, and a reader of PromQL. Most of its own tests are about the layout of the project.
 package testkit
 
 import (

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/examples/nut"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // files are those of /etc/nut, by their names.
@@ -295,12 +296,9 @@ func (s *site) wentOff(n *node, ran map[int]bool) {
 // await runs the site until something has happened.
 func (s *site) await(what string, happened func() bool) {
 	s.t.Helper()
-	began := time.Now()
-	for s.step(); !happened(); s.step() {
-		if time.Since(began) > 5*time.Minute {
-			s.t.Fatalf("waited in vain until %s", what)
-		}
-		time.Sleep(250 * time.Millisecond)
+	poll := testkit.Poll{Every: 250 * time.Millisecond, Limit: 5 * time.Minute}
+	if !poll.Wait(func() bool { s.step(); return happened() }) {
+		s.t.Fatalf("waited in vain until %s", what)
 	}
 }
 

@@ -1,7 +1,6 @@
 package promcheck
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -22,7 +21,6 @@ import (
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -105,17 +103,18 @@ func (s *site) daemon(address, program string, args ...string) {
 		s.Fatal(err)
 	}
 	s.Cleanup(func() { _ = cmd.Wait() }) // the end of the context has killed it
-	poll := wait.Poll{What: program, Every: 100 * time.Millisecond, Limit: time.Minute, Again: func(error) bool { return true }}
-	err := poll.Until(s.Context(), func(context.Context) (bool, string, error) {
+	poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: time.Minute}
+	poll.Eventually(s, func() error {
 		answer, err := http.Get("http://" + address + "/-/ready")
 		if err != nil {
-			return false, "", err
+			return fmt.Errorf("%s: %w", program, err)
 		}
-		return answer.StatusCode == http.StatusOK, "", answer.Body.Close()
+		defer answer.Body.Close()
+		if answer.StatusCode != http.StatusOK {
+			return fmt.Errorf("%s is not ready: %s", program, answer.Status)
+		}
+		return nil
 	})
-	if err != nil {
-		s.Fatal(err)
-	}
 }
 
 func (s *site) post(address, body string) {

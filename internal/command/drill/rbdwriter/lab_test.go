@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -84,17 +85,12 @@ func (l cephLab) start(t *testing.T, p Plan) (*Writer, State) {
 	return w, s
 }
 
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	p := wait.Poll{What: what, Every: 500 * time.Millisecond, Limit: 3 * time.Minute}
-	if err := p.Until(t.Context(), func(context.Context) (bool, string, error) { return done(), "", nil }); err != nil {
-		t.Fatal(err)
-	}
-}
+// poll waits for the writer and for Ceph.
+var poll = testkit.Poll{Every: 500 * time.Millisecond, Limit: 3 * time.Minute}
 
 func tellUntil(t *testing.T, w *Writer, order Order, done func(State) bool) (s State) {
 	t.Helper()
-	eventually(t, "the writer", func() bool {
+	poll.Until(t, "the writer", func() bool {
 		var err error
 		if s, err = w.Tell(t.Context(), order); err != nil {
 			t.Fatal(err)
@@ -173,7 +169,7 @@ func testFrozenOSD(t *testing.T, l cephLab) {
 	writeFor(t, w, 10*time.Second)
 	signal(syscall.SIGSTOP)
 	defer signal(syscall.SIGCONT)
-	eventually(t, "the OSD to be down", func() bool { return strings.Contains(l.must(t, "ceph osd dump"), fmt.Sprintf("osd.%d down", id)) })
+	poll.Until(t, "the OSD to be down", func() bool { return strings.Contains(l.must(t, "ceph osd dump"), fmt.Sprintf("osd.%d down", id)) })
 	r := finish(t, w)
 	const leastPause = 3 // the lab's osd_heartbeat_grace is 5 s, from the last heartbeat
 	if r.Rest.Longest < leastPause || r.Rest.P99 < leastPause/2 || r.Rest.Median > r.Rest.Longest/2 {
@@ -249,7 +245,7 @@ func testLease(t *testing.T, l cephLab) {
 	p := smallPlan()
 	p.Lease = 8
 	w, _ := l.start(t, p)
-	eventually(t, "the removal of the image", func() bool { return l.must(t, "rbd namespace ls rbd") == "" })
+	poll.Until(t, "the removal of the image", func() bool { return l.must(t, "rbd namespace ls rbd") == "" })
 	if s := tellUntil(t, w, OrderFinish, hasExited); s.Result != nil || !strings.Contains(s.Error, "no order for 8 s") {
 		t.Errorf("%+v", s)
 	}
@@ -268,7 +264,7 @@ func testKilledWriter(t *testing.T, l cephLab) {
 	if s := tellUntil(t, killed, OrderFinish, State.Ended); s.Running || s.Result != nil {
 		t.Errorf("the killed writer reports %+v", s)
 	}
-	eventually(t, "the end of its watch", func() bool { return strings.Contains(l.must(t, "rbd status "+s.Image), "none") })
+	poll.Until(t, "the end of its watch", func() bool { return strings.Contains(l.must(t, "rbd status "+s.Image), "none") })
 	next, _ := l.start(t, smallPlan())
 	tellUntil(t, next, OrderAbort, hasExited)
 	if left := l.must(t, "rbd ls rbd/quorate-drill"); left != "mine" {
