@@ -3,6 +3,7 @@ package steps
 import (
 	"cmp"
 	"context"
+	"reflect"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
@@ -78,5 +79,11 @@ func (o *Op) write(node string, request func(context.Context, pve.API) (upid str
 func (e *Env) resume(types ...string) func(context.Context, engine.Reporter) error {
 	return func(ctx context.Context, report engine.Reporter) error {
 		return e.tasks().Resume(ctx, e.names(), report, types...)
+	}
+}
+
+func addOptional(p pve.Params, name string, value any) {
+	if !reflect.ValueOf(value).IsZero() {
+		p[name] = value
 	}
 }

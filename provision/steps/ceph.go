@@ -10,6 +10,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
+const cephConfPath = pve.DefaultFilesRoot + "/ceph.conf"
+
 // daemons returns the daemons of a kind (mon, mgr or mds) by name. There are none if Ceph is not installed.
 func (o *Op) daemons(node, kind string) (map[string]pve.CephDaemon, error) {
 	all, err := pve.ReadCephDaemons(o.ctx, o.Nodes.API(node), node, kind)
@@ -49,6 +51,19 @@ func (o *Op) needCephNode() (string, error) {
 		return "", errors.New("no node with Ceph is online in the cluster: start these nodes, and run apply again")
 	}
 	return node, err
+}
+
+// findCeph returns an online member that can answer for Ceph, or "" if the cluster has no Ceph. It needs no cluster file.
+func (o *Op) findCeph(m pve.Members, except string) (string, error) {
+	for _, n := range o.names() {
+		if _, online := m.Has(n); !online || n == except {
+			continue
+		}
+		if monitors, err := o.daemons(n, "mon"); err != nil || len(monitors) > 0 {
+			return n, err
+		}
+	}
+	return "", nil
 }
 
 // readCeph reads from the API of Ceph. There is no data before Ceph has monitors.

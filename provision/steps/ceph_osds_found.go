@@ -42,8 +42,6 @@ func (o *Op) currentOSDs() (ceph.OSDMap, error) {
 	return ceph.OSDMap{}, nil
 }
 
-const cephConfPath = pve.DefaultFilesRoot + "/ceph.conf"
-
 // foundOSDs are the disks of a node, with the OSDs that this Ceph has on them.
 type foundOSDs struct {
 	nodeDisks
@@ -81,6 +79,17 @@ func (f foundOSDs) hasOwnOSD(d pve.Disk) bool {
 		return slices.ContainsFunc(d.OSDs(), func(id int64) bool { _, exists := f.osds.OSD(int(id)); return exists })
 	}
 	return slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { _, ours := f.osds.WithUUID(v.UUID); return ours })
+}
+
+// present returns the OSDs of this Ceph whose data is on the disks.
+func (f foundOSDs) present() []int {
+	var ids []int
+	for _, v := range f.volumes {
+		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" {
+			ids = append(ids, osd.ID)
+		}
+	}
+	return ids
 }
 
 // eraseDisk erases a disk that has no data of this Ceph. It returns the name that the disk has now.

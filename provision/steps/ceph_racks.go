@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
+
+// tooFewRacks is the code of a reason against a change.
+const tooFewRacks cluster.Code = "TooFewRacks"
 
 // racks puts the hosts of the CRUSH map into racks. A host is there when it has its first OSD.
 func racks(e *Env) engine.Step {

@@ -29,19 +29,6 @@ type cephShell struct {
 // cephCommandLimit ends a command that finds no monitor with quorum, or no manager.
 const cephCommandLimit = 2 * time.Minute
 
-// findCeph returns an online member that can answer for Ceph, or "" if the cluster has no Ceph. It needs no cluster file.
-func (o *Op) findCeph(m pve.Members, except string) (string, error) {
-	for _, n := range o.names() {
-		if _, online := m.Has(n); !online || n == except {
-			continue
-		}
-		if monitors, err := o.daemons(n, "mon"); err != nil || len(monitors) > 0 {
-			return n, err
-		}
-	}
-	return "", nil
-}
-
 func (c cephShell) output(command nodes.Command) (string, error) {
 	ctx, cancel := context.WithTimeout(c.o.ctx, cephCommandLimit)
 	defer cancel()

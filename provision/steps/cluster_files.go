@@ -1,8 +1,6 @@
 package steps
 
-import (
-	"github.com/quorate/quorate/internal/nodes"
-)
+import "github.com/quorate/quorate/internal/nodes"
 
 // replaceSharedFile replaces a file of /etc/pve on a member.
 func (o *Op) replaceSharedFile(member, path, text string) error {

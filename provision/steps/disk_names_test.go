@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -54,23 +53,5 @@ func TestALinkSelectsOneOfTwoDisksWithTheSameSerialNumber(t *testing.T) {
 	}}
 	if disk, why := read.named(read.stableName(read.disks[1])); disk.Dev != "/dev/sdc" {
 		t.Errorf("found %q: %s", disk.Dev, why)
-	}
-}
-
-func TestAnotherNamespaceIsNotTheAcceptedDisk(t *testing.T) {
-	disks := namespaceReads()[0].disks
-	r := OSDReplacement{Disk: "/dev/disk/by-id/nvme-M_S1", accepted: &disks[0]}
-	if err := r.checkStillUsable(osdView{target: newDisk{Disk: disks[1]}}); err == nil {
-		t.Error("the second namespace counts as the first")
-	}
-}
-
-func TestTheMappingOfADeadOSDIsNoOtherUseOfItsDisk(t *testing.T) {
-	uses := diskUses{disks: nodeDisks{disks: []pve.Disk{{Dev: "/dev/sdb", Serial: "OLD", Used: "Device Mapper"}}}}
-	if others := uses.besideOSD(osdRecord{UUID: "u", Data: osdDevice{Name: "OLD", Serial: "OLD"}}); len(others) > 0 {
-		t.Errorf("the disk also has %q", others)
-	}
-	if all := uses.of(uses.disks.disks[0]); !slices.Equal(all, []string{"Device Mapper on /dev/sdb"}) {
-		t.Errorf("as a new disk, it has %q", all)
 	}
 }

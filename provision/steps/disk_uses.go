@@ -37,22 +37,6 @@ func (o *Op) readDiskUses(disks nodeDisks, osds ceph.OSDMap) (diskUses, error) {
 // of lists all that is on a disk.
 func (u diskUses) of(disk pve.Disk) []string { return u.beside(disk, "", "") }
 
-// besideOSD lists what else the node loses when the data disk of an OSD is pulled. Disks with its serial number, such as the
-// namespaces of an NVMe disk, are pulled with it.
-func (u diskUses) besideOSD(osd osdRecord) []string {
-	own, _ := u.disks.named(osd.Data.Name)
-	var uses []string
-	for _, disk := range u.disks.disks {
-		switch {
-		case disk.Dev == own.Dev:
-			uses = append(uses, u.beside(disk, osd.UUID, disk.Dev+osd.Data.Partition)...)
-		case osd.Data.Serial != "" && serialOf(disk) == osd.Data.Serial:
-			uses = append(uses, u.beside(disk, osd.UUID, "")...)
-		}
-	}
-	return uses
-}
-
 // beside lists what is on a disk, without the OSD with a UUID, whose data is or was on osdDevice.
 func (u diskUses) beside(disk pve.Disk, uuid, osdDevice string) []string {
 	var uses []string

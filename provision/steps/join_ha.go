@@ -118,15 +118,3 @@ func (o *Op) hasNotStopped(node, unit string) (bool, error) {
 	active, err := activeFrom(err)
 	return active || slices.Contains([]string{"activating", "deactivating"}, strings.TrimSpace(state)), err
 }
-
-// remarkStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
-func (a *NodeAddition) remarkStoppedHA(o *Op, v nodeView) error {
-	if len(v.others) != 1 {
-		return nil
-	}
-	daemons, err := o.haDaemons(v.others)
-	for _, name := range daemons.stopped {
-		a.remark("run " + startHACommand + " on " + name + ": HA is stopped there")
-	}
-	return err
-}

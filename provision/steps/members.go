@@ -128,24 +128,3 @@ func (e *Env) State(ctx context.Context) (cluster.State, error) {
 	}
 	return nodes.StateReader{Nodes: e.Nodes, Names: e.names(), Now: e.Clock.Now, Limit: time.Minute}.Read(ctx, m), nil
 }
-
-// differentViews lists the nodes that have no quorum or see other nodes offline. If the network fails in one direction only, the
-// other nodes do not notice.
-func (o *Op) differentViews() ([]string, error) {
-	return onNodes(o, o.names(), func(o *Op, n string) ([]string, error) {
-		m, err := o.clusterAt(n)
-		if err != nil {
-			return []string{n + " does not answer"}, o.ctx.Err()
-		}
-		var problems []string
-		if m.Name != o.name() || !m.Quorate {
-			problems = append(problems, n+" has no quorum")
-		}
-		for _, other := range o.names() {
-			if _, online := m.Has(other); !online {
-				problems = append(problems, n+" reports "+other+" offline")
-			}
-		}
-		return problems, nil
-	})
-}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -190,13 +189,4 @@ func (o *Op) unreachable(node, network string) (problem string, err error) {
 			node, other.Name, nic.Address, network)
 	}
 	return problem, nil
-}
-
-// pings returns whether a node gets a reply from an address. ping exits with 1 without a reply, and with 2 without a route.
-func (o *Op) pings(node string, to netip.Addr) (bool, error) {
-	err := o.run(node, nodes.Query("ping", "-n", "-c", "1", "-W", "2", to.String()))
-	if nodes.ExitedWith(err, 1, 2) {
-		return false, nil
-	}
-	return err == nil, err
 }

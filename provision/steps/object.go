@@ -86,3 +86,8 @@ func forbidden(c engine.Change, note string) engine.Change {
 	c.Note = note
 	return c
 }
+
+// remove plans the removal of an object.
+func (e *Env) remove(node, path, text string, do func(*Op) error) engine.Change {
+	return engine.Change{Node: node, Text: "remove " + text, Path: path, From: "there", Action: engine.Update, Do: e.do(do)}
+}

@@ -2,9 +2,7 @@ package steps
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
 	"time"
@@ -71,18 +69,6 @@ func (o *Op) secret(s spec.Secret, what string) (string, error) {
 // keep saves a value in the record of the run, before it is changed.
 func (o *Op) keep(name, data string) { o.report.Keep(name, []byte(data)) }
 
-// localFile returns a file of this machine, or "" if it does not exist.
-func (e *Env) localFile(path string) (string, error) {
-	if path == "" {
-		return "", nil
-	}
-	data, err := e.Files.Read(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
-	}
-	return string(data), err
-}
-
 // advise adds to an error what the user can do. It returns nil if err is nil.
 func advise(err error, node, format string, args ...any) error {
 	if err == nil {
@@ -124,6 +110,9 @@ func (o *Op) showWait(line string) {
 		o.ShowWait(line)
 	}
 }
+
+// A problemFinder lists what is wrong with a part of the cluster. Waits and `provision verify` use the same ones.
+type problemFinder func(*Op) ([]string, error)
 
 // waitUntilNone returns a function that waits until find reports no problem.
 func (e *Env) waitUntilNone(what string, limit time.Duration, prefix string, find problemFinder) func(context.Context, engine.Reporter) error {

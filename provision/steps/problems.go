@@ -2,9 +2,6 @@ package steps
 
 import "context"
 
-// A problemFinder lists what is wrong with a part of the cluster. Waits and `provision verify` use the same ones.
-type problemFinder func(*Op) ([]string, error)
-
 // Problems returns a function that lists the problems of the checks that f selects. f is a function such as DifferentViews, or
 // calls some of them.
 func (e *Env) Problems(f func(*Op)) func(context.Context) ([]string, error) {

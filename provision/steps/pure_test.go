@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/netip"
-	"os"
 	"strings"
 	"testing"
 
@@ -231,7 +230,6 @@ func FuzzForeignText(f *testing.F) {
 		pve.ParseDrive(s)
 		pve.ParseCard(s)
 		pve.ParseWeights(s)
-		keyOf(s)
 		releaseOf(s)
 		engine.NodeOf(s)
 	})
@@ -279,66 +277,6 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 		}
 		if got := lines(append(e.haResources(resources, true), e.haRules(have)...)); got != tt.want {
 			t.Errorf("%s: got:\n%s\nwant:\n%s", tt.name, got, tt.want)
-		}
-	}
-}
-
-func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
-	b, err := os.ReadFile("../../docs/09-provision.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(string(b), "### Steps\n")
-	all := All(&Env{Spec: &spec.Cluster{}})
-	for _, s := range all {
-		if !strings.Contains(table, "`"+string(s.Name)+"`") {
-			t.Errorf("docs/09-provision.md does not list the step %s", s.Name)
-		}
-	}
-	for _, line := range strings.Split(table, "\n") {
-		cells := strings.Split(line, "|")
-		if len(cells) < 4 || !strings.HasPrefix(line, "| `") {
-			continue
-		}
-		name := strings.Fields(strings.ReplaceAll(cells[1], "`", ""))
-		for _, s := range all {
-			if len(name) != 1 || string(s.Name) != name[0] {
-				continue
-			}
-			for _, n := range s.Needs {
-				if !strings.Contains(cells[2], "`"+string(n)+"`") {
-					t.Errorf("docs/09-provision.md does not say that %s needs %s", s.Name, n)
-				}
-			}
-		}
-	}
-}
-
-func TestOnlyThreeStepsHaveWorkForAnEmptyFile(t *testing.T) {
-	e := &Env{Spec: &spec.Cluster{}}
-	for _, s := range All(e) {
-		always := s.Name == "cluster-create" || s.Name == "join" || s.Name == "hosts"
-		if s.Unused == always {
-			t.Errorf("%s: unused is %t", s.Name, s.Unused)
-		}
-	}
-}
-
-// noFiles is a machine without files.
-type noFiles struct{ Files }
-
-func TestThePagerUsesTheProgramThatIsInstalled(t *testing.T) {
-	for _, c := range []struct{ deb, running, want string }{
-		{"", "/root/quorate", programPath},
-		{"", packagedPath, packagedPath}, // installs its own package
-		{"./quorate.deb", "/root/quorate", packagedPath},
-	} {
-		e := &Env{Spec: &spec.Cluster{}, Redact: &engine.Redactor{}, Files: noFiles{}, Program: func() (Program, error) { return Program{Path: c.running}, nil }}
-		e.Spec.Spec.Monitoring.Exporter.Install, e.Spec.Spec.Monitoring.Exporter.Package = true, c.deb
-		e.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}
-		o := &Op{Env: e, ctx: t.Context()}
-		if got, err := o.installedProgram(); err != nil || got != c.want {
-			t.Errorf("package %q, started as %s: the pager runs %s, want %s (%v)", c.deb, c.running, got, c.want, err)
 		}
 	}
 }

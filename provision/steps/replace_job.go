@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -14,17 +13,6 @@ import (
 	"github.com/quorate/quorate/internal/text/jsonfile"
 	"github.com/quorate/quorate/provision/engine"
 )
-
-// A Job is a change of a running cluster that no cluster file describes, such as the replacement of a disk. One Job belongs to one
-// command: it remembers what its plan has shown.
-type Job interface {
-	// Steps returns the steps in their order.
-	Steps(*Env) []engine.Step
-	// Next lists what the user has to do after a successful run.
-	Next() []string
-	// Faults lists what does not work after the run, although all changes were made.
-	Faults() []string
-}
 
 // A job destroys facts that its later steps need, such as the serial number of a disk. So it first writes a record into /etc/pve,
 // and removes it last. A second run reads the cluster to find what is left to do.
@@ -163,20 +151,4 @@ func remark(node, path, text string) engine.Change {
 	return engine.Change{Node: node, Path: path, Action: engine.Noop, Text: text}
 }
 
-// interrupted returns an error if the user has asked to stop. A wait of hours checks it, because the engine stops only between changes.
-func (e *Env) interrupted() error {
-	select {
-	case <-e.Stop:
-		return engine.ErrInterrupted
-	default:
-		return nil
-	}
-}
-
 var errNoCeph = errors.New("no online node of the cluster has Ceph")
-
-// WritesLocalFile reports whether a change writes a file on the machine of the command: the targets for Prometheus, or the API token.
-func WritesLocalFile(c engine.Change) bool {
-	kind, _, _ := strings.Cut(c.Path, "/")
-	return c.Writes() && c.Node == "" && (kind == "targets" || kind == "token")
-}

@@ -206,17 +206,6 @@ func (a *NodeAddition) ownOSDs(o *Op) (foundOSDs, error) {
 	return o.findOSDs(a.node, disks)
 }
 
-// present returns the OSDs of this Ceph whose data is on the disks.
-func (f foundOSDs) present() []int {
-	var ids []int
-	for _, v := range f.volumes {
-		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" {
-			ids = append(ids, osd.ID)
-		}
-	}
-	return ids
-}
-
 func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
 	if v.ceph.via == "" {
 		return nil, nil
@@ -307,4 +296,16 @@ func (a *NodeAddition) remarkRecoveries(o *Op) error {
 		}
 	}
 	return nil
+}
+
+// remarkStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
+func (a *NodeAddition) remarkStoppedHA(o *Op, v nodeView) error {
+	if len(v.others) != 1 {
+		return nil
+	}
+	daemons, err := o.haDaemons(v.others)
+	for _, name := range daemons.stopped {
+		a.remark("run " + startHACommand + " on " + name + ": HA is stopped there")
+	}
+	return err
 }

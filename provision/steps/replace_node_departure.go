@@ -64,21 +64,6 @@ func (v nodeView) guests(node string) []pve.Guest {
 	return slices.DeleteFunc(slices.Clone(v.state.Guests), func(g pve.Guest) bool { return g.Node != node })
 }
 
-// operation returns the cluster for the code of operations. The lock of this run is also theirs.
-func (o *Op) operation() *operation.Cluster {
-	c := operation.NewCluster(o.name(), o.names(), o.Nodes, o.Clock)
-	c.Unguarded = o.Nodes
-	c.OnEvent = o.progressOf
-	return c
-}
-
-// progressOf shows the events of an operation as the progress of the current change.
-func (o *Op) progressOf(e engine.Event) {
-	if o.report.Send != nil && e.Text != "" {
-		o.report.Progress(e.Node, e.Text)
-	}
-}
-
 // read returns the view. Without a record, it makes one that is not saved yet.
 func (d *departure) read(o *Op) (v nodeView, err error) {
 	if v.state, err = o.operation().ReadState(o.ctx, d.node); err != nil {

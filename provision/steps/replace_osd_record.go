@@ -138,3 +138,19 @@ func (m osdMetadata) device(disks nodeDisks, uuid, kind, name string, bytes int6
 	}
 	return gone
 }
+
+// besideOSD lists what else the node loses when the data disk of an OSD is pulled. Disks with its serial number, such as the
+// namespaces of an NVMe disk, are pulled with it.
+func (u diskUses) besideOSD(osd osdRecord) []string {
+	own, _ := u.disks.named(osd.Data.Name)
+	var uses []string
+	for _, disk := range u.disks.disks {
+		switch {
+		case disk.Dev == own.Dev:
+			uses = append(uses, u.beside(disk, osd.UUID, disk.Dev+osd.Data.Partition)...)
+		case osd.Data.Serial != "" && serialOf(disk) == osd.Data.Serial:
+			uses = append(uses, u.beside(disk, osd.UUID, "")...)
+		}
+	}
+	return uses
+}

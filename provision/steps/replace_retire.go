@@ -30,9 +30,8 @@ const (
 	roomMargin = 0.05
 
 	dataEvery   = 5 * time.Second
-	dataLimit   = 30 * 24 * time.Hour // only --timeout ends the wait while data moves
-	stallLimit  = 5 * time.Minute     // placement groups that are not clean, while none of them moves
-	settleLimit = 5 * time.Minute     // peering, and the recovery of the last writes
+	stallLimit  = 5 * time.Minute // placement groups that are not clean, while none of them moves
+	settleLimit = 5 * time.Minute // peering, and the recovery of the last writes
 )
 
 func newRetirement(cephNode string, ids []int, m ceph.OSDMap) retirement {

@@ -35,7 +35,7 @@ func (e *Env) unsaved() string { return e.want().Monitoring.Token.SecretOut + ".
 // tokenToRotate returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
 // lifetime is left.
 func (o *Op) tokenToRotate() (bool, error) {
-	if rotated := o.rotated.Load(); rotated || o.RotateToken {
+	if rotated := o.tokenRotated(); rotated || o.RotateToken {
 		return !rotated, nil
 	}
 	user, err := o.readAccount()
@@ -187,7 +187,7 @@ func (o *Op) createToken(p pve.Params, expiry int64) error {
 		return err
 	}
 	o.Redact.Add(reply.Value)
-	o.rotated.Store(true)
+	o.markTokenRotated()
 	if err := o.Files.Write(o.want().Monitoring.Token.SecretOut, []byte(o.tokenID()+"="+reply.Value+"\n"), 0o600); err != nil {
 		return err
 	}

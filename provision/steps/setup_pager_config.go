@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/internal/exporter/webconfig"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/relay"
@@ -99,7 +100,7 @@ func (o *Op) installedProgram() (string, error) {
 		return programPath, nil
 	}
 
-	paths := ProgramPaths()
+	paths := nodes.ProgramPaths()
 	for _, n := range m.Pager.Nodes {
 		var err error
 		if paths, err = o.existing(n, paths...); err != nil {

@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/prometheus/common/version"
 
-	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -69,9 +67,3 @@ func (p Program) Machine() string {
 	}
 	return ""
 }
-
-// IsDeb returns whether data begins like a Debian package.
-func IsDeb(data []byte) bool { return bytes.HasPrefix(data, []byte("!<arch>\ndebian-binary")) }
-
-// ProgramPaths returns where quorate can be installed on a node.
-func ProgramPaths() []string { return nodes.ProgramPaths() }

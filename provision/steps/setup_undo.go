@@ -25,11 +25,6 @@ func later(node, path, text string, err error) []engine.Change {
 	}}
 }
 
-// remove plans the removal of an object.
-func (e *Env) remove(node, path, text string, do func(*Op) error) engine.Change {
-	return engine.Change{Node: node, Text: "remove " + text, Path: path, From: "there", Action: engine.Update, Do: e.do(do)}
-}
-
 // planRemoval returns a function that plans the removal of an object from all nodes. A node that cannot be read does not stop the
 // others.
 func (e *Env) planRemoval(path string, f func(o *Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {

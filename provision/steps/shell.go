@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -87,6 +88,15 @@ func (o *Op) isActive(node, unit string) (bool, error) {
 // if it does not exist. Other codes mean that systemd was not asked.
 func activeFrom(err error) (bool, error) {
 	if nodes.ExitedWith(err, 3, 4) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// pings returns whether a node gets a reply from an address. ping exits with 1 without a reply, and with 2 without a route.
+func (o *Op) pings(node string, to netip.Addr) (bool, error) {
+	err := o.run(node, nodes.Query("ping", "-n", "-c", "1", "-W", "2", to.String()))
+	if nodes.ExitedWith(err, 1, 2) {
 		return false, nil
 	}
 	return err == nil, err

@@ -1,6 +1,9 @@
 package steps
 
 import (
+	"context"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -24,7 +27,7 @@ func wantReason(t *testing.T, name string, why operation.Reasons, code cluster.C
 }
 
 func diskOfSize(dev, serial string, gigabytes int) pve.Disk {
-	return pve.Disk{Dev: dev, Serial: pve.Text(serial), Size: number(gigabytes * 1e9)}
+	return pve.Disk{Dev: dev, Serial: pve.Text(serial), Size: pve.Int{V: int64(gigabytes) * 1e9, Known: true}}
 }
 
 func TestReasonsAgainstANewDisk(t *testing.T) {
@@ -51,7 +54,7 @@ func TestReasonsAgainstANewDisk(t *testing.T) {
 		v := osdView{disks: disks, uses: diskUses{disks: disks}}
 		v.osdRecord = osdRecord{Node: "pve1", Data: osdDevice{Bytes: 1000e9}, DB: tt.oldDB}
 		r := OSDReplacement{Disk: tt.disk, DBDisk: tt.dbDisk}
-		found, err := r.findNewDisk(opOn(t, replies{runningTasksOfPve1: `[]`}, nil), v)
+		found, err := r.findNewDisk(&Op{Env: &Env{Nodes: idleNodes{}}, ctx: t.Context()}, v)
 		if err != nil {
 			t.Fatalf("%s: %v", tt.name, err)
 		}
@@ -59,7 +62,17 @@ func TestReasonsAgainstANewDisk(t *testing.T) {
 	}
 }
 
-const runningTasksOfPve1 = "/nodes/pve1/tasks?source=active"
+// idleNodes answer that pve1 runs no task. Other requests fail.
+type idleNodes struct{ nodes.Set }
+
+func (n idleNodes) API(string) pve.API { return n }
+
+func (idleNodes) Do(_ context.Context, method, path string, _ pve.Params, out any) error {
+	if method != "GET" || path != "/nodes/pve1/tasks?source=active" {
+		return fmt.Errorf("%s %s: no reply", method, path)
+	}
+	return json.Unmarshal([]byte(`[]`), out)
+}
 
 func TestReasonsAgainstTheDiskOfADB(t *testing.T) {
 	for _, tt := range []struct {

@@ -1,0 +1,27 @@
+package steps
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// noFiles is a machine without files.
+type noFiles struct{ Files }
+
+func TestThePagerUsesTheProgramThatIsInstalled(t *testing.T) {
+	for _, c := range []struct{ deb, running, want string }{
+		{"", "/root/quorate", programPath},
+		{"", packagedPath, packagedPath}, // installs its own package
+		{"./quorate.deb", "/root/quorate", packagedPath},
+	} {
+		e := &Env{Spec: &spec.Cluster{}, Redact: &engine.Redactor{}, Files: noFiles{}, Program: func() (Program, error) { return Program{Path: c.running}, nil }}
+		e.Spec.Spec.Monitoring.Exporter.Install, e.Spec.Spec.Monitoring.Exporter.Package = true, c.deb
+		e.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}
+		o := &Op{Env: e, ctx: t.Context()}
+		if got, err := o.installedProgram(); err != nil || got != c.want {
+			t.Errorf("package %q, started as %s: the pager runs %s, want %s (%v)", c.deb, c.running, got, c.want, err)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package steps
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// given returns whether a value comes from the file. Default values are only used for new objects.
+func (e *Env) given(value any, path string, args ...any) bool {
+	return e.Spec.Given(fmt.Sprintf(path, args...), value)
+}
+
+// givenIn returns a function that says whether an object gets a value of the file. path is where the object is in the file.
+func (e *Env) givenIn(path string, isNew bool) func(value any, key string) bool {
+	return func(value any, key string) bool { return isNew || e.given(value, "%s.%s", path, key) }
+}
+
+func set[T any](ok bool, field *T, value T) {
+	if ok {
+		*field = value
+	}
+}
+
+// list returns a list with the entries of the file. Other entries stay, unless --prune is set.
+func (e *Env) list(have pve.List, want ...string) pve.List {
+	if e.Prune {
+		have = nil
+	}
+	return have.With(want...)
+}
+
+func truth(b bool) pve.Bool { return pve.Bool{V: b, Known: true} }
+
+func number(n int) pve.Int { return pve.Int{V: int64(n), Known: true} }
+
+// fromTo describes a changed value: "from 2 to 3", or "to 3" if there was none.
+func fromTo(from, to string) string {
+	if from == "" {
+		return "to " + to
+	}
+	return "from " + from + " to " + to
+}
