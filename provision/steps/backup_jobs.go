@@ -16,11 +16,11 @@ func backup(e *Env) engine.Step {
 		Title:  "scheduled backups",
 		Needs:  []string{"storages"},
 		Unused: len(e.want().Backup.Jobs) == 0,
-		Plan:   e.plan((*Op).planBackupJobs),
+		Plan:   e.plan(planBackupJobs),
 	}
 }
 
-func (o *Op) planBackupJobs() ([]engine.Change, error) {
+func planBackupJobs(o *Op) ([]engine.Change, error) {
 	have, err := from(o, "", pve.BackupJobs().ByName)
 	if err != nil {
 		return nil, err
@@ -36,15 +36,15 @@ func (o *Op) planBackupJobs() ([]engine.Change, error) {
 				", which this file cannot describe; use another id, or remove the pool from the job by hand"))
 			continue
 		}
-		edit := func(b *pve.BackupJob) { o.editJob(b, j, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
+		edit := func(b *pve.BackupJob) { editJob(o.Env, b, j, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
 		changes = append(changes, object(o.Env, pve.BackupJobs(), c, j.ID, have, edit, nil)...)
 	}
 	return changes, nil
 }
 
 // editJob sets what the file contains. at is the path of the job in the file.
-func (e *Env) editJob(b *pve.BackupJob, j spec.BackupJob, at string) {
-	given := e.givenIn(at, b.ID == "")
+func editJob(e *Env, b *pve.BackupJob, j spec.BackupJob, at string) {
+	given := givenIn(e, at, b.ID == "")
 	b.ID = j.ID
 	b.Schedule = j.Schedule
 	b.Storage = j.Storage
@@ -52,25 +52,25 @@ func (e *Env) editJob(b *pve.BackupJob, j spec.BackupJob, at string) {
 	set(given(j.Mode, "mode"), &b.Mode, j.Mode)
 	set(given(j.Compress, "compress"), &b.Compress, strings.Replace(j.Compress, "none", "0", 1))
 	set(j.Notify != "", &b.Notify, j.Notify)
-	b.Prune = e.retention(b.Prune, j.Prune)
+	b.Prune = retention(e, b.Prune, j.Prune)
 
 	// A job has either all guests or a list.
 	if j.All {
 		b.All = truth(true)
 		b.VMIDs = nil
 		if len(j.Exclude) > 0 {
-			b.Exclude = e.list(b.Exclude, texts(j.Exclude)...)
+			b.Exclude = mergeList(e, b.Exclude, texts(j.Exclude)...)
 		}
 		return
 	}
 
 	b.All = pve.Bool{}
 	b.Exclude = nil
-	b.VMIDs = e.list(b.VMIDs, texts(j.VMIDs)...)
+	b.VMIDs = mergeList(e, b.VMIDs, texts(j.VMIDs)...)
 }
 
 // retention returns the backups to keep. Values that are not in the file stay, except keep-all.
-func (e *Env) retention(have pve.Properties, p spec.Prune) pve.Properties {
+func retention(e *Env, have pve.Properties, p spec.Prune) pve.Properties {
 	want := pve.Properties{}
 	for key, n := range p.Properties() {
 		if *n > 0 {
@@ -97,7 +97,7 @@ func texts(numbers []int) []string {
 }
 
 // jobsOff lists the backup jobs of the file that are missing, disabled, or without a next run.
-func (o *Op) jobsOff() ([]string, error) {
+func jobsOff(o *Op) ([]string, error) {
 	have, err := from(o, "", pve.BackupJobs().ByName)
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (o *Op) jobsOff() ([]string, error) {
 		case !exists:
 			problems = append(problems, j.ID+" does not exist")
 		case is.Enabled.Known && !is.Enabled.V:
-			if o.given(j.Enabled, "spec.backup.jobs[%d].enabled", i) {
+			if isGiven(o.Env, j.Enabled, "spec.backup.jobs[%d].enabled", i) {
 				problems = append(problems, j.ID+" is disabled")
 			}
 		case !is.NextRun.Known:

@@ -13,7 +13,7 @@ import (
 const cephConfPath = pve.DefaultFilesRoot + "/ceph.conf"
 
 // daemons returns the daemons of a kind (mon, mgr or mds) by name. There are none if Ceph is not installed.
-func (o *Op) daemons(node, kind string) (map[string]pve.CephDaemon, error) {
+func daemons(o *Op, node, kind string) (map[string]pve.CephDaemon, error) {
 	all, err := pve.ReadCephDaemons(o.ctx, o.Nodes.API(node), node, kind)
 	if err != nil {
 		return nil, err
@@ -27,7 +27,7 @@ func (o *Op) daemons(node, kind string) (map[string]pve.CephDaemon, error) {
 
 // cephNode returns a member of the cluster that can answer for Ceph, and the monitors. A member without the packages of Ceph reports
 // no monitors, so the next one is asked. Before Ceph has monitors, node is the first member that is to have Ceph, or "".
-func (o *Op) cephNode() (node string, monitors map[string]pve.CephDaemon, err error) {
+func cephNode(o *Op) (node string, monitors map[string]pve.CephDaemon, err error) {
 	m, err := o.cluster()
 	if err != nil {
 		return "", nil, err
@@ -36,7 +36,7 @@ func (o *Op) cephNode() (node string, monitors map[string]pve.CephDaemon, err er
 		if listed, online := m.Has(n); !listed || !online || m.Name == "" && n != m.Node {
 			continue // it does not see the Ceph of the cluster
 		}
-		if monitors, err = o.daemons(n, "mon"); err != nil || len(monitors) > 0 {
+		if monitors, err = daemons(o, n, "mon"); err != nil || len(monitors) > 0 {
 			return n, monitors, err
 		}
 		node = cmp.Or(node, n)
@@ -45,8 +45,8 @@ func (o *Op) cephNode() (node string, monitors map[string]pve.CephDaemon, err er
 }
 
 // needCephNode is cephNode for a change or a wait, which need a node.
-func (o *Op) needCephNode() (string, error) {
-	node, _, err := o.cephNode()
+func needCephNode(o *Op) (string, error) {
+	node, _, err := cephNode(o)
 	if err == nil && node == "" {
 		return "", errors.New("no node with Ceph is online in the cluster: start these nodes, and run apply again")
 	}
@@ -54,12 +54,12 @@ func (o *Op) needCephNode() (string, error) {
 }
 
 // findCeph returns an online member that can answer for Ceph, or "" if the cluster has no Ceph. It needs no cluster file.
-func (o *Op) findCeph(m pve.Members, except string) (string, error) {
+func findCeph(o *Op, m pve.Members, except string) (string, error) {
 	for _, n := range o.names() {
 		if _, online := m.Has(n); !online || n == except {
 			continue
 		}
-		if monitors, err := o.daemons(n, "mon"); err != nil || len(monitors) > 0 {
+		if monitors, err := daemons(o, n, "mon"); err != nil || len(monitors) > 0 {
 			return n, err
 		}
 	}
@@ -68,7 +68,7 @@ func (o *Op) findCeph(m pve.Members, except string) (string, error) {
 
 // readCeph reads from the API of Ceph. There is no data before Ceph has monitors.
 func readCeph[T any](o *Op, what string) (T, error) {
-	node, monitors, err := o.cephNode()
+	node, monitors, err := cephNode(o)
 	if err != nil || len(monitors) == 0 {
 		var none T
 		return none, err
@@ -77,8 +77,8 @@ func readCeph[T any](o *Op, what string) (T, error) {
 }
 
 // startOnCeph sends a request below /ceph/ that starts a task, and waits for the task.
-func (o *Op) startOnCeph(method, path string, p pve.Params) error {
-	node, err := o.needCephNode()
+func startOnCeph(o *Op, method, path string, p pve.Params) error {
+	node, err := needCephNode(o)
 	if err != nil {
 		return err
 	}
@@ -86,8 +86,8 @@ func (o *Op) startOnCeph(method, path string, p pve.Params) error {
 }
 
 // runOnCeph runs a command on a node with Ceph, and returns its output.
-func (o *Op) runOnCeph(c nodes.Command) (string, error) {
-	node, err := o.needCephNode()
+func runOnCeph(o *Op, c nodes.Command) (string, error) {
+	node, err := needCephNode(o)
 	if err != nil {
 		return "", err
 	}
@@ -95,9 +95,9 @@ func (o *Op) runOnCeph(c nodes.Command) (string, error) {
 }
 
 // waitForPGs waits until all placement groups are active and clean, or move their data. That can take hours, and guests work meanwhile.
-func (o *Op) waitForPGs() error {
+func waitForPGs(o *Op) error {
 	err := o.wait("all placement groups to be active and clean", taskLimit, func(o *Op) (bool, string, error) {
-		node, _, err := o.cephNode()
+		node, _, err := cephNode(o)
 		if err != nil || node == "" {
 			return false, "no node with Ceph is online", err
 		}

@@ -18,11 +18,11 @@ func cephConfig(e *Env) engine.Step {
 		Title:  "Ceph configuration database",
 		Needs:  []string{"ceph-mgrs"},
 		Unused: len(e.want().Ceph.Config) == 0,
-		Plan:   e.plan((*Op).planCephConfig),
+		Plan:   e.plan(planCephConfig),
 	}
 }
 
-func (o *Op) planCephConfig() ([]engine.Change, error) {
+func planCephConfig(o *Op) ([]engine.Change, error) {
 	have, err := readCeph[[]pve.CephSetting](o, "cfg/db")
 	if err != nil {
 		return nil, err
@@ -31,13 +31,13 @@ func (o *Op) planCephConfig() ([]engine.Change, error) {
 	config := o.want().Ceph.Config
 	for _, section := range slices.Sorted(maps.Keys(config)) {
 		for _, option := range slices.Sorted(maps.Keys(config[section])) {
-			changes = append(changes, o.planCephOption(have, section, option, string(config[section][option]))...)
+			changes = append(changes, planCephOption(o.Env, have, section, option, string(config[section][option]))...)
 		}
 	}
 	return changes, nil
 }
 
-func (e *Env) planCephOption(have []pve.CephSetting, section, option, want string) []engine.Change {
+func planCephOption(e *Env, have []pve.CephSetting, section, option, want string) []engine.Change {
 	c := engine.Change{Path: "ceph-config/" + section + "/" + option, To: want, Action: engine.Create, Risk: engine.Low}
 	for _, s := range have {
 		if s.Who() == section && s.Name == option {
@@ -53,7 +53,7 @@ func (e *Env) planCephOption(have []pve.CephSetting, section, option, want strin
 		if c.Action == engine.Update {
 			o.keep("ceph-config-"+section+"-"+option, c.From)
 		}
-		_, err := o.runOnCeph(nodes.Change("ceph", "config", "set", section, option, want))
+		_, err := runOnCeph(o, nodes.Change("ceph", "config", "set", section, option, want))
 		return err
 	})
 	return []engine.Change{c}

@@ -17,22 +17,22 @@ type daemonSet struct {
 }
 
 // daemonStep completes a step that creates a set of daemons, and waits for them.
-func (e *Env) daemonStep(want daemonSet, s engine.Step) engine.Step {
+func daemonStep(e *Env, want daemonSet, s engine.Step) engine.Step {
 	s.Unused = len(want.nodes) == 0
 	s.Resume = e.resume("cephcreate" + want.kind)
-	s.Plan = e.plan(func(o *Op) ([]engine.Change, error) { return o.planDaemons(want) })
-	s.Wait = e.do(func(o *Op) error { return o.waitForDaemons(want) })
+	s.Plan = e.plan(func(o *Op) ([]engine.Change, error) { return planDaemons(o, want) })
+	s.Wait = e.do(func(o *Op) error { return waitForDaemons(o, want) })
 	return s
 }
 
-func (o *Op) planDaemons(want daemonSet) ([]engine.Change, error) {
-	node, monitors, err := o.cephNode()
+func planDaemons(o *Op, want daemonSet) ([]engine.Change, error) {
+	node, monitors, err := cephNode(o)
 	if err != nil {
 		return nil, err
 	}
 	existing := monitors
 	if len(monitors) > 0 && want.kind != "mon" {
-		if existing, err = o.daemons(node, want.kind); err != nil {
+		if existing, err = daemons(o, node, want.kind); err != nil {
 			return nil, err
 		}
 	}
@@ -44,7 +44,7 @@ func (o *Op) planDaemons(want daemonSet) ([]engine.Change, error) {
 		}
 		c := engine.Change{
 			Node: n, Path: want.kind + "/" + n, To: "running", Action: engine.Create, Risk: engine.Low, Text: "create a Ceph " + want.title,
-			Do: o.do(func(o *Op) error { return o.createDaemon(want, n) }),
+			Do: o.do(func(o *Op) error { return createDaemon(o, want, n) }),
 		}
 		if want.kind == "mgr" && len(monitors) == 0 && slices.Index(o.want().Ceph.Monitors, n) == 0 {
 			c.Action = engine.Noop
@@ -56,12 +56,12 @@ func (o *Op) planDaemons(want daemonSet) ([]engine.Change, error) {
 	return changes, nil
 }
 
-func (o *Op) createDaemon(want daemonSet, node string) error {
+func createDaemon(o *Op, want daemonSet, node string) error {
 	path := "/nodes/" + node + "/ceph/" + want.kind + "/" + node
 	if want.kind != "mon" {
 		return o.start(node, "POST", path, nil)
 	}
-	p, err := o.monitorParams(node)
+	p, err := monitorParams(o, node)
 	if err != nil {
 		return err
 	}
@@ -69,15 +69,15 @@ func (o *Op) createDaemon(want daemonSet, node string) error {
 		return err
 	}
 	want.nodes = []string{node}
-	return o.waitForDaemons(want)
+	return waitForDaemons(o, want)
 }
 
 // waitForDaemons waits until all daemons are active or in standby, and at least some are active. A monitor is active if it is in
 // quorum.
-func (o *Op) waitForDaemons(want daemonSet) error {
+func waitForDaemons(o *Op, want daemonSet) error {
 	first := want.nodes[0]
 	err := o.wait("the Ceph "+want.title+" on "+strings.Join(want.nodes, ", "), cephLimit, func(o *Op) (bool, string, error) {
-		all, err := o.daemons(first, want.kind)
+		all, err := daemons(o, first, want.kind)
 		if err != nil {
 			return false, "", err
 		}

@@ -17,12 +17,12 @@ func filesystems(e *Env) engine.Step {
 		Needs:  []string{"ceph-mds", "ceph-osds", "ceph-config"},
 		Unused: len(e.want().Ceph.Filesystems) == 0,
 		Resume: e.resume("cephfscreate"),
-		Plan:   e.plan((*Op).planFilesystems),
-		Wait:   e.do((*Op).waitForFilesystems),
+		Plan:   e.plan(planFilesystems),
+		Wait:   e.do(waitForFilesystems),
 	}
 }
 
-func (o *Op) planFilesystems() ([]engine.Change, error) {
+func planFilesystems(o *Op) ([]engine.Change, error) {
 	existing, err := readCeph[[]pve.Filesystem](o, "fs")
 	if err != nil {
 		return nil, err
@@ -38,14 +38,14 @@ func (o *Op) planFilesystems() ([]engine.Change, error) {
 			Summary: "create the CephFS file system " + f.Name,
 			To:      fmt.Sprintf("%d PGs", f.PGNum), Action: engine.Create, Risk: engine.Low,
 			Do: o.do(func(o *Op) error {
-				return o.startOnCeph("POST", "fs/"+f.Name, pve.Params{"add-storage": false, "pg_num": f.PGNum})
+				return startOnCeph(o, "POST", "fs/"+f.Name, pve.Params{"add-storage": false, "pg_num": f.PGNum})
 			}),
 		})
 	}
 	return changes, nil
 }
 
-func (o *Op) waitForFilesystems() error {
+func waitForFilesystems(o *Op) error {
 	want := len(o.want().Ceph.Filesystems)
 	err := o.wait("an active Ceph metadata server", cephLimit, func(o *Op) (bool, string, error) {
 		all, err := readCeph[[]pve.CephDaemon](o, "mds")
@@ -65,5 +65,5 @@ func (o *Op) waitForFilesystems() error {
 		return err
 	}
 
-	return o.waitForPGs()
+	return waitForPGs(o)
 }

@@ -17,13 +17,13 @@ func cephInit(e *Env) engine.Step {
 		Title:  "Ceph configuration file",
 		Needs:  []string{"ceph-install"},
 		Unused: !e.want().Ceph.Declared(),
-		Plan:   e.plan((*Op).planCephConf),
+		Plan:   e.plan(planCephConf),
 	}
 }
 
 // cephConfNode returns the node that reads and creates ceph.conf.
-func (o *Op) cephConfNode() (string, error) {
-	node, _, err := o.cephNode()
+func cephConfNode(o *Op) (string, error) {
+	node, _, err := cephNode(o)
 	if err != nil || node != "" {
 		return node, err
 	}
@@ -31,8 +31,8 @@ func (o *Op) cephConfNode() (string, error) {
 	return m.Node, err
 }
 
-func (o *Op) planCephConf() ([]engine.Change, error) {
-	node, err := o.cephConfNode()
+func planCephConf(o *Op) ([]engine.Change, error) {
+	node, err := cephConfNode(o)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (o *Op) planCephConf() ([]engine.Change, error) {
 		return []engine.Change{{
 			Text: "create ceph.conf (" + want + ")", Path: "ceph.conf", To: want, Action: engine.Create, Risk: engine.Low,
 			Summary: "create ceph.conf",
-			Do:      o.do(func(o *Op) error { return o.initCeph(node) }),
+			Do:      o.do(func(o *Op) error { return initCeph(o, node) }),
 		}}, nil
 	}
 
@@ -78,7 +78,7 @@ func networkText(public, cluster netip.Prefix) string {
 	return fmt.Sprintf("public network %s, cluster network %s", public, cluster)
 }
 
-func (o *Op) initCeph(node string) error {
+func initCeph(o *Op, node string) error {
 	p := pve.Params{}
 	public, cluster := o.Spec.CephNetworks()
 	if public.IsValid() {

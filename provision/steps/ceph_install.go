@@ -19,28 +19,28 @@ func installCeph(e *Env, names []string) engine.Step {
 		Needs:  []string{"join", "repositories"},
 		Spread: 2,
 		Unused: len(e.Spec.CephNodes()) == 0,
-		Plan:   e.plan(func(o *Op) ([]engine.Change, error) { return o.planCephPackages(names) }),
+		Plan:   e.plan(func(o *Op) ([]engine.Change, error) { return planCephPackages(o, names) }),
 		Wait: e.waitUntilNone("the Ceph packages", answerLimit, "missing on ", func(o *Op) ([]string, error) {
-			return o.withoutCephPackages(names)
+			return withoutCephPackages(o, names)
 		}),
 	}
 }
 
 // cephPackage returns the version of the package ceph on a node, or "" if it is not installed.
-func (o *Op) cephPackage(node string) (string, error) { return ofNode(o, node, pve.ReadCephPackage) }
+func cephPackage(o *Op, node string) (string, error) { return ofNode(o, node, pve.ReadCephPackage) }
 
 // withoutCephPackages lists the nodes that need Ceph and do not have its packages.
-func (o *Op) withoutCephPackages(names []string) ([]string, error) {
+func withoutCephPackages(o *Op, names []string) ([]string, error) {
 	return onNodes(o, names, func(o *Op, node string) ([]string, error) {
-		if installed, err := o.cephPackage(node); err != nil || installed != "" {
+		if installed, err := cephPackage(o, node); err != nil || installed != "" {
 			return nil, err
 		}
 		return []string{node}, nil
 	})
 }
 
-func (o *Op) planCephPackages(names []string) ([]engine.Change, error) {
-	choice, err := o.chooseCeph()
+func planCephPackages(o *Op, names []string) ([]engine.Change, error) {
+	choice, err := chooseCeph(o)
 	if err != nil {
 		return nil, err
 	}
@@ -50,26 +50,26 @@ func (o *Op) planCephPackages(names []string) ([]engine.Change, error) {
 	}
 
 	return onNodes(o, names, func(o *Op, node string) ([]engine.Change, error) {
-		installed, err := o.cephPackage(node)
+		installed, err := cephPackage(o, node)
 		if err != nil {
 			return nil, err
 		}
 		if installed == "" {
-			return o.planNewCeph(node, choice)
+			return planNewCeph(o, node, choice)
 		}
 		member, _ := m.Has(node)
-		return o.checkInstalledCeph(node, installed, member, choice), nil
+		return checkInstalledCeph(o.Env, node, installed, member, choice), nil
 	})
 }
 
 // planNewCeph plans the packages of a node that has none.
-func (o *Op) planNewCeph(node string, choice cephChoice) ([]engine.Change, error) {
+func planNewCeph(o *Op, node string, choice cephChoice) ([]engine.Change, error) {
 	c := engine.Change{Node: node, Text: "install Ceph", Path: "packages/ceph", To: choice.release, Action: engine.Create, Risk: engine.Low}
 	if choice.conflict != "" {
 		return []engine.Change{forbidden(c, choice.conflict)}, nil
 	}
 	c.Text += " " + choice.release
-	repo, err := o.cephRepository(node, choice.release)
+	repo, err := cephRepository(o, node, choice.release)
 	if err != nil {
 		return nil, err
 	}
@@ -77,13 +77,13 @@ func (o *Op) planNewCeph(node string, choice cephChoice) ([]engine.Change, error
 		return []engine.Change{forbidden(c, "the file has repository: leave, and no repository of this release is enabled; "+
 			"enable one, or install the packages of Ceph by hand")}, nil
 	}
-	c.Do = o.do(func(o *Op) error { return o.installCeph(node, repo, choice.release) })
+	c.Do = o.do(func(o *Op) error { return installCephOn(o, node, repo, choice.release) })
 	return []engine.Change{c}, nil
 }
 
 // cephRepository returns the value for `pveceph install --repository`, which writes this repository. With "leave", Proxmox VE has the
 // value manual since 9.0.11. Before 9.1 it gets the one that is enabled, and "" means that there is none.
-func (o *Op) cephRepository(node, release string) (string, error) {
+func cephRepository(o *Op, node, release string) (string, error) {
 	if repo := o.want().PVE.Repository; repo != "leave" {
 		return cmp.Or(repo, "no-subscription"), nil
 	}
@@ -100,13 +100,13 @@ func (o *Op) cephRepository(node, release string) (string, error) {
 }
 
 // checkInstalledCeph reports packages of another release than the file names or the cluster runs. It changes nothing.
-func (e *Env) checkInstalledCeph(node, installed string, member bool, choice cephChoice) []engine.Change {
+func checkInstalledCeph(e *Env, node, installed string, member bool, choice cephChoice) []engine.Change {
 	has := releaseOf(installed)
 	want := e.want().Ceph.Release
 	c := engine.Change{Node: node, Text: "use Ceph " + installed, Path: "packages/ceph", From: installed, To: choice.release, Risk: engine.Low}
 
 	switch {
-	case e.given(want, "spec.ceph.release") && isRelease(want) && has != want:
+	case isGiven(e, want, "spec.ceph.release") && isRelease(want) && has != want:
 		c.To = want
 		c.Text = "change the release of Ceph " + fromTo(installed, want)
 		c = forbidden(c, "apply does not upgrade Ceph; follow the upgrade guide of Proxmox VE, or correct spec.ceph.release")
@@ -126,9 +126,9 @@ func (e *Env) checkInstalledCeph(node, installed string, member bool, choice cep
 	return []engine.Change{c}
 }
 
-// installCeph tries several times. Many failures are temporary: a mirror does not answer, another apt has the lock, or pveproxy
+// installCephOn tries several times. Many failures are temporary: a mirror does not answer, another apt has the lock, or pveproxy
 // needs more than 90 s to reload on a busy node (seen on 8.4). Packages that are installed already take no time in the next attempt.
-func (o *Op) installCeph(node, repo, release string) error {
+func installCephOn(o *Op, node, repo, release string) error {
 	o.report.Progress(node, "installing Ceph")
 	policy := wait.Policy{
 		Clock:  o.Clock,

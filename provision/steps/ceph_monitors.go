@@ -14,13 +14,13 @@ import (
 // monitors creates the monitors. Each one must be in quorum before the next is created.
 func monitors(e *Env) engine.Step {
 	want := daemonSet{kind: "mon", title: "monitor", nodes: e.want().Ceph.Monitors, active: 1}
-	return e.daemonStep(want, engine.Step{Name: "ceph-mons", Title: "Ceph monitors", Needs: []string{"ceph-init"}})
+	return daemonStep(e, want, engine.Step{Name: "ceph-mons", Title: "Ceph monitors", Needs: []string{"ceph-init"}})
 }
 
 // monitorParams returns the parameters for a new monitor. Without mon-address, Proxmox VE refuses a node that has several addresses
 // in the public network, or none in one of its subnets (PVE::API2::Ceph::MON).
-func (o *Op) monitorParams(node string) (pve.Params, error) {
-	own := o.publicAddress(node)
+func monitorParams(o *Op, node string) (pve.Params, error) {
+	own := publicAddress(o.Env, node)
 	if !own.IsValid() {
 		return nil, nil
 	}
@@ -36,7 +36,7 @@ func (o *Op) monitorParams(node string) (pve.Params, error) {
 		}
 
 		// With IPv4 and IPv6, a monitor has an address of each family. The file has only one.
-		others, err := o.addressesIn(node, subnet)
+		others, err := addressesIn(o, node, subnet)
 		if err != nil {
 			return nil, err
 		}
@@ -50,7 +50,7 @@ func (o *Op) monitorParams(node string) (pve.Params, error) {
 }
 
 // publicAddress returns the address of a node in the public network of Ceph. It is invalid if the file has none.
-func (e *Env) publicAddress(node string) netip.Addr {
+func publicAddress(e *Env, node string) netip.Addr {
 	n, _ := e.Spec.Node(node)
 	for name, nic := range n.NICs {
 		if strings.Contains(e.want().Networks[name].Ceph, "public") {
@@ -61,7 +61,7 @@ func (e *Env) publicAddress(node string) netip.Addr {
 }
 
 // addressesIn returns the addresses that a node has in a subnet now.
-func (o *Op) addressesIn(node string, subnet netip.Prefix) ([]string, error) {
+func addressesIn(o *Op, node string, subnet netip.Prefix) ([]string, error) {
 	all := nodes.ReadAddresses(o.ctx, o.Nodes.Shell(node))
 	var found []string
 	for _, p := range all.Or(nil) {

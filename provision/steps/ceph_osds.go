@@ -17,15 +17,15 @@ func osds(e *Env) engine.Step {
 		Needs:   []string{"ceph-mgrs"},
 		Spread:  -1,
 		CarryOn: true,
-		Unused:  len(e.withOSDs()) == 0,
+		Unused:  len(withOSDs(e)) == 0,
 		Resume:  e.resume("cephcreateosd", "wipedisk"),
-		Plan:    e.planEach(e.withOSDs(), (*Op).planOSDs),
-		Wait:    e.waitUntilNone("all OSDs to be up and in", cephLimit, "", (*Op).osdsDown),
+		Plan:    e.planEach(withOSDs(e), planOSDs),
+		Wait:    e.waitUntilNone("all OSDs to be up and in", cephLimit, "", osdsDown),
 	}
 }
 
 // withOSDs returns the nodes that have OSDs in the file.
-func (e *Env) withOSDs() []string {
+func withOSDs(e *Env) []string {
 	var names []string
 	for _, n := range e.want().Nodes {
 		if len(n.OSDs) > 0 {
@@ -35,21 +35,21 @@ func (e *Env) withOSDs() []string {
 	return names
 }
 
-func (o *Op) disks(node string) ([]pve.Disk, error) {
+func listDisks(o *Op, node string) ([]pve.Disk, error) {
 	return read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list")
 }
 
-func (o *Op) planOSDs(node string) ([]engine.Change, error) {
-	disks, err := o.disks(node)
+func planOSDs(o *Op, node string) ([]engine.Change, error) {
+	disks, err := listDisks(o, node)
 	if err != nil {
 		return nil, err
 	}
-	have, err := o.findOSDs(node, disks)
+	have, err := findOSDs(o, node, disks)
 	if err != nil {
 		return nil, err
 	}
 
-	changes, err := o.planActivation(have)
+	changes, err := planActivation(o, have)
 	if err != nil {
 		return nil, err
 	}
@@ -63,14 +63,14 @@ func (o *Op) planOSDs(node string) ([]engine.Change, error) {
 			changes = append(changes, forbidden(c, missing))
 		}
 		for _, d := range found {
-			changes = append(changes, o.osd(have.nodeDisks, d, want)...)
+			changes = append(changes, planOSD(o.Env, have.nodeDisks, d, want)...)
 		}
 	}
 	return changes, nil
 }
 
-// osd plans an OSD on a disk that has none.
-func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
+// planOSD plans an OSD on a disk that has none.
+func planOSD(e *Env, disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
 	node := disks.node
 	c := engine.Change{Node: node, Path: "osd" + d.Dev, From: "empty", To: "an OSD", Action: engine.Create, Risk: engine.Medium}
 	name := d.Dev
@@ -106,16 +106,16 @@ func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
 	c.Do = e.do(func(o *Op) (err error) {
 		dev := d.Dev
 		if wipe {
-			if dev, err = o.eraseDisk(node, disks.stableName(d)); err != nil {
+			if dev, err = eraseDisk(o, node, disks.stableName(d)); err != nil {
 				return err
 			}
 		}
-		return o.createOSD(node, dev, want)
+		return createOSD(o, node, dev, want)
 	})
 	return []engine.Change{c}
 }
 
-func (o *Op) createOSD(node, dev string, want spec.OSD) error {
+func createOSD(o *Op, node, dev string, want spec.OSD) error {
 	p := pve.Params{"dev": dev}
 	addOptional(p, "db_dev", want.DB)
 	addOptional(p, "db_dev_size", float64(want.DBSize)/(1<<30)) // GiB
@@ -125,8 +125,8 @@ func (o *Op) createOSD(node, dev string, want spec.OSD) error {
 }
 
 // osdsDown lists the OSDs that are not up and in, and nodes that should have OSDs and have none.
-func (o *Op) osdsDown() ([]string, error) {
-	member, _, err := o.cephNode()
+func osdsDown(o *Op) ([]string, error) {
+	member, _, err := cephNode(o)
 	if err != nil {
 		return nil, err
 	}
@@ -138,12 +138,12 @@ func (o *Op) osdsDown() ([]string, error) {
 		return nil, err
 	}
 
-	return onNodes(o, o.withOSDs(), func(o *Op, node string) ([]string, error) {
-		disks, err := o.disks(node)
+	return onNodes(o, withOSDs(o.Env), func(o *Op, node string) ([]string, error) {
+		disks, err := listDisks(o, node)
 		if err != nil {
 			return nil, err
 		}
-		have, err := o.findOSDs(node, disks)
+		have, err := findOSDs(o, node, disks)
 		if err != nil {
 			return nil, err
 		}

@@ -17,8 +17,8 @@ import (
 // new installation of the node.
 
 // currentOSDs reads the OSD map of this cluster. It is empty before Ceph has monitors.
-func (o *Op) currentOSDs() (ceph.OSDMap, error) {
-	node, monitors, err := o.cephNode()
+func currentOSDs(o *Op) (ceph.OSDMap, error) {
+	node, monitors, err := cephNode(o)
 	if err != nil {
 		return ceph.OSDMap{}, err
 	}
@@ -50,7 +50,7 @@ type foundOSDs struct {
 
 // findOSDs completes the disks of the API. That takes the ID of an OSD from the tags of a volume, whatever cluster it belongs to. A
 // disk with the OSD of another cluster is returned as one that is only used.
-func (o *Op) findOSDs(node string, disks []pve.Disk) (f foundOSDs, err error) {
+func findOSDs(o *Op, node string, disks []pve.Disk) (f foundOSDs, err error) {
 	f.nodeDisks = nodeDisks{node: node, disks: slices.Clone(disks)}
 	if !slices.ContainsFunc(disks, func(d pve.Disk) bool { return len(d.OSDs()) > 0 }) {
 		return f, nil
@@ -60,7 +60,7 @@ func (o *Op) findOSDs(node string, disks []pve.Disk) (f foundOSDs, err error) {
 	if f.volumes, err = nodes.ReadOSDVolumes(o.ctx, o.Nodes.Shell(node)); err != nil {
 		return f, err
 	}
-	if f.osds, err = o.currentOSDs(); err != nil {
+	if f.osds, err = currentOSDs(o); err != nil {
 		return f, err
 	}
 
@@ -93,9 +93,9 @@ func (f foundOSDs) present() []int {
 }
 
 // eraseDisk erases a disk that has no data of this Ceph. It returns the name that the disk has now.
-func (o *Op) eraseDisk(node, name string) (dev string, err error) {
+func eraseDisk(o *Op, node, name string) (dev string, err error) {
 	var f foundOSDs
-	if f.nodeDisks, err = o.readDisks(node); err != nil {
+	if f.nodeDisks, err = readDisks(o, node); err != nil {
 		return "", err
 	}
 	d, why := f.named(name)
@@ -113,7 +113,7 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 		return d.Dev, o.start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})
 	}
 
-	if f.osds, err = o.currentOSDs(); err != nil {
+	if f.osds, err = currentOSDs(o); err != nil {
 		return "", err
 	}
 	if f.hasOwnOSD(d) || slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { return v.Open }) {
@@ -146,7 +146,7 @@ func (f foundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 }
 
 // planActivation starts the OSDs of this Ceph that a node has not run since its installation. An OSD that was only stopped stays so.
-func (o *Op) planActivation(f foundOSDs) ([]engine.Change, error) {
+func planActivation(o *Op, f foundOSDs) ([]engine.Change, error) {
 	var down []nodes.OSDVolume
 	var paths []string
 	for _, v := range f.volumes {
@@ -169,7 +169,7 @@ func (o *Op) planActivation(f foundOSDs) ([]engine.Change, error) {
 			Node: f.node, Text: "start " + osdName(v.OSD) + " with the data on its disk", Path: osdName(v.OSD), From: v.UUID, To: "up",
 			Action: engine.Update, Risk: engine.Low,
 			Do: o.do(func(o *Op) error {
-				if err := o.linkCephConf(f.node); err != nil {
+				if err := linkCephConf(o, f.node); err != nil {
 					return err
 				}
 				return o.run(f.node, nodes.ActivateOSD(v.OSD, v.UUID))
@@ -180,7 +180,7 @@ func (o *Op) planActivation(f foundOSDs) ([]engine.Change, error) {
 }
 
 // linkCephConf makes the link that Proxmox VE makes only with the first daemon that it creates on a node.
-func (o *Op) linkCephConf(node string) error {
+func linkCephConf(o *Op, node string) error {
 	found, err := o.existing(node, nodes.CephConfigFile)
 	if err != nil || len(found) > 0 {
 		return err

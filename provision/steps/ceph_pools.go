@@ -22,12 +22,12 @@ func pools(e *Env) engine.Step {
 		Needs:  []string{"ceph-osds", "ceph-racks", "ceph-config"},
 		Unused: len(e.want().Ceph.Pools) == 0,
 		Resume: e.resume("cephcreatepool", "cephsetpool"),
-		Plan:   e.plan((*Op).planPools),
-		Wait:   e.do((*Op).waitForPGs),
+		Plan:   e.plan(planPools),
+		Wait:   e.do(waitForPGs),
 	}
 }
 
-func (o *Op) planPools() ([]engine.Change, error) {
+func planPools(o *Op) ([]engine.Change, error) {
 	want := o.want().Ceph.Pools
 	existing, err := readCeph[[]pve.Pool](o, "pool")
 	if err != nil {
@@ -49,7 +49,7 @@ func (o *Op) planPools() ([]engine.Change, error) {
 		first := len(changes)
 		if rule := crushRule(p); rule != "" && !slices.Contains(rules, rule) {
 			rules = append(rules, rule)
-			changes = append(changes, o.planNewRule(p))
+			changes = append(changes, planNewRule(o.Env, p))
 		}
 
 		name := p.Name
@@ -57,15 +57,15 @@ func (o *Op) planPools() ([]engine.Change, error) {
 			name += "-data" // Proxmox VE creates two pools for an erasure code
 		}
 		if j := slices.IndexFunc(existing, func(is pve.Pool) bool { return is.Name == name }); j >= 0 {
-			changes = append(changes, o.poolChanges(p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
+			changes = append(changes, poolChanges(o.Env, p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
 		} else {
-			changes = append(changes, o.planNewPool(p))
+			changes = append(changes, planNewPool(o.Env, p))
 		}
 
 		if len(changes) == first {
 			continue
 		}
-		why, err := o.whyNotInRacks(p)
+		why, err := whyNotInRacks(o, p)
 		if err != nil {
 			return nil, err
 		}
@@ -77,27 +77,27 @@ func (o *Op) planPools() ([]engine.Change, error) {
 	return changes, nil
 }
 
-func (e *Env) planNewRule(p spec.Pool) engine.Change {
+func planNewRule(e *Env, p spec.Pool) engine.Change {
 	rule := crushRule(p)
 	domain := cmp.Or(p.FailureDomain, "host")
 	return engine.Change{
 		Text: "create the CRUSH rule " + rule, Path: "crush-rule/" + rule, To: strings.TrimSpace(domain + " " + p.DeviceClass),
 		Action: engine.Create,
 		Do: e.do(func(o *Op) error {
-			_, err := o.runOnCeph(nodes.CreateCrushRule(rule, domain, p.DeviceClass))
+			_, err := runOnCeph(o, nodes.CreateCrushRule(rule, domain, p.DeviceClass))
 			return err
 		}),
 	}
 }
 
-func (e *Env) planNewPool(p spec.Pool) engine.Change {
+func planNewPool(e *Env, p spec.Pool) engine.Change {
 	text := fmt.Sprintf("size %d/%d, %d PGs, autoscale %s", p.Size, p.MinSize, p.PGNum, p.Autoscale)
 	if p.Erasure != nil {
 		text = fmt.Sprintf("erasure code %d+%d, %d PGs", p.Erasure.K, p.Erasure.M, p.PGNum)
 	}
 	return withDetails(engine.Change{
 		Text: "create pool " + p.Name, Path: "pool/" + p.Name, To: text, Action: engine.Create, Risk: engine.Low,
-		Do: e.do(func(o *Op) error { return o.startOnCeph("POST", "pool", newPool(p)) }),
+		Do: e.do(func(o *Op) error { return startOnCeph(o, "POST", "pool", newPool(p)) }),
 	}, text)
 }
 
@@ -132,17 +132,17 @@ func newPool(p spec.Pool) pve.Params {
 }
 
 // poolChanges plans the changes of a pool. at is the path of the pool in the file.
-func (e *Env) poolChanges(p spec.Pool, is pve.Pool, at string) []engine.Change {
+func poolChanges(e *Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
 	var out []engine.Change
 	// change plans the change of a field of the API, and returns whether there is one. key is its name in the file.
 	change := func(field, key, from, to string, risk engine.Risk) bool {
-		if to == "" || to == "0" || from == to || !e.given(to, "%s.%s", at, key) {
+		if to == "" || to == "0" || from == to || !isGiven(e, to, "%s.%s", at, key) {
 			return false
 		}
 		out = append(out, engine.Change{
 			Text: "change " + field + " of pool " + p.Name + " " + fromTo(from, to), Path: "pool/" + p.Name + "/" + field,
 			From: from, To: to, Action: engine.Update, Risk: risk,
-			Do: e.do(func(o *Op) error { return o.startOnCeph("PUT", "pool/"+is.Name, pve.Params{field: to}) }), // other settings stay
+			Do: e.do(func(o *Op) error { return startOnCeph(o, "PUT", "pool/"+is.Name, pve.Params{field: to}) }), // other settings stay
 		})
 		return true
 	}
@@ -159,7 +159,7 @@ func (e *Env) poolChanges(p spec.Pool, is pve.Pool, at string) []engine.Change {
 		grow("size", "size", is.Size, p.Size)
 		change("min_size", "minSize", strconv.Itoa(is.MinSize), strconv.Itoa(p.MinSize), engine.Low)
 	}
-	if p.Autoscale != "on" && (is.Autoscale != "on" || e.given(p.Autoscale, "%s.autoscale", at)) {
+	if p.Autoscale != "on" && (is.Autoscale != "on" || isGiven(e, p.Autoscale, "%s.autoscale", at)) {
 		grow("pg_num", "pgNum", is.PGNum, p.PGNum)
 	}
 	change("pg_autoscale_mode", "autoscale", is.Autoscale, p.Autoscale, engine.Low)

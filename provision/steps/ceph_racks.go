@@ -22,21 +22,21 @@ func racks(e *Env) engine.Step {
 		Title:  "racks in the CRUSH map",
 		Needs:  []string{"ceph-osds"},
 		Unused: len(e.Spec.Racks()) == 0,
-		Plan:   e.plan((*Op).planRacks),
+		Plan:   e.plan(planRacks),
 	}
 }
 
 // currentRacks returns the racks of the CRUSH map, by host.
-func (o *Op) currentRacks() (map[string]string, error) {
-	node, monitors, err := o.cephNode()
+func currentRacks(o *Op) (map[string]string, error) {
+	node, monitors, err := cephNode(o)
 	if err != nil || len(monitors) == 0 {
 		return nil, err
 	}
 	return ofNode(o, node, pve.ReadRacks)
 }
 
-func (o *Op) planRacks() ([]engine.Change, error) {
-	have, err := o.currentRacks()
+func planRacks(o *Op) ([]engine.Change, error) {
+	have, err := currentRacks(o)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (o *Op) planRacks() ([]engine.Change, error) {
 			Node: n.Name, Text: "change the rack " + fromTo(have[n.Name], n.Rack), Path: "crush/" + n.Name, From: have[n.Name], To: n.Rack,
 			Action: engine.Update, Risk: engine.Medium,
 			Do: o.do(func(o *Op) error {
-				_, err := o.runOnCeph(nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack)) // creates the rack
+				_, err := runOnCeph(o, nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack)) // creates the rack
 				return err
 			}),
 		})
@@ -59,11 +59,11 @@ func (o *Op) planRacks() ([]engine.Change, error) {
 }
 
 // whyNotInRacks returns why a pool could not place its copies in different racks.
-func (o *Op) whyNotInRacks(p spec.Pool) (operation.Reasons, error) {
+func whyNotInRacks(o *Op, p spec.Pool) (operation.Reasons, error) {
 	if p.FailureDomain != "rack" {
 		return nil, nil
 	}
-	have, err := o.currentRacks()
+	have, err := currentRacks(o)
 	if err != nil {
 		return nil, err
 	}

@@ -18,19 +18,19 @@ type cephChoice struct {
 // chooseCeph returns the release that the monitors run. Before there are monitors, it is the one in the file, or else the one that
 // some nodes have already, or else the default. The default changes with new versions of quorate, so it never counts for a
 // running cluster.
-func (o *Op) chooseCeph() (cephChoice, error) {
-	_, monitors, err := o.cephNode()
+func chooseCeph(o *Op) (cephChoice, error) {
+	_, monitors, err := cephNode(o)
 	if err != nil {
 		return cephChoice{}, fmt.Errorf("read the release of Ceph in the cluster: %w", err)
 	}
 
 	want := o.want().Ceph.Release
-	given := o.given(want, "spec.ceph.release")
+	given := isGiven(o.Env, want, "spec.ceph.release")
 	if len(monitors) == 0 && given {
 		return cephChoice{release: want}, nil
 	}
 	if len(monitors) == 0 {
-		return o.chooseFromPackages()
+		return chooseFromPackages(o)
 	}
 
 	var versions []string
@@ -55,9 +55,9 @@ func (o *Op) chooseCeph() (cephChoice, error) {
 }
 
 // chooseFromPackages is chooseCeph for a file without a release, before Ceph has monitors.
-func (o *Op) chooseFromPackages() (cephChoice, error) {
+func chooseFromPackages(o *Op) (cephChoice, error) {
 	versions, err := onNodes(o, o.Spec.CephNodes(), func(o *Op, node string) ([]string, error) {
-		version, err := o.cephPackage(node)
+		version, err := cephPackage(o, node)
 		return []string{version}, err
 	})
 	if err != nil {

@@ -10,7 +10,7 @@ func TestTheRepositoryManualNeedsProxmoxVE91(t *testing.T) {
 			"/nodes/pve1/apt/repositories": `{"standard-repos":[{"handle":"ceph-squid-enterprise","status":0},{"handle":"ceph-squid-test","status":1}]}`,
 		}, nil)
 		o.Spec.Spec.PVE.Repository = "leave"
-		if have, err := o.cephRepository("pve1", "squid"); err != nil || have != want {
+		if have, err := cephRepository(o, "pve1", "squid"); err != nil || have != want {
 			t.Errorf("%s: %q, %v; want %q", version, have, err, want)
 		}
 	}

@@ -12,12 +12,12 @@ func create(e *Env) engine.Step {
 		Title:  "new cluster, on the first node",
 		Needs:  []string{"hosts", "network", "upgrade"},
 		Resume: e.resume("clustercreate"),
-		Plan:   e.plan((*Op).planCluster),
-		Wait:   e.do((*Op).waitForQuorum),
+		Plan:   e.plan(planCluster),
+		Wait:   e.do(waitForQuorum),
 	}
 }
 
-func (o *Op) planCluster() ([]engine.Change, error) {
+func planCluster(o *Op) ([]engine.Change, error) {
 	m, err := o.cluster()
 	if err != nil || m.Name == o.name() {
 		return nil, err
@@ -29,15 +29,15 @@ func (o *Op) planCluster() ([]engine.Change, error) {
 		c = forbidden(c, "the node is already in cluster "+m.Name+"; correct metadata.name in the file, or use another machine")
 		return []engine.Change{c}, nil
 	}
-	links := o.links(o.want().Nodes[0])
+	links := nodeLinks(o.Env, o.want().Nodes[0])
 	c.Action = engine.Create
 	c.To = linkText(links)
 	c = withDetails(c, c.To)
-	c.Do = o.do(func(o *Op) error { return o.createCluster(m.Node, links) })
+	c.Do = o.do(func(o *Op) error { return createCluster(o, m.Node, links) })
 	return []engine.Change{c}, nil
 }
 
-func (o *Op) createCluster(node string, links map[int]string) error {
+func createCluster(o *Op, node string, links map[int]string) error {
 	major, minor, err := o.pveRelease(node)
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (o *Op) createCluster(node string, links map[int]string) error {
 }
 
 // waitForQuorum is needed because the task ends before corosync has quorum.
-func (o *Op) waitForQuorum() error {
+func waitForQuorum(o *Op) error {
 	err := o.wait("quorum of cluster "+o.name(), quorumLimit, func(o *Op) (bool, string, error) {
 		m, err := o.cluster()
 		if err != nil {

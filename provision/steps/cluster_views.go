@@ -2,7 +2,7 @@ package steps
 
 // differentViews lists the nodes that have no quorum or see other nodes offline. If the network fails in one direction only, the
 // other nodes do not notice.
-func (o *Op) differentViews() ([]string, error) {
+func differentViews(o *Op) ([]string, error) {
 	return onNodes(o, o.names(), func(o *Op, n string) ([]string, error) {
 		m, err := o.clusterAt(n)
 		if err != nil {

@@ -18,7 +18,7 @@ type diskUses struct {
 	osds       ceph.OSDMap
 }
 
-func (o *Op) readDiskUses(disks nodeDisks, osds ceph.OSDMap) (diskUses, error) {
+func readDiskUses(o *Op, disks nodeDisks, osds ceph.OSDMap) (diskUses, error) {
 	u := diskUses{disks: disks, osds: osds}
 	all, err := read[[]pve.Disk](o, disks.node, "/nodes/"+disks.node+"/disks/list?skipsmart=1&include-partitions=1")
 	if err != nil {

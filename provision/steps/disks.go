@@ -21,7 +21,7 @@ type nodeDisks struct {
 }
 
 // readDisks never gets a cached answer. It leaves out SMART, for which a failing disk can need minutes.
-func (o *Op) readDisks(node string) (d nodeDisks, err error) {
+func readDisks(o *Op, node string) (d nodeDisks, err error) {
 	d.node = node
 	if d.disks, err = read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list?skipsmart=1"); err != nil {
 		return d, err

@@ -26,18 +26,18 @@ func guests(e *Env) engine.Step {
 		Needs:  []string{"storages"},
 		Unused: len(e.want().Guests) == 0,
 		Resume: e.resume("qmcreate", "qmconfig", "resize"),
-		Plan:   e.plan((*Op).planGuests),
+		Plan:   e.plan(planGuests),
 	}
 }
 
-func (o *Op) planGuests() ([]engine.Change, error) {
-	have, err := o.readGuests()
+func planGuests(o *Op) ([]engine.Change, error) {
+	have, err := readGuests(o)
 	if err != nil {
 		return nil, err
 	}
 	var changes []engine.Change
 	for i, g := range o.want().Guests {
-		changes = append(changes, o.planGuest(g, have[g.VMID], fmt.Sprintf("spec.guests[%d]", i))...)
+		changes = append(changes, planGuest(o.Env, g, have[g.VMID], fmt.Sprintf("spec.guests[%d]", i))...)
 	}
 	return changes, nil
 }
@@ -49,7 +49,7 @@ type guest struct {
 }
 
 // readGuests returns the existing guests that have a VMID of the file.
-func (o *Op) readGuests() (map[int]guest, error) {
+func readGuests(o *Op) (map[int]guest, error) {
 	all, err := from(o, "", pve.ReadGuests)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (o *Op) readGuests() (map[int]guest, error) {
 		}
 		is := guest{node: g.Node, kind: g.Kind}
 		if g.Kind == "qemu" {
-			if is, err = o.readVM(g); err != nil {
+			if is, err = readVM(o, g); err != nil {
 				return nil, err
 			}
 		}
@@ -72,7 +72,7 @@ func (o *Op) readGuests() (map[int]guest, error) {
 }
 
 // readVM reads the configuration of a VM. If a migration has ended since the list of guests was read, it is on another node.
-func (o *Op) readVM(g pve.Guest) (guest, error) {
+func readVM(o *Op, g pve.Guest) (guest, error) {
 	config, err := from(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
 	if err != nil {
 		now, _ := from(o, "", pve.ReadGuests) // without the list, the first error is returned
@@ -85,7 +85,7 @@ func (o *Op) readVM(g pve.Guest) (guest, error) {
 }
 
 // planGuest plans the changes of one guest. at is its path in the file.
-func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
+func planGuest(e *Env, g spec.Guest, is guest, at string) []engine.Change {
 	name := cmp.Or(is.vm.Name, defaultName(g))
 	cores := max(1, g.CPU.Cores)
 	c := engine.Change{
@@ -101,7 +101,7 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 		c.Node = g.Node
 		c.Action = engine.Create
 		c.Risk = engine.Safe
-		c.Do = e.do(func(o *Op) error { return o.createGuest(g, at) })
+		c.Do = e.do(func(o *Op) error { return createGuest(o, g, at) })
 	case pve.GuestLock(is.vm.Lock).IsOfCreation():
 		// A task creates the VM. Its name and tags are set at the end. Resume has waited for this task, so a VM that is still
 		// locked when Do runs has no task any more.
@@ -127,20 +127,20 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 		c.Text = guestText(g)
 		c.Note = "some settings take effect at the next start of the guest"
 		have := map[string]pve.VM{"": is.vm}
-		edit := func(v *pve.VM) { e.editVM(v, g, at, false) }
-		return append(e.planDisks(g, is), object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)...)
+		edit := func(v *pve.VM) { editVM(e, v, g, at, false) }
+		return append(planDisks(e, g, is), object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)...)
 	}
 	return []engine.Change{c}
 }
 
-func (o *Op) createGuest(g spec.Guest, at string) error {
+func createGuest(o *Op, g spec.Guest, at string) error {
 	err := o.write(g.Node, func(ctx context.Context, api pve.API) (string, error) {
-		return pve.VMs(g.Node).Create(ctx, api, o.newVM(g, at), nil)
+		return pve.VMs(g.Node).Create(ctx, api, newVM(o.Env, g, at), nil)
 	})
 	if err != nil || g.Template.Import == "" {
 		return err
 	}
-	return o.growImport(g)
+	return growImport(o, g)
 }
 
 // guestText names a guest of the file for people: vm:100 (mail).
@@ -150,8 +150,8 @@ func guestText(g spec.Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) }
 func defaultName(g spec.Guest) string { return "VM" + strconv.Itoa(g.VMID) }
 
 // editVM sets what the file contains. at is the path of the guest in the file.
-func (e *Env) editVM(v *pve.VM, g spec.Guest, at string, isNew bool) {
-	given := e.givenIn(at, isNew)
+func editVM(e *Env, v *pve.VM, g spec.Guest, at string, isNew bool) {
+	given := givenIn(e, at, isNew)
 	set(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
 	set(given(g.OnBoot, "onBoot"), &v.OnBoot, truth(g.OnBoot))
 
@@ -173,17 +173,17 @@ func (e *Env) editVM(v *pve.VM, g spec.Guest, at string, isNew bool) {
 	}
 
 	for i, d := range g.Disks {
-		e.editDisk(v.Rest, d, fmt.Sprintf("%s.disks[%d]", at, i))
+		editDisk(e, v.Rest, d, fmt.Sprintf("%s.disks[%d]", at, i))
 	}
 	for i, n := range g.Net {
-		e.editCard(v.Rest, cmp.Or(n.Device, fmt.Sprintf("net%d", i)), n, fmt.Sprintf("%s.net[%d]", at, i))
+		editCard(e, v.Rest, cmp.Or(n.Device, fmt.Sprintf("net%d", i)), n, fmt.Sprintf("%s.net[%d]", at, i))
 	}
 }
 
 // newVM returns the configuration of a new guest.
-func (e *Env) newVM(g spec.Guest, at string) pve.VM {
+func newVM(e *Env, g spec.Guest, at string) pve.VM {
 	v := pve.VM{Tags: pve.List{Tag}, Rest: pve.Settings{"vmid": strconv.Itoa(g.VMID), "ostype": "l26", "scsihw": "virtio-scsi-single"}}
-	e.editVM(&v, g, at, true)
+	editVM(e, &v, g, at, true)
 
 	var boot []string
 	if len(g.Disks) > 0 {
@@ -207,15 +207,15 @@ func (e *Env) newVM(g spec.Guest, at string) pve.VM {
 }
 
 // editCard sets what the file contains of a network card.
-func (e *Env) editCard(config pve.Settings, name string, want spec.Interface, at string) {
+func editCard(e *Env, config pve.Settings, name string, want spec.Interface, at string) {
 	text, exists := config[name]
 	is := pve.ParseCard(text)
 	c := is
-	if !exists || e.given(want.Model, "%s.model", at) {
+	if !exists || isGiven(e, want.Model, "%s.model", at) {
 		c.Model = cmp.Or(want.Model, is.Model, "virtio")
 	}
 	c.Bridge = want.Bridge
-	if e.given(want.VLAN, "%s.vlan", at) {
+	if isGiven(e, want.VLAN, "%s.vlan", at) {
 		c.VLAN = want.VLAN
 	}
 	if want.MAC != "" && !strings.EqualFold(want.MAC, is.MAC) {

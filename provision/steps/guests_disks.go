@@ -11,12 +11,12 @@ import (
 )
 
 // growImport gives an imported disk the size of the file. It has the size of the image at first.
-func (o *Op) growImport(g spec.Guest) error {
+func growImport(o *Op, g spec.Guest) error {
 	config, err := from(o, g.Node, pve.VMConfig(g.Node, g.VMID).ByName)
 	if err != nil {
 		return err
 	}
-	for _, c := range o.planDisks(g, guest{node: g.Node, kind: "qemu", vm: config[""]}) {
+	for _, c := range planDisks(o.Env, g, guest{node: g.Node, kind: "qemu", vm: config[""]}) {
 		if c.Do == nil {
 			return advise(fmt.Errorf("the imported image has %s, and the file has size: %s", c.From, c.To), g.Node, "write size: %s", c.From)
 		}
@@ -28,7 +28,7 @@ func (o *Op) growImport(g spec.Guest) error {
 }
 
 // editDisk sets the options of a disk that are in the file. A missing disk is created.
-func (e *Env) editDisk(config pve.Settings, want spec.Disk, at string) {
+func editDisk(e *Env, config pve.Settings, want spec.Disk, at string) {
 	d := pve.ParseDrive(config[want.Bus])
 	isNew := config[want.Bus] == ""
 	if isNew {
@@ -36,7 +36,7 @@ func (e *Env) editDisk(config pve.Settings, want spec.Disk, at string) {
 	}
 
 	changed := isNew
-	given := e.givenIn(at, isNew)
+	given := givenIn(e, at, isNew)
 	if given(want.Cache, "cache") && (isNew || cmp.Or(d.Options["cache"], "none") != want.Cache) {
 		changed = true
 		d.Options["cache"] = want.Cache
@@ -63,7 +63,7 @@ func (e *Env) editDisk(config pve.Settings, want spec.Disk, at string) {
 }
 
 // planDisks lets disks grow. Other changes of size and storage are forbidden.
-func (e *Env) planDisks(g spec.Guest, is guest) []engine.Change {
+func planDisks(e *Env, g spec.Guest, is guest) []engine.Change {
 	var out []engine.Change
 	for _, want := range g.Disks {
 		text, exists := is.vm.Rest[want.Bus]
@@ -102,8 +102,8 @@ func (e *Env) planDisks(g spec.Guest, is guest) []engine.Change {
 }
 
 // misplacedDisks lists the disks of the file that are missing or on another storage.
-func (o *Op) misplacedDisks() ([]string, error) {
-	have, err := o.readGuests()
+func misplacedDisks(o *Op) ([]string, error) {
+	have, err := readGuests(o)
 	if err != nil {
 		return nil, err
 	}

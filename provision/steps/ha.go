@@ -17,13 +17,13 @@ func ha(e *Env) engine.Step {
 		Name:   "ha",
 		Title:  "high availability",
 		Needs:  []string{"guests", "options"},
-		Unused: len(e.haGuests()) == 0 && len(e.want().HA.Groups) == 0,
-		Plan:   e.plan((*Op).planHA),
-		Wait:   e.waitUntilNone("the HA manager to start the guests", haLimit, "", (*Op).haStarting),
+		Unused: len(haGuests(e)) == 0 && len(e.want().HA.Groups) == 0,
+		Plan:   e.plan(planHA),
+		Wait:   e.waitUntilNone("the HA manager to start the guests", haLimit, "", haStarting),
 	}
 }
 
-func (o *Op) planHA() ([]engine.Change, error) {
+func planHA(o *Op) ([]engine.Change, error) {
 	resources, err := from(o, "", pve.HAResources().ByName)
 	if err != nil {
 		return nil, err
@@ -38,18 +38,18 @@ func (o *Op) planHA() ([]engine.Change, error) {
 		if err != nil {
 			return nil, err
 		}
-		return append(o.haGroups(groups), o.haResources(resources, false)...), nil // a resource needs its group
+		return append(haGroups(o.Env, groups), haResources(o.Env, resources, false)...), nil // a resource needs its group
 	}
 
 	rules, err := from(o, "", pve.HARules().ByName)
 	if err != nil {
 		return nil, err
 	}
-	return append(o.haResources(resources, true), o.haRules(rules)...), nil // a rule needs its resources
+	return append(haResources(o.Env, resources, true), haRules(o.Env, rules)...), nil // a rule needs its resources
 }
 
 // haGuests returns the HA guests of the file, by their index.
-func (e *Env) haGuests() map[int]spec.Guest {
+func haGuests(e *Env) map[int]spec.Guest {
 	out := map[int]spec.Guest{}
 	for i, g := range e.want().Guests {
 		if g.HA != nil {
@@ -63,23 +63,23 @@ func (e *Env) haGuests() map[int]spec.Guest {
 func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
 
 // haResources plans the HA resources. rules says that the cluster has rules instead of groups.
-func (e *Env) haResources(have map[string]pve.HAResource, rules bool) []engine.Change {
+func haResources(e *Env, have map[string]pve.HAResource, rules bool) []engine.Change {
 	var out []engine.Change
 	for i, g := range e.want().Guests {
 		if g.HA == nil {
 			continue
 		}
 		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + guestText(g), Risk: engine.Low}
-		edit := func(r *pve.HAResource) { e.editHAResource(r, g, fmt.Sprintf("spec.guests[%d].ha", i), rules) }
+		edit := func(r *pve.HAResource) { editHAResource(e, r, g, fmt.Sprintf("spec.guests[%d].ha", i), rules) }
 		out = append(out, object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
 	}
 	return out
 }
 
 // editHAResource sets what the file contains. at is the path of the HA settings of the guest in the file.
-func (e *Env) editHAResource(r *pve.HAResource, g spec.Guest, at string, rules bool) {
+func editHAResource(e *Env, r *pve.HAResource, g spec.Guest, at string, rules bool) {
 	isNew := r.SID == ""
-	given := e.givenIn(at, isNew)
+	given := givenIn(e, at, isNew)
 	r.SID = sid(g)
 	set(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, number(g.HA.MaxRestart))
 	set(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, number(g.HA.MaxRelocate))
@@ -87,7 +87,7 @@ func (e *Env) editHAResource(r *pve.HAResource, g spec.Guest, at string, rules b
 	set(given(g.HA.State, "state") && !oldName, &r.State, g.HA.State)
 	set(g.HA.Group != "" && !rules, &r.Group, g.HA.Group)
 	for j, h := range e.want().HA.Groups {
-		if rules && h.Name == g.HA.Group && (isNew || e.given(h.NoFailback, "spec.ha.groups[%d].nofailback", j)) {
+		if rules && h.Name == g.HA.Group && (isNew || isGiven(e, h.NoFailback, "spec.ha.groups[%d].nofailback", j)) {
 			r.Failback = truth(!h.NoFailback)
 		}
 	}
@@ -113,22 +113,22 @@ func unstartedTexts(guests []unstartedGuest) []string {
 }
 
 // haNotStarted lists the guests that the HA manager should have started, with their states.
-func (o *Op) haNotStarted() ([]string, error) {
-	guests, err := o.unstartedGuests()
+func haNotStarted(o *Op) ([]string, error) {
+	guests, err := unstartedGuests(o)
 	return unstartedTexts(guests), err
 }
 
 // haStarting is haNotStarted for a wait. It returns an error for a guest that the HA manager has given up.
-func (o *Op) haStarting() ([]string, error) {
-	guests, err := o.unstartedGuests()
+func haStarting(o *Op) ([]string, error) {
+	guests, err := unstartedGuests(o)
 	for _, g := range guests {
 		if g.state == pve.HAServiceError {
-			return nil, advise(fmt.Errorf("HA state of %s is \"error\"; %s", guestText(g.Guest), o.lastFailedStart(g.VMID)), "",
+			return nil, advise(fmt.Errorf("HA state of %s is \"error\"; %s", guestText(g.Guest), lastFailedStart(o, g.VMID)), "",
 				"correct the cause, then run `ha-manager set %[1]s --state disabled` and `ha-manager set %[1]s --state started` on a node",
 				sid(g.Guest))
 		}
 	}
-	if err != nil || len(guests) > 0 || len(o.haGuests()) == 0 {
+	if err != nil || len(guests) > 0 || len(haGuests(o.Env)) == 0 {
 		return unstartedTexts(guests), err
 	}
 
@@ -141,7 +141,7 @@ func (o *Op) haStarting() ([]string, error) {
 }
 
 // lastFailedStart describes why a guest did not start.
-func (o *Op) lastFailedStart(vmid int) string {
+func lastFailedStart(o *Op, vmid int) string {
 	tasks, _ := read[[]pve.Task](o, "", "/cluster/tasks") // the error of the caller does not depend on them
 	var last pve.Task
 	for _, t := range tasks {
@@ -156,7 +156,7 @@ func (o *Op) lastFailedStart(vmid int) string {
 }
 
 // unstartedGuests returns the guests that the HA manager should have started, ordered by VMID.
-func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
+func unstartedGuests(o *Op) ([]unstartedGuest, error) {
 	resources, err := from(o, "", pve.HAResources().ByName)
 	if err != nil {
 		return nil, err
@@ -173,9 +173,9 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 	}
 
 	var unstarted []unstartedGuest
-	for _, g := range o.haGuests() {
+	for _, g := range haGuests(o.Env) {
 		if state[sid(g)] == pve.HAServiceMigrate { // a live migration, if the guest runs
-			runs, err := o.guestRuns(g.VMID)
+			runs, err := guestRuns(o, g.VMID)
 			if err != nil {
 				return nil, err
 			}
@@ -200,7 +200,7 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 }
 
 // guestRuns returns whether the cluster reports a guest as running.
-func (o *Op) guestRuns(vmid int) (bool, error) {
+func guestRuns(o *Op, vmid int) (bool, error) {
 	all, err := from(o, "", pve.ReadGuests)
 	return slices.ContainsFunc(all, func(g pve.Guest) bool { return g.VMID == vmid && g.IsOn() }), err
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // weights returns the nodes of the file with their priorities. Other nodes stay, unless --prune is set.
-func (e *Env) weights(have pve.Weights, want map[string]int) pve.Weights {
+func weights(e *Env, have pve.Weights, want map[string]int) pve.Weights {
 	out := pve.Weights{}
 	if !e.Prune {
 		maps.Copy(out, have)
@@ -21,14 +21,14 @@ func (e *Env) weights(have pve.Weights, want map[string]int) pve.Weights {
 }
 
 // haGroups plans the HA groups of Proxmox VE 8.
-func (e *Env) haGroups(have map[string]pve.HAGroup) []engine.Change {
+func haGroups(e *Env, have map[string]pve.HAGroup) []engine.Change {
 	var out []engine.Change
 	for i, g := range e.want().HA.Groups {
 		c := engine.Change{Path: "ha-group/" + g.Name, Text: "HA group " + g.Name, Risk: engine.Low}
 		edit := func(h *pve.HAGroup) {
-			given := e.givenIn(fmt.Sprintf("spec.ha.groups[%d]", i), h.Name == "")
+			given := givenIn(e, fmt.Sprintf("spec.ha.groups[%d]", i), h.Name == "")
 			h.Name = g.Name
-			h.Nodes = e.weights(h.Nodes, g.Nodes)
+			h.Nodes = weights(e, h.Nodes, g.Nodes)
 			set(given(g.Restricted, "restricted"), &h.Restricted, truth(g.Restricted))
 			set(given(g.NoFailback, "nofailback"), &h.NoFailback, truth(g.NoFailback))
 		}
@@ -40,17 +40,17 @@ func (e *Env) haGroups(have map[string]pve.HAGroup) []engine.Change {
 const nodeAffinity = "node-affinity"
 
 // haRules plans the node-affinity rules of Proxmox VE 9, one for each group of the file.
-func (e *Env) haRules(have map[string]pve.HARule) []engine.Change {
+func haRules(e *Env, have map[string]pve.HARule) []engine.Change {
 	members := map[string][]string{} // resources of each rule in the file
 	ruleOf := map[string]string{}
-	for _, g := range e.haGuests() {
+	for _, g := range haGuests(e) {
 		if g.HA.Group != "" {
 			ruleOf[sid(g)] = g.HA.Group
 			members[g.HA.Group] = append(members[g.HA.Group], sid(g))
 		}
 	}
 
-	out := e.leaveOldRules(have, ruleOf)
+	out := leaveOldRules(e, have, ruleOf)
 	for i, g := range e.want().HA.Groups {
 		c := ruleChange(g.Name)
 		is, exists := have[g.Name]
@@ -73,11 +73,11 @@ func (e *Env) haRules(have map[string]pve.HARule) []engine.Change {
 				isNew := r.Name == ""
 				r.Name = g.Name
 				r.Type = nodeAffinity
-				r.Nodes = e.weights(r.Nodes, g.Nodes)
+				r.Nodes = weights(e, r.Nodes, g.Nodes)
 				if len(members[g.Name]) > 0 {
-					r.Resources = e.list(r.Resources, slices.Sorted(slices.Values(members[g.Name]))...)
+					r.Resources = mergeList(e, r.Resources, slices.Sorted(slices.Values(members[g.Name]))...)
 				}
-				set(isNew || e.given(g.Restricted, "spec.ha.groups[%d].restricted", i), &r.Strict, truth(g.Restricted))
+				set(isNew || isGiven(e, g.Restricted, "spec.ha.groups[%d].restricted", i), &r.Strict, truth(g.Restricted))
 			}
 			out = append(out, object(e, pve.HARules(), c, g.Name, have, edit, nil)...)
 		}
@@ -91,7 +91,7 @@ func ruleChange(name string) engine.Change {
 
 // leaveOldRules removes resources from their rules if the file assigns them to others, because a resource can be in only one
 // node-affinity rule. It also makes these changes in have.
-func (e *Env) leaveOldRules(have map[string]pve.HARule, ruleOf map[string]string) []engine.Change {
+func leaveOldRules(e *Env, have map[string]pve.HARule, ruleOf map[string]string) []engine.Change {
 	var out []engine.Change
 	for _, name := range slices.Sorted(maps.Keys(have)) {
 		r := have[name]

@@ -18,11 +18,11 @@ func hosts(e *Env) engine.Step {
 		Name:   "hosts",
 		Title:  "names of all nodes in /etc/hosts",
 		Spread: -1,
-		Plan:   e.planEach(e.names(), (*Op).planHosts),
+		Plan:   e.planEach(e.names(), planHosts),
 	}
 }
 
-func (o *Op) planHosts(node string) ([]engine.Change, error) {
+func planHosts(o *Op, node string) ([]engine.Change, error) {
 	if o.want().PVE.Hosts == spec.HostsOfNewNodes {
 		if m, err := o.clusterAt(node); err != nil || m.Name == o.name() {
 			return nil, err

@@ -22,12 +22,12 @@ func join(e *Env) engine.Step {
 		Title:  "other nodes join the cluster",
 		Needs:  []string{"cluster-create"},
 		Resume: e.resume("clusterjoin"),
-		Plan:   e.plan((*Op).planMembers),
-		Wait:   e.do((*Op).waitForAllOnline),
+		Plan:   e.plan(planMembers),
+		Wait:   e.do(waitForAllOnline),
 	}
 }
 
-func (o *Op) planMembers() ([]engine.Change, error) {
+func planMembers(o *Op) ([]engine.Change, error) {
 	m, err := o.cluster()
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (o *Op) planMembers() ([]engine.Change, error) {
 		if ring, err = from(o, m.Node, pve.ReadRing); err != nil {
 			return nil, err
 		}
-		if uncertified, err = o.withoutCertificate(m.Node); err != nil {
+		if uncertified, err = withoutCertificate(o, m.Node); err != nil {
 			return nil, err
 		}
 	}
@@ -48,7 +48,7 @@ func (o *Op) planMembers() ([]engine.Change, error) {
 		n, _ := o.Spec.Node(name)
 		conf, listed := ring[name]
 		if name != m.Node {
-			if changes, err = o.planJoin(m, n, listed); err != nil {
+			if changes, err = planJoin(o, m, n, listed); err != nil {
 				return nil, err
 			}
 		}
@@ -57,19 +57,19 @@ func (o *Op) planMembers() ([]engine.Change, error) {
 			changes = append(changes, engine.Change{
 				Node: name, Text: "create the missing certificate of the API", Path: "member/" + name + "/certificate",
 				From: "missing", To: "made", Action: engine.Update, Risk: engine.Safe,
-				Do: o.do(func(o *Op) error { return o.certify(name) }),
+				Do: o.do(func(o *Op) error { return certify(o, name) }),
 			})
 		}
 		if listed && len(changes) == 0 {
-			if changes, err = o.planRenewal(m.Node, name); err != nil {
+			if changes, err = planRenewal(o, m.Node, name); err != nil {
 				return nil, err
 			}
 		}
-		return append(changes, o.differentLinks(n, conf.Rings)...), nil
+		return append(changes, differentLinks(o.Env, n, conf.Rings)...), nil
 	})
 }
 
-func (o *Op) waitForAllOnline() error {
+func waitForAllOnline(o *Op) error {
 	return o.wait("all nodes to be online and to have quorum", joinLimit, func(o *Op) (bool, string, error) {
 		m, err := o.cluster()
 		if err != nil {
@@ -87,13 +87,13 @@ func (o *Op) waitForAllOnline() error {
 }
 
 // planJoin plans the join of a node. listed says that it is in corosync.conf of the cluster.
-func (o *Op) planJoin(m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
-	c := engine.Change{Node: n.Name, Path: "member/" + n.Name, To: linkText(o.links(n)), Action: engine.Create, Risk: engine.Low}
+func planJoin(o *Op, m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
+	c := engine.Change{Node: n.Name, Path: "member/" + n.Name, To: linkText(nodeLinks(o.Env, n)), Action: engine.Create, Risk: engine.Low}
 	c.Text = "join the cluster"
 	c = withDetails(c, c.To)
-	c.Do = o.do(func(o *Op) error { return o.join(n, listed) })
+	c.Do = o.do(func(o *Op) error { return joinNode(o, n, listed) })
 	if listed {
-		return o.planUnfinishedJoin(m, c)
+		return planUnfinishedJoin(o, m, c)
 	}
 
 	own, err := o.clusterAt(n.Name)
@@ -119,13 +119,13 @@ func (o *Op) planJoin(m pve.Members, n spec.Node, listed bool) ([]engine.Change,
 		c.From = fmt.Sprintf("%d guests", len(guests))
 		c = forbidden(c, "the node has "+c.From+", whose VMIDs may exist in the cluster; back up these guests and remove them")
 	default:
-		return o.unlessHAResets(m, c)
+		return unlessHAResets(o, m, c)
 	}
 	return []engine.Change{c}, nil
 }
 
 // planUnfinishedJoin plans nothing if a node that the cluster lists is up. Otherwise it returns c as a wait or a repair.
-func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change, error) {
+func planUnfinishedJoin(o *Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	restarts := func(err error) bool { return nodes.Passing(err) || nodes.Unreachable(err) } // as during a join
 	policy := wait.Policy{Clock: o.Clock, Pauses: []time.Duration{2 * time.Second}, Again: restarts}
 	_, online := m.Has(c.Node)
@@ -153,7 +153,7 @@ func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change
 	c.Text = "remove the node from the cluster and join it again"
 	c.Summary = c.Text
 	if o.RepairJoin {
-		return o.unlessHAResets(m, c)
+		return unlessHAResets(o, m, c)
 	}
 
 	c.Risk = engine.Safe
@@ -162,14 +162,14 @@ func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change
 	return []engine.Change{c}, nil
 }
 
-// join makes a node a member. If the cluster lists the node already, join waits for it, or repairs it with --repair-join.
-func (o *Op) join(n spec.Node, listed bool) error {
+// joinNode makes a node a member. If the cluster lists the node already, join waits for it, or repairs it with --repair-join.
+func joinNode(o *Op, n spec.Node, listed bool) error {
 	m, err := o.cluster()
 	if err != nil {
 		return err
 	}
 	if listed && o.RepairJoin {
-		if err := o.removeNode(m, n.Name); err != nil {
+		if err := removeNode(o, m, n.Name); err != nil {
 			return err
 		}
 	}
@@ -177,40 +177,40 @@ func (o *Op) join(n spec.Node, listed bool) error {
 	upid := ""
 	if !listed || o.RepairJoin {
 		// The request can fail although the node is a member by now. The rest can be repaired.
-		if upid, err = o.startJoin(m, n); err != nil && !o.seesOnline(m.Node, n.Name) {
+		if upid, err = startJoin(o, m, n); err != nil && !seesOnline(o, m.Node, n.Name) {
 			return err
 		}
 	}
 
-	if err := o.waitForJoin(m.Node, n.Name, upid); err != nil {
+	if err := waitForJoin(o, m.Node, n.Name, upid); err != nil {
 		return err
 	}
-	if err := o.certify(n.Name); err != nil {
+	if err := certify(o, n.Name); err != nil {
 		return err
 	}
-	return o.renewAfterJoin(m)
+	return renewAfterJoin(o, m)
 }
 
 // seesOnline returns whether a member answers, has quorum, and reports a node online.
-func (o *Op) seesOnline(member, name string) bool {
+func seesOnline(o *Op, member, name string) bool {
 	m, err := o.clusterAt(member)
 	_, online := m.Has(name)
 	return err == nil && online && m.Quorate
 }
 
 // startJoin starts the join and returns its task. A join over SSH has none.
-func (o *Op) startJoin(m pve.Members, n spec.Node) (upid string, err error) {
+func startJoin(o *Op, m pve.Members, n spec.Node) (upid string, err error) {
 	member, _ := o.Spec.Node(m.Node)
 	address := member.Management.String()
 	password := o.JoinPassword.Reveal()
 	if o.BySSH || password == "" && o.want().Access.API.Password.IsZero() {
-		return "", o.joinBySSH(n, m.Node, address)
+		return "", joinBySSH(o, n, m.Node, address)
 	}
 
 	// For some seconds after the previous join, the members cannot return this information.
 	var fingerprint string
 	err = o.wait("the join information of "+m.Node, answerLimit, func(o *Op) (done bool, state string, err error) {
-		fingerprint, err = o.fingerprint(m.Node)
+		fingerprint, err = readFingerprint(o, m.Node)
 		return fingerprint != "", "the fingerprint of its certificate is missing", err
 	})
 	if err != nil {
@@ -223,7 +223,7 @@ func (o *Op) startJoin(m pve.Members, n spec.Node) (upid string, err error) {
 	}
 
 	p := pve.Params{"hostname": address, "password": password, "fingerprint": fingerprint}
-	if upid, err = call[string](o, n.Name, "POST", "/cluster/config/join", addLinks(p, o.links(n))); err != nil {
+	if upid, err = call[string](o, n.Name, "POST", "/cluster/config/join", addLinks(p, nodeLinks(o.Env, n))); err != nil {
 		return "", err
 	}
 	o.report.Task(n.Name, upid)
@@ -232,7 +232,7 @@ func (o *Op) startJoin(m pve.Members, n spec.Node) (upid string, err error) {
 
 // waitForJoin waits until the cluster and the new node see each other, and both have quorum. The API of the new node restarts
 // with another key and certificate, so the member is asked first.
-func (o *Op) waitForJoin(member, name, upid string) error {
+func waitForJoin(o *Op, member, name, upid string) error {
 	var failed *engine.TaskError
 	var last pve.Members
 	err := o.wait(name+" to join cluster "+o.name(), joinLimit, func(o *Op) (bool, string, error) {
@@ -244,7 +244,7 @@ func (o *Op) waitForJoin(member, name, upid string) error {
 		state := joinState(m, name)
 		if _, online := m.Has(name); !online || !m.Quorate {
 			// A task that fails after the node is online can be repaired.
-			if t := o.taskStatus(upid); t.Failed() {
+			if t := taskStatus(o, upid); t.Failed() {
 				failed = o.tasks().Failure(o.ctx, upid, t.Exit)
 			}
 			return failed != nil, state, nil
@@ -261,7 +261,7 @@ func (o *Op) waitForJoin(member, name, upid string) error {
 	case failed != nil:
 		return failed
 	case err == nil:
-		o.tasks().Warn(o.ctx, upid, o.taskStatus(upid).Exit, o.report)
+		o.tasks().Warn(o.ctx, upid, taskStatus(o, upid).Exit, o.report)
 		return nil
 	case o.ctx.Err() != nil:
 		return err
@@ -285,7 +285,7 @@ func joinState(m pve.Members, name string) string {
 
 // taskStatus returns the state of the task of a join. It is empty if there is no task, or if the node does not answer. It only
 // explains a failure: the members of the cluster show whether the join is complete.
-func (o *Op) taskStatus(upid string) (t engine.TaskStatus) {
+func taskStatus(o *Op, upid string) (t engine.TaskStatus) {
 	if upid != "" {
 		t, _ = o.tasks().Status(o.ctx, upid)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// fingerprint returns the fingerprint of the certificate of a member, or "" if the join information has none.
-func (o *Op) fingerprint(member string) (string, error) {
+// readFingerprint returns the fingerprint of the certificate of a member, or "" if the join information has none.
+func readFingerprint(o *Op, member string) (string, error) {
 	type joinInfo struct {
 		Nodes []struct {
 			Name        string `json:"name"`
@@ -34,14 +34,14 @@ const certificateByHand = "run `pvecm updatecerts --force` and `systemctl restar
 
 // certify creates the certificate of a new member if it is missing. A join creates it while pmxcfs takes over the files of the
 // cluster, and can lose it. Without this certificate, no other node can join.
-func (o *Op) certify(name string) error {
+func certify(o *Op, name string) error {
 	made := false
 	return o.wait("the certificate of "+name, joinLimit, func(o *Op) (bool, string, error) {
 		// These tasks may be creating it.
 		if err := o.tasks().Resume(o.ctx, []string{name}, o.report, "clustercreate", "clusterjoin"); err != nil {
 			return false, "", err
 		}
-		uncertified, err := o.withoutCertificate(name) // the node itself sees its files first
+		uncertified, err := withoutCertificate(o, name) // the node itself sees its files first
 		if err != nil {
 			return false, "", err
 		}
@@ -58,8 +58,8 @@ func (o *Op) certify(name string) error {
 
 // withoutCertificate returns the first member without a certificate, or "". Proxmox VE names it in the error of the join
 // information.
-func (o *Op) withoutCertificate(member string) (string, error) {
-	_, err := o.fingerprint(member)
+func withoutCertificate(o *Op, member string) (string, error) {
+	_, err := readFingerprint(o, member)
 	if failed, ok := errors.AsType[*pve.Error](err); ok {
 		_, path, _ := strings.Cut(failed.Text, "'/etc/pve/nodes/")
 		if name, _, ok := strings.Cut(path, "/pve-ssl.pem' does not exist"); ok {
@@ -71,19 +71,19 @@ func (o *Op) withoutCertificate(member string) (string, error) {
 
 // planRenewal plans a new certificate for a member whose certificate is from an old CA. A node that joins can take its empty
 // /etc/pve for that of the cluster for some seconds. Then it creates a new CA, which replaces that of the cluster.
-func (o *Op) planRenewal(reader, name string) ([]engine.Change, error) {
+func planRenewal(o *Op, reader, name string) ([]engine.Change, error) {
 	if old, err := nodes.HasCertificateOfOldCA(o.ctx, o.Nodes.Shell(reader), name); err != nil || !old {
 		return nil, err
 	}
 	return []engine.Change{{
 		Node: name, Text: "renew the certificate of the API", Note: "it is not from the current CA of the cluster",
 		Path: "member/" + name + "/certificate", From: "of an old CA", To: "made", Action: engine.Update, Risk: engine.Low,
-		Do: o.do(func(o *Op) error { return o.renewAPICertificate(name) }),
+		Do: o.do(func(o *Op) error { return renewAPICertificate(o, name) }),
 	}}, nil
 }
 
 // renewAfterJoin renews the certificates of the members from before a join, if it has replaced their CA.
-func (o *Op) renewAfterJoin(m pve.Members) error {
+func renewAfterJoin(o *Op, m pve.Members) error {
 	for _, name := range o.names() {
 		if _, online := m.Has(name); !online {
 			continue
@@ -96,14 +96,14 @@ func (o *Op) renewAfterJoin(m pve.Members) error {
 			continue
 		}
 		o.report.Progress(name, "renewing the certificate, because the cluster has a new CA")
-		if err := o.renewAPICertificate(name); err != nil {
+		if err := renewAPICertificate(o, name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (o *Op) renewAPICertificate(name string) error {
+func renewAPICertificate(o *Op, name string) error {
 	if err := o.run(name, nodes.RenewCertificate()...); err != nil {
 		return advise(err, name, certificateByHand)
 	}

@@ -19,7 +19,7 @@ const (
 )
 
 // unlessHAResets returns the join c. It is forbidden if the members lose their quorum during the join while HA has their watchdogs.
-func (o *Op) unlessHAResets(m pve.Members, c engine.Change) ([]engine.Change, error) {
+func unlessHAResets(o *Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	members := membersWithoutQuorum(m, c.Node)
 	if len(members) == 0 {
 		return []engine.Change{c}, nil
@@ -33,7 +33,7 @@ func (o *Op) unlessHAResets(m pve.Members, c engine.Change) ([]engine.Change, er
 		return []engine.Change{c}, nil
 	}
 
-	daemons, err := o.haDaemons(members)
+	daemons, err := haDaemons(o, members)
 	if err != nil {
 		return nil, err
 	}
@@ -91,13 +91,13 @@ type haDaemonStates struct {
 	hasCRM  bool     // a CRM runs on one of the nodes
 }
 
-func (o *Op) haDaemons(names []string) (d haDaemonStates, err error) {
+func haDaemons(o *Op, names []string) (d haDaemonStates, err error) {
 	for _, name := range names {
-		lrm, err := o.hasNotStopped(name, "pve-ha-lrm")
+		lrm, err := hasNotStopped(o, name, "pve-ha-lrm")
 		if err != nil {
 			return d, err
 		}
-		crm, err := o.hasNotStopped(name, "pve-ha-crm")
+		crm, err := hasNotStopped(o, name, "pve-ha-crm")
 		if err != nil {
 			return d, err
 		}
@@ -113,7 +113,7 @@ func (o *Op) haDaemons(names []string) (d haDaemonStates, err error) {
 }
 
 // hasNotStopped returns whether a unit is active, starts or stops. An LRM can be stopping for ever, and keeps its watchdog meanwhile.
-func (o *Op) hasNotStopped(node, unit string) (bool, error) {
+func hasNotStopped(o *Op, node, unit string) (bool, error) {
 	state, err := o.output(node, nodes.Query("systemctl", "is-active", unit))
 	active, err := activeFrom(err)
 	return active || slices.Contains([]string{"activating", "deactivating"}, strings.TrimSpace(state)), err

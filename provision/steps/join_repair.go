@@ -9,7 +9,7 @@ import (
 
 // removeNode removes a node that did not finish its join. A node with guests was a member before, and is refused. The cluster
 // knows these guests even if the node does not answer.
-func (o *Op) removeNode(m pve.Members, name string) error {
+func removeNode(o *Op, m pve.Members, name string) error {
 	guests, err := from(o, m.Node, pve.ReadGuests)
 	if err != nil {
 		return err
@@ -22,7 +22,7 @@ func (o *Op) removeNode(m pve.Members, name string) error {
 
 	o.report.Progress(name, "removing the node from the cluster")
 	if !m.Quorate {
-		if err := o.forceQuorum(m, name); err != nil {
+		if err := forceQuorum(o, m, name); err != nil {
 			return err
 		}
 	}
@@ -41,7 +41,7 @@ func (o *Op) removeNode(m pve.Members, name string) error {
 
 // forceQuorum gives quorum to a single member that waits for the vote of the new node. This is only safe if corosync.conf has no
 // other node, and corosync of the new node is stopped first.
-func (o *Op) forceQuorum(m pve.Members, name string) error {
+func forceQuorum(o *Op, m pve.Members, name string) error {
 	ring, err := from(o, m.Node, pve.ReadRing)
 	if err != nil {
 		return err

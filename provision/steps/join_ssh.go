@@ -10,12 +10,12 @@ import (
 )
 
 // joinBySSH joins a node without the password of root. address is that of the member.
-func (o *Op) joinBySSH(n spec.Node, member, address string) error {
-	if err := o.exchangeKeys(n.Name, member, address); err != nil {
+func joinBySSH(o *Op, n spec.Node, member, address string) error {
+	if err := exchangeKeys(o, n.Name, member, address); err != nil {
 		return fmt.Errorf("allow root of %s to log in to %s: %w", n.Name, member, err)
 	}
 	o.report.Progress(n.Name, "joining over SSH")
-	out, err := o.Nodes.Shell(n.Name).Run(o.ctx, nodes.JoinBySSH(address, o.links(n)))
+	out, err := o.Nodes.Shell(n.Name).Run(o.ctx, nodes.JoinBySSH(address, nodeLinks(o.Env, n)))
 	if err != nil {
 		return err
 	}
@@ -26,8 +26,8 @@ func (o *Op) joinBySSH(n spec.Node, member, address string) error {
 }
 
 // exchangeKeys allows root of a new machine to log in to a member, and adds the host key of the member on the new machine.
-func (o *Op) exchangeKeys(name, member, address string) error {
-	key, err := o.rootKey(name)
+func exchangeKeys(o *Op, name, member, address string) error {
+	key, err := rootKey(o, name)
 	if err != nil {
 		return err
 	}
@@ -39,14 +39,14 @@ func (o *Op) exchangeKeys(name, member, address string) error {
 	if len(host) < 2 {
 		return fmt.Errorf("%s: %s does not contain an SSH host key", member, nodes.HostKeyFile)
 	}
-	if err := o.addLine(member, nodes.AuthorizedKeys, strings.TrimSpace(key)); err != nil {
+	if err := addLine(o, member, nodes.AuthorizedKeys, strings.TrimSpace(key)); err != nil {
 		return err
 	}
-	return o.addLine(name, nodes.KnownHosts, address+" "+host[0]+" "+host[1])
+	return addLine(o, name, nodes.KnownHosts, address+" "+host[0]+" "+host[1])
 }
 
 // rootKey returns the public SSH key of root on a node. It creates the key if there is none.
-func (o *Op) rootKey(node string) (string, error) {
+func rootKey(o *Op, node string) (string, error) {
 	key, err := o.readFile(node, nodes.RootKey)
 	if err != nil || key != "" {
 		return key, err
@@ -58,7 +58,7 @@ func (o *Op) rootKey(node string) (string, error) {
 }
 
 // addLine adds a line to a file that does not have it.
-func (o *Op) addLine(node, path, line string) error {
+func addLine(o *Op, node, path, line string) error {
 	text, err := o.readFile(node, path)
 	if err != nil || slices.Contains(strings.Split(text, "\n"), line) {
 		return err

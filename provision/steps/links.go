@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// links returns the addresses of a node on the corosync links, as the API needs them: ADDRESS,priority=N.
-func (e *Env) links(n spec.Node) map[int]string {
+// nodeLinks returns the addresses of a node on the corosync links, as the API needs them: ADDRESS,priority=N.
+func nodeLinks(e *Env, n spec.Node) map[int]string {
 	out := map[int]string{}
 	for _, l := range e.Spec.Links() {
 		if a := n.LinkAddress(l); a.IsValid() {
@@ -45,7 +45,7 @@ func linkText(links map[int]string) string {
 
 // differentLinks returns a forbidden change if the corosync links of a member differ from the file. It ignores links that are
 // not in the file, and host names.
-func (e *Env) differentLinks(n spec.Node, have map[int]string) []engine.Change {
+func differentLinks(e *Env, n spec.Node, have map[int]string) []engine.Change {
 	want := map[int]string{}
 	same := true
 	for _, l := range e.Spec.Links() {

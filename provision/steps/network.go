@@ -17,16 +17,16 @@ func network(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "network",
 		Title:  "addresses, bridges and MTUs",
-		Unused: len(e.withNICs()) == 0,
-		Resume: e.do((*Op).resumeNetwork),
-		Plan:   e.planEach(e.withNICs(), (*Op).planNetwork),
+		Unused: len(withNICs(e)) == 0,
+		Resume: e.do(resumeNetwork),
+		Plan:   e.planEach(withNICs(e), planNetwork),
 
 		PartialPlan: true,
 	}
 }
 
 // withNICs returns the nodes that have an address that apply configures.
-func (e *Env) withNICs() []string {
+func withNICs(e *Env) []string {
 	var names []string
 	for _, n := range e.want().Nodes {
 		for _, nic := range n.NICs {
@@ -39,17 +39,17 @@ func (e *Env) withNICs() []string {
 	return names
 }
 
-// restoring returns whether a timer of an interrupted run is going to restore the old network of a node.
-func (o *Op) restoring(node string) (bool, error) {
+// isRestoring returns whether a timer of an interrupted run is going to restore the old network of a node.
+func isRestoring(o *Op, node string) (bool, error) {
 	return activeFrom(o.run(node, nodes.RestoreArmed()))
 }
 
 // resumeNetwork waits until no node has a timer that restores its old network.
-func (o *Op) resumeNetwork() error {
-	for _, n := range o.withNICs() {
-		restoring, err := o.restoring(n)
+func resumeNetwork(o *Op) error {
+	for _, n := range withNICs(o.Env) {
+		restoring, err := isRestoring(o, n)
 		if err == nil && restoring {
-			err = o.waitForRestore(n)
+			err = waitForRestore(o, n)
 		}
 		if err != nil {
 			return err
@@ -58,36 +58,36 @@ func (o *Op) resumeNetwork() error {
 	return nil
 }
 
-func (o *Op) waitForRestore(node string) error {
+func waitForRestore(o *Op, node string) error {
 	what := node + " to restore its old network after an interrupted change"
 	return o.wait(what, nodes.DeadManTime+answerLimit, func(o *Op) (bool, string, error) {
-		restoring, err := o.restoring(node)
+		restoring, err := isRestoring(o, node)
 		return !restoring, fmt.Sprintf("this takes up to %s", nodes.DeadManTime), err
 	})
 }
 
-// WaitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
+// waitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
 // before would be wrong.
-func (e *Env) WaitForOldNetwork(ctx context.Context, report func(text string)) error {
+func waitForOldNetwork(ctx context.Context, e *Env, report func(text string)) error {
 	o := &Op{Env: e, ctx: ctx, report: engine.Reporter{Send: func(e engine.Event) { report(e.Text) }}}
-	for _, n := range o.withNICs() {
+	for _, n := range withNICs(o.Env) {
 		// A node that does not answer only stops a run that includes the step. The step reads the timer again.
-		if restoring, err := o.restoring(n); err != nil || !restoring {
+		if restoring, err := isRestoring(o, n); err != nil || !restoring {
 			continue
 		}
-		if err := o.waitForRestore(n); err != nil {
+		if err := waitForRestore(o, n); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (o *Op) planNetwork(node string) ([]engine.Change, error) {
+func planNetwork(o *Op, node string) ([]engine.Change, error) {
 	all, err := from(o, node, pve.Interfaces(node).ByName)
 	if err != nil {
 		return nil, err
 	}
-	restoring, err := o.restoring(node)
+	restoring, err := isRestoring(o, node)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (o *Op) planNetwork(node string) ([]engine.Change, error) {
 	c := engine.Change{
 		Node: node, Text: "activate the new network configuration", Path: "network", From: "as it was", To: "active",
 		Action: engine.Update, Risk: engine.Medium,
-		Do: o.do(func(o *Op) error { return o.activate(node) }),
+		Do: o.do(func(o *Op) error { return activateNetwork(o, node) }),
 	}
 	if p.staged {
 		c.From = "staged"
@@ -125,8 +125,8 @@ func (o *Op) planNetwork(node string) ([]engine.Change, error) {
 	return append(p.changes, c), nil
 }
 
-// activate activates the staged network configuration of a node, with a timer that restores the old one.
-func (o *Op) activate(node string) error {
+// activateNetwork activates the staged network configuration of a node, with a timer that restores the old one.
+func activateNetwork(o *Op, node string) error {
 	old, err := o.output(node, nodes.ReadFile("/etc/network/interfaces"))
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (o *Op) activate(node string) error {
 
 	err = o.start(node, "PUT", "/nodes/"+node+"/network", nil)
 	if err == nil {
-		err = o.waitForNetworks(node)
+		err = waitForNetworks(o, node)
 	}
 	if err != nil {
 		return advise(err, node, "the node restores its old network after %s", nodes.DeadManTime)
@@ -147,14 +147,14 @@ func (o *Op) activate(node string) error {
 	return guard.Release(o.ctx)
 }
 
-func (o *Op) waitForNetworks(node string) error {
+func waitForNetworks(o *Op, node string) error {
 	return o.wait(node+" to answer on all its networks", nodes.DeadManTime/2, func(o *Op) (bool, string, error) {
 		if err := o.answers(node); err != nil {
 			return false, "", err
 		}
 		n, _ := o.Spec.Node(node)
 		for _, network := range slices.Sorted(maps.Keys(n.NICs)) {
-			if problem, err := o.unreachable(node, network); err != nil || problem != "" {
+			if problem, err := unreachable(o, node, network); err != nil || problem != "" {
 				return false, problem, err
 			}
 		}
@@ -163,7 +163,7 @@ func (o *Op) waitForNetworks(node string) error {
 }
 
 // unreachable describes why a node does not reach any other node in a network, or returns "".
-func (o *Op) unreachable(node, network string) (problem string, err error) {
+func unreachable(o *Op, node, network string) (problem string, err error) {
 	for _, other := range o.want().Nodes {
 		nic, exists := other.NICs[network]
 		if other.Name == node || !exists {

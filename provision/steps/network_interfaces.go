@@ -82,7 +82,7 @@ func (p *networkPlan) nic(name string, net spec.Network, nic spec.NIC) {
 	}
 	is := p.all[a.target]
 	a.isPort = slices.Contains(slices.Concat(is.Ports, is.OVSPorts), a.port)
-	if p.given(net.MTU, "spec.networks.%s.mtu", name) {
+	if isGiven(p.Env, net.MTU, "spec.networks.%s.mtu", name) {
 		a.mtu = net.MTU
 	}
 	if c, refused := p.refusal(a); refused {
@@ -161,7 +161,7 @@ func (p *networkPlan) attach(a attachment) {
 		set(a.net.Gateway.Is4(), &i.Gateway4, a.net.Gateway)
 		set(a.net.Gateway.Is6(), &i.Gateway6, a.net.Gateway)
 		set(setMTU, &i.MTU, a.mtu)
-		set(bridged && i.Kind == "bridge" && a.port != "", &i.Ports, p.list(i.Ports, a.port))
+		set(bridged && i.Kind == "bridge" && a.port != "", &i.Ports, mergeList(p.Env, i.Ports, a.port))
 	})
 }
 

@@ -13,21 +13,21 @@ func options(e *Env) engine.Step {
 		Title:  "migration network and shutdown policy",
 		Needs:  []string{"join"},
 		Unused: !e.Spec.MigrationNetwork().IsValid() && e.want().HA.ShutdownPolicy == "",
-		Plan:   e.plan((*Op).planOptions),
+		Plan:   e.plan(planOptions),
 	}
 }
 
-func (o *Op) planOptions() ([]engine.Change, error) {
+func planOptions(o *Op) ([]engine.Change, error) {
 	have, err := from(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return nil, err
 	}
 	c := engine.Change{Path: "datacenter", Text: "the datacenter options"}
-	return object(o.Env, pve.ClusterOptions(), c, "", have, o.editOptions, nil), nil
+	return object(o.Env, pve.ClusterOptions(), c, "", have, func(options *pve.Options) { editOptions(o.Env, options) }, nil), nil
 }
 
 // editOptions sets what the file contains.
-func (e *Env) editOptions(o *pve.Options) {
+func editOptions(e *Env, o *pve.Options) {
 	// The web interface writes the network with the address of a node.
 	if network := e.Spec.MigrationNetwork(); network.IsValid() && network != spec.ParseNetwork(o.Migration["network"]) {
 		o.Migration = o.Migration.With(pve.Properties{"network": network.String()})

@@ -108,7 +108,7 @@ func TestWipeNeedsFileAndFlag(t *testing.T) {
 			tt.d.Dev = "/dev/sdb"
 			sent := &sentRequests{}
 			e := &Env{Flags: Flags{AllowWipe: tt.flag}, Nodes: sent}
-			changes := e.osd(nodeDisks{node: "pve1"}, tt.d, spec.OSD{Wipe: tt.wipe})
+			changes := planOSD(e, nodeDisks{node: "pve1"}, tt.d, spec.OSD{Wipe: tt.wipe})
 			if tt.want == "" {
 				if len(changes) > 0 {
 					t.Errorf("%v, want no change", changes)
@@ -154,7 +154,7 @@ func TestPoolsGrowButDoNotShrink(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w, p := want, is
 			tt.change(&w, &p)
-			if got := lines((&Env{Spec: &spec.Cluster{}}).poolChanges(w, p, "spec.ceph.pools[0]")); got != tt.want {
+			if got := lines(poolChanges(&Env{Spec: &spec.Cluster{}}, w, p, "spec.ceph.pools[0]")); got != tt.want {
 				t.Errorf("got:\n%s\nwant:\n%s", got, tt.want)
 			}
 		})
@@ -192,7 +192,7 @@ func TestGuestDisksKeepOtherOptions(t *testing.T) {
 			if tt.have != "" {
 				is.vm.Rest["scsi0"] = tt.have
 			}
-			if got := lines((&Env{Spec: &spec.Cluster{}}).planGuest(g, is, "spec.guests[0]")); got != tt.want {
+			if got := lines(planGuest(&Env{Spec: &spec.Cluster{}}, g, is, "spec.guests[0]")); got != tt.want {
 				t.Errorf("got:\n%s\nwant:\n%s", got, tt.want)
 			}
 		})
@@ -214,7 +214,7 @@ func TestNetworkCardKeepsOtherOptions(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			config := pve.Settings{"net0": have}
-			if (&Env{Spec: &spec.Cluster{}}).editCard(config, "net0", tt.n, ""); config["net0"] != tt.want {
+			if editCard(&Env{Spec: &spec.Cluster{}}, config, "net0", tt.n, ""); config["net0"] != tt.want {
 				t.Errorf("got  %s\nwant %s", config["net0"], tt.want)
 			}
 		})
@@ -240,11 +240,11 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 	c.Spec.HA.Groups = []spec.HAGroup{{Name: "crit", Nodes: map[string]int{"pve1": 2, "pve2": 1, "pve3": 0}, Restricted: true}}
 	c.Spec.Guests = []spec.Guest{{VMID: 100, HA: &spec.GuestHA{State: "started", Group: "crit", MaxRestart: 3, MaxRelocate: 3}}}
 	e := &Env{Spec: c}
-	if got, want := lines(append(e.haGroups(nil), e.haResources(nil, false)...)),
+	if got, want := lines(append(haGroups(e, nil), haResources(e, nil, false)...)),
 		"create ha-group/crit:  → group crit, nodes pve1:2,pve2:1,pve3, restricted 1\ncreate ha-resource/vm:100:  → group crit, max_relocate 3, max_restart 3, sid vm:100"; got != want {
 		t.Errorf("PVE 8: got:\n%s\nwant:\n%s", got, want)
 	}
-	if got, want := lines(append(e.haResources(nil, true), e.haRules(nil)...)),
+	if got, want := lines(append(haResources(e, nil, true), haRules(e, nil)...)),
 		"create ha-resource/vm:100:  → max_relocate 3, max_restart 3, sid vm:100\ncreate ha-rule/crit:  → nodes pve1:2,pve2:1,pve3, resources vm:100, rule crit, strict 1, type node-affinity"; got != want {
 		t.Errorf("PVE 9: got:\n%s\nwant:\n%s", got, want)
 	}
@@ -275,7 +275,7 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 		for _, r := range tt.rules {
 			have[r.Name] = r
 		}
-		if got := lines(append(e.haResources(resources, true), e.haRules(have)...)); got != tt.want {
+		if got := lines(append(haResources(e, resources, true), haRules(e, have)...)); got != tt.want {
 			t.Errorf("%s: got:\n%s\nwant:\n%s", tt.name, got, tt.want)
 		}
 	}

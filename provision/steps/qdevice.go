@@ -15,11 +15,11 @@ func qdevice(e *Env) engine.Step {
 		Title:  "quorum device (QDevice)",
 		Needs:  []string{"join"},
 		Unused: !e.Spec.HasQDevice(),
-		Plan:   e.plan((*Op).planQDevice),
+		Plan:   e.plan(planQDevice),
 	}
 }
 
-func (o *Op) planQDevice() ([]engine.Change, error) {
+func planQDevice(o *Op) ([]engine.Change, error) {
 	m, err := o.cluster()
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (o *Op) planQDevice() ([]engine.Change, error) {
 
 	c := engine.Change{
 		Text: "add the quorum device " + want, Path: "qdevice", From: host, To: want, Action: engine.Create, Risk: engine.Low,
-		Do: o.do(func(o *Op) error { return o.addQDevice(m.Node, want) }),
+		Do: o.do(func(o *Op) error { return addQDevice(o, m.Node, want) }),
 	}
 	if host != "" {
 		c = forbidden(c, "the cluster already uses "+host+"; first remove it with `pvecm qdevice remove`")
@@ -49,13 +49,13 @@ func (o *Op) planQDevice() ([]engine.Change, error) {
 }
 
 // qdeviceHost returns the address of the quorum device, or "". corosync-qdevice reports HOST:PORT, without brackets around IPv6.
-func (o *Op) qdeviceHost(member string) (string, error) {
+func qdeviceHost(o *Op, member string) (string, error) {
 	device, err := from(o, member, pve.ReadQDevice)
 	host := device["QNetd host"]
 	return host[:max(strings.LastIndex(host, ":"), 0)], err
 }
 
-func (o *Op) addQDevice(member, host string) error {
+func addQDevice(o *Op, member, host string) error {
 	for _, n := range o.names() {
 		o.report.Progress(n, "installing corosync-qdevice")
 		if err := o.run(n, nodes.InstallPackages("corosync-qdevice")); err != nil {

@@ -79,11 +79,11 @@ func opOn(t *testing.T, pve1, pve2 replies) *Op {
 // The cluster can be on the node that does not answer. Then the first node must not create a second one.
 func TestNoClusterIsCreatedWhileANodeDoesNotAnswer(t *testing.T) {
 	pve1 := replies{"/cluster/status": standalonePve1}
-	changes, err := opOn(t, pve1, replies{"/cluster/status": standalonePve2}).planCluster()
+	changes, err := planCluster(opOn(t, pve1, replies{"/cluster/status": standalonePve2}))
 	if err != nil || len(changes) != 1 || changes[0].Action != engine.Create {
 		t.Errorf("both nodes answer: %q, %v; want a new cluster", lines(changes), err)
 	}
-	changes, err = opOn(t, pve1, nil).planCluster()
+	changes, err = planCluster(opOn(t, pve1, nil))
 	if !errors.Is(err, errNoReply) {
 		t.Errorf("pve2 does not answer: %q, %v; want its error", lines(changes), err)
 	}
@@ -101,7 +101,7 @@ func TestANodeWithAGuestDoesNotJoin(t *testing.T) {
 	} {
 		o := opOn(t, nil, replies{"/cluster/status": standalonePve2, "/nodes/pve2/qemu": tt.vms, "/nodes/pve2/lxc": tt.containers})
 		members := pve.Members{Node: "pve1", Nodes: []pve.Member{{Name: "pve1"}, {Name: "pve3", Online: pve.Bool{V: true, Known: true}}}}
-		changes, err := o.planJoin(members, spec.Node{Name: "pve2"}, false)
+		changes, err := planJoin(o, members, spec.Node{Name: "pve2"}, false)
 		if err != nil || len(changes) != 1 || changes[0].Action != tt.want {
 			t.Errorf("%s: %q, %v; want %s", tt.name, lines(changes), err, tt.want)
 		}
@@ -118,7 +118,7 @@ func TestAVMOfSomebodyElseIsNotChanged(t *testing.T) {
 		{"another name, but created by quorate", pve.VM{Name: "payroll", Tags: pve.List{Tag}}, engine.Update},
 	} {
 		is := guest{node: "pve1", kind: "qemu", vm: tt.vm}
-		changes := opOn(t, nil, nil).planGuest(spec.Guest{VMID: 100, Name: "web"}, is, "spec.guests[0]")
+		changes := planGuest(opOn(t, nil, nil).Env, spec.Guest{VMID: 100, Name: "web"}, is, "spec.guests[0]")
 		if len(changes) != 1 || changes[0].Action != tt.want {
 			t.Errorf("%s: %q, want %s", tt.name, lines(changes), tt.want)
 		}
@@ -126,7 +126,7 @@ func TestAVMOfSomebodyElseIsNotChanged(t *testing.T) {
 }
 
 func TestANodeThatDoesNotAnswerHasNotTheSameView(t *testing.T) {
-	got, err := opOn(t, replies{"/cluster/status": bothOnline}, nil).differentViews()
+	got, err := differentViews(opOn(t, replies{"/cluster/status": bothOnline}, nil))
 	if want := []string{"pve2 does not answer"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
@@ -151,7 +151,7 @@ func TestAnOSDIsReadyOnlyIfItIsUpAndIn(t *testing.T) {
 			"lvs":  `{"report":[{"lv":[{"lv_attr":"-wi-ao----","lv_tags":"ceph.osd_fsid=u0,ceph.osd_id=0,ceph.type=block","devices":"/dev/sdb(0)"}]}]}`,
 			"ceph": `{"osds":[{"osd":0,"uuid":"u0"}],"pools":[]}`,
 		}
-		if got, err := opOn(t, pve1, nil).osdsDown(); err != nil || !slices.Equal(got, tt.want) {
+		if got, err := osdsDown(opOn(t, pve1, nil)); err != nil || !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %q, %v; want %q", tt.state, got, err, tt.want)
 		}
 	}
@@ -175,7 +175,7 @@ func TestManagersAreReadyOnlyIfOneIsActive(t *testing.T) {
 // A wrong address in the file can be that of a working member of another cluster.
 func TestInstallingAMemberOfAnotherClusterAgainIsNotAdvised(t *testing.T) {
 	o := opOn(t, nil, replies{"/cluster/status": strings.Replace(bothOnline, `"lab"`, `"other"`, 1)})
-	changes, err := o.planJoin(pve.Members{}, spec.Node{Name: "pve2"}, false)
+	changes, err := planJoin(o, pve.Members{}, spec.Node{Name: "pve2"}, false)
 	const want = "the node is already in cluster other; check its address, or use another machine"
 	if err != nil || len(changes) != 1 || changes[0].Action != engine.Forbidden || changes[0].Note != want {
 		t.Errorf("%q, %v; want a refusal with %q", lines(changes), err, want)

@@ -29,7 +29,7 @@ func judgedByState(e *Env, all []engine.Step) []engine.Step {
 			changes, err := step.Plan(ctx)
 			for j, c := range changes {
 				if c.Writes() {
-					changes[j].Do = e.do(func(o *Op) error { return o.makeChange(step, c) })
+					changes[j].Do = e.do(func(o *Op) error { return makeChange(o, step, c) })
 				}
 			}
 			return changes, err
@@ -40,13 +40,13 @@ func judgedByState(e *Env, all []engine.Step) []engine.Step {
 
 // makeChange ignores the error of a command or a request if the step no longer needs the change. An error with advice always counts,
 // because the user has something to do.
-func (o *Op) makeChange(step engine.Step, c engine.Change) error {
+func makeChange(o *Op, step engine.Step, c engine.Change) error {
 	err := c.Do(o.ctx, o.report)
 	_, lost := errors.AsType[*nodes.LostError](err)
 	_, ofAPI := errors.AsType[*pve.Error](err)
 	isAnswer := lost || ofAPI || commandFailed(err) // other errors, such as those of waits and checks, come from the state
 	_, hasAdvice := errors.AsType[*engine.Advice](err)
-	if !isAnswer || hasAdvice || o.ctx.Err() != nil || !o.leavesPlan(step, c) {
+	if !isAnswer || hasAdvice || o.ctx.Err() != nil || !leavesPlan(o, step, c) {
 		return err
 	}
 	o.report.Warning(c.Node, "", fmt.Sprintf("continuing, because %q is no longer needed after this error: %v", c.Text, err), nil)
@@ -57,7 +57,7 @@ func (o *Op) makeChange(step engine.Step, c engine.Change) error {
 const visibleLimit = 30 * time.Second
 
 // leavesPlan returns whether a change disappears from the plan of its step. It is false if the state cannot be read.
-func (o *Op) leavesPlan(step engine.Step, c engine.Change) bool {
+func leavesPlan(o *Op, step engine.Step, c engine.Change) bool {
 	if step.Resume != nil && step.Resume(o.ctx, o.report) != nil { // the request can have started a task
 		return false
 	}

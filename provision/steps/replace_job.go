@@ -20,7 +20,7 @@ import (
 func recordPath(name string) string { return pve.DefaultFilesRoot + "/priv/quorate-" + name + ".json" }
 
 // quorateMember returns the cluster as a node with quorum sees it.
-func (o *Op) quorateMember() (pve.Members, error) {
+func quorateMember(o *Op) (pve.Members, error) {
 	m, err := o.cluster()
 	switch {
 	case err != nil:
@@ -47,7 +47,7 @@ func readRecord[T any](o *Op, member, name string, keys ...string) (*T, error) {
 }
 
 func writeRecord[T any](o *Op, name string, record T) error {
-	m, err := o.quorateMember()
+	m, err := quorateMember(o)
 	if err != nil {
 		return err
 	}
@@ -58,8 +58,8 @@ func writeRecord[T any](o *Op, name string, record T) error {
 	return o.replaceSharedFile(m.Node, recordPath(name), string(text)+"\n")
 }
 
-func (o *Op) removeRecord(name string) error {
-	m, err := o.quorateMember()
+func removeRecord(o *Op, name string) error {
+	m, err := quorateMember(o)
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func (a *NodeAddition) Steps(e *Env) []engine.Step {
 	}
 
 	repos := repositories(e)
-	repos.Plan = e.planEach([]string{a.node}, (*Op).planRepositories)
+	repos.Plan = e.planEach([]string{a.node}, planRepositories)
 	activate := engine.Step{Name: "ceph-osds", Title: "OSDs on the disks of " + a.node, Wait: e.waitUntilNone("the OSDs", cephLimit, "", a.osdsDown)}
 	daemons := engine.Step{Name: "ceph-daemons", Title: "daemons of Ceph", Resume: e.resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
 
@@ -135,7 +135,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 
 	for _, g := range v.guests(a.node) {
-		s, err := o.readStranded(v.state.Reader, g)
+		s, err := readStranded(o, v.state.Reader, g)
 		a.remarkCopy(g, s)
 		switch {
 		case err != nil:
@@ -158,11 +158,11 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 
 	c.Do = o.do(func(o *Op) (err error) {
 		if v.OldSystem {
-			if v.Backup, err = o.saveConfiguration(a.node, v); err != nil {
+			if v.Backup, err = saveConfiguration(o, a.node, v); err != nil {
 				return err
 			}
 		}
-		if err := o.removeRecord("remove-" + a.node); err != nil {
+		if err := removeRecord(o, "remove-"+a.node); err != nil {
 			return err
 		}
 		return writeRecord(o, a.record, v.nodeRecord)
@@ -187,14 +187,14 @@ func (a *NodeAddition) planOldKeys(o *Op, v nodeView) ([]engine.Change, error) {
 
 func (a *NodeAddition) planJoin(o *Op, v nodeView) ([]engine.Change, error) {
 	if !a.replaces(v) {
-		return o.planMembers()
+		return planMembers(o)
 	}
 	m, err := o.cluster()
 	if err != nil {
 		return nil, err
 	}
 	n, _ := o.Spec.Node(a.node)
-	return o.planJoin(m, n, false) // the steps before remove the member with this name
+	return planJoin(o, m, n, false) // the steps before remove the member with this name
 }
 
 // ownOSDs reads the disks of the machine.
@@ -203,7 +203,7 @@ func (a *NodeAddition) ownOSDs(o *Op) (foundOSDs, error) {
 	if err != nil {
 		return foundOSDs{}, err
 	}
-	return o.findOSDs(a.node, disks)
+	return findOSDs(o, a.node, disks)
 }
 
 func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
@@ -215,7 +215,7 @@ func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
 		return nil, err
 	}
 
-	changes, err := o.planActivation(found)
+	changes, err := planActivation(o, found)
 	for _, id := range v.ceph.osds {
 		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.present(), id) && !bool(osd.Up) {
 			changes = append(changes, remark(a.node, osdName(id), "no disk has the data of "+osdName(id)))
@@ -263,7 +263,7 @@ func (a *NodeAddition) planDaemons(o *Op, v nodeView) ([]engine.Change, error) {
 		few := k.kind != "mds" && max(len(v.ceph.elsewhere[k.kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
 		exists := len(v.ceph.own[k.kind]) > 0 && !a.replaces(v)
 		if (few || len(v.Daemons[k.kind]) > 0) && !exists {
-			changes = append(changes, o.planDaemon(k, a.node))
+			changes = append(changes, planDaemon(o.Env, k, a.node))
 		}
 	}
 	return changes, nil
@@ -280,7 +280,7 @@ func (a *NodeAddition) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
 		if err := a.remarkRecoveries(o); err != nil {
 			return err
 		}
-		return o.removeRecord(a.record)
+		return removeRecord(o, a.record)
 	})}, nil
 }
 
@@ -303,7 +303,7 @@ func (a *NodeAddition) remarkStoppedHA(o *Op, v nodeView) error {
 	if len(v.others) != 1 {
 		return nil
 	}
-	daemons, err := o.haDaemons(v.others)
+	daemons, err := haDaemons(o, v.others)
 	for _, name := range daemons.stopped {
 		a.remark("run " + startHACommand + " on " + name + ": HA is stopped there")
 	}

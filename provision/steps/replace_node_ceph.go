@@ -46,7 +46,7 @@ func (c nodeCeph) counts() map[string]int {
 	return counts
 }
 
-func (o *Op) readNodeCeph(node string, v nodeView) (c nodeCeph, err error) {
+func readNodeCeph(o *Op, node string, v nodeView) (c nodeCeph, err error) {
 	if !v.state.Ceph.Runs() {
 		return c, nil
 	}
@@ -206,12 +206,12 @@ func (d *departure) planDaemonRemoval(o *Op, v nodeView) ([]engine.Change, error
 		return changes, nil
 	}
 	without := func(text string) string { return cephconf.Without(text, sections, v.Addresses) }
-	conf, err := o.planSharedFile(v.state.Reader, cephConfPath, "remove "+d.node+" from ceph.conf", without)
+	conf, err := planSharedFile(o, v.state.Reader, cephConfPath, "remove "+d.node+" from ceph.conf", without)
 	return append(changes, conf...), err
 }
 
 // planSharedFile plans the edit of a file below /etc/pve, which need not exist.
-func (o *Op) planSharedFile(member, path, text string, edit func(string) string) ([]engine.Change, error) {
+func planSharedFile(o *Op, member, path, text string, edit func(string) string) ([]engine.Change, error) {
 	have, err := o.readFile(member, path)
 	if err != nil || edit(have) == have {
 		return nil, err
@@ -259,12 +259,12 @@ func disableDaemon(kind, name string) nodes.Command {
 }
 
 // successorNodes returns the nodes that get a daemon of a kind for those of the node. There can be fewer than are missing.
-func (o *Op) successorNodes(v nodeView, kind string) (chosen []string, missing int, err error) {
+func successorNodes(o *Op, v nodeView, kind string) (chosen []string, missing int, err error) {
 	missing = min(v.Counts[kind], wantedDaemons) - len(v.ceph.elsewhere[kind])
 	if len(v.Daemons[kind]) == 0 || missing <= 0 {
 		return nil, 0, nil
 	}
-	free, err := o.nodesForDaemon(v, kind)
+	free, err := nodesForDaemon(o, v, kind)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -275,12 +275,12 @@ func (o *Op) successorNodes(v nodeView, kind string) (chosen []string, missing i
 func (d *departure) planSuccessors(o *Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, k := range daemonKinds() {
-		chosen, missing, err := o.successorNodes(v, k.kind)
+		chosen, missing, err := successorNodes(o, v, k.kind)
 		if err != nil {
 			return nil, err
 		}
 		for _, node := range chosen {
-			changes = append(changes, o.planDaemon(k, node))
+			changes = append(changes, planDaemon(o.Env, k, node))
 		}
 		if k.kind == "mon" && len(chosen) < missing {
 			left := len(v.ceph.elsewhere[k.kind]) + len(chosen)
@@ -292,21 +292,21 @@ func (d *departure) planSuccessors(o *Op, v nodeView) ([]engine.Change, error) {
 	return changes, nil
 }
 
-func (e *Env) planDaemon(k daemonSet, node string) engine.Change {
+func planDaemon(e *Env, k daemonSet, node string) engine.Change {
 	k.nodes = []string{node}
 	return engine.Change{
 		Node: node, Text: "create a Ceph " + k.title, Path: k.kind + "/" + node, To: "running", Action: engine.Create, Risk: engine.Low,
 		Do: e.do(func(o *Op) error {
-			if err := o.createDaemon(k, node); err != nil {
+			if err := createDaemon(o, k, node); err != nil {
 				return err
 			}
-			return o.waitForDaemons(k)
+			return waitForDaemons(o, k)
 		}),
 	}
 }
 
 // nodesForDaemon returns the online nodes that have Ceph and no daemon of a kind. Those with a monitor come first.
-func (o *Op) nodesForDaemon(v nodeView, kind string) ([]string, error) {
+func nodesForDaemon(o *Op, v nodeView, kind string) ([]string, error) {
 	conf, err := ofNode(o, v.ceph.via, pve.ReadCephConf)
 	if err != nil {
 		return nil, err
@@ -314,12 +314,12 @@ func (o *Op) nodesForDaemon(v nodeView, kind string) ([]string, error) {
 
 	without := slices.DeleteFunc(slices.Clone(v.others), func(n string) bool { return slices.Contains(v.ceph.elsewhere[kind], n) })
 	free, err := onNodes(o, without, func(o *Op, node string) ([]string, error) {
-		if version, err := o.cephPackage(node); err != nil || version == "" {
+		if version, err := cephPackage(o, node); err != nil || version == "" {
 			return nil, err
 		}
 		public := pve.ParseNetworks(conf["public_network"])
 		for _, subnet := range public {
-			if addresses, err := o.addressesIn(node, subnet); err != nil || len(addresses) > 0 {
+			if addresses, err := addressesIn(o, node, subnet); err != nil || len(addresses) > 0 {
 				return []string{node}, err
 			}
 		}

@@ -2,7 +2,6 @@ package steps
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -91,7 +90,7 @@ func (d *departure) read(o *Op) (v nodeView, err error) {
 		v.nodeRecord = *record
 	}
 
-	if v.ceph, err = o.readNodeCeph(d.node, v); err != nil {
+	if v.ceph, err = readNodeCeph(o, d.node, v); err != nil {
 		return v, err
 	}
 	if !v.saved {
@@ -135,13 +134,13 @@ func (d *departure) describe(o *Op, v nodeView) (r nodeRecord, err error) {
 	slices.SortFunc(r.Addresses, netip.Addr.Compare)
 	r.Addresses = slices.Compact(r.Addresses)
 
-	r.QDevice, err = o.qdeviceHost(m.Node)
+	r.QDevice, err = qdeviceHost(o, m.Node)
 	return r, err
 }
 
 // editRecord changes the saved record.
 func (d *departure) editRecord(o *Op, edit func(*nodeRecord)) error {
-	m, err := o.quorateMember()
+	m, err := quorateMember(o)
 	if err != nil {
 		return err
 	}
@@ -178,7 +177,7 @@ func (d *departure) signsOfLife(o *Op, v nodeView) ([]string, error) {
 	}
 	answers, err := onNodes(o, addresses, func(o *Op, address string) ([]string, error) {
 		for _, witness := range v.witnesses() {
-			answer, err := o.answerAt(witness, netip.MustParseAddr(address))
+			answer, err := answerAt(o, witness, netip.MustParseAddr(address))
 			if err != nil {
 				return nil, err
 			}
@@ -203,13 +202,9 @@ func (v nodeView) witnesses() []string {
 	return []string{v.state.Reader}
 }
 
-// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none.
-func (e *Env) AnswerAt(ctx context.Context, node string, address netip.Addr) (string, error) {
-	return (&Op{Env: e, ctx: ctx}).answerAt(node, address)
-}
-
-// answerAt also tries SSH and the API, because a firewall can drop pings.
-func (o *Op) answerAt(node string, address netip.Addr) (string, error) {
+// answerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none. It also tries SSH and the
+// API, because a firewall can drop pings.
+func answerAt(o *Op, node string, address netip.Addr) (string, error) {
 	if pings, err := o.pings(node, address); err != nil || pings {
 		return "a ping", err
 	}
@@ -320,7 +315,7 @@ func (d *departure) waitUntilUnlisted(o *Op, members []string) error {
 
 // planQDeviceRemoval removes the quorum device. Proxmox VE refuses that while a member is offline, so it comes after the membership.
 func (d *departure) planQDeviceRemoval(o *Op, v nodeView, why string) ([]engine.Change, error) {
-	host, err := o.qdeviceHost(v.state.Reader)
+	host, err := qdeviceHost(o, v.state.Reader)
 	if err != nil || host == "" {
 		return nil, err
 	}

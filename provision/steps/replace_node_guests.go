@@ -54,7 +54,7 @@ func isMoving(s cluster.State, g pve.Guest) bool {
 
 // keepsMigrationLock reports whether a guest has the lock of a migration that does not run. The old copy of a guest that has moved
 // to another cluster has it for ever.
-func (o *Op) keepsMigrationLock(s cluster.State, g pve.Guest) (bool, error) {
+func keepsMigrationLock(o *Op, s cluster.State, g pve.Guest) (bool, error) {
 	if !g.Lock.IsOfMigration() {
 		return false, nil
 	}
@@ -81,7 +81,7 @@ func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Chan
 	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
 		return forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
 	}
-	stays, err := o.keepsMigrationLock(v.state, g)
+	stays, err := keepsMigrationLock(o, v.state, g)
 	if err != nil || stays {
 		return forbidden(c, operation.LockedText(g)), err
 	}
@@ -152,7 +152,7 @@ type strandedGuest struct {
 }
 
 // newNodeOf returns the node of a guest if that has changed, else "".
-func (o *Op) newNodeOf(member string, g pve.Guest) (string, error) {
+func newNodeOf(o *Op, member string, g pve.Guest) (string, error) {
 	rows, err := from(o, member, pve.ReadResources)
 	if err != nil {
 		return "", err
@@ -165,10 +165,10 @@ func (o *Op) newNodeOf(member string, g pve.Guest) (string, error) {
 	return "", nil
 }
 
-func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err error) {
+func readStranded(o *Op, member string, g pve.Guest) (s strandedGuest, err error) {
 	text, err := nodes.Read(o.ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
 	if errors.Is(err, fs.ErrNotExist) {
-		node, listErr := o.newNodeOf(member, g)
+		node, listErr := newNodeOf(o, member, g)
 		if node != "" {
 			return strandedGuest{movedTo: node}, nil
 		}
@@ -226,7 +226,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	}
 
 	c := guestChange(g)
-	s, err := o.readStranded(v.state.Reader, g)
+	s, err := readStranded(o, v.state.Reader, g)
 	if err != nil {
 		return c, err
 	}
@@ -238,7 +238,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	if err != nil {
 		return c, err
 	}
-	if s.obstacles, err = o.startObstacles(v, g); err != nil {
+	if s.obstacles, err = startObstacles(o, v, g); err != nil {
 		return c, err
 	}
 
@@ -302,7 +302,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 }
 
 // startObstacles returns the first reason of the forecast for each other node on which a guest does not start.
-func (o *Op) startObstacles(v nodeView, g pve.Guest) (map[string]string, error) {
+func startObstacles(o *Op, v nodeView, g pve.Guest) (map[string]string, error) {
 	s := v.state
 	if err := o.operation().ReadStarts(o.ctx, &s, []pve.Guest{g}, v.others); err != nil {
 		return nil, err
@@ -367,7 +367,7 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guest
 	if target == "" {
 		return errors.New("no online node has the storages of " + g.String())
 	}
-	if err := o.checkNoJobs(v, g); err != nil {
+	if err := checkNoJobs(o, v, g); err != nil {
 		return err
 	}
 

@@ -69,13 +69,13 @@ func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after pve.HARequest) error {
 			next = pve.HARequestDisabled // Proxmox VE refuses all others
 		}
 		if service.Requested != next && service.Requested != "" {
-			return false, "the state " + strconv.Quote(string(next)) + " is requested", o.requestHAState(g.SID(), next)
+			return false, "the state " + strconv.Quote(string(next)) + " is requested", requestHAState(o, g.SID(), next)
 		}
 		return !service.Known, fmt.Sprintf("its HA state is %q", service.State), nil
 	})
 }
 
-func (o *Op) requestHAState(sid string, state pve.HARequest) error {
+func requestHAState(o *Op, sid string, state pve.HARequest) error {
 	return o.send("", "PUT", pve.HAResources().Path+"/"+sid, pve.Params{"state": string(state)})
 }
 
@@ -94,7 +94,7 @@ func (d *departure) planHAResume(o *Op, v nodeView) ([]engine.Change, error) {
 				}
 
 				if pve.ParseHARequest(resources[sid].State) == pve.HARequestIgnored { // else the user has changed or removed it
-					if err := o.requestHAState(sid, state); err != nil {
+					if err := requestHAState(o, sid, state); err != nil {
 						return err
 					}
 				}

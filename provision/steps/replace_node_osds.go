@@ -120,7 +120,7 @@ func (d *departure) removeOSD(o *Op, id int, uuid string) error {
 		return err
 	}
 
-	if err := o.removeRecord(osdRecordName(id)); err != nil { // of a replacement that waits for its disk
+	if err := removeRecord(o, osdRecordName(id)); err != nil { // of a replacement that waits for its disk
 		return err
 	}
 	if v.online {

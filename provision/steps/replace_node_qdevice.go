@@ -29,7 +29,7 @@ func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, err
 		return changes, err
 	}
 	removal := changes[0]
-	_, why, err := o.nodeForQDevice(v.others, removal.From)
+	_, why, err := nodeForQDevice(o, v.others, removal.From)
 	if err != nil || len(why) == 0 {
 		return changes, err
 	}
@@ -47,7 +47,7 @@ func (a *NodeAddition) evenAfterwards(o *Op) bool { return len(o.names())%2 == 0
 
 // nodeForQDevice returns the first candidate that can log in to the quorum device without a password, or the reasons why none can.
 // `pvecm qdevice setup` needs this login. Usually the device has only the key of the node that first set it up (PVE::CLI::pvecm).
-func (o *Op) nodeForQDevice(candidates []string, host string) (string, operation.Reasons, error) {
+func nodeForQDevice(o *Op, candidates []string, host string) (string, operation.Reasons, error) {
 	if _, err := netip.ParseAddr(host); err != nil {
 		return "", operation.Because(qdeviceHasName, "Proxmox VE needs an IP address, but corosync.conf has the name %s", host), nil
 	}
@@ -75,21 +75,21 @@ func (a *NodeAddition) planQDevice(o *Op, v nodeView) ([]engine.Change, error) {
 	if !a.restoresQDevice(o, v) {
 		return nil, nil
 	}
-	if host, err := o.qdeviceHost(v.state.Reader); err != nil || host != "" && v.online {
+	if host, err := qdeviceHost(o, v.state.Reader); err != nil || host != "" && v.online {
 		return nil, err
 	}
 
 	return []engine.Change{{
 		Text: "add the quorum device " + v.QDevice, Path: "qdevice", To: v.QDevice, Action: engine.Create, Risk: engine.Low,
 		Do: o.do(func(o *Op) error {
-			node, why, err := o.nodeForQDevice(o.names(), v.QDevice)
+			node, why, err := nodeForQDevice(o, o.names(), v.QDevice)
 			if err != nil {
 				return err
 			}
 			if len(why) > 0 {
 				return errorOf(why)
 			}
-			return o.addQDevice(node, v.QDevice)
+			return addQDevice(o, node, v.QDevice)
 		}),
 	}}, nil
 }

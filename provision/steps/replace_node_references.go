@@ -78,7 +78,7 @@ func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) 
 // planKeys removes what lets the old system log in to the cluster.
 func (d *departure) planKeys(o *Op, v nodeView) ([]engine.Change, error) {
 	const private = pve.DefaultFilesRoot + "/priv/"
-	keys, err := o.planSharedFile(v.state.Reader, private+"authorized_keys", "remove the SSH key of root@"+d.node, func(text string) string {
+	keys, err := planSharedFile(o, v.state.Reader, private+"authorized_keys", "remove the SSH key of root@"+d.node, func(text string) string {
 		return withoutLines(text, func(words []string) bool { return words[len(words)-1] == "root@"+d.node })
 	})
 	if err != nil {
@@ -89,7 +89,7 @@ func (d *departure) planKeys(o *Op, v nodeView) ([]engine.Change, error) {
 	for _, a := range v.Addresses {
 		names = append(names, a.String())
 	}
-	hosts, err := o.planSharedFile(v.state.Reader, private+"known_hosts", "remove the SSH host key of "+d.node, func(text string) string {
+	hosts, err := planSharedFile(o, v.state.Reader, private+"known_hosts", "remove the SSH host key of "+d.node, func(text string) string {
 		return withoutLines(text, func(words []string) bool {
 			return !strings.ContainsAny(words[0], "*?") && slices.ContainsFunc(names, nodes.KnownHostsField(words[0]).Matches)
 		})

@@ -131,11 +131,11 @@ func (r *NodeRemoval) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 
 	c.Text = "save /etc/pve and the maps of Ceph below " + backupDir + " on another node"
 	c.Do = o.do(func(o *Op) (err error) {
-		if v.Backup, err = o.saveConfiguration(r.Node, v); err != nil {
+		if v.Backup, err = saveConfiguration(o, r.Node, v); err != nil {
 			return err
 		}
 		r.remark("the configuration from before the removal is in " + v.Backup + "; it contains keys, so remove it when all works")
-		if err := o.removeRecord("add-" + r.Node); err != nil {
+		if err := removeRecord(o, "add-"+r.Node); err != nil {
 			return err
 		}
 		return writeRecord(o, r.record, v.nodeRecord)
@@ -165,7 +165,7 @@ func (r *NodeRemoval) refusal(o *Op, v nodeView) (operation.Reasons, error) {
 		if why := r.whyVoteIsNeeded(v); len(why) > 0 {
 			return why, nil
 		}
-		successors, _, err := o.successorNodes(v, "mon")
+		successors, _, err := successorNodes(o, v, "mon")
 		if err != nil {
 			return nil, err
 		}
@@ -191,7 +191,7 @@ func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) operation.Reasons {
 const backupDir = "/var/backups/quorate"
 
 // saveConfiguration writes a copy of the configuration on a node, which has all its secrets anyway. It returns NODE:DIRECTORY.
-func (o *Op) saveConfiguration(node string, v nodeView) (string, error) {
+func saveConfiguration(o *Op, node string, v nodeView) (string, error) {
 	member := v.state.Reader
 	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
 	archive, err := o.output(member, nodes.PackClusterFiles())
@@ -254,7 +254,7 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 		if err := o.run(r.Node, nodes.RemoveFile("/etc/corosync/authkey")); err != nil {
 			return err
 		}
-		pager, err := o.removePager(r.Node)
+		pager, err := removePager(o, r.Node)
 		for _, c := range pager {
 			err = cmp.Or(err, c.Do(o.ctx, o.report))
 		}
@@ -324,5 +324,5 @@ func (r *NodeRemoval) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		return nil, err
 	}
-	return []engine.Change{o.remove("", "node/"+r.Node+"/record", "the record of this command", func(o *Op) error { return o.removeRecord(r.record) })}, nil
+	return []engine.Change{o.remove("", "node/"+r.Node+"/record", "the record of this command", func(o *Op) error { return removeRecord(o, r.record) })}, nil
 }

@@ -85,7 +85,7 @@ func (d *departure) readReplicas(o *Op, v nodeView, g pve.Guest, s strandedGuest
 	if !slices.ContainsFunc(s.volumes, func(volume localVolume) bool { return volume.pool != "" }) {
 		return r, nil
 	}
-	jobs, err := o.replicationJobs(v)
+	jobs, err := replicationJobs(o, v)
 	if err != nil {
 		return r, err
 	}
@@ -96,7 +96,7 @@ func (d *departure) readReplicas(o *Op, v nodeView, g pve.Guest, s strandedGuest
 			r.unread = append(r.unread, r.unreadText(node, "the node is offline"))
 			continue
 		}
-		one, err := o.readReplica(node, s.volumes)
+		one, err := readReplica(o, node, s.volumes)
 		switch {
 		case commandFailed(err):
 			r.unread = append(r.unread, r.unreadText(node, err.Error()))
@@ -137,7 +137,7 @@ func (r guestReplicas) unreadAdvice(v nodeView, g pve.Guest) string {
 // deleteJobCommand removes only the entry of the job. Without --force, Proxmox VE deletes the replica too.
 func deleteJobCommand(job pve.ReplicationJob) string { return "`pvesr delete " + job.ID + " --force`" }
 
-func (o *Op) readReplica(node string, volumes []localVolume) (replica, error) {
+func readReplica(o *Op, node string, volumes []localVolume) (replica, error) {
 	r := replica{node: node}
 	pools := map[string]map[string]time.Time{}
 	for _, volume := range volumes {
@@ -219,7 +219,7 @@ func (a *NodeAddition) remarkLocalDisksAgain(o *Op, v nodeView) error {
 		if g.IsOn() {
 			continue
 		}
-		s, err := o.readStranded(v.state.Reader, g)
+		s, err := readStranded(o, v.state.Reader, g)
 		if err == nil && len(s.local) > 0 {
 			err = a.remarkLocalDisks(o, v, g, s)
 		}

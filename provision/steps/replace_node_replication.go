@@ -15,7 +15,7 @@ import (
 
 // The replication jobs of a node that leaves.
 
-func (o *Op) replicationJobs(v nodeView) ([]pve.ReplicationJob, error) {
+func replicationJobs(o *Op, v nodeView) ([]pve.ReplicationJob, error) {
 	jobs, err := read[[]pve.ReplicationJob](o, v.state.Reader, "/cluster/replication")
 	slices.SortFunc(jobs, func(a, b pve.ReplicationJob) int { return strings.Compare(a.ID, b.ID) })
 	return jobs, err
@@ -27,7 +27,7 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *Op, v nodeView) ([]engine.Change, er
 	if !r.isDead(v) {
 		return nil, nil
 	}
-	jobs, err := o.replicationJobs(v)
+	jobs, err := replicationJobs(o, v)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *Op, v nodeView) ([]engine.Change, er
 			if err := r.saveReplicaNodes(o, int(job.Guest.V), r.replicaNodes(v, int(job.Guest.V), jobs)); err != nil {
 				return err
 			}
-			return o.deleteJob(job)
+			return deleteJob(o, job)
 		})
 		changes = append(changes, c)
 	}
@@ -67,7 +67,7 @@ func (r *NodeRemoval) saveReplicaNodes(o *Op, vmid int, names []string) error {
 
 // planJobsToNode removes the jobs that copy to the node. Proxmox VE turns a job around when its guest migrates to its target.
 func (r *NodeRemoval) planJobsToNode(o *Op, v nodeView) ([]engine.Change, error) {
-	jobs, err := o.replicationJobs(v)
+	jobs, err := replicationJobs(o, v)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (r *NodeRemoval) planJobsToNode(o *Op, v nodeView) ([]engine.Change, error)
 			c.Do = o.do(func(o *Op) error { return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
 		} else { // no node would run the removal
 			r.remarkSnapshots(job)
-			c.Do = o.do(func(o *Op) error { return o.deleteJob(job) })
+			c.Do = o.do(func(o *Op) error { return deleteJob(o, job) })
 		}
 		changes = append(changes, c)
 	}
@@ -143,13 +143,13 @@ func (r *NodeRemoval) remarkSnapshots(job pve.ReplicationJob) {
 }
 
 // deleteJob removes only the entry of a job, at once. All replicas and snapshots stay.
-func (o *Op) deleteJob(job pve.ReplicationJob) error {
+func deleteJob(o *Op, job pve.ReplicationJob) error {
 	return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
 }
 
 // checkNoJobs is the last check before the configuration of a guest moves.
-func (o *Op) checkNoJobs(v nodeView, g pve.Guest) error {
-	jobs, err := o.replicationJobs(v)
+func checkNoJobs(o *Op, v nodeView, g pve.Guest) error {
+	jobs, err := replicationJobs(o, v)
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (r *NodeRemoval) remarkReplicas(o *Op) error {
 		if len(v.Replicated[g.VMID]) == 0 {
 			continue
 		}
-		s, err := o.readStranded(v.state.Reader, g)
+		s, err := readStranded(o, v.state.Reader, g)
 		if err != nil {
 			return err
 		}

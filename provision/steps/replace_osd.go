@@ -121,12 +121,12 @@ func (r *OSDReplacement) Steps(e *Env) []engine.Step {
 }
 
 func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
-	m, err := o.quorateMember()
+	m, err := quorateMember(o)
 	if err != nil {
 		return v, err
 	}
 	ceph := cephShell{o: o}
-	if ceph.node, err = o.findCeph(m, ""); err != nil || ceph.node == "" {
+	if ceph.node, err = findCeph(o, m, ""); err != nil || ceph.node == "" {
 		return v, cmp.Or(err, errNoCeph)
 	}
 
@@ -139,7 +139,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	}
 	if v.saved = record != nil; v.saved {
 		v.osdRecord = *record
-		v.disks, err = o.disksOfMember(m, v.Node)
+		v.disks, err = disksOfMember(o, m, v.Node)
 	} else {
 		err = r.readWithoutRecord(ceph, m, &v)
 	}
@@ -152,7 +152,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	}
 	osd, _ := v.data.OSD(r.ID)
 	v.placeholder = osd.Destroyed()
-	if v.uses, err = o.readDiskUses(v.disks, v.data.OSDMap); err != nil {
+	if v.uses, err = readDiskUses(o, v.disks, v.data.OSDMap); err != nil {
 		return v, err
 	}
 
@@ -166,11 +166,11 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	return v, err
 }
 
-func (o *Op) disksOfMember(m pve.Members, node string) (nodeDisks, error) {
+func disksOfMember(o *Op, m pve.Members, node string) (nodeDisks, error) {
 	if _, online := m.Has(node); !online {
 		return nodeDisks{}, fmt.Errorf("the OSD is on %s, which is not online; start the node, or see `quorate node --help` if it is dead", node)
 	}
-	return o.readDisks(node)
+	return readDisks(o, node)
 }
 
 // readWithoutRecord reads an OSD whose replacement has not begun, or finds that it has ended.
@@ -183,14 +183,14 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osd
 		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; step 5 of `quorate runbook replace-disk` shows how to create the new OSD", osdName(r.ID))
 	}
 
-	meta, err := ceph.osdMetadata(r.ID)
+	meta, err := readOSDMetadata(ceph, r.ID)
 	if err != nil {
 		return err
 	}
-	if v.disks, err = ceph.o.disksOfMember(m, meta.Host); err != nil {
+	if v.disks, err = disksOfMember(ceph.o, m, meta.Host); err != nil {
 		return err
 	}
-	if v.osdRecord, err = ceph.describeOSD(osd, meta, v.disks); err != nil {
+	if v.osdRecord, err = describeOSD(ceph, osd, meta, v.disks); err != nil {
 		return err
 	}
 
@@ -207,7 +207,7 @@ func (r *OSDReplacement) findFinished(o *Op, m pve.Members, v *osdView) error {
 		if _, online := m.Has(node); !online || r.Disk == "" {
 			continue
 		}
-		disks, err := o.readDisks(node)
+		disks, err := readDisks(o, node)
 		if err != nil {
 			return err
 		}
@@ -258,7 +258,7 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 	}
 
 	changes := []engine.Change{remark(v.Node, name+"/disk", "the old disk of "+name+": "+v.Data.String()+r.whereIs(v))}
-	if uses := v.uses.besideOSD(v.osdRecord); len(uses) > 0 {
+	if uses := usesBesideOSD(v.uses, v.osdRecord); len(uses) > 0 {
 		changes = append(changes, remark(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
 	}
 	if v.target.osd != nil {
@@ -303,7 +303,7 @@ func (r *OSDReplacement) whereIs(v osdView) string {
 
 // keepOldDisk returns why the old disk must stay in the node, or "" if it can be pulled.
 func (v osdView) keepOldDisk() string {
-	uses := v.uses.besideOSD(v.osdRecord)
+	uses := usesBesideOSD(v.uses, v.osdRecord)
 	if len(uses) == 0 {
 		return ""
 	}

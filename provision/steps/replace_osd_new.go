@@ -200,7 +200,7 @@ func (r *OSDReplacement) newOSD(o *Op, v osdView) engine.Change {
 
 // create finds the disks again by their serial numbers. Proxmox VE refuses a disk that is not empty.
 func (r *OSDReplacement) create(o *Op, v osdView) error {
-	disks, err := o.readDisks(v.Node)
+	disks, err := readDisks(o, v.Node)
 	if err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ func (r *OSDReplacement) create(o *Op, v osdView) error {
 
 // waitForNewOSD returns the OSD on the new disk, when it is up and in.
 func (r *OSDReplacement) waitForNewOSD(o *Op, v osdView) (osd ceph.OSD, err error) {
-	disks, err := o.readDisks(v.Node)
+	disks, err := readDisks(o, v.Node)
 	if err != nil {
 		return osd, err
 	}
@@ -255,7 +255,7 @@ func (r *OSDReplacement) planFill(o *Op, v osdView) ([]engine.Change, error) {
 		return nil, nil
 	case r.replacedByHand(v):
 		c.Text = "remove the record of an earlier replacement, because another OSD is " + osdName(r.ID) + " now"
-		c.Do = o.do(func(o *Op) error { return o.removeRecord(osdRecordName(r.ID)) })
+		c.Do = o.do(func(o *Op) error { return removeRecord(o, osdRecordName(r.ID)) })
 	case r.Disk == "":
 		return []engine.Change{remark("", osdName(r.ID)+"/record", "the new OSD is created by a later run with --disk")}, nil
 	default:
@@ -293,7 +293,7 @@ func (r *OSDReplacement) finish(o *Op, v osdView) error {
 	if err := v.waitForData(o, "Ceph to fill "+osdName(osd.ID), filled); err != nil {
 		return err
 	}
-	return o.removeRecord(osdRecordName(r.ID))
+	return removeRecord(o, osdRecordName(r.ID))
 }
 
 // missingOSDs returns the OSDs that should have data, and are down.

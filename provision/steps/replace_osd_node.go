@@ -18,15 +18,15 @@ func (r *OSDReplacement) whyNoNewOSD(o *Op, v osdView) (operation.Reasons, error
 	if why := r.whyNoDB(v); len(why) > 0 {
 		return why, nil
 	}
-	why, err := o.whyNoCephFiles(v.Node)
+	why, err := whyNoCephFiles(o, v.Node)
 	if err == nil && len(why) == 0 {
-		why, err = o.whyNoOSDAddress(v.Node)
+		why, err = whyNoOSDAddress(o, v.Node)
 	}
 	return reworded(why, "Proxmox VE would not create an OSD on "+v.Node+": ", ""), err
 }
 
 // whyNoCephFiles checks the files that only the creation of an OSD needs.
-func (o *Op) whyNoCephFiles(node string) (operation.Reasons, error) {
+func whyNoCephFiles(o *Op, node string) (operation.Reasons, error) {
 	exist, err := nodes.PathsExist(o.ctx, o.Nodes.Shell(node), "/usr/sbin/ceph-volume", nodes.CephConfigFile)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (o *Op) whyNoCephFiles(node string) (operation.Reasons, error) {
 }
 
 // whyNoOSDAddress asks as Proxmox VE does, which passes the whole option to ip(8). So a list fails, although Ceph accepts one.
-func (o *Op) whyNoOSDAddress(node string) (operation.Reasons, error) {
+func whyNoOSDAddress(o *Op, node string) (operation.Reasons, error) {
 	text, err := o.readFile(node, cephConfPath)
 	if err != nil {
 		return nil, err

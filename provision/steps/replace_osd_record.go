@@ -73,7 +73,7 @@ type osdMetadata struct {
 	WALBytes   pve.Int `json:"bluefs_wal_size"`
 }
 
-func (c cephShell) osdMetadata(id int) (osdMetadata, error) {
+func readOSDMetadata(c cephShell, id int) (osdMetadata, error) {
 	meta, err := askCeph[osdMetadata](c, "osd", "metadata", strconv.Itoa(id))
 	if nodes.ExitedWith(err, cephNotFound) || err == nil && meta.Host == "" {
 		return meta, fmt.Errorf("%s has not reported its node and its disk to Ceph; if no task is creating it and `ceph osd safe-to-destroy %d` agrees, "+
@@ -84,7 +84,7 @@ func (c cephShell) osdMetadata(id int) (osdMetadata, error) {
 }
 
 // describeOSD makes the record of an OSD that exists. Its disk can be gone.
-func (c cephShell) describeOSD(osd ceph.OSD, meta osdMetadata, disks nodeDisks) (osdRecord, error) {
+func describeOSD(c cephShell, osd ceph.OSD, meta osdMetadata, disks nodeDisks) (osdRecord, error) {
 	r := osdRecord{UUID: osd.UUID, Node: meta.Host}
 	layout, err := c.layout()
 	if err != nil {
@@ -139,9 +139,9 @@ func (m osdMetadata) device(disks nodeDisks, uuid, kind, name string, bytes int6
 	return gone
 }
 
-// besideOSD lists what else the node loses when the data disk of an OSD is pulled. Disks with its serial number, such as the
+// usesBesideOSD lists what else the node loses when the data disk of an OSD is pulled. Disks with its serial number, such as the
 // namespaces of an NVMe disk, are pulled with it.
-func (u diskUses) besideOSD(osd osdRecord) []string {
+func usesBesideOSD(u diskUses, osd osdRecord) []string {
 	own, _ := u.disks.named(osd.Data.Name)
 	var uses []string
 	for _, disk := range u.disks.disks {

@@ -20,7 +20,7 @@ func repositories(e *Env) engine.Step {
 		Spread: -1,
 		Unused: repo == "" || repo == "leave",
 		Resume: e.resume("aptupdate"),
-		Plan:   e.planEach(e.names(), (*Op).planRepositories),
+		Plan:   e.planEach(e.names(), planRepositories),
 
 		PartialPlan: true,
 	}
@@ -28,24 +28,24 @@ func repositories(e *Env) engine.Step {
 
 // wantedRepositories returns the names of the repositories of a node. On a member of a cluster, only those in the file count: a
 // default value could install another release of Ceph with the next update. A new node gets the release of the cluster.
-func (o *Op) wantedRepositories(node string) ([]string, error) {
+func wantedRepositories(o *Op, node string) ([]string, error) {
 	m, err := o.clusterAt(node)
 	if err != nil {
 		return nil, err
 	}
 	member := m.Name != ""
 	repo := o.want().PVE.Repository
-	if member && !o.given(repo, "spec.pve.repository") {
+	if member && !isGiven(o.Env, repo, "spec.pve.repository") {
 		return nil, nil
 	}
 
 	release := o.want().Ceph.Release
-	given := o.given(release, "spec.ceph.release")
+	given := isGiven(o.Env, release, "spec.ceph.release")
 	if release == "" || member && !given {
 		return []string{repo}, nil
 	}
 	if !given {
-		choice, err := o.chooseCeph()
+		choice, err := chooseCeph(o)
 		if err != nil {
 			return nil, err
 		}
@@ -57,8 +57,8 @@ func (o *Op) wantedRepositories(node string) ([]string, error) {
 	return []string{repo, "ceph-" + release + "-" + repo}, nil
 }
 
-func (o *Op) planRepositories(node string) ([]engine.Change, error) {
-	wanted, err := o.wantedRepositories(node)
+func planRepositories(o *Op, node string) ([]engine.Change, error) {
+	wanted, err := wantedRepositories(o, node)
 	if err != nil || len(wanted) == 0 {
 		return nil, err
 	}
@@ -111,13 +111,13 @@ func (o *Op) planRepositories(node string) ([]engine.Change, error) {
 			if err := write(o.ctx, o.report); err != nil {
 				return err
 			}
-			return o.updateLists(node)
+			return updateLists(o, node)
 		})
 	}
 	return changes, nil
 }
 
 // updateLists reads the package lists again, and the list of updates that the API shows.
-func (o *Op) updateLists(node string) error {
+func updateLists(o *Op, node string) error {
 	return o.start(node, "POST", "/nodes/"+node+"/apt/update", nil)
 }

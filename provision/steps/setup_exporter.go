@@ -19,13 +19,13 @@ func exporter(e *Env) engine.Step {
 		Title:  "program, API token and service on every node",
 		Needs:  []string{"monitoring", "ceph-mgrs"},
 		Unused: !m.Exporter.Install && m.Cephx.Name == "" && m.Targets == "",
-		Plan:   e.plan((*Op).planExporters),
+		Plan:   e.plan(planExporters),
 
 		PartialPlan: true,
 	}
 	if m.Exporter.Install {
 		hint := "check `journalctl -u " + exporterUnit + "` on "
-		s.Wait = e.waitUntilNone("the exporter to run on all nodes", answerLimit, hint, (*Op).exportersDown)
+		s.Wait = e.waitUntilNone("the exporter to run on all nodes", answerLimit, hint, exportersDown)
 	}
 	return s
 }
@@ -53,7 +53,7 @@ const (
 )
 
 // exportersDown lists the nodes on which the exporter does not run.
-func (o *Op) exportersDown() ([]string, error) {
+func exportersDown(o *Op) ([]string, error) {
 	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
 		if active, err := o.isActive(node, exporterUnit); err != nil || active {
 			return nil, err
@@ -71,31 +71,31 @@ type exporterInstall struct {
 	security security
 }
 
-func (o *Op) readExporterInstall() (want exporterInstall, err error) {
-	if want.rotate, err = o.tokenToRotate(); err != nil {
+func readExporterInstall(o *Op) (want exporterInstall, err error) {
+	if want.rotate, err = tokenToRotate(o); err != nil {
 		return want, err
 	}
-	if want.security, err = o.readSecurity(); err != nil {
+	if want.security, err = readSecurity(o); err != nil {
 		return want, err
 	}
-	if want.files, err = o.exporterFiles(want.security.on); err != nil {
+	if want.files, err = exporterFiles(o.Env, want.security.on); err != nil {
 		return want, err
 	}
-	want.token, err = o.knownToken()
+	want.token, err = knownToken(o)
 	return want, err
 }
 
-func (o *Op) planExporters() (changes []engine.Change, err error) {
+func planExporters(o *Op) (changes []engine.Change, err error) {
 	m := o.want().Monitoring
 	var want exporterInstall
 	if m.Exporter.Install {
-		if want, err = o.readExporterInstall(); err != nil {
+		if want, err = readExporterInstall(o); err != nil {
 			return nil, err
 		}
-		if changes, err = o.planSecrets(want.security); err != nil {
+		if changes, err = planSecrets(o, want.security); err != nil {
 			return nil, err
 		}
-		ca, err := o.planCA(want.security)
+		ca, err := planCA(o, want.security)
 		if err != nil {
 			return nil, err
 		}
@@ -104,13 +104,13 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 
 	keyring := ""
 	if m.Cephx.Name != "" {
-		if keyring, err = o.cephKeyring(); err != nil {
+		if keyring, err = cephKeyring(o); err != nil {
 			return nil, err
 		}
 		if keyring == "" {
-			changes = append(changes, o.planCephUser())
+			changes = append(changes, planCephUser(o.Env))
 		}
-		keyType, err := o.planKeyType(keyring)
+		keyType, err := planKeyType(o, keyring)
 		if err != nil {
 			return nil, err
 		}
@@ -118,27 +118,27 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 	}
 
 	ofNodes, err := onNodes(o, o.names(), func(o *Op, node string) ([]engine.Change, error) {
-		key, err := o.planKeyring(node, keyring)
+		key, err := planKeyring(o, node, keyring)
 		if err != nil || !m.Exporter.Install {
 			return key, err
 		}
-		service, err := o.planExporter(node, want)
+		service, err := planExporter(o, node, want)
 		return append(key, service...), err
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	targets, err := o.planTargets()
+	targets, err := planTargets(o.Env)
 	if err != nil {
 		return nil, err
 	}
 	nodesChange := len(ofNodes) > 0
-	return slices.Concat(changes, ofNodes, o.planOpening(want.security, nodesChange), o.unlimitedCANote(want.security, nodesChange), targets), nil
+	return slices.Concat(changes, ofNodes, planOpening(o, want.security, nodesChange), unlimitedCANote(o.Env, want.security, nodesChange), targets), nil
 }
 
 // replace plans the change of a file. have is its old content or sum, or "".
-func (e *Env) replace(node, text, path, have, to string, do func(*Op) error) engine.Change {
+func replace(e *Env, node, text, path, have, to string, do func(*Op) error) engine.Change {
 	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.do(do)}
 	if have != "" {
 		c.From = "another"
@@ -148,7 +148,7 @@ func (e *Env) replace(node, text, path, have, to string, do func(*Op) error) eng
 }
 
 // planExporter plans the files and the service of one node.
-func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, error) {
+func planExporter(o *Op, node string, want exporterInstall) ([]engine.Change, error) {
 	active, err := o.isActive(node, exporterUnit)
 	if err != nil {
 		return nil, err
@@ -160,11 +160,11 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 	}
 
 	// An exporter whose flags name the certificate does not start without it. The installation of the package starts it.
-	before, after, err := o.planCertificate(node, want.security, stop)
+	before, after, err := planCertificate(o, node, want.security, stop)
 	if err != nil {
 		return nil, err
 	}
-	files, err := o.planExporterFiles(node, want.files, stop)
+	files, err := planExporterFiles(o, node, want.files, stop)
 	if err != nil {
 		return nil, err
 	}
@@ -177,8 +177,8 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 	isNew := want.token == "" && have == "" || want.rotate // an earlier step creates the token
 	if isNew || want.token != "" && have != want.token {
 		to := "as in " + o.want().Monitoring.Token.SecretOut
-		write := func(o *Op) error { return o.writeToken(node, stop) }
-		changes = append(changes, o.replace(node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))
+		write := func(o *Op) error { return writeToken(o, node, stop) }
+		changes = append(changes, replace(o.Env, node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))
 	}
 
 	if !active || len(changes) > 0 {
@@ -191,9 +191,9 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 }
 
 // writeToken copies the saved token to a node, after the commands that stop the exporter.
-func (o *Op) writeToken(node string, stop []nodes.Command) error {
+func writeToken(o *Op, node string, stop []nodes.Command) error {
 	path := o.want().Monitoring.Token.SecretOut
-	token, err := o.knownToken()
+	token, err := knownToken(o)
 	if err != nil {
 		return err
 	}
@@ -207,23 +207,23 @@ func (o *Op) writeToken(node string, stop []nodes.Command) error {
 }
 
 // planTargets plans the list of targets on this machine.
-func (e *Env) planTargets() ([]engine.Change, error) {
+func planTargets(e *Env) ([]engine.Change, error) {
 	path := e.want().Monitoring.Targets
 	if path == "" {
 		return nil, nil
 	}
-	want := e.targets()
+	want := targets(e)
 	have, err := e.localFile(path)
 	if err != nil || have == want {
 		return nil, err
 	}
 	to := fmt.Sprintf("%d targets", len(e.names()))
 	write := func(*Op) error { return e.Files.Write(path, []byte(want), 0o644) }
-	return []engine.Change{e.replace("", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
+	return []engine.Change{replace(e, "", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
 }
 
 // targets returns the file for file_sd_configs of Prometheus. The targets are host names, because the alerts show them.
-func (e *Env) targets() string {
+func targets(e *Env) string {
 	type group struct {
 		Targets []string          `json:"targets"`
 		Labels  map[string]string `json:"labels"`

@@ -19,21 +19,21 @@ import (
 const caPath = "secure/ca"
 
 // certificateOwner returns the name and the address that the certificate of a node must have.
-func (e *Env) certificateOwner(node string) secure.Node {
+func certificateOwner(e *Env, node string) secure.Node {
 	n, _ := e.Spec.Node(node)
 	return secure.Node{Name: node, Addr: n.Management}
 }
 
-func (e *Env) certificateOwners() (all []secure.Node) {
+func certificateOwners(e *Env) (all []secure.Node) {
 	for _, node := range e.names() {
-		all = append(all, e.certificateOwner(node))
+		all = append(all, certificateOwner(e, node))
 	}
 	return all
 }
 
 // planCA plans the replacement of the CA, and refuses the nodes that the CA cannot sign for. Its changes have no node, because the
 // engine would otherwise make all changes of one node before the first one of the next.
-func (o *Op) planCA(s security) ([]engine.Change, error) {
+func planCA(o *Op, s security) ([]engine.Change, error) {
 	if o.RotateCA || o.DropOldCA {
 		c := engine.Change{Path: caPath, Text: "replace the CA of the exporters"}
 		if s.secrets.CA == "" {
@@ -47,11 +47,11 @@ func (o *Op) planCA(s security) ([]engine.Change, error) {
 		return nil, nil
 	}
 
-	refusals := o.refuseUncovered(s.secrets)
+	refusals := refuseUncovered(o.Env, s.secrets)
 	begun := s.secrets.OldCAs != ""
 	if o.RotateCA && (!begun || len(refusals) > 0) {
 		create := engine.Change{
-			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.do((*Op).createNextCA),
+			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.do(createNextCA),
 			Text: "create a new CA for the names and addresses of " + strings.Join(o.names(), ", ") + ", and let all nodes trust both CAs",
 		}
 		return []engine.Change{create, unfinishedRotation()}, nil
@@ -60,7 +60,7 @@ func (o *Op) planCA(s security) ([]engine.Change, error) {
 		return refusals, nil
 	}
 
-	changes, err := o.planTrust(s.secrets)
+	changes, err := planTrust(o, s.secrets)
 	if err != nil || !begun {
 		return changes, err
 	}
@@ -68,14 +68,14 @@ func (o *Op) planCA(s security) ([]engine.Change, error) {
 		return append(changes, unfinishedRotation()), nil
 	}
 	return append(changes, engine.Change{
-		Path: caPath, From: "old and new", To: "new", Action: engine.Update, Risk: engine.Low, Do: o.do((*Op).dropOldCAs),
+		Path: caPath, From: "old and new", To: "new", Action: engine.Update, Risk: engine.Low, Do: o.do(dropOldCAs),
 		Text: "give each exporter a certificate from the new CA, restart it, and then remove the old CA from all nodes",
 		Note: "your own Prometheus and Grafana must have the new " + secure.CAFile + " by now",
 	}), nil
 }
 
-func (e *Env) refuseUncovered(s secure.Secrets) (refusals []engine.Change) {
-	for _, n := range e.certificateOwners() {
+func refuseUncovered(e *Env, s secure.Secrets) (refusals []engine.Change) {
+	for _, n := range certificateOwners(e) {
 		if !s.Covers(n) {
 			c := engine.Change{Node: n.Name, Path: caPath, Text: "create a certificate for " + n.String()}
 			refusals = append(refusals, forbidden(c, "the CA of the exporters is limited to the names and addresses that the nodes had "+
@@ -95,7 +95,7 @@ func unfinishedRotation() engine.Change {
 }
 
 // unlimitedCANote is only in a plan that changes nodes, as that of an upgrade does.
-func (e *Env) unlimitedCANote(s security, nodesChange bool) []engine.Change {
+func unlimitedCANote(e *Env, s security, nodesChange bool) []engine.Change {
 	if !nodesChange || e.RotateCA || !s.secrets.SignsAnyName() {
 		return nil
 	}
@@ -112,7 +112,7 @@ type trustFile struct{ node, path string }
 
 // outdatedTrust lists the files that a replacement of the CA has not reached yet. Files that belong to other secrets are left to the
 // changes that also replace the login.
-func (o *Op) outdatedTrust(s secure.Secrets) ([]trustFile, error) {
+func outdatedTrust(o *Op, s secure.Secrets) ([]trustFile, error) {
 	return onNodes(o, o.names(), func(o *Op, node string) (files []trustFile, err error) {
 		for _, path := range []string{secure.CAFile, install.CAFile} {
 			text, err := o.readFile(node, path)
@@ -129,28 +129,28 @@ func (o *Op) outdatedTrust(s secure.Secrets) ([]trustFile, error) {
 }
 
 // planTrust continues a run that was interrupted after it had changed the secrets.
-func (o *Op) planTrust(s secure.Secrets) ([]engine.Change, error) {
+func planTrust(o *Op, s secure.Secrets) ([]engine.Change, error) {
 	if o.SomeNodes {
 		return nil, nil
 	}
-	files, err := o.outdatedTrust(s)
+	files, err := outdatedTrust(o, s)
 	if err != nil || len(files) == 0 {
 		return nil, err
 	}
 	return []engine.Change{{
 		Path: caPath + "/trust", From: "another", To: "current", Action: engine.Update,
 		Text: "update the CAs that the exporters and the pagers trust",
-		Do:   o.do(func(o *Op) error { return o.writeTrust(s) }),
+		Do:   o.do(func(o *Op) error { return writeTrust(o, s) }),
 	}}, nil
 }
 
-func (o *Op) writeTrust(s secure.Secrets) error {
-	files, err := o.outdatedTrust(s)
+func writeTrust(o *Op, s secure.Secrets) error {
+	files, err := outdatedTrust(o, s)
 	if err != nil {
 		return err
 	}
 	for _, f := range files {
-		if err := o.replaceFiles(f.node, secure.File{Path: f.path, Mode: "0644", Data: []byte(s.Trusted())}); err != nil {
+		if err := replaceFiles(o, f.node, secure.File{Path: f.path, Mode: "0644", Data: []byte(s.Trusted())}); err != nil {
 			return err
 		}
 	}
@@ -158,7 +158,7 @@ func (o *Op) writeTrust(s secure.Secrets) error {
 }
 
 // replaceFiles writes files that a running service reads. An interrupted run leaves none of them half written.
-func (o *Op) replaceFiles(node string, files ...secure.File) error {
+func replaceFiles(o *Op, node string, files ...secure.File) error {
 	var commands []nodes.Command
 	for _, f := range files {
 		commands = append(commands, nodes.WriteFile(f.Path+".new", f.Mode, f.Data), nodes.Change("mv", "-f", f.Path+".new", f.Path))
@@ -167,8 +167,8 @@ func (o *Op) replaceFiles(node string, files ...secure.File) error {
 }
 
 // storedSecrets reads the secrets again, for a change that replaces them.
-func (o *Op) storedSecrets() (secure.Secrets, error) {
-	s, err := o.readSecurity()
+func storedSecrets(o *Op) (secure.Secrets, error) {
+	s, err := readSecurity(o)
 	if err == nil && s.secrets.CA == "" {
 		err = advise(errors.New(secure.SecretsFile+" is missing"), "", "run `quorate setup`, which makes new secrets")
 	}
@@ -176,27 +176,27 @@ func (o *Op) storedSecrets() (secure.Secrets, error) {
 }
 
 // saveCAs stores the secrets, and gives their CAs to the nodes.
-func (o *Op) saveCAs(s secure.Secrets) error {
+func saveCAs(o *Op, s secure.Secrets) error {
 	if err := o.writeClusterFile(secure.SecretsFile, s.Text()); err != nil {
 		return err
 	}
-	return o.writeTrust(s)
+	return writeTrust(o, s)
 }
 
-func (o *Op) createNextCA() error {
-	s, err := o.storedSecrets()
+func createNextCA(o *Op) error {
+	s, err := storedSecrets(o)
 	if err != nil {
 		return err
 	}
-	if s, err = s.WithNewCA(o.name(), o.certificateOwners(), o.Clock.Now()); err != nil {
+	if s, err = s.WithNewCA(o.name(), certificateOwners(o.Env), o.Clock.Now()); err != nil {
 		return err
 	}
 	o.Redact.Add(s.CAKey)
-	return o.saveCAs(s)
+	return saveCAs(o, s)
 }
 
-func (o *Op) dropOldCAs() error {
-	s, err := o.storedSecrets()
+func dropOldCAs(o *Op) error {
+	s, err := storedSecrets(o)
 	if err != nil {
 		return err
 	}
@@ -204,21 +204,21 @@ func (o *Op) dropOldCAs() error {
 		if err := o.interrupted(); err != nil {
 			return err
 		}
-		if err := o.renewCertificate(node, s); err != nil {
+		if err := renewCertificate(o, node, s); err != nil {
 			return err
 		}
 	}
 	s.OldCAs = ""
-	return o.saveCAs(s)
+	return saveCAs(o, s)
 }
 
 // renewCertificate also restarts the exporter, which would otherwise use its old certificate for up to 30 seconds.
-func (o *Op) renewCertificate(node string, s secure.Secrets) error {
-	pair, err := s.KeyPair(o.certificateOwner(node), o.Clock.Now())
+func renewCertificate(o *Op, node string, s secure.Secrets) error {
+	pair, err := s.KeyPair(certificateOwner(o.Env, node), o.Clock.Now())
 	if err != nil {
 		return err
 	}
-	if err := o.replaceFiles(node, pair); err != nil {
+	if err := replaceFiles(o, node, pair); err != nil {
 		return err
 	}
 	active, err := o.isActive(node, exporterUnit)

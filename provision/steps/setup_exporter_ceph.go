@@ -12,16 +12,16 @@ import (
 var cephCaps = []string{"mon", "allow r", "mgr", "allow r"}
 
 // cephKeyring returns the keyring of the exporter's Ceph user, or "" if the user does not exist yet.
-func (o *Op) cephKeyring() (string, error) {
-	node, monitors, err := o.cephNode()
+func cephKeyring(o *Op) (string, error) {
+	node, monitors, err := cephNode(o)
 	if err != nil || len(monitors) == 0 {
 		return "", err
 	}
-	return o.cephKeyringAt(node)
+	return cephKeyringAt(o, node)
 }
 
 // cephKeyringAt is cephKeyring from a node that has Ceph.
-func (o *Op) cephKeyringAt(node string) (string, error) {
+func cephKeyringAt(o *Op, node string) (string, error) {
 	keyring, err := o.output(node, nodes.ShowCephClient(o.want().Monitoring.Cephx.Name))
 	if nodes.ExitedWith(err, 2) { // the user does not exist
 		return "", nil
@@ -30,29 +30,29 @@ func (o *Op) cephKeyringAt(node string) (string, error) {
 	return keyring, err
 }
 
-func (e *Env) planCephUser() engine.Change {
+func planCephUser(e *Env) engine.Change {
 	name := e.want().Monitoring.Cephx.Name
 	caps := strings.Join(cephCaps, " ")
 	return withDetails(engine.Change{
 		Text: "create the Ceph user " + name, Path: "cephx/" + name, To: caps, Action: engine.Create,
 		Do: e.do(func(o *Op) error {
-			if _, err := o.createCephUser(); err != nil {
+			if _, err := createCephUser(o); err != nil {
 				return err
 			}
-			return o.rotateOldKey() // an updated cluster still creates keys of the old type
+			return rotateOldKey(o) // an updated cluster still creates keys of the old type
 		}),
 	}, caps)
 }
 
 // createCephUser returns the keyring of the exporter's Ceph user. It creates the user if it does not exist.
-func (o *Op) createCephUser() (string, error) {
-	keyring, err := o.runOnCeph(nodes.CreateCephClient(o.want().Monitoring.Cephx.Name, cephCaps...))
+func createCephUser(o *Op) (string, error) {
+	keyring, err := runOnCeph(o, nodes.CreateCephClient(o.want().Monitoring.Cephx.Name, cephCaps...))
 	o.Redact.Add(keyOf(keyring))
 	return keyring, err
 }
 
 // planKeyring plans the keyring of the exporter on a node. keyring is "" if the Ceph user does not exist yet.
-func (o *Op) planKeyring(node, keyring string) ([]engine.Change, error) {
+func planKeyring(o *Op, node, keyring string) ([]engine.Change, error) {
 	want := o.want().Monitoring.Cephx
 	if want.Name == "" {
 		return nil, nil
@@ -67,18 +67,18 @@ func (o *Op) planKeyring(node, keyring string) ([]engine.Change, error) {
 	}
 
 	text := "write the key of " + want.Name + " to " + want.Keyring
-	c := o.replace(node, text, "keyring"+want.Keyring, have, "key of "+want.Name, func(o *Op) error { return o.writeKeyring(node) })
+	c := replace(o.Env, node, text, "keyring"+want.Keyring, have, "key of "+want.Name, func(o *Op) error { return writeKeyring(o, node) })
 	if cephconf.TypeOf(keyOf(keyring)) == cephconf.AES256K {
-		c.Note, err = o.oldLibrados(node)
+		c.Note, err = oldLibrados(o, node)
 	}
 	return []engine.Change{c}, err
 }
 
 // writeKeyring writes the key that Ceph has to a node. An exporter that runs with another key is restarted: it keeps its key, and it can
 // still have a librados from before an update. After an interruption it is stopped, and the next run starts it.
-func (o *Op) writeKeyring(node string) error {
+func writeKeyring(o *Op, node string) error {
 	m := o.want().Monitoring
-	keyring, err := o.createCephUser()
+	keyring, err := createCephUser(o)
 	if err != nil {
 		return err
 	}

@@ -17,8 +17,8 @@ const libradosPackage = "librados2"
 
 // planKeyType plans to replace a key of the type aes. Such a key keeps a health check raised, and Proxmox VE's tool neither changes it
 // nor turns that type off while it exists.
-func (o *Op) planKeyType(keyring string) ([]engine.Change, error) {
-	due, obstacle, err := o.keyReplacement(keyring)
+func planKeyType(o *Op, keyring string) ([]engine.Change, error) {
+	due, obstacle, err := keyReplacement(o, keyring)
 	if err != nil || !due {
 		return nil, err
 	}
@@ -35,16 +35,16 @@ func (o *Op) planKeyType(keyring string) ([]engine.Change, error) {
 	c.To = string(cephconf.AES256K)
 	c.Text = "replace the key of " + name + " by one of the type aes256k on all nodes, and restart the exporters"
 	c.Note = "copies of the old key on other machines stop working"
-	c.Do = o.do((*Op).replaceKey)
+	c.Do = o.do(replaceKey)
 	return []engine.Change{c}, nil
 }
 
 // keyReplacement returns whether the key has the old type although the monitors allow the new one, and what prevents its replacement.
-func (o *Op) keyReplacement(keyring string) (due bool, obstacle string, err error) {
+func keyReplacement(o *Op, keyring string) (due bool, obstacle string, err error) {
 	if cephconf.TypeOf(keyOf(keyring)) != cephconf.AES {
 		return false, "", nil
 	}
-	node, err := o.needCephNode()
+	node, err := needCephNode(o)
 	if err != nil {
 		return false, "", err
 	}
@@ -52,15 +52,15 @@ func (o *Op) keyReplacement(keyring string) (due bool, obstacle string, err erro
 	if err != nil || !status.AllowsKeys(cephconf.AES256K) {
 		return false, "", err
 	}
-	if obstacle, err = o.otherKeyUsers(keyring); err != nil || obstacle != "" {
+	if obstacle, err = otherKeyUsers(o, keyring); err != nil || obstacle != "" {
 		return true, obstacle, err
 	}
-	obstacle, err = o.oldCephSoftware(node)
+	obstacle, err = oldCephSoftware(o, node)
 	return true, obstacle, err
 }
 
 // otherKeyUsers says why a user of the key may not get the new one from this run, or "".
-func (o *Op) otherKeyUsers(keyring string) (string, error) {
+func otherKeyUsers(o *Op, keyring string) (string, error) {
 	m := o.want().Monitoring
 	byHand := fmt.Sprintf("; run `%s`, and copy the new key to all its users", rotateKey(m.Cephx.Name))
 	switch {
@@ -97,13 +97,13 @@ func hasOnlyExporterCaps(keyring, name string) bool {
 }
 
 // oldCephSoftware names a library or a manager that cannot use a key of the new type, or returns "". cephNode is asked for the managers.
-func (o *Op) oldCephSoftware(cephNode string) (string, error) {
+func oldCephSoftware(o *Op, cephNode string) (string, error) {
 	for _, node := range o.names() {
-		if old, err := o.oldLibrados(node); err != nil || old != "" {
+		if old, err := oldLibrados(o, node); err != nil || old != "" {
 			return old, err
 		}
 	}
-	managers, err := o.daemons(cephNode, "mgr")
+	managers, err := daemons(o, cephNode, "mgr")
 	if err != nil {
 		return "", err
 	}
@@ -116,7 +116,7 @@ func (o *Op) oldCephSoftware(cephNode string) (string, error) {
 }
 
 // oldLibrados says that the exporter of a node cannot use a key of the new type, or returns "".
-func (o *Op) oldLibrados(node string) (string, error) {
+func oldLibrados(o *Op, node string) (string, error) {
 	version, err := o.packageVersion(node, libradosPackage)
 	if err != nil || cephconf.HasAES256K(version) {
 		return "", err
@@ -130,29 +130,29 @@ func rotateKey(name string) nodes.Command {
 }
 
 // rotateOldKey gives the exporter's user a key of the new type, if that is due and possible. The old key stops working.
-func (o *Op) rotateOldKey() error {
-	keyring, err := o.cephKeyring()
+func rotateOldKey(o *Op) error {
+	keyring, err := cephKeyring(o)
 	if err != nil {
 		return err
 	}
-	due, obstacle, err := o.keyReplacement(keyring)
+	due, obstacle, err := keyReplacement(o, keyring)
 	if err != nil || !due || obstacle != "" {
 		return err
 	}
-	keyring, err = o.runOnCeph(rotateKey(o.want().Monitoring.Cephx.Name))
+	keyring, err = runOnCeph(o, rotateKey(o.want().Monitoring.Cephx.Name))
 	o.Redact.Add(keyOf(keyring))
 	return err
 }
 
 // replaceKey replaces the key, and gives it to all nodes before any other change of a node can fail. Ceph stores the new key, so after
 // an interruption the next run finds the keyrings that differ.
-func (o *Op) replaceKey() error {
-	if err := o.rotateOldKey(); err != nil {
+func replaceKey(o *Op) error {
+	if err := rotateOldKey(o); err != nil {
 		return err
 	}
 	var failed []error
 	for _, node := range o.names() {
-		failed = append(failed, advise(o.writeKeyring(node), node, "run this command again: the exporter needs the new key to read Ceph"))
+		failed = append(failed, advise(writeKeyring(o, node), node, "run this command again: the exporter needs the new key to read Ceph"))
 	}
 	return errors.Join(failed...)
 }

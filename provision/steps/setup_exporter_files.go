@@ -26,15 +26,15 @@ func removed(kind, path string) file {
 }
 
 // exporterFiles returns the program or the Debian package, and the configuration of its service.
-func (e *Env) exporterFiles(secured bool) ([]file, error) {
-	name, deb, program, err := e.exporterProgram()
+func exporterFiles(e *Env, secured bool) ([]file, error) {
+	name, deb, program, err := exporterProgram(e)
 	if err != nil {
 		return nil, err
 	}
 	if deb == nil {
 		unit := []byte(header + packaging.Unit(programPath))
 		return []file{
-			e.exporterSettings(secured),
+			exporterSettings(e, secured),
 			{kind: "program", path: programPath, mode: "0755", to: "this quorate", data: program, text: "copy this quorate to " + programPath},
 			{kind: "unit", path: unitPath, mode: "0644", to: "as in this quorate", data: unit, text: "write the service file " + unitPath},
 		}, nil
@@ -44,7 +44,7 @@ func (e *Env) exporterFiles(secured bool) ([]file, error) {
 	// link, because the pager can use its path. The unit is removed last, because systemd needs one to stop the service.
 	link := "link to " + packagedPath
 	return []file{
-		e.exporterSettings(secured),
+		exporterSettings(e, secured),
 		{kind: "package", path: packagePath, to: name, data: deb, text: "install " + name},
 		{kind: "program", path: programPath, link: packagedPath, to: link, text: "replace " + programPath + " by a " + link},
 		removed("unit", unitPath),
@@ -52,7 +52,7 @@ func (e *Env) exporterFiles(secured bool) ([]file, error) {
 }
 
 // exporterSettings returns the file with the flags that differ from the default values.
-func (e *Env) exporterSettings(secured bool) file {
+func exporterSettings(e *Env, secured bool) file {
 	m := e.want().Monitoring
 	var flags []string
 	if m.Exporter.Port != servePort {
@@ -78,7 +78,7 @@ func (e *Env) exporterSettings(secured bool) file {
 }
 
 // exporterProgram returns the Debian package to install, or the program to copy if there is no package.
-func (e *Env) exporterProgram() (name string, deb, program []byte, err error) {
+func exporterProgram(e *Env) (name string, deb, program []byte, err error) {
 	if file := e.want().Monitoring.Exporter.Package; file != "" {
 		if deb, err = e.Files.Read(file); err != nil {
 			return "", nil, nil, fmt.Errorf("spec.monitoring.exporter.package: %w", err)
@@ -102,7 +102,7 @@ func (e *Env) exporterProgram() (name string, deb, program []byte, err error) {
 }
 
 // planExporterFiles plans the files of one node. stop are the commands that stop the exporter before a file is replaced.
-func (o *Op) planExporterFiles(node string, files []file, stop []nodes.Command) ([]engine.Change, error) {
+func planExporterFiles(o *Op, node string, files []file, stop []nodes.Command) ([]engine.Change, error) {
 	var paths []string
 	for _, f := range files {
 		paths = append(paths, f.path)
@@ -117,7 +117,7 @@ func (o *Op) planExporterFiles(node string, files []file, stop []nodes.Command) 
 
 	var changes []engine.Change
 	for _, f := range files {
-		differs, err := o.differs(node, f, sums)
+		differs, err := fileDiffers(o, node, f, sums)
 		if err != nil {
 			return nil, err
 		}
@@ -125,8 +125,8 @@ func (o *Op) planExporterFiles(node string, files []file, stop []nodes.Command) 
 			continue
 		}
 
-		changes = append(changes, o.replace(node, f.text, f.kind+f.path, sums[f.path], f.to, func(o *Op) error {
-			commands, err := o.upload(node, f)
+		changes = append(changes, replace(o.Env, node, f.text, f.kind+f.path, sums[f.path], f.to, func(o *Op) error {
+			commands, err := upload(o, node, f)
 			if err != nil {
 				return err
 			}
@@ -136,8 +136,8 @@ func (o *Op) planExporterFiles(node string, files []file, stop []nodes.Command) 
 	return changes, nil
 }
 
-// differs returns whether a file must be written or removed. sums are those of the files on the node.
-func (o *Op) differs(node string, f file, sums map[string]string) (bool, error) {
+// fileDiffers returns whether a file must be written or removed. sums are those of the files on the node.
+func fileDiffers(o *Op, node string, f file, sums map[string]string) (bool, error) {
 	sum := sums[f.path]
 	switch {
 	case f.link != "":
@@ -159,7 +159,7 @@ func (o *Op) differs(node string, f file, sums map[string]string) (bool, error) 
 }
 
 // upload copies a large file to a node, and returns the commands that replace the old one.
-func (o *Op) upload(node string, f file) ([]nodes.Command, error) {
+func upload(o *Op, node string, f file) ([]nodes.Command, error) {
 	switch {
 	case f.link != "":
 		return []nodes.Command{nodes.Change("ln", "-sf", f.link, f.path)}, nil

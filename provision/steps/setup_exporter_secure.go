@@ -21,15 +21,15 @@ type security struct {
 	ownTLS   []string       // nodes with a web configuration of the user
 }
 
-// IsSecure reports whether the exporters require TLS and a login after this run.
-func (e *Env) IsSecure(ctx context.Context) (bool, error) {
-	s, err := (&Op{Env: e, ctx: ctx}).readSecurity()
+// isSecure reports whether the exporters require TLS and a login after this run.
+func isSecure(ctx context.Context, e *Env) (bool, error) {
+	s, err := readSecurity(&Op{Env: e, ctx: ctx})
 	return s.on, err
 }
 
 // readSecurity takes a cluster for secure if it has the secrets, or if one node uses them. So only --no-secure opens the exporters,
 // and not a file that was lost.
-func (o *Op) readSecurity() (s security, err error) {
+func readSecurity(o *Op) (s security, err error) {
 	secrets, err := o.readClusterFile(secure.SecretsFile)
 	if err != nil {
 		return s, err
@@ -46,11 +46,11 @@ func (o *Op) readSecurity() (s security, err error) {
 		s.stored = append(s.stored, secure.PasswordFile)
 	}
 
-	secured, err := o.nodesWith(dropInPath, func(text string) bool { return strings.Contains(text, secure.Flag) })
+	secured, err := nodesWith(o, dropInPath, func(text string) bool { return strings.Contains(text, secure.Flag) })
 	if err != nil {
 		return s, err
 	}
-	if s.ownTLS, err = o.nodesWith(packaging.FlagsFile, webConfigFlag.MatchString); err != nil {
+	if s.ownTLS, err = nodesWith(o, packaging.FlagsFile, webConfigFlag.MatchString); err != nil {
 		return s, err
 	}
 
@@ -67,13 +67,13 @@ func (o *Op) readSecurity() (s security, err error) {
 		o.Redact.Add(s.secrets.CAKey)
 	}
 	if s.on && password != "" {
-		s.password, err = o.parsePassword(password, secured)
+		s.password, err = parsePassword(o, password, secured)
 	}
 	return s, err
 }
 
 // parsePassword compares a password that would be refused with the one that the secured nodes use.
-func (o *Op) parsePassword(file string, secured []string) (string, error) {
+func parsePassword(o *Op, file string, secured []string) (string, error) {
 	if password, err := secure.ParsePassword([]byte(file)); err == nil {
 		return password, nil
 	}
@@ -88,7 +88,7 @@ func (o *Op) parsePassword(file string, secured []string) (string, error) {
 }
 
 // nodesWith returns the nodes on which the content of a file matches.
-func (o *Op) nodesWith(path string, matches func(text string) bool) ([]string, error) {
+func nodesWith(o *Op, path string, matches func(text string) bool) ([]string, error) {
 	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
 		text, err := o.readFile(node, path)
 		if err != nil || !matches(text) {
@@ -99,7 +99,7 @@ func (o *Op) nodesWith(path string, matches func(text string) bool) ([]string, e
 }
 
 // planSecrets plans the CA and the password of the cluster.
-func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
+func planSecrets(o *Op, s security) (changes []engine.Change, err error) {
 	if !s.on {
 		return nil, nil
 	}
@@ -132,7 +132,7 @@ func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
 	}
 	if s.secrets.CA == "" {
 		changes = append(changes, create(secure.SecretsFile, "create a CA for the exporters", func(o *Op) ([]byte, error) {
-			secrets, err := secure.NewSecrets(o.name(), o.certificateOwners(), o.Clock.Now())
+			secrets, err := secure.NewSecrets(o.name(), certificateOwners(o.Env), o.Clock.Now())
 			o.Redact.Add(secrets.Login)
 			o.Redact.Add(secrets.CAKey)
 			return secrets.Text(), err
@@ -142,7 +142,7 @@ func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
 }
 
 // planCertificate plans the files of one node: their creation before the flags of the exporter change, or their removal after it.
-func (o *Op) planCertificate(node string, s security, stop []nodes.Command) (before, after []engine.Change, err error) {
+func planCertificate(o *Op, node string, s security, stop []nodes.Command) (before, after []engine.Change, err error) {
 	found, err := o.existing(node, secure.Paths()...)
 	if err != nil || !s.on && len(found) == 0 {
 		return nil, nil, err
@@ -152,16 +152,16 @@ func (o *Op) planCertificate(node string, s security, stop []nodes.Command) (bef
 		remove := func(o *Op) error { return o.run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }
 		return nil, []engine.Change{o.remove(node, path, "the certificate and the login of the exporter", remove)}, nil
 	}
-	outdated, err := o.outdatedSecureFiles(node, s)
+	outdated, err := outdatedSecureFiles(o, node, s)
 	if err != nil || len(outdated) == 0 {
 		return nil, nil, err
 	}
-	write := func(o *Op) error { return o.writeCertificate(node) }
-	return []engine.Change{o.replace(node, "write the certificate and the login of the exporter to "+secure.Dir, path, strings.Join(found, " "), "current", write)}, nil, nil
+	write := func(o *Op) error { return writeCertificate(o, node) }
+	return []engine.Change{replace(o.Env, node, "write the certificate and the login of the exporter to "+secure.Dir, path, strings.Join(found, " "), "current", write)}, nil, nil
 }
 
 // outdatedSecureFiles lists the files in secure.Dir that a node must get.
-func (o *Op) outdatedSecureFiles(node string, s security) (paths []string, err error) {
+func outdatedSecureFiles(o *Op, node string, s security) (paths []string, err error) {
 	if s.secrets.CA == "" {
 		return secure.Paths(), nil
 	}
@@ -171,33 +171,33 @@ func (o *Op) outdatedSecureFiles(node string, s security) (paths []string, err e
 			return nil, err
 		}
 	}
-	return s.secrets.Outdated(have, o.certificateOwner(node), s.password, o.Clock.Now()), nil
+	return s.secrets.Outdated(have, certificateOwner(o.Env, node), s.password, o.Clock.Now()), nil
 }
 
 // writeCertificate reads the secrets again, because an earlier change can have created them. A valid certificate stays, because the
 // user's clients may not trust a new CA yet. The exporter is not stopped: it reads these files again by itself.
-func (o *Op) writeCertificate(node string) error {
-	s, err := o.readSecurity()
+func writeCertificate(o *Op, node string) error {
+	s, err := readSecurity(o)
 	if err != nil {
 		return err
 	}
 	if s.secrets.CA == "" || s.password == "" {
 		return advise(errors.New("the cluster has no CA or no password for the exporters"), node, "run `quorate setup --secure` without --nodes")
 	}
-	outdated, err := o.outdatedSecureFiles(node, s)
+	outdated, err := outdatedSecureFiles(o, node, s)
 	if err != nil {
 		return err
 	}
-	files, err := s.secrets.Files(o.certificateOwner(node), s.password, o.Clock.Now())
+	files, err := s.secrets.Files(certificateOwner(o.Env, node), s.password, o.Clock.Now())
 	if err != nil {
 		return err
 	}
 	files = slices.DeleteFunc(files, func(f secure.File) bool { return !slices.Contains(outdated, f.Path) })
-	return o.replaceFiles(node, files...)
+	return replaceFiles(o, node, files...)
 }
 
 // planOpening says that the exporters have no login, and removes the secrets after the nodes have stopped using them.
-func (o *Op) planOpening(s security, nodesChange bool) (changes []engine.Change) {
+func planOpening(o *Op, s security, nodesChange bool) (changes []engine.Change) {
 	if s.on || !o.want().Monitoring.Exporter.Install {
 		return nil
 	}

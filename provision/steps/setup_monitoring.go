@@ -24,14 +24,14 @@ func access(e *Env) engine.Step {
 		Title:  "API account of the exporter",
 		Needs:  []string{"join"},
 		Unused: !e.want().Monitoring.Declared(),
-		Plan:   e.plan((*Op).planAccess),
+		Plan:   e.plan(planAccess),
 
 		PartialPlan: true,
 	}
 }
 
 // readAccount returns the API user of the exporter, without an ID if it does not exist.
-func (o *Op) readAccount() (pve.User, error) {
+func readAccount(o *Op) (pve.User, error) {
 	users, err := read[[]pve.User](o, "", "/access/users")
 	if err != nil {
 		return pve.User{}, err
@@ -45,7 +45,7 @@ func (o *Op) readAccount() (pve.User, error) {
 	return pve.User{}, nil
 }
 
-func (o *Op) planAccess() ([]engine.Change, error) {
+func planAccess(o *Op) ([]engine.Change, error) {
 	m := o.want().Monitoring
 	roles, err := read[[]pve.Settings](o, "", "/access/roles")
 	if err != nil {
@@ -60,11 +60,11 @@ func (o *Op) planAccess() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	user, err := o.readAccount()
+	user, err := readAccount(o)
 	if err != nil {
 		return nil, err
 	}
-	token, err := o.planToken(acl, tokenOf(user, m.Token.ID))
+	token, err := planToken(o, acl, tokenOf(user, m.Token.ID))
 	if err != nil {
 		return nil, err
 	}
@@ -78,16 +78,16 @@ func (o *Op) planAccess() ([]engine.Change, error) {
 			}),
 		})
 	}
-	changes = append(changes, o.planGrant(acl, "users", m.User)...)
+	changes = append(changes, planGrant(o.Env, acl, "users", m.User)...)
 	changes = append(changes, token...)
 	if m.Token.PrivSep {
-		changes = append(changes, o.planGrant(acl, "tokens", o.tokenID())...)
+		changes = append(changes, planGrant(o.Env, acl, "tokens", tokenID(o.Env))...)
 	}
 	return changes, nil
 }
 
 // planGrant gives the role of the file to a user or a token. kind is the parameter of the API: users or tokens.
-func (e *Env) planGrant(acl []proxmox.ACL, kind, who string) []engine.Change {
+func planGrant(e *Env, acl []proxmox.ACL, kind, who string) []engine.Change {
 	role := e.want().Monitoring.Role
 	for _, r := range acl {
 		if r.Path == "/" && r.RoleID == role && bool(r.Propagate) && r.UGID == who {

@@ -21,24 +21,24 @@ func tokenOf(u pve.User, id string) *pve.Token {
 }
 
 // tokenID returns the full name of the token of the exporter: USER@REALM!ID.
-func (e *Env) tokenID() string { return e.want().Monitoring.User + "!" + e.want().Monitoring.Token.ID }
+func tokenID(e *Env) string { return e.want().Monitoring.User + "!" + e.want().Monitoring.Token.ID }
 
 // tokenPath returns the path of that token in the API.
-func (e *Env) tokenPath() string {
+func tokenPath(e *Env) string {
 	m := e.want().Monitoring
 	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
 }
 
 // unsaved is a file that exists while the token is created. If it is found later, the secret was lost.
-func (e *Env) unsaved() string { return e.want().Monitoring.Token.SecretOut + ".pending" }
+func unsaved(e *Env) string { return e.want().Monitoring.Token.SecretOut + ".pending" }
 
 // tokenToRotate returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
 // lifetime is left.
-func (o *Op) tokenToRotate() (bool, error) {
+func tokenToRotate(o *Op) (bool, error) {
 	if rotated := o.tokenRotated(); rotated || o.RotateToken {
 		return !rotated, nil
 	}
-	user, err := o.readAccount()
+	user, err := readAccount(o)
 	if err != nil {
 		return false, err
 	}
@@ -57,7 +57,7 @@ func (o *Op) tokenToRotate() (bool, error) {
 }
 
 // planToken plans the token of the exporter. old is nil if it does not exist.
-func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error) {
+func planToken(o *Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error) {
 	want := o.want().Monitoring.Token
 	options, err := from(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
@@ -68,32 +68,32 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 		return nil, err
 	}
 	if old == nil {
-		return []engine.Change{o.planNewToken(options[""])}, nil
+		return []engine.Change{planNewToken(o.Env, options[""])}, nil
 	}
 
-	rotate, err := o.tokenToRotate()
+	rotate, err := tokenToRotate(o)
 	if err != nil {
 		return nil, err
 	}
 	if !rotate && saved == "" {
-		pending, err := o.localFile(o.unsaved())
+		pending, err := o.localFile(unsaved(o.Env))
 		if err != nil {
 			return nil, err
 		}
 		rotate = pending != ""
 	}
 
-	id := o.tokenID()
+	id := tokenID(o.Env)
 	switch {
 	case rotate:
 		expiry := options[""].TokenExpiry(o.Clock.Now())
 		return []engine.Change{{
 			Text: "create the API token " + id + " again and save the new secret in " + want.SecretOut, Path: "token/" + id,
 			From: "another secret", To: "new secret to " + want.SecretOut, Action: engine.Update, Risk: engine.Low,
-			Do: o.do(func(o *Op) error { return o.rotateToken(acl, *old, expiry) }),
+			Do: o.do(func(o *Op) error { return rotateToken(o, acl, *old, expiry) }),
 		}}, nil
 	case saved == "":
-		installed, err := o.knownToken()
+		installed, err := knownToken(o)
 		if err != nil {
 			return nil, err
 		}
@@ -105,7 +105,7 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 			c.Note = "the exporters get it from a node; if you need it in this file, create a new one with --rotate-token"
 			return []engine.Change{c}, nil
 		}
-		lacking, err := o.exportersWithoutToken()
+		lacking, err := exportersWithoutToken(o)
 		if len(lacking) > 0 {
 			c.Text = "write the API token " + id + " to " + strings.Join(lacking, ", ")
 			c = forbidden(c, "neither "+want.SecretOut+" nor a node has its secret; create a new one with --rotate-token")
@@ -116,7 +116,7 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 }
 
 // exportersWithoutToken lists the nodes that are to have an exporter, and have no file with a token.
-func (o *Op) exportersWithoutToken() ([]string, error) {
+func exportersWithoutToken(o *Op) ([]string, error) {
 	if !o.want().Monitoring.Exporter.Install {
 		return nil, nil
 	}
@@ -128,9 +128,9 @@ func (o *Op) exportersWithoutToken() ([]string, error) {
 	})
 }
 
-func (e *Env) planNewToken(options pve.Options) engine.Change {
+func planNewToken(e *Env, options pve.Options) engine.Change {
 	want := e.want().Monitoring.Token
-	c := engine.Change{Path: "token/" + e.tokenID(), Text: "create the API token " + e.tokenID()}
+	c := engine.Change{Path: "token/" + tokenID(e), Text: "create the API token " + tokenID(e)}
 	if !want.PrivSep && options.TokenPolicy["require-privilege-separation"] == "1" {
 		c.To = "exists"
 		c.Text += " with all rights of its user"
@@ -141,14 +141,14 @@ func (e *Env) planNewToken(options pve.Options) engine.Change {
 	c.To = "secret to " + want.SecretOut
 	c.Text += " and save its secret in " + want.SecretOut
 	c.Do = e.do(func(o *Op) error {
-		return o.createToken(pve.Params{"privsep": want.PrivSep, "comment": tokenComment}, expiry)
+		return createToken(o, pve.Params{"privsep": want.PrivSep, "comment": tokenComment}, expiry)
 	})
 	return c
 }
 
 // rotateToken creates a token again, with the settings and the rights of the old one.
-func (o *Op) rotateToken(acl []proxmox.ACL, old pve.Token, expiry int64) error {
-	if err := o.send("", "DELETE", o.tokenPath(), nil); err != nil {
+func rotateToken(o *Op, acl []proxmox.ACL, old pve.Token, expiry int64) error {
+	if err := o.send("", "DELETE", tokenPath(o.Env), nil); err != nil {
 		return err
 	}
 
@@ -157,12 +157,12 @@ func (o *Op) rotateToken(acl []proxmox.ACL, old pve.Token, expiry int64) error {
 	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
 		expiry = old.Expire.V
 	}
-	if err := o.createToken(p, expiry); err != nil {
+	if err := createToken(o, p, expiry); err != nil {
 		return err
 	}
 
 	for _, r := range acl { // Proxmox VE removes them together with the token
-		if r.UGID != o.tokenID() {
+		if r.UGID != tokenID(o.Env) {
 			continue
 		}
 		right := pve.Params{"path": r.Path, "roles": r.RoleID, "tokens": r.UGID, "propagate": bool(r.Propagate)}
@@ -174,29 +174,29 @@ func (o *Op) rotateToken(acl []proxmox.ACL, old pve.Token, expiry int64) error {
 }
 
 // createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0.
-func (o *Op) createToken(p pve.Params, expiry int64) error {
+func createToken(o *Op, p pve.Params, expiry int64) error {
 	addOptional(p, "expire", expiry)
-	if err := o.Files.Write(o.unsaved(), []byte("the API token is being created\n"), 0o600); err != nil {
+	if err := o.Files.Write(unsaved(o.Env), []byte("the API token is being created\n"), 0o600); err != nil {
 		return err
 	}
 	type newToken struct {
 		Value string `json:"value"`
 	}
-	reply, err := call[newToken](o, "", "POST", o.tokenPath(), p)
+	reply, err := call[newToken](o, "", "POST", tokenPath(o.Env), p)
 	if err != nil {
 		return err
 	}
 	o.Redact.Add(reply.Value)
 	o.markTokenRotated()
-	if err := o.Files.Write(o.want().Monitoring.Token.SecretOut, []byte(o.tokenID()+"="+reply.Value+"\n"), 0o600); err != nil {
+	if err := o.Files.Write(o.want().Monitoring.Token.SecretOut, []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
 		return err
 	}
-	return o.Files.Remove(o.unsaved())
+	return o.Files.Remove(unsaved(o.Env))
 }
 
 // knownToken returns the token with its secret, or "". It is in a file on this machine, or on the nodes that have an exporter. If
 // these differ, because a run on another machine has created the token again, it returns the one that Proxmox VE has.
-func (o *Op) knownToken() (string, error) {
+func knownToken(o *Op) (string, error) {
 	local, err := o.localFile(o.want().Monitoring.Token.SecretOut)
 	if err != nil {
 		return "", err
@@ -217,7 +217,7 @@ func (o *Op) knownToken() (string, error) {
 		candidates = append(candidates, local)
 	}
 	for _, text := range installed {
-		if strings.HasPrefix(text, o.tokenID()+"=") && !slices.Contains(candidates, text) {
+		if strings.HasPrefix(text, tokenID(o.Env)+"=") && !slices.Contains(candidates, text) {
 			candidates = append(candidates, text)
 		}
 	}
@@ -237,7 +237,7 @@ func (o *Op) knownToken() (string, error) {
 		return "", err
 	}
 	for _, text := range candidates {
-		switch err := o.run(m.Node, nodes.HasToken(o.tokenID(), secretOf(text))); {
+		switch err := o.run(m.Node, nodes.HasToken(tokenID(o.Env), secretOf(text))); {
 		case err == nil:
 			return text, nil
 		case !nodes.ExitedWith(err, 1) && !nodes.MissingInCluster(err):

@@ -22,15 +22,15 @@ func installPager(e *Env) engine.Step {
 		Needs:  []string{"exporter"},
 		Spread: -1,
 		Unused: len(names) == 0,
-		Plan:   e.plan((*Op).planPager),
-		Wait:   e.waitUntilNone("the services of the pager on "+strings.Join(names, ", "), answerLimit, "", (*Op).pagerServicesDown),
+		Plan:   e.plan(planPager),
+		Wait:   e.waitUntilNone("the services of the pager on "+strings.Join(names, ", "), answerLimit, "", pagerServicesDown),
 
 		PartialPlan: true,
 	}
 }
 
 // pagerServicesDown lists the services of the pager that do not run.
-func (o *Op) pagerServicesDown() ([]string, error) {
+func pagerServicesDown(o *Op) ([]string, error) {
 	return onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]string, error) {
 		var problems []string
 		for _, unit := range install.Units() {
@@ -46,16 +46,16 @@ func (o *Op) pagerServicesDown() ([]string, error) {
 	})
 }
 
-func (o *Op) planPager() ([]engine.Change, error) {
-	c, err := o.pagerConfig()
+func planPager(o *Op) ([]engine.Change, error) {
+	c, err := pagerConfig(o)
 	if err != nil {
 		return nil, err
 	}
-	settings, err := o.planPagerSettings(c.Settings)
+	settings, err := planPagerSettings(o, c.Settings)
 	if err != nil {
 		return nil, err
 	}
-	changes := append(o.pagerNotes(c), settings...)
+	changes := append(pagerNotes(o, c), settings...)
 
 	ofNodes, err := onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]engine.Change, error) {
 		i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
@@ -67,15 +67,15 @@ func (o *Op) planPager() ([]engine.Change, error) {
 			return nil, err
 		}
 
-		check := func(o *Op) error { return o.checkPagerFiles(node, c, files) }
+		check := func(o *Op) error { return checkPagerFiles(o, node, c, files) }
 		if c.Alerts.HasOwnRules() {
 			// In the plan, so that the exporters get no new certificate that the pagers then lack. A new pager has no promtool yet.
-			if err := o.checkOwnRules(node, files); err != nil && !nodes.ExitedWith(err, noSuchCommand) {
+			if err := checkOwnRules(o, node, files); err != nil && !nodes.ExitedWith(err, noSuchCommand) {
 				return nil, err
 			}
 		}
 
-		changes, err := o.planPagerOn(node, c, files, check)
+		changes, err := planPagerOn(o, node, c, files, check)
 		if err != nil || len(changes) == 0 {
 			return nil, err
 		}
@@ -101,7 +101,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 }
 
 // pagerNotes returns what the user must know about addresses that get no messages, and about pagers that stay as they are.
-func (o *Op) pagerNotes(c install.Config) []engine.Change {
+func pagerNotes(o *Op, c install.Config) []engine.Change {
 	var notes []engine.Change
 	if !slices.ContainsFunc(c.Notify, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
 		notes = append(notes, engine.Change{
@@ -136,8 +136,8 @@ func (o *Op) pagerNotes(c install.Config) []engine.Change {
 }
 
 // planPagerOn plans the packages, files and services of one node. check runs right before the files are written.
-func (o *Op) planPagerOn(node string, c install.Config, files []install.File, check func(*Op) error) ([]engine.Change, error) {
-	changes, err := o.planPagerPackages(node)
+func planPagerOn(o *Op, node string, c install.Config, files []install.File, check func(*Op) error) ([]engine.Change, error) {
+	changes, err := planPagerPackages(o, node)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (o *Op) planPagerOn(node string, c install.Config, files []install.File, ch
 		units = append(units, install.GrafanaUnit)
 	}
 
-	written, restart, err := o.planPagerFiles(node, files, check)
+	written, restart, err := planPagerFiles(o, node, files, check)
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +177,7 @@ func (o *Op) planPagerOn(node string, c install.Config, files []install.File, ch
 	return changes, nil
 }
 
-func (o *Op) planPagerPackages(node string) ([]engine.Change, error) {
+func planPagerPackages(o *Op, node string) ([]engine.Change, error) {
 	var missing []string
 	for _, name := range install.Packages() {
 		installed, err := o.hasPackage(node, name)
@@ -197,13 +197,13 @@ func (o *Op) planPagerPackages(node string) ([]engine.Change, error) {
 		Node: node, Text: "install the packages " + names, Path: "packages", To: names, Action: engine.Create,
 		Do: o.do(func(o *Op) error {
 			o.report.Progress(node, "installing "+names)
-			return o.installStopped(node, missing)
+			return installStopped(o, node, missing)
 		}),
 	}}, nil
 }
 
 // planPagerFiles plans one change for all files that differ. restart has the units that read these files.
-func (o *Op) planPagerFiles(node string, files []install.File, check func(*Op) error) (changes []engine.Change, restart map[string]bool, err error) {
+func planPagerFiles(o *Op, node string, files []install.File, check func(*Op) error) (changes []engine.Change, restart map[string]bool, err error) {
 	var paths []string
 	for _, f := range files {
 		paths = append(paths, f.Path)
@@ -269,7 +269,7 @@ func describePagerWrites(files int) string {
 func unitFile(unit string) string { return "/etc/systemd/system/" + unit }
 
 // installStopped installs Prometheus and Alertmanager of Debian, but does not start their own services.
-func (o *Op) installStopped(node string, packages []string) error {
+func installStopped(o *Op, node string, packages []string) error {
 	if err := o.run(node, nodes.KeepStopped(packages...)); err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 const noSuchCommand = 127
 
 // checkPagerFiles refuses files with which the pager of a node would not work.
-func (o *Op) checkPagerFiles(node string, c install.Config, files []install.File) error {
+func checkPagerFiles(o *Op, node string, c install.Config, files []install.File) error {
 	if c.CA == notMadeYet {
 		err := errors.New("the exporters require a login, but " + secure.SecretsFile + " is missing")
 		return advise(err, node, "run `quorate setup`, which makes new secrets; the pager of this node was not changed")
@@ -24,7 +24,7 @@ func (o *Op) checkPagerFiles(node string, c install.Config, files []install.File
 	if !c.Alerts.HasOwnRules() {
 		return nil
 	}
-	err := o.checkOwnRules(node, files)
+	err := checkOwnRules(o, node, files)
 	if nodes.ExitedWith(err, noSuchCommand) {
 		return advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
 	}
@@ -32,7 +32,7 @@ func (o *Op) checkPagerFiles(node string, c install.Config, files []install.File
 }
 
 // checkOwnRules lets promtool of a node check the user's rules. With a wrong one, Prometheus would not start.
-func (o *Op) checkOwnRules(node string, files []install.File) error {
+func checkOwnRules(o *Op, node string, files []install.File) error {
 	for _, f := range files {
 		if f.Path != install.OwnRulesFile {
 			continue

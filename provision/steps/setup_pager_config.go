@@ -22,23 +22,23 @@ import (
 const notMadeYet = "not made yet"
 
 // pagerConfig returns the configuration of the pager, from the file and from what is installed on the nodes.
-func (o *Op) pagerConfig() (c install.Config, err error) {
+func pagerConfig(o *Op) (c install.Config, err error) {
 	m := o.want().Monitoring
 	c = install.Config{Cluster: o.name(), Exporter: cmp.Or(m.Exporter.Port, servePort)}
-	if c.Program, err = o.installedProgram(); err != nil {
+	if c.Program, err = installedProgram(o); err != nil {
 		return c, err
 	}
-	if c.Notify, err = o.pagerAddresses(); err != nil {
+	if c.Notify, err = pagerAddresses(o); err != nil {
 		return c, err
 	}
 	for _, a := range c.Notify {
 		o.Redact.Add(a.URL)
 	}
-	if err := o.readPagerInputs(&c); err != nil {
+	if err := readPagerInputs(o, &c); err != nil {
 		return c, err
 	}
 
-	security, err := o.readSecurity()
+	security, err := readSecurity(o)
 	if err != nil {
 		return c, err
 	}
@@ -56,7 +56,7 @@ func (o *Op) pagerConfig() (c install.Config, err error) {
 		}
 
 		node := install.Node{Name: n.Name, Addr: n.Management}
-		login, err := o.exporterAccess(&node)
+		login, err := exporterAccess(o, &node)
 		if err != nil {
 			return c, err
 		}
@@ -77,7 +77,7 @@ func (o *Op) pagerConfig() (c install.Config, err error) {
 			return c, err
 		}
 		if unit != "" || slices.Contains(m.Pager.Nodes, n.Name) {
-			if node.Disk, err = o.pagerDisk(n.Name); err != nil {
+			if node.Disk, err = pagerDisk(o, n.Name); err != nil {
 				return c, err
 			}
 			c.Pagers = append(c.Pagers, node)
@@ -87,7 +87,7 @@ func (o *Op) pagerConfig() (c install.Config, err error) {
 }
 
 // installedProgram returns the path of the program that the exporter step installs, or else the one that is on all nodes.
-func (o *Op) installedProgram() (string, error) {
+func installedProgram(o *Op) (string, error) {
 	m := o.want().Monitoring
 	if m.Exporter.Install {
 		p, err := o.Program()
@@ -121,7 +121,7 @@ var (
 )
 
 // exporterAccess adds to n how its exporter is reached, and returns whether the exporter requires a login.
-func (o *Op) exporterAccess(n *install.Node) (login bool, err error) {
+func exporterAccess(o *Op, n *install.Node) (login bool, err error) {
 	flags, err := o.readFile(n.Name, packaging.FlagsFile)
 	if err != nil {
 		return false, err
@@ -148,7 +148,7 @@ func (o *Op) exporterAccess(n *install.Node) (login bool, err error) {
 
 // pagerAddresses returns the addresses of the file. Without an address for messages, the installed ones stay, and a heartbeat
 // of the file replaces only the installed heartbeat.
-func (o *Op) pagerAddresses() ([]relay.Address, error) {
+func pagerAddresses(o *Op) ([]relay.Address, error) {
 	p := o.want().Monitoring.Pager
 	own, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
 	if err != nil {

@@ -20,7 +20,7 @@ func TestThePagerUsesTheProgramThatIsInstalled(t *testing.T) {
 		e.Spec.Spec.Monitoring.Exporter.Install, e.Spec.Spec.Monitoring.Exporter.Package = true, c.deb
 		e.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}
 		o := &Op{Env: e, ctx: t.Context()}
-		if got, err := o.installedProgram(); err != nil || got != c.want {
+		if got, err := installedProgram(o); err != nil || got != c.want {
 			t.Errorf("package %q, started as %s: the pager runs %s, want %s (%v)", c.deb, c.running, got, c.want, err)
 		}
 	}

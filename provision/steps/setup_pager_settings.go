@@ -15,7 +15,7 @@ import (
 )
 
 // readPagerInputs reads what the cluster knows for its pagers: its size, the settings, and the user's changes of the alerts.
-func (o *Op) readPagerInputs(c *install.Config) (err error) {
+func readPagerInputs(o *Op, c *install.Config) (err error) {
 	if c.Members, err = o.cluster(); err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (o *Op) readPagerInputs(c *install.Config) (err error) {
 	}
 	c.Guests = max(c.Guests, len(o.want().Guests))
 
-	stored, err := o.storedPagerSettings()
+	stored, err := storedPagerSettings(o)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (o *Op) readPagerInputs(c *install.Config) (err error) {
 	return err
 }
 
-func (o *Op) storedPagerSettings() (install.Settings, error) {
+func storedPagerSettings(o *Op) (install.Settings, error) {
 	text, err := o.readClusterFile(install.SettingsFile)
 	if err != nil {
 		return install.Settings{}, err
@@ -58,8 +58,8 @@ func (o *Op) storedPagerSettings() (install.Settings, error) {
 }
 
 // planPagerSettings stores the settings before a pager gets them, so that the run after an interrupted one needs no flags.
-func (o *Op) planPagerSettings(want install.Settings) ([]engine.Change, error) {
-	stored, err := o.storedPagerSettings()
+func planPagerSettings(o *Op, want install.Settings) ([]engine.Change, error) {
+	stored, err := storedPagerSettings(o)
 	if err != nil || stored == want {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (o *Op) planPagerSettings(want install.Settings) ([]engine.Change, error) {
 }
 
 // pagerDisk reads how much room the pager of a node has.
-func (o *Op) pagerDisk(node string) (d install.Disk, err error) {
+func pagerDisk(o *Op, node string) (d install.Disk, err error) {
 	text, err := o.output(node, nodes.Query("df", "--block-size=1", "--output=avail", "/var/lib"))
 	if err != nil {
 		return d, err

@@ -27,7 +27,7 @@ func later(node, path, text string, err error) []engine.Change {
 
 // planRemoval returns a function that plans the removal of an object from all nodes. A node that cannot be read does not stop the
 // others.
-func (e *Env) planRemoval(path string, f func(o *Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
+func planRemoval(e *Env, path string, f func(o *Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
 	return e.planEach(e.names(), func(o *Op, node string) ([]engine.Change, error) {
 		changes, err := f(o, node)
 		if err != nil {
@@ -38,7 +38,7 @@ func (e *Env) planRemoval(path string, f func(o *Op, node string) ([]engine.Chan
 }
 
 // withClusterFiles adds the removal of files in /etc/pve to a plan for all nodes. With --nodes, the other nodes still need them.
-func (e *Env) withClusterFiles(ofNodes func(context.Context) ([]engine.Change, error), text string, paths ...string) func(context.Context) ([]engine.Change, error) {
+func withClusterFiles(e *Env, ofNodes func(context.Context) ([]engine.Change, error), text string, paths ...string) func(context.Context) ([]engine.Change, error) {
 	return e.plan(func(o *Op) ([]engine.Change, error) {
 		changes, err := ofNodes(o.ctx)
 		if err != nil || e.SomeNodes {

@@ -10,7 +10,7 @@ import (
 
 // removeBackupTimer plans the removal of the units of `quorate backup timer`, which fail without the program. They stay if their
 // program exists and is not among the removed files.
-func (o *Op) removeBackupTimer(node string, removed []string) ([]engine.Change, error) {
+func removeBackupTimer(o *Op, node string, removed []string) ([]engine.Change, error) {
 	found, err := o.existing(node, nodes.BackupTimerFile, nodes.BackupServiceFile)
 	if err != nil || len(found) == 0 {
 		return nil, err

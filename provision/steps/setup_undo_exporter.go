@@ -17,21 +17,21 @@ func undoExporter(e *Env) engine.Step {
 		Needs:   []string{"pager"},
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    e.withClusterFiles(e.planRemoval("exporter", (*Op).removeTimerAndExporter), "the CA and the password of the exporters", secure.SecretsFile, secure.PasswordFile),
+		Plan:    withClusterFiles(e, planRemoval(e, "exporter", removeTimerAndExporter), "the CA and the password of the exporters", secure.SecretsFile, secure.PasswordFile),
 	}
 }
 
-func (o *Op) removeTimerAndExporter(node string) ([]engine.Change, error) {
-	exporter, removed, err := o.removeExporter(node)
+func removeTimerAndExporter(o *Op, node string) ([]engine.Change, error) {
+	exporter, removed, err := removeExporter(o, node)
 	if err != nil {
 		return nil, err
 	}
-	timer, err := o.removeBackupTimer(node, removed)
+	timer, err := removeBackupTimer(o, node, removed)
 	return append(timer, exporter...), err
 }
 
 // removeExporter also returns the files that its changes remove.
-func (o *Op) removeExporter(node string) (changes []engine.Change, removed []string, err error) {
+func removeExporter(o *Op, node string) (changes []engine.Change, removed []string, err error) {
 	keyring := o.want().Monitoring.Cephx.Keyring
 	found, err := o.existing(node, append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)...)
 	if err != nil {

@@ -17,12 +17,12 @@ func undoAccess(e *Env) engine.Step {
 		Title:   "remove its API account and its Ceph user",
 		Needs:   []string{"exporter"},
 		CarryOn: true,
-		Plan:    e.plan((*Op).removeAccess),
+		Plan:    e.plan(removeAccess),
 	}
 }
 
-func (o *Op) removeAccess() ([]engine.Change, error) {
-	byHand, err := onNodes(o, o.names(), (*Op).installedByHand)
+func removeAccess(o *Op) ([]engine.Change, error) {
+	byHand, err := onNodes(o, o.names(), installedByHand)
 	if err != nil {
 		return later("", "account", "the API account and the Ceph user", err), nil
 	}
@@ -32,11 +32,11 @@ func (o *Op) removeAccess() ([]engine.Change, error) {
 	}
 
 	m := o.want().Monitoring
-	account, err := o.removeAccount()
+	account, err := removeAccount(o)
 	if err != nil {
 		account = later("", "user/"+m.User, "the user "+m.User, err)
 	}
-	cephUser, err := o.removeCephUser()
+	cephUser, err := removeCephUser(o)
 	if err != nil {
 		cephUser = later("", "cephx/"+m.Cephx.Name, "the Ceph user "+m.Cephx.Name, err)
 	}
@@ -45,7 +45,7 @@ func (o *Op) removeAccess() ([]engine.Change, error) {
 
 // installedByHand returns the node if it has a Debian package that `quorate setup` did not install. That package uses the same
 // accounts. A node that is off does not count.
-func (o *Op) installedByHand(node string) ([]string, error) {
+func installedByHand(o *Op, node string) ([]string, error) {
 	packaged, err := o.hasPackage(node, exporterUnit)
 	if o.isOff(node, err) {
 		return nil, nil
@@ -61,7 +61,7 @@ func (o *Op) installedByHand(node string) ([]string, error) {
 }
 
 // removeAccount plans the removal of the token, and of the user if quorate has created it. Proxmox VE also removes their rights.
-func (o *Op) removeAccount() ([]engine.Change, error) {
+func removeAccount(o *Op) ([]engine.Change, error) {
 	members, err := o.cluster()
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (o *Op) removeAccount() ([]engine.Change, error) {
 	if !members.Serves() {
 		return nil, nodes.ErrNoQuorum
 	}
-	user, err := o.readAccount()
+	user, err := readAccount(o)
 	if err != nil {
 		return nil, err
 	}
@@ -83,8 +83,8 @@ func (o *Op) removeAccount() ([]engine.Change, error) {
 	others := len(user.Tokens) // tokens that stay
 	if t := tokenOf(user, m.Token.ID); t != nil && string(t.Comment) == tokenComment {
 		others--
-		changes = append(changes, o.remove("", "token/"+o.tokenID(), "the API token "+o.tokenID(), func(o *Op) error {
-			return o.send("", "DELETE", o.tokenPath(), nil)
+		changes = append(changes, o.remove("", "token/"+tokenID(o.Env), "the API token "+tokenID(o.Env), func(o *Op) error {
+			return o.send("", "DELETE", tokenPath(o.Env), nil)
 		}))
 	}
 	if string(user.Comment) == userComment && others == 0 {
@@ -101,7 +101,7 @@ func (o *Op) removeAccount() ([]engine.Change, error) {
 }
 
 // nodeWithCephConf returns the first node that has the configuration of Ceph, or "" if no node that is on has it.
-func (o *Op) nodeWithCephConf() (string, error) {
+func nodeWithCephConf(o *Op) (string, error) {
 	var errs []error
 	for _, n := range o.names() {
 		found, err := o.existing(n, nodes.CephConfigFile)
@@ -116,12 +116,12 @@ func (o *Op) nodeWithCephConf() (string, error) {
 }
 
 // removeCephUser plans the removal of the Ceph user, if it has only the rights that quorate gives.
-func (o *Op) removeCephUser() ([]engine.Change, error) {
-	node, err := o.nodeWithCephConf()
+func removeCephUser(o *Op) ([]engine.Change, error) {
+	node, err := nodeWithCephConf(o)
 	if err != nil || node == "" {
 		return nil, err
 	}
-	keyring, err := o.cephKeyringAt(node)
+	keyring, err := cephKeyringAt(o, node)
 	if err != nil || keyring == "" {
 		return nil, err
 	}

@@ -16,11 +16,11 @@ func undoPager(e *Env) engine.Step {
 		Title:   "remove the pager",
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    e.withClusterFiles(e.planRemoval("pager", (*Op).removePager), "the settings of the pager", install.SettingsFile),
+		Plan:    withClusterFiles(e, planRemoval(e, "pager", removePager), "the settings of the pager", install.SettingsFile),
 	}
 }
 
-func (o *Op) removePager(node string) ([]engine.Change, error) {
+func removePager(o *Op, node string) ([]engine.Change, error) {
 	var units []string
 	for _, u := range install.Units() {
 		units = append(units, unitFile(u))

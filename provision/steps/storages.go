@@ -17,14 +17,14 @@ import (
 
 // storages creates and changes the storages of Proxmox VE.
 func storages(e *Env) engine.Step {
-	active := e.waitUntilNone("all storages to be active on all nodes", cephLimit, "not active: ", (*Op).inactiveStorages)
-	reported := e.waitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", (*Op).unreportedStorages)
+	active := e.waitUntilNone("all storages to be active on all nodes", cephLimit, "not active: ", inactiveStorages)
+	reported := e.waitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", unreportedStorages)
 	return engine.Step{
 		Name:   "storages",
 		Title:  "storages of Proxmox VE",
 		Needs:  []string{"ceph-pools", "ceph-fs", "options"},
 		Unused: len(e.want().Storage) == 0,
-		Plan:   e.plan((*Op).planStorages),
+		Plan:   e.plan(planStorages),
 		Wait: func(ctx context.Context, r engine.Reporter) error {
 			if err := active(ctx, r); err != nil {
 				return err
@@ -42,7 +42,7 @@ func storages(e *Env) engine.Step {
 const reportLimit = 30 * time.Second
 
 // unreportedStorages lists the storages that the cluster does not show as available yet. pvestatd sends that every ten seconds.
-func (o *Op) unreportedStorages() ([]string, error) {
+func unreportedStorages(o *Op) ([]string, error) {
 	rows, err := from(o, "", pve.ReadResources)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (o *Op) unreportedStorages() ([]string, error) {
 	return problems, nil
 }
 
-func (o *Op) planStorages() ([]engine.Change, error) {
+func planStorages(o *Op) ([]engine.Change, error) {
 	have, err := from(o, "", pve.Storages().ByName)
 	if err != nil {
 		return nil, err
@@ -65,15 +65,15 @@ func (o *Op) planStorages() ([]engine.Change, error) {
 	var changes []engine.Change
 	for i, st := range o.want().Storage {
 		c := engine.Change{Text: "storage " + st.ID, Path: "storage/" + st.ID, Risk: engine.Low}
-		edit := func(s *pve.Storage) { o.editStorage(s, st, fmt.Sprintf("spec.storage[%d]", i)) }
-		password := func(o *Op) (pve.Params, error) { return o.storagePassword(st) }
+		edit := func(s *pve.Storage) { editStorage(o.Env, s, st, fmt.Sprintf("spec.storage[%d]", i)) }
+		password := func(o *Op) (pve.Params, error) { return storagePassword(o, st) }
 		changes = append(changes, object(o.Env, pve.Storages(), c, st.ID, have, edit, password)...)
 	}
 	return changes, nil
 }
 
 // storagePassword returns the parameter with the password of a new storage, if it has one.
-func (o *Op) storagePassword(st spec.Storage) (pve.Params, error) {
+func storagePassword(o *Op, st spec.Storage) (pve.Params, error) {
 	if st.Password.IsZero() {
 		return nil, nil
 	}
@@ -82,14 +82,14 @@ func (o *Op) storagePassword(st spec.Storage) (pve.Params, error) {
 }
 
 // editStorage sets what the file contains. at is the path of the storage in the file.
-func (e *Env) editStorage(s *pve.Storage, want spec.Storage, at string) {
+func editStorage(e *Env, s *pve.Storage, want spec.Storage, at string) {
 	isNew := s.ID == ""
 	s.ID = want.ID
 	s.Type = want.Type
-	given := e.givenIn(at, isNew)
-	set(given(want.Content, "content"), &s.Content, e.list(s.Content, want.Content...))
-	set(len(want.Nodes) > 0 && (isNew || e.Prune || len(s.Nodes) > 0), &s.Nodes, e.list(s.Nodes, want.Nodes...)) // no nodes means all nodes
-	s.Prune = e.retention(s.Prune, want.Prune)
+	given := givenIn(e, at, isNew)
+	set(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
+	set(len(want.Nodes) > 0 && (isNew || e.Prune || len(s.Nodes) > 0), &s.Nodes, mergeList(e, s.Nodes, want.Nodes...)) // no nodes means all nodes
+	s.Prune = retention(e, s.Prune, want.Prune)
 
 	s.Pool = cmp.Or(want.Pool, s.Pool)
 	if p, _ := e.Spec.Pool(want.Pool); p.Erasure != nil {
@@ -115,7 +115,7 @@ func (e *Env) editStorage(s *pve.Storage, want spec.Storage, at string) {
 }
 
 // inactiveStorages lists the storages of the file that are not active, as STORAGE on NODE. Disabled storages are ignored.
-func (o *Op) inactiveStorages() ([]string, error) {
+func inactiveStorages(o *Op) ([]string, error) {
 	have, err := from(o, "", pve.Storages().ByName)
 	if err != nil {
 		return nil, err

@@ -16,11 +16,11 @@ func upgrade(e *Env) engine.Step {
 		Title:  "package updates before the nodes join",
 		Needs:  []string{"repositories"},
 		Unused: !e.want().PVE.Upgrade,
-		Plan:   e.planEach(e.names(), (*Op).planUpgrade),
+		Plan:   e.planEach(e.names(), planUpgrade),
 	}
 }
 
-func (o *Op) planUpgrade(node string) ([]engine.Change, error) {
+func planUpgrade(o *Op, node string) ([]engine.Change, error) {
 	m, err := o.clusterAt(node)
 	if err != nil || m.Name != "" {
 		return nil, err
@@ -39,7 +39,7 @@ func (o *Op) planUpgrade(node string) ([]engine.Change, error) {
 			if err := o.run(node, nodes.InstallPackages()); err != nil {
 				return err
 			}
-			return o.updateLists(node)
+			return updateLists(o, node)
 		}),
 	}}, nil
 }

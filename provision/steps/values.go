@@ -6,14 +6,14 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// given returns whether a value comes from the file. Default values are only used for new objects.
-func (e *Env) given(value any, path string, args ...any) bool {
+// isGiven returns whether a value comes from the file. Default values are only used for new objects.
+func isGiven(e *Env, value any, path string, args ...any) bool {
 	return e.Spec.Given(fmt.Sprintf(path, args...), value)
 }
 
 // givenIn returns a function that says whether an object gets a value of the file. path is where the object is in the file.
-func (e *Env) givenIn(path string, isNew bool) func(value any, key string) bool {
-	return func(value any, key string) bool { return isNew || e.given(value, "%s.%s", path, key) }
+func givenIn(e *Env, path string, isNew bool) func(value any, key string) bool {
+	return func(value any, key string) bool { return isNew || isGiven(e, value, "%s.%s", path, key) }
 }
 
 func set[T any](ok bool, field *T, value T) {
@@ -22,8 +22,8 @@ func set[T any](ok bool, field *T, value T) {
 	}
 }
 
-// list returns a list with the entries of the file. Other entries stay, unless --prune is set.
-func (e *Env) list(have pve.List, want ...string) pve.List {
+// mergeList returns a list with the entries of the file. Other entries stay, unless --prune is set.
+func mergeList(e *Env, have pve.List, want ...string) pve.List {
 	if e.Prune {
 		have = nil
 	}

@@ -15,11 +15,11 @@ func watchdog(e *Env) engine.Step {
 		Title:  "watchdog module for fencing",
 		Spread: -1,
 		Unused: e.want().HA.Watchdog == "",
-		Plan:   e.planEach(e.names(), (*Op).planWatchdog),
+		Plan:   e.planEach(e.names(), planWatchdog),
 	}
 }
 
-func (o *Op) planWatchdog(node string) ([]engine.Change, error) {
+func planWatchdog(o *Op, node string) ([]engine.Change, error) {
 	text, err := o.readFile(node, nodes.WatchdogFile)
 	if err != nil {
 		return nil, err
