@@ -9,35 +9,35 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// backup creates and changes the scheduled backups of guests.
-func backup(e *Env) engine.Step {
+// Backup creates and changes the scheduled backups of guests.
+func Backup(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "backup-jobs",
 		Title:  "scheduled backups",
 		Needs:  []string{"storages"},
-		Unused: len(e.want().Backup.Jobs) == 0,
-		Plan:   e.plan(planBackupJobs),
+		Unused: len(e.Want().Backup.Jobs) == 0,
+		Plan:   e.Plan(planBackupJobs),
 	}
 }
 
 func planBackupJobs(o *Op) ([]engine.Change, error) {
-	have, err := from(o, "", pve.BackupJobs().ByName)
+	have, err := From(o, "", pve.BackupJobs().ByName)
 	if err != nil {
 		return nil, err
 	}
 
 	var changes []engine.Change
-	for i, j := range o.want().Backup.Jobs {
+	for i, j := range o.Want().Backup.Jobs {
 		c := engine.Change{Path: "backup-job/" + j.ID, Text: "backup job " + j.ID}
 		if pool := have[j.ID].Pool; pool != "" {
 			c.From = "the guests of pool " + pool
 			c.Text = "change " + c.Text
-			changes = append(changes, forbidden(c, "the existing job backs up the guests of pool "+pool+
+			changes = append(changes, Forbidden(c, "the existing job backs up the guests of pool "+pool+
 				", which this file cannot describe; use another id, or remove the pool from the job by hand"))
 			continue
 		}
 		edit := func(b *pve.BackupJob) { editJob(o.Env, b, j, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
-		changes = append(changes, object(o.Env, pve.BackupJobs(), c, j.ID, have, edit, nil)...)
+		changes = append(changes, Object(o.Env, pve.BackupJobs(), c, j.ID, have, edit, nil)...)
 	}
 	return changes, nil
 }
@@ -98,13 +98,13 @@ func texts(numbers []int) []string {
 
 // jobsOff lists the backup jobs of the file that are missing, disabled, or without a next run.
 func jobsOff(o *Op) ([]string, error) {
-	have, err := from(o, "", pve.BackupJobs().ByName)
+	have, err := From(o, "", pve.BackupJobs().ByName)
 	if err != nil {
 		return nil, err
 	}
 
 	var problems []string
-	for i, j := range o.want().Backup.Jobs {
+	for i, j := range o.Want().Backup.Jobs {
 		is, exists := have[j.ID]
 		switch {
 		case !j.Enabled:

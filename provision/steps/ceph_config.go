@@ -11,14 +11,14 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// cephConfig sets options in the configuration database of Ceph. The API can only read it.
-func cephConfig(e *Env) engine.Step {
+// CephConfig sets options in the configuration database of Ceph. The API can only read it.
+func CephConfig(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-config",
 		Title:  "Ceph configuration database",
 		Needs:  []string{"ceph-mgrs"},
-		Unused: len(e.want().Ceph.Config) == 0,
-		Plan:   e.plan(planCephConfig),
+		Unused: len(e.Want().Ceph.Config) == 0,
+		Plan:   e.Plan(planCephConfig),
 	}
 }
 
@@ -28,7 +28,7 @@ func planCephConfig(o *Op) ([]engine.Change, error) {
 		return nil, err
 	}
 	var changes []engine.Change
-	config := o.want().Ceph.Config
+	config := o.Want().Ceph.Config
 	for _, section := range slices.Sorted(maps.Keys(config)) {
 		for _, option := range slices.Sorted(maps.Keys(config[section])) {
 			changes = append(changes, planCephOption(o.Env, have, section, option, string(config[section][option]))...)
@@ -49,11 +49,11 @@ func planCephOption(e *Env, have []pve.CephSetting, section, option, want string
 		return nil
 	}
 	c.Text = "set the Ceph option " + option + " of " + section + " " + fromTo(c.From, want)
-	c.Do = e.do(func(o *Op) error {
+	c.Do = e.Do(func(o *Op) error {
 		if c.Action == engine.Update {
-			o.keep("ceph-config-"+section+"-"+option, c.From)
+			o.Keep("ceph-config-"+section+"-"+option, c.From)
 		}
-		_, err := runOnCeph(o, nodes.Change("ceph", "config", "set", section, option, want))
+		_, err := Run(o, nodes.Change("ceph", "config", "set", section, option, want))
 		return err
 	})
 	return []engine.Change{c}

@@ -8,45 +8,45 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// A daemonSet is one daemon of Ceph on each of some nodes.
-type daemonSet struct {
-	kind   string // mon, mgr or mds
-	title  string
-	nodes  []string
-	active int // minimum number of active daemons
+// A DaemonSet is one daemon of Ceph on each of some nodes.
+type DaemonSet struct {
+	Kind   string // mon, mgr or mds
+	Title  string
+	Nodes  []string
+	Active int // minimum number of active daemons
 }
 
 // daemonStep completes a step that creates a set of daemons, and waits for them.
-func daemonStep(e *Env, want daemonSet, s engine.Step) engine.Step {
-	s.Unused = len(want.nodes) == 0
-	s.Resume = e.resume("cephcreate" + want.kind)
-	s.Plan = e.plan(func(o *Op) ([]engine.Change, error) { return planDaemons(o, want) })
-	s.Wait = e.do(func(o *Op) error { return waitForDaemons(o, want) })
+func daemonStep(e *Env, want DaemonSet, s engine.Step) engine.Step {
+	s.Unused = len(want.Nodes) == 0
+	s.Resume = e.Resume("cephcreate" + want.Kind)
+	s.Plan = e.Plan(func(o *Op) ([]engine.Change, error) { return planDaemons(o, want) })
+	s.Wait = e.Do(func(o *Op) error { return WaitForDaemons(o, want) })
 	return s
 }
 
-func planDaemons(o *Op, want daemonSet) ([]engine.Change, error) {
-	node, monitors, err := cephNode(o)
+func planDaemons(o *Op, want DaemonSet) ([]engine.Change, error) {
+	node, monitors, err := Node(o)
 	if err != nil {
 		return nil, err
 	}
 	existing := monitors
-	if len(monitors) > 0 && want.kind != "mon" {
-		if existing, err = daemons(o, node, want.kind); err != nil {
+	if len(monitors) > 0 && want.Kind != "mon" {
+		if existing, err = Daemons(o, node, want.Kind); err != nil {
 			return nil, err
 		}
 	}
 
 	var changes []engine.Change
-	for _, n := range want.nodes {
+	for _, n := range want.Nodes {
 		if _, ok := existing[n]; ok {
 			continue
 		}
 		c := engine.Change{
-			Node: n, Path: want.kind + "/" + n, To: "running", Action: engine.Create, Risk: engine.Low, Text: "create a Ceph " + want.title,
-			Do: o.do(func(o *Op) error { return createDaemon(o, want, n) }),
+			Node: n, Path: want.Kind + "/" + n, To: "running", Action: engine.Create, Risk: engine.Low, Text: "create a Ceph " + want.Title,
+			Do: o.Do(func(o *Op) error { return CreateDaemon(o, want, n) }),
 		}
-		if want.kind == "mgr" && len(monitors) == 0 && slices.Index(o.want().Ceph.Monitors, n) == 0 {
+		if want.Kind == "mgr" && len(monitors) == 0 && slices.Index(o.Want().Ceph.Monitors, n) == 0 {
 			c.Action = engine.Noop
 			c.Risk = engine.Safe
 			c.Text = "Proxmox VE creates this Ceph manager together with the first monitor"
@@ -56,35 +56,35 @@ func planDaemons(o *Op, want daemonSet) ([]engine.Change, error) {
 	return changes, nil
 }
 
-func createDaemon(o *Op, want daemonSet, node string) error {
-	path := "/nodes/" + node + "/ceph/" + want.kind + "/" + node
-	if want.kind != "mon" {
-		return o.start(node, "POST", path, nil)
+func CreateDaemon(o *Op, want DaemonSet, node string) error {
+	path := "/nodes/" + node + "/ceph/" + want.Kind + "/" + node
+	if want.Kind != "mon" {
+		return o.Start(node, "POST", path, nil)
 	}
 	p, err := monitorParams(o, node)
 	if err != nil {
 		return err
 	}
-	if err := o.start(node, "POST", path, p); err != nil {
+	if err := o.Start(node, "POST", path, p); err != nil {
 		return err
 	}
-	want.nodes = []string{node}
-	return waitForDaemons(o, want)
+	want.Nodes = []string{node}
+	return WaitForDaemons(o, want)
 }
 
-// waitForDaemons waits until all daemons are active or in standby, and at least some are active. A monitor is active if it is in
+// WaitForDaemons waits until all daemons are active or in standby, and at least some are active. A monitor is active if it is in
 // quorum.
-func waitForDaemons(o *Op, want daemonSet) error {
-	first := want.nodes[0]
-	err := o.wait("the Ceph "+want.title+" on "+strings.Join(want.nodes, ", "), cephLimit, func(o *Op) (bool, string, error) {
-		all, err := daemons(o, first, want.kind)
+func WaitForDaemons(o *Op, want DaemonSet) error {
+	first := want.Nodes[0]
+	err := o.Wait("the Ceph "+want.Title+" on "+strings.Join(want.Nodes, ", "), CephLimit, func(o *Op) (bool, string, error) {
+		all, err := Daemons(o, first, want.Kind)
 		if err != nil {
 			return false, "", err
 		}
 
 		active := 0
 		var missing []string
-		for _, n := range want.nodes {
+		for _, n := range want.Nodes {
 			switch d := all[n]; {
 			case d.Quorum.V, d.State == "active", strings.HasPrefix(d.State, "up:active"):
 				active++
@@ -95,7 +95,7 @@ func waitForDaemons(o *Op, want daemonSet) error {
 		}
 
 		state := fmt.Sprintf("not running: %s; active: %d", strings.Join(missing, ", "), active)
-		return len(missing) == 0 && active >= want.active, state, nil
+		return len(missing) == 0 && active >= want.Active, state, nil
 	})
-	return advise(err, first, "check `journalctl -u ceph-%s@%s` on this node", want.kind, first)
+	return Advise(err, first, "check `journalctl -u ceph-%s@%s` on this node", want.Kind, first)
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// filesystems creates CephFS file systems. Each of them needs an active metadata server.
-func filesystems(e *Env) engine.Step {
+// Filesystems creates CephFS file systems. Each of them needs an active metadata server.
+func Filesystems(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-fs",
 		Title:  "CephFS file systems",
 		Needs:  []string{"ceph-mds", "ceph-osds", "ceph-config"},
-		Unused: len(e.want().Ceph.Filesystems) == 0,
-		Resume: e.resume("cephfscreate"),
-		Plan:   e.plan(planFilesystems),
-		Wait:   e.do(waitForFilesystems),
+		Unused: len(e.Want().Ceph.Filesystems) == 0,
+		Resume: e.Resume("cephfscreate"),
+		Plan:   e.Plan(planFilesystems),
+		Wait:   e.Do(waitForFilesystems),
 	}
 }
 
@@ -29,7 +29,7 @@ func planFilesystems(o *Op) ([]engine.Change, error) {
 	}
 
 	var changes []engine.Change
-	for _, f := range o.want().Ceph.Filesystems {
+	for _, f := range o.Want().Ceph.Filesystems {
 		if slices.ContainsFunc(existing, func(is pve.Filesystem) bool { return is.Name == f.Name }) {
 			continue
 		}
@@ -37,8 +37,8 @@ func planFilesystems(o *Op) ([]engine.Change, error) {
 			Text: fmt.Sprintf("create the CephFS file system %s (%d PGs)", f.Name, f.PGNum), Path: "cephfs/" + f.Name,
 			Summary: "create the CephFS file system " + f.Name,
 			To:      fmt.Sprintf("%d PGs", f.PGNum), Action: engine.Create, Risk: engine.Low,
-			Do: o.do(func(o *Op) error {
-				return startOnCeph(o, "POST", "fs/"+f.Name, pve.Params{"add-storage": false, "pg_num": f.PGNum})
+			Do: o.Do(func(o *Op) error {
+				return Start(o, "POST", "fs/"+f.Name, pve.Params{"add-storage": false, "pg_num": f.PGNum})
 			}),
 		})
 	}
@@ -46,8 +46,8 @@ func planFilesystems(o *Op) ([]engine.Change, error) {
 }
 
 func waitForFilesystems(o *Op) error {
-	want := len(o.want().Ceph.Filesystems)
-	err := o.wait("an active Ceph metadata server", cephLimit, func(o *Op) (bool, string, error) {
+	want := len(o.Want().Ceph.Filesystems)
+	err := o.Wait("an active Ceph metadata server", CephLimit, func(o *Op) (bool, string, error) {
 		all, err := readCeph[[]pve.CephDaemon](o, "mds")
 		if err != nil {
 			return false, "", err
@@ -65,5 +65,5 @@ func waitForFilesystems(o *Op) error {
 		return err
 	}
 
-	return waitForPGs(o)
+	return WaitForPGs(o)
 }

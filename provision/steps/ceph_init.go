@@ -9,25 +9,25 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// cephInit creates /etc/pve/ceph.conf. It does not change an existing file, because this would change the networks of running
+// CephInit creates /etc/pve/ceph.conf. It does not change an existing file, because this would change the networks of running
 // daemons.
-func cephInit(e *Env) engine.Step {
+func CephInit(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-init",
 		Title:  "Ceph configuration file",
 		Needs:  []string{"ceph-install"},
-		Unused: !e.want().Ceph.Declared(),
-		Plan:   e.plan(planCephConf),
+		Unused: !e.Want().Ceph.Declared(),
+		Plan:   e.Plan(planCephConf),
 	}
 }
 
 // cephConfNode returns the node that reads and creates ceph.conf.
 func cephConfNode(o *Op) (string, error) {
-	node, _, err := cephNode(o)
+	node, _, err := Node(o)
 	if err != nil || node != "" {
 		return node, err
 	}
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	return m.Node, err
 }
 
@@ -36,7 +36,7 @@ func planCephConf(o *Op) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	conf, err := ofNode(o, node, pve.ReadCephConf)
+	conf, err := OfNode(o, node, pve.ReadCephConf)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func planCephConf(o *Op) ([]engine.Change, error) {
 		return []engine.Change{{
 			Text: "create ceph.conf (" + want + ")", Path: "ceph.conf", To: want, Action: engine.Create, Risk: engine.Low,
 			Summary: "create ceph.conf",
-			Do:      o.do(func(o *Op) error { return initCeph(o, node) }),
+			Do:      o.Do(func(o *Op) error { return initCeph(o, node) }),
 		}}, nil
 	}
 
@@ -87,5 +87,5 @@ func initCeph(o *Op, node string) error {
 			p["cluster-network"] = cluster.String()
 		}
 	}
-	return o.send(node, "POST", "/nodes/"+node+"/ceph/init", p)
+	return o.Send(node, "POST", "/nodes/"+node+"/ceph/init", p)
 }

@@ -11,28 +11,28 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// installCeph installs the packages of Ceph. The API cannot do this. pvedaemon and pveproxy restart at the end.
-func installCeph(e *Env, names []string) engine.Step {
+// InstallCeph installs the packages of Ceph. The API cannot do this. pvedaemon and pveproxy restart at the end.
+func InstallCeph(e *Env, names []string) engine.Step {
 	return engine.Step{
 		Name:   "ceph-install",
 		Title:  "Ceph packages",
 		Needs:  []string{"join", "repositories"},
 		Spread: 2,
 		Unused: len(e.Spec.CephNodes()) == 0,
-		Plan:   e.plan(func(o *Op) ([]engine.Change, error) { return planCephPackages(o, names) }),
-		Wait: e.waitUntilNone("the Ceph packages", answerLimit, "missing on ", func(o *Op) ([]string, error) {
+		Plan:   e.Plan(func(o *Op) ([]engine.Change, error) { return planCephPackages(o, names) }),
+		Wait: e.WaitUntilNone("the Ceph packages", AnswerLimit, "missing on ", func(o *Op) ([]string, error) {
 			return withoutCephPackages(o, names)
 		}),
 	}
 }
 
-// cephPackage returns the version of the package ceph on a node, or "" if it is not installed.
-func cephPackage(o *Op, node string) (string, error) { return ofNode(o, node, pve.ReadCephPackage) }
+// CephPackage returns the version of the package ceph on a node, or "" if it is not installed.
+func CephPackage(o *Op, node string) (string, error) { return OfNode(o, node, pve.ReadCephPackage) }
 
 // withoutCephPackages lists the nodes that need Ceph and do not have its packages.
 func withoutCephPackages(o *Op, names []string) ([]string, error) {
-	return onNodes(o, names, func(o *Op, node string) ([]string, error) {
-		if installed, err := cephPackage(o, node); err != nil || installed != "" {
+	return OnNodes(o, names, func(o *Op, node string) ([]string, error) {
+		if installed, err := CephPackage(o, node); err != nil || installed != "" {
 			return nil, err
 		}
 		return []string{node}, nil
@@ -44,13 +44,13 @@ func planCephPackages(o *Op, names []string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	if err != nil {
 		return nil, err
 	}
 
-	return onNodes(o, names, func(o *Op, node string) ([]engine.Change, error) {
-		installed, err := cephPackage(o, node)
+	return OnNodes(o, names, func(o *Op, node string) ([]engine.Change, error) {
+		installed, err := CephPackage(o, node)
 		if err != nil {
 			return nil, err
 		}
@@ -66,7 +66,7 @@ func planCephPackages(o *Op, names []string) ([]engine.Change, error) {
 func planNewCeph(o *Op, node string, choice cephChoice) ([]engine.Change, error) {
 	c := engine.Change{Node: node, Text: "install Ceph", Path: "packages/ceph", To: choice.release, Action: engine.Create, Risk: engine.Low}
 	if choice.conflict != "" {
-		return []engine.Change{forbidden(c, choice.conflict)}, nil
+		return []engine.Change{Forbidden(c, choice.conflict)}, nil
 	}
 	c.Text += " " + choice.release
 	repo, err := cephRepository(o, node, choice.release)
@@ -74,20 +74,20 @@ func planNewCeph(o *Op, node string, choice cephChoice) ([]engine.Change, error)
 		return nil, err
 	}
 	if repo == "" {
-		return []engine.Change{forbidden(c, "the file has repository: leave, and no repository of this release is enabled; "+
+		return []engine.Change{Forbidden(c, "the file has repository: leave, and no repository of this release is enabled; "+
 			"enable one, or install the packages of Ceph by hand")}, nil
 	}
-	c.Do = o.do(func(o *Op) error { return installCephOn(o, node, repo, choice.release) })
+	c.Do = o.Do(func(o *Op) error { return installCephOn(o, node, repo, choice.release) })
 	return []engine.Change{c}, nil
 }
 
 // cephRepository returns the value for `pveceph install --repository`, which writes this repository. With "leave", Proxmox VE has the
 // value manual since 9.0.11. Before 9.1 it gets the one that is enabled, and "" means that there is none.
 func cephRepository(o *Op, node, release string) (string, error) {
-	if repo := o.want().PVE.Repository; repo != "leave" {
+	if repo := o.Want().PVE.Repository; repo != "leave" {
 		return cmp.Or(repo, "no-subscription"), nil
 	}
-	if major, minor, err := o.pveRelease(node); err != nil || major > 9 || major == 9 && minor > 0 {
+	if major, minor, err := o.PVERelease(node); err != nil || major > 9 || major == 9 && minor > 0 {
 		return "manual", err
 	}
 	found, err := read[nodes.Repositories](o, node, "/nodes/"+node+"/apt/repositories")
@@ -102,20 +102,20 @@ func cephRepository(o *Op, node, release string) (string, error) {
 // checkInstalledCeph reports packages of another release than the file names or the cluster runs. It changes nothing.
 func checkInstalledCeph(e *Env, node, installed string, member bool, choice cephChoice) []engine.Change {
 	has := releaseOf(installed)
-	want := e.want().Ceph.Release
+	want := e.Want().Ceph.Release
 	c := engine.Change{Node: node, Text: "use Ceph " + installed, Path: "packages/ceph", From: installed, To: choice.release, Risk: engine.Low}
 
 	switch {
 	case isGiven(e, want, "spec.ceph.release") && isRelease(want) && has != want:
 		c.To = want
 		c.Text = "change the release of Ceph " + fromTo(installed, want)
-		c = forbidden(c, "apply does not upgrade Ceph; follow the upgrade guide of Proxmox VE, or correct spec.ceph.release")
+		c = Forbidden(c, "apply does not upgrade Ceph; follow the upgrade guide of Proxmox VE, or correct spec.ceph.release")
 	case has == choice.release:
 		return nil
 	case !choice.running && choice.conflict == "":
 		return nil // the file names a release that is not known, which the preflight checks report
 	case !choice.running || !member:
-		c = forbidden(c, cmp.Or(choice.conflict, "the cluster runs Ceph "+choice.release+"; install this release on the node"))
+		c = Forbidden(c, cmp.Or(choice.conflict, "the cluster runs Ceph "+choice.release+"; install this release on the node"))
 	case choice.release == "":
 		return nil // the steps for the monitors report them
 	default: // an upgrade of Ceph has begun
@@ -129,13 +129,13 @@ func checkInstalledCeph(e *Env, node, installed string, member bool, choice ceph
 // installCephOn tries several times. Many failures are temporary: a mirror does not answer, another apt has the lock, or pveproxy
 // needs more than 90 s to reload on a busy node (seen on 8.4). Packages that are installed already take no time in the next attempt.
 func installCephOn(o *Op, node, repo, release string) error {
-	o.report.Progress(node, "installing Ceph")
+	o.Report.Progress(node, "installing Ceph")
 	policy := wait.Policy{
 		Clock:  o.Clock,
 		Tries:  3,
-		Again:  commandFailed,
-		Report: func(error) { o.report.Progress(node, "pveceph install failed, trying again") },
+		Again:  CommandFailed,
+		Report: func(error) { o.Report.Progress(node, "pveceph install failed, trying again") },
 	}
-	err := wait.Retry(o.ctx, policy, func(context.Context) error { return o.run(node, nodes.InstallCeph(repo, release)) })
-	return advise(err, node, "run `pveceph install` on this node by hand, then run apply again")
+	err := wait.Retry(o.Ctx, policy, func(context.Context) error { return o.Run(node, nodes.InstallCeph(repo, release)) })
+	return Advise(err, node, "run `pveceph install` on this node by hand, then run apply again")
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// monitors creates the monitors. Each one must be in quorum before the next is created.
-func monitors(e *Env) engine.Step {
-	want := daemonSet{kind: "mon", title: "monitor", nodes: e.want().Ceph.Monitors, active: 1}
+// Monitors creates the monitors. Each one must be in quorum before the next is created.
+func Monitors(e *Env) engine.Step {
+	want := DaemonSet{Kind: "mon", Title: "monitor", Nodes: e.Want().Ceph.Monitors, Active: 1}
 	return daemonStep(e, want, engine.Step{Name: "ceph-mons", Title: "Ceph monitors", Needs: []string{"ceph-init"}})
 }
 
@@ -24,7 +24,7 @@ func monitorParams(o *Op, node string) (pve.Params, error) {
 	if !own.IsValid() {
 		return nil, nil
 	}
-	conf, err := ofNode(o, node, pve.ReadCephConf)
+	conf, err := OfNode(o, node, pve.ReadCephConf)
 	if err != nil {
 		return nil, err
 	}
@@ -36,13 +36,13 @@ func monitorParams(o *Op, node string) (pve.Params, error) {
 		}
 
 		// With IPv4 and IPv6, a monitor has an address of each family. The file has only one.
-		others, err := addressesIn(o, node, subnet)
+		others, err := AddressesIn(o, node, subnet)
 		if err != nil {
 			return nil, err
 		}
 		if len(others) > 1 {
 			err := fmt.Errorf("several addresses in the public network %s of Ceph: %s", subnet, strings.Join(others, ", "))
-			return nil, advise(err, node, "run `pveceph mon create --mon-address %s,ADDRESS` on this node, and run apply again", own)
+			return nil, Advise(err, node, "run `pveceph mon create --mon-address %s,ADDRESS` on this node, and run apply again", own)
 		}
 		addresses = append(addresses, others...)
 	}
@@ -53,16 +53,16 @@ func monitorParams(o *Op, node string) (pve.Params, error) {
 func publicAddress(e *Env, node string) netip.Addr {
 	n, _ := e.Spec.Node(node)
 	for name, nic := range n.NICs {
-		if strings.Contains(e.want().Networks[name].Ceph, "public") {
+		if strings.Contains(e.Want().Networks[name].Ceph, "public") {
 			return nic.Address
 		}
 	}
 	return netip.Addr{}
 }
 
-// addressesIn returns the addresses that a node has in a subnet now.
-func addressesIn(o *Op, node string, subnet netip.Prefix) ([]string, error) {
-	all := nodes.ReadAddresses(o.ctx, o.Nodes.Shell(node))
+// AddressesIn returns the addresses that a node has in a subnet now.
+func AddressesIn(o *Op, node string, subnet netip.Prefix) ([]string, error) {
+	all := nodes.ReadAddresses(o.Ctx, o.Nodes.Shell(node))
 	var found []string
 	for _, p := range all.Or(nil) {
 		if a := p.Addr(); subnet.Contains(a) && !slices.Contains(found, a.String()) {

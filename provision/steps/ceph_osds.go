@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// osds creates OSDs, on several nodes at the same time. If one disk fails, the others are still used.
-func osds(e *Env) engine.Step {
+// OSDs creates OSDs, on several nodes at the same time. If one disk fails, the others are still used.
+func OSDs(e *Env) engine.Step {
 	return engine.Step{
 		Name:    "ceph-osds",
 		Title:   "Ceph OSDs",
@@ -18,16 +18,16 @@ func osds(e *Env) engine.Step {
 		Spread:  -1,
 		CarryOn: true,
 		Unused:  len(withOSDs(e)) == 0,
-		Resume:  e.resume("cephcreateosd", "wipedisk"),
-		Plan:    e.planEach(withOSDs(e), planOSDs),
-		Wait:    e.waitUntilNone("all OSDs to be up and in", cephLimit, "", osdsDown),
+		Resume:  e.Resume("cephcreateosd", "wipedisk"),
+		Plan:    e.PlanEach(withOSDs(e), planOSDs),
+		Wait:    e.WaitUntilNone("all OSDs to be up and in", CephLimit, "", osdsDown),
 	}
 }
 
 // withOSDs returns the nodes that have OSDs in the file.
 func withOSDs(e *Env) []string {
 	var names []string
-	for _, n := range e.want().Nodes {
+	for _, n := range e.Want().Nodes {
 		if len(n.OSDs) > 0 {
 			names = append(names, n.Name)
 		}
@@ -44,12 +44,12 @@ func planOSDs(o *Op, node string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	have, err := findOSDs(o, node, disks)
+	have, err := FindOSDs(o, node, disks)
 	if err != nil {
 		return nil, err
 	}
 
-	changes, err := planActivation(o, have)
+	changes, err := PlanActivation(o, have)
 	if err != nil {
 		return nil, err
 	}
@@ -57,21 +57,21 @@ func planOSDs(o *Op, node string) ([]engine.Change, error) {
 	taken := map[string]bool{}
 	n, _ := o.Spec.Node(node)
 	for _, want := range n.OSDs {
-		found, missing := want.Choose(have.disks, taken)
+		found, missing := want.Choose(have.Disks, taken)
 		if missing != "" {
 			c := engine.Change{Node: node, Text: "create an OSD on " + want.String(), Path: "osd/" + want.String(), To: "an OSD"}
-			changes = append(changes, forbidden(c, missing))
+			changes = append(changes, Forbidden(c, missing))
 		}
 		for _, d := range found {
-			changes = append(changes, planOSD(o.Env, have.nodeDisks, d, want)...)
+			changes = append(changes, planOSD(o.Env, have.Inventory, d, want)...)
 		}
 	}
 	return changes, nil
 }
 
 // planOSD plans an OSD on a disk that has none.
-func planOSD(e *Env, disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
-	node := disks.node
+func planOSD(e *Env, disks Inventory, d pve.Disk, want spec.OSD) []engine.Change {
+	node := disks.Node
 	c := engine.Change{Node: node, Path: "osd" + d.Dev, From: "empty", To: "an OSD", Action: engine.Create, Risk: engine.Medium}
 	name := d.Dev
 	if d.Model != "" {
@@ -90,7 +90,7 @@ func planOSD(e *Env, disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change
 		return nil
 	case d.Empty():
 	case d.OfSystem():
-		c = forbidden(c, "the operating system uses this disk; use another disk")
+		c = Forbidden(c, "the operating system uses this disk; use another disk")
 	case want.Wipe && e.AllowWipe:
 		wipe = true
 		c.Risk = engine.High
@@ -98,15 +98,15 @@ func planOSD(e *Env, disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change
 		c.Text = "erase " + name + " and create an OSD on it"
 		c.Summary = "erase " + d.Dev
 	case d.MayBeInUse() && !want.Wipe:
-		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"), and may be in use; use another disk, or check it with `lsblk`, `pvs` and `zpool status`")
+		c = Forbidden(c, "the disk is not empty ("+string(d.Used)+"), and may be in use; use another disk, or check it with `lsblk`, `pvs` and `zpool status`")
 	default:
-		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"); if nothing needs its data, erase it with wipe: true in the file and --allow-wipe")
+		c = Forbidden(c, "the disk is not empty ("+string(d.Used)+"); if nothing needs its data, erase it with wipe: true in the file and --allow-wipe")
 	}
 
-	c.Do = e.do(func(o *Op) (err error) {
+	c.Do = e.Do(func(o *Op) (err error) {
 		dev := d.Dev
 		if wipe {
-			if dev, err = eraseDisk(o, node, disks.stableName(d)); err != nil {
+			if dev, err = Erase(o, node, disks.StableName(d)); err != nil {
 				return err
 			}
 		}
@@ -117,39 +117,39 @@ func planOSD(e *Env, disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change
 
 func createOSD(o *Op, node, dev string, want spec.OSD) error {
 	p := pve.Params{"dev": dev}
-	addOptional(p, "db_dev", want.DB)
-	addOptional(p, "db_dev_size", float64(want.DBSize)/(1<<30)) // GiB
-	addOptional(p, "crush-device-class", want.DeviceClass)
-	addOptional(p, "encrypted", want.Encrypted)
-	return o.start(node, "POST", "/nodes/"+node+"/ceph/osd", p)
+	AddOptional(p, "db_dev", want.DB)
+	AddOptional(p, "db_dev_size", float64(want.DBSize)/(1<<30)) // GiB
+	AddOptional(p, "crush-device-class", want.DeviceClass)
+	AddOptional(p, "encrypted", want.Encrypted)
+	return o.Start(node, "POST", "/nodes/"+node+"/ceph/osd", p)
 }
 
 // osdsDown lists the OSDs that are not up and in, and nodes that should have OSDs and have none.
 func osdsDown(o *Op) ([]string, error) {
-	member, _, err := cephNode(o)
+	member, _, err := Node(o)
 	if err != nil {
 		return nil, err
 	}
 	if member == "" {
 		return []string{"Ceph is not installed on any node"}, nil
 	}
-	osds, err := ofNode(o, member, pve.ReadOSDs)
+	osds, err := OfNode(o, member, pve.ReadOSDs)
 	if err != nil {
 		return nil, err
 	}
 
-	return onNodes(o, withOSDs(o.Env), func(o *Op, node string) ([]string, error) {
+	return OnNodes(o, withOSDs(o.Env), func(o *Op, node string) ([]string, error) {
 		disks, err := listDisks(o, node)
 		if err != nil {
 			return nil, err
 		}
-		have, err := findOSDs(o, node, disks)
+		have, err := FindOSDs(o, node, disks)
 		if err != nil {
 			return nil, err
 		}
 
 		var ids []int64
-		for _, d := range have.disks {
+		for _, d := range have.Disks {
 			ids = append(ids, d.OSDs()...)
 		}
 		if len(ids) == 0 {

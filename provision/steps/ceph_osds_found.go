@@ -18,19 +18,19 @@ import (
 
 // currentOSDs reads the OSD map of this cluster. It is empty before Ceph has monitors.
 func currentOSDs(o *Op) (ceph.OSDMap, error) {
-	node, monitors, err := cephNode(o)
+	node, monitors, err := Node(o)
 	if err != nil {
 		return ceph.OSDMap{}, err
 	}
 	if len(monitors) > 0 {
-		return cephShell{o, node}.osdMap()
+		return Shell{o, node}.OSDMap()
 	}
 
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	if err != nil {
 		return ceph.OSDMap{}, err
 	}
-	text, err := o.readFile(m.Node, cephConfPath)
+	text, err := o.ReadFile(m.Node, ConfPath)
 	if err != nil {
 		return ceph.OSDMap{}, err
 	}
@@ -42,120 +42,120 @@ func currentOSDs(o *Op) (ceph.OSDMap, error) {
 	return ceph.OSDMap{}, nil
 }
 
-// foundOSDs are the disks of a node, with the OSDs that this Ceph has on them.
-type foundOSDs struct {
-	nodeDisks
-	osds ceph.OSDMap
+// FoundOSDs are the disks of a node, with the OSDs that this Ceph has on them.
+type FoundOSDs struct {
+	Inventory
+	OSDs ceph.OSDMap
 }
 
-// findOSDs completes the disks of the API. That takes the ID of an OSD from the tags of a volume, whatever cluster it belongs to. A
+// FindOSDs completes the disks of the API. That takes the ID of an OSD from the tags of a volume, whatever cluster it belongs to. A
 // disk with the OSD of another cluster is returned as one that is only used.
-func findOSDs(o *Op, node string, disks []pve.Disk) (f foundOSDs, err error) {
-	f.nodeDisks = nodeDisks{node: node, disks: slices.Clone(disks)}
+func FindOSDs(o *Op, node string, disks []pve.Disk) (f FoundOSDs, err error) {
+	f.Inventory = Inventory{Node: node, Disks: slices.Clone(disks)}
 	if !slices.ContainsFunc(disks, func(d pve.Disk) bool { return len(d.OSDs()) > 0 }) {
 		return f, nil
 	}
 
 	// The volumes first: an OSD that is being created is in the map before it has volumes.
-	if f.volumes, err = nodes.ReadOSDVolumes(o.ctx, o.Nodes.Shell(node)); err != nil {
+	if f.Volumes, err = nodes.ReadOSDVolumes(o.Ctx, o.Nodes.Shell(node)); err != nil {
 		return f, err
 	}
-	if f.osds, err = currentOSDs(o); err != nil {
+	if f.OSDs, err = currentOSDs(o); err != nil {
 		return f, err
 	}
 
-	for i, d := range f.disks {
+	for i, d := range f.Disks {
 		if len(d.OSDs()) > 0 && !f.hasOwnOSD(d) {
-			f.disks[i] = d.WithForeignOSD()
+			f.Disks[i] = d.WithForeignOSD()
 		}
 	}
 	return f, nil
 }
 
 // hasOwnOSD returns whether this Ceph has data on a disk, also if it is only a DB.
-func (f foundOSDs) hasOwnOSD(d pve.Disk) bool {
-	volumes := f.volumesOn(d)
+func (f FoundOSDs) hasOwnOSD(d pve.Disk) bool {
+	volumes := f.VolumesOn(d)
 	if len(volumes) == 0 { // an OSD from before ceph-volume, which has a mounted partition
-		return slices.ContainsFunc(d.OSDs(), func(id int64) bool { _, exists := f.osds.OSD(int(id)); return exists })
+		return slices.ContainsFunc(d.OSDs(), func(id int64) bool { _, exists := f.OSDs.OSD(int(id)); return exists })
 	}
-	return slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { _, ours := f.osds.WithUUID(v.UUID); return ours })
+	return slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { _, ours := f.OSDs.WithUUID(v.UUID); return ours })
 }
 
-// present returns the OSDs of this Ceph whose data is on the disks.
-func (f foundOSDs) present() []int {
+// Present returns the OSDs of this Ceph whose data is on the disks.
+func (f FoundOSDs) Present() []int {
 	var ids []int
-	for _, v := range f.volumes {
-		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" {
+	for _, v := range f.Volumes {
+		if osd, ours := f.OSDs.WithUUID(v.UUID); ours && v.Kind == "block" {
 			ids = append(ids, osd.ID)
 		}
 	}
 	return ids
 }
 
-// eraseDisk erases a disk that has no data of this Ceph. It returns the name that the disk has now.
-func eraseDisk(o *Op, node, name string) (dev string, err error) {
-	var f foundOSDs
-	if f.nodeDisks, err = readDisks(o, node); err != nil {
+// Erase erases a disk that has no data of this Ceph. It returns the name that the disk has now.
+func Erase(o *Op, node, name string) (dev string, err error) {
+	var f FoundOSDs
+	if f.Inventory, err = readDisks(o, node); err != nil {
 		return "", err
 	}
-	d, why := f.named(name)
+	d, why := f.Named(name)
 	if len(why) > 0 {
-		return "", errorOf(why)
+		return "", ErrorOf(why)
 	}
-	now := f.stableName(d)
+	now := f.StableName(d)
 	otherLink := isLink(now) && isLink(name)
 	if now != name && !otherLink { // of two disks with one serial number, only the other can be left
-		return "", advise(errors.New("the disks have changed since the plan, so "+name+" is not erased"), node, "run the command again")
+		return "", Advise(errors.New("the disks have changed since the plan, so "+name+" is not erased"), node, "run the command again")
 	}
 
-	volumes := f.volumesOn(d)
+	volumes := f.VolumesOn(d)
 	if len(volumes) == 0 {
-		return d.Dev, o.start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})
+		return d.Dev, o.Start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})
 	}
 
-	if f.osds, err = currentOSDs(o); err != nil {
+	if f.OSDs, err = currentOSDs(o); err != nil {
 		return "", err
 	}
 	if f.hasOwnOSD(d) || slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { return v.Open }) {
-		return "", advise(errors.New("an OSD uses the disk "+diskText(d)), node, "use another disk")
+		return "", Advise(errors.New("an OSD uses the disk "+Text(d)), node, "use another disk")
 	}
 	if why := f.whyNotErased(d); len(why) > 0 {
-		return "", advise(errorOf(why), node, "use another disk")
+		return "", Advise(ErrorOf(why), node, "use another disk")
 	}
 
-	return d.Dev, o.run(node, nodes.EraseDisk(d.Dev))
+	return d.Dev, o.Run(node, nodes.EraseDisk(d.Dev))
 }
 
 // whyNotErased returns why ceph-volume could damage more than the OSDs of another cluster on a disk.
-func (f foundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
+func (f FoundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 	if d.OfSystem() {
-		return operation.Because(diskOfSystem, "the disk %s is used by the operating system", diskText(d))
+		return operation.Because(diskOfSystem, "the disk %s is used by the operating system", Text(d))
 	}
-	for _, v := range f.volumesOn(d) {
+	for _, v := range f.VolumesOn(d) {
 		if partition, _ := v.On(d.Dev); partition != "" {
 			return operation.Because(osdOnPartition, "the disk %s has an OSD on a partition, so its other partitions can have other data",
-				diskText(d))
+				Text(d))
 		}
 		// ceph-volume unmounts the directory of the OSD with this ID, whatever cluster that belongs to.
-		if slices.ContainsFunc(f.volumes, func(other nodes.OSDVolume) bool { return other.OSD == v.OSD && other.Open }) {
+		if slices.ContainsFunc(f.Volumes, func(other nodes.OSDVolume) bool { return other.OSD == v.OSD && other.Open }) {
 			return operation.Because(osdIDInUse, "the disk %s has %s of another cluster, and an OSD with this ID runs on the node",
-				diskText(d), osdName(v.OSD))
+				Text(d), OSDName(v.OSD))
 		}
 	}
 	return nil
 }
 
-// planActivation starts the OSDs of this Ceph that a node has not run since its installation. An OSD that was only stopped stays so.
-func planActivation(o *Op, f foundOSDs) ([]engine.Change, error) {
+// PlanActivation starts the OSDs of this Ceph that a node has not run since its installation. An OSD that was only stopped stays so.
+func PlanActivation(o *Op, f FoundOSDs) ([]engine.Change, error) {
 	var down []nodes.OSDVolume
 	var paths []string
-	for _, v := range f.volumes {
-		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" && !bool(osd.Up) && !slices.Contains(osd.State, "new") {
+	for _, v := range f.Volumes {
+		if osd, ours := f.OSDs.WithUUID(v.UUID); ours && v.Kind == "block" && !bool(osd.Up) && !slices.Contains(osd.State, "new") {
 			down = append(down, v)
 			paths = append(paths, "/var/lib/ceph/osd/ceph-"+strconv.Itoa(v.OSD)+"/whoami")
 		}
 	}
-	activated, err := nodes.PathsExist(o.ctx, o.Nodes.Shell(f.node), paths...)
+	activated, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(f.Node), paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -166,13 +166,13 @@ func planActivation(o *Op, f foundOSDs) ([]engine.Change, error) {
 			continue
 		}
 		changes = append(changes, engine.Change{
-			Node: f.node, Text: "start " + osdName(v.OSD) + " with the data on its disk", Path: osdName(v.OSD), From: v.UUID, To: "up",
+			Node: f.Node, Text: "start " + OSDName(v.OSD) + " with the data on its disk", Path: OSDName(v.OSD), From: v.UUID, To: "up",
 			Action: engine.Update, Risk: engine.Low,
-			Do: o.do(func(o *Op) error {
-				if err := linkCephConf(o, f.node); err != nil {
+			Do: o.Do(func(o *Op) error {
+				if err := linkCephConf(o, f.Node); err != nil {
 					return err
 				}
-				return o.run(f.node, nodes.ActivateOSD(v.OSD, v.UUID))
+				return o.Run(f.Node, nodes.ActivateOSD(v.OSD, v.UUID))
 			}),
 		})
 	}
@@ -181,9 +181,9 @@ func planActivation(o *Op, f foundOSDs) ([]engine.Change, error) {
 
 // linkCephConf makes the link that Proxmox VE makes only with the first daemon that it creates on a node.
 func linkCephConf(o *Op, node string) error {
-	found, err := o.existing(node, nodes.CephConfigFile)
+	found, err := o.Existing(node, nodes.CephConfigFile)
 	if err != nil || len(found) > 0 {
 		return err
 	}
-	return o.run(node, nodes.LinkCephConfig())
+	return o.Run(node, nodes.LinkCephConfig())
 }

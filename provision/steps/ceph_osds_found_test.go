@@ -25,7 +25,7 @@ func TestOnlyAWholeDiskOfAFormerClusterIsErased(t *testing.T) {
 		"an ID that is in use":   {"LVM", []nodes.OSDVolume{former, running(3)}, []cluster.Code{osdIDInUse}},
 	} {
 		disk := pve.Disk{Dev: "/dev/sdb", Used: c.used, OSD: pve.Int{V: 3, Known: true}}.WithForeignOSD()
-		found := foundOSDs{nodeDisks: nodeDisks{disks: []pve.Disk{disk}, volumes: c.volumes}}
+		found := FoundOSDs{Inventory: Inventory{Disks: []pve.Disk{disk}, Volumes: c.volumes}}
 		if why := found.whyNotErased(disk); !slices.Equal(why.Codes(), c.want) {
 			t.Errorf("%s: the reasons are %q (%s), want %q", name, why.Codes(), why, c.want)
 		}

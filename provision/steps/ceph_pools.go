@@ -14,21 +14,21 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// pools creates the pools with their CRUSH rules, and changes those that exist.
-func pools(e *Env) engine.Step {
+// Pools creates the pools with their CRUSH rules, and changes those that exist.
+func Pools(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-pools",
 		Title:  "Ceph pools",
 		Needs:  []string{"ceph-osds", "ceph-racks", "ceph-config"},
-		Unused: len(e.want().Ceph.Pools) == 0,
-		Resume: e.resume("cephcreatepool", "cephsetpool"),
-		Plan:   e.plan(planPools),
-		Wait:   e.do(waitForPGs),
+		Unused: len(e.Want().Ceph.Pools) == 0,
+		Resume: e.Resume("cephcreatepool", "cephsetpool"),
+		Plan:   e.Plan(planPools),
+		Wait:   e.Do(WaitForPGs),
 	}
 }
 
 func planPools(o *Op) ([]engine.Change, error) {
-	want := o.want().Ceph.Pools
+	want := o.Want().Ceph.Pools
 	existing, err := readCeph[[]pve.Pool](o, "pool")
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func planPools(o *Op) ([]engine.Change, error) {
 		}
 		if len(why) > 0 {
 			c := engine.Change{Path: "pool/" + p.Name, Text: "put the copies of pool " + p.Name + " in racks"}
-			changes = append(changes[:first], refused(c, why))
+			changes = append(changes[:first], Refused(c, why))
 		}
 	}
 	return changes, nil
@@ -83,8 +83,8 @@ func planNewRule(e *Env, p spec.Pool) engine.Change {
 	return engine.Change{
 		Text: "create the CRUSH rule " + rule, Path: "crush-rule/" + rule, To: strings.TrimSpace(domain + " " + p.DeviceClass),
 		Action: engine.Create,
-		Do: e.do(func(o *Op) error {
-			_, err := runOnCeph(o, nodes.CreateCrushRule(rule, domain, p.DeviceClass))
+		Do: e.Do(func(o *Op) error {
+			_, err := Run(o, nodes.CreateCrushRule(rule, domain, p.DeviceClass))
 			return err
 		}),
 	}
@@ -95,9 +95,9 @@ func planNewPool(e *Env, p spec.Pool) engine.Change {
 	if p.Erasure != nil {
 		text = fmt.Sprintf("erasure code %d+%d, %d PGs", p.Erasure.K, p.Erasure.M, p.PGNum)
 	}
-	return withDetails(engine.Change{
+	return WithDetails(engine.Change{
 		Text: "create pool " + p.Name, Path: "pool/" + p.Name, To: text, Action: engine.Create, Risk: engine.Low,
-		Do: e.do(func(o *Op) error { return startOnCeph(o, "POST", "pool", newPool(p)) }),
+		Do: e.Do(func(o *Op) error { return Start(o, "POST", "pool", newPool(p)) }),
 	}, text)
 }
 
@@ -113,13 +113,13 @@ func crushRule(p spec.Pool) string {
 // newPool returns the parameters of the request that creates a pool.
 func newPool(p spec.Pool) pve.Params {
 	out := pve.Params{"name": p.Name}
-	addOptional(out, "pg_num", p.PGNum)
-	addOptional(out, "pg_autoscale_mode", p.Autoscale)
-	addOptional(out, "application", p.Application)
-	addOptional(out, "crush_rule", crushRule(p))
+	AddOptional(out, "pg_num", p.PGNum)
+	AddOptional(out, "pg_autoscale_mode", p.Autoscale)
+	AddOptional(out, "application", p.Application)
+	AddOptional(out, "crush_rule", crushRule(p))
 	if p.Erasure == nil {
-		addOptional(out, "size", p.Size)
-		addOptional(out, "min_size", p.MinSize)
+		AddOptional(out, "size", p.Size)
+		AddOptional(out, "min_size", p.MinSize)
 		return out
 	}
 	code := fmt.Sprintf("k=%d,m=%d,failure-domain=%s", p.Erasure.K, p.Erasure.M, cmp.Or(p.FailureDomain, "host"))
@@ -142,7 +142,7 @@ func poolChanges(e *Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
 		out = append(out, engine.Change{
 			Text: "change " + field + " of pool " + p.Name + " " + fromTo(from, to), Path: "pool/" + p.Name + "/" + field,
 			From: from, To: to, Action: engine.Update, Risk: risk,
-			Do: e.do(func(o *Op) error { return startOnCeph(o, "PUT", "pool/"+is.Name, pve.Params{field: to}) }), // other settings stay
+			Do: e.Do(func(o *Op) error { return Start(o, "PUT", "pool/"+is.Name, pve.Params{field: to}) }), // other settings stay
 		})
 		return true
 	}
@@ -150,7 +150,7 @@ func poolChanges(e *Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
 	// grow refuses a smaller value.
 	grow := func(field, key string, have, want int) {
 		if change(field, key, strconv.Itoa(have), strconv.Itoa(want), engine.Medium) && want < have {
-			out[len(out)-1] = forbidden(out[len(out)-1],
+			out[len(out)-1] = Forbidden(out[len(out)-1],
 				"apply does not reduce this value, because copies would be lost or all data would move; change it by hand, or correct the file")
 		}
 	}

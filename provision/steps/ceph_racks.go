@@ -15,24 +15,24 @@ import (
 // tooFewRacks is the code of a reason against a change.
 const tooFewRacks cluster.Code = "TooFewRacks"
 
-// racks puts the hosts of the CRUSH map into racks. A host is there when it has its first OSD.
-func racks(e *Env) engine.Step {
+// Racks puts the hosts of the CRUSH map into racks. A host is there when it has its first OSD.
+func Racks(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-racks",
 		Title:  "racks in the CRUSH map",
 		Needs:  []string{"ceph-osds"},
 		Unused: len(e.Spec.Racks()) == 0,
-		Plan:   e.plan(planRacks),
+		Plan:   e.Plan(planRacks),
 	}
 }
 
 // currentRacks returns the racks of the CRUSH map, by host.
 func currentRacks(o *Op) (map[string]string, error) {
-	node, monitors, err := cephNode(o)
+	node, monitors, err := Node(o)
 	if err != nil || len(monitors) == 0 {
 		return nil, err
 	}
-	return ofNode(o, node, pve.ReadRacks)
+	return OfNode(o, node, pve.ReadRacks)
 }
 
 func planRacks(o *Op) ([]engine.Change, error) {
@@ -42,15 +42,15 @@ func planRacks(o *Op) ([]engine.Change, error) {
 	}
 
 	var changes []engine.Change
-	for _, n := range o.want().Nodes {
+	for _, n := range o.Want().Nodes {
 		if n.Rack == "" || len(n.OSDs) == 0 || have[n.Name] == n.Rack {
 			continue
 		}
 		changes = append(changes, engine.Change{
 			Node: n.Name, Text: "change the rack " + fromTo(have[n.Name], n.Rack), Path: "crush/" + n.Name, From: have[n.Name], To: n.Rack,
 			Action: engine.Update, Risk: engine.Medium,
-			Do: o.do(func(o *Op) error {
-				_, err := runOnCeph(o, nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack)) // creates the rack
+			Do: o.Do(func(o *Op) error {
+				_, err := Run(o, nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack)) // creates the rack
 				return err
 			}),
 		})
@@ -69,7 +69,7 @@ func whyNotInRacks(o *Op, p spec.Pool) (operation.Reasons, error) {
 	}
 
 	var all []string
-	for _, n := range o.want().Nodes {
+	for _, n := range o.Want().Nodes {
 		if rack := cmp.Or(n.Rack, have[n.Name]); rack != "" && len(n.OSDs) > 0 && !slices.Contains(all, rack) {
 			all = append(all, rack)
 		}

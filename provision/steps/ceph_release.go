@@ -19,12 +19,12 @@ type cephChoice struct {
 // some nodes have already, or else the default. The default changes with new versions of quorate, so it never counts for a
 // running cluster.
 func chooseCeph(o *Op) (cephChoice, error) {
-	_, monitors, err := cephNode(o)
+	_, monitors, err := Node(o)
 	if err != nil {
 		return cephChoice{}, fmt.Errorf("read the release of Ceph in the cluster: %w", err)
 	}
 
-	want := o.want().Ceph.Release
+	want := o.Want().Ceph.Release
 	given := isGiven(o.Env, want, "spec.ceph.release")
 	if len(monitors) == 0 && given {
 		return cephChoice{release: want}, nil
@@ -56,8 +56,8 @@ func chooseCeph(o *Op) (cephChoice, error) {
 
 // chooseFromPackages is chooseCeph for a file without a release, before Ceph has monitors.
 func chooseFromPackages(o *Op) (cephChoice, error) {
-	versions, err := onNodes(o, o.Spec.CephNodes(), func(o *Op, node string) ([]string, error) {
-		version, err := cephPackage(o, node)
+	versions, err := OnNodes(o, o.Spec.CephNodes(), func(o *Op, node string) ([]string, error) {
+		version, err := CephPackage(o, node)
 		return []string{version}, err
 	})
 	if err != nil {
@@ -65,7 +65,7 @@ func chooseFromPackages(o *Op) (cephChoice, error) {
 	}
 	found := releasesOf(versions)
 	if len(found) == 0 {
-		return cephChoice{release: o.want().Ceph.Release}, nil
+		return cephChoice{release: o.Want().Ceph.Release}, nil
 	}
 	choice := cephChoice{release: strings.Join(found, " and ")}
 	if len(found) > 1 {

@@ -19,76 +19,76 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
-// A cephShell runs the program ceph on a node. The API of Proxmox VE shows no placement groups, and cannot remove the daemons of a
+// A Shell runs the program ceph on a node. The API of Proxmox VE shows no placement groups, and cannot remove the daemons of a
 // dead node.
-type cephShell struct {
-	o    *Op
-	node string
+type Shell struct {
+	Op   *Op
+	Node string
 }
 
-// cephCommandLimit ends a command that finds no monitor with quorum, or no manager.
-const cephCommandLimit = 2 * time.Minute
+// commandLimit ends a command that finds no monitor with quorum, or no manager.
+const commandLimit = 2 * time.Minute
 
-func (c cephShell) output(command nodes.Command) (string, error) {
-	ctx, cancel := context.WithTimeout(c.o.ctx, cephCommandLimit)
+func (c Shell) Output(command nodes.Command) (string, error) {
+	ctx, cancel := context.WithTimeout(c.Op.Ctx, commandLimit)
 	defer cancel()
-	text, err := nodes.Run(ctx, c.o.Nodes.Shell(c.node), command)
-	if err != nil && ctx.Err() != nil && c.o.ctx.Err() == nil {
-		err = fmt.Errorf("%s: `%s` got no answer in %s; check `ceph status`", c.node, command, cephCommandLimit)
+	text, err := nodes.Run(ctx, c.Op.Nodes.Shell(c.Node), command)
+	if err != nil && ctx.Err() != nil && c.Op.Ctx.Err() == nil {
+		err = fmt.Errorf("%s: `%s` got no answer in %s; check `ceph status`", c.Node, command, commandLimit)
 	}
 	return text, err
 }
 
 // ask runs a command that only reads, and returns its JSON.
-func (c cephShell) ask(words ...string) ([]byte, error) {
-	text, err := c.output(nodes.Query(slices.Concat([]string{"ceph"}, words, []string{"--format", "json"})...))
+func (c Shell) ask(words ...string) ([]byte, error) {
+	text, err := c.Output(nodes.Query(slices.Concat([]string{"ceph"}, words, []string{"--format", "json"})...))
 	return []byte(text), err
 }
 
-// askCeph decodes the answer of a command that only reads.
-func askCeph[T any](c cephShell, words ...string) (answer T, err error) {
+// Ask decodes the answer of a command that only reads.
+func Ask[T any](c Shell, words ...string) (answer T, err error) {
 	text, err := c.ask(words...)
 	if err != nil {
 		return answer, err
 	}
 	if err := ceph.Unmarshal(text, &answer); err != nil {
-		return answer, fmt.Errorf("%s: the answer of Ceph to %v: %w", c.node, words, err)
+		return answer, fmt.Errorf("%s: the answer of Ceph to %v: %w", c.Node, words, err)
 	}
 	return answer, nil
 }
 
-func (c cephShell) change(words ...string) error {
-	_, err := c.output(nodes.Change(append([]string{"ceph"}, words...)...))
+func (c Shell) Change(words ...string) error {
+	_, err := c.Output(nodes.Change(append([]string{"ceph"}, words...)...))
 	return err
 }
 
-// purge frees the ID of an OSD. Ceph would keep the IOPS that mClock has measured on its disk, for the next OSD with this ID.
-func (c cephShell) purge(id int) error {
+// Purge frees the ID of an OSD. Ceph would keep the IOPS that mClock has measured on its disk, for the next OSD with this ID.
+func (c Shell) Purge(id int) error {
 	for _, option := range []string{"osd_mclock_max_capacity_iops_hdd", "osd_mclock_max_capacity_iops_ssd"} {
-		if err := c.change("config", "rm", osdName(id), option); err != nil {
+		if err := c.Change("config", "rm", OSDName(id), option); err != nil {
 			return err
 		}
 	}
-	return c.change("osd", "purge", strconv.Itoa(id), "--yes-i-really-mean-it")
+	return c.Change("osd", "purge", strconv.Itoa(id), "--yes-i-really-mean-it")
 }
 
 // Exit codes of the program ceph, which are values of errno.
 const (
-	cephNotFound = 2
-	cephTryAgain = 11
-	cephBusy     = 16
+	ExitNotFound = 2
+	exitTryAgain = 11
+	exitBusy     = 16
 )
 
-// exitsZero runs a command whose exit code is the answer. no are the exit codes that mean no.
-func (c cephShell) exitsZero(words []string, no ...int) (bool, error) {
-	_, err := c.output(nodes.Query(append([]string{"ceph"}, words...)...))
+// ExitsZero runs a command whose exit code is the answer. no are the exit codes that mean no.
+func (c Shell) ExitsZero(words []string, no ...int) (bool, error) {
+	_, err := c.Output(nodes.Query(append([]string{"ceph"}, words...)...))
 	if nodes.ExitedWith(err, no...) {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-func (c cephShell) osdMap() (ceph.OSDMap, error) {
+func (c Shell) OSDMap() (ceph.OSDMap, error) {
 	text, err := c.ask("osd", "dump")
 	if err != nil {
 		return ceph.OSDMap{}, err
@@ -96,9 +96,9 @@ func (c cephShell) osdMap() (ceph.OSDMap, error) {
 	return ceph.ParseOSDMap(text)
 }
 
-// data reads the placement groups, and then the OSD map, which is therefore not older.
-func (c cephShell) data() (data copies.Cluster, err error) {
-	err = c.o.wait("the manager of Ceph", answerLimit, func(o *Op) (bool, string, error) {
+// Data reads the placement groups, and then the OSD map, which is therefore not older.
+func (c Shell) Data() (data copies.Cluster, err error) {
+	err = c.Op.Wait("the manager of Ceph", AnswerLimit, func(o *Op) (bool, string, error) {
 		text, err := c.ask("pg", "dump", "pgs_brief")
 		if err != nil {
 			return false, "", err
@@ -112,39 +112,39 @@ func (c cephShell) data() (data copies.Cluster, err error) {
 	if err != nil {
 		return data, err
 	}
-	data.OSDMap, err = c.osdMap()
+	data.OSDMap, err = c.OSDMap()
 	return data, err
 }
 
-func (c cephShell) layout() (*crush.Layout, error) {
-	state := &cluster.Ceph{Node: c.node}
-	err := operation.NewCluster(c.o.name(), c.o.names(), c.o.Nodes, c.o.Clock).ReadLayout(c.o.ctx, state)
+func (c Shell) Layout() (*crush.Layout, error) {
+	state := &cluster.Ceph{Node: c.Node}
+	err := operation.NewCluster(c.Op.name(), c.Op.Names(), c.Op.Nodes, c.Op.Clock).ReadLayout(c.Op.Ctx, state)
 	return state.Layout, err
 }
 
-// safeToDestroy returns whether Ceph has made new copies of all data of some OSDs.
-func (c cephShell) safeToDestroy(ids []int) (bool, error) {
-	return c.exitsZero(append([]string{"osd", "safe-to-destroy"}, numbers(ids)...), cephBusy, cephTryAgain)
+// SafeToDestroy returns whether Ceph has made new copies of all data of some OSDs.
+func (c Shell) SafeToDestroy(ids []int) (bool, error) {
+	return c.ExitsZero(append([]string{"osd", "safe-to-destroy"}, Numbers(ids)...), exitBusy, exitTryAgain)
 }
 
 // tellAnswer matches the answer of one OSD among several. Errors go to stderr.
 var tellAnswer = regexp.MustCompile(`(?m)^osd\.(\d+): \{`)
 
-// answering returns the OSDs that answer now. The OSD map shows the OSDs of a node as up for 20 s after it has lost its power.
-func (c cephShell) answering() ([]int, error) {
-	text, err := c.output(nodes.Query("ceph", "tell", "osd.*", "version", "--format", "json"))
+// Answering returns the OSDs that answer now. The OSD map shows the OSDs of a node as up for 20 s after it has lost its power.
+func (c Shell) Answering() ([]int, error) {
+	text, err := c.Output(nodes.Query("ceph", "tell", "osd.*", "version", "--format", "json"))
 	var ids []int
 	for _, match := range tellAnswer.FindAllStringSubmatch(text, -1) {
 		id, _ := strconv.Atoi(match[1]) // digits
 		ids = append(ids, id)
 	}
-	if commandFailed(err) && len(ids) > 0 { // it fails if one OSD is down
+	if CommandFailed(err) && len(ids) > 0 { // it fails if one OSD is down
 		return ids, nil
 	}
 	return ids, err
 }
 
-func numbers(ids []int) []string {
+func Numbers(ids []int) []string {
 	var words []string
 	for _, id := range ids {
 		words = append(words, strconv.Itoa(id))
@@ -152,15 +152,15 @@ func numbers(ids []int) []string {
 	return words
 }
 
-func osdName(id int) string { return pve.OSDID(id).String() }
+func OSDName(id int) string { return pve.OSDID(id).String() }
 
-func osdUnit(id int) string { return "ceph-osd@" + strconv.Itoa(id) }
+func OSDUnit(id int) string { return "ceph-osd@" + strconv.Itoa(id) }
 
-// osdNames lists OSDs for people: "osd.1, osd.4".
-func osdNames(ids []int) string {
+// OSDNames lists OSDs for people: "osd.1, osd.4".
+func OSDNames(ids []int) string {
 	var names []string
 	for _, id := range ids {
-		names = append(names, osdName(id))
+		names = append(names, OSDName(id))
 	}
 	return strings.Join(names, ", ")
 }

@@ -5,20 +5,20 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// create creates the cluster on the first node.
-func create(e *Env) engine.Step {
+// ClusterCreate creates the cluster on the first node.
+func ClusterCreate(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "cluster-create",
 		Title:  "new cluster, on the first node",
 		Needs:  []string{"hosts", "network", "upgrade"},
-		Resume: e.resume("clustercreate"),
-		Plan:   e.plan(planCluster),
-		Wait:   e.do(waitForQuorum),
+		Resume: e.Resume("clustercreate"),
+		Plan:   e.Plan(planCluster),
+		Wait:   e.Do(waitForQuorum),
 	}
 }
 
 func planCluster(o *Op) ([]engine.Change, error) {
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	if err != nil || m.Name == o.name() {
 		return nil, err
 	}
@@ -26,33 +26,33 @@ func planCluster(o *Op) ([]engine.Change, error) {
 	if m.Name != "" {
 		c.From = m.Name
 		c.To = o.name()
-		c = forbidden(c, "the node is already in cluster "+m.Name+"; correct metadata.name in the file, or use another machine")
+		c = Forbidden(c, "the node is already in cluster "+m.Name+"; correct metadata.name in the file, or use another machine")
 		return []engine.Change{c}, nil
 	}
-	links := nodeLinks(o.Env, o.want().Nodes[0])
+	links := nodeLinks(o.Env, o.Want().Nodes[0])
 	c.Action = engine.Create
 	c.To = linkText(links)
-	c = withDetails(c, c.To)
-	c.Do = o.do(func(o *Op) error { return createCluster(o, m.Node, links) })
+	c = WithDetails(c, c.To)
+	c.Do = o.Do(func(o *Op) error { return createCluster(o, m.Node, links) })
 	return []engine.Change{c}, nil
 }
 
 func createCluster(o *Op, node string, links map[int]string) error {
-	major, minor, err := o.pveRelease(node)
+	major, minor, err := o.PVERelease(node)
 	if err != nil {
 		return err
 	}
 	p := addLinks(pve.Params{"clustername": o.name()}, links)
-	if t := o.want().Corosync.TokenCoefficient; t > 0 && (major > 9 || major == 9 && minor >= 1) {
+	if t := o.Want().Corosync.TokenCoefficient; t > 0 && (major > 9 || major == 9 && minor >= 1) {
 		p["token-coefficient"] = t
 	}
-	return o.start(node, "POST", "/cluster/config", p)
+	return o.Start(node, "POST", "/cluster/config", p)
 }
 
 // waitForQuorum is needed because the task ends before corosync has quorum.
 func waitForQuorum(o *Op) error {
-	err := o.wait("quorum of cluster "+o.name(), quorumLimit, func(o *Op) (bool, string, error) {
-		m, err := o.cluster()
+	err := o.Wait("quorum of cluster "+o.name(), QuorumLimit, func(o *Op) (bool, string, error) {
+		m, err := o.Cluster()
 		if err != nil {
 			return false, "", err
 		}
@@ -61,5 +61,5 @@ func waitForQuorum(o *Op) error {
 		}
 		return m.Quorate, m.Node + " has no quorum", nil
 	})
-	return advise(err, o.names()[0], "check `journalctl -u corosync -u pve-cluster` and /etc/pve/corosync.conf on this node")
+	return Advise(err, o.Names()[0], "check `journalctl -u corosync -u pve-cluster` and /etc/pve/corosync.conf on this node")
 }

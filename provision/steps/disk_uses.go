@@ -10,37 +10,37 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
-// diskUses knows what is on the disks of a node. Advice to pull a disk needs it, and so does the refusal of a disk.
-type diskUses struct {
-	disks      nodeDisks
-	partitions []pve.Disk
-	physical   []nodes.PhysicalVolume
+// Uses knows what is on the disks of a node. Advice to pull a disk needs it, and so does the refusal of a disk.
+type Uses struct {
+	Inventory  Inventory
+	Partitions []pve.Disk
+	Physical   []nodes.PhysicalVolume
 	osds       ceph.OSDMap
 }
 
-func readDiskUses(o *Op, disks nodeDisks, osds ceph.OSDMap) (diskUses, error) {
-	u := diskUses{disks: disks, osds: osds}
-	all, err := read[[]pve.Disk](o, disks.node, "/nodes/"+disks.node+"/disks/list?skipsmart=1&include-partitions=1")
+func ReadUses(o *Op, disks Inventory, osds ceph.OSDMap) (Uses, error) {
+	u := Uses{Inventory: disks, osds: osds}
+	all, err := read[[]pve.Disk](o, disks.Node, "/nodes/"+disks.Node+"/disks/list?skipsmart=1&include-partitions=1")
 	if err != nil {
 		return u, err
 	}
 	for _, d := range all {
 		if d.Parent != "" {
-			u.partitions = append(u.partitions, d)
+			u.Partitions = append(u.Partitions, d)
 		}
 	}
-	slices.SortFunc(u.partitions, func(a, b pve.Disk) int { return strings.Compare(a.Dev, b.Dev) })
-	u.physical, err = nodes.ReadPhysicalVolumes(o.ctx, o.Nodes.Shell(disks.node))
+	slices.SortFunc(u.Partitions, func(a, b pve.Disk) int { return strings.Compare(a.Dev, b.Dev) })
+	u.Physical, err = nodes.ReadPhysicalVolumes(o.Ctx, o.Nodes.Shell(disks.Node))
 	return u, err
 }
 
-// of lists all that is on a disk.
-func (u diskUses) of(disk pve.Disk) []string { return u.beside(disk, "", "") }
+// Of lists all that is on a disk.
+func (u Uses) Of(disk pve.Disk) []string { return u.Beside(disk, "", "") }
 
-// beside lists what is on a disk, without the OSD with a UUID, whose data is or was on osdDevice.
-func (u diskUses) beside(disk pve.Disk, uuid, osdDevice string) []string {
+// Beside lists what is on a disk, without the OSD with a UUID, whose data is or was on osdDevice.
+func (u Uses) Beside(disk pve.Disk, uuid, osdDevice string) []string {
 	var uses []string
-	for _, volume := range u.disks.volumesOn(disk) {
+	for _, volume := range u.Inventory.VolumesOn(disk) {
 		if volume.UUID != uuid {
 			uses = append(uses, u.volumeText(volume))
 		}
@@ -54,9 +54,9 @@ func (u diskUses) beside(disk pve.Disk, uuid, osdDevice string) []string {
 }
 
 // devicesOf returns the partitions of a disk, or the disk if it has none.
-func (u diskUses) devicesOf(disk pve.Disk) []pve.Disk {
+func (u Uses) devicesOf(disk pve.Disk) []pve.Disk {
 	var partitions []pve.Disk
-	for _, p := range u.partitions {
+	for _, p := range u.Partitions {
 		if p.Parent == disk.Dev {
 			partitions = append(partitions, p)
 		}
@@ -67,13 +67,13 @@ func (u diskUses) devicesOf(disk pve.Disk) []pve.Disk {
 	return partitions
 }
 
-func (u diskUses) hasPartitions(disk pve.Disk) bool {
-	return slices.ContainsFunc(u.partitions, func(p pve.Disk) bool { return p.Parent == disk.Dev })
+func (u Uses) HasPartitions(disk pve.Disk) bool {
+	return slices.ContainsFunc(u.Partitions, func(p pve.Disk) bool { return p.Parent == disk.Dev })
 }
 
-// device returns a partition of a disk, or the disk if partition is "".
-func (u diskUses) device(disk pve.Disk, partition string) (pve.Disk, bool) {
-	for _, p := range u.partitions {
+// Device returns a partition of a disk, or the disk if partition is "".
+func (u Uses) Device(disk pve.Disk, partition string) (pve.Disk, bool) {
+	for _, p := range u.Partitions {
 		if p.Dev == disk.Dev+partition {
 			return p, true
 		}
@@ -81,9 +81,9 @@ func (u diskUses) device(disk pve.Disk, partition string) (pve.Disk, bool) {
 	return disk, partition == ""
 }
 
-// physicalVolume returns the zero value if LVM does not use a device.
-func (u diskUses) physicalVolume(device string) nodes.PhysicalVolume {
-	for _, p := range u.physical {
+// PhysicalVolume returns the zero value if LVM does not use a device.
+func (u Uses) PhysicalVolume(device string) nodes.PhysicalVolume {
+	for _, p := range u.Physical {
 		if p.Device == device {
 			return p
 		}
@@ -91,8 +91,8 @@ func (u diskUses) physicalVolume(device string) nodes.PhysicalVolume {
 	return nodes.PhysicalVolume{}
 }
 
-func (u diskUses) volumeText(v nodes.OSDVolume) string {
-	text := osdName(v.OSD)
+func (u Uses) volumeText(v nodes.OSDVolume) string {
+	text := OSDName(v.OSD)
 	if _, ours := u.osds.WithUUID(v.UUID); !ours {
 		text += " (not of this cluster)"
 	}
@@ -103,13 +103,13 @@ func (u diskUses) volumeText(v nodes.OSDVolume) string {
 }
 
 // deviceText describes the use of a disk or a partition. It returns "" if there is none beside the volumes of OSDs.
-func (u diskUses) deviceText(d pve.Disk, ofOSD bool) string {
-	i := slices.IndexFunc(u.physical, func(p nodes.PhysicalVolume) bool { return p.Device == d.Dev && p.Group != "" })
+func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
+	i := slices.IndexFunc(u.Physical, func(p nodes.PhysicalVolume) bool { return p.Device == d.Dev && p.Group != "" })
 	switch {
-	case i >= 0 && u.hasOnlyOSDs(u.physical[i]):
+	case i >= 0 && u.hasOnlyOSDs(u.Physical[i]):
 		return ""
 	case i >= 0:
-		return fmt.Sprintf("the volume group %s on %s", u.physical[i].Group, d.Dev)
+		return fmt.Sprintf("the volume group %s on %s", u.Physical[i].Group, d.Dev)
 	case d.Mounted.V || d.Used == "mounted":
 		return "a mounted file system on " + d.Dev
 	case d.OfSystem():
@@ -125,9 +125,9 @@ func (u diskUses) deviceText(d pve.Disk, ofOSD bool) string {
 }
 
 // hasOnlyOSDs returns whether all volumes in the group of a physical volume belong to OSDs and lie on it.
-func (u diskUses) hasOnlyOSDs(p nodes.PhysicalVolume) bool {
+func (u Uses) hasOnlyOSDs(p nodes.PhysicalVolume) bool {
 	count := 0
-	for _, v := range u.disks.volumes {
+	for _, v := range u.Inventory.Volumes {
 		if slices.Contains(v.Devices, p.Device) {
 			count++
 		}

@@ -63,14 +63,14 @@ type Env struct {
 	reader  atomic.Value // name of the last node with quorum
 }
 
-func (e *Env) want() *spec.Spec { return &e.Spec.Spec }
+func (e *Env) Want() *spec.Spec { return &e.Spec.Spec }
 
 func (e *Env) name() string { return e.Spec.Metadata.Name }
 
-func (e *Env) names() []string { return e.Spec.NodeNames() }
+func (e *Env) Names() []string { return e.Spec.NodeNames() }
 
-// localFile returns a file of this machine, or "" if it does not exist.
-func (e *Env) localFile(path string) (string, error) {
+// LocalFile returns a file of this machine, or "" if it does not exist.
+func (e *Env) LocalFile(path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
@@ -81,8 +81,8 @@ func (e *Env) localFile(path string) (string, error) {
 	return string(data), err
 }
 
-// interrupted returns an error if the user has asked to stop. A wait of hours checks it, because the engine stops only between changes.
-func (e *Env) interrupted() error {
+// Interrupted returns an error if the user has asked to stop. A wait of hours checks it, because the engine stops only between changes.
+func (e *Env) Interrupted() error {
 	select {
 	case <-e.Stop:
 		return engine.ErrInterrupted
@@ -91,8 +91,8 @@ func (e *Env) interrupted() error {
 	}
 }
 
-// tokenRotated returns whether this run has created the API token again.
-func (e *Env) tokenRotated() bool { return e.rotated.Load() }
+// TokenRotated returns whether this run has created the API token again.
+func (e *Env) TokenRotated() bool { return e.rotated.Load() }
 
-// markTokenRotated notes that this run has created the API token again.
-func (e *Env) markTokenRotated() { e.rotated.Store(true) }
+// MarkTokenRotated notes that this run has created the API token again.
+func (e *Env) MarkTokenRotated() { e.rotated.Store(true) }

@@ -14,7 +14,7 @@ func TestWipingIsNotAdvisedForADiskThatMayBeInUse(t *testing.T) {
 		"ZFS": false, "LVM": false, "Device Mapper": false, "linux_raid_member": false, "partitions": false,
 	} {
 		disk := pve.Disk{Dev: "/dev/sdb", OSD: none(), Used: used}
-		note := planOSD(new(Env), nodeDisks{node: "pve1"}, disk, spec.OSD{})[0].Note
+		note := planOSD(new(Env), Inventory{Node: "pve1"}, disk, spec.OSD{})[0].Note
 		if strings.Contains(note, "wipe") != advised {
 			t.Errorf("%s: %s", used, note)
 		}

@@ -18,15 +18,15 @@ import (
 // Tag is the tag of guests that were created from a cluster file.
 const Tag = "quorate"
 
-// guests creates virtual machines, and changes those that exist.
-func guests(e *Env) engine.Step {
+// Guests creates virtual machines, and changes those that exist.
+func Guests(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "guests",
 		Title:  "virtual machines",
 		Needs:  []string{"storages"},
-		Unused: len(e.want().Guests) == 0,
-		Resume: e.resume("qmcreate", "qmconfig", "resize"),
-		Plan:   e.plan(planGuests),
+		Unused: len(e.Want().Guests) == 0,
+		Resume: e.Resume("qmcreate", "qmconfig", "resize"),
+		Plan:   e.Plan(planGuests),
 	}
 }
 
@@ -36,7 +36,7 @@ func planGuests(o *Op) ([]engine.Change, error) {
 		return nil, err
 	}
 	var changes []engine.Change
-	for i, g := range o.want().Guests {
+	for i, g := range o.Want().Guests {
 		changes = append(changes, planGuest(o.Env, g, have[g.VMID], fmt.Sprintf("spec.guests[%d]", i))...)
 	}
 	return changes, nil
@@ -50,14 +50,14 @@ type guest struct {
 
 // readGuests returns the existing guests that have a VMID of the file.
 func readGuests(o *Op) (map[int]guest, error) {
-	all, err := from(o, "", pve.ReadGuests)
+	all, err := From(o, "", pve.ReadGuests)
 	if err != nil {
 		return nil, err
 	}
 
 	out := map[int]guest{}
 	for _, g := range all {
-		if !slices.ContainsFunc(o.want().Guests, func(want spec.Guest) bool { return want.VMID == g.VMID }) {
+		if !slices.ContainsFunc(o.Want().Guests, func(want spec.Guest) bool { return want.VMID == g.VMID }) {
 			continue
 		}
 		is := guest{node: g.Node, kind: g.Kind}
@@ -73,12 +73,12 @@ func readGuests(o *Op) (map[int]guest, error) {
 
 // readVM reads the configuration of a VM. If a migration has ended since the list of guests was read, it is on another node.
 func readVM(o *Op, g pve.Guest) (guest, error) {
-	config, err := from(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
+	config, err := From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
 	if err != nil {
-		now, _ := from(o, "", pve.ReadGuests) // without the list, the first error is returned
+		now, _ := From(o, "", pve.ReadGuests) // without the list, the first error is returned
 		if i := slices.IndexFunc(now, func(n pve.Guest) bool { return n.VMID == g.VMID && n.Node != g.Node }); i >= 0 {
 			g = now[i]
-			config, err = from(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
+			config, err = From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
 		}
 	}
 	return guest{node: g.Node, kind: g.Kind, vm: config[""]}, err
@@ -101,7 +101,7 @@ func planGuest(e *Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.Node = g.Node
 		c.Action = engine.Create
 		c.Risk = engine.Safe
-		c.Do = e.do(func(o *Op) error { return createGuest(o, g, at) })
+		c.Do = e.Do(func(o *Op) error { return createGuest(o, g, at) })
 	case pve.GuestLock(is.vm.Lock).IsOfCreation():
 		// A task creates the VM. Its name and tags are set at the end. Resume has waited for this task, so a VM that is still
 		// locked when Do runs has no task any more.
@@ -110,31 +110,31 @@ func planGuest(e *Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.Risk = engine.Safe
 		c.Text = "finish the creation of " + guestText(g) + ", which has started"
 		c.Summary = c.Text
-		c.Do = e.do(func(*Op) error {
+		c.Do = e.Do(func(*Op) error {
 			err := errors.New("the guest has the lock \"create\", but no task is creating it")
-			return advise(err, is.node, "look at the VM and its tasks. Only if a failed apply has left it and its disks have no data, "+
+			return Advise(err, is.node, "look at the VM and its tasks. Only if a failed apply has left it and its disks have no data, "+
 				"remove it with `qm unlock` and `qm destroy`, and run apply again")
 		})
 	case is.kind != "qemu":
 		c.From = is.kind
 		c.To = "qemu"
-		c = forbidden(c, "a container has this VMID; choose another one")
+		c = Forbidden(c, "a container has this VMID; choose another one")
 	case name != g.Name && !slices.Contains(is.vm.Tags, Tag):
 		c.From = name
 		c.To = g.Name
-		c = forbidden(c, pve.IDOfVM(g.VMID).Named(is.vm.Name)+" has this VMID, and it was not created by quorate; choose another one")
+		c = Forbidden(c, pve.IDOfVM(g.VMID).Named(is.vm.Name)+" has this VMID, and it was not created by quorate; choose another one")
 	default:
 		c.Text = guestText(g)
 		c.Note = "some settings take effect at the next start of the guest"
 		have := map[string]pve.VM{"": is.vm}
 		edit := func(v *pve.VM) { editVM(e, v, g, at, false) }
-		return append(planDisks(e, g, is), object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)...)
+		return append(planDisks(e, g, is), Object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)...)
 	}
 	return []engine.Change{c}
 }
 
 func createGuest(o *Op, g spec.Guest, at string) error {
-	err := o.write(g.Node, func(ctx context.Context, api pve.API) (string, error) {
+	err := o.Write(g.Node, func(ctx context.Context, api pve.API) (string, error) {
 		return pve.VMs(g.Node).Create(ctx, api, newVM(o.Env, g, at), nil)
 	})
 	if err != nil || g.Template.Import == "" {

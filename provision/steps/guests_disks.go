@@ -12,15 +12,15 @@ import (
 
 // growImport gives an imported disk the size of the file. It has the size of the image at first.
 func growImport(o *Op, g spec.Guest) error {
-	config, err := from(o, g.Node, pve.VMConfig(g.Node, g.VMID).ByName)
+	config, err := From(o, g.Node, pve.VMConfig(g.Node, g.VMID).ByName)
 	if err != nil {
 		return err
 	}
 	for _, c := range planDisks(o.Env, g, guest{node: g.Node, kind: "qemu", vm: config[""]}) {
 		if c.Do == nil {
-			return advise(fmt.Errorf("the imported image has %s, and the file has size: %s", c.From, c.To), g.Node, "write size: %s", c.From)
+			return Advise(fmt.Errorf("the imported image has %s, and the file has size: %s", c.From, c.To), g.Node, "write size: %s", c.From)
 		}
-		if err := c.Do(o.ctx, o.report); err != nil {
+		if err := c.Do(o.Ctx, o.Report); err != nil {
 			return err
 		}
 	}
@@ -84,16 +84,16 @@ func planDisks(e *Env, g spec.Guest, is guest) []engine.Change {
 			c.From = cmp.Or(d.Storage(), d.Volume)
 			c.To = want.Storage
 			c.Text = fmt.Sprintf("move disk %s of %s %s", want.Bus, guestText(g), fromTo(c.From, c.To))
-			c = forbidden(c, "apply does not move disks; use `qm disk move`, or correct the file")
+			c = Forbidden(c, "apply does not move disks; use `qm disk move`, or correct the file")
 		case err != nil || size == want.Size:
 			continue
 		case size > want.Size:
-			c = forbidden(c, "a disk cannot shrink; correct the size in the file")
+			c = Forbidden(c, "a disk cannot shrink; correct the size in the file")
 		default:
 			c.Action = engine.Update
-			c.Do = e.do(func(o *Op) error {
+			c.Do = e.Do(func(o *Op) error {
 				path := fmt.Sprintf("/nodes/%s/qemu/%d/resize", is.node, g.VMID)
-				return o.start(is.node, "PUT", path, pve.Params{"disk": want.Bus, "size": want.Size.String()})
+				return o.Start(is.node, "PUT", path, pve.Params{"disk": want.Bus, "size": want.Size.String()})
 			})
 		}
 		out = append(out, c)
@@ -109,7 +109,7 @@ func misplacedDisks(o *Op) ([]string, error) {
 	}
 
 	var problems []string
-	for _, g := range o.want().Guests {
+	for _, g := range o.Want().Guests {
 		is, exists := have[g.VMID]
 		if !exists {
 			problems = append(problems, guestText(g)+" does not exist")

@@ -11,37 +11,37 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// ha creates HA resources, and HA groups on Proxmox VE 8 or node-affinity rules on 9.
-func ha(e *Env) engine.Step {
+// HA creates HA resources, and HA groups on Proxmox VE 8 or node-affinity rules on 9.
+func HA(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "ha",
 		Title:  "high availability",
 		Needs:  []string{"guests", "options"},
-		Unused: len(haGuests(e)) == 0 && len(e.want().HA.Groups) == 0,
-		Plan:   e.plan(planHA),
-		Wait:   e.waitUntilNone("the HA manager to start the guests", haLimit, "", haStarting),
+		Unused: len(haGuests(e)) == 0 && len(e.Want().HA.Groups) == 0,
+		Plan:   e.Plan(planHA),
+		Wait:   e.WaitUntilNone("the HA manager to start the guests", HALimit, "", haStarting),
 	}
 }
 
 func planHA(o *Op) ([]engine.Change, error) {
-	resources, err := from(o, "", pve.HAResources().ByName)
+	resources, err := From(o, "", pve.HAResources().ByName)
 	if err != nil {
 		return nil, err
 	}
-	major, _, err := o.pveRelease(o.member)
+	major, _, err := o.PVERelease(o.Member)
 	if err != nil {
 		return nil, err
 	}
 
 	if major < 9 {
-		groups, err := from(o, "", pve.HAGroups().ByName)
+		groups, err := From(o, "", pve.HAGroups().ByName)
 		if err != nil {
 			return nil, err
 		}
 		return append(haGroups(o.Env, groups), haResources(o.Env, resources, false)...), nil // a resource needs its group
 	}
 
-	rules, err := from(o, "", pve.HARules().ByName)
+	rules, err := From(o, "", pve.HARules().ByName)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func planHA(o *Op) ([]engine.Change, error) {
 // haGuests returns the HA guests of the file, by their index.
 func haGuests(e *Env) map[int]spec.Guest {
 	out := map[int]spec.Guest{}
-	for i, g := range e.want().Guests {
+	for i, g := range e.Want().Guests {
 		if g.HA != nil {
 			out[i] = g
 		}
@@ -65,13 +65,13 @@ func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
 // haResources plans the HA resources. rules says that the cluster has rules instead of groups.
 func haResources(e *Env, have map[string]pve.HAResource, rules bool) []engine.Change {
 	var out []engine.Change
-	for i, g := range e.want().Guests {
+	for i, g := range e.Want().Guests {
 		if g.HA == nil {
 			continue
 		}
 		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + guestText(g), Risk: engine.Low}
 		edit := func(r *pve.HAResource) { editHAResource(e, r, g, fmt.Sprintf("spec.guests[%d].ha", i), rules) }
-		out = append(out, object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
+		out = append(out, Object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
 	}
 	return out
 }
@@ -86,7 +86,7 @@ func editHAResource(e *Env, r *pve.HAResource, g spec.Guest, at string, rules bo
 	oldName := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // of the same state
 	set(given(g.HA.State, "state") && !oldName, &r.State, g.HA.State)
 	set(g.HA.Group != "" && !rules, &r.Group, g.HA.Group)
-	for j, h := range e.want().HA.Groups {
+	for j, h := range e.Want().HA.Groups {
 		if rules && h.Name == g.HA.Group && (isNew || isGiven(e, h.NoFailback, "spec.ha.groups[%d].nofailback", j)) {
 			r.Failback = truth(!h.NoFailback)
 		}
@@ -123,7 +123,7 @@ func haStarting(o *Op) ([]string, error) {
 	guests, err := unstartedGuests(o)
 	for _, g := range guests {
 		if g.state == pve.HAServiceError {
-			return nil, advise(fmt.Errorf("HA state of %s is \"error\"; %s", guestText(g.Guest), lastFailedStart(o, g.VMID)), "",
+			return nil, Advise(fmt.Errorf("HA state of %s is \"error\"; %s", guestText(g.Guest), lastFailedStart(o, g.VMID)), "",
 				"correct the cause, then run `ha-manager set %[1]s --state disabled` and `ha-manager set %[1]s --state started` on a node",
 				sid(g.Guest))
 		}
@@ -133,7 +133,7 @@ func haStarting(o *Op) ([]string, error) {
 	}
 
 	// A manager starts some seconds after the first resource was created, also if no guest is to run.
-	h, err := o.operation().StateReader().HA(o.ctx, o.member)
+	h, err := o.Operation().StateReader().HA(o.Ctx, o.Member)
 	if err != nil || h.Arming != pve.HAStandby {
 		return nil, err
 	}
@@ -152,12 +152,12 @@ func lastFailedStart(o *Op, vmid int) string {
 	if last.UPID == "" {
 		return "see the tasks of the guest"
 	}
-	return "the last start on " + last.Node + " ended with: " + o.tasks().Failure(o.ctx, last.UPID, string(last.Status)).Reason()
+	return "the last start on " + last.Node + " ended with: " + o.Tasks().Failure(o.Ctx, last.UPID, string(last.Status)).Reason()
 }
 
 // unstartedGuests returns the guests that the HA manager should have started, ordered by VMID.
 func unstartedGuests(o *Op) ([]unstartedGuest, error) {
-	resources, err := from(o, "", pve.HAResources().ByName)
+	resources, err := From(o, "", pve.HAResources().ByName)
 	if err != nil {
 		return nil, err
 	}
@@ -201,6 +201,6 @@ func unstartedGuests(o *Op) ([]unstartedGuest, error) {
 
 // guestRuns returns whether the cluster reports a guest as running.
 func guestRuns(o *Op, vmid int) (bool, error) {
-	all, err := from(o, "", pve.ReadGuests)
+	all, err := From(o, "", pve.ReadGuests)
 	return slices.ContainsFunc(all, func(g pve.Guest) bool { return g.VMID == vmid && g.IsOn() }), err
 }

@@ -23,7 +23,7 @@ func weights(e *Env, have pve.Weights, want map[string]int) pve.Weights {
 // haGroups plans the HA groups of Proxmox VE 8.
 func haGroups(e *Env, have map[string]pve.HAGroup) []engine.Change {
 	var out []engine.Change
-	for i, g := range e.want().HA.Groups {
+	for i, g := range e.Want().HA.Groups {
 		c := engine.Change{Path: "ha-group/" + g.Name, Text: "HA group " + g.Name, Risk: engine.Low}
 		edit := func(h *pve.HAGroup) {
 			given := givenIn(e, fmt.Sprintf("spec.ha.groups[%d]", i), h.Name == "")
@@ -32,7 +32,7 @@ func haGroups(e *Env, have map[string]pve.HAGroup) []engine.Change {
 			set(given(g.Restricted, "restricted"), &h.Restricted, truth(g.Restricted))
 			set(given(g.NoFailback, "nofailback"), &h.NoFailback, truth(g.NoFailback))
 		}
-		out = append(out, object(e, pve.HAGroups(), c, g.Name, have, edit, nil)...)
+		out = append(out, Object(e, pve.HAGroups(), c, g.Name, have, edit, nil)...)
 	}
 	return out
 }
@@ -51,19 +51,19 @@ func haRules(e *Env, have map[string]pve.HARule) []engine.Change {
 	}
 
 	out := leaveOldRules(e, have, ruleOf)
-	for i, g := range e.want().HA.Groups {
-		c := ruleChange(g.Name)
+	for i, g := range e.Want().HA.Groups {
+		c := RuleChange(g.Name)
 		is, exists := have[g.Name]
 		switch {
 		case exists && is.Avoids():
 			c.From = "away from " + is.Nodes.String()
 			c.To = "on these nodes"
-			out = append(out, forbidden(c, "the rule with this name keeps its guests away from the nodes; use another name in the file"))
+			out = append(out, Forbidden(c, "the rule with this name keeps its guests away from the nodes; use another name in the file"))
 		case exists && is.Type != nodeAffinity:
 			c.From = is.Type
 			c.To = nodeAffinity
 			c.Text = "create " + c.Text
-			out = append(out, forbidden(c, "a rule of type "+is.Type+" has this name; use another name in the file"))
+			out = append(out, Forbidden(c, "a rule of type "+is.Type+" has this name; use another name in the file"))
 		case !exists && len(members[g.Name]) == 0:
 			c.Action = engine.Noop
 			c.Text += " is not created, because it has no guests"
@@ -79,13 +79,13 @@ func haRules(e *Env, have map[string]pve.HARule) []engine.Change {
 				}
 				set(isNew || isGiven(e, g.Restricted, "spec.ha.groups[%d].restricted", i), &r.Strict, truth(g.Restricted))
 			}
-			out = append(out, object(e, pve.HARules(), c, g.Name, have, edit, nil)...)
+			out = append(out, Object(e, pve.HARules(), c, g.Name, have, edit, nil)...)
 		}
 	}
 	return out
 }
 
-func ruleChange(name string) engine.Change {
+func RuleChange(name string) engine.Change {
 	return engine.Change{Path: "ha-rule/" + name, Text: "HA rule " + name, Risk: engine.Low}
 }
 
@@ -101,16 +101,16 @@ func leaveOldRules(e *Env, have map[string]pve.HARule, ruleOf map[string]string)
 		}
 		if r.Avoids() {
 			c := engine.Change{Text: "remove guests from the HA rule " + name, Path: "ha-rule/" + name, From: strings.Join(r.Resources, ",")}
-			out = append(out, forbidden(c, "the rule keeps these guests away from "+r.Nodes.String()+
+			out = append(out, Forbidden(c, "the rule keeps these guests away from "+r.Nodes.String()+
 				", and a guest can be in only one node-affinity rule; change the rule by hand, or remove the HA group of the guest from the file"))
 			continue
 		}
 
 		edit := func(r *pve.HARule) { r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), leaves) }
-		changes := object(e, pve.HARules(), ruleChange(name), name, have, edit, nil)
+		changes := Object(e, pve.HARules(), RuleChange(name), name, have, edit, nil)
 		have[name], _ = pve.Edit(r, edit)
 		if len(have[name].Resources) == 0 {
-			changes[0] = forbidden(changes[0],
+			changes[0] = Forbidden(changes[0],
 				"the file assigns all its resources to other rules, and a rule needs a resource; remove the rule by hand")
 		}
 		out = append(out, changes...)

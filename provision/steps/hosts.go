@@ -11,20 +11,20 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// hosts writes the management addresses of all nodes to /etc/hosts. A node cannot join if its own name has the address
+// Hosts writes the management addresses of all nodes to /etc/hosts. A node cannot join if its own name has the address
 // 127.0.1.1, and the cluster must not depend on DNS.
-func hosts(e *Env) engine.Step {
+func Hosts(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "hosts",
 		Title:  "names of all nodes in /etc/hosts",
 		Spread: -1,
-		Plan:   e.planEach(e.names(), planHosts),
+		Plan:   e.PlanEach(e.Names(), planHosts),
 	}
 }
 
 func planHosts(o *Op, node string) ([]engine.Change, error) {
-	if o.want().PVE.Hosts == spec.HostsOfNewNodes {
-		if m, err := o.clusterAt(node); err != nil || m.Name == o.name() {
+	if o.Want().PVE.Hosts == spec.HostsOfNewNodes {
+		if m, err := o.ClusterAt(node); err != nil || m.Name == o.name() {
 			return nil, err
 		}
 	}
@@ -34,7 +34,7 @@ func planHosts(o *Op, node string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := withHosts(is.Data, o.want().Nodes)
+	text := withHosts(is.Data, o.Want().Nodes)
 	if text == is.Data {
 		return nil, nil
 	}
@@ -52,9 +52,9 @@ func planHosts(o *Op, node string) ([]engine.Change, error) {
 	return []engine.Change{{
 		Node: node, Text: "change /etc/hosts: " + strings.Join(parts, "; "), Path: "/etc/hosts", Action: engine.Update,
 		From: strings.Join(removed, "\n"), To: strings.Join(added, "\n"),
-		Do: o.do(func(o *Op) error {
-			o.keep(node+"-hosts", is.Data)
-			return o.send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
+		Do: o.Do(func(o *Op) error {
+			o.Keep(node+"-hosts", is.Data)
+			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
 		}),
 	}}, nil
 }

@@ -15,20 +15,20 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// join adds the other nodes, one after the other: corosync accepts one new node at a time, and this needs quorum.
-func join(e *Env) engine.Step {
+// Join adds the other nodes, one after the other: corosync accepts one new node at a time, and this needs quorum.
+func Join(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "join",
 		Title:  "other nodes join the cluster",
 		Needs:  []string{"cluster-create"},
-		Resume: e.resume("clusterjoin"),
-		Plan:   e.plan(planMembers),
-		Wait:   e.do(waitForAllOnline),
+		Resume: e.Resume("clusterjoin"),
+		Plan:   e.Plan(PlanMembers),
+		Wait:   e.Do(waitForAllOnline),
 	}
 }
 
-func planMembers(o *Op) ([]engine.Change, error) {
-	m, err := o.cluster()
+func PlanMembers(o *Op) ([]engine.Change, error) {
+	m, err := o.Cluster()
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func planMembers(o *Op) ([]engine.Change, error) {
 	var ring map[string]corosync.ConfNode
 	uncertified := ""
 	if m.Name != "" {
-		if ring, err = from(o, m.Node, pve.ReadRing); err != nil {
+		if ring, err = From(o, m.Node, pve.ReadRing); err != nil {
 			return nil, err
 		}
 		if uncertified, err = withoutCertificate(o, m.Node); err != nil {
@@ -44,11 +44,11 @@ func planMembers(o *Op) ([]engine.Change, error) {
 		}
 	}
 
-	return onNodes(o, o.names(), func(o *Op, name string) (changes []engine.Change, err error) {
+	return OnNodes(o, o.Names(), func(o *Op, name string) (changes []engine.Change, err error) {
 		n, _ := o.Spec.Node(name)
 		conf, listed := ring[name]
 		if name != m.Node {
-			if changes, err = planJoin(o, m, n, listed); err != nil {
+			if changes, err = PlanJoin(o, m, n, listed); err != nil {
 				return nil, err
 			}
 		}
@@ -57,7 +57,7 @@ func planMembers(o *Op) ([]engine.Change, error) {
 			changes = append(changes, engine.Change{
 				Node: name, Text: "create the missing certificate of the API", Path: "member/" + name + "/certificate",
 				From: "missing", To: "made", Action: engine.Update, Risk: engine.Safe,
-				Do: o.do(func(o *Op) error { return certify(o, name) }),
+				Do: o.Do(func(o *Op) error { return certify(o, name) }),
 			})
 		}
 		if listed && len(changes) == 0 {
@@ -70,13 +70,13 @@ func planMembers(o *Op) ([]engine.Change, error) {
 }
 
 func waitForAllOnline(o *Op) error {
-	return o.wait("all nodes to be online and to have quorum", joinLimit, func(o *Op) (bool, string, error) {
-		m, err := o.cluster()
+	return o.Wait("all nodes to be online and to have quorum", JoinLimit, func(o *Op) (bool, string, error) {
+		m, err := o.Cluster()
 		if err != nil {
 			return false, "", err
 		}
 		var offline []string
-		for _, n := range o.names() {
+		for _, n := range o.Names() {
 			if _, online := m.Has(n); !online {
 				offline = append(offline, n)
 			}
@@ -86,23 +86,23 @@ func waitForAllOnline(o *Op) error {
 	})
 }
 
-// planJoin plans the join of a node. listed says that it is in corosync.conf of the cluster.
-func planJoin(o *Op, m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
+// PlanJoin plans the join of a node. listed says that it is in corosync.conf of the cluster.
+func PlanJoin(o *Op, m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
 	c := engine.Change{Node: n.Name, Path: "member/" + n.Name, To: linkText(nodeLinks(o.Env, n)), Action: engine.Create, Risk: engine.Low}
 	c.Text = "join the cluster"
-	c = withDetails(c, c.To)
-	c.Do = o.do(func(o *Op) error { return joinNode(o, n, listed) })
+	c = WithDetails(c, c.To)
+	c.Do = o.Do(func(o *Op) error { return joinNode(o, n, listed) })
 	if listed {
 		return planUnfinishedJoin(o, m, c)
 	}
 
-	own, err := o.clusterAt(n.Name)
+	own, err := o.ClusterAt(n.Name)
 	if err != nil {
 		return nil, err
 	}
 	var guests []pve.Guest
 	if own.Name == "" {
-		if guests, err = ofNode(o, n.Name, pve.ReadNodeGuests); err != nil {
+		if guests, err = OfNode(o, n.Name, pve.ReadNodeGuests); err != nil {
 			return nil, err
 		}
 	}
@@ -110,14 +110,14 @@ func planJoin(o *Op, m pve.Members, n spec.Node, listed bool) ([]engine.Change, 
 	switch {
 	case own.Name == o.name():
 		c.From = "believes to be a member"
-		c = forbidden(c, "the node has files of this cluster, but the cluster does not list it; "+
+		c = Forbidden(c, "the node has files of this cluster, but the cluster does not list it; "+
 			"follow `man pvecm`, section \"Separate a Node Without Reinstalling\"")
 	case own.Name != "":
 		c.From = "in cluster " + own.Name
-		c = forbidden(c, "the node is already in cluster "+own.Name+"; check its address, or use another machine")
+		c = Forbidden(c, "the node is already in cluster "+own.Name+"; check its address, or use another machine")
 	case len(guests) > 0:
 		c.From = fmt.Sprintf("%d guests", len(guests))
-		c = forbidden(c, "the node has "+c.From+", whose VMIDs may exist in the cluster; back up these guests and remove them")
+		c = Forbidden(c, "the node has "+c.From+", whose VMIDs may exist in the cluster; back up these guests and remove them")
 	default:
 		return unlessHAResets(o, m, c)
 	}
@@ -133,12 +133,12 @@ func planUnfinishedJoin(o *Op, m pve.Members, c engine.Change) ([]engine.Change,
 		policy.Tries = 3 // one lost request must not make --repair-join remove a working member
 	}
 	var own pve.Members
-	err := wait.Retry(o.ctx, policy, func(context.Context) (err error) {
-		own, err = o.clusterAt(c.Node)
+	err := wait.Retry(o.Ctx, policy, func(context.Context) (err error) {
+		own, err = o.ClusterAt(c.Node)
 		return err
 	})
 
-	if err != nil && (o.ctx.Err() != nil || !restarts(err)) {
+	if err != nil && (o.Ctx.Err() != nil || !restarts(err)) {
 		return nil, err
 	}
 	if e, ok := errors.AsType[*pve.Error](err); ok && online && e.Kind == pve.Forbidden {
@@ -164,7 +164,7 @@ func planUnfinishedJoin(o *Op, m pve.Members, c engine.Change) ([]engine.Change,
 
 // joinNode makes a node a member. If the cluster lists the node already, join waits for it, or repairs it with --repair-join.
 func joinNode(o *Op, n spec.Node, listed bool) error {
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	if err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func joinNode(o *Op, n spec.Node, listed bool) error {
 
 // seesOnline returns whether a member answers, has quorum, and reports a node online.
 func seesOnline(o *Op, member, name string) bool {
-	m, err := o.clusterAt(member)
+	m, err := o.ClusterAt(member)
 	_, online := m.Has(name)
 	return err == nil && online && m.Quorate
 }
@@ -203,13 +203,13 @@ func startJoin(o *Op, m pve.Members, n spec.Node) (upid string, err error) {
 	member, _ := o.Spec.Node(m.Node)
 	address := member.Management.String()
 	password := o.JoinPassword.Reveal()
-	if o.BySSH || password == "" && o.want().Access.API.Password.IsZero() {
+	if o.BySSH || password == "" && o.Want().Access.API.Password.IsZero() {
 		return "", joinBySSH(o, n, m.Node, address)
 	}
 
 	// For some seconds after the previous join, the members cannot return this information.
 	var fingerprint string
-	err = o.wait("the join information of "+m.Node, answerLimit, func(o *Op) (done bool, state string, err error) {
+	err = o.Wait("the join information of "+m.Node, AnswerLimit, func(o *Op) (done bool, state string, err error) {
 		fingerprint, err = readFingerprint(o, m.Node)
 		return fingerprint != "", "the fingerprint of its certificate is missing", err
 	})
@@ -217,16 +217,16 @@ func startJoin(o *Op, m pve.Members, n spec.Node) (upid string, err error) {
 		return "", err
 	}
 	if password == "" {
-		if password, err = o.secret(o.want().Access.API.Password, "the password of root@pam, which is needed to join"); err != nil {
+		if password, err = o.Secret(o.Want().Access.API.Password, "the password of root@pam, which is needed to join"); err != nil {
 			return "", err
 		}
 	}
 
 	p := pve.Params{"hostname": address, "password": password, "fingerprint": fingerprint}
-	if upid, err = call[string](o, n.Name, "POST", "/cluster/config/join", addLinks(p, nodeLinks(o.Env, n))); err != nil {
+	if upid, err = Call[string](o, n.Name, "POST", "/cluster/config/join", addLinks(p, nodeLinks(o.Env, n))); err != nil {
 		return "", err
 	}
-	o.report.Task(n.Name, upid)
+	o.Report.Task(n.Name, upid)
 	return upid, nil
 }
 
@@ -235,8 +235,8 @@ func startJoin(o *Op, m pve.Members, n spec.Node) (upid string, err error) {
 func waitForJoin(o *Op, member, name, upid string) error {
 	var failed *engine.TaskError
 	var last pve.Members
-	err := o.wait(name+" to join cluster "+o.name(), joinLimit, func(o *Op) (bool, string, error) {
-		m, err := o.clusterAt(member)
+	err := o.Wait(name+" to join cluster "+o.name(), JoinLimit, func(o *Op) (bool, string, error) {
+		m, err := o.ClusterAt(member)
 		if err != nil {
 			return false, "", err
 		}
@@ -245,12 +245,12 @@ func waitForJoin(o *Op, member, name, upid string) error {
 		if _, online := m.Has(name); !online || !m.Quorate {
 			// A task that fails after the node is online can be repaired.
 			if t := taskStatus(o, upid); t.Failed() {
-				failed = o.tasks().Failure(o.ctx, upid, t.Exit)
+				failed = o.Tasks().Failure(o.Ctx, upid, t.Exit)
 			}
 			return failed != nil, state, nil
 		}
 
-		own, err := o.clusterAt(name)
+		own, err := o.ClusterAt(name)
 		if err != nil {
 			return false, state + "; the node does not answer yet: " + err.Error(), nil
 		}
@@ -261,12 +261,12 @@ func waitForJoin(o *Op, member, name, upid string) error {
 	case failed != nil:
 		return failed
 	case err == nil:
-		o.tasks().Warn(o.ctx, upid, taskStatus(o, upid).Exit, o.report)
+		o.Tasks().Warn(o.Ctx, upid, taskStatus(o, upid).Exit, o.Report)
 		return nil
-	case o.ctx.Err() != nil:
+	case o.Ctx.Err() != nil:
 		return err
 	}
-	return advise(err, name, "%s", joinAdvice(last, member, name))
+	return Advise(err, name, "%s", joinAdvice(last, member, name))
 }
 
 // joinState describes how a member sees a node that joins.
@@ -287,7 +287,7 @@ func joinState(m pve.Members, name string) string {
 // explains a failure: the members of the cluster show whether the join is complete.
 func taskStatus(o *Op, upid string) (t engine.TaskStatus) {
 	if upid != "" {
-		t, _ = o.tasks().Status(o.ctx, upid)
+		t, _ = o.Tasks().Status(o.Ctx, upid)
 	}
 	return t
 }

@@ -36,9 +36,9 @@ const certificateByHand = "run `pvecm updatecerts --force` and `systemctl restar
 // cluster, and can lose it. Without this certificate, no other node can join.
 func certify(o *Op, name string) error {
 	made := false
-	return o.wait("the certificate of "+name, joinLimit, func(o *Op) (bool, string, error) {
+	return o.Wait("the certificate of "+name, JoinLimit, func(o *Op) (bool, string, error) {
 		// These tasks may be creating it.
-		if err := o.tasks().Resume(o.ctx, []string{name}, o.report, "clustercreate", "clusterjoin"); err != nil {
+		if err := o.Tasks().Resume(o.Ctx, []string{name}, o.Report, "clustercreate", "clusterjoin"); err != nil {
 			return false, "", err
 		}
 		uncertified, err := withoutCertificate(o, name) // the node itself sees its files first
@@ -49,10 +49,10 @@ func certify(o *Op, name string) error {
 			return uncertified != name, "the certificate is missing", nil
 		}
 
-		o.report.Progress(name, "creating the certificate again, because it is missing after the join")
-		err = o.run(name, nodes.MakeCertificate(name)...)
+		o.Report.Progress(name, "creating the certificate again, because it is missing after the join")
+		err = o.Run(name, nodes.MakeCertificate(name)...)
 		made = err == nil
-		return false, "the certificate was created", advise(err, name, certificateByHand)
+		return false, "the certificate was created", Advise(err, name, certificateByHand)
 	})
 }
 
@@ -72,30 +72,30 @@ func withoutCertificate(o *Op, member string) (string, error) {
 // planRenewal plans a new certificate for a member whose certificate is from an old CA. A node that joins can take its empty
 // /etc/pve for that of the cluster for some seconds. Then it creates a new CA, which replaces that of the cluster.
 func planRenewal(o *Op, reader, name string) ([]engine.Change, error) {
-	if old, err := nodes.HasCertificateOfOldCA(o.ctx, o.Nodes.Shell(reader), name); err != nil || !old {
+	if old, err := nodes.HasCertificateOfOldCA(o.Ctx, o.Nodes.Shell(reader), name); err != nil || !old {
 		return nil, err
 	}
 	return []engine.Change{{
 		Node: name, Text: "renew the certificate of the API", Note: "it is not from the current CA of the cluster",
 		Path: "member/" + name + "/certificate", From: "of an old CA", To: "made", Action: engine.Update, Risk: engine.Low,
-		Do: o.do(func(o *Op) error { return renewAPICertificate(o, name) }),
+		Do: o.Do(func(o *Op) error { return renewAPICertificate(o, name) }),
 	}}, nil
 }
 
 // renewAfterJoin renews the certificates of the members from before a join, if it has replaced their CA.
 func renewAfterJoin(o *Op, m pve.Members) error {
-	for _, name := range o.names() {
+	for _, name := range o.Names() {
 		if _, online := m.Has(name); !online {
 			continue
 		}
-		old, err := nodes.HasCertificateOfOldCA(o.ctx, o.Nodes.Shell(m.Node), name)
+		old, err := nodes.HasCertificateOfOldCA(o.Ctx, o.Nodes.Shell(m.Node), name)
 		if err != nil {
 			return err
 		}
 		if !old {
 			continue
 		}
-		o.report.Progress(name, "renewing the certificate, because the cluster has a new CA")
+		o.Report.Progress(name, "renewing the certificate, because the cluster has a new CA")
 		if err := renewAPICertificate(o, name); err != nil {
 			return err
 		}
@@ -104,11 +104,11 @@ func renewAfterJoin(o *Op, m pve.Members) error {
 }
 
 func renewAPICertificate(o *Op, name string) error {
-	if err := o.run(name, nodes.RenewCertificate()...); err != nil {
-		return advise(err, name, certificateByHand)
+	if err := o.Run(name, nodes.RenewCertificate()...); err != nil {
+		return Advise(err, name, certificateByHand)
 	}
-	return o.wait("the API of "+name, joinLimit, func(o *Op) (bool, string, error) {
-		_, err := o.clusterAt(name)
+	return o.Wait("the API of "+name, JoinLimit, func(o *Op) (bool, string, error) {
+		_, err := o.ClusterAt(name)
 		return true, "", err
 	})
 }

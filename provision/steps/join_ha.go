@@ -13,7 +13,7 @@ import (
 // The commands that stop HA on a node and start it again, in all releases. The LRM needs a CRM to stop.
 const (
 	stopHACommands = "`systemctl stop pve-ha-lrm`, and after that `systemctl stop pve-ha-crm`"
-	startHACommand = "`systemctl start pve-ha-crm pve-ha-lrm`"
+	StartHACommand = "`systemctl start pve-ha-crm pve-ha-lrm`"
 	// An ordinary start would wait for the end of an LRM that is stopping.
 	startCRMCommand = "`systemctl start --job-mode=ignore-dependencies pve-ha-crm`"
 )
@@ -25,7 +25,7 @@ func unlessHAResets(o *Op, m pve.Members, c engine.Change) ([]engine.Change, err
 		return []engine.Change{c}, nil
 	}
 
-	h, err := o.operation().StateReader().HA(o.ctx, m.Node)
+	h, err := o.Operation().StateReader().HA(o.Ctx, m.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -33,23 +33,23 @@ func unlessHAResets(o *Op, m pve.Members, c engine.Change) ([]engine.Change, err
 		return []engine.Change{c}, nil
 	}
 
-	daemons, err := haDaemons(o, members)
+	daemons, err := HADaemons(o, members)
 	if err != nil {
 		return nil, err
 	}
-	if len(daemons.running) == 0 {
-		c.Note = fmt.Sprintf("HA is stopped: after the join, run %s on %s", startHACommand, strings.Join(members, ", "))
+	if len(daemons.Running) == 0 {
+		c.Note = fmt.Sprintf("HA is stopped: after the join, run %s on %s", StartHACommand, strings.Join(members, ", "))
 		return []engine.Change{c}, nil
 	}
 
 	commands := stopHACommands
-	if !daemons.hasCRM {
+	if !daemons.HasCRM {
 		commands = startCRMCommand + " (the LRM cannot stop without it), then " + commands
 	}
-	return []engine.Change{forbidden(c, fmt.Sprintf(
+	return []engine.Change{Forbidden(c, fmt.Sprintf(
 		"the cluster has no quorum until %s is online. If that takes a minute, the watchdog of HA would reset %s. "+
 			"There, run %s; the guests continue to run. Then run this command again, and after the join run %s",
-		c.Node, strings.Join(daemons.running, ", "), commands, startHACommand))}, nil
+		c.Node, strings.Join(daemons.Running, ", "), commands, StartHACommand))}, nil
 }
 
 // membersWithoutQuorum returns the online members if they have no majority from the moment when corosync.conf lists a new node
@@ -84,14 +84,14 @@ func usesWatchdogs(h pve.HA) bool {
 	return managed || hasLock || h.Arming != pve.HAStandby
 }
 
-// haDaemonStates is what the daemons of HA do on some nodes.
-type haDaemonStates struct {
-	running []string // nodes on which a daemon runs
-	stopped []string // nodes on which a daemon is stopped
-	hasCRM  bool     // a CRM runs on one of the nodes
+// HADaemonStates is what the daemons of HA do on some nodes.
+type HADaemonStates struct {
+	Running []string // nodes on which a daemon runs
+	Stopped []string // nodes on which a daemon is stopped
+	HasCRM  bool     // a CRM runs on one of the nodes
 }
 
-func haDaemons(o *Op, names []string) (d haDaemonStates, err error) {
+func HADaemons(o *Op, names []string) (d HADaemonStates, err error) {
 	for _, name := range names {
 		lrm, err := hasNotStopped(o, name, "pve-ha-lrm")
 		if err != nil {
@@ -102,19 +102,19 @@ func haDaemons(o *Op, names []string) (d haDaemonStates, err error) {
 			return d, err
 		}
 		if lrm || crm {
-			d.running = append(d.running, name)
+			d.Running = append(d.Running, name)
 		}
 		if !lrm || !crm {
-			d.stopped = append(d.stopped, name)
+			d.Stopped = append(d.Stopped, name)
 		}
-		d.hasCRM = d.hasCRM || crm
+		d.HasCRM = d.HasCRM || crm
 	}
 	return d, nil
 }
 
 // hasNotStopped returns whether a unit is active, starts or stops. An LRM can be stopping for ever, and keeps its watchdog meanwhile.
 func hasNotStopped(o *Op, node, unit string) (bool, error) {
-	state, err := o.output(node, nodes.Query("systemctl", "is-active", unit))
-	active, err := activeFrom(err)
+	state, err := o.Output(node, nodes.Query("systemctl", "is-active", unit))
+	active, err := ActiveFrom(err)
 	return active || slices.Contains([]string{"activating", "deactivating"}, strings.TrimSpace(state)), err
 }

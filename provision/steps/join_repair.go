@@ -10,7 +10,7 @@ import (
 // removeNode removes a node that did not finish its join. A node with guests was a member before, and is refused. The cluster
 // knows these guests even if the node does not answer.
 func removeNode(o *Op, m pve.Members, name string) error {
-	guests, err := from(o, m.Node, pve.ReadGuests)
+	guests, err := From(o, m.Node, pve.ReadGuests)
 	if err != nil {
 		return err
 	}
@@ -20,21 +20,21 @@ func removeNode(o *Op, m pve.Members, name string) error {
 		}
 	}
 
-	o.report.Progress(name, "removing the node from the cluster")
+	o.Report.Progress(name, "removing the node from the cluster")
 	if !m.Quorate {
 		if err := forceQuorum(o, m, name); err != nil {
 			return err
 		}
 	}
-	if err := o.send(m.Node, "DELETE", "/cluster/config/nodes/"+name, nil); err != nil {
+	if err := o.Send(m.Node, "DELETE", "/cluster/config/nodes/"+name, nil); err != nil {
 		return err
 	}
-	if err := o.run(name, nodes.LeaveCluster()...); err != nil {
+	if err := o.Run(name, nodes.LeaveCluster()...); err != nil {
 		return err
 	}
 
-	return o.wait(name+" to answer as a single node", answerLimit, func(o *Op) (bool, string, error) {
-		own, err := o.clusterAt(name)
+	return o.Wait(name+" to answer as a single node", AnswerLimit, func(o *Op) (bool, string, error) {
+		own, err := o.ClusterAt(name)
 		return own.Name == "", "the node is still in cluster " + own.Name, err
 	})
 }
@@ -42,24 +42,24 @@ func removeNode(o *Op, m pve.Members, name string) error {
 // forceQuorum gives quorum to a single member that waits for the vote of the new node. This is only safe if corosync.conf has no
 // other node, and corosync of the new node is stopped first.
 func forceQuorum(o *Op, m pve.Members, name string) error {
-	ring, err := from(o, m.Node, pve.ReadRing)
+	ring, err := From(o, m.Node, pve.ReadRing)
 	if err != nil {
 		return err
 	}
 	if len(ring) != 2 || ring[name].Name == "" || ring[m.Node].Name == "" {
 		err := fmt.Errorf("%s has no quorum, and the cluster has %d nodes", m.Node, len(ring))
-		return advise(err, m.Node, "bring the other nodes online first: without quorum no node can be removed")
+		return Advise(err, m.Node, "bring the other nodes online first: without quorum no node can be removed")
 	}
 
-	if err := o.run(name, nodes.Change("systemctl", "stop", "corosync")); err != nil {
+	if err := o.Run(name, nodes.Change("systemctl", "stop", "corosync")); err != nil {
 		return err
 	}
-	if err := o.run(m.Node, nodes.Change("pvecm", "expected", "1")); err != nil {
+	if err := o.Run(m.Node, nodes.Change("pvecm", "expected", "1")); err != nil {
 		return err
 	}
 
-	return o.wait("quorum on "+m.Node, quorumLimit, func(o *Op) (bool, string, error) {
-		now, err := o.clusterAt(m.Node)
+	return o.Wait("quorum on "+m.Node, QuorumLimit, func(o *Op) (bool, string, error) {
+		now, err := o.ClusterAt(m.Node)
 		return now.Quorate, "no quorum yet", err
 	})
 }

@@ -14,8 +14,8 @@ func joinBySSH(o *Op, n spec.Node, member, address string) error {
 	if err := exchangeKeys(o, n.Name, member, address); err != nil {
 		return fmt.Errorf("allow root of %s to log in to %s: %w", n.Name, member, err)
 	}
-	o.report.Progress(n.Name, "joining over SSH")
-	out, err := o.Nodes.Shell(n.Name).Run(o.ctx, nodes.JoinBySSH(address, nodeLinks(o.Env, n)))
+	o.Report.Progress(n.Name, "joining over SSH")
+	out, err := o.Nodes.Shell(n.Name).Run(o.Ctx, nodes.JoinBySSH(address, nodeLinks(o.Env, n)))
 	if err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func exchangeKeys(o *Op, name, member, address string) error {
 	if err != nil {
 		return err
 	}
-	text, err := o.output(member, nodes.ReadFile(nodes.HostKeyFile))
+	text, err := o.Output(member, nodes.ReadFile(nodes.HostKeyFile))
 	if err != nil {
 		return err
 	}
@@ -47,24 +47,24 @@ func exchangeKeys(o *Op, name, member, address string) error {
 
 // rootKey returns the public SSH key of root on a node. It creates the key if there is none.
 func rootKey(o *Op, node string) (string, error) {
-	key, err := o.readFile(node, nodes.RootKey)
+	key, err := o.ReadFile(node, nodes.RootKey)
 	if err != nil || key != "" {
 		return key, err
 	}
-	if err := o.run(node, nodes.MakeRootKey()); err != nil {
+	if err := o.Run(node, nodes.MakeRootKey()); err != nil {
 		return "", err
 	}
-	return o.output(node, nodes.ReadFile(nodes.RootKey))
+	return o.Output(node, nodes.ReadFile(nodes.RootKey))
 }
 
 // addLine adds a line to a file that does not have it.
 func addLine(o *Op, node, path, line string) error {
-	text, err := o.readFile(node, path)
+	text, err := o.ReadFile(node, path)
 	if err != nil || slices.Contains(strings.Split(text, "\n"), line) {
 		return err
 	}
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		line = "\n" + line
 	}
-	return o.run(node, nodes.AppendFile(path, []byte(line+"\n")))
+	return o.Run(node, nodes.AppendFile(path, []byte(line+"\n")))
 }

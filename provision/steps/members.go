@@ -14,17 +14,17 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// clusterAt returns the cluster as one node sees it.
-func (o *Op) clusterAt(node string) (pve.Members, error) {
-	return nodes.MembersAt(o.ctx, o.Nodes, node)
+// ClusterAt returns the cluster as one node sees it.
+func (o *Op) ClusterAt(node string) (pve.Members, error) {
+	return nodes.MembersAt(o.Ctx, o.Nodes, node)
 }
 
-// cluster returns the cluster as a node with quorum sees it. If there is no cluster yet, it returns the first node, which
+// Cluster returns the cluster as a node with quorum sees it. If there is no cluster yet, it returns the first node, which
 // will create the cluster. Objects that are created there stay, because the other nodes take over its /etc/pve.
-func (o *Op) cluster() (pve.Members, error) { return o.findCluster(o.ctx) }
+func (o *Op) Cluster() (pve.Members, error) { return o.findCluster(o.Ctx) }
 
 func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
-	names := e.names()
+	names := e.Names()
 	order := slices.Clone(names)
 	reader, _ := e.reader.Load().(string)
 	if i := slices.Index(names, reader); i > 0 {
@@ -47,13 +47,13 @@ func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
 	return f.Others[first], nil
 }
 
-// isOff returns whether err, the error of a read from a node, is explained: the cluster reports the node offline. A lost connection
+// IsOff returns whether err, the error of a read from a node, is explained: the cluster reports the node offline. A lost connection
 // to a node that is online says nothing about its files.
-func (o *Op) isOff(node string, err error) bool {
+func (o *Op) IsOff(node string, err error) bool {
 	if !nodes.Unreachable(err) {
 		return false
 	}
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	listed, online := m.Has(node)
 	return err == nil && listed && !online
 }
@@ -61,15 +61,15 @@ func (o *Op) isOff(node string, err error) bool {
 // Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses
 // the old login. With patient, Connect waits for such a node.
 func (e *Env) Connect(ctx context.Context, patient bool) error {
-	names := e.names()
+	names := e.Names()
 	policy := wait.Policy{Clock: e.Clock, Tries: 1, Pauses: []time.Duration{2 * time.Second}, Again: nodes.Repeatable}
 	if patient {
 		policy.Tries = 4
 	}
 
-	o := &Op{Env: e, ctx: ctx}
+	o := &Op{Env: e, Ctx: ctx}
 	failed, _ := parallel.Map(names, func(node string) (error, error) { // the error of each node is needed by itself
-		return wait.Retry(ctx, policy, func(context.Context) error { return o.answers(node) }), nil
+		return wait.Retry(ctx, policy, func(context.Context) error { return o.Answers(node) }), nil
 	})
 
 	member := slices.Index(failed, nil)
@@ -86,30 +86,30 @@ func (e *Env) Connect(ctx context.Context, patient bool) error {
 	return errors.Join(errs...)
 }
 
-// answers returns an error if the API of a node does not answer.
-func (o *Op) answers(node string) error {
+// Answers returns an error if the API of a node does not answer.
+func (o *Op) Answers(node string) error {
 	_, err := read[pve.Version](o, node, "/version")
 	return err
 }
 
 // waitForMember waits until a node answers, if it is a member of the cluster. It returns the last error of the node.
 func (o *Op) waitForMember(member, node string, failed error) error {
-	m, err := o.clusterAt(member)
+	m, err := o.ClusterAt(member)
 	if listed, _ := m.Has(node); err != nil || !listed {
 		return failed
 	}
 	if o.RepairJoin {
 		return nil // this run repairs the node
 	}
-	_ = o.wait(node+" to answer", answerLimit, func(o *Op) (bool, string, error) { // the error of the node says more than a timeout
-		failed = o.answers(node)
+	_ = o.Wait(node+" to answer", AnswerLimit, func(o *Op) (bool, string, error) { // the error of the node says more than a timeout
+		failed = o.Answers(node)
 		return true, "", failed
 	})
 	return failed
 }
 
-// pveRelease returns the release of Proxmox VE on a node.
-func (o *Op) pveRelease(node string) (major, minor int, err error) {
+// PVERelease returns the release of Proxmox VE on a node.
+func (o *Op) PVERelease(node string) (major, minor int, err error) {
 	release, err := read[pve.Version](o, node, "/version")
 	if err != nil {
 		return 0, 0, err
@@ -126,5 +126,5 @@ func (e *Env) State(ctx context.Context) (cluster.State, error) {
 	if err != nil {
 		return cluster.State{}, err
 	}
-	return nodes.StateReader{Nodes: e.Nodes, Names: e.names(), Now: e.Clock.Now, Limit: time.Minute}.Read(ctx, m), nil
+	return nodes.StateReader{Nodes: e.Nodes, Names: e.Names(), Now: e.Clock.Now, Limit: time.Minute}.Read(ctx, m), nil
 }

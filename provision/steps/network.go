@@ -11,15 +11,15 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// network sets addresses, bridges and MTUs, one node after the other. All changes of a node are activated together. A timer on
+// Network sets addresses, bridges and MTUs, one node after the other. All changes of a node are activated together. A timer on
 // the node restores the old network if the node cannot be reached afterwards.
-func network(e *Env) engine.Step {
+func Network(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "network",
 		Title:  "addresses, bridges and MTUs",
 		Unused: len(withNICs(e)) == 0,
-		Resume: e.do(resumeNetwork),
-		Plan:   e.planEach(withNICs(e), planNetwork),
+		Resume: e.Do(resumeNetwork),
+		Plan:   e.PlanEach(withNICs(e), planNetwork),
 
 		PartialPlan: true,
 	}
@@ -28,7 +28,7 @@ func network(e *Env) engine.Step {
 // withNICs returns the nodes that have an address that apply configures.
 func withNICs(e *Env) []string {
 	var names []string
-	for _, n := range e.want().Nodes {
+	for _, n := range e.Want().Nodes {
 		for _, nic := range n.NICs {
 			if !nic.Unmanaged {
 				names = append(names, n.Name)
@@ -41,7 +41,7 @@ func withNICs(e *Env) []string {
 
 // isRestoring returns whether a timer of an interrupted run is going to restore the old network of a node.
 func isRestoring(o *Op, node string) (bool, error) {
-	return activeFrom(o.run(node, nodes.RestoreArmed()))
+	return ActiveFrom(o.Run(node, nodes.RestoreArmed()))
 }
 
 // resumeNetwork waits until no node has a timer that restores its old network.
@@ -60,16 +60,16 @@ func resumeNetwork(o *Op) error {
 
 func waitForRestore(o *Op, node string) error {
 	what := node + " to restore its old network after an interrupted change"
-	return o.wait(what, nodes.DeadManTime+answerLimit, func(o *Op) (bool, string, error) {
+	return o.Wait(what, nodes.DeadManTime+AnswerLimit, func(o *Op) (bool, string, error) {
 		restoring, err := isRestoring(o, node)
 		return !restoring, fmt.Sprintf("this takes up to %s", nodes.DeadManTime), err
 	})
 }
 
-// waitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
+// WaitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
 // before would be wrong.
-func waitForOldNetwork(ctx context.Context, e *Env, report func(text string)) error {
-	o := &Op{Env: e, ctx: ctx, report: engine.Reporter{Send: func(e engine.Event) { report(e.Text) }}}
+func WaitForOldNetwork(ctx context.Context, e *Env, report func(text string)) error {
+	o := &Op{Env: e, Ctx: ctx, Report: engine.Reporter{Send: func(e engine.Event) { report(e.Text) }}}
 	for _, n := range withNICs(o.Env) {
 		// A node that does not answer only stops a run that includes the step. The step reads the timer again.
 		if restoring, err := isRestoring(o, n); err != nil || !restoring {
@@ -83,7 +83,7 @@ func waitForOldNetwork(ctx context.Context, e *Env, report func(text string)) er
 }
 
 func planNetwork(o *Op, node string) ([]engine.Change, error) {
-	all, err := from(o, node, pve.Interfaces(node).ByName)
+	all, err := From(o, node, pve.Interfaces(node).ByName)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func planNetwork(o *Op, node string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	staged, err := o.readFile(node, "/etc/network/interfaces.new")
+	staged, err := o.ReadFile(node, "/etc/network/interfaces.new")
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func planNetwork(o *Op, node string) ([]engine.Change, error) {
 	}
 	n, _ := o.Spec.Node(node)
 	for _, name := range slices.Sorted(maps.Keys(n.NICs)) {
-		if net, ok := o.want().Networks[name]; ok && !n.NICs[name].Unmanaged {
+		if net, ok := o.Want().Networks[name]; ok && !n.NICs[name].Unmanaged {
 			p.nic(name, net, n.NICs[name])
 		}
 	}
@@ -116,7 +116,7 @@ func planNetwork(o *Op, node string) ([]engine.Change, error) {
 	c := engine.Change{
 		Node: node, Text: "activate the new network configuration", Path: "network", From: "as it was", To: "active",
 		Action: engine.Update, Risk: engine.Medium,
-		Do: o.do(func(o *Op) error { return activateNetwork(o, node) }),
+		Do: o.Do(func(o *Op) error { return activateNetwork(o, node) }),
 	}
 	if p.staged {
 		c.From = "staged"
@@ -127,29 +127,29 @@ func planNetwork(o *Op, node string) ([]engine.Change, error) {
 
 // activateNetwork activates the staged network configuration of a node, with a timer that restores the old one.
 func activateNetwork(o *Op, node string) error {
-	old, err := o.output(node, nodes.ReadFile("/etc/network/interfaces"))
+	old, err := o.Output(node, nodes.ReadFile("/etc/network/interfaces"))
 	if err != nil {
 		return err
 	}
-	o.keep(node+"-interfaces", old)
-	guard, err := nodes.ArmDeadMan(o.ctx, o.Nodes.Shell(node))
+	o.Keep(node+"-interfaces", old)
+	guard, err := nodes.ArmDeadMan(o.Ctx, o.Nodes.Shell(node))
 	if err != nil {
 		return err
 	}
 
-	err = o.start(node, "PUT", "/nodes/"+node+"/network", nil)
+	err = o.Start(node, "PUT", "/nodes/"+node+"/network", nil)
 	if err == nil {
 		err = waitForNetworks(o, node)
 	}
 	if err != nil {
-		return advise(err, node, "the node restores its old network after %s", nodes.DeadManTime)
+		return Advise(err, node, "the node restores its old network after %s", nodes.DeadManTime)
 	}
-	return guard.Release(o.ctx)
+	return guard.Release(o.Ctx)
 }
 
 func waitForNetworks(o *Op, node string) error {
-	return o.wait(node+" to answer on all its networks", nodes.DeadManTime/2, func(o *Op) (bool, string, error) {
-		if err := o.answers(node); err != nil {
+	return o.Wait(node+" to answer on all its networks", nodes.DeadManTime/2, func(o *Op) (bool, string, error) {
+		if err := o.Answers(node); err != nil {
 			return false, "", err
 		}
 		n, _ := o.Spec.Node(node)
@@ -164,13 +164,13 @@ func waitForNetworks(o *Op, node string) error {
 
 // unreachable describes why a node does not reach any other node in a network, or returns "".
 func unreachable(o *Op, node, network string) (problem string, err error) {
-	for _, other := range o.want().Nodes {
+	for _, other := range o.Want().Nodes {
 		nic, exists := other.NICs[network]
 		if other.Name == node || !exists {
 			continue
 		}
 
-		configured, err := o.pings(other.Name, nic.Address)
+		configured, err := o.Pings(other.Name, nic.Address)
 		if err != nil { // one of the remaining nodes may answer
 			problem = fmt.Sprintf("it is not known whether %s has its address in network %s: %v", other.Name, network, err)
 			continue
@@ -179,10 +179,10 @@ func unreachable(o *Op, node, network string) (problem string, err error) {
 			continue // the other node does not have this address yet
 		}
 
-		if reached, err := o.pings(node, nic.Address); err != nil || reached {
+		if reached, err := o.Pings(node, nic.Address); err != nil || reached {
 			return "", err
 		}
-		if nodes.NeighborAnswers(o.ctx, o.Nodes.Shell(node), nic.Address).Or(false) { // a firewall blocks the ping
+		if nodes.NeighborAnswers(o.Ctx, o.Nodes.Shell(node), nic.Address).Or(false) { // a firewall blocks the ping
 			return "", nil
 		}
 		problem = fmt.Sprintf("%s does not reach %s at %s in network %s (check the cable, the switch and the VLAN)",

@@ -29,7 +29,7 @@ type networkPlan struct {
 // edit plans a change of an interface. The change is forbidden if Proxmox VE would refuse it.
 func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	c := engine.Change{Node: p.node, Text: "interface " + name, Path: "interface/" + name, Risk: engine.Medium, Note: note}
-	changes := object(p.Env, pve.Interfaces(p.node), c, name, p.all, edit, nil)
+	changes := Object(p.Env, pve.Interfaces(p.node), c, name, p.all, edit, nil)
 	if len(changes) == 0 {
 		return
 	}
@@ -39,12 +39,12 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	now := p.all.Refused()
 	for _, other := range slices.Sorted(maps.Keys(now)) {
 		if why := now[other]; why != p.refused[other] {
-			c = forbidden(c, other+": "+why)
+			c = Forbidden(c, other+": "+why)
 		}
 	}
 	p.refused = now
 	if lost := p.all[name].Dropped(); lost != "" {
-		c = forbidden(c, name+" has the option "+lost+", which Proxmox VE would remove; edit /etc/network/interfaces by hand")
+		c = Forbidden(c, name+" has the option "+lost+", which Proxmox VE would remove; edit /etc/network/interfaces by hand")
 	}
 
 	write := c.Do

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// object plans a new object, or a change of the fields that edit sets. c has the object's noun in Text ("storage local"), its
+// Object plans a new object, or a change of the fields that edit sets. c has the object's noun in Text ("storage local"), its
 // node and its risk. secrets returns parameters for a new object that the API does not show; it can be nil.
-func object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have map[string]T, edit func(*T),
+func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have map[string]T, edit func(*T),
 	secrets func(*Op) (pve.Params, error),
 ) []engine.Change {
 	is, exists := have[name]
@@ -38,18 +38,18 @@ func object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 		}
 		to = append(to, strings.TrimSpace(d.Field+" "+d.To))
 		if exists && slices.Contains(k.Fixed, d.Field) {
-			c = forbidden(c, "Proxmox VE cannot change "+d.Field+" after creation; use another name in the file. Remove the old one only if nothing uses it")
+			c = Forbidden(c, "Proxmox VE cannot change "+d.Field+" after creation; use another name in the file. Remove the old one only if nothing uses it")
 		}
 	}
 	c.From = strings.Join(old, ", ")
 	c.To = strings.Join(to, ", ")
 	c.Text = verb + " " + c.Text
-	c = withDetails(c, strings.Join(texts, ", "))
+	c = WithDetails(c, strings.Join(texts, ", "))
 
-	c.Do = e.do(func(o *Op) (err error) {
+	c.Do = e.Do(func(o *Op) (err error) {
 		if exists {
-			o.keep(strings.ReplaceAll(strings.TrimPrefix(c.Node+"-"+c.Path, "-"), "/", "-"), c.From)
-			return o.write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Update(ctx, api, name, edit) })
+			o.Keep(strings.ReplaceAll(strings.TrimPrefix(c.Node+"-"+c.Path, "-"), "/", "-"), c.From)
+			return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Update(ctx, api, name, edit) })
 		}
 		var more pve.Params
 		if secrets != nil {
@@ -57,7 +57,7 @@ func object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 				return err
 			}
 		}
-		return o.write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Create(ctx, api, want, more) })
+		return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Create(ctx, api, want, more) })
 	})
 	return []engine.Change{c}
 }
@@ -73,21 +73,21 @@ func differenceText(field, from, to string) string {
 	return field + " " + from + " → " + to
 }
 
-// withDetails returns a change whose text ends with details in brackets. The error of a failed change leaves them out.
-func withDetails(c engine.Change, details string) engine.Change {
+// WithDetails returns a change whose text ends with details in brackets. The error of a failed change leaves them out.
+func WithDetails(c engine.Change, details string) engine.Change {
 	c.Summary = c.Text
 	c.Text += " (" + details + ")"
 	return c
 }
 
-// forbidden returns a change that apply refuses. note has the reason, and what to do.
-func forbidden(c engine.Change, note string) engine.Change {
+// Forbidden returns a change that apply refuses. note has the reason, and what to do.
+func Forbidden(c engine.Change, note string) engine.Change {
 	c.Action = engine.Forbidden
 	c.Note = note
 	return c
 }
 
-// remove plans the removal of an object.
-func (e *Env) remove(node, path, text string, do func(*Op) error) engine.Change {
-	return engine.Change{Node: node, Text: "remove " + text, Path: path, From: "there", Action: engine.Update, Do: e.do(do)}
+// Remove plans the removal of an object.
+func (e *Env) Remove(node, path, text string, do func(*Op) error) engine.Change {
+	return engine.Change{Node: node, Text: "remove " + text, Path: path, From: "there", Action: engine.Update, Do: e.Do(do)}
 }

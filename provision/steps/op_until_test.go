@@ -14,11 +14,11 @@ func TestAWaitIsPublishedUntilTheTimeoutOfTheCommand(t *testing.T) {
 	ctx, cancel := context.WithDeadline(t.Context(), deadline)
 	defer cancel()
 	var shown progress.Wait
-	o := &Op{ctx: ctx, Env: &Env{Clock: wait.WallClock{}, Waiting: func(w progress.Wait) func() {
+	o := &Op{Ctx: ctx, Env: &Env{Clock: wait.WallClock{}, Waiting: func(w progress.Wait) func() {
 		shown = w
 		return func() { shown = progress.Wait{} }
 	}}}
-	err := o.wait("the data", dataLimit, func(*Op) (bool, string, error) {
+	err := o.Wait("the data", DataLimit, func(*Op) (bool, string, error) {
 		if shown.For != "the data" || !shown.Until.Equal(deadline) {
 			t.Errorf("during the wait: %+v", shown)
 		}

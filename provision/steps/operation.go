@@ -5,9 +5,9 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// operation returns the cluster for the code of operations. The lock of this run is also theirs.
-func (o *Op) operation() *operation.Cluster {
-	c := operation.NewCluster(o.name(), o.names(), o.Nodes, o.Clock)
+// Operation returns the cluster for the code of operations. The lock of this run is also theirs.
+func (o *Op) Operation() *operation.Cluster {
+	c := operation.NewCluster(o.name(), o.Names(), o.Nodes, o.Clock)
 	c.Unguarded = o.Nodes
 	c.OnEvent = o.progressOf
 	return c
@@ -15,7 +15,7 @@ func (o *Op) operation() *operation.Cluster {
 
 // progressOf shows the events of an operation as the progress of the current change.
 func (o *Op) progressOf(e engine.Event) {
-	if o.report.Send != nil && e.Text != "" {
-		o.report.Progress(e.Node, e.Text)
+	if o.Report.Send != nil && e.Text != "" {
+		o.Report.Progress(e.Node, e.Text)
 	}
 }

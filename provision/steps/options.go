@@ -6,24 +6,24 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// options sets the migration network and the shutdown policy in datacenter.cfg.
-func options(e *Env) engine.Step {
+// Options sets the migration network and the shutdown policy in datacenter.cfg.
+func Options(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "options",
 		Title:  "migration network and shutdown policy",
 		Needs:  []string{"join"},
-		Unused: !e.Spec.MigrationNetwork().IsValid() && e.want().HA.ShutdownPolicy == "",
-		Plan:   e.plan(planOptions),
+		Unused: !e.Spec.MigrationNetwork().IsValid() && e.Want().HA.ShutdownPolicy == "",
+		Plan:   e.Plan(planOptions),
 	}
 }
 
 func planOptions(o *Op) ([]engine.Change, error) {
-	have, err := from(o, "", pve.ClusterOptions().ByName)
+	have, err := From(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return nil, err
 	}
 	c := engine.Change{Path: "datacenter", Text: "the datacenter options"}
-	return object(o.Env, pve.ClusterOptions(), c, "", have, func(options *pve.Options) { editOptions(o.Env, options) }, nil), nil
+	return Object(o.Env, pve.ClusterOptions(), c, "", have, func(options *pve.Options) { editOptions(o.Env, options) }, nil), nil
 }
 
 // editOptions sets what the file contains.
@@ -35,7 +35,7 @@ func editOptions(e *Env, o *pve.Options) {
 			o.Migration["type"] = "secure" // the default, but the API needs it if there is another property
 		}
 	}
-	if policy := e.want().HA.ShutdownPolicy; policy != "" {
+	if policy := e.Want().HA.ShutdownPolicy; policy != "" {
 		o.HA = o.HA.With(pve.Properties{"shutdown_policy": policy})
 	}
 }

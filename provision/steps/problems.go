@@ -9,7 +9,7 @@ import (
 // calls some of them.
 func (e *Env) Problems(f func(*Op)) func(context.Context) ([]string, error) {
 	return func(ctx context.Context) ([]string, error) {
-		o := &Op{Env: e, ctx: ctx}
+		o := &Op{Env: e, Ctx: ctx}
 		f(o)
 		var all []string
 		for _, find := range o.checks {
@@ -43,14 +43,14 @@ func ExportersDown(o *Op) { o.checks = append(o.checks, exportersDown) }
 
 // AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none.
 func (e *Env) AnswerAt(ctx context.Context, node string, address netip.Addr) (string, error) {
-	return answerAt(&Op{Env: e, ctx: ctx}, node, address)
+	return AnswerAt(&Op{Env: e, Ctx: ctx}, node, address)
 }
 
 // WaitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
 // before would be wrong.
 func (e *Env) WaitForOldNetwork(ctx context.Context, report func(text string)) error {
-	return waitForOldNetwork(ctx, e, report)
+	return WaitForOldNetwork(ctx, e, report)
 }
 
 // IsSecure reports whether the exporters require TLS and a login after this run.
-func (e *Env) IsSecure(ctx context.Context) (bool, error) { return isSecure(ctx, e) }
+func (e *Env) IsSecure(ctx context.Context) (bool, error) { return IsSecure(ctx, e) }

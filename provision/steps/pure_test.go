@@ -108,7 +108,7 @@ func TestWipeNeedsFileAndFlag(t *testing.T) {
 			tt.d.Dev = "/dev/sdb"
 			sent := &sentRequests{}
 			e := &Env{Flags: Flags{AllowWipe: tt.flag}, Nodes: sent}
-			changes := planOSD(e, nodeDisks{node: "pve1"}, tt.d, spec.OSD{Wipe: tt.wipe})
+			changes := planOSD(e, Inventory{Node: "pve1"}, tt.d, spec.OSD{Wipe: tt.wipe})
 			if tt.want == "" {
 				if len(changes) > 0 {
 					t.Errorf("%v, want no change", changes)

@@ -7,20 +7,20 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// refused returns a change that apply refuses for some reasons.
-func refused(c engine.Change, why operation.Reasons) engine.Change { return forbidden(c, why.String()) }
+// Refused returns a change that apply refuses for some reasons.
+func Refused(c engine.Change, why operation.Reasons) engine.Change { return Forbidden(c, why.String()) }
 
-// errorOf returns the reasons as the error of a change that has begun, or nil if there are none. The error of operation.Refuse
+// ErrorOf returns the reasons as the error of a change that has begun, or nil if there are none. The error of operation.Refuse
 // would say that nothing was changed.
-func errorOf(why operation.Reasons) error {
+func ErrorOf(why operation.Reasons) error {
 	if len(why) == 0 {
 		return nil
 	}
 	return errors.New(why.String())
 }
 
-// reworded returns the reasons with more words before and after each text. The codes stay.
-func reworded(why operation.Reasons, before, after string) operation.Reasons {
+// Reworded returns the reasons with more words before and after each text. The codes stay.
+func Reworded(why operation.Reasons, before, after string) operation.Reasons {
 	var all operation.Reasons
 	for _, r := range why {
 		all = append(all, operation.Reason{Code: r.Code, Text: before + r.Text + after})

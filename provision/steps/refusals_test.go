@@ -73,7 +73,7 @@ func opOn(t *testing.T, pve1, pve2 replies) *Op {
 	file.Spec.Nodes = []spec.Node{{Name: "pve1", OSDs: []spec.OSD{{Dev: "/dev/sdb"}}}, {Name: "pve2"}}
 	file.Spec.Ceph.Monitors = []string{"pve1"}
 	set := fixedNodes{of: map[string]replies{"pve1": pve1, "pve2": pve2}}
-	return &Op{Env: &Env{Spec: file, Nodes: set, Clock: &instantClock{}}, ctx: t.Context()}
+	return &Op{Env: &Env{Spec: file, Nodes: set, Clock: &instantClock{}}, Ctx: t.Context()}
 }
 
 // The cluster can be on the node that does not answer. Then the first node must not create a second one.
@@ -101,7 +101,7 @@ func TestANodeWithAGuestDoesNotJoin(t *testing.T) {
 	} {
 		o := opOn(t, nil, replies{"/cluster/status": standalonePve2, "/nodes/pve2/qemu": tt.vms, "/nodes/pve2/lxc": tt.containers})
 		members := pve.Members{Node: "pve1", Nodes: []pve.Member{{Name: "pve1"}, {Name: "pve3", Online: pve.Bool{V: true, Known: true}}}}
-		changes, err := planJoin(o, members, spec.Node{Name: "pve2"}, false)
+		changes, err := PlanJoin(o, members, spec.Node{Name: "pve2"}, false)
 		if err != nil || len(changes) != 1 || changes[0].Action != tt.want {
 			t.Errorf("%s: %q, %v; want %s", tt.name, lines(changes), err, tt.want)
 		}
@@ -162,7 +162,7 @@ func TestManagersAreReadyOnlyIfOneIsActive(t *testing.T) {
 		reply := `[{"name":"pve1","state":"standby"},{"name":"pve2","state":"` + state + `"}]`
 		o := opOn(t, replies{"/nodes/pve1/ceph/mgr": reply}, nil)
 		o.Spec.Spec.Ceph.Managers = []string{"pve1", "pve2"}
-		return managers(o.Env).Wait(t.Context(), engine.Reporter{})
+		return Managers(o.Env).Wait(t.Context(), engine.Reporter{})
 	}
 	if err := waitFor("active"); err != nil {
 		t.Errorf("one is active: %v", err)
@@ -175,7 +175,7 @@ func TestManagersAreReadyOnlyIfOneIsActive(t *testing.T) {
 // A wrong address in the file can be that of a working member of another cluster.
 func TestInstallingAMemberOfAnotherClusterAgainIsNotAdvised(t *testing.T) {
 	o := opOn(t, nil, replies{"/cluster/status": strings.Replace(bothOnline, `"lab"`, `"other"`, 1)})
-	changes, err := planJoin(o, pve.Members{}, spec.Node{Name: "pve2"}, false)
+	changes, err := PlanJoin(o, pve.Members{}, spec.Node{Name: "pve2"}, false)
 	const want = "the node is already in cluster other; check its address, or use another machine"
 	if err != nil || len(changes) != 1 || changes[0].Action != engine.Forbidden || changes[0].Note != want {
 		t.Errorf("%q, %v; want a refusal with %q", lines(changes), err, want)

@@ -29,7 +29,7 @@ func judgedByState(e *Env, all []engine.Step) []engine.Step {
 			changes, err := step.Plan(ctx)
 			for j, c := range changes {
 				if c.Writes() {
-					changes[j].Do = e.do(func(o *Op) error { return makeChange(o, step, c) })
+					changes[j].Do = e.Do(func(o *Op) error { return makeChange(o, step, c) })
 				}
 			}
 			return changes, err
@@ -41,15 +41,15 @@ func judgedByState(e *Env, all []engine.Step) []engine.Step {
 // makeChange ignores the error of a command or a request if the step no longer needs the change. An error with advice always counts,
 // because the user has something to do.
 func makeChange(o *Op, step engine.Step, c engine.Change) error {
-	err := c.Do(o.ctx, o.report)
+	err := c.Do(o.Ctx, o.Report)
 	_, lost := errors.AsType[*nodes.LostError](err)
 	_, ofAPI := errors.AsType[*pve.Error](err)
-	isAnswer := lost || ofAPI || commandFailed(err) // other errors, such as those of waits and checks, come from the state
+	isAnswer := lost || ofAPI || CommandFailed(err) // other errors, such as those of waits and checks, come from the state
 	_, hasAdvice := errors.AsType[*engine.Advice](err)
-	if !isAnswer || hasAdvice || o.ctx.Err() != nil || !leavesPlan(o, step, c) {
+	if !isAnswer || hasAdvice || o.Ctx.Err() != nil || !leavesPlan(o, step, c) {
 		return err
 	}
-	o.report.Warning(c.Node, "", fmt.Sprintf("continuing, because %q is no longer needed after this error: %v", c.Text, err), nil)
+	o.Report.Warning(c.Node, "", fmt.Sprintf("continuing, because %q is no longer needed after this error: %v", c.Text, err), nil)
 	return nil
 }
 
@@ -58,15 +58,15 @@ const visibleLimit = 30 * time.Second
 
 // leavesPlan returns whether a change disappears from the plan of its step. It is false if the state cannot be read.
 func leavesPlan(o *Op, step engine.Step, c engine.Change) bool {
-	if step.Resume != nil && step.Resume(o.ctx, o.report) != nil { // the request can have started a task
+	if step.Resume != nil && step.Resume(o.Ctx, o.Report) != nil { // the request can have started a task
 		return false
 	}
 	isOpen := func(planned engine.Change) bool {
 		same := planned.Path == c.Path && planned.Node == c.Node
 		return planned.Action == engine.Forbidden || (same && planned.Writes())
 	}
-	err := o.wait("the change to be visible", visibleLimit, func(o *Op) (bool, string, error) {
-		planned, err := step.Plan(o.ctx)
+	err := o.Wait("the change to be visible", visibleLimit, func(o *Op) (bool, string, error) {
+		planned, err := step.Plan(o.Ctx)
 		return !slices.ContainsFunc(planned, isOpen), "still to do: " + c.Text, err
 	})
 	return err == nil

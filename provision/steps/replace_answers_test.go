@@ -27,11 +27,11 @@ func TestASlowCephGetsMoreTimeInTheSecondAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &Env{Nodes: slowNodes{}}
 		judgedByState(e, nil)
-		ceph := cephShell{&Op{Env: e, ctx: t.Context()}, "pve1"}
-		if err := ceph.purge(2); !nodes.Passing(err) {
+		ceph := Shell{&Op{Env: e, Ctx: t.Context()}, "pve1"}
+		if err := ceph.Purge(2); !nodes.Passing(err) {
 			t.Errorf("the engine would not repeat the step after %v", err)
 		}
-		if err := ceph.purge(2); err != nil {
+		if err := ceph.Purge(2); err != nil {
 			t.Error(err)
 		}
 	})

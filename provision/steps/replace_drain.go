@@ -21,26 +21,26 @@ const drainNote = "this can take hours; placement groups for which Ceph finds no
 
 // markOut makes Ceph move the data of the OSDs.
 func (r retirement) markOut(o *Op) error {
-	ceph := cephShell{o, r.cephNode}
-	m, err := ceph.osdMap()
+	ceph := Shell{o, r.cephNode}
+	m, err := ceph.OSDMap()
 	if err != nil {
 		return err
 	}
 	if err := r.secondFault(m.Up()); err != nil {
 		return err
 	}
-	return ceph.change(append([]string{"osd", "out"}, numbers(r.ids)...)...)
+	return ceph.Change(append([]string{"osd", "out"}, Numbers(r.ids)...)...)
 }
 
 // drain returns when Ceph has made all new copies that it can. unplaced is the number of placement groups that lack one.
 // checkCopies decides whether their other copies are enough. With newOSDFollows, the caller then creates a place for the rest.
 func (r retirement) drain(o *Op, newOSDFollows bool) (unplaced int, err error) {
 	var rest restTimer
-	err = r.waitForData(o, "the data of "+osdNames(r.ids)+" to move", func(data copies.Cluster) (bool, error) {
+	err = r.waitForData(o, "the data of "+OSDNames(r.ids)+" to move", func(data copies.Cluster) (bool, error) {
 		if in := r.stillIn(data.OSDMap); len(in) > 0 {
-			return false, fmt.Errorf("%s was marked in again while this command ran", osdNames(in))
+			return false, fmt.Errorf("%s was marked in again while this command ran", OSDNames(in))
 		}
-		if safe, err := (cephShell{o, r.cephNode}).safeToDestroy(r.ids); safe || err != nil {
+		if safe, err := (Shell{o, r.cephNode}).SafeToDestroy(r.ids); safe || err != nil {
 			return safe, err
 		}
 		if !rest.over(o.Clock.Now(), data.AtRest(r.ids)) {
@@ -49,17 +49,17 @@ func (r retirement) drain(o *Op, newOSDFollows bool) (unplaced int, err error) {
 
 		// A working copy is not given up because its new place is down.
 		if down := missingOSDs(data.OSDMap); len(down) > 0 && slices.ContainsFunc(r.ids, data.Serves) {
-			err := fmt.Errorf("some data of %s has no other place while %s is down", osdNames(r.ids), osdNames(down))
-			return false, advise(err, "", "start or replace %s first", osdNames(down))
+			err := fmt.Errorf("some data of %s has no other place while %s is down", OSDNames(r.ids), OSDNames(down))
+			return false, Advise(err, "", "start or replace %s first", OSDNames(down))
 		}
 		if stranded := data.Stranded(r.ids); stranded > 0 {
 			if newOSDFollows {
-				o.report.Warning("", "", unplacedText(stranded)+", so the new OSD is created first; it gets another ID", nil)
+				o.Report.Warning("", "", unplacedText(stranded)+", so the new OSD is created first; it gets another ID", nil)
 				return true, nil
 			}
 			if lacking := data.Without(r.ids, data.Up()).Lacking; lacking != "" {
 				err := fmt.Errorf("%s, and %s", unplacedText(stranded), lacking)
-				return false, advise(err, "", "add an OSD first, or give CRUSH more tries; see `quorate runbook CephPGsUndersized`")
+				return false, Advise(err, "", "add an OSD first, or give CRUSH more tries; see `quorate runbook CephPGsUndersized`")
 			}
 		}
 		unplaced = data.Undersized(r.ids)
@@ -67,12 +67,12 @@ func (r retirement) drain(o *Op, newOSDFollows bool) (unplaced int, err error) {
 	})
 
 	if err != nil {
-		o.report.Warning("", "", fmt.Sprintf("this command does not mark %s in again; to give up, run `ceph osd in %s`; no CRUSH weight was changed",
-			osdNames(r.ids), strings.Join(numbers(r.ids), " ")), nil)
+		o.Report.Warning("", "", fmt.Sprintf("this command does not mark %s in again; to give up, run `ceph osd in %s`; no CRUSH weight was changed",
+			OSDNames(r.ids), strings.Join(Numbers(r.ids), " ")), nil)
 		return 0, err
 	}
 	if unplaced > 0 {
-		o.report.Warning("", "", unplacedText(unplaced)+"; the command continues if the other copies are enough", nil)
+		o.Report.Warning("", "", unplacedText(unplaced)+"; the command continues if the other copies are enough", nil)
 	}
 	return unplaced, nil
 }

@@ -21,7 +21,7 @@ func recordPath(name string) string { return pve.DefaultFilesRoot + "/priv/quora
 
 // quorateMember returns the cluster as a node with quorum sees it.
 func quorateMember(o *Op) (pve.Members, error) {
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	switch {
 	case err != nil:
 		return m, err
@@ -35,7 +35,7 @@ func quorateMember(o *Op) (pve.Members, error) {
 
 // readRecord returns the record of a job, or nil if there is none. A record that lacks one of the keys is damaged.
 func readRecord[T any](o *Op, member, name string, keys ...string) (*T, error) {
-	text, err := o.readFile(member, recordPath(name))
+	text, err := o.ReadFile(member, recordPath(name))
 	if err != nil || text == "" {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func writeRecord[T any](o *Op, name string, record T) error {
 	if err != nil {
 		return err
 	}
-	return o.replaceSharedFile(m.Node, recordPath(name), string(text)+"\n")
+	return o.ReplaceSharedFile(m.Node, recordPath(name), string(text)+"\n")
 }
 
 func removeRecord(o *Op, name string) error {
@@ -63,7 +63,7 @@ func removeRecord(o *Op, name string) error {
 	if err != nil {
 		return err
 	}
-	return o.run(m.Node, nodes.RemoveFile(recordPath(name)))
+	return o.Run(m.Node, nodes.RemoveFile(recordPath(name)))
 }
 
 // A sharedView is what all steps of a job read. One plan reads it once, because each command of Ceph takes a second.
@@ -97,7 +97,7 @@ func (s *sharedView[V]) forget() {
 
 // step returns a step whose changes depend on the view. A change that destroys something must read again by itself.
 func (s *sharedView[V]) step(e *Env, step engine.Step, plan func(*Op, V) ([]engine.Change, error)) engine.Step {
-	step.Plan = e.plan(func(o *Op) ([]engine.Change, error) {
+	step.Plan = e.Plan(func(o *Op) ([]engine.Change, error) {
 		view, err := s.get(o)
 		if err != nil {
 			return nil, err
@@ -110,8 +110,8 @@ func (s *sharedView[V]) step(e *Env, step engine.Step, plan func(*Op, V) ([]engi
 // around makes the view read again after each change and each wait of a step.
 func (s *sharedView[V]) around(e *Env, step engine.Step) engine.Step {
 	plan := step.Plan
-	step.Plan = e.plan(func(o *Op) ([]engine.Change, error) {
-		changes, err := plan(o.ctx)
+	step.Plan = e.Plan(func(o *Op) ([]engine.Change, error) {
+		changes, err := plan(o.Ctx)
 		for i := range changes {
 			changes[i].Do = s.thenForget(changes[i].Do)
 		}

@@ -66,20 +66,20 @@ func (a *NodeAddition) Steps(e *Env) []engine.Step {
 		})
 	}
 
-	repos := repositories(e)
-	repos.Plan = e.planEach([]string{a.node}, planRepositories)
-	activate := engine.Step{Name: "ceph-osds", Title: "OSDs on the disks of " + a.node, Wait: e.waitUntilNone("the OSDs", cephLimit, "", a.osdsDown)}
-	daemons := engine.Step{Name: "ceph-daemons", Title: "daemons of Ceph", Resume: e.resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
+	repos := Repositories(e)
+	repos.Plan = e.PlanEach([]string{a.node}, PlanRepositories)
+	activate := engine.Step{Name: "ceph-osds", Title: "OSDs on the disks of " + a.node, Wait: e.WaitUntilNone("the OSDs", CephLimit, "", a.osdsDown)}
+	daemons := engine.Step{Name: "ceph-daemons", Title: "daemons of Ceph", Resume: e.Resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
 
 	work := inOrder(slices.Concat([]engine.Step{
 		step("check", "state of "+a.node, a.planBegin),
-		repos, hosts(e), network(e),
+		repos, Hosts(e), Network(e),
 		ofOld("old-daemons", "daemons of Ceph of the old installation", a.planDaemonRemoval),
 		ofOld("old-member", "membership of the old installation", a.planMembership),
 		ofOld("old-keys", "keys of the old installation", a.planOldKeys),
 		step("qdevice-remove", "quorum device (QDevice)", a.planQDevicePause),
-		view.step(e, join(e), a.planJoin),
-		view.around(e, installCeph(e, []string{a.node})),
+		view.step(e, Join(e), a.planJoin),
+		view.around(e, InstallCeph(e, []string{a.node})),
 		view.step(e, activate, a.planOSDs),
 		step("ceph-noout", "flag noout", a.planNoout),
 		view.step(e, daemons, a.planDaemons),
@@ -91,7 +91,7 @@ func (a *NodeAddition) Steps(e *Env) []engine.Step {
 	// not leave the cluster without it.
 	device := step("qdevice", "quorum device (QDevice)", a.planQDevice)
 	device.Needs = []string{"join"}
-	device.Wait = e.waitUntilNone("the quorum device", quorumLimit, "", a.withoutQDevice)
+	device.Wait = e.WaitUntilNone("the quorum device", QuorumLimit, "", a.withoutQDevice)
 	end := step("finish", "end of the addition", a.planEnd)
 	end.Needs = []string{work[len(work)-1].Name, device.Name}
 	return judgedByState(e, append(work, device, end))
@@ -111,7 +111,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 			why = v.ceph.whyMonitorsStay(0)
 		}
 		if len(why) > 0 {
-			return []engine.Change{refused(c, why)}, nil
+			return []engine.Change{Refused(c, why)}, nil
 		}
 	}
 	if v.saved {
@@ -156,7 +156,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 		c.Note = "its guests that start at boot are started at the end"
 	}
 
-	c.Do = o.do(func(o *Op) (err error) {
+	c.Do = o.Do(func(o *Op) (err error) {
 		if v.OldSystem {
 			if v.Backup, err = saveConfiguration(o, a.node, v); err != nil {
 				return err
@@ -174,11 +174,11 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 func (a *NodeAddition) planOldKeys(o *Op, v nodeView) ([]engine.Change, error) {
 	changes, err := a.planKeys(o, v)
 	dir := nodeDir(a.node)
-	return append(changes, o.remove("", dir, "its old certificate and host key from "+dir, func(o *Op) error {
+	return append(changes, o.Remove("", dir, "its old certificate and host key from "+dir, func(o *Op) error {
 		if v.listed {
 			return errors.New("the old installation is still a member")
 		}
-		if err := o.run(v.state.Reader, nodes.RemoveFile(dir+"/pve-ssl.key", dir+"/pve-ssl.pem", dir+"/ssh_known_hosts")); err != nil {
+		if err := o.Run(v.state.Reader, nodes.RemoveFile(dir+"/pve-ssl.key", dir+"/pve-ssl.pem", dir+"/ssh_known_hosts")); err != nil {
 			return err
 		}
 		return a.editRecord(o, func(r *nodeRecord) { r.OldSystem = false })
@@ -187,23 +187,23 @@ func (a *NodeAddition) planOldKeys(o *Op, v nodeView) ([]engine.Change, error) {
 
 func (a *NodeAddition) planJoin(o *Op, v nodeView) ([]engine.Change, error) {
 	if !a.replaces(v) {
-		return planMembers(o)
+		return PlanMembers(o)
 	}
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	if err != nil {
 		return nil, err
 	}
 	n, _ := o.Spec.Node(a.node)
-	return planJoin(o, m, n, false) // the steps before remove the member with this name
+	return PlanJoin(o, m, n, false) // the steps before remove the member with this name
 }
 
 // ownOSDs reads the disks of the machine.
-func (a *NodeAddition) ownOSDs(o *Op) (foundOSDs, error) {
+func (a *NodeAddition) ownOSDs(o *Op) (FoundOSDs, error) {
 	disks, err := read[[]pve.Disk](o, a.node, "/nodes/"+a.node+"/disks/list?skipsmart=1")
 	if err != nil {
-		return foundOSDs{}, err
+		return FoundOSDs{}, err
 	}
-	return findOSDs(o, a.node, disks)
+	return FindOSDs(o, a.node, disks)
 }
 
 func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
@@ -215,15 +215,15 @@ func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
 		return nil, err
 	}
 
-	changes, err := planActivation(o, found)
+	changes, err := PlanActivation(o, found)
 	for _, id := range v.ceph.osds {
-		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.present(), id) && !bool(osd.Up) {
-			changes = append(changes, remark(a.node, osdName(id), "no disk has the data of "+osdName(id)))
-			a.remark(osdName(id) + " stays down: connect its disk and run this command again, or run `quorate osd replace`")
+		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.Present(), id) && !bool(osd.Up) {
+			changes = append(changes, remark(a.node, OSDName(id), "no disk has the data of "+OSDName(id)))
+			a.remark(OSDName(id) + " stays down: connect its disk and run this command again, or run `quorate osd replace`")
 		}
 	}
-	if len(v.ceph.osds)+len(found.present()) == 0 {
-		a.remark(a.node + " has no OSDs, and " + found.emptyDisks() + ". To create one, run `pveceph osd create DEVICE` there, or add it to the cluster file")
+	if len(v.ceph.osds)+len(found.Present()) == 0 {
+		a.remark(a.node + " has no OSDs, and " + found.EmptyDisks() + ". To create one, run `pveceph osd create DEVICE` there, or add it to the cluster file")
 	}
 	return changes, err
 }
@@ -235,9 +235,9 @@ func (a *NodeAddition) osdsDown(o *Op) ([]string, error) {
 	}
 	found, err := a.ownOSDs(o)
 	var down []string
-	for _, id := range found.present() {
-		if osd, _ := found.osds.OSD(id); !osd.Up {
-			down = append(down, osdName(id)+" is down")
+	for _, id := range found.Present() {
+		if osd, _ := found.OSDs.OSD(id); !osd.Up {
+			down = append(down, OSDName(id)+" is down")
 		}
 	}
 	return down, err
@@ -248,8 +248,8 @@ func (a *NodeAddition) planNoout(o *Op, v nodeView) ([]engine.Change, error) {
 	if !a.joins(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], cephhealth.NoOut) {
 		return nil, nil
 	}
-	return []engine.Change{o.remove("", "crush/"+a.node+"/noout", "the flag noout of the host "+a.node, func(o *Op) error {
-		return cephShell{o, v.ceph.via}.change("osd", "unset-group", cephhealth.NoOut, a.node)
+	return []engine.Change{o.Remove("", "crush/"+a.node+"/noout", "the flag noout of the host "+a.node, func(o *Op) error {
+		return Shell{o, v.ceph.via}.Change("osd", "unset-group", cephhealth.NoOut, a.node)
 	})}, nil
 }
 
@@ -260,9 +260,9 @@ func (a *NodeAddition) planDaemons(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	var changes []engine.Change
 	for _, k := range daemonKinds() {
-		few := k.kind != "mds" && max(len(v.ceph.elsewhere[k.kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
-		exists := len(v.ceph.own[k.kind]) > 0 && !a.replaces(v)
-		if (few || len(v.Daemons[k.kind]) > 0) && !exists {
+		few := k.Kind != "mds" && max(len(v.ceph.elsewhere[k.Kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
+		exists := len(v.ceph.own[k.Kind]) > 0 && !a.replaces(v)
+		if (few || len(v.Daemons[k.Kind]) > 0) && !exists {
 			changes = append(changes, planDaemon(o.Env, k, a.node))
 		}
 	}
@@ -273,7 +273,7 @@ func (a *NodeAddition) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
 	if !a.joins(v) {
 		return nil, nil
 	}
-	return []engine.Change{o.remove("", "node/"+a.node+"/record", "the record of this command", func(o *Op) error {
+	return []engine.Change{o.Remove("", "node/"+a.node+"/record", "the record of this command", func(o *Op) error {
 		if err := a.remarkStoppedHA(o, v); err != nil {
 			return err
 		}
@@ -286,7 +286,7 @@ func (a *NodeAddition) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
 
 // remarkRecoveries names the guests that are still off. The addition can be faster than the failover of the old installation.
 func (a *NodeAddition) remarkRecoveries(o *Op) error {
-	s, err := o.operation().ReadState(o.ctx)
+	s, err := o.Operation().ReadState(o.Ctx)
 	if err != nil {
 		return err
 	}
@@ -303,9 +303,9 @@ func (a *NodeAddition) remarkStoppedHA(o *Op, v nodeView) error {
 	if len(v.others) != 1 {
 		return nil
 	}
-	daemons, err := haDaemons(o, v.others)
-	for _, name := range daemons.stopped {
-		a.remark("run " + startHACommand + " on " + name + ": HA is stopped there")
+	daemons, err := HADaemons(o, v.others)
+	for _, name := range daemons.Stopped {
+		a.remark("run " + StartHACommand + " on " + name + ": HA is stopped there")
 	}
 	return err
 }

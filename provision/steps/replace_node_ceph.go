@@ -31,8 +31,8 @@ type nodeCeph struct {
 }
 
 // daemonKinds are in the order in which daemons are created.
-func daemonKinds() []daemonSet {
-	return []daemonSet{{kind: "mon", title: "monitor", active: 1}, {kind: "mgr", title: "manager"}, {kind: "mds", title: "metadata server"}}
+func daemonKinds() []DaemonSet {
+	return []DaemonSet{{Kind: "mon", Title: "monitor", Active: 1}, {Kind: "mgr", Title: "manager"}, {Kind: "mds", Title: "metadata server"}}
 }
 
 // wantedDaemons is the number of daemons of a kind that these commands keep, if there are enough nodes.
@@ -41,7 +41,7 @@ const wantedDaemons = 3
 func (c nodeCeph) counts() map[string]int {
 	counts := map[string]int{}
 	for _, k := range daemonKinds() {
-		counts[k.kind] = len(c.own[k.kind]) + len(c.elsewhere[k.kind])
+		counts[k.Kind] = len(c.own[k.Kind]) + len(c.elsewhere[k.Kind])
 	}
 	return counts
 }
@@ -53,7 +53,7 @@ func readNodeCeph(o *Op, node string, v nodeView) (c nodeCeph, err error) {
 	if c.via = v.state.Ceph.Node; c.via == node {
 		return c, errors.New("only " + node + " has Ceph: first install Ceph on another node, or remove Ceph")
 	}
-	ceph := cephShell{o, c.via}
+	ceph := Shell{o, c.via}
 	if err := c.readOSDs(ceph, node); err != nil {
 		return c, err
 	}
@@ -62,20 +62,20 @@ func readNodeCeph(o *Op, node string, v nodeView) (c nodeCeph, err error) {
 }
 
 // readOSDs finds the OSDs that are in the host of the node, or have last run on it: a CRUSH map can have other buckets for it.
-func (c *nodeCeph) readOSDs(ceph cephShell, node string) error {
+func (c *nodeCeph) readOSDs(ceph Shell, node string) error {
 	type bucket struct {
 		Name, Type string
 		Children   []int
 	}
-	tree, err := askCeph[struct{ Nodes []bucket }](ceph, "osd", "tree")
+	tree, err := Ask[struct{ Nodes []bucket }](ceph, "osd", "tree")
 	if err != nil {
 		return err
 	}
-	byHost, err := askCeph[map[string][]int](ceph, "node", "ls", "osd")
+	byHost, err := Ask[map[string][]int](ceph, "node", "ls", "osd")
 	if err != nil {
 		return err
 	}
-	if c.data, err = ceph.data(); err != nil {
+	if c.data, err = ceph.Data(); err != nil {
 		return err
 	}
 
@@ -108,8 +108,8 @@ func (c *nodeCeph) readOSDs(ceph cephShell, node string) error {
 }
 
 // readDaemons asks Ceph itself which daemons of the node exist. The API also lists those that a dead node has reported last.
-func (c *nodeCeph) readDaemons(ceph cephShell, node string, recorded map[string][]string) error {
-	status, err := askCeph[struct {
+func (c *nodeCeph) readDaemons(ceph Shell, node string, recorded map[string][]string) error {
+	status, err := Ask[struct {
 		Quorum []string `json:"quorum_names"`
 		Map    struct {
 			Monitors []struct {
@@ -130,7 +130,7 @@ func (c *nodeCeph) readDaemons(ceph cephShell, node string, recorded map[string]
 	}
 	c.own, c.elsewhere = map[string][]string{}, map[string][]string{}
 	for _, k := range daemonKinds() {
-		if err := c.readKind(ceph, node, k.kind, recorded[k.kind]); err != nil {
+		if err := c.readKind(ceph, node, k.Kind, recorded[k.Kind]); err != nil {
 			return err
 		}
 	}
@@ -145,8 +145,8 @@ func (c *nodeCeph) readDaemons(ceph cephShell, node string, recorded map[string]
 	return nil
 }
 
-func (c *nodeCeph) readKind(ceph cephShell, node, kind string, recorded []string) error {
-	listed, err := pve.ReadCephDaemons(ceph.o.ctx, ceph.o.Nodes.API(c.via), c.via, kind)
+func (c *nodeCeph) readKind(ceph Shell, node, kind string, recorded []string) error {
+	listed, err := pve.ReadCephDaemons(ceph.Op.Ctx, ceph.Op.Nodes.API(c.via), c.via, kind)
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (c *nodeCeph) readKind(ceph cephShell, node, kind string, recorded []string
 	for _, name := range slices.Compact(names) {
 		exists := slices.Contains(c.monitors, name)
 		if kind != "mon" {
-			if exists, err = ceph.exitsZero([]string{"auth", "get", kind + "." + name}, cephNotFound); err != nil {
+			if exists, err = ceph.ExitsZero([]string{"auth", "get", kind + "." + name}, ExitNotFound); err != nil {
 				return err
 			}
 		}
@@ -191,13 +191,13 @@ func (d *departure) planDaemonRemoval(o *Op, v nodeView) ([]engine.Change, error
 	var changes []engine.Change
 	var sections []string
 	for _, k := range slices.Backward(daemonKinds()) {
-		for _, name := range append([]string{d.node}, v.Daemons[k.kind]...) {
-			sections = append(sections, k.kind+"."+name)
+		for _, name := range append([]string{d.node}, v.Daemons[k.Kind]...) {
+			sections = append(sections, k.Kind+"."+name)
 		}
-		for _, name := range v.ceph.own[k.kind] {
+		for _, name := range v.ceph.own[k.Kind] {
 			changes = append(changes, engine.Change{
-				Text: "remove the Ceph " + k.title + " " + name, Path: k.kind + "/" + name, From: "there", To: "removed",
-				Action: engine.Update, Risk: engine.Low, Do: o.do(func(o *Op) error { return d.removeDaemon(o, k.kind, name) }),
+				Text: "remove the Ceph " + k.Title + " " + name, Path: k.Kind + "/" + name, From: "there", To: "removed",
+				Action: engine.Update, Risk: engine.Low, Do: o.Do(func(o *Op) error { return d.removeDaemon(o, k.Kind, name) }),
 			})
 		}
 	}
@@ -206,24 +206,24 @@ func (d *departure) planDaemonRemoval(o *Op, v nodeView) ([]engine.Change, error
 		return changes, nil
 	}
 	without := func(text string) string { return cephconf.Without(text, sections, v.Addresses) }
-	conf, err := planSharedFile(o, v.state.Reader, cephConfPath, "remove "+d.node+" from ceph.conf", without)
+	conf, err := planSharedFile(o, v.state.Reader, ConfPath, "remove "+d.node+" from ceph.conf", without)
 	return append(changes, conf...), err
 }
 
 // planSharedFile plans the edit of a file below /etc/pve, which need not exist.
 func planSharedFile(o *Op, member, path, text string, edit func(string) string) ([]engine.Change, error) {
-	have, err := o.readFile(member, path)
+	have, err := o.ReadFile(member, path)
 	if err != nil || edit(have) == have {
 		return nil, err
 	}
 	return []engine.Change{{
 		Text: text, Path: path, From: "there", To: "removed", Action: engine.Update,
-		Do: o.do(func(o *Op) error {
-			have, err := nodes.Read(o.ctx, o.Nodes.Shell(member), path)
+		Do: o.Do(func(o *Op) error {
+			have, err := nodes.Read(o.Ctx, o.Nodes.Shell(member), path)
 			if err != nil {
 				return err
 			}
-			return o.replaceSharedFile(member, path, edit(have))
+			return o.ReplaceSharedFile(member, path, edit(have))
 		}),
 	}}, nil
 }
@@ -237,21 +237,21 @@ func (d *departure) removeDaemon(o *Op, kind, name string) error {
 		return err
 	}
 
-	ceph := cephShell{o, v.ceph.via}
+	ceph := Shell{o, v.ceph.via}
 	if kind != "mon" {
 		if v.online {
-			if err := o.run(d.node, disableDaemon(kind, name)); err != nil {
+			if err := o.Run(d.node, disableDaemon(kind, name)); err != nil {
 				return err
 			}
 		}
-		return ceph.change("auth", "rm", kind+"."+name)
+		return ceph.Change("auth", "rm", kind+"."+name)
 	}
 
 	if why := v.ceph.whyMonitorsStay(0); len(why) > 0 {
-		return errorOf(why)
+		return ErrorOf(why)
 	}
 	// The monitor has to vote for its own removal if it is one of two. It ends by itself then, and powerOff disables its unit.
-	return ceph.change("mon", "remove", name)
+	return ceph.Change("mon", "remove", name)
 }
 
 func disableDaemon(kind, name string) nodes.Command {
@@ -275,15 +275,15 @@ func successorNodes(o *Op, v nodeView, kind string) (chosen []string, missing in
 func (d *departure) planSuccessors(o *Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, k := range daemonKinds() {
-		chosen, missing, err := successorNodes(o, v, k.kind)
+		chosen, missing, err := successorNodes(o, v, k.Kind)
 		if err != nil {
 			return nil, err
 		}
 		for _, node := range chosen {
 			changes = append(changes, planDaemon(o.Env, k, node))
 		}
-		if k.kind == "mon" && len(chosen) < missing {
-			left := len(v.ceph.elsewhere[k.kind]) + len(chosen)
+		if k.Kind == "mon" && len(chosen) < missing {
+			left := len(v.ceph.elsewhere[k.Kind]) + len(chosen)
 			text := "Ceph keeps only " + human.Count(left, "monitor") + ", so it stops if one fails"
 			changes = append(changes, remark("", "mon", text+": no other online node has Ceph"))
 			d.remark(text + ": add a node with `quorate node add`")
@@ -292,34 +292,34 @@ func (d *departure) planSuccessors(o *Op, v nodeView) ([]engine.Change, error) {
 	return changes, nil
 }
 
-func planDaemon(e *Env, k daemonSet, node string) engine.Change {
-	k.nodes = []string{node}
+func planDaemon(e *Env, k DaemonSet, node string) engine.Change {
+	k.Nodes = []string{node}
 	return engine.Change{
-		Node: node, Text: "create a Ceph " + k.title, Path: k.kind + "/" + node, To: "running", Action: engine.Create, Risk: engine.Low,
-		Do: e.do(func(o *Op) error {
-			if err := createDaemon(o, k, node); err != nil {
+		Node: node, Text: "create a Ceph " + k.Title, Path: k.Kind + "/" + node, To: "running", Action: engine.Create, Risk: engine.Low,
+		Do: e.Do(func(o *Op) error {
+			if err := CreateDaemon(o, k, node); err != nil {
 				return err
 			}
-			return waitForDaemons(o, k)
+			return WaitForDaemons(o, k)
 		}),
 	}
 }
 
 // nodesForDaemon returns the online nodes that have Ceph and no daemon of a kind. Those with a monitor come first.
 func nodesForDaemon(o *Op, v nodeView, kind string) ([]string, error) {
-	conf, err := ofNode(o, v.ceph.via, pve.ReadCephConf)
+	conf, err := OfNode(o, v.ceph.via, pve.ReadCephConf)
 	if err != nil {
 		return nil, err
 	}
 
 	without := slices.DeleteFunc(slices.Clone(v.others), func(n string) bool { return slices.Contains(v.ceph.elsewhere[kind], n) })
-	free, err := onNodes(o, without, func(o *Op, node string) ([]string, error) {
-		if version, err := cephPackage(o, node); err != nil || version == "" {
+	free, err := OnNodes(o, without, func(o *Op, node string) ([]string, error) {
+		if version, err := CephPackage(o, node); err != nil || version == "" {
 			return nil, err
 		}
 		public := pve.ParseNetworks(conf["public_network"])
 		for _, subnet := range public {
-			if addresses, err := addressesIn(o, node, subnet); err != nil || len(addresses) > 0 {
+			if addresses, err := AddressesIn(o, node, subnet); err != nil || len(addresses) > 0 {
 				return []string{node}, err
 			}
 		}

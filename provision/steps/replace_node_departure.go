@@ -65,7 +65,7 @@ func (v nodeView) guests(node string) []pve.Guest {
 
 // read returns the view. Without a record, it makes one that is not saved yet.
 func (d *departure) read(o *Op) (v nodeView, err error) {
-	if v.state, err = o.operation().ReadState(o.ctx, d.node); err != nil {
+	if v.state, err = o.Operation().ReadState(o.Ctx, d.node); err != nil {
 		return v, err
 	}
 	if unsure := v.state.Votes.Unsure; unsure != "" {
@@ -110,11 +110,11 @@ func (d *departure) read(o *Op) (v nodeView, err error) {
 // describe makes the record.
 func (d *departure) describe(o *Op, v nodeView) (r nodeRecord, err error) {
 	r.Daemons, r.Counts = v.ceph.own, v.ceph.counts()
-	m, err := o.clusterAt(v.state.Reader)
+	m, err := o.ClusterAt(v.state.Reader)
 	if err != nil {
 		return r, err
 	}
-	ring, err := from(o, m.Node, pve.ReadRing)
+	ring, err := From(o, m.Node, pve.ReadRing)
 	if err != nil {
 		return r, err
 	}
@@ -134,7 +134,7 @@ func (d *departure) describe(o *Op, v nodeView) (r nodeRecord, err error) {
 	slices.SortFunc(r.Addresses, netip.Addr.Compare)
 	r.Addresses = slices.Compact(r.Addresses)
 
-	r.QDevice, err = qdeviceHost(o, m.Node)
+	r.QDevice, err = QDeviceHost(o, m.Node)
 	return r, err
 }
 
@@ -160,7 +160,7 @@ func (d *departure) signsOfLife(o *Op, v nodeView) ([]string, error) {
 	}
 	for _, id := range v.ceph.osds {
 		if osd, _ := v.ceph.data.OSD(id); osd.Up {
-			signs = append(signs, osdName(id)+" is up")
+			signs = append(signs, OSDName(id)+" is up")
 		}
 	}
 	for _, name := range v.ceph.own["mon"] {
@@ -175,9 +175,9 @@ func (d *departure) signsOfLife(o *Op, v nodeView) ([]string, error) {
 			addresses = append(addresses, a.String())
 		}
 	}
-	answers, err := onNodes(o, addresses, func(o *Op, address string) ([]string, error) {
+	answers, err := OnNodes(o, addresses, func(o *Op, address string) ([]string, error) {
 		for _, witness := range v.witnesses() {
-			answer, err := answerAt(o, witness, netip.MustParseAddr(address))
+			answer, err := AnswerAt(o, witness, netip.MustParseAddr(address))
 			if err != nil {
 				return nil, err
 			}
@@ -202,13 +202,13 @@ func (v nodeView) witnesses() []string {
 	return []string{v.state.Reader}
 }
 
-// answerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none. It also tries SSH and the
+// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none. It also tries SSH and the
 // API, because a firewall can drop pings.
-func answerAt(o *Op, node string, address netip.Addr) (string, error) {
-	if pings, err := o.pings(node, address); err != nil || pings {
+func AnswerAt(o *Op, node string, address netip.Addr) (string, error) {
+	if pings, err := o.Pings(node, address); err != nil || pings {
 		return "a ping", err
 	}
-	open, err := nodes.OpenPorts(o.ctx, o.Nodes.Shell(node), address, 22, 8006)
+	open, err := nodes.OpenPorts(o.Ctx, o.Nodes.Shell(node), address, 22, 8006)
 	if err != nil || len(open) == 0 {
 		return "", err
 	}
@@ -251,7 +251,7 @@ func (d *departure) checkGone(o *Op) (nodeView, error) {
 	if err != nil {
 		return v, err
 	}
-	return v, errorOf(why)
+	return v, ErrorOf(why)
 }
 
 // confirm asks for the name of a dead node.
@@ -278,18 +278,18 @@ func (d *departure) planMembership(o *Op, v nodeView) ([]engine.Change, error) {
 	return []engine.Change{{
 		Text: "remove " + d.node + " from the members of the cluster", Path: "member/" + d.node, From: "listed", To: "removed",
 		Action: engine.Update, Risk: engine.Medium,
-		Do: o.do(func(o *Op) error {
+		Do: o.Do(func(o *Op) error {
 			v, err := d.checkGone(o)
 			if err != nil {
 				return err
 			}
 
-			ring, err := from(o, v.state.Reader, pve.ReadRing)
+			ring, err := From(o, v.state.Reader, pve.ReadRing)
 			if err != nil {
 				return err
 			}
 			if ring[d.node].Name != "" { // else an interrupted run has sent this, and a second request would fail
-				if err := o.send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
+				if err := o.Send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
 					return err
 				}
 			}
@@ -301,9 +301,9 @@ func (d *departure) planMembership(o *Op, v nodeView) ([]engine.Change, error) {
 
 // waitUntilUnlisted is needed because the API only writes corosync.conf. Each member reloads it later.
 func (d *departure) waitUntilUnlisted(o *Op, members []string) error {
-	return o.wait("corosync to drop "+d.node, quorumLimit, func(o *Op) (bool, string, error) {
-		behind, err := onNodes(o, members, func(o *Op, member string) ([]string, error) {
-			m, err := o.clusterAt(member)
+	return o.Wait("corosync to drop "+d.node, QuorumLimit, func(o *Op) (bool, string, error) {
+		behind, err := OnNodes(o, members, func(o *Op, member string) ([]string, error) {
+			m, err := o.ClusterAt(member)
 			if listed, _ := m.Has(d.node); listed {
 				return []string{member}, err
 			}
@@ -315,7 +315,7 @@ func (d *departure) waitUntilUnlisted(o *Op, members []string) error {
 
 // planQDeviceRemoval removes the quorum device. Proxmox VE refuses that while a member is offline, so it comes after the membership.
 func (d *departure) planQDeviceRemoval(o *Op, v nodeView, why string) ([]engine.Change, error) {
-	host, err := qdeviceHost(o, v.state.Reader)
+	host, err := QDeviceHost(o, v.state.Reader)
 	if err != nil || host == "" {
 		return nil, err
 	}
@@ -325,9 +325,9 @@ func (d *departure) planQDeviceRemoval(o *Op, v nodeView, why string) ([]engine.
 	}
 	return []engine.Change{{
 		Text: "remove the quorum device " + host, Path: "qdevice", From: host, To: "none", Action: engine.Update, Risk: engine.Low, Note: why,
-		Do: o.do(func(o *Op) error {
-			err := o.run(v.state.Reader, nodes.Change("pvecm", "qdevice", "remove"))
-			return advise(err, v.state.Reader, "if /etc/pve/corosync.conf no longer has the device, run "+
+		Do: o.Do(func(o *Op) error {
+			err := o.Run(v.state.Reader, nodes.Change("pvecm", "qdevice", "remove"))
+			return Advise(err, v.state.Reader, "if /etc/pve/corosync.conf no longer has the device, run "+
 				"`systemctl disable --now corosync-qdevice` and `rm -rf /etc/corosync/qdevice` on each member, then `corosync-cfgtool -R`")
 		}),
 	}}, nil

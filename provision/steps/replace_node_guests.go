@@ -59,13 +59,13 @@ func keepsMigrationLock(o *Op, s cluster.State, g pve.Guest) (bool, error) {
 		return false, nil
 	}
 
-	tasks, err := pve.RunningTasks(o.ctx, o.Nodes.API(s.Reader), g.Node)
+	tasks, err := pve.RunningTasks(o.Ctx, o.Nodes.API(s.Reader), g.Node)
 	migrates := func(t pve.Task) bool { return operation.IsMigration(t) && string(t.ID) == strconv.Itoa(g.VMID) }
 	if err != nil || slices.ContainsFunc(tasks, migrates) {
 		return false, err
 	}
 
-	now, err := o.operation().FindGuest(o.ctx, g.VMID) // the task can just have ended
+	now, err := o.Operation().FindGuest(o.Ctx, g.VMID) // the task can just have ended
 
 	return now.Node == g.Node && now.Lock.IsOfMigration(), err
 }
@@ -73,20 +73,20 @@ func keepsMigrationLock(o *Op, s cluster.State, g pve.Guest) (bool, error) {
 func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
 	c := guestChange(g)
 	c.Text = "migrate " + g.String() + " to another node"
-	c.Do = o.do(func(o *Op) error { return r.migrate(o, g) })
+	c.Do = o.Do(func(o *Op) error { return r.migrate(o, g) })
 	if g.Kind == "lxc" && g.IsOn() {
 		c.Note = "the container restarts"
 	}
 
 	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
-		return forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
+		return Forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
 	}
 	stays, err := keepsMigrationLock(o, v.state, g)
 	if err != nil || stays {
-		return forbidden(c, operation.LockedText(g)), err
+		return Forbidden(c, operation.LockedText(g)), err
 	}
 
-	rules, err := migrate.ReadHARules(o.ctx, o.operation(), v.state.Reader)
+	rules, err := migrate.ReadHARules(o.Ctx, o.Operation(), v.state.Reader)
 	if err != nil {
 		return c, err
 	}
@@ -98,18 +98,18 @@ func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Chan
 		return c, nil
 	}
 
-	_, why, err := migrate.FindTarget(o.ctx, o.operation(), v.state, g, r.Accept)
+	_, why, err := migrate.FindTarget(o.Ctx, o.Operation(), v.state, g, r.Accept)
 	if why != "" {
-		c = forbidden(c, why)
+		c = Forbidden(c, why)
 	}
 	return c, err
 }
 
 func (r *NodeRemoval) migrate(o *Op, g pve.Guest) error {
-	c := o.operation()
-	p := wait.Poll{Clock: o.Clock, What: g.String() + " to leave " + r.Node, Limit: dataLimit, Again: operation.Passing, Show: o.showWait}
+	c := o.Operation()
+	p := wait.Poll{Clock: o.Clock, What: g.String() + " to leave " + r.Node, Limit: DataLimit, Again: operation.Passing, Show: o.ReportWait}
 	tries := 0
-	return o.until(p, func(ctx context.Context) (bool, string, error) {
+	return o.Until(p, func(ctx context.Context) (bool, string, error) {
 		s, err := c.ReadState(ctx, r.Node)
 		if err != nil {
 			return false, "", err
@@ -120,7 +120,7 @@ func (r *NodeRemoval) migrate(o *Op, g pve.Guest) error {
 		case !exists || now.Node != r.Node:
 			return true, "", nil
 		case isMoving(s, now):
-			return false, "it migrates", o.interrupted()
+			return false, "it migrates", o.Interrupted()
 		case tries == 2:
 			return false, "", fmt.Errorf("%s is still on %s after two migrations; see its tasks", g, r.Node)
 		}
@@ -153,7 +153,7 @@ type strandedGuest struct {
 
 // newNodeOf returns the node of a guest if that has changed, else "".
 func newNodeOf(o *Op, member string, g pve.Guest) (string, error) {
-	rows, err := from(o, member, pve.ReadResources)
+	rows, err := From(o, member, pve.ReadResources)
 	if err != nil {
 		return "", err
 	}
@@ -166,7 +166,7 @@ func newNodeOf(o *Op, member string, g pve.Guest) (string, error) {
 }
 
 func readStranded(o *Op, member string, g pve.Guest) (s strandedGuest, err error) {
-	text, err := nodes.Read(o.ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
+	text, err := nodes.Read(o.Ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
 	if errors.Is(err, fs.ErrNotExist) {
 		node, listErr := newNodeOf(o, member, g)
 		if node != "" {
@@ -177,7 +177,7 @@ func readStranded(o *Op, member string, g pve.Guest) (s strandedGuest, err error
 	if err != nil {
 		return s, err
 	}
-	storages, err := from(o, member, pve.Storages().ByName)
+	storages, err := From(o, member, pve.Storages().ByName)
 	if err != nil {
 		return s, err
 	}
@@ -251,16 +251,16 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	complete := len(s.local) == 0 && len(s.devices) == 0 && s.obstacles[target] == "" && !s.mayBeCopy
 	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
 		haState = haStateAfterMove(service, complete)
-		c = withDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
+		c = WithDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
 	}
 	start := s.onBoot && complete && haState == ""
 
 	r.remarkCopy(g, s)
 	switch {
 	case len(replicas.unread) > 0:
-		return forbidden(c, "its newest replica is not known: "+replicas.String()+replicas.unreadAdvice(v, g)), nil
+		return Forbidden(c, "its newest replica is not known: "+replicas.String()+replicas.unreadAdvice(v, g)), nil
 	case target == "":
-		return forbidden(c, "no online node has all its storages; enable them on another node"), nil
+		return Forbidden(c, "no online node has all its storages; enable them on another node"), nil
 	case len(replicas.found) > 0:
 		c.Note = "it stays off, because later writes are lost: " + replicas.String()
 		r.remark(replicas.startAdvice(g))
@@ -287,7 +287,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 		r.remark("start " + g.String() + " if it ran before")
 	}
 
-	c.Do = o.do(func(o *Op) error {
+	c.Do = o.Do(func(o *Op) error {
 		if haState != "" {
 			if _, err := r.checkGone(o); err != nil {
 				return err
@@ -304,7 +304,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 // startObstacles returns the first reason of the forecast for each other node on which a guest does not start.
 func startObstacles(o *Op, v nodeView, g pve.Guest) (map[string]string, error) {
 	s := v.state
-	if err := o.operation().ReadStarts(o.ctx, &s, []pve.Guest{g}, v.others); err != nil {
+	if err := o.Operation().ReadStarts(o.Ctx, &s, []pve.Guest{g}, v.others); err != nil {
 		return nil, err
 	}
 
@@ -376,23 +376,23 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guest
 			return err
 		}
 	}
-	return o.run(v.state.Reader, nodes.MoveClusterFile(guestFile(r.Node, g), guestFile(target, g)))
+	return o.Run(v.state.Reader, nodes.MoveClusterFile(guestFile(r.Node, g), guestFile(target, g)))
 }
 
 // waitForFailover returns when HA has no guest on a dead node.
 func (r *NodeRemoval) waitForFailover(o *Op) error {
-	err := o.wait("HA to move its guests", failoverLimit, func(o *Op) (bool, string, error) {
-		s, err := o.operation().ReadState(o.ctx, r.Node)
+	err := o.Wait("HA to move its guests", failoverLimit, func(o *Op) (bool, string, error) {
+		s, err := o.Operation().ReadState(o.Ctx, r.Node)
 		var left []string
 		for _, g := range s.Guests {
 			if service, _ := s.HA.Service(g.SID()); g.Node == r.Node {
 				left = append(left, fmt.Sprintf("%s is on %s in the HA state %q", g, r.Node, service.State))
 			}
 		}
-		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.interrupted())
+		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.Interrupted())
 	})
 	if errors.Is(err, wait.ErrTimeout) {
-		return advise(err, "", "see `ha-manager status`; after `ha-manager remove SID`, this command moves the guest")
+		return Advise(err, "", "see `ha-manager status`; after `ha-manager remove SID`, this command moves the guest")
 	}
 	return err
 }
@@ -409,7 +409,7 @@ func (d *departure) planStarts(o *Op, v nodeView) ([]engine.Change, error) {
 
 		changes = append(changes, engine.Change{
 			Text: text, Path: "guest/" + strconv.Itoa(vmid), To: "running", Action: engine.Update, Risk: engine.Low,
-			Do: o.do(func(o *Op) error {
+			Do: o.Do(func(o *Op) error {
 				if exists {
 					if err := d.startGuest(o, g); err != nil {
 						return err
@@ -424,10 +424,10 @@ func (d *departure) planStarts(o *Op, v nodeView) ([]engine.Change, error) {
 
 // startGuest reports a guest that does not start as a fault. The repair of the cluster goes on.
 func (d *departure) startGuest(o *Op, g pve.Guest) error {
-	if err := o.start(g.Node, "POST", "/nodes/"+g.Node+"/startall", pve.Params{"vms": strconv.Itoa(g.VMID)}); err != nil {
+	if err := o.Start(g.Node, "POST", "/nodes/"+g.Node+"/startall", pve.Params{"vms": strconv.Itoa(g.VMID)}); err != nil {
 		return err
 	}
-	status, err := o.operation().GuestStatus(o.ctx, g)
+	status, err := o.Operation().GuestStatus(o.Ctx, g)
 	if err == nil && !status.IsOn() {
 		d.fault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
 	}

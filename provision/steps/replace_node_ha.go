@@ -54,9 +54,9 @@ func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after pve.HARequest) error {
 		return err
 	}
 
-	return o.wait("HA to release "+g.String(), failoverLimit, func(o *Op) (bool, string, error) {
-		s, err := o.operation().ReadState(o.ctx, r.Node)
-		if err := cmp.Or(err, o.interrupted()); err != nil {
+	return o.Wait("HA to release "+g.String(), failoverLimit, func(o *Op) (bool, string, error) {
+		s, err := o.Operation().ReadState(o.Ctx, r.Node)
+		if err := cmp.Or(err, o.Interrupted()); err != nil {
 			return false, "", err
 		}
 		if s.HA == nil {
@@ -76,7 +76,7 @@ func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after pve.HARequest) error {
 }
 
 func requestHAState(o *Op, sid string, state pve.HARequest) error {
-	return o.send("", "PUT", pve.HAResources().Path+"/"+sid, pve.Params{"state": string(state)})
+	return o.Send("", "PUT", pve.HAResources().Path+"/"+sid, pve.Params{"state": string(state)})
 }
 
 // planHAResume gives the guests in the record back to HA.
@@ -87,8 +87,8 @@ func (d *departure) planHAResume(o *Op, v nodeView) ([]engine.Change, error) {
 		changes = append(changes, engine.Change{
 			Text: "set the HA state of " + v.state.NamedGuest(sid) + " to " + string(state),
 			Path: "ha/" + sid, From: string(pve.HARequestIgnored), To: string(state), Action: engine.Update, Risk: engine.Low,
-			Do: o.do(func(o *Op) error {
-				resources, err := from(o, v.state.Reader, pve.HAResources().ByName)
+			Do: o.Do(func(o *Op) error {
+				resources, err := From(o, v.state.Reader, pve.HAResources().ByName)
 				if err != nil {
 					return err
 				}

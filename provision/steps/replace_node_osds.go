@@ -35,7 +35,7 @@ func (d *departure) whyOSDsStay(o *Op, v nodeView) (operation.Reasons, error) {
 	case err != nil || len(way.ids) == 0:
 		return nil, err
 	case v.online && !way.moves():
-		return reworded(way.noRoom, "the data of its OSDs cannot move: ", "; first add a node with OSDs"), nil
+		return Reworded(way.noRoom, "the data of its OSDs cannot move: ", "; first add a node with OSDs"), nil
 	}
 	return way.refusal(v.ceph.data, way.moves()), nil
 }
@@ -47,7 +47,7 @@ func (d *departure) planOSDDrain(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	if !way.moves() {
 		d.remark("the data of Ceph has one copy less until you add OSDs")
-		text := "Ceph cannot make new copies of the data of " + osdNames(way.ids) + ": " + way.noRoom.String()
+		text := "Ceph cannot make new copies of the data of " + OSDNames(way.ids) + ": " + way.noRoom.String()
 		return []engine.Change{remark("", "osds", text)}, nil
 	}
 
@@ -57,8 +57,8 @@ func (d *departure) planOSDDrain(o *Op, v nodeView) ([]engine.Change, error) {
 		return []engine.Change{c}, nil
 	}
 	return []engine.Change{{
-		Text: "mark " + osdNames(way.ids) + " out, and wait until Ceph has moved their data", Path: "osds", From: "in", To: "out",
-		Action: engine.Update, Risk: engine.Medium, Note: drainNote, Do: o.do(way.markOut),
+		Text: "mark " + OSDNames(way.ids) + " out, and wait until Ceph has moved their data", Path: "osds", From: "in", To: "out",
+		Action: engine.Update, Risk: engine.Medium, Note: drainNote, Do: o.Do(way.markOut),
 	}}, nil
 }
 
@@ -84,10 +84,10 @@ func (d *departure) planOSDRemoval(o *Op, v nodeView) ([]engine.Change, error) {
 	for _, id := range v.ceph.osds {
 		osd, _ := v.ceph.data.OSD(id)
 		c := engine.Change{
-			Text: "remove " + osdName(id) + " from Ceph", Path: osdName(id), From: osd.UUID, To: way.end("removed"),
+			Text: "remove " + OSDName(id) + " from Ceph", Path: OSDName(id), From: osd.UUID, To: way.end("removed"),
 			Action: engine.Update, Risk: engine.High,
 			Note: "only if all data has enough complete copies on other nodes then; its disk is not erased",
-			Do:   o.do(func(o *Op) error { return d.removeOSD(o, id, osd.UUID) }),
+			Do:   o.Do(func(o *Op) error { return d.removeOSD(o, id, osd.UUID) }),
 		}
 		changes = append(changes, c)
 	}
@@ -98,7 +98,7 @@ func (d *departure) planOSDRemoval(o *Op, v nodeView) ([]engine.Change, error) {
 	if v.ceph.bucket {
 		changes = append(changes, engine.Change{
 			Text: "remove the host " + d.node + " from the CRUSH map", Path: "crush/" + d.node, From: "there", To: "removed", Action: engine.Update,
-			Do: o.do(func(o *Op) error { return cephShell{o, v.ceph.via}.change("osd", "crush", "rm", d.node) }), // refused unless it is empty
+			Do: o.Do(func(o *Op) error { return Shell{o, v.ceph.via}.Change("osd", "crush", "rm", d.node) }), // refused unless it is empty
 		})
 	}
 	return changes, nil
@@ -113,7 +113,7 @@ func (d *departure) removeOSD(o *Op, id int, uuid string) error {
 		return err
 	}
 	if osd, _ := v.ceph.data.OSD(id); osd.UUID != uuid || !slices.Contains(v.ceph.osds, id) {
-		return errors.New(osdName(id) + " is not the OSD of the plan any more")
+		return errors.New(OSDName(id) + " is not the OSD of the plan any more")
 	}
 	way, err := d.osdsOf(o, v)
 	if err != nil {
@@ -132,5 +132,5 @@ func (d *departure) removeOSD(o *Op, id int, uuid string) error {
 		return err
 	}
 
-	return cephShell{o, v.ceph.via}.purge(id)
+	return Shell{o, v.ceph.via}.Purge(id)
 }

@@ -21,7 +21,7 @@ func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, err
 		return nil, nil
 	}
 	if !a.evenAfterwards(o) {
-		return a.planQDeviceRemoval(o, v, human.Count(len(o.names()), "node")+" need none")
+		return a.planQDeviceRemoval(o, v, human.Count(len(o.Names()), "node")+" need none")
 	}
 
 	changes, err := a.planQDeviceRemoval(o, v, "it is added again at the end")
@@ -38,12 +38,12 @@ func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, err
 	if v.listed { // that command needs all members online
 		byHand = "`pvecm delnode " + a.node + "` and " + byHand
 	}
-	why = reworded(why, "it could not be added again after the join: ",
+	why = Reworded(why, "it could not be added again after the join: ",
 		". To handle the device by hand, run "+byHand+" before this command, and `pvecm qdevice setup ADDRESS` after it")
-	return []engine.Change{refused(removal, why)}, nil
+	return []engine.Change{Refused(removal, why)}, nil
 }
 
-func (a *NodeAddition) evenAfterwards(o *Op) bool { return len(o.names())%2 == 0 }
+func (a *NodeAddition) evenAfterwards(o *Op) bool { return len(o.Names())%2 == 0 }
 
 // nodeForQDevice returns the first candidate that can log in to the quorum device without a password, or the reasons why none can.
 // `pvecm qdevice setup` needs this login. Usually the device has only the key of the node that first set it up (PVE::CLI::pvecm).
@@ -53,7 +53,7 @@ func nodeForQDevice(o *Op, candidates []string, host string) (string, operation.
 	}
 	var failures []string
 	for _, node := range candidates {
-		err := o.run(node, nodes.TryRootLogin(host))
+		err := o.Run(node, nodes.TryRootLogin(host))
 		failed, ran := errors.AsType[*nodes.CommandError](err)
 		if !ran {
 			return node, nil, err
@@ -75,21 +75,21 @@ func (a *NodeAddition) planQDevice(o *Op, v nodeView) ([]engine.Change, error) {
 	if !a.restoresQDevice(o, v) {
 		return nil, nil
 	}
-	if host, err := qdeviceHost(o, v.state.Reader); err != nil || host != "" && v.online {
+	if host, err := QDeviceHost(o, v.state.Reader); err != nil || host != "" && v.online {
 		return nil, err
 	}
 
 	return []engine.Change{{
 		Text: "add the quorum device " + v.QDevice, Path: "qdevice", To: v.QDevice, Action: engine.Create, Risk: engine.Low,
-		Do: o.do(func(o *Op) error {
-			node, why, err := nodeForQDevice(o, o.names(), v.QDevice)
+		Do: o.Do(func(o *Op) error {
+			node, why, err := nodeForQDevice(o, o.Names(), v.QDevice)
 			if err != nil {
 				return err
 			}
 			if len(why) > 0 {
-				return errorOf(why)
+				return ErrorOf(why)
 			}
-			return addQDevice(o, node, v.QDevice)
+			return AddQDevice(o, node, v.QDevice)
 		}),
 	}}, nil
 }
@@ -99,8 +99,8 @@ func (a *NodeAddition) withoutQDevice(o *Op) ([]string, error) {
 	if !a.restoresQDevice(o, a.shown()) {
 		return nil, nil
 	}
-	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
-		device, err := from(o, node, pve.ReadQDevice)
+	return OnNodes(o, o.Names(), func(o *Op, node string) ([]string, error) {
+		device, err := From(o, node, pve.ReadQDevice)
 		if err != nil || device["State"] == "Connected" {
 			return nil, err
 		}

@@ -16,12 +16,12 @@ import (
 
 // planRules removes the node from HA rules and groups. That comes first, or HA would bring guests back to it.
 func (r *NodeRemoval) planRules(o *Op, v nodeView) ([]engine.Change, error) {
-	major, _, err := o.pveRelease(v.state.Reader)
+	major, _, err := o.PVERelease(v.state.Reader)
 	if err != nil {
 		return nil, err
 	}
 
-	groups, err := from(o, v.state.Reader, pve.HAGroups().ByName)
+	groups, err := From(o, v.state.Reader, pve.HAGroups().ByName)
 	if err != nil && !pve.Says(err, "migrated to rules") {
 		return nil, err
 	}
@@ -30,18 +30,18 @@ func (r *NodeRemoval) planRules(o *Op, v nodeView) ([]engine.Change, error) {
 		g := groups[name]
 		c := engine.Change{Path: "ha-group/" + name, Text: "HA group " + name, Risk: engine.Low}
 		left, why := r.weightsWithout(v, g.Nodes, g.Restricted.V)
-		changes = append(changes, refusedIf(why, object(o.Env, pve.HAGroups(), c, name, groups, func(g *pve.HAGroup) { g.Nodes = left }, nil))...)
+		changes = append(changes, refusedIf(why, Object(o.Env, pve.HAGroups(), c, name, groups, func(g *pve.HAGroup) { g.Nodes = left }, nil))...)
 	}
 
 	if major < 9 {
 		return changes, nil
 	}
-	rules, err := from(o, v.state.Reader, pve.HARules().ByName)
+	rules, err := From(o, v.state.Reader, pve.HARules().ByName)
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		rule := rules[name]
 		left, why := r.weightsWithout(v, rule.Nodes, rule.Strict.V || rule.Avoids())
 		edit := func(rule *pve.HARule) { rule.Nodes = left }
-		changes = append(changes, refusedIf(why, object(o.Env, pve.HARules(), ruleChange(name), name, rules, edit, nil))...)
+		changes = append(changes, refusedIf(why, Object(o.Env, pve.HARules(), RuleChange(name), name, rules, edit, nil))...)
 	}
 	return changes, err
 }
@@ -49,7 +49,7 @@ func (r *NodeRemoval) planRules(o *Op, v nodeView) ([]engine.Change, error) {
 func refusedIf(why operation.Reasons, changes []engine.Change) []engine.Change {
 	for i := range changes {
 		if len(why) > 0 {
-			changes[i] = refused(changes[i], why)
+			changes[i] = Refused(changes[i], why)
 		}
 	}
 	return changes
@@ -113,21 +113,21 @@ func nodeDir(node string) string { return pve.DefaultFilesRoot + "/nodes/" + nod
 // planDirectories removes the directory of the node with its keys, and the lock of its HA agent.
 func (r *NodeRemoval) planDirectories(o *Op, v nodeView) ([]engine.Change, error) {
 	lock := pve.DefaultFilesRoot + "/priv/lock/ha_agent_" + r.Node + "_lock"
-	exist, err := nodes.PathsExist(o.ctx, o.Nodes.Shell(v.state.Reader), nodeDir(r.Node), lock)
+	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(v.state.Reader), nodeDir(r.Node), lock)
 	if err != nil {
 		return nil, err
 	}
 
 	var changes []engine.Change
 	if exist[0] {
-		changes = append(changes, o.remove("", nodeDir(r.Node), "the directory "+nodeDir(r.Node), r.removeDirectory))
+		changes = append(changes, o.Remove("", nodeDir(r.Node), "the directory "+nodeDir(r.Node), r.removeDirectory))
 	}
 	if exist[1] {
-		changes = append(changes, o.remove("", lock, "the lock of its HA agent", func(o *Op) error {
+		changes = append(changes, o.Remove("", lock, "the lock of its HA agent", func(o *Op) error {
 			if _, err := r.checkEmpty(o); err != nil {
 				return err
 			}
-			return o.run(v.state.Reader, nodes.RemoveClusterLock(lock))
+			return o.Run(v.state.Reader, nodes.RemoveClusterLock(lock))
 		}))
 	}
 	return changes, nil
@@ -147,7 +147,7 @@ func (r *NodeRemoval) stillUsed(v nodeView) error {
 		return fmt.Errorf("%s has the guest %s again", r.Node, guests[0])
 	}
 	if len(v.ceph.osds) > 0 {
-		return fmt.Errorf("%s has %s again", r.Node, osdNames(v.ceph.osds))
+		return fmt.Errorf("%s has %s again", r.Node, OSDNames(v.ceph.osds))
 	}
 	return nil
 }
@@ -160,12 +160,12 @@ func (r *NodeRemoval) removeDirectory(o *Op) error {
 	if v.listed {
 		return fmt.Errorf("%s is a member of the cluster again", r.Node)
 	}
-	return o.run(v.state.Reader, nodes.RemoveTree(nodeDir(r.Node)))
+	return o.Run(v.state.Reader, nodes.RemoveTree(nodeDir(r.Node)))
 }
 
 // planStorages removes the node from storages. Storages and backup jobs that have no other node stay for the user.
 func (r *NodeRemoval) planStorages(o *Op, v nodeView) ([]engine.Change, error) {
-	storages, err := from(o, v.state.Reader, pve.Storages().ByName)
+	storages, err := From(o, v.state.Reader, pve.Storages().ByName)
 	if err != nil {
 		return nil, err
 	}
@@ -176,10 +176,10 @@ func (r *NodeRemoval) planStorages(o *Op, v nodeView) ([]engine.Change, error) {
 			continue
 		}
 		edit := func(s *pve.Storage) { s.Nodes = slices.DeleteFunc(s.Nodes, func(n string) bool { return n == r.Node }) }
-		changes = append(changes, object(o.Env, pve.Storages(), engine.Change{Path: "storage/" + id, Text: "storage " + id}, id, storages, edit, nil)...)
+		changes = append(changes, Object(o.Env, pve.Storages(), engine.Change{Path: "storage/" + id, Text: "storage " + id}, id, storages, edit, nil)...)
 	}
 
-	jobs, err := from(o, v.state.Reader, pve.BackupJobs().List)
+	jobs, err := From(o, v.state.Reader, pve.BackupJobs().List)
 	for _, job := range jobs {
 		if job.Node == r.Node {
 			r.remark("give the backup job " + job.ID + " another node: it runs only on " + r.Node + ", so its guests get no backup")
@@ -192,16 +192,16 @@ func (r *NodeRemoval) planHostNames(o *Op, v nodeView) ([]engine.Change, error) 
 	for _, node := range r.offline(v) {
 		r.remark("run this command again when " + node + " is online")
 	}
-	return onNodes(o, v.others, func(o *Op, node string) ([]engine.Change, error) {
+	return OnNodes(o, v.others, func(o *Op, node string) ([]engine.Change, error) {
 		path := "/nodes/" + node + "/hosts"
 		is, err := read[nodes.Hosts](o, node, path)
 		text := withoutHost(is.Data, r.Node)
 		if err != nil || text == is.Data {
 			return nil, err
 		}
-		return []engine.Change{o.remove(node, "/etc/hosts", r.Node+" from /etc/hosts", func(o *Op) error {
-			o.keep(node+"-hosts", is.Data)
-			return o.send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
+		return []engine.Change{o.Remove(node, "/etc/hosts", r.Node+" from /etc/hosts", func(o *Op) error {
+			o.Keep(node+"-hosts", is.Data)
+			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
 		})}, nil
 	})
 }

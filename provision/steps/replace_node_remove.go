@@ -43,7 +43,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		return view.step(e, engine.Step{Name: name, Title: title}, plan)
 	}
 	successors := func(name string, online bool) engine.Step {
-		s := engine.Step{Name: name, Title: "daemons of Ceph on other nodes", Resume: e.resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
+		s := engine.Step{Name: name, Title: "daemons of Ceph on other nodes", Resume: e.Resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
 		return view.step(e, s, func(o *Op, v nodeView) ([]engine.Change, error) {
 			if v.online != online {
 				return nil, nil
@@ -52,14 +52,14 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		})
 	}
 
-	drained := e.do(func(o *Op) error {
+	drained := e.Do(func(o *Op) error {
 		v, err := view.get(o)
 		if err != nil {
 			return err
 		}
 		return r.waitForOSDDrain(o, v)
 	})
-	moved := e.do(func(o *Op) error {
+	moved := e.Do(func(o *Op) error {
 		if err := r.waitForFailover(o); err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: moved}, r.planGuests),
 		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
 		step("guests-start", "guests that were moved", r.planStarts),
-		view.step(e, engine.Step{Name: "replication", Title: "replication jobs", Wait: e.do(r.waitForJobRemovals)}, r.planJobsToNode),
+		view.step(e, engine.Step{Name: "replication", Title: "replication jobs", Wait: e.Do(r.waitForJobRemovals)}, r.planJobsToNode),
 		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there
 		step("ceph-daemons", "daemons of Ceph on "+r.Node, r.planDaemonRemoval),
 		successors("ceph-after", false),
@@ -94,7 +94,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 
 // monitoringSteps are those of `quorate setup`. They are unused if the file has no monitoring.
 func monitoringSteps(e *Env) []engine.Step {
-	return []engine.Step{access(e), exporter(e), installPager(e)}
+	return []engine.Step{Access(e), Exporter(e), InstallPager(e)}
 }
 
 // hasRemains returns whether the cluster has more of the node than names in files.
@@ -123,14 +123,14 @@ func (r *NodeRemoval) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	if len(why) > 0 {
 		c.Text = "remove " + r.Node
-		return []engine.Change{refused(c, why)}, nil
+		return []engine.Change{Refused(c, why)}, nil
 	}
 	if v.saved {
 		return []engine.Change{remark("", c.Path, "an earlier run has saved the configuration in "+v.Backup)}, nil
 	}
 
 	c.Text = "save /etc/pve and the maps of Ceph below " + backupDir + " on another node"
-	c.Do = o.do(func(o *Op) (err error) {
+	c.Do = o.Do(func(o *Op) (err error) {
 		if v.Backup, err = saveConfiguration(o, r.Node, v); err != nil {
 			return err
 		}
@@ -161,7 +161,7 @@ func (r *NodeRemoval) refusal(o *Op, v nodeView) (operation.Reasons, error) {
 			return operation.Because(operation.OwnNode, "this command runs on it, and would switch it off; run the command on another node"), nil
 		}
 
-		nodes.LocateQDevice(o.ctx, o.Nodes, &v.state)
+		nodes.LocateQDevice(o.Ctx, o.Nodes, &v.state)
 		if why := r.whyVoteIsNeeded(v); len(why) > 0 {
 			return why, nil
 		}
@@ -194,7 +194,7 @@ const backupDir = "/var/backups/quorate"
 func saveConfiguration(o *Op, node string, v nodeView) (string, error) {
 	member := v.state.Reader
 	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
-	archive, err := o.output(member, nodes.PackClusterFiles())
+	archive, err := o.Output(member, nodes.PackClusterFiles())
 	if err != nil && !nodes.ExitedWith(err, 1) { // 1: a file has changed while tar read it
 		return "", err
 	}
@@ -204,13 +204,13 @@ func saveConfiguration(o *Op, node string, v nodeView) (string, error) {
 		if v.ceph.via == "" {
 			break
 		}
-		if files[name], err = (cephShell{o, v.ceph.via}).output(command); err != nil {
+		if files[name], err = (Shell{o, v.ceph.via}).Output(command); err != nil {
 			return "", err
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if err := o.run(member, nodes.WriteFile(path.Join(dir, name), "0600", []byte(files[name]))); err != nil {
+		if err := o.Run(member, nodes.WriteFile(path.Join(dir, name), "0600", []byte(files[name]))); err != nil {
 			return "", err
 		}
 	}
@@ -228,7 +228,7 @@ func (r *NodeRemoval) planPowerOff(o *Op, v nodeView) ([]engine.Change, error) {
 		"First copy what you need from its local storages, such as backups")
 	return []engine.Change{{
 		Node: r.Node, Text: "remove its key of corosync, and switch it off", Path: "power", From: "on", To: "off",
-		Action: engine.Update, Risk: engine.Medium, Note: "its local storages are not erased", Do: o.do(r.powerOff),
+		Action: engine.Update, Risk: engine.Medium, Note: "its local storages are not erased", Do: o.Do(r.powerOff),
 	}}, nil
 }
 
@@ -241,22 +241,22 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 		return err
 	}
 	if why := r.whyVoteIsNeeded(v); len(why) > 0 && v.online {
-		return errorOf(why)
+		return ErrorOf(why)
 	}
 
 	if !v.SwitchedOff {
 		for _, name := range v.Daemons["mon"] {
-			if err := o.run(r.Node, disableDaemon("mon", name)); err != nil {
+			if err := o.Run(r.Node, disableDaemon("mon", name)); err != nil {
 				return err
 			}
 		}
 		// Without the key, its corosync does not start at the next boot. Its pager would send alerts about the old cluster.
-		if err := o.run(r.Node, nodes.RemoveFile("/etc/corosync/authkey")); err != nil {
+		if err := o.Run(r.Node, nodes.RemoveFile("/etc/corosync/authkey")); err != nil {
 			return err
 		}
-		pager, err := removePager(o, r.Node)
+		pager, err := RemovePager(o, r.Node)
 		for _, c := range pager {
-			err = cmp.Or(err, c.Do(o.ctx, o.report))
+			err = cmp.Or(err, c.Do(o.Ctx, o.Report))
 		}
 		if err != nil {
 			return err
@@ -267,7 +267,7 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 	}
 
 	// The connection can end before the answer arrives. The wait shows whether the node is off.
-	err = o.run(r.Node, nodes.Change("systemctl", "poweroff"))
+	err = o.Run(r.Node, nodes.Change("systemctl", "poweroff"))
 	disconnected := nodes.Unreachable(err) || nodes.ExitedWith(err, -1)
 	if err != nil && !disconnected && !v.SwitchedOff {
 		return err
@@ -276,7 +276,7 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 }
 
 func (r *NodeRemoval) waitUntilOff(o *Op) error {
-	return o.wait(r.Node+" to be off", powerOffLimit, func(o *Op) (bool, string, error) {
+	return o.Wait(r.Node+" to be off", powerOffLimit, func(o *Op) (bool, string, error) {
 		v, err := r.read(o)
 		if err != nil {
 			return false, "", err
@@ -290,7 +290,7 @@ func (r *NodeRemoval) waitUntilOff(o *Op) error {
 func (r *NodeRemoval) planLastMembership(o *Op, v nodeView) ([]engine.Change, error) {
 	changes, err := r.planMembership(o, v)
 	for i, c := range changes {
-		changes[i].Do = o.do(func(o *Op) error {
+		changes[i].Do = o.Do(func(o *Op) error {
 			if v.SwitchedOff {
 				if err := r.waitUntilOff(o); err != nil {
 					return err
@@ -299,7 +299,7 @@ func (r *NodeRemoval) planLastMembership(o *Op, v nodeView) ([]engine.Change, er
 			if err := r.stillUsed(v); err != nil {
 				return err
 			}
-			return c.Do(o.ctx, o.report)
+			return c.Do(o.Ctx, o.Report)
 		})
 	}
 	return changes, err
@@ -324,5 +324,5 @@ func (r *NodeRemoval) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		return nil, err
 	}
-	return []engine.Change{o.remove("", "node/"+r.Node+"/record", "the record of this command", func(o *Op) error { return removeRecord(o, r.record) })}, nil
+	return []engine.Change{o.Remove("", "node/"+r.Node+"/record", "the record of this command", func(o *Op) error { return removeRecord(o, r.record) })}, nil
 }

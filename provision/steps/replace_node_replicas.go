@@ -98,7 +98,7 @@ func (d *departure) readReplicas(o *Op, v nodeView, g pve.Guest, s strandedGuest
 		}
 		one, err := readReplica(o, node, s.volumes)
 		switch {
-		case commandFailed(err):
+		case CommandFailed(err):
 			r.unread = append(r.unread, r.unreadText(node, err.Error()))
 		case err != nil:
 			return r, err
@@ -142,7 +142,7 @@ func readReplica(o *Op, node string, volumes []localVolume) (replica, error) {
 	pools := map[string]map[string]time.Time{}
 	for _, volume := range volumes {
 		if volume.pool != "" && pools[volume.pool] == nil {
-			times, err := nodes.ReadReplicaTimes(o.ctx, o.Nodes.Shell(node), volume.pool)
+			times, err := nodes.ReadReplicaTimes(o.Ctx, o.Nodes.Shell(node), volume.pool)
 			if err != nil {
 				return r, err
 			}

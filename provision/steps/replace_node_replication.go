@@ -41,7 +41,7 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *Op, v nodeView) ([]engine.Change, er
 
 		c := r.jobRemoval(v, job)
 		r.remarkSnapshots(job)
-		c.Do = o.do(func(o *Op) error {
+		c.Do = o.Do(func(o *Op) error {
 			if _, err := r.checkGone(o); err != nil {
 				return err
 			}
@@ -86,10 +86,10 @@ func (r *NodeRemoval) planJobsToNode(o *Op, v nodeView) ([]engine.Change, error)
 		}
 		if n, _ := v.state.Node(g.Node); n.Online {
 			c.Note += "; the snapshots of the job on the guest's node are removed"
-			c.Do = o.do(func(o *Op) error { return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
+			c.Do = o.Do(func(o *Op) error { return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
 		} else { // no node would run the removal
 			r.remarkSnapshots(job)
-			c.Do = o.do(func(o *Op) error { return deleteJob(o, job) })
+			c.Do = o.Do(func(o *Op) error { return deleteJob(o, job) })
 		}
 		changes = append(changes, c)
 	}
@@ -114,7 +114,7 @@ const jobRemovalLimit = 30 * time.Minute
 
 // waitForJobRemovals returns when the nodes of the guests have removed the marked jobs to the node, with their snapshots.
 func (r *NodeRemoval) waitForJobRemovals(o *Op) error {
-	err := o.wait("the replication jobs to be removed", jobRemovalLimit, func(o *Op) (bool, string, error) {
+	err := o.Wait("the replication jobs to be removed", jobRemovalLimit, func(o *Op) (bool, string, error) {
 		jobs, err := read[[]struct {
 			ID      string   `json:"id"`
 			Source  string   `json:"source"`
@@ -128,10 +128,10 @@ func (r *NodeRemoval) waitForJobRemovals(o *Op) error {
 				left = append(left, job.ID)
 			}
 		}
-		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.interrupted())
+		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.Interrupted())
 	})
 	if errors.Is(err, wait.ErrTimeout) {
-		return advise(err, "", "see `pvesr status` on the node of the guest; `pvesr delete ID --force` removes a job, but leaves its snapshots")
+		return Advise(err, "", "see `pvesr status` on the node of the guest; `pvesr delete ID --force` removes a job, but leaves its snapshots")
 	}
 	return err
 }
@@ -144,7 +144,7 @@ func (r *NodeRemoval) remarkSnapshots(job pve.ReplicationJob) {
 
 // deleteJob removes only the entry of a job, at once. All replicas and snapshots stay.
 func deleteJob(o *Op, job pve.ReplicationJob) error {
-	return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
+	return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
 }
 
 // checkNoJobs is the last check before the configuration of a guest moves.
@@ -154,7 +154,7 @@ func checkNoJobs(o *Op, v nodeView, g pve.Guest) error {
 		return err
 	}
 	if left := jobsOf(g.VMID, jobs); len(left) > 0 {
-		return advise(errors.New(g.String()+" still has the replication job "+left[0].ID+", which could overwrite a replica"), "", "run the command again")
+		return Advise(errors.New(g.String()+" still has the replication job "+left[0].ID+", which could overwrite a replica"), "", "run the command again")
 	}
 	return nil
 }

@@ -60,8 +60,8 @@ type osdView struct {
 	saved bool   // the record is in /etc/pve
 	done  string // why there is nothing to replace, or ""
 	data  copies.Cluster
-	disks nodeDisks
-	uses  diskUses
+	disks Inventory
+	uses  Uses
 
 	old         *ceph.OSD // nil after its destruction
 	placeholder bool      // the ID is still that of the destroyed OSD
@@ -81,15 +81,15 @@ func (v osdView) newForRest() bool {
 // Steps implements Job.
 func (r *OSDReplacement) Steps(e *Env) []engine.Step {
 	view := &sharedView[osdView]{read: r.read}
-	resume := e.do(func(o *Op) error {
+	resume := e.Do(func(o *Op) error {
 		v, err := view.get(o)
 		if err != nil || v.done != "" {
 			return err
 		}
-		return o.tasks().Resume(o.ctx, []string{v.Node}, o.report, "cephcreateosd")
+		return o.Tasks().Resume(o.Ctx, []string{v.Node}, o.Report, "cephcreateosd")
 	})
 
-	moved := e.do(func(o *Op) error {
+	moved := e.Do(func(o *Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.moves() {
 			return err
@@ -98,7 +98,7 @@ func (r *OSDReplacement) Steps(e *Env) []engine.Step {
 		return err
 	})
 
-	restMoved := e.do(func(o *Op) error {
+	restMoved := e.Do(func(o *Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.moves() || v.target.osd == nil || v.newFirst {
 			return err
@@ -108,7 +108,7 @@ func (r *OSDReplacement) Steps(e *Env) []engine.Step {
 	})
 
 	return inOrder(
-		view.step(e, engine.Step{Name: "osd-record", Title: "disk and settings of " + osdName(r.ID)}, r.planRecord),
+		view.step(e, engine.Step{Name: "osd-record", Title: "disk and settings of " + OSDName(r.ID)}, r.planRecord),
 		view.step(e, engine.Step{Name: "osd-add", Title: "new OSD beside the old one", Resume: resume}, r.planNewFirst),
 		view.step(e, engine.Step{Name: "osd-drain", Title: "new copies of the data", Wait: moved}, r.planDrain),
 		view.step(e, engine.Step{Name: "osd-rest", Title: "copies without another place", Resume: resume, Wait: restMoved}, r.planNewForRest),
@@ -125,8 +125,8 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	if err != nil {
 		return v, err
 	}
-	ceph := cephShell{o: o}
-	if ceph.node, err = findCeph(o, m, ""); err != nil || ceph.node == "" {
+	ceph := Shell{Op: o}
+	if ceph.Node, err = FindNode(o, m, ""); err != nil || ceph.Node == "" {
 		return v, cmp.Or(err, errNoCeph)
 	}
 
@@ -134,7 +134,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	if err != nil {
 		return v, err
 	}
-	if v.data, err = ceph.data(); err != nil {
+	if v.data, err = ceph.Data(); err != nil {
 		return v, err
 	}
 	if v.saved = record != nil; v.saved {
@@ -152,7 +152,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	}
 	osd, _ := v.data.OSD(r.ID)
 	v.placeholder = osd.Destroyed()
-	if v.uses, err = readDiskUses(o, v.disks, v.data.OSDMap); err != nil {
+	if v.uses, err = ReadUses(o, v.disks, v.data.OSDMap); err != nil {
 		return v, err
 	}
 
@@ -166,28 +166,28 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	return v, err
 }
 
-func disksOfMember(o *Op, m pve.Members, node string) (nodeDisks, error) {
+func disksOfMember(o *Op, m pve.Members, node string) (Inventory, error) {
 	if _, online := m.Has(node); !online {
-		return nodeDisks{}, fmt.Errorf("the OSD is on %s, which is not online; start the node, or see `quorate node --help` if it is dead", node)
+		return Inventory{}, fmt.Errorf("the OSD is on %s, which is not online; start the node, or see `quorate node --help` if it is dead", node)
 	}
 	return readDisks(o, node)
 }
 
 // readWithoutRecord reads an OSD whose replacement has not begun, or finds that it has ended.
-func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osdView) error {
+func (r *OSDReplacement) readWithoutRecord(ceph Shell, m pve.Members, v *osdView) error {
 	osd, exists := v.data.OSD(r.ID)
 	if !exists {
-		return r.findFinished(ceph.o, m, v)
+		return r.findFinished(ceph.Op, m, v)
 	}
 	if osd.Destroyed() {
-		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; step 5 of `quorate runbook replace-disk` shows how to create the new OSD", osdName(r.ID))
+		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; step 5 of `quorate runbook replace-disk` shows how to create the new OSD", OSDName(r.ID))
 	}
 
 	meta, err := readOSDMetadata(ceph, r.ID)
 	if err != nil {
 		return err
 	}
-	if v.disks, err = disksOfMember(ceph.o, m, meta.Host); err != nil {
+	if v.disks, err = disksOfMember(ceph.Op, m, meta.Host); err != nil {
 		return err
 	}
 	if v.osdRecord, err = describeOSD(ceph, osd, meta, v.disks); err != nil {
@@ -195,15 +195,15 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osd
 	}
 
 	// The new OSD usually has the ID of the old one. The same command must not destroy it too.
-	if disk, why := v.disks.named(r.Disk); len(why) == 0 && v.disks.stableName(disk) == v.Data.Name {
-		v.done = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", osdName(r.ID), r.Disk)
+	if disk, why := v.disks.Named(r.Disk); len(why) == 0 && v.disks.StableName(disk) == v.Data.Name {
+		v.done = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", OSDName(r.ID), r.Disk)
 	}
 	return nil
 }
 
 // findFinished looks for the new disk of an OSD that does not exist any more.
 func (r *OSDReplacement) findFinished(o *Op, m pve.Members, v *osdView) error {
-	for _, node := range o.names() {
+	for _, node := range o.Names() {
 		if _, online := m.Has(node); !online || r.Disk == "" {
 			continue
 		}
@@ -211,19 +211,19 @@ func (r *OSDReplacement) findFinished(o *Op, m pve.Members, v *osdView) error {
 		if err != nil {
 			return err
 		}
-		disk, _ := disks.named(r.Disk)
-		for _, volume := range disks.volumesOn(disk) {
+		disk, _ := disks.Named(r.Disk)
+		for _, volume := range disks.VolumesOn(disk) {
 			if osd, ours := v.data.WithUUID(volume.UUID); ours {
-				v.done = fmt.Sprintf("%s does not exist any more, and the disk %s of %s has %s", osdName(r.ID), r.Disk, node, osdName(osd.ID))
+				v.done = fmt.Sprintf("%s does not exist any more, and the disk %s of %s has %s", OSDName(r.ID), r.Disk, node, OSDName(osd.ID))
 				return nil
 			}
 		}
 	}
-	return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", osdName(r.ID))
+	return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", OSDName(r.ID))
 }
 
 // decide chooses the way at the first read.
-func (r *OSDReplacement) decide(ceph cephShell, v *osdView) (err error) {
+func (r *OSDReplacement) decide(ceph Shell, v *osdView) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -232,9 +232,9 @@ func (r *OSDReplacement) decide(ceph cephShell, v *osdView) (err error) {
 		if v.old != nil || v.placeholder { // else the ID can be that of the new OSD
 			leaving = []int{r.ID}
 		}
-		d := osdDecision{retirement: newRetirement(ceph.node, leaving, v.data.OSDMap)}
+		d := osdDecision{retirement: newRetirement(ceph.Node, leaving, v.data.OSDMap)}
 		if v.old != nil {
-			if d.noRoom, err = d.whyNoRoom(ceph.o, v.data); err != nil {
+			if d.noRoom, err = d.whyNoRoom(ceph.Op, v.data); err != nil {
 				return err
 			}
 			d.newFirst = v.target.creating || (len(d.noRoom) > 0 && v.canBeFirst())
@@ -246,13 +246,13 @@ func (r *OSDReplacement) decide(ceph cephShell, v *osdView) (err error) {
 	if r.last.UUID == "" || r.last.UUID == v.UUID { // at the end, the ID is that of the new OSD
 		r.last = *v
 	}
-	r.file = ceph.o.Spec
+	r.file = ceph.Op.Spec
 	return nil
 }
 
 // planRecord names the disk, and has all reasons against the replacement.
 func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
-	name := osdName(r.ID)
+	name := OSDName(r.ID)
 	if v.done != "" {
 		return []engine.Change{remark("", name, v.done)}, nil
 	}
@@ -262,19 +262,19 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 		changes = append(changes, remark(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
 	}
 	if v.target.osd != nil {
-		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+osdName(v.target.osd.ID)+" already, so no OSD is created"))
+		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+OSDName(v.target.osd.ID)+" already, so no OSD is created"))
 	}
 
 	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
 	c.Text = "save the settings of " + name
-	c = withDetails(c, v.settings())
-	c.Do = o.do(func(o *Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
+	c = WithDetails(c, v.settings())
+	c.Do = o.Do(func(o *Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
 
 	why := r.whyUnsupported(v)
 	if len(why) == 0 {
 		why = v.target.refusal
 	}
-	if len(why) == 0 && (v.old != nil || len(v.disks.volumesOf(v.UUID)) > 0) {
+	if len(why) == 0 && (v.old != nil || len(v.disks.VolumesOf(v.UUID)) > 0) {
 		why = v.refusal(v.data, v.old != nil && v.moves())
 	}
 	if len(why) == 0 {
@@ -286,7 +286,7 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 
 	if len(why) > 0 {
 		c.Text = "replace " + name
-		return append(changes, refused(c, why)), nil
+		return append(changes, Refused(c, why)), nil
 	}
 	if !v.saved {
 		changes = append(changes, c)
@@ -295,7 +295,7 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 }
 
 func (r *OSDReplacement) whereIs(v osdView) string {
-	if disk, why := v.disks.named(v.Data.Name); len(why) == 0 {
+	if disk, why := v.disks.Named(v.Data.Name); len(why) == 0 {
 		return "; it is " + disk.Dev + " now"
 	}
 	return "; the node does not see it any more"
@@ -311,7 +311,7 @@ func (v osdView) keepOldDisk() string {
 }
 
 func (r *OSDReplacement) planDrain(o *Op, v osdView) ([]engine.Change, error) {
-	name := osdName(r.ID)
+	name := OSDName(r.ID)
 	note := drainNote
 	if v.canBeFirst() && !v.newFirst {
 		note = "this can take hours; if Ceph finds no other OSD for some data, the new OSD is created first, with another ID"
@@ -332,7 +332,7 @@ func (r *OSDReplacement) planDrain(o *Op, v osdView) ([]engine.Change, error) {
 
 	return []engine.Change{{
 		Text: "mark " + name + " out, and wait until Ceph has moved its data", Path: name + "/data", From: "in", To: "out",
-		Action: engine.Update, Risk: engine.Medium, Note: note, Do: o.do(v.markOut),
+		Action: engine.Update, Risk: engine.Medium, Note: note, Do: o.Do(v.markOut),
 	}}, nil
 }
 
@@ -341,43 +341,43 @@ func (r *OSDReplacement) planDestroy(o *Op, v osdView) ([]engine.Change, error) 
 		return nil, nil
 	}
 	return []engine.Change{{
-		Node: v.Node, Text: "stop and destroy " + osdName(r.ID), Path: osdName(r.ID), From: v.UUID, To: v.end("destroyed"),
+		Node: v.Node, Text: "stop and destroy " + OSDName(r.ID), Path: OSDName(r.ID), From: v.UUID, To: v.end("destroyed"),
 		Action: engine.Update, Risk: engine.High, Note: "only if all data has enough complete copies on other OSDs then",
-		Do: o.do(func(o *Op) error { return r.destroy(o, v) }),
+		Do: o.Do(func(o *Op) error { return r.destroy(o, v) }),
 	}}, nil
 }
 
 func (r *OSDReplacement) destroy(o *Op, v osdView) error {
-	ceph := cephShell{o, v.cephNode}
+	ceph := Shell{o, v.cephNode}
 	if err := v.stopAndCheck(o, v.Node, r.checkNewDisks); err != nil {
 		return err
 	}
 	if !v.moves() { // else Ceph marks the OSD out after ten minutes, and fills the other OSDs of the node
-		if err := ceph.change("osd", "add-noout", osdName(r.ID)); err != nil {
+		if err := ceph.Change("osd", "add-noout", OSDName(r.ID)); err != nil {
 			return err
 		}
 	}
 
-	m, err := ceph.osdMap()
+	m, err := ceph.OSDMap()
 	if err != nil {
 		return err
 	}
 	if osd, _ := m.OSD(r.ID); osd.UUID != v.UUID {
-		return errors.New(osdName(r.ID) + " is not the OSD of the plan any more")
+		return errors.New(OSDName(r.ID) + " is not the OSD of the plan any more")
 	}
 	if err := v.secondFault(m.Up()); err != nil {
 		return err
 	}
 
-	return ceph.change("osd", "destroy", strconv.Itoa(r.ID), "--yes-i-really-mean-it")
+	return ceph.Change("osd", "destroy", strconv.Itoa(r.ID), "--yes-i-really-mean-it")
 }
 
 func (r *OSDReplacement) planErase(o *Op, v osdView) ([]engine.Change, error) {
 	var places []string
-	for _, volume := range v.disks.volumesOf(v.UUID) {
+	for _, volume := range v.disks.VolumesOf(v.UUID) {
 		place := volume.Kind + " on " + strings.Join(volume.Devices, ", ")
-		if disk, _, found := v.disks.under(volume); found {
-			place = volume.Kind + " on " + v.disks.stableName(disk)
+		if disk, _, found := v.disks.Under(volume); found {
+			place = volume.Kind + " on " + v.disks.StableName(disk)
 		}
 		places = append(places, place)
 	}
@@ -387,27 +387,27 @@ func (r *OSDReplacement) planErase(o *Op, v osdView) ([]engine.Change, error) {
 
 	slices.Sort(places)
 	return []engine.Change{{
-		Node: v.Node, Text: "erase the volumes of " + osdName(r.ID) + " (" + strings.Join(places, "; ") + ")", Path: osdName(r.ID) + "/volumes",
-		Summary: "erase the volumes of " + osdName(r.ID),
+		Node: v.Node, Text: "erase the volumes of " + OSDName(r.ID) + " (" + strings.Join(places, "; ") + ")", Path: OSDName(r.ID) + "/volumes",
+		Summary: "erase the volumes of " + OSDName(r.ID),
 		From:    strings.Join(places, "; "), To: "erased", Action: engine.Update, Risk: engine.High,
-		Do: o.do(func(o *Op) error { return r.erase(o, v) }),
+		Do: o.Do(func(o *Op) error { return r.erase(o, v) }),
 	}}, nil
 }
 
 // erase selects the volumes by the UUID of the OSD, so the names of disks do not matter.
 func (r *OSDReplacement) erase(o *Op, v osdView) error {
 	if v.old != nil {
-		return errors.New(osdName(r.ID) + " is not destroyed yet")
+		return errors.New(OSDName(r.ID) + " is not destroyed yet")
 	}
 	if err := v.checkCopies(o); err != nil {
 		return err
 	}
-	err := o.run(v.Node, nodes.EraseOSD(v.UUID))
-	if !commandFailed(err) {
+	err := o.Run(v.Node, nodes.EraseOSD(v.UUID))
+	if !CommandFailed(err) {
 		return err
 	}
 	if keep := v.keepOldDisk(); keep != "" {
-		return advise(err, v.Node, "look for errors of the disk with `dmesg -T`, but %s", keep)
+		return Advise(err, v.Node, "look for errors of the disk with `dmesg -T`, but %s", keep)
 	}
-	return advise(err, v.Node, "if the old disk cannot be written, pull it (%s) and run the command again", v.Data)
+	return Advise(err, v.Node, "if the old disk cannot be written, pull it (%s) and run the command again", v.Data)
 }

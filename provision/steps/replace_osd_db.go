@@ -52,14 +52,14 @@ type dbPlace struct {
 func (p dbPlace) device() string { return p.disk.Dev + p.partition }
 
 // dbPlaces returns the places for the new OSD. The check and the request both use them.
-func (r *OSDReplacement) dbPlaces(record osdRecord, disks nodeDisks) []dbPlace {
+func (r *OSDReplacement) dbPlaces(record osdRecord, disks Inventory) []dbPlace {
 	var places []dbPlace
 	for _, old := range record.dbDevices() {
 		place := dbPlace{old: old}
 		if r.DBDisk != "" && record.onDiskOfDB(old) {
-			place.disk, place.missing = disks.named(r.DBDisk)
+			place.disk, place.missing = disks.Named(r.DBDisk)
 		} else {
-			place.disk, place.missing = disks.named(old.Name)
+			place.disk, place.missing = disks.Named(old.Name)
 			place.partition = old.Partition
 		}
 		// Proxmox VE refuses one device for both, and Ceph then keeps the WAL in the DB.
@@ -83,7 +83,7 @@ func (r *OSDReplacement) whyNoDB(v osdView) operation.Reasons {
 			advice = r.manualSteps()
 		}
 		if why := v.whyNoVolume(place); len(why) > 0 {
-			return reworded(why, "the new OSD cannot get a DB or WAL on "+diskText(place.disk)+": ", "; "+advice)
+			return Reworded(why, "the new OSD cannot get a DB or WAL on "+Text(place.disk)+": ", "; "+advice)
 		}
 	}
 	return nil
@@ -98,12 +98,12 @@ const (
 // whyNoVolume follows createosd in PVE::API2::Ceph::OSD, for the time when the volumes of the old OSD are erased.
 func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 	bytes := int64(math.Ceil(place.old.newGiB()*(1<<30)/lvmExtent)) * lvmExtent
-	device, found := v.uses.device(place.disk, place.partition)
-	group := v.uses.physicalVolume(place.device())
+	device, found := v.uses.Device(place.disk, place.partition)
+	group := v.uses.PhysicalVolume(place.device())
 	switch {
 	case !found:
 		return operation.Because(dbDiskMissing, "it has no partition %s any more", place.device())
-	case v.uses.hasPartitions(device):
+	case v.uses.HasPartitions(device):
 		if v.saved && device.GPT.V && place.old.Partition == "" && v.isOldDisk(place) {
 			return nil // an earlier release has begun with a DB on a plain partition, and Proxmox VE appends another
 		}
@@ -131,29 +131,29 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 }
 
 func (v osdView) isOldDisk(place dbPlace) bool {
-	old, _ := v.disks.named(place.old.Name)
+	old, _ := v.disks.Named(place.old.Name)
 	return old.Dev == place.disk.Dev
 }
 
 // groupEnds returns whether the volume group of a place has only volumes of the old OSD. ceph-volume removes it with the last one.
 func (v osdView) groupEnds(place dbPlace) bool {
 	erased := 0
-	for _, volume := range v.disks.volumesOf(v.UUID) {
+	for _, volume := range v.disks.VolumesOf(v.UUID) {
 		if slices.Contains(volume.Devices, place.device()) {
 			erased++
 		}
 	}
-	return erased > 0 && erased == v.uses.physicalVolume(place.device()).Volumes
+	return erased > 0 && erased == v.uses.PhysicalVolume(place.device()).Volumes
 }
 
 // needsGroup returns whether a place is a partition that loses its volume group, or has lost it. The partition keeps the type for LVM,
 // so Proxmox VE looks for a group there, and creates none.
 func (v osdView) needsGroup(place dbPlace) bool {
-	device, found := v.uses.device(place.disk, place.partition)
+	device, found := v.uses.Device(place.disk, place.partition)
 	if !found || place.partition == "" || device.Used != "LVM" || device.Mounted.V {
 		return false
 	}
-	return v.groupEnds(place) || v.uses.physicalVolume(place.device()).Group == ""
+	return v.groupEnds(place) || v.uses.PhysicalVolume(place.device()).Group == ""
 }
 
 // planGroups creates the groups of needsGroup. Wiping the partition would work too, but its type hides from Proxmox VE whether it has
@@ -172,11 +172,11 @@ func (r *OSDReplacement) planGroups(o *Op, v osdView) ([]engine.Change, error) {
 		kind := place.old.kind
 		changes = append(changes, engine.Change{
 			Node: v.Node, Text: "create a volume group for the new " + strings.ToUpper(kind) + " on " + place.device(),
-			Path: osdName(r.ID) + "/" + kind + "-group", To: "a volume group", Action: engine.Create, Risk: engine.Medium,
-			Do: o.do(func(o *Op) error {
-				err := o.run(v.Node, nodes.CreateVolumeGroup("ceph-"+kind+"-"+v.UUID, place.device()))
-				if commandFailed(err) {
-					return advise(err, v.Node, "check the partition with `lsblk -f %s`; for a DB, you can %s", place.device(), nameAnotherDBDisk)
+			Path: OSDName(r.ID) + "/" + kind + "-group", To: "a volume group", Action: engine.Create, Risk: engine.Medium,
+			Do: o.Do(func(o *Op) error {
+				err := o.Run(v.Node, nodes.CreateVolumeGroup("ceph-"+kind+"-"+v.UUID, place.device()))
+				if CommandFailed(err) {
+					return Advise(err, v.Node, "check the partition with `lsblk -f %s`; for a DB, you can %s", place.device(), nameAnotherDBDisk)
 				}
 				return err
 			}),

@@ -19,11 +19,11 @@ func TestAnotherNamespaceIsNotTheAcceptedDisk(t *testing.T) {
 }
 
 func TestTheMappingOfADeadOSDIsNoOtherUseOfItsDisk(t *testing.T) {
-	uses := diskUses{disks: nodeDisks{disks: []pve.Disk{{Dev: "/dev/sdb", Serial: "OLD", Used: "Device Mapper"}}}}
+	uses := Uses{Inventory: Inventory{Disks: []pve.Disk{{Dev: "/dev/sdb", Serial: "OLD", Used: "Device Mapper"}}}}
 	if others := usesBesideOSD(uses, osdRecord{UUID: "u", Data: osdDevice{Name: "OLD", Serial: "OLD"}}); len(others) > 0 {
 		t.Errorf("the disk also has %q", others)
 	}
-	if all := uses.of(uses.disks.disks[0]); !slices.Equal(all, []string{"Device Mapper on /dev/sdb"}) {
+	if all := uses.Of(uses.Inventory.Disks[0]); !slices.Equal(all, []string{"Device Mapper on /dev/sdb"}) {
 		t.Errorf("as a new disk, it has %q", all)
 	}
 }

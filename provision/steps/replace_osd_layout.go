@@ -23,7 +23,7 @@ func (r *OSDReplacement) whyUnsupported(v osdView) operation.Reasons {
 			why = r.whyNotInGroup(v, db)
 		}
 	}
-	return reworded(why, "this layout is not supported: ", "; "+r.manualSteps())
+	return Reworded(why, "this layout is not supported: ", "; "+r.manualSteps())
 }
 
 func (r *OSDReplacement) manualSteps() string {
@@ -35,12 +35,12 @@ func (v osdView) whyNoWholeDisk() operation.Reasons {
 	if why := v.whyNoSimpleVolume("block", "data"); len(why) > 0 {
 		return why
 	}
-	disk, gone := v.disks.named(v.Data.Name)
+	disk, gone := v.disks.Named(v.Data.Name)
 	if len(gone) > 0 {
 		return nil
 	}
 	device := disk.Dev + v.Data.Partition
-	if uses := v.uses.beside(disk, v.UUID, device); len(uses) > 0 {
+	if uses := v.uses.Beside(disk, v.UUID, device); len(uses) > 0 {
 		return operation.Because(layoutUnsupported, "the disk of the OSD also has %s", strings.Join(uses, ", "))
 	}
 	if v.Data.Partition != "" {
@@ -51,11 +51,11 @@ func (v osdView) whyNoWholeDisk() operation.Reasons {
 
 func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons {
 	what := strings.ToUpper(db.kind)
-	disk, missing := v.disks.named(db.Name)
+	disk, missing := v.disks.Named(db.Name)
 	gone := len(missing) > 0
 	_, hasVolume := v.volume(db.kind)
 	// A dead disk that is still in the node shows no volumes.
-	replaced := r.DBDisk != "" && v.onDiskOfDB(db) && !v.uses.hasPartitions(disk)
+	replaced := r.DBDisk != "" && v.onDiskOfDB(db) && !v.uses.HasPartitions(disk)
 
 	switch {
 	case !gone && db.Name == v.Data.Name:
@@ -85,13 +85,13 @@ func (v osdView) whyNoSimpleVolume(kind, what string) operation.Reasons {
 		return nil
 	}
 
-	disk, partition, found := v.disks.under(volume)
+	disk, partition, found := v.disks.Under(volume)
 	if !found {
 		return operation.Because(layoutUnsupported, "the %s is on %s, which Proxmox VE does not list as a disk", what, strings.Join(volume.Devices, ", "))
 	}
 
-	own := v.uses.physicalVolume(disk.Dev + partition)
-	for _, other := range v.uses.physical {
+	own := v.uses.PhysicalVolume(disk.Dev + partition)
+	for _, other := range v.uses.Physical {
 		if own.Group != "" && other.Group == own.Group && other.Device != own.Device {
 			return operation.Because(layoutUnsupported, "the volume group of the %s is on both %s and %s", what, own.Device, other.Device)
 		}
@@ -103,7 +103,7 @@ func (v osdView) oldIsUp() bool { return v.old != nil && bool(v.old.Up) }
 
 // volume returns the volume of the old OSD with a kind.
 func (v osdView) volume(kind string) (nodes.OSDVolume, bool) {
-	volumes := v.disks.volumesOf(v.UUID)
+	volumes := v.disks.VolumesOf(v.UUID)
 	i := slices.IndexFunc(volumes, func(volume nodes.OSDVolume) bool { return volume.Kind == kind })
 	if i < 0 {
 		return nodes.OSDVolume{}, false
@@ -114,7 +114,7 @@ func (v osdView) volume(kind string) (nodes.OSDVolume, bool) {
 // lostDBDisk reports whether the node no longer has the disk with the DB of the old OSD.
 func (v osdView) lostDBDisk() bool {
 	return slices.ContainsFunc(v.dbDevices(), func(db dbDevice) bool {
-		_, missing := v.disks.named(db.Name)
+		_, missing := v.disks.Named(db.Name)
 		return len(missing) > 0 && v.onDiskOfDB(db)
 	})
 }

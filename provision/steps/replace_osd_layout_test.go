@@ -15,20 +15,20 @@ import (
 func viewWithDB() osdView {
 	v := osdView{old: &ceph.OSD{}}
 	v.osdRecord = osdRecord{UUID: "u", Data: osdDevice{Name: "DATA"}, DB: &osdDevice{Name: "DB", Dev: "/dev/sdc", Bytes: 20 << 30}}
-	v.disks.disks = []pve.Disk{diskOfSize("/dev/sdb", "DATA", 1000), diskOfSize("/dev/sdc", "DB", 100)}
-	v.disks.disks[1].Used = "LVM"
-	v.disks.volumes = []nodes.OSDVolume{
+	v.disks.Disks = []pve.Disk{diskOfSize("/dev/sdb", "DATA", 1000), diskOfSize("/dev/sdc", "DB", 100)}
+	v.disks.Disks[1].Used = "LVM"
+	v.disks.Volumes = []nodes.OSDVolume{
 		{UUID: "u", Kind: "block", Devices: []string{"/dev/sdb"}}, {UUID: "u", Kind: "db", Devices: []string{"/dev/sdc"}},
 	}
-	v.uses.physical = []nodes.PhysicalVolume{{Device: "/dev/sdb", Group: "ceph-1", Volumes: 1}, {Device: "/dev/sdc", Group: "ceph-2", Volumes: 2}}
+	v.uses.Physical = []nodes.PhysicalVolume{{Device: "/dev/sdb", Group: "ceph-1", Volumes: 1}, {Device: "/dev/sdc", Group: "ceph-2", Volumes: 2}}
 	return v
 }
 
 func TestReasonsAgainstALayout(t *testing.T) {
 	plainDB := func(v *osdView) {
-		v.disks.volumes = v.disks.volumes[:1]
-		v.disks.disks[1].GPT.V = true
-		v.uses.partitions = []pve.Disk{{Dev: "/dev/sdc1", Parent: "/dev/sdc"}}
+		v.disks.Volumes = v.disks.Volumes[:1]
+		v.disks.Disks[1].GPT.V = true
+		v.uses.Partitions = []pve.Disk{{Dev: "/dev/sdc1", Parent: "/dev/sdc"}}
 	}
 	for _, tt := range []struct {
 		name   string
@@ -37,9 +37,9 @@ func TestReasonsAgainstALayout(t *testing.T) {
 	}{
 		{"a full shared group", func(*osdView) {}, ""},
 		{"a DB that must grow in a full group", func(v *osdView) { v.DB.Bytes = 1 << 29 }, volumeGroupFull},
-		{"both disks are gone", func(v *osdView) { v.disks = nodeDisks{} }, ""},
-		{"multipath", func(v *osdView) { v.disks.volumes[1].Devices[0] = "/dev/mapper/mpatha" }, layoutUnsupported},
-		{"a group on two disks", func(v *osdView) { v.uses.physical[1].Group = "ceph-1" }, layoutUnsupported},
+		{"both disks are gone", func(v *osdView) { v.disks = Inventory{} }, ""},
+		{"multipath", func(v *osdView) { v.disks.Volumes[1].Devices[0] = "/dev/mapper/mpatha" }, layoutUnsupported},
+		{"a group on two disks", func(v *osdView) { v.uses.Physical[1].Group = "ceph-1" }, layoutUnsupported},
 		{"the DB beside the data", func(v *osdView) { v.DB.Name = "DATA" }, layoutUnsupported},
 		{"the disk of the WAL is gone", func(v *osdView) { v.WAL = &osdDevice{Dev: "/dev/sdd"} }, layoutUnsupported},
 		{"a DB without LVM", plainDB, layoutUnsupported},
@@ -47,7 +47,7 @@ func TestReasonsAgainstALayout(t *testing.T) {
 	} {
 		v := viewWithDB()
 		tt.change(&v)
-		v.uses.disks = v.disks
+		v.uses.Inventory = v.disks
 		r := OSDReplacement{}
 		why := r.whyUnsupported(v)
 		if len(why) == 0 {
@@ -59,9 +59,9 @@ func TestReasonsAgainstALayout(t *testing.T) {
 
 func TestADBDiskWithoutAStableNameIsRefused(t *testing.T) {
 	var v osdView
-	v.disks.disks = []pve.Disk{{Dev: "/dev/vdc"}}
+	v.disks.Disks = []pve.Disk{{Dev: "/dev/vdc"}}
 	db := dbDevice{kind: "db"}
-	db.Name = v.disks.stableName(v.disks.disks[0])
+	db.Name = v.disks.StableName(v.disks.Disks[0])
 	if why := fmt.Sprint(new(OSDReplacement).whyNotInGroup(v, db)); !strings.Contains(why, "(/dev/vdc) has no serial number") {
 		t.Errorf("the reason is %s", why)
 	}

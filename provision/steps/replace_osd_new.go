@@ -33,18 +33,18 @@ func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 	if r.Disk == "" {
 		return d, nil
 	}
-	if d.Disk, d.refusal = v.disks.named(r.Disk); len(d.refusal) > 0 {
+	if d.Disk, d.refusal = v.disks.Named(r.Disk); len(d.refusal) > 0 {
 		return d, nil
 	}
 
-	d.name = v.disks.stableName(d.Disk)
-	tasks, err := ofNode(o, v.Node, pve.RunningTasks)
+	d.name = v.disks.StableName(d.Disk)
+	tasks, err := OfNode(o, v.Node, pve.RunningTasks)
 	if err != nil {
 		return d, err
 	}
 	d.creating = slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Type == "cephcreateosd" && "/dev/"+string(t.ID) == d.Dev })
 
-	volumes := v.disks.volumesOn(d.Disk)
+	volumes := v.disks.VolumesOn(d.Disk)
 	for _, volume := range volumes {
 		if osd, ours := v.data.WithUUID(volume.UUID); ours && volume.UUID != v.UUID && !slices.Contains(v.Earlier, volume.UUID) {
 			d.osd = &osd
@@ -52,11 +52,11 @@ func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 		}
 	}
 
-	uses := v.uses.of(d.Disk)
+	uses := v.uses.Of(d.Disk)
 	onlyOld := len(uses) == 1 && len(volumes) == 1 && volumes[0].UUID == v.UUID && v.Data.Partition == "" // it is empty when its turn comes
 	if !d.Empty() && !onlyOld && !d.creating {
 		d.refusal = operation.Because(diskNotEmpty, "the new disk (%s) is not empty: it has %s; name another disk of the node; %s",
-			diskText(d.Disk), cmp.Or(strings.Join(uses, ", "), string(d.Used)), v.disks.emptyDisks())
+			Text(d.Disk), cmp.Or(strings.Join(uses, ", "), string(d.Used)), v.disks.EmptyDisks())
 		return d, nil
 	}
 	if d.Size.V < v.Data.Bytes-v.Data.Bytes/10 { // disks of the same nominal size differ by some percent
@@ -81,13 +81,13 @@ func (r *OSDReplacement) checkStillUsable(v osdView) error {
 		return nil
 	case r.accepted == nil:
 		return nil
-	case len(why) == 0 && serialOf(v.target.Disk) == serialOf(*r.accepted) && v.target.WWN == r.accepted.WWN:
+	case len(why) == 0 && SerialOf(v.target.Disk) == SerialOf(*r.accepted) && v.target.WWN == r.accepted.WWN:
 		return nil
 	case len(why) == 0:
-		why = operation.Because(diskChanged, "%s is another disk now (%s)", r.Disk, diskText(v.target.Disk))
+		why = operation.Because(diskChanged, "%s is another disk now (%s)", r.Disk, Text(v.target.Disk))
 	}
 	err := fmt.Errorf("the new OSD cannot be created any more: %s", why)
-	return advise(err, v.Node, "check the disks of the node, and run the command again")
+	return Advise(err, v.Node, "check the disks of the node, and run the command again")
 }
 
 // checkNewDisks reads the node again, and returns an error unless the new OSD runs or can be created. The data can move for hours
@@ -98,17 +98,17 @@ func (r *OSDReplacement) checkNewDisks(o *Op) error {
 		return err
 	}
 	if osd := v.target.osd; osd != nil && !bool(osd.Up) {
-		return advise(errors.New(osdName(osd.ID)+" on the new disk is down"), v.Node, "check `journalctl -u %s` on this node", osdUnit(osd.ID))
+		return Advise(errors.New(OSDName(osd.ID)+" on the new disk is down"), v.Node, "check `journalctl -u %s` on this node", OSDUnit(osd.ID))
 	}
 	why, err := r.whyNoNewOSD(o, v)
-	return cmp.Or(err, errorOf(why))
+	return cmp.Or(err, ErrorOf(why))
 }
 
 // createParams returns the request for the new OSD, with the names that the disks have now. why says why there is none.
-func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pve.Disk) (p pve.Params, why operation.Reasons) {
+func (r *OSDReplacement) createParams(record osdRecord, disks Inventory, data pve.Disk) (p pve.Params, why operation.Reasons) {
 	p = pve.Params{"dev": data.Dev}
-	addOptional(p, "crush-device-class", record.Class)
-	addOptional(p, "encrypted", record.Encrypted)
+	AddOptional(p, "crush-device-class", record.Class)
+	AddOptional(p, "encrypted", record.Encrypted)
 
 	if record.DB == nil && r.DBDisk != "" {
 		return nil, operation.Because(osdHadNoDB, "the old OSD had no disk for its DB; leave out --db-disk")
@@ -156,8 +156,8 @@ func (r *OSDReplacement) planCreate(o *Op, v osdView) ([]engine.Change, error) {
 	var changes []engine.Change
 	if v.old != nil || v.placeholder {
 		changes = append(changes, engine.Change{
-			Node: v.Node, Text: "remove the destroyed " + osdName(r.ID) + " from the CRUSH map", Path: osdName(r.ID) + "/id", From: "destroyed", To: "free",
-			Action: engine.Update, Risk: engine.Medium, Do: o.do(func(o *Op) error { return r.freeID(o, v) }),
+			Node: v.Node, Text: "remove the destroyed " + OSDName(r.ID) + " from the CRUSH map", Path: OSDName(r.ID) + "/id", From: "destroyed", To: "free",
+			Action: engine.Update, Risk: engine.Medium, Do: o.Do(func(o *Op) error { return r.freeID(o, v) }),
 		})
 	}
 	if v.target.osd == nil && (v.old == nil || !v.newFirst) && !v.newForRest() {
@@ -168,22 +168,22 @@ func (r *OSDReplacement) planCreate(o *Op, v osdView) ([]engine.Change, error) {
 
 // freeID removes what is left of the destroyed OSD. Proxmox VE gives a new OSD the lowest free ID.
 func (r *OSDReplacement) freeID(o *Op, v osdView) error {
-	ceph := cephShell{o, v.cephNode}
+	ceph := Shell{o, v.cephNode}
 	// A service that has crashed several times does not start again, also not for a new OSD with its ID.
-	if err := o.run(v.Node, nodes.Change("systemctl", "disable", osdUnit(r.ID))); err != nil {
+	if err := o.Run(v.Node, nodes.Change("systemctl", "disable", OSDUnit(r.ID))); err != nil {
 		return err
 	}
-	if err := o.run(v.Node, nodes.Change("systemctl", "reset-failed", osdUnit(r.ID))); err != nil && !strings.Contains(nodes.Stderr(err), "not loaded") {
+	if err := o.Run(v.Node, nodes.Change("systemctl", "reset-failed", OSDUnit(r.ID))); err != nil && !strings.Contains(nodes.Stderr(err), "not loaded") {
 		return err
 	}
-	m, err := ceph.osdMap()
+	m, err := ceph.OSDMap()
 	if err != nil {
 		return err
 	}
 	if osd, _ := m.OSD(r.ID); !osd.Destroyed() {
-		return errors.New(osdName(r.ID) + " is not a destroyed OSD")
+		return errors.New(OSDName(r.ID) + " is not a destroyed OSD")
 	}
-	return ceph.purge(r.ID)
+	return ceph.Purge(r.ID)
 }
 
 func (r *OSDReplacement) newOSD(o *Op, v osdView) engine.Change {
@@ -192,10 +192,10 @@ func (r *OSDReplacement) newOSD(o *Op, v osdView) engine.Change {
 		record.WAL = nil
 		settings = record.settings() + ", which includes the WAL"
 	}
-	return withDetails(engine.Change{
+	return WithDetails(engine.Change{
 		Node: v.Node, Text: "create an OSD on the new disk", Path: "osd/" + v.target.name,
-		To: settings, Action: engine.Create, Risk: engine.Medium, Do: o.do(func(o *Op) error { return r.create(o, v) }),
-	}, diskText(v.target.Disk)+"; "+settings)
+		To: settings, Action: engine.Create, Risk: engine.Medium, Do: o.Do(func(o *Op) error { return r.create(o, v) }),
+	}, Text(v.target.Disk)+"; "+settings)
 }
 
 // create finds the disks again by their serial numbers. Proxmox VE refuses a disk that is not empty.
@@ -204,15 +204,15 @@ func (r *OSDReplacement) create(o *Op, v osdView) error {
 	if err != nil {
 		return err
 	}
-	disk, why := disks.named(v.target.name)
+	disk, why := disks.Named(v.target.name)
 	if len(why) > 0 {
-		return errorOf(why)
+		return ErrorOf(why)
 	}
 	p, why := r.createParams(v.osdRecord, disks, disk)
 	if len(why) > 0 {
-		return errorOf(why)
+		return ErrorOf(why)
 	}
-	if err := o.start(v.Node, "POST", "/nodes/"+v.Node+"/ceph/osd", p); err != nil {
+	if err := o.Start(v.Node, "POST", "/nodes/"+v.Node+"/ceph/osd", p); err != nil {
 		return err
 	}
 	_, err = r.waitForNewOSD(o, v)
@@ -225,21 +225,21 @@ func (r *OSDReplacement) waitForNewOSD(o *Op, v osdView) (osd ceph.OSD, err erro
 	if err != nil {
 		return osd, err
 	}
-	disk, _ := disks.named(v.target.name)
-	volumes := disks.volumesOn(disk)
+	disk, _ := disks.Named(v.target.name)
+	volumes := disks.VolumesOn(disk)
 	if len(volumes) == 0 {
 		return osd, fmt.Errorf("the new disk %s has no OSD", v.target.name)
 	}
 
-	err = o.wait("the new OSD to be up and in", cephLimit, func(o *Op) (bool, string, error) {
-		if err := o.interrupted(); err != nil {
+	err = o.Wait("the new OSD to be up and in", CephLimit, func(o *Op) (bool, string, error) {
+		if err := o.Interrupted(); err != nil {
 			return false, "", err
 		}
-		m, err := cephShell{o, v.cephNode}.osdMap()
+		m, err := Shell{o, v.cephNode}.OSDMap()
 		osd, _ = m.WithUUID(volumes[0].UUID)
-		return osd.Serves(), osdName(volumes[0].OSD) + " is down or out", err
+		return osd.Serves(), OSDName(volumes[0].OSD) + " is down or out", err
 	})
-	return osd, advise(err, v.Node, "check `journalctl -u %s` on this node", osdUnit(volumes[0].OSD))
+	return osd, Advise(err, v.Node, "check `journalctl -u %s` on this node", OSDUnit(volumes[0].OSD))
 }
 
 // replacedByHand returns whether another OSD has the ID, although this command was given no new disk.
@@ -249,19 +249,19 @@ func (r *OSDReplacement) replacedByHand(v osdView) bool {
 }
 
 func (r *OSDReplacement) planFill(o *Op, v osdView) ([]engine.Change, error) {
-	c := engine.Change{Path: osdName(r.ID) + "/record", From: "open", To: "finished", Action: engine.Update}
+	c := engine.Change{Path: OSDName(r.ID) + "/record", From: "open", To: "finished", Action: engine.Update}
 	switch {
 	case v.done != "" || len(v.target.refusal) > 0:
 		return nil, nil
 	case r.replacedByHand(v):
-		c.Text = "remove the record of an earlier replacement, because another OSD is " + osdName(r.ID) + " now"
-		c.Do = o.do(func(o *Op) error { return removeRecord(o, osdRecordName(r.ID)) })
+		c.Text = "remove the record of an earlier replacement, because another OSD is " + OSDName(r.ID) + " now"
+		c.Do = o.Do(func(o *Op) error { return removeRecord(o, osdRecordName(r.ID)) })
 	case r.Disk == "":
-		return []engine.Change{remark("", osdName(r.ID)+"/record", "the new OSD is created by a later run with --disk")}, nil
+		return []engine.Change{remark("", OSDName(r.ID)+"/record", "the new OSD is created by a later run with --disk")}, nil
 	default:
 		c.Text = "wait until Ceph has filled the new OSD"
 		c.Note = "this can take hours; Ceph continues if you stop the command then"
-		c.Do = o.do(func(o *Op) error { return r.finish(o, v) })
+		c.Do = o.Do(func(o *Op) error { return r.finish(o, v) })
 	}
 	return []engine.Change{c}, nil
 }
@@ -285,12 +285,12 @@ func (r *OSDReplacement) finish(o *Op, v osdView) error {
 			return false, nil
 		}
 		if unplaced := data.Undersized(nil); unplaced > 0 {
-			o.report.Warning("", "", unplacedText(unplaced)+"; "+undersizedAdvice, nil)
+			o.Report.Warning("", "", unplacedText(unplaced)+"; "+undersizedAdvice, nil)
 		}
 		return true, nil
 	}
 
-	if err := v.waitForData(o, "Ceph to fill "+osdName(osd.ID), filled); err != nil {
+	if err := v.waitForData(o, "Ceph to fill "+OSDName(osd.ID), filled); err != nil {
 		return err
 	}
 	return removeRecord(o, osdRecordName(r.ID))
@@ -316,11 +316,11 @@ func (r *OSDReplacement) Next() []string {
 		return nil
 	}
 	if r.replacedByHand(v) {
-		return []string{"`" + r.Again + "` replaces the OSD that is " + osdName(r.ID) + " now"}
+		return []string{"`" + r.Again + "` replaces the OSD that is " + OSDName(r.ID) + " now"}
 	}
 
 	var next []string
-	old, gone := v.disks.named(v.Data.Name)
+	old, gone := v.disks.Named(v.Data.Name)
 	pull := cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")")
 	switch present := len(gone) == 0; {
 	case r.Disk == "" && present && v.lostDBDisk():
@@ -341,7 +341,7 @@ func (r *OSDReplacement) Next() []string {
 	}
 
 	if down := slices.DeleteFunc(missingOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID }); len(down) > 0 {
-		next = append(next, osdNames(down)+" is still down, so some data has too few copies: repair or replace that too")
+		next = append(next, OSDNames(down)+" is still down, so some data has too few copies: repair or replace that too")
 	}
 	return next
 }
@@ -357,7 +357,7 @@ func fileEditForDisk(file *spec.Cluster, v osdView) string {
 	}
 
 	old := pve.Disk{Dev: v.Data.Dev, Serial: pve.Text(v.Data.Serial)}
-	if disk, why := v.disks.named(v.Data.Name); len(why) == 0 {
+	if disk, why := v.disks.Named(v.Data.Name); len(why) == 0 {
 		old = disk
 	}
 	entry := diskEntry(v.target.Disk)
@@ -378,7 +378,7 @@ func fileEditForDisk(file *spec.Cluster, v osdView) string {
 
 // diskEntry returns how a cluster file names a disk.
 func diskEntry(d pve.Disk) string {
-	return entryOf(spec.OSD{Dev: d.Dev, ByID: strings.TrimPrefix(d.ByID, byIDFolder)})
+	return entryOf(spec.OSD{Dev: d.Dev, ByID: strings.TrimPrefix(d.ByID, ByIDFolder)})
 }
 
 func entryOf(o spec.OSD) string {

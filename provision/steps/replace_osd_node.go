@@ -22,12 +22,12 @@ func (r *OSDReplacement) whyNoNewOSD(o *Op, v osdView) (operation.Reasons, error
 	if err == nil && len(why) == 0 {
 		why, err = whyNoOSDAddress(o, v.Node)
 	}
-	return reworded(why, "Proxmox VE would not create an OSD on "+v.Node+": ", ""), err
+	return Reworded(why, "Proxmox VE would not create an OSD on "+v.Node+": ", ""), err
 }
 
 // whyNoCephFiles checks the files that only the creation of an OSD needs.
 func whyNoCephFiles(o *Op, node string) (operation.Reasons, error) {
-	exist, err := nodes.PathsExist(o.ctx, o.Nodes.Shell(node), "/usr/sbin/ceph-volume", nodes.CephConfigFile)
+	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(node), "/usr/sbin/ceph-volume", nodes.CephConfigFile)
 	if err != nil {
 		return nil, err
 	}
@@ -39,20 +39,20 @@ func whyNoCephFiles(o *Op, node string) (operation.Reasons, error) {
 		return nil, nil
 	}
 
-	target, err := o.output(node, nodes.Query("readlink", nodes.CephConfigFile))
+	target, err := o.Output(node, nodes.Query("readlink", nodes.CephConfigFile))
 	if err != nil && !nodes.ExitedWith(err, 1) { // 1: it is no link
 		return nil, err
 	}
-	if strings.TrimSpace(target) != cephConfPath {
+	if strings.TrimSpace(target) != ConfPath {
 		return operation.Because(cephConfNotLinked, "%s is not a link to %s; compare the two files, then run `ln -sf %[2]s %[1]s` there",
-			nodes.CephConfigFile, cephConfPath), nil
+			nodes.CephConfigFile, ConfPath), nil
 	}
 	return nil, nil
 }
 
 // whyNoOSDAddress asks as Proxmox VE does, which passes the whole option to ip(8). So a list fails, although Ceph accepts one.
 func whyNoOSDAddress(o *Op, node string) (operation.Reasons, error) {
-	text, err := o.readFile(node, cephConfPath)
+	text, err := o.ReadFile(node, ConfPath)
 	if err != nil {
 		return nil, err
 	}
@@ -67,12 +67,12 @@ func whyNoOSDAddress(o *Op, node string) (operation.Reasons, error) {
 	}
 	if strings.ContainsAny(network, ",; \t") {
 		return operation.Because(noOSDAddress, "it accepts only one network for OSDs, but %s has %s; "+
-			"follow \"Replace the disk by hand\" (`quorate runbook replace-disk`), and create the OSD with ceph-volume", cephConfPath, network), nil
+			"follow \"Replace the disk by hand\" (`quorate runbook replace-disk`), and create the OSD with ceph-volume", ConfPath, network), nil
 	}
 
-	found, err := o.output(node, nodes.Query("ip", "address", "show", "to", network, "up"))
+	found, err := o.Output(node, nodes.Query("ip", "address", "show", "to", network, "up"))
 	if err != nil || strings.TrimSpace(found) != "" {
 		return nil, err
 	}
-	return operation.Because(noOSDAddress, "the node has no address in %s; compare `ip address` there with %s", network, cephConfPath), nil
+	return operation.Because(noOSDAddress, "the node has no address in %s; compare `ip address` there with %s", network, ConfPath), nil
 }

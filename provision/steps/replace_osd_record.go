@@ -73,20 +73,20 @@ type osdMetadata struct {
 	WALBytes   pve.Int `json:"bluefs_wal_size"`
 }
 
-func readOSDMetadata(c cephShell, id int) (osdMetadata, error) {
-	meta, err := askCeph[osdMetadata](c, "osd", "metadata", strconv.Itoa(id))
-	if nodes.ExitedWith(err, cephNotFound) || err == nil && meta.Host == "" {
+func readOSDMetadata(c Shell, id int) (osdMetadata, error) {
+	meta, err := Ask[osdMetadata](c, "osd", "metadata", strconv.Itoa(id))
+	if nodes.ExitedWith(err, ExitNotFound) || err == nil && meta.Host == "" {
 		return meta, fmt.Errorf("%s has not reported its node and its disk to Ceph; if no task is creating it and `ceph osd safe-to-destroy %d` agrees, "+
-			"remove it with `ceph osd purge %[2]d`", osdName(id), id)
+			"remove it with `ceph osd purge %[2]d`", OSDName(id), id)
 	}
 	meta.Host, _, _ = strings.Cut(meta.Host, ".")
 	return meta, err
 }
 
 // describeOSD makes the record of an OSD that exists. Its disk can be gone.
-func describeOSD(c cephShell, osd ceph.OSD, meta osdMetadata, disks nodeDisks) (osdRecord, error) {
+func describeOSD(c Shell, osd ceph.OSD, meta osdMetadata, disks Inventory) (osdRecord, error) {
 	r := osdRecord{UUID: osd.UUID, Node: meta.Host}
-	layout, err := c.layout()
+	layout, err := c.Layout()
 	if err != nil {
 		return r, err
 	}
@@ -94,7 +94,7 @@ func describeOSD(c cephShell, osd ceph.OSD, meta osdMetadata, disks nodeDisks) (
 		r.Class = layout.OSDs[i].Class
 	}
 	// The monitors keep the key of an encrypted OSD under this name.
-	if r.Encrypted, err = c.exitsZero([]string{"config-key", "exists", "dm-crypt/osd/" + osd.UUID + "/luks"}, cephNotFound); err != nil {
+	if r.Encrypted, err = c.ExitsZero([]string{"config-key", "exists", "dm-crypt/osd/" + osd.UUID + "/luks"}, ExitNotFound); err != nil {
 		return r, err
 	}
 
@@ -106,7 +106,7 @@ func describeOSD(c cephShell, osd ceph.OSD, meta osdMetadata, disks nodeDisks) (
 		r.WAL = new(meta.device(disks, osd.UUID, "wal", meta.WALDevices, meta.WALBytes.V))
 	}
 
-	for _, v := range disks.volumes {
+	for _, v := range disks.Volumes {
 		if v.UUID != osd.UUID && !slices.Contains(r.Earlier, v.UUID) {
 			r.Earlier = append(r.Earlier, v.UUID)
 		}
@@ -116,18 +116,18 @@ func describeOSD(c cephShell, osd ceph.OSD, meta osdMetadata, disks nodeDisks) (
 
 // device finds a disk of an OSD by its volume, or else by the serial number that Ceph has. name is the one at the last start of the
 // OSD, which another disk can have now.
-func (m osdMetadata) device(disks nodeDisks, uuid, kind, name string, bytes int64) osdDevice {
+func (m osdMetadata) device(disks Inventory, uuid, kind, name string, bytes int64) osdDevice {
 	describe := func(d pve.Disk, partition string) osdDevice {
-		return osdDevice{Name: disks.stableName(d), Partition: partition, Model: string(d.Model), Serial: serialOf(d), Bytes: bytes, Dev: d.Dev}
+		return osdDevice{Name: disks.StableName(d), Partition: partition, Model: string(d.Model), Serial: SerialOf(d), Bytes: bytes, Dev: d.Dev}
 	}
 
-	for _, v := range disks.volumesOf(uuid) {
-		if disk, partition, found := disks.under(v); found && v.Kind == kind {
+	for _, v := range disks.VolumesOf(uuid) {
+		if disk, partition, found := disks.Under(v); found && v.Kind == kind {
 			return describe(disk, partition)
 		}
 	}
 	id := pve.ParseProperties(m.DeviceIDs)[name]
-	if disk, found := disks.withDeviceID(id); found {
+	if disk, found := disks.WithDeviceID(id); found {
 		return describe(disk, "")
 	}
 
@@ -141,15 +141,15 @@ func (m osdMetadata) device(disks nodeDisks, uuid, kind, name string, bytes int6
 
 // usesBesideOSD lists what else the node loses when the data disk of an OSD is pulled. Disks with its serial number, such as the
 // namespaces of an NVMe disk, are pulled with it.
-func usesBesideOSD(u diskUses, osd osdRecord) []string {
-	own, _ := u.disks.named(osd.Data.Name)
+func usesBesideOSD(u Uses, osd osdRecord) []string {
+	own, _ := u.Inventory.Named(osd.Data.Name)
 	var uses []string
-	for _, disk := range u.disks.disks {
+	for _, disk := range u.Inventory.Disks {
 		switch {
 		case disk.Dev == own.Dev:
-			uses = append(uses, u.beside(disk, osd.UUID, disk.Dev+osd.Data.Partition)...)
-		case osd.Data.Serial != "" && serialOf(disk) == osd.Data.Serial:
-			uses = append(uses, u.beside(disk, osd.UUID, "")...)
+			uses = append(uses, u.Beside(disk, osd.UUID, disk.Dev+osd.Data.Partition)...)
+		case osd.Data.Serial != "" && SerialOf(disk) == osd.Data.Serial:
+			uses = append(uses, u.Beside(disk, osd.UUID, "")...)
 		}
 	}
 	return uses

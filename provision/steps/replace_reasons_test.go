@@ -33,7 +33,7 @@ func diskOfSize(dev, serial string, gigabytes int) pve.Disk {
 func TestReasonsAgainstANewDisk(t *testing.T) {
 	used := diskOfSize("/dev/sdd", "USED", 1000)
 	used.Used = "ext4"
-	disks := nodeDisks{node: "pve1", disks: []pve.Disk{
+	disks := Inventory{Node: "pve1", Disks: []pve.Disk{
 		diskOfSize("/dev/sdb", "NEW", 1000), diskOfSize("/dev/sdc", "SMALL", 500), used,
 		diskOfSize("/dev/sde", "TWIN", 1000), diskOfSize("/dev/sdf", "TWIN", 1000),
 	}}
@@ -43,18 +43,18 @@ func TestReasonsAgainstANewDisk(t *testing.T) {
 		want               cluster.Code
 	}{
 		{name: "an empty disk", disk: "NEW"},
-		{name: "an unknown disk", disk: "OTHER", want: noSuchDisk},
-		{name: "two disks with the serial number", disk: "TWIN", want: diskNameNotUnique},
+		{name: "an unknown disk", disk: "OTHER", want: NoSuchDisk},
+		{name: "two disks with the serial number", disk: "TWIN", want: DiskNameNotUnique},
 		{name: "a disk with a file system", disk: "USED", want: diskNotEmpty},
 		{name: "half the size", disk: "SMALL", want: diskTooSmall},
 		{name: "--db-disk without an old DB", disk: "NEW", dbDisk: "SMALL", want: osdHadNoDB},
 		{name: "the disk of the DB is gone", disk: "NEW", oldDB: &osdDevice{Name: "GONE"}, want: dbDiskMissing},
 		{name: "one disk for data and DB", disk: "NEW", dbDisk: "NEW", oldDB: &osdDevice{Name: "GONE"}, want: dbDiskIsDataDisk},
 	} {
-		v := osdView{disks: disks, uses: diskUses{disks: disks}}
+		v := osdView{disks: disks, uses: Uses{Inventory: disks}}
 		v.osdRecord = osdRecord{Node: "pve1", Data: osdDevice{Bytes: 1000e9}, DB: tt.oldDB}
 		r := OSDReplacement{Disk: tt.disk, DBDisk: tt.dbDisk}
-		found, err := r.findNewDisk(&Op{Env: &Env{Nodes: idleNodes{}}, ctx: t.Context()}, v)
+		found, err := r.findNewDisk(&Op{Env: &Env{Nodes: idleNodes{}}, Ctx: t.Context()}, v)
 		if err != nil {
 			t.Fatalf("%s: %v", tt.name, err)
 		}
@@ -91,7 +91,7 @@ func TestReasonsAgainstTheDiskOfADB(t *testing.T) {
 	} {
 		disk := diskOfSize("/dev/sdb", "DB", tt.gigabytes)
 		disk.Used = tt.used
-		v := osdView{disks: nodeDisks{disks: []pve.Disk{disk}}, uses: diskUses{physical: tt.physical}}
+		v := osdView{disks: Inventory{Disks: []pve.Disk{disk}}, uses: Uses{Physical: tt.physical}}
 		v.DB = &osdDevice{Name: "DB", Bytes: 20e9}
 		r := OSDReplacement{Disk: "NEW"}
 		wantReason(t, tt.name, r.whyNoDB(v), tt.want)

@@ -41,7 +41,7 @@ func newRetirement(cephNode string, ids []int, m ceph.OSDMap) retirement {
 
 // whyNoRoom returns why the data of the OSDs cannot move to other OSDs.
 func (r retirement) whyNoRoom(o *Op, data copies.Cluster) (operation.Reasons, error) {
-	layout, err := cephShell{o, r.cephNode}.layout()
+	layout, err := Shell{o, r.cephNode}.Layout()
 	if err != nil {
 		return nil, err
 	}
@@ -144,19 +144,19 @@ func (r retirement) secondFault(running []int) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	return advise(fmt.Errorf("%s failed while this command ran", osdNames(lost)), "", "check `ceph health detail`, and repair that first")
+	return Advise(fmt.Errorf("%s failed while this command ran", OSDNames(lost)), "", "check `ceph health detail`, and repair that first")
 }
 
 // waitForData waits as long as Ceph moves data, until done returns true. It stops at a second fault.
 func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (bool, error)) error {
 	moved := o.Clock.Now()
-	p := wait.Poll{Clock: o.Clock, What: what, Every: dataEvery, Limit: dataLimit, Again: nodes.Passing, Show: o.showWait}
-	return o.until(p, func(context.Context) (bool, string, error) {
-		if err := o.interrupted(); err != nil {
+	p := wait.Poll{Clock: o.Clock, What: what, Every: dataEvery, Limit: DataLimit, Again: nodes.Passing, Show: o.ReportWait}
+	return o.Until(p, func(context.Context) (bool, string, error) {
+		if err := o.Interrupted(); err != nil {
 			return false, "", err
 		}
 
-		data, err := cephShell{o, r.cephNode}.data()
+		data, err := Shell{o, r.cephNode}.Data()
 		if err != nil {
 			return false, "", err
 		}
@@ -177,7 +177,7 @@ func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (b
 			moved = o.Clock.Now()
 		}
 		if o.Clock.Now().Sub(moved) > stallLimit {
-			return false, "", advise(fmt.Errorf("no data has moved for %s: %s", stallLimit, state), "", "check `ceph health detail`")
+			return false, "", Advise(fmt.Errorf("no data has moved for %s: %s", stallLimit, state), "", "check `ceph health detail`")
 		}
 		return false, state, nil
 	})
@@ -186,10 +186,10 @@ func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (b
 // checkCopies returns nil if all data has enough complete copies on other OSDs that answer. It is the last thing before each command
 // that destroys an OSD or its data, and no flag skips it.
 func (r retirement) checkCopies(o *Op) error {
-	ceph := cephShell{o, r.cephNode}
-	p := wait.Poll{Clock: o.Clock, What: "complete copies on other OSDs than " + osdNames(r.ids), Limit: settleLimit, Show: o.showWait}
-	return o.until(p, func(context.Context) (bool, string, error) {
-		data, err := ceph.data()
+	ceph := Shell{o, r.cephNode}
+	p := wait.Poll{Clock: o.Clock, What: "complete copies on other OSDs than " + OSDNames(r.ids), Limit: settleLimit, Show: o.ReportWait}
+	return o.Until(p, func(context.Context) (bool, string, error) {
+		data, err := ceph.Data()
 		if err != nil {
 			return false, "", err
 		}
@@ -197,13 +197,13 @@ func (r retirement) checkCopies(o *Op) error {
 			return false, "", err
 		}
 		if why := r.refusal(data, false); len(why) > 0 {
-			return false, "", errorOf(why)
+			return false, "", ErrorOf(why)
 		}
 		if why := data.Without(r.ids, data.Up()).Reason(); why != "" {
 			return false, why, nil
 		}
 
-		answering, err := ceph.answering()
+		answering, err := ceph.Answering()
 		if err != nil {
 			return false, "", err
 		}
@@ -231,8 +231,8 @@ func (r retirement) stopAndCheck(o *Op, node string, others ...func(*Op) error) 
 		return err
 	}
 
-	ceph := cephShell{o, r.cephNode}
-	before, err := ceph.osdMap()
+	ceph := Shell{o, r.cephNode}
+	before, err := ceph.OSDMap()
 	if err != nil {
 		return err
 	}
@@ -244,10 +244,10 @@ func (r retirement) stopAndCheck(o *Op, node string, others ...func(*Op) error) 
 	}
 
 	for _, id := range r.ids {
-		if slices.Contains(before.Up(), id) && o.ctx.Err() == nil {
-			o.report.Progress(node, "starting "+osdName(id)+" again")
-			_ = o.run(node, nodes.ResetOSDStarts(id)) // if that was needed and has failed, the start fails too
-			err = errors.Join(err, o.run(node, nodes.Change("systemctl", "start", osdUnit(id))))
+		if slices.Contains(before.Up(), id) && o.Ctx.Err() == nil {
+			o.Report.Progress(node, "starting "+OSDName(id)+" again")
+			_ = o.Run(node, nodes.ResetOSDStarts(id)) // if that was needed and has failed, the start fails too
+			err = errors.Join(err, o.Run(node, nodes.Change("systemctl", "start", OSDUnit(id))))
 		}
 	}
 	return err
@@ -255,13 +255,13 @@ func (r retirement) stopAndCheck(o *Op, node string, others ...func(*Op) error) 
 
 func (r retirement) stop(o *Op, node string) error {
 	for _, id := range r.ids {
-		if err := o.run(node, nodes.Change("systemctl", "stop", osdUnit(id))); err != nil {
+		if err := o.Run(node, nodes.Change("systemctl", "stop", OSDUnit(id))); err != nil {
 			return err
 		}
 	}
-	return o.wait(osdNames(r.ids)+" to be down", answerLimit, func(o *Op) (bool, string, error) {
-		m, err := cephShell{o, r.cephNode}.osdMap()
+	return o.Wait(OSDNames(r.ids)+" to be down", AnswerLimit, func(o *Op) (bool, string, error) {
+		m, err := Shell{o, r.cephNode}.OSDMap()
 		up := slices.DeleteFunc(m.Up(), func(id int) bool { return !slices.Contains(r.ids, id) })
-		return len(up) == 0, osdNames(up) + " is up", err
+		return len(up) == 0, OSDNames(up) + " is up", err
 	})
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// repositories enables the package repositories of Proxmox VE and Ceph. It disables the enterprise repositories if the file
+// Repositories enables the package repositories of Proxmox VE and Ceph. It disables the enterprise repositories if the file
 // asks for others: without a subscription, they make every update fail.
-func repositories(e *Env) engine.Step {
-	repo := e.want().PVE.Repository
+func Repositories(e *Env) engine.Step {
+	repo := e.Want().PVE.Repository
 	return engine.Step{
 		Name:   "repositories",
 		Title:  "package repositories",
 		Spread: -1,
 		Unused: repo == "" || repo == "leave",
-		Resume: e.resume("aptupdate"),
-		Plan:   e.planEach(e.names(), planRepositories),
+		Resume: e.Resume("aptupdate"),
+		Plan:   e.PlanEach(e.Names(), PlanRepositories),
 
 		PartialPlan: true,
 	}
@@ -29,17 +29,17 @@ func repositories(e *Env) engine.Step {
 // wantedRepositories returns the names of the repositories of a node. On a member of a cluster, only those in the file count: a
 // default value could install another release of Ceph with the next update. A new node gets the release of the cluster.
 func wantedRepositories(o *Op, node string) ([]string, error) {
-	m, err := o.clusterAt(node)
+	m, err := o.ClusterAt(node)
 	if err != nil {
 		return nil, err
 	}
 	member := m.Name != ""
-	repo := o.want().PVE.Repository
+	repo := o.Want().PVE.Repository
 	if member && !isGiven(o.Env, repo, "spec.pve.repository") {
 		return nil, nil
 	}
 
-	release := o.want().Ceph.Release
+	release := o.Want().Ceph.Release
 	given := isGiven(o.Env, release, "spec.ceph.release")
 	if release == "" || member && !given {
 		return []string{repo}, nil
@@ -57,7 +57,7 @@ func wantedRepositories(o *Op, node string) ([]string, error) {
 	return []string{repo, "ceph-" + release + "-" + repo}, nil
 }
 
-func planRepositories(o *Op, node string) ([]engine.Change, error) {
+func PlanRepositories(o *Op, node string) ([]engine.Change, error) {
 	wanted, err := wantedRepositories(o, node)
 	if err != nil || len(wanted) == 0 {
 		return nil, err
@@ -71,14 +71,14 @@ func planRepositories(o *Op, node string) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, f := range found.Files {
 		for i, r := range f.Repositories {
-			if !r.Enabled.V || !r.Enterprise() || o.want().PVE.Repository == "enterprise" {
+			if !r.Enabled.V || !r.Enterprise() || o.Want().PVE.Repository == "enterprise" {
 				continue
 			}
 			changes = append(changes, engine.Change{
 				Node: node, Text: "disable the enterprise repository in " + f.Path, Path: "repository" + f.Path,
 				From: "on", To: "off", Action: engine.Update, Note: "it needs a subscription",
-				Do: o.do(func(o *Op) error {
-					return o.send(node, "POST", path, pve.Params{"path": f.Path, "index": i, "enabled": false})
+				Do: o.Do(func(o *Op) error {
+					return o.Send(node, "POST", path, pve.Params{"path": f.Path, "index": i, "enabled": false})
 				}),
 			})
 		}
@@ -95,11 +95,11 @@ func planRepositories(o *Op, node string) ([]engine.Change, error) {
 		}
 		c := engine.Change{
 			Node: node, Text: "enable the repository " + name, Path: "repository/" + name, From: "off", To: "on", Action: engine.Update,
-			Do: o.do(func(o *Op) error { return o.send(node, "PUT", path, pve.Params{"handle": name}) }),
+			Do: o.Do(func(o *Op) error { return o.Send(node, "PUT", path, pve.Params{"handle": name}) }),
 		}
 		if !known {
 			names := strings.Join(slices.Sorted(maps.Keys(enabled)), ", ")
-			c = forbidden(c, "this version of Proxmox VE does not know the repository; use one of "+names)
+			c = Forbidden(c, "this version of Proxmox VE does not know the repository; use one of "+names)
 		}
 		changes = append(changes, c)
 	}
@@ -107,8 +107,8 @@ func planRepositories(o *Op, node string) ([]engine.Change, error) {
 	if len(changes) > 0 {
 		last := &changes[len(changes)-1]
 		write := last.Do
-		last.Do = o.do(func(o *Op) error {
-			if err := write(o.ctx, o.report); err != nil {
+		last.Do = o.Do(func(o *Op) error {
+			if err := write(o.Ctx, o.Report); err != nil {
 				return err
 			}
 			return updateLists(o, node)
@@ -119,5 +119,5 @@ func planRepositories(o *Op, node string) ([]engine.Change, error) {
 
 // updateLists reads the package lists again, and the list of updates that the API shows.
 func updateLists(o *Op, node string) error {
-	return o.start(node, "POST", "/nodes/"+node+"/apt/update", nil)
+	return o.Start(node, "POST", "/nodes/"+node+"/apt/update", nil)
 }

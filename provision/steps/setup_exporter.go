@@ -10,22 +10,22 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// exporter installs quorate with its API token and its Ceph user, on one node after the other. An exporter that does not start ends
+// Exporter installs quorate with its API token and its Ceph user, on one node after the other. An exporter that does not start ends
 // the step, so a faulty version reaches only one node. The step also writes the list of targets for Prometheus.
-func exporter(e *Env) engine.Step {
-	m := e.want().Monitoring
+func Exporter(e *Env) engine.Step {
+	m := e.Want().Monitoring
 	s := engine.Step{
 		Name:   "exporter",
 		Title:  "program, API token and service on every node",
 		Needs:  []string{"monitoring", "ceph-mgrs"},
 		Unused: !m.Exporter.Install && m.Cephx.Name == "" && m.Targets == "",
-		Plan:   e.plan(planExporters),
+		Plan:   e.Plan(planExporters),
 
 		PartialPlan: true,
 	}
 	if m.Exporter.Install {
 		hint := "check `journalctl -u " + exporterUnit + "` on "
-		s.Wait = e.waitUntilNone("the exporter to run on all nodes", answerLimit, hint, exportersDown)
+		s.Wait = e.WaitUntilNone("the exporter to run on all nodes", AnswerLimit, hint, exportersDown)
 	}
 	return s
 }
@@ -54,8 +54,8 @@ const (
 
 // exportersDown lists the nodes on which the exporter does not run.
 func exportersDown(o *Op) ([]string, error) {
-	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
-		if active, err := o.isActive(node, exporterUnit); err != nil || active {
+	return OnNodes(o, o.Names(), func(o *Op, node string) ([]string, error) {
+		if active, err := o.IsActive(node, exporterUnit); err != nil || active {
 			return nil, err
 		}
 		return []string{node}, nil
@@ -86,7 +86,7 @@ func readExporterInstall(o *Op) (want exporterInstall, err error) {
 }
 
 func planExporters(o *Op) (changes []engine.Change, err error) {
-	m := o.want().Monitoring
+	m := o.Want().Monitoring
 	var want exporterInstall
 	if m.Exporter.Install {
 		if want, err = readExporterInstall(o); err != nil {
@@ -117,7 +117,7 @@ func planExporters(o *Op) (changes []engine.Change, err error) {
 		changes = append(changes, keyType...)
 	}
 
-	ofNodes, err := onNodes(o, o.names(), func(o *Op, node string) ([]engine.Change, error) {
+	ofNodes, err := OnNodes(o, o.Names(), func(o *Op, node string) ([]engine.Change, error) {
 		key, err := planKeyring(o, node, keyring)
 		if err != nil || !m.Exporter.Install {
 			return key, err
@@ -139,7 +139,7 @@ func planExporters(o *Op) (changes []engine.Change, err error) {
 
 // replace plans the change of a file. have is its old content or sum, or "".
 func replace(e *Env, node, text, path, have, to string, do func(*Op) error) engine.Change {
-	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.do(do)}
+	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.Do(do)}
 	if have != "" {
 		c.From = "another"
 		c.Action = engine.Update
@@ -149,7 +149,7 @@ func replace(e *Env, node, text, path, have, to string, do func(*Op) error) engi
 
 // planExporter plans the files and the service of one node.
 func planExporter(o *Op, node string, want exporterInstall) ([]engine.Change, error) {
-	active, err := o.isActive(node, exporterUnit)
+	active, err := o.IsActive(node, exporterUnit)
 	if err != nil {
 		return nil, err
 	}
@@ -170,13 +170,13 @@ func planExporter(o *Op, node string, want exporterInstall) ([]engine.Change, er
 	}
 	changes := slices.Concat(before, files, after)
 
-	have, err := o.readFile(node, exporterToken)
+	have, err := o.ReadFile(node, exporterToken)
 	if err != nil {
 		return nil, err
 	}
 	isNew := want.token == "" && have == "" || want.rotate // an earlier step creates the token
 	if isNew || want.token != "" && have != want.token {
-		to := "as in " + o.want().Monitoring.Token.SecretOut
+		to := "as in " + o.Want().Monitoring.Token.SecretOut
 		write := func(o *Op) error { return writeToken(o, node, stop) }
 		changes = append(changes, replace(o.Env, node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))
 	}
@@ -184,7 +184,7 @@ func planExporter(o *Op, node string, want exporterInstall) ([]engine.Change, er
 	if !active || len(changes) > 0 {
 		changes = append(changes, engine.Change{
 			Node: node, Text: "start the service " + exporterUnit, Path: "service/" + exporterUnit, To: "running", Action: engine.Create,
-			Do: o.do(func(o *Op) error { return o.run(node, nodes.StartService(exporterUnit)...) }),
+			Do: o.Do(func(o *Op) error { return o.Run(node, nodes.StartService(exporterUnit)...) }),
 		})
 	}
 	return changes, nil
@@ -192,32 +192,32 @@ func planExporter(o *Op, node string, want exporterInstall) ([]engine.Change, er
 
 // writeToken copies the saved token to a node, after the commands that stop the exporter.
 func writeToken(o *Op, node string, stop []nodes.Command) error {
-	path := o.want().Monitoring.Token.SecretOut
+	path := o.Want().Monitoring.Token.SecretOut
 	token, err := knownToken(o)
 	if err != nil {
 		return err
 	}
 	if token == "" {
-		return advise(fmt.Errorf("neither %s nor a node has the secret of the API token", path), node, "create a new secret with --rotate-token")
+		return Advise(fmt.Errorf("neither %s nor a node has the secret of the API token", path), node, "create a new secret with --rotate-token")
 	}
-	if err := o.run(node, stop...); err != nil {
+	if err := o.Run(node, stop...); err != nil {
 		return err
 	}
-	return o.run(node, nodes.WriteFile(exporterToken, "0600", []byte(token)))
+	return o.Run(node, nodes.WriteFile(exporterToken, "0600", []byte(token)))
 }
 
 // planTargets plans the list of targets on this machine.
 func planTargets(e *Env) ([]engine.Change, error) {
-	path := e.want().Monitoring.Targets
+	path := e.Want().Monitoring.Targets
 	if path == "" {
 		return nil, nil
 	}
 	want := targets(e)
-	have, err := e.localFile(path)
+	have, err := e.LocalFile(path)
 	if err != nil || have == want {
 		return nil, err
 	}
-	to := fmt.Sprintf("%d targets", len(e.names()))
+	to := fmt.Sprintf("%d targets", len(e.Names()))
 	write := func(*Op) error { return e.Files.Write(path, []byte(want), 0o644) }
 	return []engine.Change{replace(e, "", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
 }
@@ -229,8 +229,8 @@ func targets(e *Env) string {
 		Labels  map[string]string `json:"labels"`
 	}
 	g := group{Labels: map[string]string{"cluster": e.name()}}
-	for _, n := range e.names() {
-		g.Targets = append(g.Targets, fmt.Sprintf("%s:%d", n, e.want().Monitoring.Exporter.Port))
+	for _, n := range e.Names() {
+		g.Targets = append(g.Targets, fmt.Sprintf("%s:%d", n, e.Want().Monitoring.Exporter.Port))
 	}
 	b, _ := json.MarshalIndent([]group{g}, "", "  ") // there are only strings, so this cannot fail
 	return string(b) + "\n"

@@ -25,7 +25,7 @@ func certificateOwner(e *Env, node string) secure.Node {
 }
 
 func certificateOwners(e *Env) (all []secure.Node) {
-	for _, node := range e.names() {
+	for _, node := range e.Names() {
 		all = append(all, certificateOwner(e, node))
 	}
 	return all
@@ -37,10 +37,10 @@ func planCA(o *Op, s security) ([]engine.Change, error) {
 	if o.RotateCA || o.DropOldCA {
 		c := engine.Change{Path: caPath, Text: "replace the CA of the exporters"}
 		if s.secrets.CA == "" {
-			return []engine.Change{forbidden(c, "the cluster has none; `quorate setup --secure` creates one")}, nil
+			return []engine.Change{Forbidden(c, "the cluster has none; `quorate setup --secure` creates one")}, nil
 		}
 		if o.SomeNodes {
-			return []engine.Change{forbidden(c, "all nodes need the new one: run the command without --nodes")}, nil
+			return []engine.Change{Forbidden(c, "all nodes need the new one: run the command without --nodes")}, nil
 		}
 	}
 	if s.secrets.CA == "" {
@@ -51,8 +51,8 @@ func planCA(o *Op, s security) ([]engine.Change, error) {
 	begun := s.secrets.OldCAs != ""
 	if o.RotateCA && (!begun || len(refusals) > 0) {
 		create := engine.Change{
-			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.do(createNextCA),
-			Text: "create a new CA for the names and addresses of " + strings.Join(o.names(), ", ") + ", and let all nodes trust both CAs",
+			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.Do(createNextCA),
+			Text: "create a new CA for the names and addresses of " + strings.Join(o.Names(), ", ") + ", and let all nodes trust both CAs",
 		}
 		return []engine.Change{create, unfinishedRotation()}, nil
 	}
@@ -68,7 +68,7 @@ func planCA(o *Op, s security) ([]engine.Change, error) {
 		return append(changes, unfinishedRotation()), nil
 	}
 	return append(changes, engine.Change{
-		Path: caPath, From: "old and new", To: "new", Action: engine.Update, Risk: engine.Low, Do: o.do(dropOldCAs),
+		Path: caPath, From: "old and new", To: "new", Action: engine.Update, Risk: engine.Low, Do: o.Do(dropOldCAs),
 		Text: "give each exporter a certificate from the new CA, restart it, and then remove the old CA from all nodes",
 		Note: "your own Prometheus and Grafana must have the new " + secure.CAFile + " by now",
 	}), nil
@@ -78,7 +78,7 @@ func refuseUncovered(e *Env, s secure.Secrets) (refusals []engine.Change) {
 	for _, n := range certificateOwners(e) {
 		if !s.Covers(n) {
 			c := engine.Change{Node: n.Name, Path: caPath, Text: "create a certificate for " + n.String()}
-			refusals = append(refusals, forbidden(c, "the CA of the exporters is limited to the names and addresses that the nodes had "+
+			refusals = append(refusals, Forbidden(c, "the CA of the exporters is limited to the names and addresses that the nodes had "+
 				"when it was created; use --rotate-ca to create a new CA, see docs/02-install.md"))
 		}
 	}
@@ -113,9 +113,9 @@ type trustFile struct{ node, path string }
 // outdatedTrust lists the files that a replacement of the CA has not reached yet. Files that belong to other secrets are left to the
 // changes that also replace the login.
 func outdatedTrust(o *Op, s secure.Secrets) ([]trustFile, error) {
-	return onNodes(o, o.names(), func(o *Op, node string) (files []trustFile, err error) {
+	return OnNodes(o, o.Names(), func(o *Op, node string) (files []trustFile, err error) {
 		for _, path := range []string{secure.CAFile, install.CAFile} {
-			text, err := o.readFile(node, path)
+			text, err := o.ReadFile(node, path)
 			if err != nil {
 				return nil, err
 			}
@@ -140,7 +140,7 @@ func planTrust(o *Op, s secure.Secrets) ([]engine.Change, error) {
 	return []engine.Change{{
 		Path: caPath + "/trust", From: "another", To: "current", Action: engine.Update,
 		Text: "update the CAs that the exporters and the pagers trust",
-		Do:   o.do(func(o *Op) error { return writeTrust(o, s) }),
+		Do:   o.Do(func(o *Op) error { return writeTrust(o, s) }),
 	}}, nil
 }
 
@@ -163,21 +163,21 @@ func replaceFiles(o *Op, node string, files ...secure.File) error {
 	for _, f := range files {
 		commands = append(commands, nodes.WriteFile(f.Path+".new", f.Mode, f.Data), nodes.Change("mv", "-f", f.Path+".new", f.Path))
 	}
-	return o.run(node, commands...)
+	return o.Run(node, commands...)
 }
 
 // storedSecrets reads the secrets again, for a change that replaces them.
 func storedSecrets(o *Op) (secure.Secrets, error) {
 	s, err := readSecurity(o)
 	if err == nil && s.secrets.CA == "" {
-		err = advise(errors.New(secure.SecretsFile+" is missing"), "", "run `quorate setup`, which makes new secrets")
+		err = Advise(errors.New(secure.SecretsFile+" is missing"), "", "run `quorate setup`, which makes new secrets")
 	}
 	return s.secrets, err
 }
 
 // saveCAs stores the secrets, and gives their CAs to the nodes.
 func saveCAs(o *Op, s secure.Secrets) error {
-	if err := o.writeClusterFile(secure.SecretsFile, s.Text()); err != nil {
+	if err := o.WriteClusterFile(secure.SecretsFile, s.Text()); err != nil {
 		return err
 	}
 	return writeTrust(o, s)
@@ -200,8 +200,8 @@ func dropOldCAs(o *Op) error {
 	if err != nil {
 		return err
 	}
-	for _, node := range o.names() {
-		if err := o.interrupted(); err != nil {
+	for _, node := range o.Names() {
+		if err := o.Interrupted(); err != nil {
 			return err
 		}
 		if err := renewCertificate(o, node, s); err != nil {
@@ -221,9 +221,9 @@ func renewCertificate(o *Op, node string, s secure.Secrets) error {
 	if err := replaceFiles(o, node, pair); err != nil {
 		return err
 	}
-	active, err := o.isActive(node, exporterUnit)
+	active, err := o.IsActive(node, exporterUnit)
 	if err != nil || !active {
 		return err
 	}
-	return o.run(node, nodes.Change("systemctl", "restart", exporterUnit))
+	return o.Run(node, nodes.Change("systemctl", "restart", exporterUnit))
 }

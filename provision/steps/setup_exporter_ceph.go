@@ -13,7 +13,7 @@ var cephCaps = []string{"mon", "allow r", "mgr", "allow r"}
 
 // cephKeyring returns the keyring of the exporter's Ceph user, or "" if the user does not exist yet.
 func cephKeyring(o *Op) (string, error) {
-	node, monitors, err := cephNode(o)
+	node, monitors, err := Node(o)
 	if err != nil || len(monitors) == 0 {
 		return "", err
 	}
@@ -22,7 +22,7 @@ func cephKeyring(o *Op) (string, error) {
 
 // cephKeyringAt is cephKeyring from a node that has Ceph.
 func cephKeyringAt(o *Op, node string) (string, error) {
-	keyring, err := o.output(node, nodes.ShowCephClient(o.want().Monitoring.Cephx.Name))
+	keyring, err := o.Output(node, nodes.ShowCephClient(o.Want().Monitoring.Cephx.Name))
 	if nodes.ExitedWith(err, 2) { // the user does not exist
 		return "", nil
 	}
@@ -31,11 +31,11 @@ func cephKeyringAt(o *Op, node string) (string, error) {
 }
 
 func planCephUser(e *Env) engine.Change {
-	name := e.want().Monitoring.Cephx.Name
+	name := e.Want().Monitoring.Cephx.Name
 	caps := strings.Join(cephCaps, " ")
-	return withDetails(engine.Change{
+	return WithDetails(engine.Change{
 		Text: "create the Ceph user " + name, Path: "cephx/" + name, To: caps, Action: engine.Create,
-		Do: e.do(func(o *Op) error {
+		Do: e.Do(func(o *Op) error {
 			if _, err := createCephUser(o); err != nil {
 				return err
 			}
@@ -46,18 +46,18 @@ func planCephUser(e *Env) engine.Change {
 
 // createCephUser returns the keyring of the exporter's Ceph user. It creates the user if it does not exist.
 func createCephUser(o *Op) (string, error) {
-	keyring, err := runOnCeph(o, nodes.CreateCephClient(o.want().Monitoring.Cephx.Name, cephCaps...))
+	keyring, err := Run(o, nodes.CreateCephClient(o.Want().Monitoring.Cephx.Name, cephCaps...))
 	o.Redact.Add(keyOf(keyring))
 	return keyring, err
 }
 
 // planKeyring plans the keyring of the exporter on a node. keyring is "" if the Ceph user does not exist yet.
 func planKeyring(o *Op, node, keyring string) ([]engine.Change, error) {
-	want := o.want().Monitoring.Cephx
+	want := o.Want().Monitoring.Cephx
 	if want.Name == "" {
 		return nil, nil
 	}
-	have, err := o.readFile(node, want.Keyring)
+	have, err := o.ReadFile(node, want.Keyring)
 	if err != nil {
 		return nil, err
 	}
@@ -77,12 +77,12 @@ func planKeyring(o *Op, node, keyring string) ([]engine.Change, error) {
 // writeKeyring writes the key that Ceph has to a node. An exporter that runs with another key is restarted: it keeps its key, and it can
 // still have a librados from before an update. After an interruption it is stopped, and the next run starts it.
 func writeKeyring(o *Op, node string) error {
-	m := o.want().Monitoring
+	m := o.Want().Monitoring
 	keyring, err := createCephUser(o)
 	if err != nil {
 		return err
 	}
-	have, err := o.readFile(node, m.Cephx.Keyring)
+	have, err := o.ReadFile(node, m.Cephx.Keyring)
 	if err != nil {
 		return err
 	}
@@ -93,20 +93,20 @@ func writeKeyring(o *Op, node string) error {
 
 	write := nodes.WriteFile(m.Cephx.Keyring, "0600", []byte(keyring))
 	if have == "" || !m.Exporter.Install {
-		return o.run(node, write)
+		return o.Run(node, write)
 	}
-	active, err := o.isActive(node, exporterUnit)
+	active, err := o.IsActive(node, exporterUnit)
 	if err != nil {
 		return err
 	}
 	if !active {
-		return o.run(node, write)
+		return o.Run(node, write)
 	}
 
-	if err := o.run(node, nodes.Change("systemctl", "stop", exporterUnit), write); err != nil {
+	if err := o.Run(node, nodes.Change("systemctl", "stop", exporterUnit), write); err != nil {
 		return err
 	}
-	return o.run(node, nodes.StartService(exporterUnit)...)
+	return o.Run(node, nodes.StartService(exporterUnit)...)
 }
 
 // keyOf returns the key in a keyring, or "".

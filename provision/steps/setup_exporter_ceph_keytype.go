@@ -22,7 +22,7 @@ func planKeyType(o *Op, keyring string) ([]engine.Change, error) {
 	if err != nil || !due {
 		return nil, err
 	}
-	name := o.want().Monitoring.Cephx.Name
+	name := o.Want().Monitoring.Cephx.Name
 	c := engine.Change{Path: "cephx/" + name + "/key"}
 	if obstacle != "" {
 		c.Action = engine.Noop
@@ -35,7 +35,7 @@ func planKeyType(o *Op, keyring string) ([]engine.Change, error) {
 	c.To = string(cephconf.AES256K)
 	c.Text = "replace the key of " + name + " by one of the type aes256k on all nodes, and restart the exporters"
 	c.Note = "copies of the old key on other machines stop working"
-	c.Do = o.do(replaceKey)
+	c.Do = o.Do(replaceKey)
 	return []engine.Change{c}, nil
 }
 
@@ -44,11 +44,11 @@ func keyReplacement(o *Op, keyring string) (due bool, obstacle string, err error
 	if cephconf.TypeOf(keyOf(keyring)) != cephconf.AES {
 		return false, "", nil
 	}
-	node, err := needCephNode(o)
+	node, err := NeedNode(o)
 	if err != nil {
 		return false, "", err
 	}
-	status, err := ofNode(o, node, pve.ReadCephStatus)
+	status, err := OfNode(o, node, pve.ReadCephStatus)
 	if err != nil || !status.AllowsKeys(cephconf.AES256K) {
 		return false, "", err
 	}
@@ -61,7 +61,7 @@ func keyReplacement(o *Op, keyring string) (due bool, obstacle string, err error
 
 // otherKeyUsers says why a user of the key may not get the new one from this run, or "".
 func otherKeyUsers(o *Op, keyring string) (string, error) {
-	m := o.want().Monitoring
+	m := o.Want().Monitoring
 	byHand := fmt.Sprintf("; run `%s`, and copy the new key to all its users", rotateKey(m.Cephx.Name))
 	switch {
 	case !m.Exporter.Install:
@@ -72,12 +72,12 @@ func otherKeyUsers(o *Op, keyring string) (string, error) {
 		return "all nodes need the new key; run this command without --nodes", nil
 	}
 
-	members, err := o.cluster()
+	members, err := o.Cluster()
 	if err != nil {
 		return "", err
 	}
 	for _, n := range members.Nodes {
-		if !slices.Contains(o.names(), n.Name) {
+		if !slices.Contains(o.Names(), n.Name) {
 			return "all nodes need the new key; add " + n.Name + " to the file", nil
 		}
 	}
@@ -98,12 +98,12 @@ func hasOnlyExporterCaps(keyring, name string) bool {
 
 // oldCephSoftware names a library or a manager that cannot use a key of the new type, or returns "". cephNode is asked for the managers.
 func oldCephSoftware(o *Op, cephNode string) (string, error) {
-	for _, node := range o.names() {
+	for _, node := range o.Names() {
 		if old, err := oldLibrados(o, node); err != nil || old != "" {
 			return old, err
 		}
 	}
-	managers, err := daemons(o, cephNode, "mgr")
+	managers, err := Daemons(o, cephNode, "mgr")
 	if err != nil {
 		return "", err
 	}
@@ -117,7 +117,7 @@ func oldCephSoftware(o *Op, cephNode string) (string, error) {
 
 // oldLibrados says that the exporter of a node cannot use a key of the new type, or returns "".
 func oldLibrados(o *Op, node string) (string, error) {
-	version, err := o.packageVersion(node, libradosPackage)
+	version, err := o.PackageVersion(node, libradosPackage)
 	if err != nil || cephconf.HasAES256K(version) {
 		return "", err
 	}
@@ -139,7 +139,7 @@ func rotateOldKey(o *Op) error {
 	if err != nil || !due || obstacle != "" {
 		return err
 	}
-	keyring, err = runOnCeph(o, rotateKey(o.want().Monitoring.Cephx.Name))
+	keyring, err = Run(o, rotateKey(o.Want().Monitoring.Cephx.Name))
 	o.Redact.Add(keyOf(keyring))
 	return err
 }
@@ -151,8 +151,8 @@ func replaceKey(o *Op) error {
 		return err
 	}
 	var failed []error
-	for _, node := range o.names() {
-		failed = append(failed, advise(writeKeyring(o, node), node, "run this command again: the exporter needs the new key to read Ceph"))
+	for _, node := range o.Names() {
+		failed = append(failed, Advise(writeKeyring(o, node), node, "run this command again: the exporter needs the new key to read Ceph"))
 	}
 	return errors.Join(failed...)
 }

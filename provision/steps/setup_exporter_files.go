@@ -53,7 +53,7 @@ func exporterFiles(e *Env, secured bool) ([]file, error) {
 
 // exporterSettings returns the file with the flags that differ from the default values.
 func exporterSettings(e *Env, secured bool) file {
-	m := e.want().Monitoring
+	m := e.Want().Monitoring
 	var flags []string
 	if m.Exporter.Port != servePort {
 		flags = append(flags, fmt.Sprintf("--web.listen-address=:%d", m.Exporter.Port))
@@ -79,7 +79,7 @@ func exporterSettings(e *Env, secured bool) file {
 
 // exporterProgram returns the Debian package to install, or the program to copy if there is no package.
 func exporterProgram(e *Env) (name string, deb, program []byte, err error) {
-	if file := e.want().Monitoring.Exporter.Package; file != "" {
+	if file := e.Want().Monitoring.Exporter.Package; file != "" {
 		if deb, err = e.Files.Read(file); err != nil {
 			return "", nil, nil, fmt.Errorf("spec.monitoring.exporter.package: %w", err)
 		}
@@ -110,7 +110,7 @@ func planExporterFiles(o *Op, node string, files []file, stop []nodes.Command) (
 			paths = append(paths, f.link)
 		}
 	}
-	sums, err := o.sums(node, paths...)
+	sums, err := o.Sums(node, paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func planExporterFiles(o *Op, node string, files []file, stop []nodes.Command) (
 			if err != nil {
 				return err
 			}
-			return o.run(node, slices.Concat(stop, commands)...)
+			return o.Run(node, slices.Concat(stop, commands)...)
 		}))
 	}
 	return changes, nil
@@ -145,14 +145,14 @@ func fileDiffers(o *Op, node string, f file, sums map[string]string) (bool, erro
 	case f.data == nil && sum == "":
 		return false, nil
 	case f.data == nil:
-		text, err := o.readFile(node, f.path)
+		text, err := o.ReadFile(node, f.path)
 		return strings.HasPrefix(text, header), err
 	case f.path == packagePath && sum == Sum(f.data): // the package can be removed, or replaced by another version
-		installed, err := o.packageVersion(node, exporterUnit)
+		installed, err := o.PackageVersion(node, exporterUnit)
 		if err != nil {
 			return false, err
 		}
-		version, err := o.output(node, nodes.DebVersion(packagePath))
+		version, err := o.Output(node, nodes.DebVersion(packagePath))
 		return installed != strings.TrimSpace(version), err
 	}
 	return sum != Sum(f.data), nil
@@ -166,21 +166,21 @@ func upload(o *Op, node string, f file) ([]nodes.Command, error) {
 	case f.data == nil:
 		return []nodes.Command{nodes.RemoveFile(f.path)}, nil
 	case f.path == packagePath:
-		o.report.Progress(node, "installing "+f.to)
-		if err := o.run(node, nodes.WriteFile(packageUpload, "0644", f.data)); err != nil {
+		o.Report.Progress(node, "installing "+f.to)
+		if err := o.Run(node, nodes.WriteFile(packageUpload, "0644", f.data)); err != nil {
 			return nil, err
 		}
 		return []nodes.Command{nodes.InstallDeb(packageUpload), nodes.Change("mv", "-f", packageUpload, packagePath)}, nil
 	case f.path == programPath:
 		const upload = programPath + ".new"
-		o.report.Progress(node, fmt.Sprintf("copying quorate, %d MiB", len(f.data)>>20))
-		if err := o.run(node, nodes.WriteFile(upload, f.mode, f.data)); err != nil {
+		o.Report.Progress(node, fmt.Sprintf("copying quorate, %d MiB", len(f.data)>>20))
+		if err := o.Run(node, nodes.WriteFile(upload, f.mode, f.data)); err != nil {
 			return nil, err
 		}
 
-		err := o.run(node, nodes.Query(upload, "--version")) // the old program stays if the new one does not run
-		if commandFailed(err) {
-			err = advise(err, node, "use a quorate that was built on Debian 12, or set spec.monitoring.exporter.package to a .deb file")
+		err := o.Run(node, nodes.Query(upload, "--version")) // the old program stays if the new one does not run
+		if CommandFailed(err) {
+			err = Advise(err, node, "use a quorate that was built on Debian 12, or set spec.monitoring.exporter.package to a .deb file")
 		}
 		if err != nil {
 			return nil, err

@@ -21,20 +21,20 @@ type security struct {
 	ownTLS   []string       // nodes with a web configuration of the user
 }
 
-// isSecure reports whether the exporters require TLS and a login after this run.
-func isSecure(ctx context.Context, e *Env) (bool, error) {
-	s, err := readSecurity(&Op{Env: e, ctx: ctx})
+// IsSecure reports whether the exporters require TLS and a login after this run.
+func IsSecure(ctx context.Context, e *Env) (bool, error) {
+	s, err := readSecurity(&Op{Env: e, Ctx: ctx})
 	return s.on, err
 }
 
 // readSecurity takes a cluster for secure if it has the secrets, or if one node uses them. So only --no-secure opens the exporters,
 // and not a file that was lost.
 func readSecurity(o *Op) (s security, err error) {
-	secrets, err := o.readClusterFile(secure.SecretsFile)
+	secrets, err := o.ReadClusterFile(secure.SecretsFile)
 	if err != nil {
 		return s, err
 	}
-	password, err := o.readClusterFile(secure.PasswordFile)
+	password, err := o.ReadClusterFile(secure.PasswordFile)
 	if err != nil {
 		return s, err
 	}
@@ -61,7 +61,7 @@ func readSecurity(o *Op) (s security, err error) {
 
 	if s.on && secrets != "" {
 		if s.secrets, err = secure.ParseSecrets(secrets); err != nil {
-			return s, advise(err, "", "remove the file, and run `quorate setup --secure` to make new certificates")
+			return s, Advise(err, "", "remove the file, and run `quorate setup --secure` to make new certificates")
 		}
 		o.Redact.Add(s.secrets.Login)
 		o.Redact.Add(s.secrets.CAKey)
@@ -77,8 +77,8 @@ func parsePassword(o *Op, file string, secured []string) (string, error) {
 	if password, err := secure.ParsePassword([]byte(file)); err == nil {
 		return password, nil
 	}
-	installed, err := onNodes(o, secured, func(o *Op, node string) ([]string, error) {
-		text, err := o.readFile(node, secure.WebConfig)
+	installed, err := OnNodes(o, secured, func(o *Op, node string) ([]string, error) {
+		text, err := o.ReadFile(node, secure.WebConfig)
 		return []string{text}, err
 	})
 	if err != nil {
@@ -89,8 +89,8 @@ func parsePassword(o *Op, file string, secured []string) (string, error) {
 
 // nodesWith returns the nodes on which the content of a file matches.
 func nodesWith(o *Op, path string, matches func(text string) bool) ([]string, error) {
-	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
-		text, err := o.readFile(node, path)
+	return OnNodes(o, o.Names(), func(o *Op, node string) ([]string, error) {
+		text, err := o.ReadFile(node, path)
 		if err != nil || !matches(text) {
 			return nil, err
 		}
@@ -105,21 +105,21 @@ func planSecrets(o *Op, s security) (changes []engine.Change, err error) {
 	}
 	if len(s.ownTLS) > 0 {
 		c := engine.Change{Node: s.ownTLS[0], Path: "secure", To: "on", Text: "turn on TLS and the login"}
-		return []engine.Change{forbidden(c, "the exporter has your own web configuration: remove --web.config.file from "+
+		return []engine.Change{Forbidden(c, "the exporter has your own web configuration: remove --web.config.file from "+
 			packaging.FlagsFile+" on "+strings.Join(s.ownTLS, ", ")+", or use --no-secure")}, nil
 	}
 	if o.SomeNodes && (s.secrets.CA == "" || s.password == "") {
 		c := engine.Change{Path: "secure", To: "on", Text: "create a new CA and password"}
-		return []engine.Change{forbidden(c, "all nodes need them: run `quorate setup` without --nodes")}, nil
+		return []engine.Change{Forbidden(c, "all nodes need them: run `quorate setup` without --nodes")}, nil
 	}
 
 	create := func(path, text string, content func(*Op) ([]byte, error)) engine.Change {
-		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.do(func(o *Op) error {
+		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.Do(func(o *Op) error {
 			data, err := content(o)
 			if err != nil {
 				return err
 			}
-			return o.writeClusterFile(path, data)
+			return o.WriteClusterFile(path, data)
 		})}
 	}
 
@@ -143,14 +143,14 @@ func planSecrets(o *Op, s security) (changes []engine.Change, err error) {
 
 // planCertificate plans the files of one node: their creation before the flags of the exporter change, or their removal after it.
 func planCertificate(o *Op, node string, s security, stop []nodes.Command) (before, after []engine.Change, err error) {
-	found, err := o.existing(node, secure.Paths()...)
+	found, err := o.Existing(node, secure.Paths()...)
 	if err != nil || !s.on && len(found) == 0 {
 		return nil, nil, err
 	}
 	const path = "files" + secure.Dir
 	if !s.on {
-		remove := func(o *Op) error { return o.run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }
-		return nil, []engine.Change{o.remove(node, path, "the certificate and the login of the exporter", remove)}, nil
+		remove := func(o *Op) error { return o.Run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }
+		return nil, []engine.Change{o.Remove(node, path, "the certificate and the login of the exporter", remove)}, nil
 	}
 	outdated, err := outdatedSecureFiles(o, node, s)
 	if err != nil || len(outdated) == 0 {
@@ -167,7 +167,7 @@ func outdatedSecureFiles(o *Op, node string, s security) (paths []string, err er
 	}
 	have := map[string]string{}
 	for _, path := range secure.Paths() {
-		if have[path], err = o.readFile(node, path); err != nil {
+		if have[path], err = o.ReadFile(node, path); err != nil {
 			return nil, err
 		}
 	}
@@ -182,7 +182,7 @@ func writeCertificate(o *Op, node string) error {
 		return err
 	}
 	if s.secrets.CA == "" || s.password == "" {
-		return advise(errors.New("the cluster has no CA or no password for the exporters"), node, "run `quorate setup --secure` without --nodes")
+		return Advise(errors.New("the cluster has no CA or no password for the exporters"), node, "run `quorate setup --secure` without --nodes")
 	}
 	outdated, err := outdatedSecureFiles(o, node, s)
 	if err != nil {
@@ -198,21 +198,21 @@ func writeCertificate(o *Op, node string) error {
 
 // planOpening says that the exporters have no login, and removes the secrets after the nodes have stopped using them.
 func planOpening(o *Op, s security, nodesChange bool) (changes []engine.Change) {
-	if s.on || !o.want().Monitoring.Exporter.Install {
+	if s.on || !o.Want().Monitoring.Exporter.Install {
 		return nil
 	}
 
 	if o.Secure != nil && len(s.stored) > 0 {
-		changes = append(changes, o.remove("", "files"+secure.SecretsFile, "the CA and the password of the exporters", func(o *Op) error {
-			m, err := o.cluster()
+		changes = append(changes, o.Remove("", "files"+secure.SecretsFile, "the CA and the password of the exporters", func(o *Op) error {
+			m, err := o.Cluster()
 			if err != nil {
 				return err
 			}
-			return o.run(m.Node, nodes.RemoveFile(s.stored...))
+			return o.Run(m.Node, nodes.RemoveFile(s.stored...))
 		}))
 	}
 
-	if nodesChange && len(s.ownTLS) < len(o.names()) {
+	if nodesChange && len(s.ownTLS) < len(o.Names()) {
 		changes = append(changes, engine.Change{
 			Path: "secure", Action: engine.Noop,
 			Text: "the status page and the metrics are open: each machine that reaches a node can read the names and states of nodes, guests and disks",

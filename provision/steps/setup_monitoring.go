@@ -16,15 +16,15 @@ const (
 	tokenComment = "quorate"
 )
 
-// access creates the API user of the exporter, its token and its rights. Proxmox VE shows the secret of a token only once, so
+// Access creates the API user of the exporter, its token and its rights. Proxmox VE shows the secret of a token only once, so
 // it is saved in a file on this machine.
-func access(e *Env) engine.Step {
+func Access(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "monitoring",
 		Title:  "API account of the exporter",
 		Needs:  []string{"join"},
-		Unused: !e.want().Monitoring.Declared(),
-		Plan:   e.plan(planAccess),
+		Unused: !e.Want().Monitoring.Declared(),
+		Plan:   e.Plan(planAccess),
 
 		PartialPlan: true,
 	}
@@ -37,7 +37,7 @@ func readAccount(o *Op) (pve.User, error) {
 		return pve.User{}, err
 	}
 	for _, u := range users {
-		if u.ID == o.want().Monitoring.User {
+		if u.ID == o.Want().Monitoring.User {
 			u.Tokens, err = read[[]pve.Token](o, "", "/access/users/"+url.PathEscape(u.ID)+"/token")
 			return u, err
 		}
@@ -46,14 +46,14 @@ func readAccount(o *Op) (pve.User, error) {
 }
 
 func planAccess(o *Op) ([]engine.Change, error) {
-	m := o.want().Monitoring
+	m := o.Want().Monitoring
 	roles, err := read[[]pve.Settings](o, "", "/access/roles")
 	if err != nil {
 		return nil, err
 	}
 	if !slices.ContainsFunc(roles, func(r pve.Settings) bool { return r["roleid"] == m.Role }) {
 		c := engine.Change{Path: "role/" + m.Role, To: "exists", Text: "use the role " + m.Role}
-		return []engine.Change{forbidden(c, "the role does not exist; the exporter needs PVEAuditor")}, nil
+		return []engine.Change{Forbidden(c, "the role does not exist; the exporter needs PVEAuditor")}, nil
 	}
 
 	acl, err := read[[]proxmox.ACL](o, "", "/access/acl")
@@ -73,8 +73,8 @@ func planAccess(o *Op) ([]engine.Change, error) {
 	if user.ID == "" {
 		changes = append(changes, engine.Change{
 			Text: "create the user " + m.User, Path: "user/" + m.User, To: "exists", Action: engine.Create,
-			Do: o.do(func(o *Op) error {
-				return o.send("", "POST", "/access/users", pve.Params{"userid": m.User, "comment": userComment})
+			Do: o.Do(func(o *Op) error {
+				return o.Send("", "POST", "/access/users", pve.Params{"userid": m.User, "comment": userComment})
 			}),
 		})
 	}
@@ -88,7 +88,7 @@ func planAccess(o *Op) ([]engine.Change, error) {
 
 // planGrant gives the role of the file to a user or a token. kind is the parameter of the API: users or tokens.
 func planGrant(e *Env, acl []proxmox.ACL, kind, who string) []engine.Change {
-	role := e.want().Monitoring.Role
+	role := e.Want().Monitoring.Role
 	for _, r := range acl {
 		if r.Path == "/" && r.RoleID == role && bool(r.Propagate) && r.UGID == who {
 			return nil
@@ -96,8 +96,8 @@ func planGrant(e *Env, acl []proxmox.ACL, kind, who string) []engine.Change {
 	}
 	return []engine.Change{{
 		Text: "give " + who + " the role " + role + " on /", Path: "acl/" + who, To: role + " on /", Action: engine.Create,
-		Do: e.do(func(o *Op) error {
-			return o.send("", "PUT", "/access/acl", pve.Params{"path": "/", "roles": role, kind: who, "propagate": true})
+		Do: e.Do(func(o *Op) error {
+			return o.Send("", "PUT", "/access/acl", pve.Params{"path": "/", "roles": role, kind: who, "propagate": true})
 		}),
 	}}
 }

@@ -21,33 +21,33 @@ func tokenOf(u pve.User, id string) *pve.Token {
 }
 
 // tokenID returns the full name of the token of the exporter: USER@REALM!ID.
-func tokenID(e *Env) string { return e.want().Monitoring.User + "!" + e.want().Monitoring.Token.ID }
+func tokenID(e *Env) string { return e.Want().Monitoring.User + "!" + e.Want().Monitoring.Token.ID }
 
 // tokenPath returns the path of that token in the API.
 func tokenPath(e *Env) string {
-	m := e.want().Monitoring
+	m := e.Want().Monitoring
 	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
 }
 
 // unsaved is a file that exists while the token is created. If it is found later, the secret was lost.
-func unsaved(e *Env) string { return e.want().Monitoring.Token.SecretOut + ".pending" }
+func unsaved(e *Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
 
 // tokenToRotate returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
 // lifetime is left.
 func tokenToRotate(o *Op) (bool, error) {
-	if rotated := o.tokenRotated(); rotated || o.RotateToken {
+	if rotated := o.TokenRotated(); rotated || o.RotateToken {
 		return !rotated, nil
 	}
 	user, err := readAccount(o)
 	if err != nil {
 		return false, err
 	}
-	old := tokenOf(user, o.want().Monitoring.Token.ID)
+	old := tokenOf(user, o.Want().Monitoring.Token.ID)
 	if old == nil || old.Expire.V == 0 {
 		return false, nil
 	}
 
-	options, err := from(o, "", pve.ClusterOptions().ByName)
+	options, err := From(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return false, err
 	}
@@ -58,12 +58,12 @@ func tokenToRotate(o *Op) (bool, error) {
 
 // planToken plans the token of the exporter. old is nil if it does not exist.
 func planToken(o *Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error) {
-	want := o.want().Monitoring.Token
-	options, err := from(o, "", pve.ClusterOptions().ByName)
+	want := o.Want().Monitoring.Token
+	options, err := From(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return nil, err
 	}
-	saved, err := o.localFile(want.SecretOut)
+	saved, err := o.LocalFile(want.SecretOut)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func planToken(o *Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error
 		return nil, err
 	}
 	if !rotate && saved == "" {
-		pending, err := o.localFile(unsaved(o.Env))
+		pending, err := o.LocalFile(unsaved(o.Env))
 		if err != nil {
 			return nil, err
 		}
@@ -90,7 +90,7 @@ func planToken(o *Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error
 		return []engine.Change{{
 			Text: "create the API token " + id + " again and save the new secret in " + want.SecretOut, Path: "token/" + id,
 			From: "another secret", To: "new secret to " + want.SecretOut, Action: engine.Update, Risk: engine.Low,
-			Do: o.do(func(o *Op) error { return rotateToken(o, acl, *old, expiry) }),
+			Do: o.Do(func(o *Op) error { return rotateToken(o, acl, *old, expiry) }),
 		}}, nil
 	case saved == "":
 		installed, err := knownToken(o)
@@ -108,7 +108,7 @@ func planToken(o *Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error
 		lacking, err := exportersWithoutToken(o)
 		if len(lacking) > 0 {
 			c.Text = "write the API token " + id + " to " + strings.Join(lacking, ", ")
-			c = forbidden(c, "neither "+want.SecretOut+" nor a node has its secret; create a new one with --rotate-token")
+			c = Forbidden(c, "neither "+want.SecretOut+" nor a node has its secret; create a new one with --rotate-token")
 		}
 		return []engine.Change{c}, err
 	}
@@ -117,11 +117,11 @@ func planToken(o *Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error
 
 // exportersWithoutToken lists the nodes that are to have an exporter, and have no file with a token.
 func exportersWithoutToken(o *Op) ([]string, error) {
-	if !o.want().Monitoring.Exporter.Install {
+	if !o.Want().Monitoring.Exporter.Install {
 		return nil, nil
 	}
-	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
-		if text, err := o.readFile(node, exporterToken); err != nil || text != "" {
+	return OnNodes(o, o.Names(), func(o *Op, node string) ([]string, error) {
+		if text, err := o.ReadFile(node, exporterToken); err != nil || text != "" {
 			return nil, err
 		}
 		return []string{node}, nil
@@ -129,18 +129,18 @@ func exportersWithoutToken(o *Op) ([]string, error) {
 }
 
 func planNewToken(e *Env, options pve.Options) engine.Change {
-	want := e.want().Monitoring.Token
+	want := e.Want().Monitoring.Token
 	c := engine.Change{Path: "token/" + tokenID(e), Text: "create the API token " + tokenID(e)}
 	if !want.PrivSep && options.TokenPolicy["require-privilege-separation"] == "1" {
 		c.To = "exists"
 		c.Text += " with all rights of its user"
-		return forbidden(c, "the token policy of the cluster requires privilege separation: set privsep: true")
+		return Forbidden(c, "the token policy of the cluster requires privilege separation: set privsep: true")
 	}
 	expiry := options.TokenExpiry(e.Clock.Now())
 	c.Action = engine.Create
 	c.To = "secret to " + want.SecretOut
 	c.Text += " and save its secret in " + want.SecretOut
-	c.Do = e.do(func(o *Op) error {
+	c.Do = e.Do(func(o *Op) error {
 		return createToken(o, pve.Params{"privsep": want.PrivSep, "comment": tokenComment}, expiry)
 	})
 	return c
@@ -148,12 +148,12 @@ func planNewToken(e *Env, options pve.Options) engine.Change {
 
 // rotateToken creates a token again, with the settings and the rights of the old one.
 func rotateToken(o *Op, acl []proxmox.ACL, old pve.Token, expiry int64) error {
-	if err := o.send("", "DELETE", tokenPath(o.Env), nil); err != nil {
+	if err := o.Send("", "DELETE", tokenPath(o.Env), nil); err != nil {
 		return err
 	}
 
-	p := pve.Params{"privsep": old.PrivSep.V || o.want().Monitoring.Token.PrivSep} // a policy can require it
-	addOptional(p, "comment", old.Comment)
+	p := pve.Params{"privsep": old.PrivSep.V || o.Want().Monitoring.Token.PrivSep} // a policy can require it
+	AddOptional(p, "comment", old.Comment)
 	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
 		expiry = old.Expire.V
 	}
@@ -166,7 +166,7 @@ func rotateToken(o *Op, acl []proxmox.ACL, old pve.Token, expiry int64) error {
 			continue
 		}
 		right := pve.Params{"path": r.Path, "roles": r.RoleID, "tokens": r.UGID, "propagate": bool(r.Propagate)}
-		if err := o.send("", "PUT", "/access/acl", right); err != nil {
+		if err := o.Send("", "PUT", "/access/acl", right); err != nil {
 			return err
 		}
 	}
@@ -175,20 +175,20 @@ func rotateToken(o *Op, acl []proxmox.ACL, old pve.Token, expiry int64) error {
 
 // createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0.
 func createToken(o *Op, p pve.Params, expiry int64) error {
-	addOptional(p, "expire", expiry)
+	AddOptional(p, "expire", expiry)
 	if err := o.Files.Write(unsaved(o.Env), []byte("the API token is being created\n"), 0o600); err != nil {
 		return err
 	}
 	type newToken struct {
 		Value string `json:"value"`
 	}
-	reply, err := call[newToken](o, "", "POST", tokenPath(o.Env), p)
+	reply, err := Call[newToken](o, "", "POST", tokenPath(o.Env), p)
 	if err != nil {
 		return err
 	}
 	o.Redact.Add(reply.Value)
-	o.markTokenRotated()
-	if err := o.Files.Write(o.want().Monitoring.Token.SecretOut, []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
+	o.MarkTokenRotated()
+	if err := o.Files.Write(o.Want().Monitoring.Token.SecretOut, []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
 		return err
 	}
 	return o.Files.Remove(unsaved(o.Env))
@@ -197,14 +197,14 @@ func createToken(o *Op, p pve.Params, expiry int64) error {
 // knownToken returns the token with its secret, or "". It is in a file on this machine, or on the nodes that have an exporter. If
 // these differ, because a run on another machine has created the token again, it returns the one that Proxmox VE has.
 func knownToken(o *Op) (string, error) {
-	local, err := o.localFile(o.want().Monitoring.Token.SecretOut)
+	local, err := o.LocalFile(o.Want().Monitoring.Token.SecretOut)
 	if err != nil {
 		return "", err
 	}
 	var installed []string
-	if o.want().Monitoring.Exporter.Install {
-		installed, err = onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
-			text, err := o.readFile(node, exporterToken)
+	if o.Want().Monitoring.Exporter.Install {
+		installed, err = OnNodes(o, o.Names(), func(o *Op, node string) ([]string, error) {
+			text, err := o.ReadFile(node, exporterToken)
 			return []string{text}, err
 		})
 		if err != nil {
@@ -232,12 +232,12 @@ func knownToken(o *Op) (string, error) {
 		return candidates[0], nil
 	}
 
-	m, err := o.cluster()
+	m, err := o.Cluster()
 	if err != nil {
 		return "", err
 	}
 	for _, text := range candidates {
-		switch err := o.run(m.Node, nodes.HasToken(tokenID(o.Env), secretOf(text))); {
+		switch err := o.Run(m.Node, nodes.HasToken(tokenID(o.Env), secretOf(text))); {
 		case err == nil:
 			return text, nil
 		case !nodes.ExitedWith(err, 1) && !nodes.MissingInCluster(err):

@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// installPager installs Prometheus, Alertmanager and the relay on some nodes.
-func installPager(e *Env) engine.Step {
-	names := e.want().Monitoring.Pager.Nodes
+// InstallPager installs Prometheus, Alertmanager and the relay on some nodes.
+func InstallPager(e *Env) engine.Step {
+	names := e.Want().Monitoring.Pager.Nodes
 	return engine.Step{
 		Name:   "pager",
 		Title:  "Prometheus, Alertmanager and the relay for messages",
 		Needs:  []string{"exporter"},
 		Spread: -1,
 		Unused: len(names) == 0,
-		Plan:   e.plan(planPager),
-		Wait:   e.waitUntilNone("the services of the pager on "+strings.Join(names, ", "), answerLimit, "", pagerServicesDown),
+		Plan:   e.Plan(planPager),
+		Wait:   e.WaitUntilNone("the services of the pager on "+strings.Join(names, ", "), AnswerLimit, "", pagerServicesDown),
 
 		PartialPlan: true,
 	}
@@ -31,10 +31,10 @@ func installPager(e *Env) engine.Step {
 
 // pagerServicesDown lists the services of the pager that do not run.
 func pagerServicesDown(o *Op) ([]string, error) {
-	return onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]string, error) {
+	return OnNodes(o, o.Want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]string, error) {
 		var problems []string
 		for _, unit := range install.Units() {
-			active, err := o.isActive(node, unit)
+			active, err := o.IsActive(node, unit)
 			if err != nil {
 				return nil, err
 			}
@@ -57,7 +57,7 @@ func planPager(o *Op) ([]engine.Change, error) {
 	}
 	changes := append(pagerNotes(o, c), settings...)
 
-	ofNodes, err := onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]engine.Change, error) {
+	ofNodes, err := OnNodes(o, o.Want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]engine.Change, error) {
 		i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
 		if i < 0 {
 			return nil, nil
@@ -125,7 +125,7 @@ func pagerNotes(o *Op, c install.Config) []engine.Change {
 		})
 	}
 	for _, n := range c.Pagers {
-		if !slices.Contains(o.want().Monitoring.Pager.Nodes, n.Name) {
+		if !slices.Contains(o.Want().Monitoring.Pager.Nodes, n.Name) {
 			notes = append(notes, engine.Change{
 				Node: n.Name, Path: "pager", Action: engine.Noop,
 				Text: "its pager keeps the old addresses and rules", Note: "to change all pagers, run `quorate pager install` without --on",
@@ -143,7 +143,7 @@ func planPagerOn(o *Op, node string, c install.Config, files []install.File, che
 	}
 
 	units := install.Units()
-	grafana, err := o.existing(node, install.GrafanaConfig)
+	grafana, err := o.Existing(node, install.GrafanaConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -163,14 +163,14 @@ func planPagerOn(o *Op, node string, c install.Config, files []install.File, che
 	changes = append(changes, written...)
 
 	for _, unit := range units {
-		active, err := o.isActive(node, unit)
+		active, err := o.IsActive(node, unit)
 		if err != nil {
 			return nil, err
 		}
 		if !active && unit != install.GrafanaUnit || restart[unit] {
 			changes = append(changes, engine.Change{
 				Node: node, Text: "start " + unit, Path: "service/" + unit, To: "running", Action: engine.Create,
-				Do: o.do(func(o *Op) error { return o.run(node, nodes.StartService(unit)...) }),
+				Do: o.Do(func(o *Op) error { return o.Run(node, nodes.StartService(unit)...) }),
 			})
 		}
 	}
@@ -180,7 +180,7 @@ func planPagerOn(o *Op, node string, c install.Config, files []install.File, che
 func planPagerPackages(o *Op, node string) ([]engine.Change, error) {
 	var missing []string
 	for _, name := range install.Packages() {
-		installed, err := o.hasPackage(node, name)
+		installed, err := o.HasPackage(node, name)
 		if err != nil {
 			return nil, err
 		}
@@ -195,8 +195,8 @@ func planPagerPackages(o *Op, node string) ([]engine.Change, error) {
 	names := strings.Join(missing, ", ")
 	return []engine.Change{{
 		Node: node, Text: "install the packages " + names, Path: "packages", To: names, Action: engine.Create,
-		Do: o.do(func(o *Op) error {
-			o.report.Progress(node, "installing "+names)
+		Do: o.Do(func(o *Op) error {
+			o.Report.Progress(node, "installing "+names)
 			return installStopped(o, node, missing)
 		}),
 	}}, nil
@@ -209,7 +209,7 @@ func planPagerFiles(o *Op, node string, files []install.File, check func(*Op) er
 		paths = append(paths, f.Path)
 	}
 	unwanted := slices.DeleteFunc(install.OptionalFiles(), func(path string) bool { return slices.Contains(paths, path) })
-	sums, err := o.sums(node, slices.Concat(paths, unwanted)...)
+	sums, err := o.Sums(node, slices.Concat(paths, unwanted)...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -244,11 +244,11 @@ func planPagerFiles(o *Op, node string, files []install.File, check func(*Op) er
 	c := engine.Change{
 		Node: node, Text: describePagerWrites(len(writes)),
 		Path: "files" + pager.Dir, To: fmt.Sprintf("%d of %d files", len(writes), len(files)), Action: engine.Create,
-		Do: o.do(func(o *Op) error {
+		Do: o.Do(func(o *Op) error {
 			if err := check(o); err != nil {
 				return err
 			}
-			return o.run(node, slices.Concat(stops, writes)...)
+			return o.Run(node, slices.Concat(stops, writes)...)
 		}),
 	}
 	if len(sums) > 0 {
@@ -270,25 +270,25 @@ func unitFile(unit string) string { return "/etc/systemd/system/" + unit }
 
 // installStopped installs Prometheus and Alertmanager of Debian, but does not start their own services.
 func installStopped(o *Op, node string, packages []string) error {
-	if err := o.run(node, nodes.KeepStopped(packages...)); err != nil {
+	if err := o.Run(node, nodes.KeepStopped(packages...)); err != nil {
 		return err
 	}
 
 	install := nodes.InstallPackages(append([]string{"--no-install-recommends"}, packages...)...)
-	err := o.run(node, install)
-	if commandFailed(err) { // the package lists can be too old
+	err := o.Run(node, install)
+	if CommandFailed(err) { // the package lists can be too old
 		// apt-get update also fails if only one repository does.
-		if err := o.run(node, nodes.Change("apt-get", "update")); err != nil && !commandFailed(err) {
+		if err := o.Run(node, nodes.Change("apt-get", "update")); err != nil && !CommandFailed(err) {
 			return err
 		}
-		err = o.run(node, install)
+		err = o.Run(node, install)
 	}
 
-	if commandFailed(err) {
-		return errors.Join(err, o.run(node, nodes.LeaveStopped(packages...)[0])) // there are no services to disable
+	if CommandFailed(err) {
+		return errors.Join(err, o.Run(node, nodes.LeaveStopped(packages...)[0])) // there are no services to disable
 	}
 	if err != nil {
 		return err
 	}
-	return o.run(node, nodes.LeaveStopped(packages...)...)
+	return o.Run(node, nodes.LeaveStopped(packages...)...)
 }

@@ -19,14 +19,14 @@ const noSuchCommand = 127
 func checkPagerFiles(o *Op, node string, c install.Config, files []install.File) error {
 	if c.CA == notMadeYet {
 		err := errors.New("the exporters require a login, but " + secure.SecretsFile + " is missing")
-		return advise(err, node, "run `quorate setup`, which makes new secrets; the pager of this node was not changed")
+		return Advise(err, node, "run `quorate setup`, which makes new secrets; the pager of this node was not changed")
 	}
 	if !c.Alerts.HasOwnRules() {
 		return nil
 	}
 	err := checkOwnRules(o, node, files)
 	if nodes.ExitedWith(err, noSuchCommand) {
-		return advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
+		return Advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
 	}
 	return err
 }
@@ -39,8 +39,8 @@ func checkOwnRules(o *Op, node string, files []install.File) error {
 		}
 		check := nodes.Query("promtool", "check", "rules", "/dev/stdin")
 		check.Stdin = f.Data
-		err := o.run(node, check)
-		if commandFailed(err) && !nodes.ExitedWith(err, noSuchCommand) {
+		err := o.Run(node, check)
+		if CommandFailed(err) && !nodes.ExitedWith(err, noSuchCommand) {
 			reason := strings.Fields(withoutPosition.ReplaceAllString(nodes.Stderr(err), ""))
 			return fmt.Errorf("correct the rule in %s: %s", alertconfig.Path, strings.Join(reason, " "))
 		}

@@ -23,7 +23,7 @@ const notMadeYet = "not made yet"
 
 // pagerConfig returns the configuration of the pager, from the file and from what is installed on the nodes.
 func pagerConfig(o *Op) (c install.Config, err error) {
-	m := o.want().Monitoring
+	m := o.Want().Monitoring
 	c = install.Config{Cluster: o.name(), Exporter: cmp.Or(m.Exporter.Port, servePort)}
 	if c.Program, err = installedProgram(o); err != nil {
 		return c, err
@@ -50,9 +50,9 @@ func pagerConfig(o *Op) (c install.Config, err error) {
 
 	// Commands list the nodes in different orders. Another order in the files would restart all pagers.
 	byName := func(a, b spec.Node) int { return cmp.Compare(a.Name, b.Name) }
-	for _, n := range slices.SortedFunc(slices.Values(o.want().Nodes), byName) {
+	for _, n := range slices.SortedFunc(slices.Values(o.Want().Nodes), byName) {
 		if !n.Management.IsValid() {
-			return c, advise(errors.New("its address is unknown"), n.Name, "start the node, or write its name and address into /etc/hosts")
+			return c, Advise(errors.New("its address is unknown"), n.Name, "start the node, or write its name and address into /etc/hosts")
 		}
 
 		node := install.Node{Name: n.Name, Addr: n.Management}
@@ -62,7 +62,7 @@ func pagerConfig(o *Op) (c install.Config, err error) {
 		}
 		node.TLS = node.TLS || security.on
 		if login && c.Password == "" {
-			sums, err := o.sums(n.Name, secure.AuthkeyPath)
+			sums, err := o.Sums(n.Name, secure.AuthkeyPath)
 			if err != nil {
 				return c, err
 			}
@@ -72,7 +72,7 @@ func pagerConfig(o *Op) (c install.Config, err error) {
 		c.Nodes = append(c.Nodes, node)
 
 		// A pager that this run does not change must stay a peer of the others, or each message would come twice.
-		unit, err := o.readFile(n.Name, pager.AlertmanagerUnitFile)
+		unit, err := o.ReadFile(n.Name, pager.AlertmanagerUnitFile)
 		if err != nil {
 			return c, err
 		}
@@ -88,7 +88,7 @@ func pagerConfig(o *Op) (c install.Config, err error) {
 
 // installedProgram returns the path of the program that the exporter step installs, or else the one that is on all nodes.
 func installedProgram(o *Op) (string, error) {
-	m := o.want().Monitoring
+	m := o.Want().Monitoring
 	if m.Exporter.Install {
 		p, err := o.Program()
 		if err != nil {
@@ -103,12 +103,12 @@ func installedProgram(o *Op) (string, error) {
 	paths := nodes.ProgramPaths()
 	for _, n := range m.Pager.Nodes {
 		var err error
-		if paths, err = o.existing(n, paths...); err != nil {
+		if paths, err = o.Existing(n, paths...); err != nil {
 			return "", err
 		}
 		if len(paths) == 0 {
 			err := errors.New("quorate is not installed, and the pager needs it")
-			return "", advise(err, n, "run `quorate setup`, which installs it on every node")
+			return "", Advise(err, n, "run `quorate setup`, which installs it on every node")
 		}
 	}
 	return paths[0], nil
@@ -122,7 +122,7 @@ var (
 
 // exporterAccess adds to n how its exporter is reached, and returns whether the exporter requires a login.
 func exporterAccess(o *Op, n *install.Node) (login bool, err error) {
-	flags, err := o.readFile(n.Name, packaging.FlagsFile)
+	flags, err := o.ReadFile(n.Name, packaging.FlagsFile)
 	if err != nil {
 		return false, err
 	}
@@ -134,7 +134,7 @@ func exporterAccess(o *Op, n *install.Node) (login bool, err error) {
 	if found == nil {
 		return false, nil
 	}
-	text, err := o.readFile(n.Name, found[1])
+	text, err := o.ReadFile(n.Name, found[1])
 	if err != nil {
 		return false, err
 	}
@@ -149,7 +149,7 @@ func exporterAccess(o *Op, n *install.Node) (login bool, err error) {
 // pagerAddresses returns the addresses of the file. Without an address for messages, the installed ones stay, and a heartbeat
 // of the file replaces only the installed heartbeat.
 func pagerAddresses(o *Op) ([]relay.Address, error) {
-	p := o.want().Monitoring.Pager
+	p := o.Want().Monitoring.Pager
 	own, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
 	if err != nil {
 		return nil, fmt.Errorf("addresses for alerts: %w", err)
@@ -161,7 +161,7 @@ func pagerAddresses(o *Op) ([]relay.Address, error) {
 	var kept []relay.Address
 	var from string // the node of kept
 	for _, n := range p.Nodes {
-		text, err := o.readFile(n, pager.NotifyFile)
+		text, err := o.ReadFile(n, pager.NotifyFile)
 		if err != nil {
 			return nil, err
 		}
@@ -179,7 +179,7 @@ func pagerAddresses(o *Op) ([]relay.Address, error) {
 			from = n
 		case !slices.EqualFunc(kept, installed, relay.Address.Same): // either list can be the newer one
 			err := fmt.Errorf("the pagers on %s and %s have different addresses in %s", from, n, pager.NotifyFile)
-			return nil, advise(err, n, "run `quorate pager install` with --notify for each address that you want to keep")
+			return nil, Advise(err, n, "run `quorate pager install` with --notify for each address that you want to keep")
 		}
 	}
 	return append(kept, own...), nil

@@ -19,7 +19,7 @@ func TestThePagerUsesTheProgramThatIsInstalled(t *testing.T) {
 		e := &Env{Spec: &spec.Cluster{}, Redact: &engine.Redactor{}, Files: noFiles{}, Program: func() (Program, error) { return Program{Path: c.running}, nil }}
 		e.Spec.Spec.Monitoring.Exporter.Install, e.Spec.Spec.Monitoring.Exporter.Package = true, c.deb
 		e.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}
-		o := &Op{Env: e, ctx: t.Context()}
+		o := &Op{Env: e, Ctx: t.Context()}
 		if got, err := installedProgram(o); err != nil || got != c.want {
 			t.Errorf("package %q, started as %s: the pager runs %s, want %s (%v)", c.deb, c.running, got, c.want, err)
 		}

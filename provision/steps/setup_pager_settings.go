@@ -16,10 +16,10 @@ import (
 
 // readPagerInputs reads what the cluster knows for its pagers: its size, the settings, and the user's changes of the alerts.
 func readPagerInputs(o *Op, c *install.Config) (err error) {
-	if c.Members, err = o.cluster(); err != nil {
+	if c.Members, err = o.Cluster(); err != nil {
 		return err
 	}
-	guests, err := from(o, "", pve.ReadResources)
+	guests, err := From(o, "", pve.ReadResources)
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func readPagerInputs(o *Op, c *install.Config) (err error) {
 			c.Guests++
 		}
 	}
-	c.Guests = max(c.Guests, len(o.want().Guests))
+	c.Guests = max(c.Guests, len(o.Want().Guests))
 
 	stored, err := storedPagerSettings(o)
 	if err != nil {
@@ -40,7 +40,7 @@ func readPagerInputs(o *Op, c *install.Config) (err error) {
 	for _, secret := range append(stored.Secrets(), c.Settings.Secrets()...) {
 		o.Redact.Add(secret)
 	}
-	text, err := o.readFile(c.Members.Node, alertconfig.Path)
+	text, err := o.ReadFile(c.Members.Node, alertconfig.Path)
 
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func readPagerInputs(o *Op, c *install.Config) (err error) {
 }
 
 func storedPagerSettings(o *Op) (install.Settings, error) {
-	text, err := o.readClusterFile(install.SettingsFile)
+	text, err := o.ReadClusterFile(install.SettingsFile)
 	if err != nil {
 		return install.Settings{}, err
 	}
@@ -65,13 +65,13 @@ func planPagerSettings(o *Op, want install.Settings) ([]engine.Change, error) {
 	}
 	return []engine.Change{{
 		Text: "save the settings of the pager in " + install.SettingsFile, Path: "files" + install.SettingsFile, To: "the flags", Action: engine.Create,
-		Do: o.do(func(o *Op) error { return o.writeClusterFile(install.SettingsFile, want.Text()) }),
+		Do: o.Do(func(o *Op) error { return o.WriteClusterFile(install.SettingsFile, want.Text()) }),
 	}}, nil
 }
 
 // pagerDisk reads how much room the pager of a node has.
 func pagerDisk(o *Op, node string) (d install.Disk, err error) {
-	text, err := o.output(node, nodes.Query("df", "--block-size=1", "--output=avail", "/var/lib"))
+	text, err := o.Output(node, nodes.Query("df", "--block-size=1", "--output=avail", "/var/lib"))
 	if err != nil {
 		return d, err
 	}
@@ -80,10 +80,10 @@ func pagerDisk(o *Op, node string) (d install.Disk, err error) {
 		return d, fmt.Errorf("df on %s prints no free space: %q", node, text)
 	}
 	d.Free = max(d.Free, 1) // a full disk is not an unknown one
-	if d.Used, err = nodes.DiskUsage(o.ctx, o.Nodes.Shell(node), install.DataDir); err != nil {
+	if d.Used, err = nodes.DiskUsage(o.Ctx, o.Nodes.Shell(node), install.DataDir); err != nil {
 		return d, err
 	}
-	unit, err := o.readFile(node, install.PrometheusUnitFile)
+	unit, err := o.ReadFile(node, install.PrometheusUnitFile)
 	d.Limit = install.InstalledDiskLimit(unit)
 	return d, err
 }

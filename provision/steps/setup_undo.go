@@ -28,7 +28,7 @@ func later(node, path, text string, err error) []engine.Change {
 // planRemoval returns a function that plans the removal of an object from all nodes. A node that cannot be read does not stop the
 // others.
 func planRemoval(e *Env, path string, f func(o *Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
-	return e.planEach(e.names(), func(o *Op, node string) ([]engine.Change, error) {
+	return e.PlanEach(e.Names(), func(o *Op, node string) ([]engine.Change, error) {
 		changes, err := f(o, node)
 		if err != nil {
 			return later(node, path, "the "+path, err), nil
@@ -39,17 +39,17 @@ func planRemoval(e *Env, path string, f func(o *Op, node string) ([]engine.Chang
 
 // withClusterFiles adds the removal of files in /etc/pve to a plan for all nodes. With --nodes, the other nodes still need them.
 func withClusterFiles(e *Env, ofNodes func(context.Context) ([]engine.Change, error), text string, paths ...string) func(context.Context) ([]engine.Change, error) {
-	return e.plan(func(o *Op) ([]engine.Change, error) {
-		changes, err := ofNodes(o.ctx)
+	return e.Plan(func(o *Op) ([]engine.Change, error) {
+		changes, err := ofNodes(o.Ctx)
 		if err != nil || e.SomeNodes {
 			return changes, err
 		}
 
 		path := "files" + paths[0]
-		m, err := o.cluster()
+		m, err := o.Cluster()
 		var found []string
 		if err == nil {
-			found, err = o.existing(m.Node, paths...)
+			found, err = o.Existing(m.Node, paths...)
 		}
 
 		switch {
@@ -60,6 +60,6 @@ func withClusterFiles(e *Env, ofNodes func(context.Context) ([]engine.Change, er
 		case !m.Serves():
 			return append(changes, later("", path, text, errors.New("the cluster has no quorum"))...), nil
 		}
-		return append(changes, o.remove("", path, text, func(o *Op) error { return o.run(m.Node, nodes.RemoveFile(found...)) })), nil
+		return append(changes, o.Remove("", path, text, func(o *Op) error { return o.Run(m.Node, nodes.RemoveFile(found...)) })), nil
 	})
 }

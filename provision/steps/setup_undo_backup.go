@@ -11,18 +11,18 @@ import (
 // removeBackupTimer plans the removal of the units of `quorate backup timer`, which fail without the program. They stay if their
 // program exists and is not among the removed files.
 func removeBackupTimer(o *Op, node string, removed []string) ([]engine.Change, error) {
-	found, err := o.existing(node, nodes.BackupTimerFile, nodes.BackupServiceFile)
+	found, err := o.Existing(node, nodes.BackupTimerFile, nodes.BackupServiceFile)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
 
-	service, err := o.readFile(node, nodes.BackupServiceFile)
+	service, err := o.ReadFile(node, nodes.BackupServiceFile)
 	if err != nil {
 		return nil, err
 	}
 	_, start, _ := strings.Cut(service, "\nExecStart=")
 	if words := strings.Fields(start); len(words) > 0 && !slices.Contains(removed, words[0]) {
-		if program, err := o.existing(node, words[0]); err != nil || len(program) > 0 {
+		if program, err := o.Existing(node, words[0]); err != nil || len(program) > 0 {
 			return nil, err
 		}
 	}
@@ -32,7 +32,7 @@ func removeBackupTimer(o *Op, node string, removed []string) ([]engine.Change, e
 		commands = append(commands, nodes.Change("systemctl", "disable", "--now", nodes.BackupUnit+".timer"))
 	}
 	commands = append(commands, nodes.RemoveFile(found...), nodes.Change("systemctl", "daemon-reload"))
-	c := o.remove(node, "backup-timer", "the backup timer", func(o *Op) error { return o.run(node, commands...) })
+	c := o.Remove(node, "backup-timer", "the backup timer", func(o *Op) error { return o.Run(node, commands...) })
 	c.Note = "the daily backup of the cluster configuration ends; its archives stay"
 	return []engine.Change{c}, nil
 }

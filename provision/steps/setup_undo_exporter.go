@@ -32,16 +32,16 @@ func removeTimerAndExporter(o *Op, node string) ([]engine.Change, error) {
 
 // removeExporter also returns the files that its changes remove.
 func removeExporter(o *Op, node string) (changes []engine.Change, removed []string, err error) {
-	keyring := o.want().Monitoring.Cephx.Keyring
-	found, err := o.existing(node, append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)...)
+	keyring := o.Want().Monitoring.Cephx.Keyring
+	found, err := o.Existing(node, append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)...)
 	if err != nil {
 		return nil, nil, err
 	}
-	packaged, err := o.hasPackage(node, exporterUnit)
+	packaged, err := o.HasPackage(node, exporterUnit)
 	if err != nil {
 		return nil, nil, err
 	}
-	unit, err := o.readFile(node, unitPath)
+	unit, err := o.ReadFile(node, unitPath)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -77,5 +77,5 @@ func removeExporter(o *Op, node string) (changes []engine.Change, removed []stri
 	}
 	commands = append(commands, nodes.RemoveFile(files...), nodes.Change("systemctl", "daemon-reload"))
 	text := "the exporter (" + strings.Join(files, ", ") + ")"
-	return []engine.Change{o.remove(node, "exporter", text, func(o *Op) error { return o.run(node, commands...) })}, append(removed, files...), nil
+	return []engine.Change{o.Remove(node, "exporter", text, func(o *Op) error { return o.Run(node, commands...) })}, append(removed, files...), nil
 }

@@ -17,12 +17,12 @@ func undoAccess(e *Env) engine.Step {
 		Title:   "remove its API account and its Ceph user",
 		Needs:   []string{"exporter"},
 		CarryOn: true,
-		Plan:    e.plan(removeAccess),
+		Plan:    e.Plan(removeAccess),
 	}
 }
 
 func removeAccess(o *Op) ([]engine.Change, error) {
-	byHand, err := onNodes(o, o.names(), installedByHand)
+	byHand, err := OnNodes(o, o.Names(), installedByHand)
 	if err != nil {
 		return later("", "account", "the API account and the Ceph user", err), nil
 	}
@@ -31,7 +31,7 @@ func removeAccess(o *Op) ([]engine.Change, error) {
 		return []engine.Change{{Path: "account", Action: engine.Noop, Text: text}}, nil
 	}
 
-	m := o.want().Monitoring
+	m := o.Want().Monitoring
 	account, err := removeAccount(o)
 	if err != nil {
 		account = later("", "user/"+m.User, "the user "+m.User, err)
@@ -46,14 +46,14 @@ func removeAccess(o *Op) ([]engine.Change, error) {
 // installedByHand returns the node if it has a Debian package that `quorate setup` did not install. That package uses the same
 // accounts. A node that is off does not count.
 func installedByHand(o *Op, node string) ([]string, error) {
-	packaged, err := o.hasPackage(node, exporterUnit)
-	if o.isOff(node, err) {
+	packaged, err := o.HasPackage(node, exporterUnit)
+	if o.IsOff(node, err) {
 		return nil, nil
 	}
 	if err != nil || !packaged {
 		return nil, err
 	}
-	own, err := o.existing(node, packagePath)
+	own, err := o.Existing(node, packagePath)
 	if err != nil || len(own) > 0 {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func installedByHand(o *Op, node string) ([]string, error) {
 
 // removeAccount plans the removal of the token, and of the user if quorate has created it. Proxmox VE also removes their rights.
 func removeAccount(o *Op) ([]engine.Change, error) {
-	members, err := o.cluster()
+	members, err := o.Cluster()
 	if err != nil {
 		return nil, err
 	}
@@ -73,8 +73,8 @@ func removeAccount(o *Op) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := o.want().Monitoring
-	secret, err := o.localFile(m.Token.SecretOut)
+	m := o.Want().Monitoring
+	secret, err := o.LocalFile(m.Token.SecretOut)
 	if err != nil {
 		return nil, err
 	}
@@ -83,17 +83,17 @@ func removeAccount(o *Op) ([]engine.Change, error) {
 	others := len(user.Tokens) // tokens that stay
 	if t := tokenOf(user, m.Token.ID); t != nil && string(t.Comment) == tokenComment {
 		others--
-		changes = append(changes, o.remove("", "token/"+tokenID(o.Env), "the API token "+tokenID(o.Env), func(o *Op) error {
-			return o.send("", "DELETE", tokenPath(o.Env), nil)
+		changes = append(changes, o.Remove("", "token/"+tokenID(o.Env), "the API token "+tokenID(o.Env), func(o *Op) error {
+			return o.Send("", "DELETE", tokenPath(o.Env), nil)
 		}))
 	}
 	if string(user.Comment) == userComment && others == 0 {
-		changes = append(changes, o.remove("", "user/"+m.User, "the user "+m.User, func(o *Op) error {
-			return o.send("", "DELETE", "/access/users/"+url.PathEscape(m.User), nil)
+		changes = append(changes, o.Remove("", "user/"+m.User, "the user "+m.User, func(o *Op) error {
+			return o.Send("", "DELETE", "/access/users/"+url.PathEscape(m.User), nil)
 		}))
 	}
 	if secret != "" {
-		changes = append(changes, o.remove("", "secret"+m.Token.SecretOut, m.Token.SecretOut, func(o *Op) error {
+		changes = append(changes, o.Remove("", "secret"+m.Token.SecretOut, m.Token.SecretOut, func(o *Op) error {
 			return o.Files.Remove(m.Token.SecretOut)
 		}))
 	}
@@ -103,12 +103,12 @@ func removeAccount(o *Op) ([]engine.Change, error) {
 // nodeWithCephConf returns the first node that has the configuration of Ceph, or "" if no node that is on has it.
 func nodeWithCephConf(o *Op) (string, error) {
 	var errs []error
-	for _, n := range o.names() {
-		found, err := o.existing(n, nodes.CephConfigFile)
+	for _, n := range o.Names() {
+		found, err := o.Existing(n, nodes.CephConfigFile)
 		if len(found) > 0 {
 			return n, nil
 		}
-		if !o.isOff(n, err) {
+		if !o.IsOff(n, err) {
 			errs = append(errs, err)
 		}
 	}
@@ -126,14 +126,14 @@ func removeCephUser(o *Op) ([]engine.Change, error) {
 		return nil, err
 	}
 
-	name := o.want().Monitoring.Cephx.Name
+	name := o.Want().Monitoring.Cephx.Name
 	for i := 0; i < len(cephCaps); i += 2 {
 		if !strings.Contains(keyring, fmt.Sprintf("caps %s = %q", cephCaps[i], cephCaps[i+1])) {
 			text := "the Ceph user " + name + " is kept, because its rights are not those that `quorate setup` gives"
 			return []engine.Change{{Path: "cephx/" + name, Action: engine.Noop, Text: text}}, nil
 		}
 	}
-	return []engine.Change{o.remove("", "cephx/"+name, "the Ceph user "+name, func(o *Op) error {
-		return o.run(node, nodes.Change("ceph", "auth", "rm", name))
+	return []engine.Change{o.Remove("", "cephx/"+name, "the Ceph user "+name, func(o *Op) error {
+		return o.Run(node, nodes.Change("ceph", "auth", "rm", name))
 	})}, nil
 }

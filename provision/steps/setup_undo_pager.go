@@ -16,16 +16,16 @@ func undoPager(e *Env) engine.Step {
 		Title:   "remove the pager",
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    withClusterFiles(e, planRemoval(e, "pager", removePager), "the settings of the pager", install.SettingsFile),
+		Plan:    withClusterFiles(e, planRemoval(e, "pager", RemovePager), "the settings of the pager", install.SettingsFile),
 	}
 }
 
-func removePager(o *Op, node string) ([]engine.Change, error) {
+func RemovePager(o *Op, node string) ([]engine.Change, error) {
 	var units []string
 	for _, u := range install.Units() {
 		units = append(units, unitFile(u))
 	}
-	found, err := o.existing(node, append([]string{pager.NotifyFile}, units...)...)
+	found, err := o.Existing(node, append([]string{pager.NotifyFile}, units...)...)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
@@ -41,5 +41,5 @@ func removePager(o *Op, node string) ([]engine.Change, error) {
 		nodes.RemoveFile(slices.Concat(units, []string{install.TargetsUnitFile}, install.GrafanaProvisioning())...),
 		nodes.Change("systemctl", "daemon-reload"),
 	)
-	return []engine.Change{o.remove(node, "pager", "the pager", func(o *Op) error { return o.run(node, commands...) })}, nil
+	return []engine.Change{o.Remove(node, "pager", "the pager", func(o *Op) error { return o.Run(node, commands...) })}, nil
 }

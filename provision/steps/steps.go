@@ -14,8 +14,8 @@ import "github.com/quorate/quorate/provision/engine"
 // All returns the steps of `quorate provision apply`, in their order.
 func All(e *Env) []engine.Step {
 	return []engine.Step{
-		repositories(e), upgrade(e), hosts(e), network(e), watchdog(e), create(e), join(e), qdevice(e), options(e),
-		installCeph(e, e.Spec.CephNodes()), cephInit(e), monitors(e), managers(e), osds(e), racks(e), cephConfig(e), pools(e), metadataServers(e),
-		filesystems(e), storages(e), access(e), guests(e), ha(e), backup(e), exporter(e), installPager(e),
+		Repositories(e), Upgrade(e), Hosts(e), Network(e), Watchdog(e), ClusterCreate(e), Join(e), QDevice(e), Options(e),
+		InstallCeph(e, e.Spec.CephNodes()), CephInit(e), Monitors(e), Managers(e), OSDs(e), Racks(e), CephConfig(e), Pools(e), MetadataServers(e),
+		Filesystems(e), Storages(e), Access(e), Guests(e), HA(e), Backup(e), Exporter(e), InstallPager(e),
 	}
 }

@@ -15,16 +15,16 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// storages creates and changes the storages of Proxmox VE.
-func storages(e *Env) engine.Step {
-	active := e.waitUntilNone("all storages to be active on all nodes", cephLimit, "not active: ", inactiveStorages)
-	reported := e.waitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", unreportedStorages)
+// Storages creates and changes the storages of Proxmox VE.
+func Storages(e *Env) engine.Step {
+	active := e.WaitUntilNone("all storages to be active on all nodes", CephLimit, "not active: ", inactiveStorages)
+	reported := e.WaitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", unreportedStorages)
 	return engine.Step{
 		Name:   "storages",
 		Title:  "storages of Proxmox VE",
 		Needs:  []string{"ceph-pools", "ceph-fs", "options"},
-		Unused: len(e.want().Storage) == 0,
-		Plan:   e.plan(planStorages),
+		Unused: len(e.Want().Storage) == 0,
+		Plan:   e.Plan(planStorages),
 		Wait: func(ctx context.Context, r engine.Reporter) error {
 			if err := active(ctx, r); err != nil {
 				return err
@@ -43,14 +43,14 @@ const reportLimit = 30 * time.Second
 
 // unreportedStorages lists the storages that the cluster does not show as available yet. pvestatd sends that every ten seconds.
 func unreportedStorages(o *Op) ([]string, error) {
-	rows, err := from(o, "", pve.ReadResources)
+	rows, err := From(o, "", pve.ReadResources)
 	if err != nil {
 		return nil, err
 	}
 	var problems []string
 	for _, row := range rows {
-		inFile := slices.ContainsFunc(o.want().Storage, func(st spec.Storage) bool { return st.ID == string(row.Storage) })
-		if row.Type == "storage" && inFile && slices.Contains(o.names(), row.Node) && row.Status != "available" {
+		inFile := slices.ContainsFunc(o.Want().Storage, func(st spec.Storage) bool { return st.ID == string(row.Storage) })
+		if row.Type == "storage" && inFile && slices.Contains(o.Names(), row.Node) && row.Status != "available" {
 			problems = append(problems, string(row.Storage)+" on "+row.Node)
 		}
 	}
@@ -58,16 +58,16 @@ func unreportedStorages(o *Op) ([]string, error) {
 }
 
 func planStorages(o *Op) ([]engine.Change, error) {
-	have, err := from(o, "", pve.Storages().ByName)
+	have, err := From(o, "", pve.Storages().ByName)
 	if err != nil {
 		return nil, err
 	}
 	var changes []engine.Change
-	for i, st := range o.want().Storage {
+	for i, st := range o.Want().Storage {
 		c := engine.Change{Text: "storage " + st.ID, Path: "storage/" + st.ID, Risk: engine.Low}
 		edit := func(s *pve.Storage) { editStorage(o.Env, s, st, fmt.Sprintf("spec.storage[%d]", i)) }
 		password := func(o *Op) (pve.Params, error) { return storagePassword(o, st) }
-		changes = append(changes, object(o.Env, pve.Storages(), c, st.ID, have, edit, password)...)
+		changes = append(changes, Object(o.Env, pve.Storages(), c, st.ID, have, edit, password)...)
 	}
 	return changes, nil
 }
@@ -77,7 +77,7 @@ func storagePassword(o *Op, st spec.Storage) (pve.Params, error) {
 	if st.Password.IsZero() {
 		return nil, nil
 	}
-	password, err := o.secret(st.Password, "the password of storage "+st.ID)
+	password, err := o.Secret(st.Password, "the password of storage "+st.ID)
 	return pve.Params{"password": password}, err
 }
 
@@ -116,18 +116,18 @@ func editStorage(e *Env, s *pve.Storage, want spec.Storage, at string) {
 
 // inactiveStorages lists the storages of the file that are not active, as STORAGE on NODE. Disabled storages are ignored.
 func inactiveStorages(o *Op) ([]string, error) {
-	have, err := from(o, "", pve.Storages().ByName)
+	have, err := From(o, "", pve.Storages().ByName)
 	if err != nil {
 		return nil, err
 	}
-	return onNodes(o, o.names(), func(o *Op, n string) ([]string, error) {
+	return OnNodes(o, o.Names(), func(o *Op, n string) ([]string, error) {
 		onNode, err := read[[]pve.Settings](o, n, "/nodes/"+n+"/storage")
 		if err != nil {
 			return nil, err
 		}
 
 		var problems []string
-		for _, st := range o.want().Storage {
+		for _, st := range o.Want().Storage {
 			active := slices.ContainsFunc(onNode, func(s pve.Settings) bool { return s["storage"] == st.ID && pve.On(s["active"]) })
 			s, exists := have[st.ID]
 			expected := !exists || !s.Disabled.V && (len(s.Nodes) == 0 || slices.Contains(s.Nodes, n))

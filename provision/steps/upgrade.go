@@ -8,20 +8,20 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// upgrade installs all updates on new machines. Members of a cluster need maintenance mode for this, see `quorate
+// Upgrade installs all updates on new machines. Members of a cluster need maintenance mode for this, see `quorate
 // rolling-update`.
-func upgrade(e *Env) engine.Step {
+func Upgrade(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "upgrade",
 		Title:  "package updates before the nodes join",
 		Needs:  []string{"repositories"},
-		Unused: !e.want().PVE.Upgrade,
-		Plan:   e.planEach(e.names(), planUpgrade),
+		Unused: !e.Want().PVE.Upgrade,
+		Plan:   e.PlanEach(e.Names(), planUpgrade),
 	}
 }
 
 func planUpgrade(o *Op, node string) ([]engine.Change, error) {
-	m, err := o.clusterAt(node)
+	m, err := o.ClusterAt(node)
 	if err != nil || m.Name != "" {
 		return nil, err
 	}
@@ -34,9 +34,9 @@ func planUpgrade(o *Op, node string) ([]engine.Change, error) {
 		Node: node, Text: "install " + human.Count(len(pending), "package update"), Path: "packages",
 		From: fmt.Sprintf("%d updates pending", len(pending)), To: "up to date",
 		Action: engine.Update, Risk: engine.Low, Note: "a new kernel is used after the next boot",
-		Do: o.do(func(o *Op) error {
-			o.report.Progress(node, "running apt-get dist-upgrade")
-			if err := o.run(node, nodes.InstallPackages()); err != nil {
+		Do: o.Do(func(o *Op) error {
+			o.Report.Progress(node, "running apt-get dist-upgrade")
+			if err := o.Run(node, nodes.InstallPackages()); err != nil {
 				return err
 			}
 			return updateLists(o, node)

@@ -7,25 +7,25 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// watchdog sets the kernel module that resets a node without quorum. It is used after the next boot. A restart of watchdog-mux
+// Watchdog sets the kernel module that resets a node without quorum. It is used after the next boot. A restart of watchdog-mux
 // would reset a node with active HA guests.
-func watchdog(e *Env) engine.Step {
+func Watchdog(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "watchdog",
 		Title:  "watchdog module for fencing",
 		Spread: -1,
-		Unused: e.want().HA.Watchdog == "",
-		Plan:   e.planEach(e.names(), planWatchdog),
+		Unused: e.Want().HA.Watchdog == "",
+		Plan:   e.PlanEach(e.Names(), planWatchdog),
 	}
 }
 
 func planWatchdog(o *Op, node string) ([]engine.Change, error) {
-	text, err := o.readFile(node, nodes.WatchdogFile)
+	text, err := o.ReadFile(node, nodes.WatchdogFile)
 	if err != nil {
 		return nil, err
 	}
 	is := nodes.Watchdog(text)
-	want := o.want().HA.Watchdog
+	want := o.Want().HA.Watchdog
 	if is == want {
 		return nil, nil
 	}
@@ -33,9 +33,9 @@ func planWatchdog(o *Op, node string) ([]engine.Change, error) {
 	return []engine.Change{{
 		Node: node, Text: "change the watchdog module " + fromTo(is, want), Path: "watchdog", From: is, To: want,
 		Action: engine.Update, Risk: engine.Low, Note: "takes effect at the next boot",
-		Do: o.do(func(o *Op) error {
-			o.keep(node+"-pve-ha-manager", text)
-			return o.run(node, nodes.WriteFile(nodes.WatchdogFile, "0644", []byte(withWatchdog(text, want))))
+		Do: o.Do(func(o *Op) error {
+			o.Keep(node+"-pve-ha-manager", text)
+			return o.Run(node, nodes.WriteFile(nodes.WatchdogFile, "0644", []byte(withWatchdog(text, want))))
 		}),
 	}}, nil
 }
