@@ -1,98 +1,55 @@
 package steps
 
 import (
-	"errors"
-	"io/fs"
-	"sync/atomic"
+	"context"
+	"net/netip"
 
-	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/provision/engine"
-	"github.com/quorate/quorate/provision/spec"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/provision/internal/build"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/internal/repair"
+	"github.com/quorate/quorate/provision/internal/setup"
 )
 
+// An Env is what the steps of one run share: the cluster file (Spec), the connections (Nodes), the [Flags], and the machine that runs
+// quorate (Files, Program).
+type Env op.Env
+
 // Files are the files on the machine that runs quorate.
-type Files interface {
-	Read(path string) ([]byte, error)                  // fs.ErrNotExist if the file does not exist
-	Write(path string, data []byte, mode uint32) error // replaces the whole file
-	Remove(path string) error                          // no error if the file does not exist
-}
+type Files = op.Files
 
 // Flags are the flags of apply that change the steps.
-type Flags struct {
-	BySSH       bool // join over SSH, without the password of root
-	AllowWipe   bool
-	Prune       bool // remove list entries that are not in the file
-	RotateToken bool
-	RepairJoin  bool
-	RotateCA    bool // create a new CA for the exporters; the old one stays trusted
-	DropOldCA   bool // give all exporters a certificate from the new CA, and end the trust in the old one
-
-	JoinPassword pve.Secret // of root@pam, for a join through the API if the file has none
-
-	Secure *bool      // turn TLS and the login of the exporters on or off; nil keeps what the cluster has
-	Pager  PagerFlags // the settings of the pager that change
-}
+type Flags = op.Flags
 
 // PagerFlags are the flags of `quorate pager install` that the cluster stores. An empty one keeps the stored setting.
-type PagerFlags struct {
-	Retention, DiskLimit, MemoryLimit string // "auto" removes the setting
-	RemoteWrite, ReplicaLabel         string // "none" removes the setting
-	KeepAllSeries                     *bool
+type PagerFlags = op.PagerFlags
+
+// shared returns e with the type that the steps use. It is no copy.
+func (e *Env) shared() *op.Env { return (*op.Env)(e) }
+
+// Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses
+// the old login. With patient, Connect waits for such a node.
+func (e *Env) Connect(ctx context.Context, patient bool) error {
+	return e.shared().Connect(ctx, patient)
 }
 
-// An Env is what the steps of one run share: the cluster file, the connections, and the machine that runs quorate.
-type Env struct {
-	Spec     *spec.Cluster
-	Nodes    nodes.Set
-	Clock    wait.Clock
-	Resolver spec.Resolver
-	Redact   *engine.Redactor // gets all secrets, so that they are not shown
-	Files    Files
-	Program  ProgramSource     // is copied to the nodes
-	Stop     <-chan struct{}   // ends a wait for data that moves; can be nil
-	ShowWait func(line string) // gets the waits outside of a change, as in a plan; can be nil
-	Flags
-	SomeNodes bool // the run changes only some of the nodes
-
-	Waiting func(progress.Wait) (done func()) // publishes a wait of a long operation; can be nil
-
-	rotated atomic.Bool  // the token was created again
-	reader  atomic.Value // name of the last node with quorum
+// State reads the state of the cluster from a node with quorum.
+func (e *Env) State(ctx context.Context) (cluster.State, error) {
+	return e.shared().State(ctx)
 }
 
-func (e *Env) Want() *spec.Spec { return &e.Spec.Spec }
-
-func (e *Env) name() string { return e.Spec.Metadata.Name }
-
-func (e *Env) Names() []string { return e.Spec.NodeNames() }
-
-// LocalFile returns a file of this machine, or "" if it does not exist.
-func (e *Env) LocalFile(path string) (string, error) {
-	if path == "" {
-		return "", nil
-	}
-	data, err := e.Files.Read(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
-	}
-	return string(data), err
+// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none.
+func (e *Env) AnswerAt(ctx context.Context, node string, address netip.Addr) (string, error) {
+	return repair.AnswerAt(&op.Op{Env: e.shared(), Ctx: ctx}, node, address)
 }
 
-// Interrupted returns an error if the user has asked to stop. A wait of hours checks it, because the engine stops only between changes.
-func (e *Env) Interrupted() error {
-	select {
-	case <-e.Stop:
-		return engine.ErrInterrupted
-	default:
-		return nil
-	}
+// WaitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
+// before would be wrong.
+func (e *Env) WaitForOldNetwork(ctx context.Context, report func(text string)) error {
+	return build.WaitForOldNetwork(ctx, e.shared(), report)
 }
 
-// TokenRotated returns whether this run has created the API token again.
-func (e *Env) TokenRotated() bool { return e.rotated.Load() }
-
-// MarkTokenRotated notes that this run has created the API token again.
-func (e *Env) MarkTokenRotated() { e.rotated.Store(true) }
+// IsSecure reports whether the exporters require TLS and a login after this run.
+func (e *Env) IsSecure(ctx context.Context) (bool, error) {
+	return setup.IsSecure(ctx, e.shared())
+}

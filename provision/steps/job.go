@@ -1,9 +1,9 @@
 package steps
 
 import (
-	"strings"
-
 	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/repair"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 // A Job is a change of a running cluster that no cluster file describes, such as the replacement of a disk. One Job belongs to one
@@ -17,8 +17,71 @@ type Job interface {
 	Faults() []string
 }
 
-// WritesLocalFile reports whether a change writes a file on the machine of the command: the targets for Prometheus, or the API token.
-func WritesLocalFile(c engine.Change) bool {
-	kind, _, _ := strings.Cut(c.Path, "/")
-	return c.Writes() && c.Node == "" && (kind == "targets" || kind == "token")
+// An OSDReplacement is the Job of `quorate osd replace`. ID is the OSD. Disk is the serial number or path of the new disk, or "" if it
+// is not there yet. DBDisk replaces the disk for the DB of the old OSD. Again is the command without Disk, for Next.
+type OSDReplacement repair.OSDReplacement
+
+// Steps implements Job.
+func (r *OSDReplacement) Steps(e *Env) []engine.Step {
+	return (*repair.OSDReplacement)(r).Steps(e.shared())
 }
+
+// Next implements Job.
+func (r *OSDReplacement) Next() []string { return (*repair.OSDReplacement)(r).Next() }
+
+// Faults implements Job.
+func (r *OSDReplacement) Faults() []string { return (*repair.OSDReplacement)(r).Faults() }
+
+// A NodeAddition is the Job of `quorate node add`. The cluster file of its steps describes the members and, as its last node, the new
+// machine.
+//
+// If the cluster has an offline member with the name of the machine, this is its new installation. The old one is removed first, but
+// its OSDs, its guests and the settings that name it stay.
+type NodeAddition repair.NodeAddition
+
+// NewNodeAddition prepares the join of a node. staysOff and asks are as in NewNodeRemoval.
+func NewNodeAddition(n spec.Node, staysOff string, asks bool) *NodeAddition {
+	return (*NodeAddition)(repair.NewNodeAddition(n, staysOff, asks))
+}
+
+// ConfirmDead asks for the name of the node if the plan replaces its old installation.
+func (a *NodeAddition) ConfirmDead(ask func(question string) (string, error)) error {
+	return (*repair.NodeAddition)(a).ConfirmDead(ask)
+}
+
+// Steps implements Job.
+func (a *NodeAddition) Steps(e *Env) []engine.Step {
+	return (*repair.NodeAddition)(a).Steps(e.shared())
+}
+
+// Next implements Job.
+func (a *NodeAddition) Next() []string { return (*repair.NodeAddition)(a).Next() }
+
+// Faults implements Job.
+func (a *NodeAddition) Faults() []string { return (*repair.NodeAddition)(a).Faults() }
+
+// A NodeRemoval is the Job of `quorate node remove`. The cluster file of its steps must not have the node, but their connections must.
+// Accept lists the accepted risks of migrations.
+type NodeRemoval repair.NodeRemoval
+
+// NewNodeRemoval prepares the removal of a node. staysOff is the name of the node if the user has confirmed that it is off for good.
+// asks says that ConfirmDead is called before the first change.
+func NewNodeRemoval(node, staysOff string, asks bool) *NodeRemoval {
+	return (*NodeRemoval)(repair.NewNodeRemoval(node, staysOff, asks))
+}
+
+// ConfirmDead asks for the name of the node if the plan treats it as dead.
+func (r *NodeRemoval) ConfirmDead(ask func(question string) (string, error)) error {
+	return (*repair.NodeRemoval)(r).ConfirmDead(ask)
+}
+
+// Steps implements Job.
+func (r *NodeRemoval) Steps(e *Env) []engine.Step {
+	return (*repair.NodeRemoval)(r).Steps(e.shared())
+}
+
+// Next implements Job.
+func (r *NodeRemoval) Next() []string { return (*repair.NodeRemoval)(r).Next() }
+
+// Faults implements Job.
+func (r *NodeRemoval) Faults() []string { return (*repair.NodeRemoval)(r).Faults() }

@@ -2,17 +2,28 @@ package steps
 
 import (
 	"context"
-	"net/netip"
+
+	"github.com/quorate/quorate/provision/internal/build"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/internal/setup"
 )
+
+// An Op collects the checks that the argument of [Env.Problems] selects.
+type Op struct {
+	*Env
+	checks []op.ProblemFinder
+}
 
 // Problems returns a function that lists the problems of the checks that f selects. f is a function such as DifferentViews, or
 // calls some of them.
 func (e *Env) Problems(f func(*Op)) func(context.Context) ([]string, error) {
 	return func(ctx context.Context) ([]string, error) {
-		o := &Op{Env: e, Ctx: ctx}
-		f(o)
+		selected := &Op{Env: e}
+		f(selected)
+
+		o := &op.Op{Env: selected.shared(), Ctx: ctx}
 		var all []string
-		for _, find := range o.checks {
+		for _, find := range selected.checks {
 			problems, err := find(o)
 			if err != nil {
 				return nil, err
@@ -24,33 +35,19 @@ func (e *Env) Problems(f func(*Op)) func(context.Context) ([]string, error) {
 }
 
 // DifferentViews makes Problems list the nodes that have no quorum or see other nodes offline.
-func DifferentViews(o *Op) { o.checks = append(o.checks, differentViews) }
+func DifferentViews(o *Op) { o.checks = append(o.checks, build.DifferentViews) }
 
 // InactiveStorages makes Problems list the storages of the file that are not active.
-func InactiveStorages(o *Op) { o.checks = append(o.checks, inactiveStorages) }
+func InactiveStorages(o *Op) { o.checks = append(o.checks, build.InactiveStorages) }
 
 // MisplacedDisks makes Problems list the disks of the file that are missing or on another storage.
-func MisplacedDisks(o *Op) { o.checks = append(o.checks, misplacedDisks) }
+func MisplacedDisks(o *Op) { o.checks = append(o.checks, build.MisplacedDisks) }
 
 // HANotStarted makes Problems list the guests that the HA manager should have started.
-func HANotStarted(o *Op) { o.checks = append(o.checks, haNotStarted) }
+func HANotStarted(o *Op) { o.checks = append(o.checks, build.HANotStarted) }
 
 // JobsOff makes Problems list the backup jobs of the file that are missing, disabled, or without a next run.
-func JobsOff(o *Op) { o.checks = append(o.checks, jobsOff) }
+func JobsOff(o *Op) { o.checks = append(o.checks, build.JobsOff) }
 
 // ExportersDown makes Problems list the nodes on which the exporter does not run.
-func ExportersDown(o *Op) { o.checks = append(o.checks, exportersDown) }
-
-// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none.
-func (e *Env) AnswerAt(ctx context.Context, node string, address netip.Addr) (string, error) {
-	return AnswerAt(&Op{Env: e, Ctx: ctx}, node, address)
-}
-
-// WaitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
-// before would be wrong.
-func (e *Env) WaitForOldNetwork(ctx context.Context, report func(text string)) error {
-	return WaitForOldNetwork(ctx, e, report)
-}
-
-// IsSecure reports whether the exporters require TLS and a login after this run.
-func (e *Env) IsSecure(ctx context.Context) (bool, error) { return IsSecure(ctx, e) }
+func ExportersDown(o *Op) { o.checks = append(o.checks, setup.ExportersDown) }

@@ -1,21 +1,61 @@
-// Package steps has the steps of all commands that plan and then apply. Each one is an engine.Step. It reads the cluster, compares
-// it with what is wanted, and returns the changes. The name of a file says which job it belongs to:
-//
-//   - setup_*: the exporter, its token and the pager, for `quorate setup` and `quorate pager install`, and their removal.
-//   - replace_*: `quorate osd replace`, `quorate node add` and `quorate node remove`.
-//   - The others build what the cluster file describes (repositories, network, join, Ceph, storages, guests), or serve all jobs.
-//
-// Settings that are not in the file are not compared. An object that an earlier step is going to create counts as missing, so
-// a plan for new machines is complete.
 package steps
 
-import "github.com/quorate/quorate/provision/engine"
+import (
+	"strings"
+
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/build"
+	"github.com/quorate/quorate/provision/internal/setup"
+)
+
+// Tag is the tag of guests that were created from a cluster file.
+const Tag = build.Tag
+
+// RunAgainLater marks what cannot be removed now, because a node does not answer or the cluster has no quorum.
+const RunAgainLater = setup.RunAgainLater
 
 // All returns the steps of `quorate provision apply`, in their order.
-func All(e *Env) []engine.Step {
+func All(env *Env) []engine.Step {
+	e := env.shared()
 	return []engine.Step{
-		Repositories(e), Upgrade(e), Hosts(e), Network(e), Watchdog(e), ClusterCreate(e), Join(e), QDevice(e), Options(e),
-		InstallCeph(e, e.Spec.CephNodes()), CephInit(e), Monitors(e), Managers(e), OSDs(e), Racks(e), CephConfig(e), Pools(e), MetadataServers(e),
-		Filesystems(e), Storages(e), Access(e), Guests(e), HA(e), Backup(e), Exporter(e), InstallPager(e),
+		build.Repositories(e),
+		build.Upgrade(e),
+		build.Hosts(e),
+		build.Network(e),
+		build.Watchdog(e),
+		build.ClusterCreate(e),
+		build.Join(e),
+		build.QDevice(e),
+		build.Options(e),
+		build.InstallCeph(e, e.Spec.CephNodes()),
+		build.CephInit(e),
+		build.Monitors(e),
+		build.Managers(e),
+		build.OSDs(e),
+		build.Racks(e),
+		build.CephConfig(e),
+		build.Pools(e),
+		build.MetadataServers(e),
+		build.Filesystems(e),
+		build.Storages(e),
+		setup.Access(e),
+		build.Guests(e),
+		build.HA(e),
+		build.Backup(e),
+		setup.Exporter(e),
+		setup.InstallPager(e),
 	}
+}
+
+// Undo returns the steps that remove the pager and what `quorate setup` has installed. They also work if nodes do not answer or the
+// cluster has no quorum. Objects that others use or have created stay.
+func Undo(e *Env) []engine.Step { return setup.Undo(e.shared()) }
+
+// UndoPager returns the steps that remove the pager. The Debian packages stay installed.
+func UndoPager(e *Env) []engine.Step { return setup.UndoPager(e.shared()) }
+
+// WritesLocalFile reports whether a change writes a file on the machine of the command: the targets for Prometheus, or the API token.
+func WritesLocalFile(c engine.Change) bool {
+	kind, _, _ := strings.Cut(c.Path, "/")
+	return c.Writes() && c.Node == "" && (kind == "targets" || kind == "token")
 }

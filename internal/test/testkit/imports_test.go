@@ -63,6 +63,30 @@ func TestImportsGoDown(t *testing.T) {
 	}
 }
 
+// stepLayers has the packages below provision/internal from the top to the bottom. Those of one layer do not import each other.
+var stepLayers = [][]string{{"repair"}, {"build", "setup"}, {"nodedisk"}, {"cephop"}, {"op"}}
+
+func TestImportsOfProvisioningStepsGoDown(t *testing.T) {
+	const folder = "provision/internal"
+	stepLayerOf := func(dir string) int {
+		return slices.IndexFunc(stepLayers, func(names []string) bool { return isIn(strings.TrimPrefix(dir, folder+"/"), names...) })
+	}
+
+	for _, f := range productFiles(t) {
+		if !isIn(f.dir, folder) {
+			continue
+		}
+		if stepLayerOf(f.dir) < 0 {
+			t.Errorf("%s is in no layer: add its package here and to docs/dev/design.md", f.name)
+		}
+		for _, dir := range f.ownImports() {
+			if isIn(dir, folder) && stepLayerOf(dir) <= stepLayerOf(f.dir) {
+				t.Errorf("%s imports %s, which is not below it", f.name, dir)
+			}
+		}
+	}
+}
+
 // importChains returns all that the packages in some folders import, also indirectly, each with one chain of imports that leads to it.
 func importChains(t *testing.T, folders ...string) map[string]string {
 	t.Helper()

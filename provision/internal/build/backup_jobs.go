@@ -1,0 +1,123 @@
+package build
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// Backup creates and changes the scheduled backups of guests.
+func Backup(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "backup-jobs",
+		Title:  "scheduled backups",
+		Needs:  []string{"storages"},
+		Unused: len(e.Want().Backup.Jobs) == 0,
+		Plan:   e.Plan(planBackupJobs),
+	}
+}
+
+func planBackupJobs(o *op.Op) ([]engine.Change, error) {
+	have, err := op.From(o, "", pve.BackupJobs().ByName)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	for i, j := range o.Want().Backup.Jobs {
+		c := engine.Change{Path: "backup-job/" + j.ID, Text: "backup job " + j.ID}
+		if pool := have[j.ID].Pool; pool != "" {
+			c.From = "the guests of pool " + pool
+			c.Text = "change " + c.Text
+			changes = append(changes, op.Forbidden(c, "the existing job backs up the guests of pool "+pool+
+				", which this file cannot describe; use another id, or remove the pool from the job by hand"))
+			continue
+		}
+		edit := func(b *pve.BackupJob) { editJob(o.Env, b, j, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
+		changes = append(changes, op.Object(o.Env, pve.BackupJobs(), c, j.ID, have, edit, nil)...)
+	}
+	return changes, nil
+}
+
+// editJob sets what the file contains. at is the path of the job in the file.
+func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {
+	given := givenIn(e, at, b.ID == "")
+	b.ID = j.ID
+	b.Schedule = j.Schedule
+	b.Storage = j.Storage
+	set(given(j.Enabled, "enabled"), &b.Enabled, truth(j.Enabled))
+	set(given(j.Mode, "mode"), &b.Mode, j.Mode)
+	set(given(j.Compress, "compress"), &b.Compress, strings.Replace(j.Compress, "none", "0", 1))
+	set(j.Notify != "", &b.Notify, j.Notify)
+	b.Prune = retention(e, b.Prune, j.Prune)
+
+	// A job has either all guests or a list.
+	if j.All {
+		b.All = truth(true)
+		b.VMIDs = nil
+		if len(j.Exclude) > 0 {
+			b.Exclude = mergeList(e, b.Exclude, texts(j.Exclude)...)
+		}
+		return
+	}
+
+	b.All = pve.Bool{}
+	b.Exclude = nil
+	b.VMIDs = mergeList(e, b.VMIDs, texts(j.VMIDs)...)
+}
+
+// retention returns the backups to keep. Values that are not in the file stay, except keep-all.
+func retention(e *op.Env, have pve.Properties, p spec.Prune) pve.Properties {
+	want := pve.Properties{}
+	for key, n := range p.Properties() {
+		if *n > 0 {
+			want[key] = fmt.Sprint(*n)
+		}
+	}
+	if len(want) == 0 {
+		return have
+	}
+	if e.Prune {
+		return want
+	}
+	out := have.With(want)
+	delete(out, "keep-all")
+	return out
+}
+
+func texts(numbers []int) []string {
+	var out []string
+	for _, n := range numbers {
+		out = append(out, fmt.Sprint(n))
+	}
+	return out
+}
+
+// JobsOff lists the backup jobs of the file that are missing, disabled, or without a next run.
+func JobsOff(o *op.Op) ([]string, error) {
+	have, err := op.From(o, "", pve.BackupJobs().ByName)
+	if err != nil {
+		return nil, err
+	}
+
+	var problems []string
+	for i, j := range o.Want().Backup.Jobs {
+		is, exists := have[j.ID]
+		switch {
+		case !j.Enabled:
+		case !exists:
+			problems = append(problems, j.ID+" does not exist")
+		case is.Enabled.Known && !is.Enabled.V:
+			if isGiven(o.Env, j.Enabled, "spec.backup.jobs[%d].enabled", i) {
+				problems = append(problems, j.ID+" is disabled")
+			}
+		case !is.NextRun.Known:
+			problems = append(problems, j.ID+" has no next run time")
+		}
+	}
+	return problems, nil
+}

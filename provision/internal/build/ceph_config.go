@@ -1,0 +1,75 @@
+package build
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// CephConfig sets options in the configuration database of Ceph. The API can only read it.
+func CephConfig(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "ceph-config",
+		Title:  "Ceph configuration database",
+		Needs:  []string{"ceph-mgrs"},
+		Unused: len(e.Want().Ceph.Config) == 0,
+		Plan:   e.Plan(planCephConfig),
+	}
+}
+
+func planCephConfig(o *op.Op) ([]engine.Change, error) {
+	have, err := cephop.Read[[]pve.CephSetting](o, "cfg/db")
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	config := o.Want().Ceph.Config
+	for _, section := range slices.Sorted(maps.Keys(config)) {
+		for _, option := range slices.Sorted(maps.Keys(config[section])) {
+			changes = append(changes, planCephOption(o.Env, have, section, option, string(config[section][option]))...)
+		}
+	}
+	return changes, nil
+}
+
+func planCephOption(e *op.Env, have []pve.CephSetting, section, option, want string) []engine.Change {
+	c := engine.Change{Path: "ceph-config/" + section + "/" + option, To: want, Action: engine.Create, Risk: engine.Low}
+	for _, s := range have {
+		if s.Who() == section && s.Name == option {
+			c.From = string(s.Value)
+			c.Action = engine.Update
+		}
+	}
+	if c.Action == engine.Update && sameValue(c.From, want) {
+		return nil
+	}
+	c.Text = "set the Ceph option " + option + " of " + section + " " + fromTo(c.From, want)
+	c.Do = e.Do(func(o *op.Op) error {
+		if c.Action == engine.Update {
+			o.Keep("ceph-config-"+section+"-"+option, c.From)
+		}
+		_, err := cephop.Run(o, nodes.Change("ceph", "config", "set", section, option, want))
+		return err
+	})
+	return []engine.Change{c}
+}
+
+// sameValue compares values of options. Ceph writes true for 1, and bytes for 64M.
+func sameValue(a, b string) bool {
+	parseFloat := func(s string) (float64, error) { return strconv.ParseFloat(s, 64) }
+	return a == b || equal(a, b, strconv.ParseBool) || equal(a, b, parseFloat) || equal(a, b, spec.ParseBytes)
+}
+
+// equal returns whether two texts can be parsed and have the same value.
+func equal[T comparable](a, b string, parse func(string) (T, error)) bool {
+	x, errX := parse(a)
+	y, errY := parse(b)
+	return errX == nil && errY == nil && x == y
+}

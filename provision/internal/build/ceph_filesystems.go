@@ -1,0 +1,71 @@
+package build
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// Filesystems creates CephFS file systems. Each of them needs an active metadata server.
+func Filesystems(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "ceph-fs",
+		Title:  "CephFS file systems",
+		Needs:  []string{"ceph-mds", "ceph-osds", "ceph-config"},
+		Unused: len(e.Want().Ceph.Filesystems) == 0,
+		Resume: e.Resume("cephfscreate"),
+		Plan:   e.Plan(planFilesystems),
+		Wait:   e.Do(waitForFilesystems),
+	}
+}
+
+func planFilesystems(o *op.Op) ([]engine.Change, error) {
+	existing, err := cephop.Read[[]pve.Filesystem](o, "fs")
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	for _, f := range o.Want().Ceph.Filesystems {
+		if slices.ContainsFunc(existing, func(is pve.Filesystem) bool { return is.Name == f.Name }) {
+			continue
+		}
+		changes = append(changes, engine.Change{
+			Text: fmt.Sprintf("create the CephFS file system %s (%d PGs)", f.Name, f.PGNum), Path: "cephfs/" + f.Name,
+			Summary: "create the CephFS file system " + f.Name,
+			To:      fmt.Sprintf("%d PGs", f.PGNum), Action: engine.Create, Risk: engine.Low,
+			Do: o.Do(func(o *op.Op) error {
+				return cephop.Start(o, "POST", "fs/"+f.Name, pve.Params{"add-storage": false, "pg_num": f.PGNum})
+			}),
+		})
+	}
+	return changes, nil
+}
+
+func waitForFilesystems(o *op.Op) error {
+	want := len(o.Want().Ceph.Filesystems)
+	err := o.Wait("an active Ceph metadata server", op.CephLimit, func(o *op.Op) (bool, string, error) {
+		all, err := cephop.Read[[]pve.CephDaemon](o, "mds")
+		if err != nil {
+			return false, "", err
+		}
+
+		active := 0
+		for _, d := range all {
+			if strings.Contains(d.State, "active") {
+				active++
+			}
+		}
+		return active >= want, fmt.Sprintf("%d of %d are active", active, want), nil
+	})
+	if err != nil {
+		return err
+	}
+
+	return cephop.WaitForPGs(o)
+}

@@ -1,0 +1,93 @@
+package build
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// CephInit creates /etc/pve/ceph.conf. It does not change an existing file, because this would change the networks of running
+// daemons.
+func CephInit(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "ceph-init",
+		Title:  "Ceph configuration file",
+		Needs:  []string{"ceph-install"},
+		Unused: !e.Want().Ceph.Declared(),
+		Plan:   e.Plan(planCephConf),
+	}
+}
+
+// cephConfNode returns the node that reads and creates ceph.conf.
+func cephConfNode(o *op.Op) (string, error) {
+	node, _, err := cephop.Node(o)
+	if err != nil || node != "" {
+		return node, err
+	}
+	m, err := o.Cluster()
+	return m.Node, err
+}
+
+func planCephConf(o *op.Op) ([]engine.Change, error) {
+	node, err := cephConfNode(o)
+	if err != nil {
+		return nil, err
+	}
+	conf, err := op.OfNode(o, node, pve.ReadCephConf)
+	if err != nil {
+		return nil, err
+	}
+
+	public, cluster := o.Spec.CephNetworks()
+	want := networkText(public, cluster)
+	if len(conf) == 0 {
+		return []engine.Change{{
+			Text: "create ceph.conf (" + want + ")", Path: "ceph.conf", To: want, Action: engine.Create, Risk: engine.Low,
+			Summary: "create ceph.conf",
+			Do:      o.Do(func(o *op.Op) error { return initCeph(o, node) }),
+		}}, nil
+	}
+
+	isPublic := spec.ParseNetwork(conf["public_network"])
+	isCluster := spec.ParseNetwork(conf["cluster_network"])
+	if !isCluster.IsValid() {
+		isCluster = isPublic
+	}
+	if !public.IsValid() || !isPublic.IsValid() || isPublic == public && (!cluster.IsValid() || isCluster == cluster) {
+		return nil, nil
+	}
+
+	is := networkText(isPublic, isCluster)
+	return []engine.Change{{
+		Path: "ceph.conf/networks", From: is, To: want, Action: engine.Forbidden, Text: "change the networks of Ceph " + fromTo(is, want),
+		Note: "each daemon must be changed by hand; follow the documentation of Ceph, or correct the file",
+	}}, nil
+}
+
+// networkText describes the networks of Ceph in a plan.
+func networkText(public, cluster netip.Prefix) string {
+	switch {
+	case !public.IsValid():
+		return "the network of the monitors' addresses"
+	case !cluster.IsValid() || cluster == public:
+		return fmt.Sprintf("network %s", public)
+	}
+	return fmt.Sprintf("public network %s, cluster network %s", public, cluster)
+}
+
+func initCeph(o *op.Op, node string) error {
+	p := pve.Params{}
+	public, cluster := o.Spec.CephNetworks()
+	if public.IsValid() {
+		p["network"] = public.String()
+		if cluster.IsValid() && cluster != public {
+			p["cluster-network"] = cluster.String()
+		}
+	}
+	return o.Send(node, "POST", "/nodes/"+node+"/ceph/init", p)
+}

@@ -1,0 +1,144 @@
+package build
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// InstallCeph installs the packages of Ceph. The API cannot do this. pvedaemon and pveproxy restart at the end.
+func InstallCeph(e *op.Env, names []string) engine.Step {
+	return engine.Step{
+		Name:   "ceph-install",
+		Title:  "Ceph packages",
+		Needs:  []string{"join", "repositories"},
+		Spread: 2,
+		Unused: len(e.Spec.CephNodes()) == 0,
+		Plan:   e.Plan(func(o *op.Op) ([]engine.Change, error) { return planCephPackages(o, names) }),
+		Wait: e.WaitUntilNone("the Ceph packages", op.AnswerLimit, "missing on ", func(o *op.Op) ([]string, error) {
+			return withoutCephPackages(o, names)
+		}),
+	}
+}
+
+// CephPackage returns the version of the package ceph on a node, or "" if it is not installed.
+func CephPackage(o *op.Op, node string) (string, error) {
+	return op.OfNode(o, node, pve.ReadCephPackage)
+}
+
+// withoutCephPackages lists the nodes that need Ceph and do not have its packages.
+func withoutCephPackages(o *op.Op, names []string) ([]string, error) {
+	return op.OnNodes(o, names, func(o *op.Op, node string) ([]string, error) {
+		if installed, err := CephPackage(o, node); err != nil || installed != "" {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+}
+
+func planCephPackages(o *op.Op, names []string) ([]engine.Change, error) {
+	choice, err := chooseCeph(o)
+	if err != nil {
+		return nil, err
+	}
+	m, err := o.Cluster()
+	if err != nil {
+		return nil, err
+	}
+
+	return op.OnNodes(o, names, func(o *op.Op, node string) ([]engine.Change, error) {
+		installed, err := CephPackage(o, node)
+		if err != nil {
+			return nil, err
+		}
+		if installed == "" {
+			return planNewCeph(o, node, choice)
+		}
+		member, _ := m.Has(node)
+		return checkInstalledCeph(o.Env, node, installed, member, choice), nil
+	})
+}
+
+// planNewCeph plans the packages of a node that has none.
+func planNewCeph(o *op.Op, node string, choice cephChoice) ([]engine.Change, error) {
+	c := engine.Change{Node: node, Text: "install Ceph", Path: "packages/ceph", To: choice.release, Action: engine.Create, Risk: engine.Low}
+	if choice.conflict != "" {
+		return []engine.Change{op.Forbidden(c, choice.conflict)}, nil
+	}
+	c.Text += " " + choice.release
+	repo, err := cephRepository(o, node, choice.release)
+	if err != nil {
+		return nil, err
+	}
+	if repo == "" {
+		return []engine.Change{op.Forbidden(c, "the file has repository: leave, and no repository of this release is enabled; "+
+			"enable one, or install the packages of Ceph by hand")}, nil
+	}
+	c.Do = o.Do(func(o *op.Op) error { return installCephOn(o, node, repo, choice.release) })
+	return []engine.Change{c}, nil
+}
+
+// cephRepository returns the value for `pveceph install --repository`, which writes this repository. With "leave", Proxmox VE has the
+// value manual since 9.0.11. Before 9.1 it gets the one that is enabled, and "" means that there is none.
+func cephRepository(o *op.Op, node, release string) (string, error) {
+	if repo := o.Want().PVE.Repository; repo != "leave" {
+		return cmp.Or(repo, "no-subscription"), nil
+	}
+	if major, minor, err := o.PVERelease(node); err != nil || major > 9 || major == 9 && minor > 0 {
+		return "manual", err
+	}
+	found, err := op.Read[nodes.Repositories](o, node, "/nodes/"+node+"/apt/repositories")
+	for _, r := range found.Standard {
+		if repo, ofCeph := strings.CutPrefix(r.Handle, "ceph-"+release+"-"); ofCeph && r.Status.V {
+			return repo, err
+		}
+	}
+	return "", err
+}
+
+// checkInstalledCeph reports packages of another release than the file names or the cluster runs. It changes nothing.
+func checkInstalledCeph(e *op.Env, node, installed string, member bool, choice cephChoice) []engine.Change {
+	has := releaseOf(installed)
+	want := e.Want().Ceph.Release
+	c := engine.Change{Node: node, Text: "use Ceph " + installed, Path: "packages/ceph", From: installed, To: choice.release, Risk: engine.Low}
+
+	switch {
+	case isGiven(e, want, "spec.ceph.release") && isRelease(want) && has != want:
+		c.To = want
+		c.Text = "change the release of Ceph " + fromTo(installed, want)
+		c = op.Forbidden(c, "apply does not upgrade Ceph; follow the upgrade guide of Proxmox VE, or correct spec.ceph.release")
+	case has == choice.release:
+		return nil
+	case !choice.running && choice.conflict == "":
+		return nil // the file names a release that is not known, which the preflight checks report
+	case !choice.running || !member:
+		c = op.Forbidden(c, cmp.Or(choice.conflict, "the cluster runs Ceph "+choice.release+"; install this release on the node"))
+	case choice.release == "":
+		return nil // the steps for the monitors report them
+	default: // an upgrade of Ceph has begun
+		c.Action = engine.Noop
+		c.Text = "the packages are of Ceph " + has + ", but the monitors run " + choice.release
+		c.Note = "new daemons on this node run " + has + "; finish the upgrade of Ceph"
+	}
+	return []engine.Change{c}
+}
+
+// installCephOn tries several times. Many failures are temporary: a mirror does not answer, another apt has the lock, or pveproxy
+// needs more than 90 s to reload on a busy node (seen on 8.4). Packages that are installed already take no time in the next attempt.
+func installCephOn(o *op.Op, node, repo, release string) error {
+	o.Report.Progress(node, "installing Ceph")
+	policy := wait.Policy{
+		Clock:  o.Clock,
+		Tries:  3,
+		Again:  op.CommandFailed,
+		Report: func(error) { o.Report.Progress(node, "pveceph install failed, trying again") },
+	}
+	err := wait.Retry(o.Ctx, policy, func(context.Context) error { return o.Run(node, nodes.InstallCeph(repo, release)) })
+	return op.Advise(err, node, "run `pveceph install` on this node by hand, then run apply again")
+}

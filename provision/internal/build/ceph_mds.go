@@ -1,0 +1,12 @@
+package build
+
+import (
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// MetadataServers creates the metadata servers. They are not active before there is a file system.
+func MetadataServers(e *op.Env) engine.Step {
+	want := DaemonSet{Kind: "mds", Title: "metadata server", Nodes: e.Want().Ceph.MDS}
+	return daemonStep(e, want, engine.Step{Name: "ceph-mds", Title: "Ceph metadata servers", Needs: []string{"ceph-mgrs"}})
+}

@@ -1,0 +1,175 @@
+package build
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// Pools creates the pools with their CRUSH rules, and changes those that exist.
+func Pools(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "ceph-pools",
+		Title:  "Ceph pools",
+		Needs:  []string{"ceph-osds", "ceph-racks", "ceph-config"},
+		Unused: len(e.Want().Ceph.Pools) == 0,
+		Resume: e.Resume("cephcreatepool", "cephsetpool"),
+		Plan:   e.Plan(planPools),
+		Wait:   e.Do(cephop.WaitForPGs),
+	}
+}
+
+func planPools(o *op.Op) ([]engine.Change, error) {
+	want := o.Want().Ceph.Pools
+	existing, err := cephop.Read[[]pve.Pool](o, "pool")
+	if err != nil {
+		return nil, err
+	}
+	var rules []string
+	if len(existing) > 0 && slices.ContainsFunc(want, func(p spec.Pool) bool { return crushRule(p) != "" }) {
+		found, err := cephop.Read[[]pve.Settings](o, "rules")
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range found {
+			rules = append(rules, r["name"])
+		}
+	}
+
+	var changes []engine.Change
+	for i, p := range want {
+		first := len(changes)
+		if rule := crushRule(p); rule != "" && !slices.Contains(rules, rule) {
+			rules = append(rules, rule)
+			changes = append(changes, planNewRule(o.Env, p))
+		}
+
+		name := p.Name
+		if p.Erasure != nil {
+			name += "-data" // Proxmox VE creates two pools for an erasure code
+		}
+		if j := slices.IndexFunc(existing, func(is pve.Pool) bool { return is.Name == name }); j >= 0 {
+			changes = append(changes, poolChanges(o.Env, p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
+		} else {
+			changes = append(changes, planNewPool(o.Env, p))
+		}
+
+		if len(changes) == first {
+			continue
+		}
+		why, err := whyNotInRacks(o, p)
+		if err != nil {
+			return nil, err
+		}
+		if len(why) > 0 {
+			c := engine.Change{Path: "pool/" + p.Name, Text: "put the copies of pool " + p.Name + " in racks"}
+			changes = append(changes[:first], op.Refused(c, why))
+		}
+	}
+	return changes, nil
+}
+
+func planNewRule(e *op.Env, p spec.Pool) engine.Change {
+	rule := crushRule(p)
+	domain := cmp.Or(p.FailureDomain, "host")
+	return engine.Change{
+		Text: "create the CRUSH rule " + rule, Path: "crush-rule/" + rule, To: strings.TrimSpace(domain + " " + p.DeviceClass),
+		Action: engine.Create,
+		Do: e.Do(func(o *op.Op) error {
+			_, err := cephop.Run(o, nodes.CreateCrushRule(rule, domain, p.DeviceClass))
+			return err
+		}),
+	}
+}
+
+func planNewPool(e *op.Env, p spec.Pool) engine.Change {
+	text := fmt.Sprintf("size %d/%d, %d PGs, autoscale %s", p.Size, p.MinSize, p.PGNum, p.Autoscale)
+	if p.Erasure != nil {
+		text = fmt.Sprintf("erasure code %d+%d, %d PGs", p.Erasure.K, p.Erasure.M, p.PGNum)
+	}
+	return op.WithDetails(engine.Change{
+		Text: "create pool " + p.Name, Path: "pool/" + p.Name, To: text, Action: engine.Create, Risk: engine.Low,
+		Do: e.Do(func(o *op.Op) error { return cephop.Start(o, "POST", "pool", newPool(p)) }),
+	}, text)
+}
+
+// crushRule returns the CRUSH rule of a replicated pool, or "" for the default rule, which uses different hosts.
+func crushRule(p spec.Pool) string {
+	domain := cmp.Or(p.FailureDomain, "host")
+	if p.Erasure != nil || domain == "host" && p.DeviceClass == "" {
+		return ""
+	}
+	return strings.TrimSuffix("replicated_"+domain+"_"+p.DeviceClass, "_")
+}
+
+// newPool returns the parameters of the request that creates a pool.
+func newPool(p spec.Pool) pve.Params {
+	out := pve.Params{"name": p.Name}
+	op.AddOptional(out, "pg_num", p.PGNum)
+	op.AddOptional(out, "pg_autoscale_mode", p.Autoscale)
+	op.AddOptional(out, "application", p.Application)
+	op.AddOptional(out, "crush_rule", crushRule(p))
+	if p.Erasure == nil {
+		op.AddOptional(out, "size", p.Size)
+		op.AddOptional(out, "min_size", p.MinSize)
+		return out
+	}
+	code := fmt.Sprintf("k=%d,m=%d,failure-domain=%s", p.Erasure.K, p.Erasure.M, cmp.Or(p.FailureDomain, "host"))
+	if p.DeviceClass != "" {
+		code += ",device-class=" + p.DeviceClass
+	}
+	out["erasure-coding"] = code
+	out["add_storages"] = false // the storage of Proxmox VE has other content types than the file
+	return out
+}
+
+// poolChanges plans the changes of a pool. at is the path of the pool in the file.
+func poolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
+	var out []engine.Change
+	// change plans the change of a field of the API, and returns whether there is one. key is its name in the file.
+	change := func(field, key, from, to string, risk engine.Risk) bool {
+		if to == "" || to == "0" || from == to || !isGiven(e, to, "%s.%s", at, key) {
+			return false
+		}
+		out = append(out, engine.Change{
+			Text: "change " + field + " of pool " + p.Name + " " + fromTo(from, to), Path: "pool/" + p.Name + "/" + field,
+			From: from, To: to, Action: engine.Update, Risk: risk,
+			Do: e.Do(func(o *op.Op) error { return cephop.Start(o, "PUT", "pool/"+is.Name, pve.Params{field: to}) }), // other settings stay
+		})
+		return true
+	}
+
+	// grow refuses a smaller value.
+	grow := func(field, key string, have, want int) {
+		if change(field, key, strconv.Itoa(have), strconv.Itoa(want), engine.Medium) && want < have {
+			out[len(out)-1] = op.Forbidden(out[len(out)-1],
+				"apply does not reduce this value, because copies would be lost or all data would move; change it by hand, or correct the file")
+		}
+	}
+
+	if p.Erasure == nil {
+		grow("size", "size", is.Size, p.Size)
+		change("min_size", "minSize", strconv.Itoa(is.MinSize), strconv.Itoa(p.MinSize), engine.Low)
+	}
+	if p.Autoscale != "on" && (is.Autoscale != "on" || isGiven(e, p.Autoscale, "%s.autoscale", at)) {
+		grow("pg_num", "pgNum", is.PGNum, p.PGNum)
+	}
+	change("pg_autoscale_mode", "autoscale", is.Autoscale, p.Autoscale, engine.Low)
+	if _, ok := is.Applications[p.Application]; !ok {
+		change("application", "application", strings.Join(slices.Sorted(maps.Keys(is.Applications)), ","), p.Application, engine.Low)
+	}
+	if rule := crushRule(p); rule != "" {
+		change("crush_rule", "failureDomain", is.Rule, rule, engine.Medium)
+	}
+	return out
+}

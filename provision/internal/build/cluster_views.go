@@ -1,0 +1,24 @@
+package build
+
+import "github.com/quorate/quorate/provision/internal/op"
+
+// DifferentViews lists the nodes that have no quorum or see other nodes offline. If the network fails in one direction only, the
+// other nodes do not notice.
+func DifferentViews(o *op.Op) ([]string, error) {
+	return op.OnNodes(o, o.Names(), func(o *op.Op, n string) ([]string, error) {
+		m, err := o.ClusterAt(n)
+		if err != nil {
+			return []string{n + " does not answer"}, o.Ctx.Err()
+		}
+		var problems []string
+		if m.Name != o.Name() || !m.Quorate {
+			problems = append(problems, n+" has no quorum")
+		}
+		for _, other := range o.Names() {
+			if _, online := m.Has(other); !online {
+				problems = append(problems, n+" reports "+other+" offline")
+			}
+		}
+		return problems, nil
+	})
+}

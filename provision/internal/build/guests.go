@@ -1,0 +1,228 @@
+package build
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// Tag is the tag of guests that were created from a cluster file.
+const Tag = "quorate"
+
+// Guests creates virtual machines, and changes those that exist.
+func Guests(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "guests",
+		Title:  "virtual machines",
+		Needs:  []string{"storages"},
+		Unused: len(e.Want().Guests) == 0,
+		Resume: e.Resume("qmcreate", "qmconfig", "resize"),
+		Plan:   e.Plan(planGuests),
+	}
+}
+
+func planGuests(o *op.Op) ([]engine.Change, error) {
+	have, err := readGuests(o)
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	for i, g := range o.Want().Guests {
+		changes = append(changes, planGuest(o.Env, g, have[g.VMID], fmt.Sprintf("spec.guests[%d]", i))...)
+	}
+	return changes, nil
+}
+
+// A guest is an existing guest with a VMID of the file.
+type guest struct {
+	node, kind string // kind is qemu or lxc
+	vm         pve.VM
+}
+
+// readGuests returns the existing guests that have a VMID of the file.
+func readGuests(o *op.Op) (map[int]guest, error) {
+	all, err := op.From(o, "", pve.ReadGuests)
+	if err != nil {
+		return nil, err
+	}
+
+	out := map[int]guest{}
+	for _, g := range all {
+		if !slices.ContainsFunc(o.Want().Guests, func(want spec.Guest) bool { return want.VMID == g.VMID }) {
+			continue
+		}
+		is := guest{node: g.Node, kind: g.Kind}
+		if g.Kind == "qemu" {
+			if is, err = readVM(o, g); err != nil {
+				return nil, err
+			}
+		}
+		out[g.VMID] = is
+	}
+	return out, nil
+}
+
+// readVM reads the configuration of a VM. If a migration has ended since the list of guests was read, it is on another node.
+func readVM(o *op.Op, g pve.Guest) (guest, error) {
+	config, err := op.From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
+	if err != nil {
+		now, _ := op.From(o, "", pve.ReadGuests) // without the list, the first error is returned
+		if i := slices.IndexFunc(now, func(n pve.Guest) bool { return n.VMID == g.VMID && n.Node != g.Node }); i >= 0 {
+			g = now[i]
+			config, err = op.From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
+		}
+	}
+	return guest{node: g.Node, kind: g.Kind, vm: config[""]}, err
+}
+
+// planGuest plans the changes of one guest. at is its path in the file.
+func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
+	name := cmp.Or(is.vm.Name, defaultName(g))
+	cores := max(1, g.CPU.Cores)
+	c := engine.Change{
+		Node: is.node, Path: fmt.Sprintf("vm/%d", g.VMID), Risk: engine.Low,
+		Summary: "create " + guestText(g),
+		Text: fmt.Sprintf("create %s with %s, %d MiB of memory and %s",
+			guestText(g), human.Count(cores, "core"), g.Memory, human.Count(len(g.Disks), "disk")),
+		To: fmt.Sprintf("%s, %d cores, %d MiB, %d disks", g.Name, cores, g.Memory, len(g.Disks)),
+	}
+
+	switch {
+	case is.node == "":
+		c.Node = g.Node
+		c.Action = engine.Create
+		c.Risk = engine.Safe
+		c.Do = e.Do(func(o *op.Op) error { return createGuest(o, g, at) })
+	case pve.GuestLock(is.vm.Lock).IsOfCreation():
+		// A task creates the VM. Its name and tags are set at the end. Resume has waited for this task, so a VM that is still
+		// locked when Do runs has no task any more.
+		c.From = "being created"
+		c.Action = engine.Update
+		c.Risk = engine.Safe
+		c.Text = "finish the creation of " + guestText(g) + ", which has started"
+		c.Summary = c.Text
+		c.Do = e.Do(func(*op.Op) error {
+			err := errors.New("the guest has the lock \"create\", but no task is creating it")
+			return op.Advise(err, is.node, "look at the VM and its tasks. Only if a failed apply has left it and its disks have no data, "+
+				"remove it with `qm unlock` and `qm destroy`, and run apply again")
+		})
+	case is.kind != "qemu":
+		c.From = is.kind
+		c.To = "qemu"
+		c = op.Forbidden(c, "a container has this VMID; choose another one")
+	case name != g.Name && !slices.Contains(is.vm.Tags, Tag):
+		c.From = name
+		c.To = g.Name
+		c = op.Forbidden(c, pve.IDOfVM(g.VMID).Named(is.vm.Name)+" has this VMID, and it was not created by quorate; choose another one")
+	default:
+		c.Text = guestText(g)
+		c.Note = "some settings take effect at the next start of the guest"
+		have := map[string]pve.VM{"": is.vm}
+		edit := func(v *pve.VM) { editVM(e, v, g, at, false) }
+		return append(planDisks(e, g, is), op.Object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)...)
+	}
+	return []engine.Change{c}
+}
+
+func createGuest(o *op.Op, g spec.Guest, at string) error {
+	err := o.Write(g.Node, func(ctx context.Context, api pve.API) (string, error) {
+		return pve.VMs(g.Node).Create(ctx, api, newVM(o.Env, g, at), nil)
+	})
+	if err != nil || g.Template.Import == "" {
+		return err
+	}
+	return growImport(o, g)
+}
+
+// guestText names a guest of the file for people: vm:100 (mail).
+func guestText(g spec.Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) }
+
+// defaultName returns the name that Proxmox VE shows for a VM without a name.
+func defaultName(g spec.Guest) string { return "VM" + strconv.Itoa(g.VMID) }
+
+// editVM sets what the file contains. at is the path of the guest in the file.
+func editVM(e *op.Env, v *pve.VM, g spec.Guest, at string, isNew bool) {
+	given := givenIn(e, at, isNew)
+	set(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
+	set(given(g.OnBoot, "onBoot"), &v.OnBoot, truth(g.OnBoot))
+
+	set(g.CPU.Cores > 0 && given(g.CPU.Cores, "cpu.cores"), &v.Cores, number(g.CPU.Cores))
+	set(g.CPU.Sockets > 0 && given(g.CPU.Sockets, "cpu.sockets"), &v.Sockets, number(g.CPU.Sockets))
+	cpuType := cmp.Or(v.CPU.First("cputype"), "kvm64") // the default of Proxmox VE
+	if g.CPU.Type != "" && g.CPU.Type != cpuType && given(g.CPU.Type, "cpu.type") {
+		v.CPU = v.CPU.WithFirst("cputype", g.CPU.Type)
+	}
+	if g.Memory > 0 && given(g.Memory, "memory") {
+		v.Memory = v.Memory.WithFirst("current", strconv.FormatInt(int64(g.Memory), 10))
+	}
+	if g.Agent != pve.On(v.Agent.First("enabled")) && given(g.Agent, "agent") {
+		enabled := "0"
+		if g.Agent {
+			enabled = "1"
+		}
+		v.Agent = v.Agent.WithFirst("enabled", enabled)
+	}
+
+	for i, d := range g.Disks {
+		editDisk(e, v.Rest, d, fmt.Sprintf("%s.disks[%d]", at, i))
+	}
+	for i, n := range g.Net {
+		editCard(e, v.Rest, cmp.Or(n.Device, fmt.Sprintf("net%d", i)), n, fmt.Sprintf("%s.net[%d]", at, i))
+	}
+}
+
+// newVM returns the configuration of a new guest.
+func newVM(e *op.Env, g spec.Guest, at string) pve.VM {
+	v := pve.VM{Tags: pve.List{Tag}, Rest: pve.Settings{"vmid": strconv.Itoa(g.VMID), "ostype": "l26", "scsihw": "virtio-scsi-single"}}
+	editVM(e, &v, g, at, true)
+
+	var boot []string
+	if len(g.Disks) > 0 {
+		first := g.Disks[0]
+		boot = append(boot, first.Bus)
+		if g.Template.Import != "" {
+			d := pve.ParseDrive(v.Rest[first.Bus])
+			d.Volume = first.Storage + ":0"
+			d.Options["import-from"] = g.Template.Import
+			v.Rest[first.Bus] = d.String()
+		}
+	}
+	if g.Template.ISO != "" {
+		v.Rest["ide2"] = g.Template.ISO + ",media=cdrom"
+		boot = append(boot, "ide2")
+	}
+	if len(boot) > 0 {
+		v.Rest["boot"] = "order=" + strings.Join(boot, ";")
+	}
+	return v
+}
+
+// editCard sets what the file contains of a network card.
+func editCard(e *op.Env, config pve.Settings, name string, want spec.Interface, at string) {
+	text, exists := config[name]
+	is := pve.ParseCard(text)
+	c := is
+	if !exists || isGiven(e, want.Model, "%s.model", at) {
+		c.Model = cmp.Or(want.Model, is.Model, "virtio")
+	}
+	c.Bridge = want.Bridge
+	if isGiven(e, want.VLAN, "%s.vlan", at) {
+		c.VLAN = want.VLAN
+	}
+	if want.MAC != "" && !strings.EqualFold(want.MAC, is.MAC) {
+		c.MAC = want.MAC
+	}
+	if !exists || c.Model != is.Model || c.Bridge != is.Bridge || c.VLAN != is.VLAN || c.MAC != is.MAC {
+		config[name] = c.String()
+	}
+}

@@ -1,0 +1,126 @@
+package build
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// growImport gives an imported disk the size of the file. It has the size of the image at first.
+func growImport(o *op.Op, g spec.Guest) error {
+	config, err := op.From(o, g.Node, pve.VMConfig(g.Node, g.VMID).ByName)
+	if err != nil {
+		return err
+	}
+	for _, c := range planDisks(o.Env, g, guest{node: g.Node, kind: "qemu", vm: config[""]}) {
+		if c.Do == nil {
+			return op.Advise(fmt.Errorf("the imported image has %s, and the file has size: %s", c.From, c.To), g.Node, "write size: %s", c.From)
+		}
+		if err := c.Do(o.Ctx, o.Report); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// editDisk sets the options of a disk that are in the file. A missing disk is created.
+func editDisk(e *op.Env, config pve.Settings, want spec.Disk, at string) {
+	d := pve.ParseDrive(config[want.Bus])
+	isNew := config[want.Bus] == ""
+	if isNew {
+		d.Volume = fmt.Sprintf("%s:%d", want.Storage, (int64(want.Size)+(1<<30)-1)>>30) // STORAGE:GiB creates a disk
+	}
+
+	changed := isNew
+	given := givenIn(e, at, isNew)
+	if given(want.Cache, "cache") && (isNew || cmp.Or(d.Options["cache"], "none") != want.Cache) {
+		changed = true
+		d.Options["cache"] = want.Cache
+	}
+
+	flag := func(key string, on bool, value string) {
+		if !given(on, key) || on == pve.On(d.Options[key]) {
+			return
+		}
+		changed = true
+		delete(d.Options, key)
+		if on {
+			d.Options[key] = value
+		}
+	}
+	flag("discard", want.Discard, "on")
+	flag("ssd", want.SSD, "1")
+	flag("iothread", want.IOThread, "1")
+
+	maps.DeleteFunc(d.Options, func(_, value string) bool { return value == "" })
+	if changed {
+		config[want.Bus] = d.String()
+	}
+}
+
+// planDisks lets disks grow. Other changes of size and storage are forbidden.
+func planDisks(e *op.Env, g spec.Guest, is guest) []engine.Change {
+	var out []engine.Change
+	for _, want := range g.Disks {
+		text, exists := is.vm.Rest[want.Bus]
+		if !exists {
+			continue
+		}
+
+		d := pve.ParseDrive(text)
+		size, err := spec.ParseBytes(d.Options["size"])
+		c := engine.Change{
+			Node: is.node, Path: fmt.Sprintf("vm/%d/%s/size", g.VMID, want.Bus), From: size.String(), To: want.Size.String(), Risk: engine.Low,
+			Text: fmt.Sprintf("change the size of disk %s of %s %s", want.Bus, guestText(g), fromTo(d.Options["size"], want.Size.String())),
+		}
+
+		switch {
+		case d.Storage() != want.Storage:
+			c.Path = fmt.Sprintf("vm/%d/%s/storage", g.VMID, want.Bus)
+			c.From = cmp.Or(d.Storage(), d.Volume)
+			c.To = want.Storage
+			c.Text = fmt.Sprintf("move disk %s of %s %s", want.Bus, guestText(g), fromTo(c.From, c.To))
+			c = op.Forbidden(c, "apply does not move disks; use `qm disk move`, or correct the file")
+		case err != nil || size == want.Size:
+			continue
+		case size > want.Size:
+			c = op.Forbidden(c, "a disk cannot shrink; correct the size in the file")
+		default:
+			c.Action = engine.Update
+			c.Do = e.Do(func(o *op.Op) error {
+				path := fmt.Sprintf("/nodes/%s/qemu/%d/resize", is.node, g.VMID)
+				return o.Start(is.node, "PUT", path, pve.Params{"disk": want.Bus, "size": want.Size.String()})
+			})
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// MisplacedDisks lists the disks of the file that are missing or on another storage.
+func MisplacedDisks(o *op.Op) ([]string, error) {
+	have, err := readGuests(o)
+	if err != nil {
+		return nil, err
+	}
+
+	var problems []string
+	for _, g := range o.Want().Guests {
+		is, exists := have[g.VMID]
+		if !exists {
+			problems = append(problems, guestText(g)+" does not exist")
+			continue
+		}
+		for _, d := range g.Disks {
+			if storage := pve.ParseDrive(is.vm.Rest[d.Bus]).Storage(); storage != d.Storage {
+				problems = append(problems, fmt.Sprintf("disk %s of %s is on %q", d.Bus, guestText(g), storage))
+			}
+		}
+	}
+	return problems, nil
+}

@@ -1,0 +1,207 @@
+package build
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// HA creates HA resources, and HA groups on Proxmox VE 8 or node-affinity rules on 9.
+func HA(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "ha",
+		Title:  "high availability",
+		Needs:  []string{"guests", "options"},
+		Unused: len(haGuests(e)) == 0 && len(e.Want().HA.Groups) == 0,
+		Plan:   e.Plan(planHA),
+		Wait:   e.WaitUntilNone("the HA manager to start the guests", op.HALimit, "", haStarting),
+	}
+}
+
+func planHA(o *op.Op) ([]engine.Change, error) {
+	resources, err := op.From(o, "", pve.HAResources().ByName)
+	if err != nil {
+		return nil, err
+	}
+	major, _, err := o.PVERelease(o.Member)
+	if err != nil {
+		return nil, err
+	}
+
+	if major < 9 {
+		groups, err := op.From(o, "", pve.HAGroups().ByName)
+		if err != nil {
+			return nil, err
+		}
+		return append(haGroups(o.Env, groups), haResources(o.Env, resources, false)...), nil // a resource needs its group
+	}
+
+	rules, err := op.From(o, "", pve.HARules().ByName)
+	if err != nil {
+		return nil, err
+	}
+	return append(haResources(o.Env, resources, true), haRules(o.Env, rules)...), nil // a rule needs its resources
+}
+
+// haGuests returns the HA guests of the file, by their index.
+func haGuests(e *op.Env) map[int]spec.Guest {
+	out := map[int]spec.Guest{}
+	for i, g := range e.Want().Guests {
+		if g.HA != nil {
+			out[i] = g
+		}
+	}
+	return out
+}
+
+// sid returns the ID of the HA resource of a guest.
+func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
+
+// haResources plans the HA resources. rules says that the cluster has rules instead of groups.
+func haResources(e *op.Env, have map[string]pve.HAResource, rules bool) []engine.Change {
+	var out []engine.Change
+	for i, g := range e.Want().Guests {
+		if g.HA == nil {
+			continue
+		}
+		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + guestText(g), Risk: engine.Low}
+		edit := func(r *pve.HAResource) { editHAResource(e, r, g, fmt.Sprintf("spec.guests[%d].ha", i), rules) }
+		out = append(out, op.Object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
+	}
+	return out
+}
+
+// editHAResource sets what the file contains. at is the path of the HA settings of the guest in the file.
+func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, rules bool) {
+	isNew := r.SID == ""
+	given := givenIn(e, at, isNew)
+	r.SID = sid(g)
+	set(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, number(g.HA.MaxRestart))
+	set(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, number(g.HA.MaxRelocate))
+	oldName := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // of the same state
+	set(given(g.HA.State, "state") && !oldName, &r.State, g.HA.State)
+	set(g.HA.Group != "" && !rules, &r.Group, g.HA.Group)
+	for j, h := range e.Want().HA.Groups {
+		if rules && h.Name == g.HA.Group && (isNew || isGiven(e, h.NoFailback, "spec.ha.groups[%d].nofailback", j)) {
+			r.Failback = truth(!h.NoFailback)
+		}
+	}
+}
+
+// An unstartedGuest is a guest that the HA manager should have started.
+type unstartedGuest struct {
+	spec.Guest
+	state pve.HAState // of its HA service; "" if it has none
+}
+
+// unstartedTexts describes each guest with its state.
+func unstartedTexts(guests []unstartedGuest) []string {
+	var texts []string
+	for _, g := range guests {
+		if g.state == "" {
+			texts = append(texts, guestText(g.Guest)+" has no HA state")
+		} else {
+			texts = append(texts, fmt.Sprintf("%s is %q", guestText(g.Guest), g.state))
+		}
+	}
+	return texts
+}
+
+// HANotStarted lists the guests that the HA manager should have started, with their states.
+func HANotStarted(o *op.Op) ([]string, error) {
+	guests, err := unstartedGuests(o)
+	return unstartedTexts(guests), err
+}
+
+// haStarting is HANotStarted for a wait. It returns an error for a guest that the HA manager has given up.
+func haStarting(o *op.Op) ([]string, error) {
+	guests, err := unstartedGuests(o)
+	for _, g := range guests {
+		if g.state == pve.HAServiceError {
+			return nil, op.Advise(fmt.Errorf("HA state of %s is \"error\"; %s", guestText(g.Guest), lastFailedStart(o, g.VMID)), "",
+				"correct the cause, then run `ha-manager set %[1]s --state disabled` and `ha-manager set %[1]s --state started` on a node",
+				sid(g.Guest))
+		}
+	}
+	if err != nil || len(guests) > 0 || len(haGuests(o.Env)) == 0 {
+		return unstartedTexts(guests), err
+	}
+
+	// A manager starts some seconds after the first resource was created, also if no guest is to run.
+	h, err := o.Operation().StateReader().HA(o.Ctx, o.Member)
+	if err != nil || h.Arming != pve.HAStandby {
+		return nil, err
+	}
+	return []string{"no HA manager is active"}, nil
+}
+
+// lastFailedStart describes why a guest did not start.
+func lastFailedStart(o *op.Op, vmid int) string {
+	tasks, _ := op.Read[[]pve.Task](o, "", "/cluster/tasks") // the error of the caller does not depend on them
+	var last pve.Task
+	for _, t := range tasks {
+		if t.OfGuest().IsFailedStart() && string(t.ID) == strconv.Itoa(vmid) && t.StartTime.V > last.StartTime.V {
+			last = t
+		}
+	}
+	if last.UPID == "" {
+		return "see the tasks of the guest"
+	}
+	return "the last start on " + last.Node + " ended with: " + o.Tasks().Failure(o.Ctx, last.UPID, string(last.Status)).Reason()
+}
+
+// unstartedGuests returns the guests that the HA manager should have started, ordered by VMID.
+func unstartedGuests(o *op.Op) ([]unstartedGuest, error) {
+	resources, err := op.From(o, "", pve.HAResources().ByName)
+	if err != nil {
+		return nil, err
+	}
+	status, err := op.Read[[]pve.Settings](o, "", "/cluster/ha/status/current")
+	if err != nil {
+		return nil, err
+	}
+	state := map[string]pve.HAState{}
+	for _, r := range status {
+		if r["type"] == "service" {
+			state[r["sid"]] = pve.HAState(r["state"])
+		}
+	}
+
+	var unstarted []unstartedGuest
+	for _, g := range haGuests(o.Env) {
+		if state[sid(g)] == pve.HAServiceMigrate { // a live migration, if the guest runs
+			runs, err := guestRuns(o, g.VMID)
+			if err != nil {
+				return nil, err
+			}
+			if runs {
+				continue
+			}
+		}
+
+		r, exists := resources[sid(g)]
+		wanted := r.State
+		if !exists {
+			wanted = g.HA.State
+		}
+		shouldRun := wanted == "" || pve.ParseHARequest(wanted) == pve.HARequestStarted
+		if is := state[sid(g)]; shouldRun && is != pve.HAServiceStarted {
+			unstarted = append(unstarted, unstartedGuest{Guest: g, state: is})
+		}
+	}
+
+	slices.SortFunc(unstarted, func(a, b unstartedGuest) int { return cmp.Compare(a.VMID, b.VMID) })
+	return unstarted, nil
+}
+
+// guestRuns returns whether the cluster reports a guest as running.
+func guestRuns(o *op.Op, vmid int) (bool, error) {
+	all, err := op.From(o, "", pve.ReadGuests)
+	return slices.ContainsFunc(all, func(g pve.Guest) bool { return g.VMID == vmid && g.IsOn() }), err
+}

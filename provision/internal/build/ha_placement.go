@@ -1,0 +1,121 @@
+package build
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// weights returns the nodes of the file with their priorities. Other nodes stay, unless --prune is set.
+func weights(e *op.Env, have pve.Weights, want map[string]int) pve.Weights {
+	out := pve.Weights{}
+	if !e.Prune {
+		maps.Copy(out, have)
+	}
+	maps.Copy(out, want)
+	return out
+}
+
+// haGroups plans the HA groups of Proxmox VE 8.
+func haGroups(e *op.Env, have map[string]pve.HAGroup) []engine.Change {
+	var out []engine.Change
+	for i, g := range e.Want().HA.Groups {
+		c := engine.Change{Path: "ha-group/" + g.Name, Text: "HA group " + g.Name, Risk: engine.Low}
+		edit := func(h *pve.HAGroup) {
+			given := givenIn(e, fmt.Sprintf("spec.ha.groups[%d]", i), h.Name == "")
+			h.Name = g.Name
+			h.Nodes = weights(e, h.Nodes, g.Nodes)
+			set(given(g.Restricted, "restricted"), &h.Restricted, truth(g.Restricted))
+			set(given(g.NoFailback, "nofailback"), &h.NoFailback, truth(g.NoFailback))
+		}
+		out = append(out, op.Object(e, pve.HAGroups(), c, g.Name, have, edit, nil)...)
+	}
+	return out
+}
+
+const nodeAffinity = "node-affinity"
+
+// haRules plans the node-affinity rules of Proxmox VE 9, one for each group of the file.
+func haRules(e *op.Env, have map[string]pve.HARule) []engine.Change {
+	members := map[string][]string{} // resources of each rule in the file
+	ruleOf := map[string]string{}
+	for _, g := range haGuests(e) {
+		if g.HA.Group != "" {
+			ruleOf[sid(g)] = g.HA.Group
+			members[g.HA.Group] = append(members[g.HA.Group], sid(g))
+		}
+	}
+
+	out := leaveOldRules(e, have, ruleOf)
+	for i, g := range e.Want().HA.Groups {
+		c := RuleChange(g.Name)
+		is, exists := have[g.Name]
+		switch {
+		case exists && is.Avoids():
+			c.From = "away from " + is.Nodes.String()
+			c.To = "on these nodes"
+			out = append(out, op.Forbidden(c, "the rule with this name keeps its guests away from the nodes; use another name in the file"))
+		case exists && is.Type != nodeAffinity:
+			c.From = is.Type
+			c.To = nodeAffinity
+			c.Text = "create " + c.Text
+			out = append(out, op.Forbidden(c, "a rule of type "+is.Type+" has this name; use another name in the file"))
+		case !exists && len(members[g.Name]) == 0:
+			c.Action = engine.Noop
+			c.Text += " is not created, because it has no guests"
+			out = append(out, c)
+		default:
+			edit := func(r *pve.HARule) {
+				isNew := r.Name == ""
+				r.Name = g.Name
+				r.Type = nodeAffinity
+				r.Nodes = weights(e, r.Nodes, g.Nodes)
+				if len(members[g.Name]) > 0 {
+					r.Resources = mergeList(e, r.Resources, slices.Sorted(slices.Values(members[g.Name]))...)
+				}
+				set(isNew || isGiven(e, g.Restricted, "spec.ha.groups[%d].restricted", i), &r.Strict, truth(g.Restricted))
+			}
+			out = append(out, op.Object(e, pve.HARules(), c, g.Name, have, edit, nil)...)
+		}
+	}
+	return out
+}
+
+// RuleChange returns the path, the noun and the risk for a change of an HA rule.
+func RuleChange(name string) engine.Change {
+	return engine.Change{Path: "ha-rule/" + name, Text: "HA rule " + name, Risk: engine.Low}
+}
+
+// leaveOldRules removes resources from their rules if the file assigns them to others, because a resource can be in only one
+// node-affinity rule. It also makes these changes in have.
+func leaveOldRules(e *op.Env, have map[string]pve.HARule, ruleOf map[string]string) []engine.Change {
+	var out []engine.Change
+	for _, name := range slices.Sorted(maps.Keys(have)) {
+		r := have[name]
+		leaves := func(s string) bool { return ruleOf[s] != "" && ruleOf[s] != name }
+		if r.Type != nodeAffinity || r.Disabled.V || !slices.ContainsFunc(r.Resources, leaves) {
+			continue
+		}
+		if r.Avoids() {
+			c := engine.Change{Text: "remove guests from the HA rule " + name, Path: "ha-rule/" + name, From: strings.Join(r.Resources, ",")}
+			out = append(out, op.Forbidden(c, "the rule keeps these guests away from "+r.Nodes.String()+
+				", and a guest can be in only one node-affinity rule; change the rule by hand, or remove the HA group of the guest from the file"))
+			continue
+		}
+
+		edit := func(r *pve.HARule) { r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), leaves) }
+		changes := op.Object(e, pve.HARules(), RuleChange(name), name, have, edit, nil)
+		have[name], _ = pve.Edit(r, edit)
+		if len(have[name].Resources) == 0 {
+			changes[0] = op.Forbidden(changes[0],
+				"the file assigns all its resources to other rules, and a rule needs a resource; remove the rule by hand")
+		}
+		out = append(out, changes...)
+	}
+	return out
+}

@@ -1,0 +1,125 @@
+package build
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// Hosts writes the management addresses of all nodes to /etc/hosts. A node cannot join if its own name has the address
+// 127.0.1.1, and the cluster must not depend on DNS.
+func Hosts(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "hosts",
+		Title:  "names of all nodes in /etc/hosts",
+		Spread: -1,
+		Plan:   e.PlanEach(e.Names(), planHosts),
+	}
+}
+
+func planHosts(o *op.Op, node string) ([]engine.Change, error) {
+	if o.Want().PVE.Hosts == spec.HostsOfNewNodes {
+		if m, err := o.ClusterAt(node); err != nil || m.Name == o.Name() {
+			return nil, err
+		}
+	}
+
+	path := "/nodes/" + node + "/hosts"
+	is, err := op.Read[nodes.Hosts](o, node, path)
+	if err != nil {
+		return nil, err
+	}
+	text := withHosts(is.Data, o.Want().Nodes)
+	if text == is.Data {
+		return nil, nil
+	}
+
+	added := without(text, is.Data)
+	removed := without(is.Data, text)
+	var parts []string
+	if len(added) > 0 {
+		parts = append(parts, "add "+strings.Join(added, ", "))
+	}
+	if len(removed) > 0 {
+		parts = append(parts, "remove "+strings.Join(removed, ", "))
+	}
+
+	return []engine.Change{{
+		Node: node, Text: "change /etc/hosts: " + strings.Join(parts, "; "), Path: "/etc/hosts", Action: engine.Update,
+		From: strings.Join(removed, "\n"), To: strings.Join(added, "\n"),
+		Do: o.Do(func(o *op.Op) error {
+			o.Keep(node+"-hosts", is.Data)
+			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
+		}),
+	}}, nil
+}
+
+// without returns the lines of a that b does not have.
+func without(a, b string) []string {
+	other := strings.Split(b, "\n")
+	return slices.DeleteFunc(strings.Split(a, "\n"), func(l string) bool { return slices.Contains(other, l) })
+}
+
+// withHosts returns /etc/hosts with the address of each node. It removes other addresses of the same family from the names
+// of the nodes. The name with the domain moves with the name of the node. Other names and comments stay.
+func withHosts(text string, want []spec.Node) string {
+	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
+	for _, n := range want {
+		lines = withHost(lines, n)
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// withHost returns the lines of /etc/hosts with the address of one node.
+func withHost(lines []string, n spec.Node) []string {
+	own := -1                // line with the address of the node
+	var kept, moved []string // lines, and names with the domain
+	for _, line := range lines {
+		entry, comment, commented := strings.Cut(line, "#")
+		words := strings.Fields(entry)
+		if len(words) < 2 || !slices.Contains(words[1:], n.Name) {
+			kept = append(kept, line)
+			continue
+		}
+
+		addr, err := netip.ParseAddr(words[0])
+		if addr == n.Management && own < 0 {
+			own = len(kept)
+		}
+		if addr == n.Management || err == nil && addr.Is4() != n.Management.Is4() {
+			kept = append(kept, line)
+			continue
+		}
+
+		line = words[0]
+		for _, name := range words[1:] {
+			if strings.HasPrefix(name, n.Name+".") {
+				moved = append(moved, name)
+			} else if name != n.Name {
+				line += " " + name
+			}
+		}
+		if line == words[0] {
+			continue // no name is left
+		}
+		if commented {
+			line += " #" + comment
+		}
+		kept = append(kept, line)
+	}
+
+	if own < 0 {
+		own = len(kept)
+		kept = append(kept, n.Management.String()+" "+n.Name)
+	}
+	if len(moved) > 0 {
+		kept[own] = strings.Join(slices.Insert(strings.Fields(kept[own]), 1, moved...), " ")
+	}
+	return kept
+}

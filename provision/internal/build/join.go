@@ -1,0 +1,313 @@
+package build
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// Join adds the other nodes, one after the other: corosync accepts one new node at a time, and this needs quorum.
+func Join(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "join",
+		Title:  "other nodes join the cluster",
+		Needs:  []string{"cluster-create"},
+		Resume: e.Resume("clusterjoin"),
+		Plan:   e.Plan(PlanMembers),
+		Wait:   e.Do(waitForAllOnline),
+	}
+}
+
+// PlanMembers plans the joins of the nodes in the file. It also checks the certificates and the corosync links of the members.
+func PlanMembers(o *op.Op) ([]engine.Change, error) {
+	m, err := o.Cluster()
+	if err != nil {
+		return nil, err
+	}
+
+	var ring map[string]corosync.ConfNode
+	uncertified := ""
+	if m.Name != "" {
+		if ring, err = op.From(o, m.Node, pve.ReadRing); err != nil {
+			return nil, err
+		}
+		if uncertified, err = withoutCertificate(o, m.Node); err != nil {
+			return nil, err
+		}
+	}
+
+	return op.OnNodes(o, o.Names(), func(o *op.Op, name string) (changes []engine.Change, err error) {
+		n, _ := o.Spec.Node(name)
+		conf, listed := ring[name]
+		if name != m.Node {
+			if changes, err = PlanJoin(o, m, n, listed); err != nil {
+				return nil, err
+			}
+		}
+
+		if name == uncertified && len(changes) == 0 {
+			changes = append(changes, engine.Change{
+				Node: name, Text: "create the missing certificate of the API", Path: "member/" + name + "/certificate",
+				From: "missing", To: "made", Action: engine.Update, Risk: engine.Safe,
+				Do: o.Do(func(o *op.Op) error { return certify(o, name) }),
+			})
+		}
+		if listed && len(changes) == 0 {
+			if changes, err = planRenewal(o, m.Node, name); err != nil {
+				return nil, err
+			}
+		}
+		return append(changes, differentLinks(o.Env, n, conf.Rings)...), nil
+	})
+}
+
+func waitForAllOnline(o *op.Op) error {
+	return o.Wait("all nodes to be online and to have quorum", op.JoinLimit, func(o *op.Op) (bool, string, error) {
+		m, err := o.Cluster()
+		if err != nil {
+			return false, "", err
+		}
+		var offline []string
+		for _, n := range o.Names() {
+			if _, online := m.Has(n); !online {
+				offline = append(offline, n)
+			}
+		}
+		state := fmt.Sprintf("quorum: %t, offline: %s", m.Quorate, strings.Join(offline, ", "))
+		return m.Name == o.Name() && m.Quorate && len(offline) == 0, state, nil
+	})
+}
+
+// PlanJoin plans the join of a node. listed says that it is in corosync.conf of the cluster.
+func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
+	c := engine.Change{Node: n.Name, Path: "member/" + n.Name, To: linkText(nodeLinks(o.Env, n)), Action: engine.Create, Risk: engine.Low}
+	c.Text = "join the cluster"
+	c = op.WithDetails(c, c.To)
+	c.Do = o.Do(func(o *op.Op) error { return joinNode(o, n, listed) })
+	if listed {
+		return planUnfinishedJoin(o, m, c)
+	}
+
+	own, err := o.ClusterAt(n.Name)
+	if err != nil {
+		return nil, err
+	}
+	var guests []pve.Guest
+	if own.Name == "" {
+		if guests, err = op.OfNode(o, n.Name, pve.ReadNodeGuests); err != nil {
+			return nil, err
+		}
+	}
+
+	switch {
+	case own.Name == o.Name():
+		c.From = "believes to be a member"
+		c = op.Forbidden(c, "the node has files of this cluster, but the cluster does not list it; "+
+			"follow `man pvecm`, section \"Separate a Node Without Reinstalling\"")
+	case own.Name != "":
+		c.From = "in cluster " + own.Name
+		c = op.Forbidden(c, "the node is already in cluster "+own.Name+"; check its address, or use another machine")
+	case len(guests) > 0:
+		c.From = fmt.Sprintf("%d guests", len(guests))
+		c = op.Forbidden(c, "the node has "+c.From+", whose VMIDs may exist in the cluster; back up these guests and remove them")
+	default:
+		return unlessHAResets(o, m, c)
+	}
+	return []engine.Change{c}, nil
+}
+
+// planUnfinishedJoin plans nothing if a node that the cluster lists is up. Otherwise it returns c as a wait or a repair.
+func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
+	restarts := func(err error) bool { return nodes.Passing(err) || nodes.Unreachable(err) } // as during a join
+	policy := wait.Policy{Clock: o.Clock, Pauses: []time.Duration{2 * time.Second}, Again: restarts}
+	_, online := m.Has(c.Node)
+	if online {
+		policy.Tries = 3 // one lost request must not make --repair-join remove a working member
+	}
+	var own pve.Members
+	err := wait.Retry(o.Ctx, policy, func(context.Context) (err error) {
+		own, err = o.ClusterAt(c.Node)
+		return err
+	})
+
+	if err != nil && (o.Ctx.Err() != nil || !restarts(err)) {
+		return nil, err
+	}
+	if e, ok := errors.AsType[*pve.Error](err); ok && online && e.Kind == pve.Forbidden {
+		return nil, err // the node works, but this user lacks a right
+	}
+	if err == nil && online && own.Name == o.Name() && own.Quorate {
+		return nil, nil
+	}
+
+	c.Action = engine.Update
+	c.From = "listed, but not up"
+	c.Text = "remove the node from the cluster and join it again"
+	c.Summary = c.Text
+	if o.RepairJoin {
+		return unlessHAResets(o, m, c)
+	}
+
+	c.Risk = engine.Safe
+	c.Text = "wait until the node has finished joining"
+	c.Summary = c.Text
+	return []engine.Change{c}, nil
+}
+
+// joinNode makes a node a member. If the cluster lists the node already, join waits for it, or repairs it with --repair-join.
+func joinNode(o *op.Op, n spec.Node, listed bool) error {
+	m, err := o.Cluster()
+	if err != nil {
+		return err
+	}
+	if listed && o.RepairJoin {
+		if err := removeNode(o, m, n.Name); err != nil {
+			return err
+		}
+	}
+
+	upid := ""
+	if !listed || o.RepairJoin {
+		// The request can fail although the node is a member by now. The rest can be repaired.
+		if upid, err = startJoin(o, m, n); err != nil && !seesOnline(o, m.Node, n.Name) {
+			return err
+		}
+	}
+
+	if err := waitForJoin(o, m.Node, n.Name, upid); err != nil {
+		return err
+	}
+	if err := certify(o, n.Name); err != nil {
+		return err
+	}
+	return renewAfterJoin(o, m)
+}
+
+// seesOnline returns whether a member answers, has quorum, and reports a node online.
+func seesOnline(o *op.Op, member, name string) bool {
+	m, err := o.ClusterAt(member)
+	_, online := m.Has(name)
+	return err == nil && online && m.Quorate
+}
+
+// startJoin starts the join and returns its task. A join over SSH has none.
+func startJoin(o *op.Op, m pve.Members, n spec.Node) (upid string, err error) {
+	member, _ := o.Spec.Node(m.Node)
+	address := member.Management.String()
+	password := o.JoinPassword.Reveal()
+	if o.BySSH || password == "" && o.Want().Access.API.Password.IsZero() {
+		return "", joinBySSH(o, n, m.Node, address)
+	}
+
+	// For some seconds after the previous join, the members cannot return this information.
+	var fingerprint string
+	err = o.Wait("the join information of "+m.Node, op.AnswerLimit, func(o *op.Op) (done bool, state string, err error) {
+		fingerprint, err = readFingerprint(o, m.Node)
+		return fingerprint != "", "the fingerprint of its certificate is missing", err
+	})
+	if err != nil {
+		return "", err
+	}
+	if password == "" {
+		if password, err = o.Secret(o.Want().Access.API.Password, "the password of root@pam, which is needed to join"); err != nil {
+			return "", err
+		}
+	}
+
+	p := pve.Params{"hostname": address, "password": password, "fingerprint": fingerprint}
+	if upid, err = op.Call[string](o, n.Name, "POST", "/cluster/config/join", addLinks(p, nodeLinks(o.Env, n))); err != nil {
+		return "", err
+	}
+	o.Report.Task(n.Name, upid)
+	return upid, nil
+}
+
+// waitForJoin waits until the cluster and the new node see each other, and both have quorum. The API of the new node restarts
+// with another key and certificate, so the member is asked first.
+func waitForJoin(o *op.Op, member, name, upid string) error {
+	var failed *engine.TaskError
+	var last pve.Members
+	err := o.Wait(name+" to join cluster "+o.Name(), op.JoinLimit, func(o *op.Op) (bool, string, error) {
+		m, err := o.ClusterAt(member)
+		if err != nil {
+			return false, "", err
+		}
+		last = m
+		state := joinState(m, name)
+		if _, online := m.Has(name); !online || !m.Quorate {
+			// A task that fails after the node is online can be repaired.
+			if t := taskStatus(o, upid); t.Failed() {
+				failed = o.Tasks().Failure(o.Ctx, upid, t.Exit)
+			}
+			return failed != nil, state, nil
+		}
+
+		own, err := o.ClusterAt(name)
+		if err != nil {
+			return false, state + "; the node does not answer yet: " + err.Error(), nil
+		}
+		return own.Name == o.Name() && own.Quorate, state + "; the node has no quorum yet", nil
+	})
+
+	switch {
+	case failed != nil:
+		return failed
+	case err == nil:
+		o.Tasks().Warn(o.Ctx, upid, taskStatus(o, upid).Exit, o.Report)
+		return nil
+	case o.Ctx.Err() != nil:
+		return err
+	}
+	return op.Advise(err, name, "%s", joinAdvice(last, member, name))
+}
+
+// joinState describes how a member sees a node that joins.
+func joinState(m pve.Members, name string) string {
+	listed, online := m.Has(name)
+	switch {
+	case !listed:
+		return m.Node + " does not list the node yet"
+	case !m.Quorate:
+		return m.Node + " has no quorum until the node is online"
+	case !online:
+		return m.Node + " reports the node offline"
+	}
+	return m.Node + " reports the node online"
+}
+
+// taskStatus returns the state of the task of a join. It is empty if there is no task, or if the node does not answer. It only
+// explains a failure: the members of the cluster show whether the join is complete.
+func taskStatus(o *op.Op, upid string) (t engine.TaskStatus) {
+	if upid != "" {
+		t, _ = o.Tasks().Status(o.Ctx, upid)
+	}
+	return t
+}
+
+// joinAdvice returns what to do about a node that is not online after the time limit.
+func joinAdvice(m pve.Members, member, name string) string {
+	listed, online := m.Has(name)
+	switch {
+	case !listed:
+		return fmt.Sprintf("%s does not list the node: run apply again to join it", member)
+	case online:
+		return "the node is in the cluster, but its API does not answer yet: run apply again"
+	}
+	text := "check `journalctl -u corosync -u pve-cluster` on " + name +
+		", and check that the nodes reach each other on every corosync link; then run apply again"
+	if !m.Quorate && len(m.Nodes) == 2 {
+		text += fmt.Sprintf(". Until the node is online, %s has no quorum", member)
+	}
+	return text + ". If the node has no guests, " +
+		"`quorate provision apply --target join --repair-join` removes it from the cluster and joins it again"
+}

@@ -1,0 +1,115 @@
+package build
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// readFingerprint returns the fingerprint of the certificate of a member, or "" if the join information has none.
+func readFingerprint(o *op.Op, member string) (string, error) {
+	type joinInfo struct {
+		Nodes []struct {
+			Name        string `json:"name"`
+			Fingerprint string `json:"pve_fp"`
+		} `json:"nodelist"`
+	}
+	info, err := op.Read[joinInfo](o, member, "/cluster/config/join")
+	if err != nil {
+		return "", err
+	}
+	for _, n := range info.Nodes {
+		if n.Name == member {
+			return n.Fingerprint, nil
+		}
+	}
+	return "", nil
+}
+
+// certificateByHand is the advice after a failure. A second run sees a new certificate, but not whether the API has loaded it.
+const certificateByHand = "run `pvecm updatecerts --force` and `systemctl restart pvedaemon pveproxy` on this node"
+
+// certify creates the certificate of a new member if it is missing. A join creates it while pmxcfs takes over the files of the
+// cluster, and can lose it. Without this certificate, no other node can join.
+func certify(o *op.Op, name string) error {
+	made := false
+	return o.Wait("the certificate of "+name, op.JoinLimit, func(o *op.Op) (bool, string, error) {
+		// These tasks may be creating it.
+		if err := o.Tasks().Resume(o.Ctx, []string{name}, o.Report, "clustercreate", "clusterjoin"); err != nil {
+			return false, "", err
+		}
+		uncertified, err := withoutCertificate(o, name) // the node itself sees its files first
+		if err != nil {
+			return false, "", err
+		}
+		if uncertified != name || made {
+			return uncertified != name, "the certificate is missing", nil
+		}
+
+		o.Report.Progress(name, "creating the certificate again, because it is missing after the join")
+		err = o.Run(name, nodes.MakeCertificate(name)...)
+		made = err == nil
+		return false, "the certificate was created", op.Advise(err, name, certificateByHand)
+	})
+}
+
+// withoutCertificate returns the first member without a certificate, or "". Proxmox VE names it in the error of the join
+// information.
+func withoutCertificate(o *op.Op, member string) (string, error) {
+	_, err := readFingerprint(o, member)
+	if failed, ok := errors.AsType[*pve.Error](err); ok {
+		_, path, _ := strings.Cut(failed.Text, "'/etc/pve/nodes/")
+		if name, _, ok := strings.Cut(path, "/pve-ssl.pem' does not exist"); ok {
+			return name, nil
+		}
+	}
+	return "", err
+}
+
+// planRenewal plans a new certificate for a member whose certificate is from an old CA. A node that joins can take its empty
+// /etc/pve for that of the cluster for some seconds. Then it creates a new CA, which replaces that of the cluster.
+func planRenewal(o *op.Op, reader, name string) ([]engine.Change, error) {
+	if old, err := nodes.HasCertificateOfOldCA(o.Ctx, o.Nodes.Shell(reader), name); err != nil || !old {
+		return nil, err
+	}
+	return []engine.Change{{
+		Node: name, Text: "renew the certificate of the API", Note: "it is not from the current CA of the cluster",
+		Path: "member/" + name + "/certificate", From: "of an old CA", To: "made", Action: engine.Update, Risk: engine.Low,
+		Do: o.Do(func(o *op.Op) error { return renewAPICertificate(o, name) }),
+	}}, nil
+}
+
+// renewAfterJoin renews the certificates of the members from before a join, if it has replaced their CA.
+func renewAfterJoin(o *op.Op, m pve.Members) error {
+	for _, name := range o.Names() {
+		if _, online := m.Has(name); !online {
+			continue
+		}
+		old, err := nodes.HasCertificateOfOldCA(o.Ctx, o.Nodes.Shell(m.Node), name)
+		if err != nil {
+			return err
+		}
+		if !old {
+			continue
+		}
+		o.Report.Progress(name, "renewing the certificate, because the cluster has a new CA")
+		if err := renewAPICertificate(o, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func renewAPICertificate(o *op.Op, name string) error {
+	if err := o.Run(name, nodes.RenewCertificate()...); err != nil {
+		return op.Advise(err, name, certificateByHand)
+	}
+	return o.Wait("the API of "+name, op.JoinLimit, func(o *op.Op) (bool, string, error) {
+		_, err := o.ClusterAt(name)
+		return true, "", err
+	})
+}

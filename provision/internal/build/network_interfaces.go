@@ -1,0 +1,211 @@
+package build
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// A networkPlan collects the changes of the interfaces of one node. It reads nothing.
+type networkPlan struct {
+	*op.Env
+	node    string
+	all     pve.Network       // with all changes of the plan
+	staged  bool              // other changes were waiting to be activated
+	refused map[string]string // interfaces that Proxmox VE would refuse, with the reason
+	changes []engine.Change
+}
+
+// edit plans a change of an interface. The change is forbidden if Proxmox VE would refuse it.
+func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
+	c := engine.Change{Node: p.node, Text: "interface " + name, Path: "interface/" + name, Risk: engine.Medium, Note: note}
+	changes := op.Object(p.Env, pve.Interfaces(p.node), c, name, p.all, edit, nil)
+	if len(changes) == 0 {
+		return
+	}
+	c = changes[0]
+	p.all[name], _ = pve.Edit(p.all[name], edit)
+
+	now := p.all.Refused()
+	for _, other := range slices.Sorted(maps.Keys(now)) {
+		if why := now[other]; why != p.refused[other] {
+			c = op.Forbidden(c, other+": "+why)
+		}
+	}
+	p.refused = now
+	if lost := p.all[name].Dropped(); lost != "" {
+		c = op.Forbidden(c, name+" has the option "+lost+", which Proxmox VE would remove; edit /etc/network/interfaces by hand")
+	}
+
+	write := c.Do
+	c.Do = func(ctx context.Context, report engine.Reporter) error {
+		err := write(ctx, report)
+		if err != nil && !p.staged && ctx.Err() == nil {
+			// Remove the incomplete configuration, so that nobody activates it.
+			err = errors.Join(err, p.Nodes.API(p.node).Do(ctx, "DELETE", "/nodes/"+p.node+"/network", nil, nil))
+		}
+		return err
+	}
+	p.changes = append(p.changes, c)
+}
+
+// An attachment says how a node is to be connected to a network of the file.
+type attachment struct {
+	name    string // of the network
+	net     spec.Network
+	address netip.Prefix
+	port    string // carries the network
+	below   string // under the port, if that is a VLAN
+	holder  string // has the address now
+	target  string // gets the address
+	isPort  bool   // port belongs to the bridge target already
+	mtu     int    // 0 if the file has none
+}
+
+// nic plans the changes for the address of the node in one network.
+func (p *networkPlan) nic(name string, net spec.Network, nic spec.NIC) {
+	a := attachment{name: name, net: net, address: netip.PrefixFrom(nic.Address, net.CIDR.Bits()), holder: p.all.Holding(nic.Address)}
+	a.port, a.below = p.port(net, nic)
+	a.target = cmp.Or(net.Bridge, a.port, a.holder)            // without bridge and port in the file, the interface that has the address
+	if slices.Contains(p.all.Holders(nic.Address), a.target) { // in a routed mesh, other interfaces have it too
+		a.holder = a.target
+	}
+	is := p.all[a.target]
+	a.isPort = slices.Contains(slices.Concat(is.Ports, is.OVSPorts), a.port)
+	if isGiven(p.Env, net.MTU, "spec.networks.%s.mtu", name) {
+		a.mtu = net.MTU
+	}
+	if c, refused := p.refusal(a); refused {
+		p.changes = append(p.changes, c)
+		return
+	}
+	p.attach(a)
+}
+
+// refusal returns a forbidden change if apply cannot make an attachment.
+func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
+	is, exists := p.all[a.target]
+	card := cmp.Or(a.below, a.port)
+	c = engine.Change{
+		Node: p.node, Path: strings.TrimSuffix("interface/"+a.target, "/"), To: a.address.String(), Action: engine.Forbidden,
+		Text: fmt.Sprintf("set the address %s on %s", a.address, cmp.Or(a.target, "an interface")),
+	}
+
+	switch {
+	case a.target == "":
+		c.Note = fmt.Sprintf("no interface has this address; add bridge: to network %s, or port: to the node, "+
+			"or unmanaged: true if the address is not in /etc/network/interfaces", a.name)
+	case a.holder != "" && a.holder != a.target:
+		c.From = a.holder + " has it"
+		c.Note = fmt.Sprintf("%s has this address; correct network %s in the file, or remove the address from %[1]s by hand", a.holder, a.name)
+	case card != "" && !a.isPort && a.holder != card && p.all.Missing(card):
+		c.Note = fmt.Sprintf("the node has no interface %s; use one of %s", card, strings.Join(p.all.Names(), ", "))
+	case !exists && a.net.Bridge != "" && a.port == "":
+		c.Note = fmt.Sprintf("the node has no bridge %s; add port: to network %s of the node, and apply creates the bridge", a.target, a.name)
+	case is.Family(a.address).IsValid() && is.Family(a.address) != a.address:
+		c.From = is.Family(a.address).String()
+		c.Note = a.target + " has the address " + c.From +
+			", and apply does not change addresses; correct the file, or change the address by hand"
+	case a.net.Bridge != "" && a.port != "" && !a.isPort && exists && is.Kind != "bridge":
+		c.Text = "add port " + a.port + " to " + a.target
+		c.From = is.Kind
+		c.To = "a bridge with port " + a.port
+		c.Note = a.target + " is not a Linux bridge; add the port by hand"
+	case a.mtu > 0 && a.mtu != p.all.MTU(a.target) && strings.HasPrefix(is.Kind, "OVS"):
+		c.From = strconv.Itoa(p.all.MTU(a.target))
+		c.To = strconv.Itoa(a.mtu)
+		c.Text = "change the MTU of " + a.target + " " + fromTo(c.From, c.To)
+		c.Note = fmt.Sprintf("%s belongs to Open vSwitch; change the MTU of %[1]s and of its ports by hand", a.target)
+	}
+	return c, c.Note != ""
+}
+
+// attach plans the changes of the interfaces of an attachment, the lowest first.
+func (p *networkPlan) attach(a attachment) {
+	is := p.all[a.target]
+	bridged := a.net.Bridge != ""
+	if bridged && a.below != "" && !a.isPort {
+		p.raiseMTU(a.below, a.mtu)
+		p.edit(a.port, "", func(i *pve.Interface) { a.newVLAN(i, a.port) })
+	}
+	for _, under := range slices.Concat(is.Ports, []string{a.port, a.below, is.Below}) {
+		if under != a.target {
+			p.raiseMTU(under, a.mtu)
+		}
+	}
+
+	note := ""
+	if bridged && a.port != "" && !a.isPort && len(is.Ports) > 0 && !p.Prune {
+		note = strings.Join(is.Ports, " ") + " remains a port too, and two ports to the same switch are a loop; --prune removes it"
+	}
+	setMTU := a.mtu > 0 && p.all.MTU(a.target) != a.mtu
+	p.edit(a.target, note, func(i *pve.Interface) {
+		if i.Name == "" && bridged {
+			i.Name = a.target
+			i.Kind = "bridge"
+		}
+		a.newVLAN(i, a.target)
+		set(len(i.Addresses()) == 0, &i.Auto, truth(true)) // else the interface has no address after a reboot
+		set(a.address.Addr().Is4(), &i.Address4, a.address)
+		set(a.address.Addr().Is6(), &i.Address6, a.address)
+		set(a.net.Gateway.Is4(), &i.Gateway4, a.net.Gateway)
+		set(a.net.Gateway.Is6(), &i.Gateway6, a.net.Gateway)
+		set(setMTU, &i.MTU, a.mtu)
+		set(bridged && i.Kind == "bridge" && a.port != "", &i.Ports, mergeList(p.Env, i.Ports, a.port))
+	})
+}
+
+// newVLAN makes an interface that does not exist yet the VLAN of the network.
+func (a attachment) newVLAN(i *pve.Interface, name string) {
+	if i.Name != "" {
+		return
+	}
+	i.Name = name
+	i.Kind = "vlan"
+	i.Below = a.below
+	i.VLAN = a.net.VLAN
+	i.MTU = a.mtu
+	i.Auto = truth(true)
+}
+
+// port returns the interface that carries the network. For a VLAN, below is the interface under it.
+func (p *networkPlan) port(net spec.Network, nic spec.NIC) (port, below string) {
+	if net.VLAN == 0 || nic.Port == "" {
+		return nic.Port, ""
+	}
+	for _, name := range p.all.Names() { // a VLAN can have any name
+		if i := p.all[name]; i.Kind == "vlan" && i.VLAN == net.VLAN && i.Below == nic.Port {
+			return name, nic.Port
+		}
+	}
+	return nic.Port + "." + strconv.Itoa(net.VLAN), nic.Port
+}
+
+// raiseMTU sets a minimum MTU on an interface and on those under it. This comes first, because Proxmox VE refuses an MTU that is
+// larger than the MTU of an interface below.
+func (p *networkPlan) raiseMTU(name string, mtu int) {
+	i, exists := p.all[name]
+	if !exists || p.all.MTU(name) >= mtu {
+		return
+	}
+	for _, under := range append(slices.Clone(i.Ports), i.Below) {
+		p.raiseMTU(under, mtu)
+	}
+	p.edit(name, "", func(i *pve.Interface) { i.MTU = mtu })
+	for _, slave := range i.Slaves {
+		if p.all[slave].MTU > 0 { // others follow their bond
+			p.raiseMTU(slave, mtu)
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package build
+
+import (
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// QDevice adds a quorum device. The API cannot do this.
+func QDevice(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "qdevice",
+		Title:  "quorum device (QDevice)",
+		Needs:  []string{"join"},
+		Unused: !e.Spec.HasQDevice(),
+		Plan:   e.Plan(planQDevice),
+	}
+}
+
+func planQDevice(o *op.Op) ([]engine.Change, error) {
+	m, err := o.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	host := ""
+	if m.Name != "" {
+		device, err := op.From(o, m.Node, pve.ReadQDevice)
+		if err != nil {
+			return nil, err
+		}
+		host = device["QNetd host"]
+	}
+
+	want := o.Want().Corosync.QDevice
+	if port, same := strings.CutPrefix(host, want+":"); host == want || same && !strings.Contains(port, ":") {
+		return nil, nil
+	}
+
+	c := engine.Change{
+		Text: "add the quorum device " + want, Path: "qdevice", From: host, To: want, Action: engine.Create, Risk: engine.Low,
+		Do: o.Do(func(o *op.Op) error { return AddQDevice(o, m.Node, want) }),
+	}
+	if host != "" {
+		c = op.Forbidden(c, "the cluster already uses "+host+"; first remove it with `pvecm qdevice remove`")
+	}
+	return []engine.Change{c}, nil
+}
+
+// QDeviceHost returns the address of the quorum device, or "". corosync-qdevice reports HOST:PORT, without brackets around IPv6.
+func QDeviceHost(o *op.Op, member string) (string, error) {
+	device, err := op.From(o, member, pve.ReadQDevice)
+	host := device["QNetd host"]
+	return host[:max(strings.LastIndex(host, ":"), 0)], err
+}
+
+// AddQDevice installs corosync-qdevice on all nodes, and then adds host as the quorum device from a member.
+func AddQDevice(o *op.Op, member, host string) error {
+	for _, n := range o.Names() {
+		o.Report.Progress(n, "installing corosync-qdevice")
+		if err := o.Run(n, nodes.InstallPackages("corosync-qdevice")); err != nil {
+			return err
+		}
+	}
+	err := o.Run(member, nodes.Change("pvecm", "qdevice", "setup", host))
+	return op.Advise(err, member,
+		"install corosync-qnetd on %s, and allow root to log in there with the SSH key of the nodes; "+
+			"if an earlier attempt has left certificates, run `pvecm qdevice setup %[1]s --force`; "+
+			"if /etc/pve/corosync.conf has the device already, run `systemctl enable --now corosync-qdevice` on each member, "+
+			"then `corosync-cfgtool -R`", host)
+}

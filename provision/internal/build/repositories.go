@@ -1,0 +1,125 @@
+package build
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// Repositories enables the package repositories of Proxmox VE and Ceph. It disables the enterprise repositories if the file
+// asks for others: without a subscription, they make every update fail.
+func Repositories(e *op.Env) engine.Step {
+	repo := e.Want().PVE.Repository
+	return engine.Step{
+		Name:   "repositories",
+		Title:  "package repositories",
+		Spread: -1,
+		Unused: repo == "" || repo == "leave",
+		Resume: e.Resume("aptupdate"),
+		Plan:   e.PlanEach(e.Names(), PlanRepositories),
+
+		PartialPlan: true,
+	}
+}
+
+// wantedRepositories returns the names of the repositories of a node. On a member of a cluster, only those in the file count: a
+// default value could install another release of Ceph with the next update. A new node gets the release of the cluster.
+func wantedRepositories(o *op.Op, node string) ([]string, error) {
+	m, err := o.ClusterAt(node)
+	if err != nil {
+		return nil, err
+	}
+	member := m.Name != ""
+	repo := o.Want().PVE.Repository
+	if member && !isGiven(o.Env, repo, "spec.pve.repository") {
+		return nil, nil
+	}
+
+	release := o.Want().Ceph.Release
+	given := isGiven(o.Env, release, "spec.ceph.release")
+	if release == "" || member && !given {
+		return []string{repo}, nil
+	}
+	if !given {
+		choice, err := chooseCeph(o)
+		if err != nil {
+			return nil, err
+		}
+		if choice.conflict != "" {
+			return []string{repo}, nil // the step ceph-install reports it
+		}
+		release = choice.release
+	}
+	return []string{repo, "ceph-" + release + "-" + repo}, nil
+}
+
+// PlanRepositories plans the changes of the package repositories of one node.
+func PlanRepositories(o *op.Op, node string) ([]engine.Change, error) {
+	wanted, err := wantedRepositories(o, node)
+	if err != nil || len(wanted) == 0 {
+		return nil, err
+	}
+	path := "/nodes/" + node + "/apt/repositories"
+	found, err := op.Read[nodes.Repositories](o, node, path)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	for _, f := range found.Files {
+		for i, r := range f.Repositories {
+			if !r.Enabled.V || !r.Enterprise() || o.Want().PVE.Repository == "enterprise" {
+				continue
+			}
+			changes = append(changes, engine.Change{
+				Node: node, Text: "disable the enterprise repository in " + f.Path, Path: "repository" + f.Path,
+				From: "on", To: "off", Action: engine.Update, Note: "it needs a subscription",
+				Do: o.Do(func(o *op.Op) error {
+					return o.Send(node, "POST", path, pve.Params{"path": f.Path, "index": i, "enabled": false})
+				}),
+			})
+		}
+	}
+
+	enabled := map[string]bool{}
+	for _, r := range found.Standard {
+		enabled[r.Handle] = r.Status.V
+	}
+	for _, name := range wanted {
+		on, known := enabled[name]
+		if on {
+			continue
+		}
+		c := engine.Change{
+			Node: node, Text: "enable the repository " + name, Path: "repository/" + name, From: "off", To: "on", Action: engine.Update,
+			Do: o.Do(func(o *op.Op) error { return o.Send(node, "PUT", path, pve.Params{"handle": name}) }),
+		}
+		if !known {
+			names := strings.Join(slices.Sorted(maps.Keys(enabled)), ", ")
+			c = op.Forbidden(c, "this version of Proxmox VE does not know the repository; use one of "+names)
+		}
+		changes = append(changes, c)
+	}
+
+	if len(changes) > 0 {
+		last := &changes[len(changes)-1]
+		write := last.Do
+		last.Do = o.Do(func(o *op.Op) error {
+			if err := write(o.Ctx, o.Report); err != nil {
+				return err
+			}
+			return updateLists(o, node)
+		})
+	}
+	return changes, nil
+}
+
+// updateLists reads the package lists again, and the list of updates that the API shows.
+func updateLists(o *op.Op, node string) error {
+	return o.Start(node, "POST", "/nodes/"+node+"/apt/update", nil)
+}

@@ -1,0 +1,141 @@
+package build
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// Storages creates and changes the storages of Proxmox VE.
+func Storages(e *op.Env) engine.Step {
+	active := e.WaitUntilNone("all storages to be active on all nodes", op.CephLimit, "not active: ", InactiveStorages)
+	reported := e.WaitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", unreportedStorages)
+	return engine.Step{
+		Name:   "storages",
+		Title:  "storages of Proxmox VE",
+		Needs:  []string{"ceph-pools", "ceph-fs", "options"},
+		Unused: len(e.Want().Storage) == 0,
+		Plan:   e.Plan(planStorages),
+		Wait: func(ctx context.Context, r engine.Reporter) error {
+			if err := active(ctx, r); err != nil {
+				return err
+			}
+			// A pvestatd that sends nothing is no fault of the storages, and `quorate status` names it.
+			if err := reported(ctx, r); !errors.Is(err, wait.ErrTimeout) {
+				return err
+			}
+			return nil
+		},
+	}
+}
+
+// reportLimit is the time of three rounds of pvestatd.
+const reportLimit = 30 * time.Second
+
+// unreportedStorages lists the storages that the cluster does not show as available yet. pvestatd sends that every ten seconds.
+func unreportedStorages(o *op.Op) ([]string, error) {
+	rows, err := op.From(o, "", pve.ReadResources)
+	if err != nil {
+		return nil, err
+	}
+	var problems []string
+	for _, row := range rows {
+		inFile := slices.ContainsFunc(o.Want().Storage, func(st spec.Storage) bool { return st.ID == string(row.Storage) })
+		if row.Type == "storage" && inFile && slices.Contains(o.Names(), row.Node) && row.Status != "available" {
+			problems = append(problems, string(row.Storage)+" on "+row.Node)
+		}
+	}
+	return problems, nil
+}
+
+func planStorages(o *op.Op) ([]engine.Change, error) {
+	have, err := op.From(o, "", pve.Storages().ByName)
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	for i, st := range o.Want().Storage {
+		c := engine.Change{Text: "storage " + st.ID, Path: "storage/" + st.ID, Risk: engine.Low}
+		edit := func(s *pve.Storage) { editStorage(o.Env, s, st, fmt.Sprintf("spec.storage[%d]", i)) }
+		password := func(o *op.Op) (pve.Params, error) { return storagePassword(o, st) }
+		changes = append(changes, op.Object(o.Env, pve.Storages(), c, st.ID, have, edit, password)...)
+	}
+	return changes, nil
+}
+
+// storagePassword returns the parameter with the password of a new storage, if it has one.
+func storagePassword(o *op.Op, st spec.Storage) (pve.Params, error) {
+	if st.Password.IsZero() {
+		return nil, nil
+	}
+	password, err := o.Secret(st.Password, "the password of storage "+st.ID)
+	return pve.Params{"password": password}, err
+}
+
+// editStorage sets what the file contains. at is the path of the storage in the file.
+func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
+	isNew := s.ID == ""
+	s.ID = want.ID
+	s.Type = want.Type
+	given := givenIn(e, at, isNew)
+	set(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
+	set(len(want.Nodes) > 0 && (isNew || e.Prune || len(s.Nodes) > 0), &s.Nodes, mergeList(e, s.Nodes, want.Nodes...)) // no nodes means all nodes
+	s.Prune = retention(e, s.Prune, want.Prune)
+
+	s.Pool = cmp.Or(want.Pool, s.Pool)
+	if p, _ := e.Spec.Pool(want.Pool); p.Erasure != nil {
+		s.Pool = want.Pool + "-metadata"
+		s.DataPool = want.Pool + "-data"
+	}
+	set(want.Type == spec.StorageRBD && given(want.KRBD, "krbd"), &s.KRBD, truth(want.KRBD))
+	set(want.Type == spec.StorageDir && given(want.Shared, "shared"), &s.Shared, truth(want.Shared))
+	if isNew || s.Filesystem != "" { // else the storage uses the only file system
+		s.Filesystem = cmp.Or(want.Filesystem, s.Filesystem)
+	}
+	if !strings.EqualFold(s.Fingerprint, want.Fingerprint) {
+		s.Fingerprint = cmp.Or(want.Fingerprint, s.Fingerprint)
+	}
+
+	s.Server = cmp.Or(want.Server, s.Server)
+	s.Datastore = cmp.Or(want.Datastore, s.Datastore)
+	s.Namespace = cmp.Or(want.Namespace, s.Namespace)
+	s.Username = cmp.Or(want.Username, s.Username)
+	s.Export = cmp.Or(want.Export, s.Export)
+	s.Options = cmp.Or(want.Options, s.Options)
+	s.Path = cmp.Or(want.Path, s.Path)
+}
+
+// InactiveStorages lists the storages of the file that are not active, as STORAGE on NODE. Disabled storages are ignored.
+func InactiveStorages(o *op.Op) ([]string, error) {
+	have, err := op.From(o, "", pve.Storages().ByName)
+	if err != nil {
+		return nil, err
+	}
+	return op.OnNodes(o, o.Names(), func(o *op.Op, n string) ([]string, error) {
+		onNode, err := op.Read[[]pve.Settings](o, n, "/nodes/"+n+"/storage")
+		if err != nil {
+			return nil, err
+		}
+
+		var problems []string
+		for _, st := range o.Want().Storage {
+			active := slices.ContainsFunc(onNode, func(s pve.Settings) bool { return s["storage"] == st.ID && pve.On(s["active"]) })
+			s, exists := have[st.ID]
+			expected := !exists || !s.Disabled.V && (len(s.Nodes) == 0 || slices.Contains(s.Nodes, n))
+			if expected && !active {
+				problems = append(problems, st.ID+" on "+n)
+			}
+		}
+		return problems, nil
+	})
+}

@@ -1,0 +1,44 @@
+package build
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// isGiven returns whether a value comes from the file. Default values are only used for new objects.
+func isGiven(e *op.Env, value any, path string, args ...any) bool {
+	return e.Spec.Given(fmt.Sprintf(path, args...), value)
+}
+
+// givenIn returns a function that says whether an object gets a value of the file. path is where the object is in the file.
+func givenIn(e *op.Env, path string, isNew bool) func(value any, key string) bool {
+	return func(value any, key string) bool { return isNew || isGiven(e, value, "%s.%s", path, key) }
+}
+
+func set[T any](ok bool, field *T, value T) {
+	if ok {
+		*field = value
+	}
+}
+
+// mergeList returns a list with the entries of the file. Other entries stay, unless --prune is set.
+func mergeList(e *op.Env, have pve.List, want ...string) pve.List {
+	if e.Prune {
+		have = nil
+	}
+	return have.With(want...)
+}
+
+func truth(b bool) pve.Bool { return pve.Bool{V: b, Known: true} }
+
+func number(n int) pve.Int { return pve.Int{V: int64(n), Known: true} }
+
+// fromTo describes a changed value: "from 2 to 3", or "to 3" if there was none.
+func fromTo(from, to string) string {
+	if from == "" {
+		return "to " + to
+	}
+	return "from " + from + " to " + to
+}

@@ -1,0 +1,54 @@
+package build
+
+import (
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// Watchdog sets the kernel module that resets a node without quorum. It is used after the next boot. A restart of watchdog-mux
+// would reset a node with active HA guests.
+func Watchdog(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:   "watchdog",
+		Title:  "watchdog module for fencing",
+		Spread: -1,
+		Unused: e.Want().HA.Watchdog == "",
+		Plan:   e.PlanEach(e.Names(), planWatchdog),
+	}
+}
+
+func planWatchdog(o *op.Op, node string) ([]engine.Change, error) {
+	text, err := o.ReadFile(node, nodes.WatchdogFile)
+	if err != nil {
+		return nil, err
+	}
+	is := nodes.Watchdog(text)
+	want := o.Want().HA.Watchdog
+	if is == want {
+		return nil, nil
+	}
+
+	return []engine.Change{{
+		Node: node, Text: "change the watchdog module " + fromTo(is, want), Path: "watchdog", From: is, To: want,
+		Action: engine.Update, Risk: engine.Low, Note: "takes effect at the next boot",
+		Do: o.Do(func(o *op.Op) error {
+			o.Keep(node+"-pve-ha-manager", text)
+			return o.Run(node, nodes.WriteFile(nodes.WatchdogFile, "0644", []byte(withWatchdog(text, want))))
+		}),
+	}}, nil
+}
+
+// withWatchdog returns the file with another module. Other lines stay.
+func withWatchdog(text, module string) string {
+	const key = "WATCHDOG_MODULE="
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		if line = strings.TrimRight(line, "\n"); line != "" && !strings.HasPrefix(strings.TrimSpace(line), key) {
+			out.WriteString(line + "\n")
+		}
+	}
+	return out.String() + key + module + "\n"
+}

@@ -1,0 +1,115 @@
+package cephop
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// ConfPath is the ceph.conf that all nodes share.
+const ConfPath = pve.DefaultFilesRoot + "/ceph.conf"
+
+// Daemons returns the daemons of a kind (mon, mgr or mds) by name. There are none if Ceph is not installed.
+func Daemons(o *op.Op, node, kind string) (map[string]pve.CephDaemon, error) {
+	all, err := pve.ReadCephDaemons(o.Ctx, o.Nodes.API(node), node, kind)
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]pve.CephDaemon{}
+	for _, d := range all {
+		out[d.Name] = d
+	}
+	return out, nil
+}
+
+// Node returns a member of the cluster that can answer for Ceph, and the monitors. A member without the packages of Ceph reports
+// no monitors, so the next one is asked. Before Ceph has monitors, node is the first member that is to have Ceph, or "".
+func Node(o *op.Op) (node string, monitors map[string]pve.CephDaemon, err error) {
+	m, err := o.Cluster()
+	if err != nil {
+		return "", nil, err
+	}
+	for _, n := range o.Spec.CephNodes() {
+		if listed, online := m.Has(n); !listed || !online || m.Name == "" && n != m.Node {
+			continue // it does not see the Ceph of the cluster
+		}
+		if monitors, err = Daemons(o, n, "mon"); err != nil || len(monitors) > 0 {
+			return n, monitors, err
+		}
+		node = cmp.Or(node, n)
+	}
+	return node, nil, nil
+}
+
+// NeedNode is Node for a change or a wait, which need a node.
+func NeedNode(o *op.Op) (string, error) {
+	node, _, err := Node(o)
+	if err == nil && node == "" {
+		return "", errors.New("no node with Ceph is online in the cluster: start these nodes, and run apply again")
+	}
+	return node, err
+}
+
+// FindNode returns an online member that can answer for Ceph, or "" if the cluster has no Ceph. It needs no cluster file.
+func FindNode(o *op.Op, m pve.Members, except string) (string, error) {
+	for _, n := range o.Names() {
+		if _, online := m.Has(n); !online || n == except {
+			continue
+		}
+		if monitors, err := Daemons(o, n, "mon"); err != nil || len(monitors) > 0 {
+			return n, err
+		}
+	}
+	return "", nil
+}
+
+// Read reads from the API of Ceph. There is no data before Ceph has monitors.
+func Read[T any](o *op.Op, what string) (T, error) {
+	node, monitors, err := Node(o)
+	if err != nil || len(monitors) == 0 {
+		var none T
+		return none, err
+	}
+	return pve.ReadCeph[T](o.Ctx, o.Nodes.API(node), node, what)
+}
+
+// Start sends a request below /ceph/ that starts a task, and waits for the task.
+func Start(o *op.Op, method, path string, p pve.Params) error {
+	node, err := NeedNode(o)
+	if err != nil {
+		return err
+	}
+	return o.Start(node, method, "/nodes/"+node+"/ceph/"+path, p)
+}
+
+// Run runs a command on a node with Ceph, and returns its output.
+func Run(o *op.Op, c nodes.Command) (string, error) {
+	node, err := NeedNode(o)
+	if err != nil {
+		return "", err
+	}
+	return o.Output(node, c)
+}
+
+// WaitForPGs waits until all placement groups are active and clean, or move their data. That can take hours, and guests work meanwhile.
+func WaitForPGs(o *op.Op) error {
+	err := o.Wait("all placement groups to be active and clean", op.TaskLimit, func(o *op.Op) (bool, string, error) {
+		node, _, err := Node(o)
+		if err != nil || node == "" {
+			return false, "no node with Ceph is online", err
+		}
+		status, err := op.OfNode(o, node, pve.ReadCephStatus)
+		if err != nil {
+			return false, "", err
+		}
+		n, states := status.Dirty()
+		state := fmt.Sprintf("%d of %d placement groups are not active and clean: %s", n, status.PGMap.Num, strings.Join(states, ", "))
+		return n == 0 || status.OSDMap.Up == status.OSDMap.Num && pve.DataMoves(states), state, nil
+	})
+	return op.Advise(err, "", "check `ceph health detail`")
+}

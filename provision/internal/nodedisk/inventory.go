@@ -1,0 +1,171 @@
+package nodedisk
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// An Inventory has the disks of a node, and the volumes of OSDs on them.
+type Inventory struct {
+	Node    string
+	Disks   []pve.Disk
+	Volumes []nodes.OSDVolume
+	links   map[string]string // see nodes.ReadDiskLinks
+}
+
+// Read reads the disks of a node. It never gets a cached answer. It leaves out SMART, for which a failing disk can need minutes.
+func Read(o *op.Op, node string) (d Inventory, err error) {
+	d.Node = node
+	if d.Disks, err = op.Read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list?skipsmart=1"); err != nil {
+		return d, err
+	}
+	if d.links, err = nodes.ReadDiskLinks(o.Ctx, o.Nodes.Shell(node)); err != nil {
+		return d, err
+	}
+	d.Volumes, err = nodes.ReadOSDVolumes(o.Ctx, o.Nodes.Shell(node))
+	if op.CommandFailed(err) {
+		err = op.Advise(err, node, "run `lvs` and `dmesg -T` on this node to find out why LVM fails")
+	}
+	return d, err
+}
+
+// SerialOf returns the serial number of a disk, or "" if it has none.
+func SerialOf(d pve.Disk) string {
+	if d.Serial == "unknown" {
+		return ""
+	}
+	return strings.TrimSpace(string(d.Serial))
+}
+
+// Named returns the disk with a serial number or a path. why says why there is none.
+func (d Inventory) Named(name string) (disk pve.Disk, why operation.Reasons) {
+	var found []pve.Disk
+	for _, disk := range d.Disks {
+		if name != "" && (strings.EqualFold(SerialOf(disk), name) || disk.Dev == name || d.hasLink(disk, name)) {
+			found = append(found, disk)
+		}
+	}
+	switch len(found) {
+	case 0:
+		return pve.Disk{}, operation.Because(NoSuchDisk, "%s has no disk %s; %s", d.Node, name, d.EmptyDisks())
+	case 1:
+		return found[0], nil
+	}
+	return pve.Disk{}, operation.Because(DiskNameNotUnique, "%d disks of %s have the serial number %s; name one by its path",
+		len(found), d.Node, name)
+}
+
+// ByIDFolder has the links of udev that name a disk by its model, serial number or World Wide Name.
+const ByIDFolder = "/dev/disk/by-id/"
+
+// hasLink returns whether a link below ByIDFolder names a disk. The API returns one of the links of a disk, and not always the same.
+func (d Inventory) hasLink(disk pve.Disk, link string) bool {
+	if d.links[link] == disk.Dev {
+		return true
+	}
+	if wwn := wwnLink(disk); wwn != "" {
+		return link == wwn
+	}
+	return link == disk.ByID // disks with the same model and serial number claim one link, which is then not unique
+}
+
+func isLink(name string) bool { return strings.HasPrefix(name, ByIDFolder) }
+
+// wwnLink returns the World Wide Name of a disk as a link, or "" if it has none.
+func wwnLink(disk pve.Disk) string {
+	switch {
+	case disk.WWN == "" || disk.WWN == "unknown":
+		return ""
+	case disk.Type == "nvme":
+		return ByIDFolder + "nvme-" + string(disk.WWN)
+	}
+	return ByIDFolder + "wwn-" + string(disk.WWN)
+}
+
+// longestLink returns the most specific link of a disk, or "". The link of LVM does not count, because it ends with the volumes.
+func (d Inventory) longestLink(disk pve.Disk) string {
+	longest := ""
+	for _, link := range slices.Sorted(maps.Keys(d.links)) {
+		if d.links[link] == disk.Dev && len(link) > len(longest) && !strings.HasPrefix(link, ByIDFolder+"lvm-") {
+			longest = link
+		}
+	}
+	return longest
+}
+
+// StableName returns the name by which a disk is found again: its serial number or else its World Wide Name, if no other disk has it.
+func (d Inventory) StableName(disk pve.Disk) string {
+	if _, why := d.Named(SerialOf(disk)); len(why) == 0 {
+		return SerialOf(disk)
+	}
+	if _, why := d.Named(wwnLink(disk)); len(why) == 0 {
+		return wwnLink(disk)
+	}
+	return cmp.Or(d.longestLink(disk), disk.ByID, disk.Dev)
+}
+
+// EmptyDisks lists the disks that can get an OSD.
+func (d Inventory) EmptyDisks() string {
+	var texts []string
+	for _, disk := range d.Disks {
+		if disk.Empty() {
+			texts = append(texts, Text(disk))
+		}
+	}
+	if len(texts) == 0 {
+		return "it has no empty disk"
+	}
+	return "its empty disks: " + strings.Join(texts, "; ")
+}
+
+// VolumesOn returns the volumes of OSDs on a disk.
+func (d Inventory) VolumesOn(disk pve.Disk) []nodes.OSDVolume {
+	return slices.DeleteFunc(slices.Clone(d.Volumes), func(v nodes.OSDVolume) bool {
+		_, on := v.On(disk.Dev)
+		return !on
+	})
+}
+
+// VolumesOf returns the volumes of the OSD with a UUID.
+func (d Inventory) VolumesOf(uuid string) []nodes.OSDVolume {
+	return slices.DeleteFunc(slices.Clone(d.Volumes), func(v nodes.OSDVolume) bool { return v.UUID != uuid })
+}
+
+// Under returns the disk of a volume, and what the name of its partition has behind that of the disk.
+func (d Inventory) Under(v nodes.OSDVolume) (disk pve.Disk, partition string, found bool) {
+	for _, disk := range d.Disks {
+		if partition, on := v.On(disk.Dev); on {
+			return disk, partition, true
+		}
+	}
+	return pve.Disk{}, "", false
+}
+
+// WithDeviceID returns the disk that Ceph calls VENDOR_MODEL_SERIAL.
+func (d Inventory) WithDeviceID(id string) (pve.Disk, bool) {
+	found := slices.DeleteFunc(slices.Clone(d.Disks), func(disk pve.Disk) bool {
+		serial := strings.Join(strings.Fields(SerialOf(disk)), "_")
+		return serial == "" || !strings.HasSuffix(id, "_"+serial)
+	})
+	if len(found) != 1 {
+		return pve.Disk{}, false
+	}
+	return found[0], true
+}
+
+// Text describes a disk that is there.
+func Text(d pve.Disk) string {
+	serial := "no serial number"
+	if SerialOf(d) != "" {
+		serial = "serial number " + SerialOf(d)
+	}
+	return fmt.Sprintf("%s, %d GB, model %s, %s", d.Dev, d.Size.V/1e9, d.Model, serial)
+}

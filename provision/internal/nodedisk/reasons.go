@@ -1,0 +1,12 @@
+package nodedisk
+
+import "github.com/quorate/quorate/internal/cluster"
+
+// Codes of the reasons against the use of a disk.
+const (
+	NoSuchDisk        cluster.Code = "NoSuchDisk"
+	DiskNameNotUnique cluster.Code = "DiskNameNotUnique"
+	diskOfSystem      cluster.Code = "DiskOfSystem"
+	osdOnPartition    cluster.Code = "OSDOnPartition"
+	osdIDInUse        cluster.Code = "OSDIDInUse"
+)

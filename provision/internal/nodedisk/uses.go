@@ -1,0 +1,140 @@
+package nodedisk
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// Uses knows what is on the disks of a node. Advice to pull a disk needs it, and so does the refusal of a disk.
+type Uses struct {
+	Inventory  Inventory
+	Partitions []pve.Disk
+	Physical   []nodes.PhysicalVolume
+	osds       ceph.OSDMap
+}
+
+// ReadUses reads the partitions of a node and its physical volumes of LVM. osds is the OSD map of this cluster.
+func ReadUses(o *op.Op, disks Inventory, osds ceph.OSDMap) (Uses, error) {
+	u := Uses{Inventory: disks, osds: osds}
+	all, err := op.Read[[]pve.Disk](o, disks.Node, "/nodes/"+disks.Node+"/disks/list?skipsmart=1&include-partitions=1")
+	if err != nil {
+		return u, err
+	}
+	for _, d := range all {
+		if d.Parent != "" {
+			u.Partitions = append(u.Partitions, d)
+		}
+	}
+	slices.SortFunc(u.Partitions, func(a, b pve.Disk) int { return strings.Compare(a.Dev, b.Dev) })
+	u.Physical, err = nodes.ReadPhysicalVolumes(o.Ctx, o.Nodes.Shell(disks.Node))
+	return u, err
+}
+
+// Of lists all that is on a disk.
+func (u Uses) Of(disk pve.Disk) []string { return u.Beside(disk, "", "") }
+
+// Beside lists what is on a disk, without the OSD with a UUID, whose data is or was on osdDevice.
+func (u Uses) Beside(disk pve.Disk, uuid, osdDevice string) []string {
+	var uses []string
+	for _, volume := range u.Inventory.VolumesOn(disk) {
+		if volume.UUID != uuid {
+			uses = append(uses, u.volumeText(volume))
+		}
+	}
+	for _, device := range u.devicesOf(disk) {
+		if use := u.deviceText(device, device.Dev == osdDevice); use != "" {
+			uses = append(uses, use)
+		}
+	}
+	return uses
+}
+
+// devicesOf returns the partitions of a disk, or the disk if it has none.
+func (u Uses) devicesOf(disk pve.Disk) []pve.Disk {
+	var partitions []pve.Disk
+	for _, p := range u.Partitions {
+		if p.Parent == disk.Dev {
+			partitions = append(partitions, p)
+		}
+	}
+	if len(partitions) == 0 {
+		return []pve.Disk{disk}
+	}
+	return partitions
+}
+
+// HasPartitions returns whether a disk has at least one partition.
+func (u Uses) HasPartitions(disk pve.Disk) bool {
+	return slices.ContainsFunc(u.Partitions, func(p pve.Disk) bool { return p.Parent == disk.Dev })
+}
+
+// Device returns a partition of a disk, or the disk if partition is "".
+func (u Uses) Device(disk pve.Disk, partition string) (pve.Disk, bool) {
+	for _, p := range u.Partitions {
+		if p.Dev == disk.Dev+partition {
+			return p, true
+		}
+	}
+	return disk, partition == ""
+}
+
+// PhysicalVolume returns the zero value if LVM does not use a device.
+func (u Uses) PhysicalVolume(device string) nodes.PhysicalVolume {
+	for _, p := range u.Physical {
+		if p.Device == device {
+			return p
+		}
+	}
+	return nodes.PhysicalVolume{}
+}
+
+func (u Uses) volumeText(v nodes.OSDVolume) string {
+	text := cephop.OSDName(v.OSD)
+	if _, ours := u.osds.WithUUID(v.UUID); !ours {
+		text += " (not of this cluster)"
+	}
+	if v.Kind != "block" {
+		text = "the " + strings.ToUpper(v.Kind) + " of " + text
+	}
+	return text
+}
+
+// deviceText describes the use of a disk or a partition. It returns "" if there is none beside the volumes of OSDs.
+func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
+	i := slices.IndexFunc(u.Physical, func(p nodes.PhysicalVolume) bool { return p.Device == d.Dev && p.Group != "" })
+	switch {
+	case i >= 0 && u.hasOnlyOSDs(u.Physical[i]):
+		return ""
+	case i >= 0:
+		return fmt.Sprintf("the volume group %s on %s", u.Physical[i].Group, d.Dev)
+	case d.Mounted.V || d.Used == "mounted":
+		return "a mounted file system on " + d.Dev
+	case d.OfSystem():
+		return "the boot loader on " + d.Dev
+	case ofOSD && slices.Contains([]pve.Text{"", "LVM", "LVM2_member", "Device Mapper"}, d.Used): // it is erased, or cannot be read any more
+		return ""
+	case d.Used != "":
+		return string(d.Used) + " on " + d.Dev
+	case d.Parent != "": // the DB of an OSD and the disk of a guest need no signature
+		return "the partition " + d.Dev
+	}
+	return ""
+}
+
+// hasOnlyOSDs returns whether all volumes in the group of a physical volume belong to OSDs and lie on it.
+func (u Uses) hasOnlyOSDs(p nodes.PhysicalVolume) bool {
+	count := 0
+	for _, v := range u.Inventory.Volumes {
+		if slices.Contains(v.Devices, p.Device) {
+			count++
+		}
+	}
+	return count > 0 && count == p.Volumes
+}

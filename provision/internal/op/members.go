@@ -1,0 +1,130 @@
+package op
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// ClusterAt returns the cluster as one node sees it.
+func (o *Op) ClusterAt(node string) (pve.Members, error) {
+	return nodes.MembersAt(o.Ctx, o.Nodes, node)
+}
+
+// Cluster returns the cluster as a node with quorum sees it. If there is no cluster yet, it returns the first node, which
+// will create the cluster. Objects that are created there stay, because the other nodes take over its /etc/pve.
+func (o *Op) Cluster() (pve.Members, error) { return o.findCluster(o.Ctx) }
+
+func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
+	names := e.Names()
+	order := slices.Clone(names)
+	reader, _ := e.reader.Load().(string)
+	if i := slices.Index(names, reader); i > 0 {
+		order = slices.Insert(slices.Delete(order, i, i+1), 0, reader)
+	}
+	f := cluster.Find(ctx, e.Name(), order, func(ctx context.Context, node string) (pve.Members, error) {
+		return nodes.MembersAt(ctx, e.Nodes, node)
+	})
+
+	first := slices.IndexFunc(f.Others, func(m pve.Members) bool { return m.Node == names[0] })
+	switch {
+	case f.Quorate.Node != "":
+		e.reader.Store(f.Quorate.Node)
+		return f.Quorate, nil
+	case f.Without != nil: // a change will fail, because there is no quorum
+		return f.Without[0], nil
+	case f.Failed != nil || first < 0: // the cluster can be on the nodes that did not answer
+		return pve.Members{}, errors.Join(f.Failed...)
+	}
+	return f.Others[first], nil
+}
+
+// IsOff returns whether err, the error of a read from a node, is explained: the cluster reports the node offline. A lost connection
+// to a node that is online says nothing about its files.
+func (o *Op) IsOff(node string, err error) bool {
+	if !nodes.Unreachable(err) {
+		return false
+	}
+	m, err := o.Cluster()
+	listed, online := m.Has(node)
+	return err == nil && listed && !online
+}
+
+// Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses
+// the old login. With patient, Connect waits for such a node.
+func (e *Env) Connect(ctx context.Context, patient bool) error {
+	names := e.Names()
+	policy := wait.Policy{Clock: e.Clock, Tries: 1, Pauses: []time.Duration{2 * time.Second}, Again: nodes.Repeatable}
+	if patient {
+		policy.Tries = 4
+	}
+
+	o := &Op{Env: e, Ctx: ctx}
+	failed, _ := parallel.Map(names, func(node string) (error, error) { // the error of each node is needed by itself
+		return wait.Retry(ctx, policy, func(context.Context) error { return o.Answers(node) }), nil
+	})
+
+	member := slices.Index(failed, nil)
+	var errs []error
+	for i, err := range failed {
+		if patient && member >= 0 && err != nil && nodes.Awaitable(err) {
+			err = o.waitForMember(names[member], names[i], err)
+		}
+		// If all nodes have the same problem, such as unknown host keys, one message is enough.
+		if err != nil && !slices.ContainsFunc(errs, func(had error) bool { return had.Error() == err.Error() }) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// Answers returns an error if the API of a node does not answer.
+func (o *Op) Answers(node string) error {
+	_, err := Read[pve.Version](o, node, "/version")
+	return err
+}
+
+// waitForMember waits until a node answers, if it is a member of the cluster. It returns the last error of the node.
+func (o *Op) waitForMember(member, node string, failed error) error {
+	m, err := o.ClusterAt(member)
+	if listed, _ := m.Has(node); err != nil || !listed {
+		return failed
+	}
+	if o.RepairJoin {
+		return nil // this run repairs the node
+	}
+	_ = o.Wait(node+" to answer", AnswerLimit, func(o *Op) (bool, string, error) { // the error of the node says more than a timeout
+		failed = o.Answers(node)
+		return true, "", failed
+	})
+	return failed
+}
+
+// PVERelease returns the release of Proxmox VE on a node.
+func (o *Op) PVERelease(node string) (major, minor int, err error) {
+	release, err := Read[pve.Version](o, node, "/version")
+	if err != nil {
+		return 0, 0, err
+	}
+	if major, minor = release.Numbers(); major == 0 {
+		return 0, 0, fmt.Errorf("%s: %q is not a version of Proxmox VE", node, release.Version)
+	}
+	return major, minor, nil
+}
+
+// State reads the state of the cluster from a node with quorum.
+func (e *Env) State(ctx context.Context) (cluster.State, error) {
+	m, err := e.findCluster(ctx)
+	if err != nil {
+		return cluster.State{}, err
+	}
+	return nodes.StateReader{Nodes: e.Nodes, Names: e.Names(), Now: e.Clock.Now, Limit: time.Minute}.Read(ctx, m), nil
+}

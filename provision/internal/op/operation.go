@@ -1,0 +1,21 @@
+package op
+
+import (
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// Operation returns the cluster for the code of operations. The lock of this run is also theirs.
+func (o *Op) Operation() *operation.Cluster {
+	c := operation.NewCluster(o.Name(), o.Names(), o.Nodes, o.Clock)
+	c.Unguarded = o.Nodes
+	c.OnEvent = o.progressOf
+	return c
+}
+
+// progressOf shows the events of an operation as the progress of the current change.
+func (o *Op) progressOf(e engine.Event) {
+	if o.Report.Send != nil && e.Text != "" {
+		o.Report.Progress(e.Node, e.Text)
+	}
+}

@@ -1,0 +1,126 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// While members come and go, the answer to a command does not show whether it has worked. For example, `ceph mon remove` takes
+// milliseconds, but its client hangs if the removal changes the rank of the monitor that it has asked.
+
+// judgedByState lets the state of the cluster decide whether the changes of some steps are made. The engine reads the state after a
+// success. These steps also read it after an error and after a missing answer, and continue as a second run would. The commands
+// of e get a time limit.
+func judgedByState(e *op.Env, all []engine.Step) []engine.Step {
+	e.Nodes = &limitedAnswers{Set: e.Nodes}
+	for i, step := range all {
+		if step.PartialPlan {
+			continue
+		}
+		all[i].Plan = func(ctx context.Context) ([]engine.Change, error) {
+			changes, err := step.Plan(ctx)
+			for j, c := range changes {
+				if c.Writes() {
+					changes[j].Do = e.Do(func(o *op.Op) error { return makeChange(o, step, c) })
+				}
+			}
+			return changes, err
+		}
+	}
+	return all
+}
+
+// makeChange ignores the error of a command or a request if the step no longer needs the change. An error with advice always counts,
+// because the user has something to do.
+func makeChange(o *op.Op, step engine.Step, c engine.Change) error {
+	err := c.Do(o.Ctx, o.Report)
+	_, lost := errors.AsType[*nodes.LostError](err)
+	_, ofAPI := errors.AsType[*pve.Error](err)
+	isAnswer := lost || ofAPI || op.CommandFailed(err) // other errors, such as those of waits and checks, come from the state
+	_, hasAdvice := errors.AsType[*engine.Advice](err)
+	if !isAnswer || hasAdvice || o.Ctx.Err() != nil || !leavesPlan(o, step, c) {
+		return err
+	}
+	o.Report.Warning(c.Node, "", fmt.Sprintf("continuing, because %q is no longer needed after this error: %v", c.Text, err), nil)
+	return nil
+}
+
+// visibleLimit is how long the effect of a request may need to be visible. A join is the slowest.
+const visibleLimit = 30 * time.Second
+
+// leavesPlan returns whether a change disappears from the plan of its step. It is false if the state cannot be read.
+func leavesPlan(o *op.Op, step engine.Step, c engine.Change) bool {
+	if step.Resume != nil && step.Resume(o.Ctx, o.Report) != nil { // the request can have started a task
+		return false
+	}
+	isOpen := func(planned engine.Change) bool {
+		same := planned.Path == c.Path && planned.Node == c.Node
+		return planned.Action == engine.Forbidden || (same && planned.Writes())
+	}
+	err := o.Wait("the change to be visible", visibleLimit, func(o *op.Op) (bool, string, error) {
+		planned, err := step.Plan(o.Ctx)
+		return !slices.ContainsFunc(planned, isOpen), "still to do: " + c.Text, err
+	})
+	return err == nil
+}
+
+// limitOf returns how long a command that changes something may run.
+func (l *limitedAnswers) limitOf(c nodes.Command) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.slow = l.slow || c.String() == l.ended
+	switch {
+	case c.Argv[0] == "ceph" && !l.slow: // the daemons do the work, so it is safe to end the client and to send the command again
+		return 15 * time.Second
+	case c.Argv[0] == "pveceph", slices.Contains(c.Argv, "apt-get"): // they download packages
+		return 2 * time.Hour
+	}
+	return 10 * time.Minute
+}
+
+// limitedAnswers ends commands after limitOf. The error is that of a lost connection, after which the engine repeats a step.
+type limitedAnswers struct {
+	nodes.Set
+
+	mu    sync.Mutex
+	ended string // the last command that got no answer
+	slow  bool   // it was needed again, so the limit may be too short
+}
+
+// Shell implements nodes.Set.
+func (l *limitedAnswers) Shell(node string) nodes.Shell {
+	return limitedAnswerShell{l.Set.Shell(node), node, l}
+}
+
+type limitedAnswerShell struct {
+	shell  nodes.Shell
+	node   string
+	limits *limitedAnswers
+}
+
+// Run implements nodes.Shell.
+func (s limitedAnswerShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
+	if c.Reads() {
+		return s.shell.Run(ctx, c)
+	}
+	limit := s.limits.limitOf(c)
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	out, err := s.shell.Run(limited, c)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		s.limits.mu.Lock()
+		s.limits.ended = c.String()
+		s.limits.mu.Unlock()
+		err = &nodes.LostError{Node: s.node, What: "`" + c.String() + "`", Err: fmt.Errorf("no answer in %s", limit)}
+	}
+	return out, err
+}

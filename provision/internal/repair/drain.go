@@ -1,0 +1,101 @@
+package repair
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// A drain marks OSDs out, and ends when Ceph has moved what it can. With hosts of unequal size that is not all, and
+// `ceph osd safe-to-destroy` never agrees. A CRUSH weight of 0 only makes that rarer, so the weights are left alone.
+
+// restTime is how long Ceph must be at rest. The states of placement groups are some seconds older than the OSD map.
+const restTime = time.Minute
+
+// drainNote is part of the plan of a drain that no new OSD can help.
+const drainNote = "this can take hours; placement groups for which Ceph finds no other OSD continue with one copy less"
+
+// markOut makes Ceph move the data of the OSDs.
+func (r retirement) markOut(o *op.Op) error {
+	ceph := cephop.Shell{Op: o, Node: r.cephNode}
+	m, err := ceph.OSDMap()
+	if err != nil {
+		return err
+	}
+	if err := r.secondFault(m.Up()); err != nil {
+		return err
+	}
+	return ceph.Change(append([]string{"osd", "out"}, cephop.Numbers(r.ids)...)...)
+}
+
+// drain returns when Ceph has made all new copies that it can. unplaced is the number of placement groups that lack one.
+// checkCopies decides whether their other copies are enough. With newOSDFollows, the caller then creates a place for the rest.
+func (r retirement) drain(o *op.Op, newOSDFollows bool) (unplaced int, err error) {
+	var rest restTimer
+	err = r.waitForData(o, "the data of "+cephop.OSDNames(r.ids)+" to move", func(data copies.Cluster) (bool, error) {
+		if in := r.stillIn(data.OSDMap); len(in) > 0 {
+			return false, fmt.Errorf("%s was marked in again while this command ran", cephop.OSDNames(in))
+		}
+		if safe, err := (cephop.Shell{Op: o, Node: r.cephNode}).SafeToDestroy(r.ids); safe || err != nil {
+			return safe, err
+		}
+		if !rest.over(o.Clock.Now(), data.AtRest(r.ids)) {
+			return false, nil
+		}
+
+		// A working copy is not given up because its new place is down.
+		if down := missingOSDs(data.OSDMap); len(down) > 0 && slices.ContainsFunc(r.ids, data.Serves) {
+			err := fmt.Errorf("some data of %s has no other place while %s is down", cephop.OSDNames(r.ids), cephop.OSDNames(down))
+			return false, op.Advise(err, "", "start or replace %s first", cephop.OSDNames(down))
+		}
+		if stranded := data.Stranded(r.ids); stranded > 0 {
+			if newOSDFollows {
+				o.Report.Warning("", "", unplacedText(stranded)+", so the new OSD is created first; it gets another ID", nil)
+				return true, nil
+			}
+			if lacking := data.Without(r.ids, data.Up()).Lacking; lacking != "" {
+				err := fmt.Errorf("%s, and %s", unplacedText(stranded), lacking)
+				return false, op.Advise(err, "", "add an OSD first, or give CRUSH more tries; see `quorate runbook CephPGsUndersized`")
+			}
+		}
+		unplaced = data.Undersized(r.ids)
+		return true, nil
+	})
+
+	if err != nil {
+		o.Report.Warning("", "", fmt.Sprintf("this command does not mark %s in again; to give up, run `ceph osd in %s`; no CRUSH weight was changed",
+			cephop.OSDNames(r.ids), strings.Join(cephop.Numbers(r.ids), " ")), nil)
+		return 0, err
+	}
+	if unplaced > 0 {
+		o.Report.Warning("", "", unplacedText(unplaced)+"; the command continues if the other copies are enough", nil)
+	}
+	return unplaced, nil
+}
+
+const undersizedAdvice = "if `ceph pg ls undersized` lists any when no data moves, see `quorate runbook CephPGsUndersized`"
+
+func unplacedText(groups int) string {
+	return "Ceph found no OSD for a copy of " + human.Count(groups, "placement group")
+}
+
+// A restTimer measures for how long Ceph has been at rest.
+type restTimer struct{ since time.Time }
+
+// over notes a state, and returns whether Ceph has been at rest for restTime.
+func (t *restTimer) over(now time.Time, atRest bool) bool {
+	if !atRest {
+		t.since = time.Time{}
+		return false
+	}
+	if t.since.IsZero() {
+		t.since = now
+	}
+	return now.Sub(t.since) >= restTime
+}

@@ -1,0 +1,155 @@
+package repair
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/jsonfile"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// A job destroys facts that its later steps need, such as the serial number of a disk. So it first writes a record into /etc/pve,
+// and removes it last. A second run reads the cluster to find what is left to do.
+
+func recordPath(name string) string { return pve.DefaultFilesRoot + "/priv/quorate-" + name + ".json" }
+
+// quorateMember returns the cluster as a node with quorum sees it.
+func quorateMember(o *op.Op) (pve.Members, error) {
+	m, err := o.Cluster()
+	switch {
+	case err != nil:
+		return m, err
+	case m.Name == "":
+		return m, fmt.Errorf("%s is not in a cluster, and this command works only in a cluster", m.Node)
+	case !m.Quorate:
+		return m, fmt.Errorf("%w on %s; `pvecm status` on this node shows which votes are missing", nodes.ErrNoQuorum, m.Node)
+	}
+	return m, nil
+}
+
+// readRecord returns the record of a job, or nil if there is none. A record that lacks one of the keys is damaged.
+func readRecord[T any](o *op.Op, member, name string, keys ...string) (*T, error) {
+	text, err := o.ReadFile(member, recordPath(name))
+	if err != nil || text == "" {
+		return nil, err
+	}
+	record := new(T)
+	if err := jsonfile.Unmarshal([]byte(text), record, keys...); err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/08-recover.md describes it)", recordPath(name), err)
+	}
+	return record, nil
+}
+
+func writeRecord[T any](o *op.Op, name string, record T) error {
+	m, err := quorateMember(o)
+	if err != nil {
+		return err
+	}
+	text, err := json.MarshalIndent(record, "", "  ")
+	if err != nil {
+		return err
+	}
+	return o.ReplaceSharedFile(m.Node, recordPath(name), string(text)+"\n")
+}
+
+func removeRecord(o *op.Op, name string) error {
+	m, err := quorateMember(o)
+	if err != nil {
+		return err
+	}
+	return o.Run(m.Node, nodes.RemoveFile(recordPath(name)))
+}
+
+// A sharedView is what all steps of a job read. One plan reads it once, because each command of Ceph takes a second.
+type sharedView[V any] struct {
+	read func(*op.Op) (V, error)
+
+	mu    sync.Mutex
+	value V
+	err   error
+	until time.Time
+}
+
+// viewLife is shorter than the pause between two attempts of the engine, so that each attempt reads again.
+const viewLife = time.Second
+
+func (s *sharedView[V]) get(o *op.Op) (V, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !o.Clock.Now().Before(s.until) {
+		s.value, s.err = s.read(o)
+		s.until = o.Clock.Now().Add(viewLife)
+	}
+	return s.value, s.err
+}
+
+func (s *sharedView[V]) forget() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.until = time.Time{}
+}
+
+// step returns a step whose changes depend on the view. A change that destroys something must read again by itself.
+func (s *sharedView[V]) step(e *op.Env, step engine.Step, plan func(*op.Op, V) ([]engine.Change, error)) engine.Step {
+	step.Plan = e.Plan(func(o *op.Op) ([]engine.Change, error) {
+		view, err := s.get(o)
+		if err != nil {
+			return nil, err
+		}
+		return plan(o, view)
+	})
+	return s.around(e, step)
+}
+
+// around makes the view read again after each change and each wait of a step.
+func (s *sharedView[V]) around(e *op.Env, step engine.Step) engine.Step {
+	plan := step.Plan
+	step.Plan = e.Plan(func(o *op.Op) ([]engine.Change, error) {
+		changes, err := plan(o.Ctx)
+		for i := range changes {
+			changes[i].Do = s.thenForget(changes[i].Do)
+		}
+		return changes, err
+	})
+	step.Resume = s.thenForget(step.Resume)
+	step.Wait = s.thenForget(step.Wait)
+	return step
+}
+
+func (s *sharedView[V]) thenForget(do action) action {
+	if do == nil {
+		return nil
+	}
+	return func(ctx context.Context, report engine.Reporter) error {
+		defer s.forget()
+		return do(ctx, report)
+	}
+}
+
+// An action is a change, or a wait of a step.
+type action = func(context.Context, engine.Reporter) error
+
+// inOrder makes each step need the one before it, so that nothing runs after a failure.
+func inOrder(all ...engine.Step) []engine.Step {
+	for i := range all {
+		all[i].Needs = nil
+		if i > 0 {
+			all[i].Needs = []string{all[i-1].Name}
+		}
+	}
+	return all
+}
+
+// remark returns a line of a plan that only informs.
+func remark(node, path, text string) engine.Change {
+	return engine.Change{Node: node, Path: path, Action: engine.Noop, Text: text}
+}
+
+var errNoCeph = errors.New("no online node of the cluster has Ceph")

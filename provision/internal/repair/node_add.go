@@ -1,0 +1,315 @@
+package repair
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/build"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/nodedisk"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// A NodeAddition is the job of `quorate node add`. The cluster file of its steps describes the members and, as its last node, the new
+// machine.
+//
+// If the cluster has an offline member with the name of the machine, this is its new installation. The old one is removed first, but
+// its OSDs, its guests and the settings that name it stay.
+type NodeAddition struct {
+	departure
+}
+
+// NewNodeAddition prepares the join of a node. staysOff and asks are as in NewNodeRemoval.
+func NewNodeAddition(n spec.Node, staysOff string, asks bool) *NodeAddition {
+	a := &NodeAddition{departure{node: n.Name, record: "add-" + n.Name, staysOff: staysOff, asks: asks}}
+	a.reused = append(a.reused, n.Management)
+	for _, nic := range n.NICs {
+		a.reused = append(a.reused, nic.Address)
+	}
+	return a
+}
+
+// ConfirmDead asks for the name of the node if the plan replaces its old installation.
+func (a *NodeAddition) ConfirmDead(ask func(question string) (string, error)) error {
+	if v := a.shown(); !a.replaces(v) || !a.isDead(v) || a.staysOff == a.node {
+		return nil
+	}
+	return a.confirm(ask)
+}
+
+// replaces returns whether the name still belongs to an old installation.
+func (a *NodeAddition) replaces(v nodeView) bool {
+	if v.saved {
+		return v.OldSystem
+	}
+	return a.isDead(v)
+}
+
+// joins returns whether there is work. A member that is online is only brought up to date.
+func (a *NodeAddition) joins(v nodeView) bool { return v.saved || !v.online }
+
+// Steps is the method of steps.Job. The machine gets its network before the cluster is changed.
+func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
+	view := &sharedView[nodeView]{read: a.read}
+	step := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
+		return view.step(e, engine.Step{Name: name, Title: title}, plan)
+	}
+	ofOld := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
+		return step(name, title, func(o *op.Op, v nodeView) ([]engine.Change, error) {
+			if !a.replaces(v) {
+				return nil, nil
+			}
+			return plan(o, v)
+		})
+	}
+
+	repos := build.Repositories(e)
+	repos.Plan = e.PlanEach([]string{a.node}, build.PlanRepositories)
+	activate := engine.Step{Name: "ceph-osds", Title: "OSDs on the disks of " + a.node, Wait: e.WaitUntilNone("the OSDs", op.CephLimit, "", a.osdsDown)}
+	daemons := engine.Step{Name: "ceph-daemons", Title: "daemons of Ceph", Resume: e.Resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
+
+	work := inOrder(slices.Concat([]engine.Step{
+		step("check", "state of "+a.node, a.planBegin),
+		repos, build.Hosts(e), build.Network(e),
+		ofOld("old-daemons", "daemons of Ceph of the old installation", a.planDaemonRemoval),
+		ofOld("old-member", "membership of the old installation", a.planMembership),
+		ofOld("old-keys", "keys of the old installation", a.planOldKeys),
+		step("qdevice-remove", "quorum device (QDevice)", a.planQDevicePause),
+		view.step(e, build.Join(e), a.planJoin),
+		view.around(e, build.InstallCeph(e, []string{a.node})),
+		view.step(e, activate, a.planOSDs),
+		step("ceph-noout", "flag noout", a.planNoout),
+		view.step(e, daemons, a.planDaemons),
+		step("ha-resume", "guests that HA ignores since an interrupted removal", a.planHAResume),
+		step("guests-start", "guests of "+a.node, a.planStarts),
+	}, monitoringSteps(e))...)
+
+	// The quorum device depends on a machine outside the cluster. Its failure must not keep OSDs and guests off, and theirs must
+	// not leave the cluster without it.
+	device := step("qdevice", "quorum device (QDevice)", a.planQDevice)
+	device.Needs = []string{"join"}
+	device.Wait = e.WaitUntilNone("the quorum device", op.QuorumLimit, "", a.withoutQDevice)
+	end := step("finish", "end of the addition", a.planEnd)
+	end.Needs = []string{work[len(work)-1].Name, device.Name}
+	return judgedByState(e, append(work, device, end))
+}
+
+func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
+	c := engine.Change{Path: "node/" + a.node, From: "new", To: "noted", Action: engine.Create, Text: "add " + a.node}
+	if !a.joins(v) {
+		return []engine.Change{remark("", c.Path, a.node+" is in the cluster already")}, nil
+	}
+	if a.replaces(v) {
+		why, err := a.whyNotGone(o, v, true)
+		if err != nil {
+			return nil, err
+		}
+		if len(why) == 0 {
+			why = v.ceph.whyMonitorsStay(0)
+		}
+		if len(why) > 0 {
+			return []engine.Change{op.Refused(c, why)}, nil
+		}
+	}
+	if v.saved {
+		return nil, a.remarkLocalDisksAgain(o, v)
+	}
+
+	c.Text = "note what " + a.node + " gets, for a run after an interruption"
+	if v.OldSystem = a.replaces(v); v.OldSystem {
+		c.From = "dead"
+		c.Text = "save the configuration below " + backupDir + ", because " + a.node + " was installed again"
+	}
+
+	removal, err := readRecord[nodeRecord](o, v.state.Reader, "remove-"+a.node)
+	if err != nil {
+		return nil, err
+	}
+	if removal != nil {
+		v.Suspended = removal.Suspended
+		v.Start = removal.Start
+		v.Replicated = removal.Replicated
+	}
+
+	for _, g := range v.guests(a.node) {
+		s, err := readStranded(o, v.state.Reader, g)
+		a.remarkCopy(g, s)
+		switch {
+		case err != nil:
+			return nil, err
+		case s.movedTo != "":
+			a.remarkMove(g, s.movedTo)
+		case len(s.local) > 0:
+			if err := a.remarkLocalDisks(o, v, g, s); err != nil {
+				return nil, err
+			}
+		case len(s.devices) > 0:
+			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
+		case s.onBoot && !v.state.UnderHA(g) && v.Suspended[g.SID()] == "" && !slices.Contains(v.Start, g.VMID):
+			v.Start = append(v.Start, g.VMID)
+		}
+	}
+	if len(v.Start) > 0 {
+		c.Note = "its guests that start at boot are started at the end"
+	}
+
+	c.Do = o.Do(func(o *op.Op) (err error) {
+		if v.OldSystem {
+			if v.Backup, err = saveConfiguration(o, a.node, v); err != nil {
+				return err
+			}
+		}
+		if err := removeRecord(o, "remove-"+a.node); err != nil {
+			return err
+		}
+		return writeRecord(o, a.record, v.nodeRecord)
+	})
+	return []engine.Change{c}, nil
+}
+
+// planOldKeys ends the old installation. The join makes new keys. A certificate from another CA stays.
+func (a *NodeAddition) planOldKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
+	changes, err := a.planKeys(o, v)
+	dir := nodeDir(a.node)
+	return append(changes, o.Remove("", dir, "its old certificate and host key from "+dir, func(o *op.Op) error {
+		if v.listed {
+			return errors.New("the old installation is still a member")
+		}
+		if err := o.Run(v.state.Reader, nodes.RemoveFile(dir+"/pve-ssl.key", dir+"/pve-ssl.pem", dir+"/ssh_known_hosts")); err != nil {
+			return err
+		}
+		return a.editRecord(o, func(r *nodeRecord) { r.OldSystem = false })
+	})), err
+}
+
+func (a *NodeAddition) planJoin(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if !a.replaces(v) {
+		return build.PlanMembers(o)
+	}
+	m, err := o.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	n, _ := o.Spec.Node(a.node)
+	return build.PlanJoin(o, m, n, false) // the steps before remove the member with this name
+}
+
+// ownOSDs reads the disks of the machine.
+func (a *NodeAddition) ownOSDs(o *op.Op) (nodedisk.FoundOSDs, error) {
+	disks, err := op.Read[[]pve.Disk](o, a.node, "/nodes/"+a.node+"/disks/list?skipsmart=1")
+	if err != nil {
+		return nodedisk.FoundOSDs{}, err
+	}
+	return nodedisk.FindOSDs(o, a.node, disks)
+}
+
+func (a *NodeAddition) planOSDs(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if v.ceph.via == "" {
+		return nil, nil
+	}
+	found, err := a.ownOSDs(o)
+	if err != nil {
+		return nil, err
+	}
+
+	changes, err := nodedisk.PlanActivation(o, found)
+	for _, id := range v.ceph.osds {
+		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.Present(), id) && !bool(osd.Up) {
+			changes = append(changes, remark(a.node, cephop.OSDName(id), "no disk has the data of "+cephop.OSDName(id)))
+			a.remark(cephop.OSDName(id) + " stays down: connect its disk and run this command again, or run `quorate osd replace`")
+		}
+	}
+	if len(v.ceph.osds)+len(found.Present()) == 0 {
+		a.remark(a.node + " has no OSDs, and " + found.EmptyDisks() + ". To create one, run `pveceph osd create DEVICE` there, or add it to the cluster file")
+	}
+	return changes, err
+}
+
+// osdsDown lists the OSDs on the disks that are not up.
+func (a *NodeAddition) osdsDown(o *op.Op) ([]string, error) {
+	if len(o.Spec.CephNodes()) == 0 || !a.joins(a.shown()) {
+		return nil, nil
+	}
+	found, err := a.ownOSDs(o)
+	var down []string
+	for _, id := range found.Present() {
+		if osd, _ := found.OSDs.OSD(id); !osd.Up {
+			down = append(down, cephop.OSDName(id)+" is down")
+		}
+	}
+	return down, err
+}
+
+// planNoout removes the flag with which the user has kept the OSDs in while the node was installed.
+func (a *NodeAddition) planNoout(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if !a.joins(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], cephhealth.NoOut) {
+		return nil, nil
+	}
+	return []engine.Change{o.Remove("", "crush/"+a.node+"/noout", "the flag noout of the host "+a.node, func(o *op.Op) error {
+		return cephop.Shell{Op: o, Node: v.ceph.via}.Change("osd", "unset-group", cephhealth.NoOut, a.node)
+	})}, nil
+}
+
+// planDaemons creates the daemons that the node had, and a monitor and a manager if the cluster has fewer than three.
+func (a *NodeAddition) planDaemons(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if v.ceph.via == "" || !a.joins(v) {
+		return nil, nil
+	}
+	var changes []engine.Change
+	for _, k := range daemonKinds() {
+		few := k.Kind != "mds" && max(len(v.ceph.elsewhere[k.Kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
+		exists := len(v.ceph.own[k.Kind]) > 0 && !a.replaces(v)
+		if (few || len(v.Daemons[k.Kind]) > 0) && !exists {
+			changes = append(changes, planDaemon(o.Env, k, a.node))
+		}
+	}
+	return changes, nil
+}
+
+func (a *NodeAddition) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if !a.joins(v) {
+		return nil, nil
+	}
+	return []engine.Change{o.Remove("", "node/"+a.node+"/record", "the record of this command", func(o *op.Op) error {
+		if err := a.remarkStoppedHA(o, v); err != nil {
+			return err
+		}
+		if err := a.remarkRecoveries(o); err != nil {
+			return err
+		}
+		return removeRecord(o, a.record)
+	})}, nil
+}
+
+// remarkRecoveries names the guests that are still off. The addition can be faster than the failover of the old installation.
+func (a *NodeAddition) remarkRecoveries(o *op.Op) error {
+	s, err := o.Operation().ReadState(o.Ctx)
+	if err != nil {
+		return err
+	}
+	for _, g := range s.Guests {
+		if service, _ := s.HA.Service(g.SID()); service.State.Phase() == pve.HAFailingOver {
+			a.remark(fmt.Sprintf("check that HA starts %s: it is in the state %q; see `ha-manager status`", g, service.State))
+		}
+	}
+	return nil
+}
+
+// remarkStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
+func (a *NodeAddition) remarkStoppedHA(o *op.Op, v nodeView) error {
+	if len(v.others) != 1 {
+		return nil
+	}
+	daemons, err := build.HADaemons(o, v.others)
+	for _, name := range daemons.Stopped {
+		a.remark("run " + build.StartHACommand + " on " + name + ": HA is stopped there")
+	}
+	return err
+}

@@ -1,0 +1,382 @@
+package repair
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/build"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// A departure ends the membership of a system: of a node that leaves for good, or of the old installation of one that joins again.
+type departure struct {
+	node     string
+	record   string       // its name
+	staysOff string       // the node of which the user has said that its old system never starts again
+	asks     bool         // the user can be asked for this
+	reused   []netip.Addr // addresses of the old system that the new one has
+
+	mu       sync.Mutex
+	first    *nodeView // what the plan has shown
+	faults   []string
+	remarks  []string // for Next
+	retiring *osdDecision
+}
+
+// A nodeRecord is what is needed of a node when the cluster does not know it any more.
+type nodeRecord struct {
+	Addresses []netip.Addr             `json:"addresses,omitempty"`
+	Daemons   map[string][]string      `json:"daemons,omitempty"` // names on the node, by kind: mon, mgr, mds
+	Counts    map[string]int           `json:"counts,omitempty"`  // daemons in the cluster, by kind
+	QDevice   string                   `json:"qdevice,omitempty"`
+	Backup    string                   `json:"backup,omitempty"`    // NODE:DIRECTORY
+	Start     []int                    `json:"start,omitempty"`     // guests that are still to be started
+	Suspended map[string]pve.HARequest `json:"suspended,omitempty"` // the HA states to request again, by SID
+
+	Replicated map[int][]string `json:"replicated,omitempty"` // by VMID: the nodes to which the removed jobs of a guest have copied it
+
+	SwitchedOff bool `json:"switchedOff,omitempty"` // by this command, after it has removed the key of corosync
+	OldSystem   bool `json:"oldSystem,omitempty"`   // the name still belongs to the old installation
+}
+
+// A nodeView is the state of a departure.
+type nodeView struct {
+	nodeRecord
+	saved          bool
+	state          cluster.State
+	listed, online bool
+	others         []string // online members
+	ceph           nodeCeph
+}
+
+// guests returns the guests whose configuration belongs to a node.
+func (v nodeView) guests(node string) []pve.Guest {
+	return slices.DeleteFunc(slices.Clone(v.state.Guests), func(g pve.Guest) bool { return g.Node != node })
+}
+
+// read returns the view. Without a record, it makes one that is not saved yet.
+func (d *departure) read(o *op.Op) (v nodeView, err error) {
+	if v.state, err = o.Operation().ReadState(o.Ctx, d.node); err != nil {
+		return v, err
+	}
+	if unsure := v.state.Votes.Unsure; unsure != "" {
+		return v, fmt.Errorf("%s; check `systemctl status corosync` on that node", unsure)
+	}
+
+	for _, n := range v.state.Nodes {
+		if n.Name == d.node {
+			v.listed, v.online = true, n.Online
+		} else if _, known := o.Spec.Node(n.Name); !known {
+			return v, fmt.Errorf("%s is in the cluster, but not in the cluster file: add it, or run the command without the file", n.Name)
+		} else if n.Online {
+			v.others = append(v.others, n.Name)
+		}
+	}
+
+	record, err := readRecord[nodeRecord](o, v.state.Reader, d.record)
+	if err != nil {
+		return v, err
+	}
+	if v.saved = record != nil; v.saved {
+		v.nodeRecord = *record
+	}
+
+	if v.ceph, err = readNodeCeph(o, d.node, v); err != nil {
+		return v, err
+	}
+	if !v.saved {
+		if v.nodeRecord, err = d.describe(o, v); err != nil {
+			return v, err
+		}
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.first == nil {
+		d.first = new(v)
+	}
+	return v, nil
+}
+
+// describe makes the record.
+func (d *departure) describe(o *op.Op, v nodeView) (r nodeRecord, err error) {
+	r.Daemons, r.Counts = v.ceph.own, v.ceph.counts()
+	m, err := o.ClusterAt(v.state.Reader)
+	if err != nil {
+		return r, err
+	}
+	ring, err := op.From(o, m.Node, pve.ReadRing)
+	if err != nil {
+		return r, err
+	}
+
+	texts := slices.Collect(maps.Values(ring[d.node].Rings))
+	for _, n := range m.Nodes {
+		if n.Name == d.node {
+			texts = append(texts, n.IP)
+		}
+	}
+	r.Addresses = slices.Clone(v.ceph.addresses)
+	for _, text := range texts {
+		if a, err := netip.ParseAddr(text); err == nil { // a link can have a host name, whose address is in the list of members
+			r.Addresses = append(r.Addresses, a)
+		}
+	}
+	slices.SortFunc(r.Addresses, netip.Addr.Compare)
+	r.Addresses = slices.Compact(r.Addresses)
+
+	r.QDevice, err = build.QDeviceHost(o, m.Node)
+	return r, err
+}
+
+// editRecord changes the saved record.
+func (d *departure) editRecord(o *op.Op, edit func(*nodeRecord)) error {
+	m, err := quorateMember(o)
+	if err != nil {
+		return err
+	}
+	record, err := readRecord[nodeRecord](o, m.Node, d.record)
+	if err != nil || record == nil {
+		return cmp.Or(err, fmt.Errorf("%s was removed while this command ran", recordPath(d.record)))
+	}
+	edit(record)
+	return writeRecord(o, d.record, record)
+}
+
+// signsOfLife lists what of a node still answers. Its corosync can be dead while its guests and OSDs run.
+func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
+	var signs []string
+	if v.online {
+		signs = append(signs, "corosync reports it online")
+	}
+	for _, id := range v.ceph.osds {
+		if osd, _ := v.ceph.data.OSD(id); osd.Up {
+			signs = append(signs, cephop.OSDName(id)+" is up")
+		}
+	}
+	for _, name := range v.ceph.own["mon"] {
+		if slices.Contains(v.ceph.quorum, name) {
+			signs = append(signs, "its Ceph monitor is in quorum")
+		}
+	}
+
+	var addresses []string
+	for _, a := range v.Addresses {
+		if v.listed && !slices.Contains(d.reused, a) { // later, another machine may get the address
+			addresses = append(addresses, a.String())
+		}
+	}
+	answers, err := op.OnNodes(o, addresses, func(o *op.Op, address string) ([]string, error) {
+		for _, witness := range v.witnesses() {
+			answer, err := AnswerAt(o, witness, netip.MustParseAddr(address))
+			if err != nil {
+				return nil, err
+			}
+			if answer != "" {
+				return []string{address + " answers " + answer}, nil
+			}
+		}
+		return nil, nil
+	})
+	return append(signs, answers...), err
+}
+
+// witnesses returns the nodes that try the addresses of a dead one. Only a node with OSDs is sure to be in both networks of Ceph.
+func (v nodeView) witnesses() []string {
+	if !slices.Contains(v.ceph.osdHosts, v.state.Reader) {
+		for _, node := range v.others {
+			if slices.Contains(v.ceph.osdHosts, node) {
+				return []string{v.state.Reader, node}
+			}
+		}
+	}
+	return []string{v.state.Reader}
+}
+
+// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none. It also tries SSH and the
+// API, because a firewall can drop pings.
+func AnswerAt(o *op.Op, node string, address netip.Addr) (string, error) {
+	if pings, err := o.Pings(node, address); err != nil || pings {
+		return "a ping", err
+	}
+	open, err := nodes.OpenPorts(o.Ctx, o.Nodes.Shell(node), address, 22, 8006)
+	if err != nil || len(open) == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("on port %d", open[0]), nil
+}
+
+// isDead returns whether the user has to confirm that the old system stays off.
+func (d *departure) isDead(v nodeView) bool {
+	hasParts := v.listed || len(v.ceph.osds)+len(v.ceph.own)+len(v.guests(d.node)) > 0
+	return hasParts && !v.online && !v.SwitchedOff
+}
+
+// whyNotGone returns why a node that is not online cannot be treated as dead.
+func (d *departure) whyNotGone(o *op.Op, v nodeView, planning bool) (operation.Reasons, error) {
+	signs, err := d.signsOfLife(o, v)
+	if err != nil {
+		return nil, err
+	}
+	if len(signs) > 0 {
+		return operation.Because(nodeStillAnswers, "%s still answers: %s; switch it off, or repair its connection to the cluster",
+			d.node, strings.Join(signs, ", ")), nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	asksLater := planning && d.asks
+	if d.isDead(v) && d.staysOff != d.node && !asksLater {
+		return operation.Because(staysOffNotConfirmed,
+			"%s is not online; if its old system is off and never starts again, confirm this with --stays-off %[1]s", d.node), nil
+	}
+	return nil, nil
+}
+
+// checkGone reads the cluster again, and returns an error unless the old system is off for good.
+func (d *departure) checkGone(o *op.Op) (nodeView, error) {
+	v, err := d.read(o)
+	if err != nil {
+		return v, err
+	}
+	why, err := d.whyNotGone(o, v, false)
+	if err != nil {
+		return v, err
+	}
+	return v, op.ErrorOf(why)
+}
+
+// confirm asks for the name of a dead node.
+func (d *departure) confirm(ask func(question string) (string, error)) error {
+	answer, err := ask("The old system of " + d.node + " must never start again, because it would damage the cluster. " +
+		"If it is off and stays off, type its name")
+	if err != nil {
+		return err
+	}
+	if answer != d.node {
+		return errors.New("not confirmed: nothing was changed")
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.staysOff = answer
+	return nil
+}
+
+// planMembership removes the node from corosync.
+func (d *departure) planMembership(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if !v.listed {
+		return nil, nil
+	}
+	return []engine.Change{{
+		Text: "remove " + d.node + " from the members of the cluster", Path: "member/" + d.node, From: "listed", To: "removed",
+		Action: engine.Update, Risk: engine.Medium,
+		Do: o.Do(func(o *op.Op) error {
+			v, err := d.checkGone(o)
+			if err != nil {
+				return err
+			}
+
+			ring, err := op.From(o, v.state.Reader, pve.ReadRing)
+			if err != nil {
+				return err
+			}
+			if ring[d.node].Name != "" { // else an interrupted run has sent this, and a second request would fail
+				if err := o.Send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
+					return err
+				}
+			}
+
+			return d.waitUntilUnlisted(o, v.others)
+		}),
+	}}, nil
+}
+
+// waitUntilUnlisted is needed because the API only writes corosync.conf. Each member reloads it later.
+func (d *departure) waitUntilUnlisted(o *op.Op, members []string) error {
+	return o.Wait("corosync to drop "+d.node, op.QuorumLimit, func(o *op.Op) (bool, string, error) {
+		behind, err := op.OnNodes(o, members, func(o *op.Op, member string) ([]string, error) {
+			m, err := o.ClusterAt(member)
+			if listed, _ := m.Has(d.node); listed {
+				return []string{member}, err
+			}
+			return nil, err
+		})
+		return len(behind) == 0, "it is still listed on " + strings.Join(behind, ", "), err
+	})
+}
+
+// planQDeviceRemoval removes the quorum device. Proxmox VE refuses that while a member is offline, so it comes after the membership.
+func (d *departure) planQDeviceRemoval(o *op.Op, v nodeView, why string) ([]engine.Change, error) {
+	host, err := build.QDeviceHost(o, v.state.Reader)
+	if err != nil || host == "" {
+		return nil, err
+	}
+	if offline := d.offline(v); len(offline) > 0 {
+		d.remark("run `pvecm qdevice remove` when all members are online")
+		return []engine.Change{remark("", "qdevice", "the quorum device stays, because "+strings.Join(offline, ", ")+" is offline")}, nil
+	}
+	return []engine.Change{{
+		Text: "remove the quorum device " + host, Path: "qdevice", From: host, To: "none", Action: engine.Update, Risk: engine.Low, Note: why,
+		Do: o.Do(func(o *op.Op) error {
+			err := o.Run(v.state.Reader, nodes.Change("pvecm", "qdevice", "remove"))
+			return op.Advise(err, v.state.Reader, "if /etc/pve/corosync.conf no longer has the device, run "+
+				"`systemctl disable --now corosync-qdevice` and `rm -rf /etc/corosync/qdevice` on each member, then `corosync-cfgtool -R`")
+		}),
+	}}, nil
+}
+
+// offline returns the other members that are offline.
+func (d *departure) offline(v nodeView) []string {
+	return slices.DeleteFunc(v.state.NodeNames(), func(n string) bool { return n == d.node || slices.Contains(v.others, n) })
+}
+
+// remark adds something that the user has to do afterwards.
+func (d *departure) remark(text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !slices.Contains(d.remarks, text) {
+		d.remarks = append(d.remarks, text)
+	}
+}
+
+// fault adds something that does not work after the command, but does not stop it.
+func (d *departure) fault(text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.faults = append(d.faults, text)
+}
+
+// Next is the method of steps.Job.
+func (d *departure) Next() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Sorted(slices.Values(d.remarks)) // steps are planned at the same time
+}
+
+// Faults is the method of steps.Job.
+func (d *departure) Faults() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.faults)
+}
+
+// shown returns the view of the first plan. It is empty if there was none.
+func (d *departure) shown() nodeView {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.first == nil {
+		return nodeView{}
+	}
+	return *d.first
+}

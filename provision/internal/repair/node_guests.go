@@ -1,0 +1,436 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// The guests of a node that leaves.
+
+// failoverLimit is longer than HA needs to fence a node, also if it was the master.
+const failoverLimit = 10 * time.Minute
+
+func (r *NodeRemoval) planGuests(o *op.Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, g := range v.guests(r.Node) {
+		plan := r.planRescue
+		if v.online {
+			plan = r.planMigration
+		}
+		c, err := plan(o, v, g)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+func guestChange(g pve.Guest) engine.Change {
+	return engine.Change{Path: "guest/" + g.SID(), From: g.Node, To: "another node", Action: engine.Update, Risk: engine.Medium}
+}
+
+// isMoving returns whether a migration of an interrupted run, or of the HA manager, has begun.
+func isMoving(s cluster.State, g pve.Guest) bool {
+	service, _ := s.HA.Service(g.SID())
+	return g.Lock.IsOfMigration() || service.Target != ""
+}
+
+// keepsMigrationLock reports whether a guest has the lock of a migration that does not run. The old copy of a guest that has moved
+// to another cluster has it for ever.
+func keepsMigrationLock(o *op.Op, s cluster.State, g pve.Guest) (bool, error) {
+	if !g.Lock.IsOfMigration() {
+		return false, nil
+	}
+
+	tasks, err := pve.RunningTasks(o.Ctx, o.Nodes.API(s.Reader), g.Node)
+	migrates := func(t pve.Task) bool { return operation.IsMigration(t) && string(t.ID) == strconv.Itoa(g.VMID) }
+	if err != nil || slices.ContainsFunc(tasks, migrates) {
+		return false, err
+	}
+
+	now, err := o.Operation().FindGuest(o.Ctx, g.VMID) // the task can just have ended
+
+	return now.Node == g.Node && now.Lock.IsOfMigration(), err
+}
+
+func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.Change, error) {
+	c := guestChange(g)
+	c.Text = "migrate " + g.String() + " to another node"
+	c.Do = o.Do(func(o *op.Op) error { return r.migrate(o, g) })
+	if g.Kind == "lxc" && g.IsOn() {
+		c.Note = "the container restarts"
+	}
+
+	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
+		return op.Forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
+	}
+	stays, err := keepsMigrationLock(o, v.state, g)
+	if err != nil || stays {
+		return op.Forbidden(c, operation.LockedText(g)), err
+	}
+
+	rules, err := migrate.ReadHARules(o.Ctx, o.Operation(), v.state.Reader)
+	if err != nil {
+		return c, err
+	}
+	held := slices.ContainsFunc(rules, func(rule pve.HARule) bool {
+		_, names := rule.Nodes[r.Node]
+		return names && slices.Contains(rule.Resources, g.SID())
+	})
+	if held || isMoving(v.state, g) { // the step before changes the rule, and this step is planned again then
+		return c, nil
+	}
+
+	_, why, err := migrate.FindTarget(o.Ctx, o.Operation(), v.state, g, r.Accept)
+	if why != "" {
+		c = op.Forbidden(c, why)
+	}
+	return c, err
+}
+
+func (r *NodeRemoval) migrate(o *op.Op, g pve.Guest) error {
+	c := o.Operation()
+	p := wait.Poll{Clock: o.Clock, What: g.String() + " to leave " + r.Node, Limit: op.DataLimit, Again: operation.Passing, Show: o.ReportWait}
+	tries := 0
+	return o.Until(p, func(ctx context.Context) (bool, string, error) {
+		s, err := c.ReadState(ctx, r.Node)
+		if err != nil {
+			return false, "", err
+		}
+
+		now, exists := s.Guest(g.VMID)
+		switch {
+		case !exists || now.Node != r.Node:
+			return true, "", nil
+		case isMoving(s, now):
+			return false, "it migrates", o.Interrupted()
+		case tries == 2:
+			return false, "", fmt.Errorf("%s is still on %s after two migrations; see its tasks", g, r.Node)
+		}
+
+		target, why, err := migrate.FindTarget(ctx, c, s, now, r.Accept)
+		if err != nil || why != "" {
+			return false, "", cmp.Or(err, errors.New(why))
+		}
+		tries++
+		_, err = migrate.Run(ctx, c, migrate.Move{VMID: g.VMID, Target: target, Accept: r.Accept})
+		return false, "it has migrated", err
+	})
+}
+
+func guestFile(node string, g pve.Guest) string {
+	return fmt.Sprintf("%s/%s/%d.conf", pve.DefaultFilesRoot, pve.GuestDir(node, g.Kind), g.VMID)
+}
+
+// A strandedGuest is the configuration of a guest on a dead node.
+type strandedGuest struct {
+	onBoot    bool
+	mayBeCopy bool              // it has the lock of a migration, as the old copy of a guest in another cluster does
+	storages  []pve.Storage     // with its disks
+	local     []string          // those that only the dead node has
+	volumes   []localVolume     // on these
+	devices   []string          // paths and devices of the dead node; another node can have something else under their names
+	obstacles map[string]string // by node: why the guest does not start there
+	movedTo   string            // the node that has got the guest since the guests were listed; nothing else is set then
+}
+
+// newNodeOf returns the node of a guest if that has changed, else "".
+func newNodeOf(o *op.Op, member string, g pve.Guest) (string, error) {
+	rows, err := op.From(o, member, pve.ReadResources)
+	if err != nil {
+		return "", err
+	}
+	for _, now := range pve.Guests(rows) {
+		if now.VMID == g.VMID && now.Node != g.Node {
+			return now.Node, nil
+		}
+	}
+	return "", nil
+}
+
+func readStranded(o *op.Op, member string, g pve.Guest) (s strandedGuest, err error) {
+	text, err := nodes.Read(o.Ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
+	if errors.Is(err, fs.ErrNotExist) {
+		node, listErr := newNodeOf(o, member, g)
+		if node != "" {
+			return strandedGuest{movedTo: node}, nil
+		}
+		err = errors.Join(err, listErr)
+	}
+	if err != nil {
+		return s, err
+	}
+	storages, err := op.From(o, member, pve.Storages().ByName)
+	if err != nil {
+		return s, err
+	}
+
+	config := pve.ParseGuestFile(text)
+	s.mayBeCopy = pve.GuestLock(config["lock"]).IsOfMigration()
+	s.onBoot = pve.On(config["onboot"]) && !g.Template && !s.mayBeCopy
+	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+		if need.IsOfNode() {
+			s.devices = append(s.devices, need.Name)
+		}
+		if need.Kind != pve.NeedVolume {
+			continue
+		}
+		storage := storages[need.Storage()]
+		if storage.IsShared() {
+			s.storages = append(s.storages, storage)
+			continue
+		}
+		s.volumes = append(s.volumes, localVolumeOf(need, storage))
+		if !slices.Contains(s.local, need.Storage()) {
+			s.local = append(s.local, need.Storage())
+		}
+	}
+	return s, nil
+}
+
+// remarkMove names a guest that HA or a person has moved during the command, which therefore does not start it.
+func (d *departure) remarkMove(g pve.Guest, node string) {
+	d.remark("check that " + g.String() + " runs on " + node + ": it has moved there during this command")
+}
+
+// remarkCopy warns of a guest that can be the old copy of one in another cluster.
+func (d *departure) remarkCopy(g pve.Guest, s strandedGuest) {
+	if s.mayBeCopy {
+		d.remark("find out whether " + g.String() + " has moved to another cluster before you unlock, start or restore it: " +
+			"it has the lock of a migration, and must not run twice")
+	}
+}
+
+// planRescue gives a guest of a dead node to another node. Only its configuration moves.
+func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Change, error) {
+	haState, left := v.Suspended[g.SID()], haLeaves(v.state, g)
+	if v.state.UnderHA(g) && haState == "" && left == "" { // if its file were moved too, the guest could run twice
+		return remark("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
+	}
+
+	c := guestChange(g)
+	s, err := readStranded(o, v.state.Reader, g)
+	if err != nil {
+		return c, err
+	}
+	if s.movedTo != "" {
+		r.remarkMove(g, s.movedTo)
+		return remark("", c.Path, g.String()+" has moved to "+s.movedTo), nil
+	}
+	replicas, err := r.readReplicas(o, v, g, s)
+	if err != nil {
+		return c, err
+	}
+	if s.obstacles, err = startObstacles(o, v, g); err != nil {
+		return c, err
+	}
+
+	target := chooseTarget(v, s, replicas)
+	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
+	if len(replicas.found) > 0 {
+		place = target
+	}
+	c.Text = "move the configuration of " + g.String() + " to " + place
+	complete := len(s.local) == 0 && len(s.devices) == 0 && s.obstacles[target] == "" && !s.mayBeCopy
+	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
+		haState = haStateAfterMove(service, complete)
+		c = op.WithDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
+	}
+	start := s.onBoot && complete && haState == ""
+
+	r.remarkCopy(g, s)
+	switch {
+	case len(replicas.unread) > 0:
+		return op.Forbidden(c, "its newest replica is not known: "+replicas.String()+replicas.unreadAdvice(v, g)), nil
+	case target == "":
+		return op.Forbidden(c, "no online node has all its storages; enable them on another node"), nil
+	case len(replicas.found) > 0:
+		c.Note = "it stays off, because later writes are lost: " + replicas.String()
+		r.remark(replicas.startAdvice(g))
+	case len(s.local) > 0:
+		c.Note = "it stays off: its disks on " + strings.Join(s.local, ", ") + " are on the dead node"
+		r.remark(s.restoreAdvice(g))
+	case len(s.devices) > 0:
+		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
+		r.remark("correct the paths and devices of " + g.String() + ", then start it")
+	case s.obstacles[target] != "":
+		c.Note = "it stays off: " + s.obstacles[target]
+		r.remark("start " + g.String() + " when a node has what it needs: " + s.obstacles[target])
+	case s.mayBeCopy:
+		c.Note = "it stays off: it has the lock of a migration"
+	case haState == pve.HARequestStarted:
+		c.Note = "HA starts it there"
+	case haState != "":
+		c.Note = "it stays off, in the HA state " + strconv.Quote(string(haState))
+		r.remark("run `ha-manager set " + g.SID() + " --state started` if " + g.String() + " should run")
+	case start:
+		c.Text += ", and start it"
+	default:
+		c.Note = "it stays off, because it does not start at boot"
+		r.remark("start " + g.String() + " if it ran before")
+	}
+
+	c.Do = o.Do(func(o *op.Op) error {
+		if haState != "" {
+			if _, err := r.checkGone(o); err != nil {
+				return err
+			}
+			if err := r.suspendHA(o, g, haState); err != nil {
+				return err
+			}
+		}
+		return r.rescue(o, g, s, replicas, start)
+	})
+	return c, nil
+}
+
+// startObstacles returns the first reason of the forecast for each other node on which a guest does not start.
+func startObstacles(o *op.Op, v nodeView, g pve.Guest) (map[string]string, error) {
+	s := v.state
+	if err := o.Operation().ReadStarts(o.Ctx, &s, []pve.Guest{g}, v.others); err != nil {
+		return nil, err
+	}
+
+	obstacles := map[string]string{}
+	for _, node := range v.others {
+		start, err := operation.StartOn(s, g, node)
+		if err != nil {
+			return nil, err
+		}
+		if len(start.Obstacles) > 0 {
+			obstacles[node] = start.Obstacles[0].Text
+		}
+	}
+	return obstacles, nil
+}
+
+// chooseTarget returns the node with the best replica of the guest, or else the one with its storages and the most free memory. A node
+// on which the guest does not start is the last choice.
+func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target string) {
+	if len(replicas.found) > 0 {
+		return replicas.found[0].node
+	}
+
+	room := map[string]int64{}
+	for _, n := range v.state.Nodes {
+		if slices.Contains(v.others, n.Name) && !slices.ContainsFunc(s.storages, func(s pve.Storage) bool { return !s.EnabledOn(n.Name) }) {
+			room[n.Name] = v.state.Room(n)
+		}
+	}
+	if slices.ContainsFunc(slices.Collect(maps.Keys(room)), func(node string) bool { return s.obstacles[node] == "" }) {
+		maps.DeleteFunc(room, func(node string, _ int64) bool { return s.obstacles[node] != "" })
+	}
+	for _, other := range v.state.Guests {
+		if _, fits := room[other.Node]; fits && slices.Contains(v.Start, other.VMID) {
+			room[other.Node] -= other.Memory // it was moved, and starts later
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(room)) {
+		if target == "" || room[name] > room[target] {
+			target = name
+		}
+	}
+	return target
+}
+
+func (r *NodeRemoval) rescue(o *op.Op, g pve.Guest, s strandedGuest, replicas guestReplicas, start bool) error {
+	v, err := r.checkGone(o)
+	if err != nil {
+		return err
+	}
+	if now, exists := v.state.Guest(g.VMID); now.Node != r.Node { // HA or a person was faster
+		if exists {
+			r.remarkMove(g, now.Node)
+		}
+		return nil
+	}
+
+	target := chooseTarget(v, s, replicas)
+	if target == "" {
+		return errors.New("no online node has the storages of " + g.String())
+	}
+	if err := checkNoJobs(o, v, g); err != nil {
+		return err
+	}
+
+	if start && !slices.Contains(v.Start, g.VMID) {
+		if err := r.editRecord(o, func(record *nodeRecord) { record.Start = append(record.Start, g.VMID) }); err != nil {
+			return err
+		}
+	}
+	return o.Run(v.state.Reader, nodes.MoveClusterFile(guestFile(r.Node, g), guestFile(target, g)))
+}
+
+// waitForFailover returns when HA has no guest on a dead node.
+func (r *NodeRemoval) waitForFailover(o *op.Op) error {
+	err := o.Wait("HA to move its guests", failoverLimit, func(o *op.Op) (bool, string, error) {
+		s, err := o.Operation().ReadState(o.Ctx, r.Node)
+		var left []string
+		for _, g := range s.Guests {
+			if service, _ := s.HA.Service(g.SID()); g.Node == r.Node {
+				left = append(left, fmt.Sprintf("%s is on %s in the HA state %q", g, r.Node, service.State))
+			}
+		}
+		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.Interrupted())
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return op.Advise(err, "", "see `ha-manager status`; after `ha-manager remove SID`, this command moves the guest")
+	}
+	return err
+}
+
+// planStarts starts the guests in the record, once.
+func (d *departure) planStarts(o *op.Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, vmid := range v.Start {
+		g, exists := v.state.Guest(vmid)
+		text := "start " + g.String()
+		if !exists { // so its kind is not known
+			text = "start guest " + strconv.Itoa(vmid)
+		}
+
+		changes = append(changes, engine.Change{
+			Text: text, Path: "guest/" + strconv.Itoa(vmid), To: "running", Action: engine.Update, Risk: engine.Low,
+			Do: o.Do(func(o *op.Op) error {
+				if exists {
+					if err := d.startGuest(o, g); err != nil {
+						return err
+					}
+				}
+				return d.editRecord(o, func(r *nodeRecord) { r.Start = slices.DeleteFunc(r.Start, func(id int) bool { return id == vmid }) })
+			}),
+		})
+	}
+	return changes, nil
+}
+
+// startGuest reports a guest that does not start as a fault. The repair of the cluster goes on.
+func (d *departure) startGuest(o *op.Op, g pve.Guest) error {
+	if err := o.Start(g.Node, "POST", "/nodes/"+g.Node+"/startall", pve.Params{"vms": strconv.Itoa(g.VMID)}); err != nil {
+		return err
+	}
+	status, err := o.Operation().GuestStatus(o.Ctx, g)
+	if err == nil && !status.IsOn() {
+		d.fault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
+	}
+	return err
+}

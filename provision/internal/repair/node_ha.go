@@ -1,0 +1,107 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// The guests that HA leaves on a dead node. HA ignores them while their configurations move, so they keep their settings and rules.
+
+// haLeaves returns the state because of which HA never moves a guest of a dead node, or "" (PVE::HA::Manager).
+func haLeaves(s cluster.State, g pve.Guest) string {
+	service, _ := s.HA.Service(g.SID())
+	switch {
+	case !s.UnderHA(g):
+		return ""
+	case service.State.Phase() == pve.HAHalted: // freeze: it did not return from a reboot
+		return string(service.State)
+	case service.Requested == pve.HARequestDisabled:
+		return string(service.Requested)
+	case service.State == pve.HAServiceStopped && slices.Contains(s.HA.Nodes, pve.HANode{Name: g.Node, State: pve.HANodeMaintenance}):
+		return string(service.State)
+	}
+	return ""
+}
+
+// haStateAfterMove returns the state to request for a guest when its configuration has moved. complete says that another node has
+// all that it needs.
+func haStateAfterMove(service pve.HAService, complete bool) pve.HARequest {
+	switch {
+	case service.State == pve.HAServiceError: // the only way out of this state
+		return pve.HARequestDisabled
+	case service.Requested == pve.HARequestStarted && !complete:
+		return pve.HARequestStopped
+	}
+	return service.Requested
+}
+
+// suspendHA returns when the HA manager does not manage a guest any more. planHAResume requests the state after.
+func (r *NodeRemoval) suspendHA(o *op.Op, g pve.Guest, after pve.HARequest) error {
+	err := r.editRecord(o, func(record *nodeRecord) {
+		if record.Suspended == nil {
+			record.Suspended = map[string]pve.HARequest{}
+		}
+		record.Suspended[g.SID()] = after
+	})
+	if err != nil {
+		return err
+	}
+
+	return o.Wait("HA to release "+g.String(), failoverLimit, func(o *op.Op) (bool, string, error) {
+		s, err := o.Operation().ReadState(o.Ctx, r.Node)
+		if err := cmp.Or(err, o.Interrupted()); err != nil {
+			return false, "", err
+		}
+		if s.HA == nil {
+			return false, "the state of HA is unknown", nil
+		}
+
+		service, _ := s.HA.Service(g.SID())
+		next := pve.HARequestIgnored
+		if service.State == pve.HAServiceError {
+			next = pve.HARequestDisabled // Proxmox VE refuses all others
+		}
+		if service.Requested != next && service.Requested != "" {
+			return false, "the state " + strconv.Quote(string(next)) + " is requested", requestHAState(o, g.SID(), next)
+		}
+		return !service.Known, fmt.Sprintf("its HA state is %q", service.State), nil
+	})
+}
+
+func requestHAState(o *op.Op, sid string, state pve.HARequest) error {
+	return o.Send("", "PUT", pve.HAResources().Path+"/"+sid, pve.Params{"state": string(state)})
+}
+
+// planHAResume gives the guests in the record back to HA.
+func (d *departure) planHAResume(o *op.Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, sid := range slices.Sorted(maps.Keys(v.Suspended)) {
+		state := v.Suspended[sid]
+		changes = append(changes, engine.Change{
+			Text: "set the HA state of " + v.state.NamedGuest(sid) + " to " + string(state),
+			Path: "ha/" + sid, From: string(pve.HARequestIgnored), To: string(state), Action: engine.Update, Risk: engine.Low,
+			Do: o.Do(func(o *op.Op) error {
+				resources, err := op.From(o, v.state.Reader, pve.HAResources().ByName)
+				if err != nil {
+					return err
+				}
+
+				if pve.ParseHARequest(resources[sid].State) == pve.HARequestIgnored { // else the user has changed or removed it
+					if err := requestHAState(o, sid, state); err != nil {
+						return err
+					}
+				}
+				return d.editRecord(o, func(record *nodeRecord) { delete(record.Suspended, sid) })
+			}),
+		})
+	}
+	return changes, nil
+}

@@ -1,0 +1,140 @@
+package repair
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// The OSDs of a node that leaves for good.
+
+// osdsOf returns the way for the OSDs of the node, which is chosen once.
+func (d *departure) osdsOf(o *op.Op, v nodeView) (way osdDecision, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.retiring == nil {
+		way.retirement = newRetirement(v.ceph.via, v.ceph.osds, v.ceph.data.OSDMap)
+		if len(v.ceph.osds) > 0 {
+			if way.noRoom, err = way.whyNoRoom(o, v.ceph.data); err != nil {
+				return way, err
+			}
+		}
+		d.retiring = new(way)
+	}
+	way = *d.retiring
+	way.ids = v.ceph.osds // those that are left
+	return way, nil
+}
+
+// whyOSDsStay returns why the OSDs cannot be removed. Working copies are not given up for lack of room.
+func (d *departure) whyOSDsStay(o *op.Op, v nodeView) (operation.Reasons, error) {
+	way, err := d.osdsOf(o, v)
+	switch {
+	case err != nil || len(way.ids) == 0:
+		return nil, err
+	case v.online && !way.moves():
+		return op.Reworded(way.noRoom, "the data of its OSDs cannot move: ", "; first add a node with OSDs"), nil
+	}
+	return way.refusal(v.ceph.data, way.moves()), nil
+}
+
+func (d *departure) planOSDDrain(o *op.Op, v nodeView) ([]engine.Change, error) {
+	way, err := d.osdsOf(o, v)
+	if err != nil || len(way.ids) == 0 {
+		return nil, err
+	}
+	if !way.moves() {
+		d.remark("the data of Ceph has one copy less until you add OSDs")
+		text := "Ceph cannot make new copies of the data of " + cephop.OSDNames(way.ids) + ": " + way.noRoom.String()
+		return []engine.Change{remark("", "osds", text)}, nil
+	}
+
+	if len(way.stillIn(v.ceph.data.OSDMap)) == 0 {
+		c := remark("", "osds", "the OSDs are out; they are removed when Ceph has moved their data")
+		c.Note = drainNote
+		return []engine.Change{c}, nil
+	}
+	return []engine.Change{{
+		Text: "mark " + cephop.OSDNames(way.ids) + " out, and wait until Ceph has moved their data", Path: "osds", From: "in", To: "out",
+		Action: engine.Update, Risk: engine.Medium, Note: drainNote, Do: o.Do(way.markOut),
+	}}, nil
+}
+
+func (d *departure) waitForOSDDrain(o *op.Op, v nodeView) error {
+	way, err := d.osdsOf(o, v)
+	if err != nil || len(way.ids) == 0 || !way.moves() {
+		return err
+	}
+	unplaced, err := way.drain(o, false)
+	if unplaced > 0 {
+		d.remark(unplacedText(unplaced) + " before the removal; " + undersizedAdvice)
+	}
+	return err
+}
+
+func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error) {
+	way, err := d.osdsOf(o, v)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	for _, id := range v.ceph.osds {
+		osd, _ := v.ceph.data.OSD(id)
+		c := engine.Change{
+			Text: "remove " + cephop.OSDName(id) + " from Ceph", Path: cephop.OSDName(id), From: osd.UUID, To: way.end("removed"),
+			Action: engine.Update, Risk: engine.High,
+			Note: "only if all data has enough complete copies on other nodes then; its disk is not erased",
+			Do:   o.Do(func(o *op.Op) error { return d.removeOSD(o, id, osd.UUID) }),
+		}
+		changes = append(changes, c)
+	}
+	if !v.online && len(changes) > 0 {
+		changes = append(changes, remark("", "osds/intact", "if the disks of these OSDs are intact, `quorate node add` keeps them instead"))
+	}
+
+	if v.ceph.bucket {
+		changes = append(changes, engine.Change{
+			Text: "remove the host " + d.node + " from the CRUSH map", Path: "crush/" + d.node, From: "there", To: "removed", Action: engine.Update,
+			Do: o.Do(func(o *op.Op) error {
+				return cephop.Shell{Op: o, Node: v.ceph.via}.Change("osd", "crush", "rm", d.node)
+			}), // refused unless it is empty
+		})
+	}
+	return changes, nil
+}
+
+func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
+	v, err := d.read(o)
+	if err == nil && (!v.online || !d.shown().online) { // also if a dead node has come back
+		v, err = d.checkGone(o)
+	}
+	if err != nil {
+		return err
+	}
+	if osd, _ := v.ceph.data.OSD(id); osd.UUID != uuid || !slices.Contains(v.ceph.osds, id) {
+		return errors.New(cephop.OSDName(id) + " is not the OSD of the plan any more")
+	}
+	way, err := d.osdsOf(o, v)
+	if err != nil {
+		return err
+	}
+
+	if err := removeRecord(o, osdRecordName(id)); err != nil { // of a replacement that waits for its disk
+		return err
+	}
+	if v.online {
+		err = way.stopAndCheck(o, d.node)
+	} else {
+		err = way.checkCopies(o)
+	}
+	if err != nil {
+		return err
+	}
+
+	return cephop.Shell{Op: o, Node: v.ceph.via}.Purge(id)
+}

@@ -1,0 +1,231 @@
+package repair
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/build"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// What still names a node after `pvecm delnode`.
+
+// planRules removes the node from HA rules and groups. That comes first, or HA would bring guests back to it.
+func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
+	major, _, err := o.PVERelease(v.state.Reader)
+	if err != nil {
+		return nil, err
+	}
+
+	groups, err := op.From(o, v.state.Reader, pve.HAGroups().ByName)
+	if err != nil && !pve.Says(err, "migrated to rules") {
+		return nil, err
+	}
+	var changes []engine.Change
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		g := groups[name]
+		c := engine.Change{Path: "ha-group/" + name, Text: "HA group " + name, Risk: engine.Low}
+		left, why := r.weightsWithout(v, g.Nodes, g.Restricted.V)
+		changes = append(changes, refusedIf(why, op.Object(o.Env, pve.HAGroups(), c, name, groups, func(g *pve.HAGroup) { g.Nodes = left }, nil))...)
+	}
+
+	if major < 9 {
+		return changes, nil
+	}
+	rules, err := op.From(o, v.state.Reader, pve.HARules().ByName)
+	for _, name := range slices.Sorted(maps.Keys(rules)) {
+		rule := rules[name]
+		left, why := r.weightsWithout(v, rule.Nodes, rule.Strict.V || rule.Avoids())
+		edit := func(rule *pve.HARule) { rule.Nodes = left }
+		changes = append(changes, refusedIf(why, op.Object(o.Env, pve.HARules(), build.RuleChange(name), name, rules, edit, nil))...)
+	}
+	return changes, err
+}
+
+func refusedIf(why operation.Reasons, changes []engine.Change) []engine.Change {
+	for i := range changes {
+		if len(why) > 0 {
+			changes[i] = op.Refused(changes[i], why)
+		}
+	}
+	return changes
+}
+
+// weightsWithout returns the nodes of a rule without the node. A rule that only prefers it then prefers no node.
+func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) (left pve.Weights, why operation.Reasons) {
+	if _, names := have[r.Node]; !names {
+		return have, nil
+	}
+	left = maps.Clone(have)
+	members := slices.DeleteFunc(v.state.NodeNames(), func(n string) bool { return n == r.Node })
+	maps.DeleteFunc(left, func(n string, _ int) bool { return !slices.Contains(members, n) }) // Proxmox VE refuses earlier members too
+	switch {
+	case len(left) > 0:
+	case strict:
+		why = operation.Because(onlyNodeOfRule, "%s is its only node; give it another node, or remove it", r.Node)
+	default:
+		for _, n := range members {
+			left[n] = 0
+		}
+	}
+	return left, why
+}
+
+// planKeys removes what lets the old system log in to the cluster.
+func (d *departure) planKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
+	const private = pve.DefaultFilesRoot + "/priv/"
+	keys, err := planSharedFile(o, v.state.Reader, private+"authorized_keys", "remove the SSH key of root@"+d.node, func(text string) string {
+		return withoutLines(text, func(words []string) bool { return words[len(words)-1] == "root@"+d.node })
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	names := []string{d.node}
+	for _, a := range v.Addresses {
+		names = append(names, a.String())
+	}
+	hosts, err := planSharedFile(o, v.state.Reader, private+"known_hosts", "remove the SSH host key of "+d.node, func(text string) string {
+		return withoutLines(text, func(words []string) bool {
+			return !strings.ContainsAny(words[0], "*?") && slices.ContainsFunc(names, nodes.KnownHostsField(words[0]).Matches)
+		})
+	})
+	return append(keys, hosts...), err
+}
+
+// withoutLines removes the lines whose words match. Comments stay.
+func withoutLines(text string, match func(words []string) bool) string {
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		if words := strings.Fields(line); len(words) == 0 || strings.HasPrefix(words[0], "#") || !match(words) {
+			out.WriteString(line)
+		}
+	}
+	return out.String()
+}
+
+func nodeDir(node string) string { return pve.DefaultFilesRoot + "/nodes/" + node }
+
+// planDirectories removes the directory of the node with its keys, and the lock of its HA agent.
+func (r *NodeRemoval) planDirectories(o *op.Op, v nodeView) ([]engine.Change, error) {
+	lock := pve.DefaultFilesRoot + "/priv/lock/ha_agent_" + r.Node + "_lock"
+	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(v.state.Reader), nodeDir(r.Node), lock)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	if exist[0] {
+		changes = append(changes, o.Remove("", nodeDir(r.Node), "the directory "+nodeDir(r.Node), r.removeDirectory))
+	}
+	if exist[1] {
+		changes = append(changes, o.Remove("", lock, "the lock of its HA agent", func(o *op.Op) error {
+			if _, err := r.checkEmpty(o); err != nil {
+				return err
+			}
+			return o.Run(v.state.Reader, nodes.RemoveClusterLock(lock))
+		}))
+	}
+	return changes, nil
+}
+
+// checkEmpty returns an error unless the node is off, and has no guests and no OSDs.
+func (r *NodeRemoval) checkEmpty(o *op.Op) (nodeView, error) {
+	v, err := r.checkGone(o)
+	if err != nil {
+		return v, err
+	}
+	return v, r.stillUsed(v)
+}
+
+func (r *NodeRemoval) stillUsed(v nodeView) error {
+	if guests := v.guests(r.Node); len(guests) > 0 {
+		return fmt.Errorf("%s has the guest %s again", r.Node, guests[0])
+	}
+	if len(v.ceph.osds) > 0 {
+		return fmt.Errorf("%s has %s again", r.Node, cephop.OSDNames(v.ceph.osds))
+	}
+	return nil
+}
+
+func (r *NodeRemoval) removeDirectory(o *op.Op) error {
+	v, err := r.checkEmpty(o)
+	if err != nil {
+		return err
+	}
+	if v.listed {
+		return fmt.Errorf("%s is a member of the cluster again", r.Node)
+	}
+	return o.Run(v.state.Reader, nodes.RemoveTree(nodeDir(r.Node)))
+}
+
+// planStorages removes the node from storages. Storages and backup jobs that have no other node stay for the user.
+func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error) {
+	storages, err := op.From(o, v.state.Reader, pve.Storages().ByName)
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	for _, id := range slices.Sorted(maps.Keys(storages)) {
+		if slices.Equal(storages[id].Nodes, pve.List{r.Node}) { // without nodes, it would be on all of them
+			r.remark("remove the storage " + id + ", which only " + r.Node + " had")
+			continue
+		}
+		edit := func(s *pve.Storage) { s.Nodes = slices.DeleteFunc(s.Nodes, func(n string) bool { return n == r.Node }) }
+		changes = append(changes, op.Object(o.Env, pve.Storages(), engine.Change{Path: "storage/" + id, Text: "storage " + id}, id, storages, edit, nil)...)
+	}
+
+	jobs, err := op.From(o, v.state.Reader, pve.BackupJobs().List)
+	for _, job := range jobs {
+		if job.Node == r.Node {
+			r.remark("give the backup job " + job.ID + " another node: it runs only on " + r.Node + ", so its guests get no backup")
+		}
+	}
+	return changes, err
+}
+
+func (r *NodeRemoval) planHostNames(o *op.Op, v nodeView) ([]engine.Change, error) {
+	for _, node := range r.offline(v) {
+		r.remark("run this command again when " + node + " is online")
+	}
+	return op.OnNodes(o, v.others, func(o *op.Op, node string) ([]engine.Change, error) {
+		path := "/nodes/" + node + "/hosts"
+		is, err := op.Read[nodes.Hosts](o, node, path)
+		text := withoutHost(is.Data, r.Node)
+		if err != nil || text == is.Data {
+			return nil, err
+		}
+		return []engine.Change{o.Remove(node, "/etc/hosts", r.Node+" from /etc/hosts", func(o *op.Op) error {
+			o.Keep(node+"-hosts", is.Data)
+			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
+		})}, nil
+	})
+}
+
+// withoutHost returns /etc/hosts without the names of a node. Other names in their lines stay.
+func withoutHost(text, node string) string {
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		entry, comment, commented := strings.Cut(strings.TrimSuffix(line, "\n"), "#")
+		words := strings.Fields(entry)
+		if len(words) < 2 || !slices.Contains(words[1:], node) {
+			out.WriteString(line)
+			continue
+		}
+		names := slices.DeleteFunc(words[1:], func(name string) bool { return name == node || strings.HasPrefix(name, node+".") })
+		if commented && len(names) > 0 {
+			names = append(names, "#"+comment)
+		}
+		if len(names) > 0 {
+			out.WriteString(words[0] + " " + strings.Join(names, " ") + "\n")
+		}
+	}
+	return out.String()
+}

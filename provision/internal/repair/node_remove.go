@@ -1,0 +1,331 @@
+package repair
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/internal/setup"
+)
+
+// A NodeRemoval is the job of `quorate node remove`. The cluster file of its steps must not have the node, but their connections must.
+type NodeRemoval struct {
+	Node   string
+	Accept []string // risks of migrations
+
+	departure
+}
+
+// NewNodeRemoval prepares the removal of a node. staysOff is the name of the node if the user has confirmed that it is off for good.
+// asks says that ConfirmDead is called before the first change.
+func NewNodeRemoval(node, staysOff string, asks bool) *NodeRemoval {
+	return &NodeRemoval{Node: node, departure: departure{node: node, record: "remove-" + node, staysOff: staysOff, asks: asks}}
+}
+
+// ConfirmDead asks for the name of the node if the plan treats it as dead.
+func (r *NodeRemoval) ConfirmDead(ask func(question string) (string, error)) error {
+	if !r.isDead(r.shown()) || r.staysOff == r.Node {
+		return nil
+	}
+	return r.confirm(ask)
+}
+
+// Steps is the method of steps.Job. What restores redundancy comes before the OSDs, whose data can move for hours.
+func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
+	view := &sharedView[nodeView]{read: r.read}
+	step := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
+		return view.step(e, engine.Step{Name: name, Title: title}, plan)
+	}
+	successors := func(name string, online bool) engine.Step {
+		s := engine.Step{Name: name, Title: "daemons of Ceph on other nodes", Resume: e.Resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
+		return view.step(e, s, func(o *op.Op, v nodeView) ([]engine.Change, error) {
+			if v.online != online {
+				return nil, nil
+			}
+			return r.planSuccessors(o, v)
+		})
+	}
+
+	drained := e.Do(func(o *op.Op) error {
+		v, err := view.get(o)
+		if err != nil {
+			return err
+		}
+		return r.waitForOSDDrain(o, v)
+	})
+	moved := e.Do(func(o *op.Op) error {
+		if err := r.waitForFailover(o); err != nil {
+			return err
+		}
+		return r.remarkReplicas(o)
+	})
+
+	work := []engine.Step{
+		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode), // before a rule lets HA move a guest
+		step("ha-rules", "HA rules without "+r.Node, r.planRules),
+		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: moved}, r.planGuests),
+		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
+		step("guests-start", "guests that were moved", r.planStarts),
+		view.step(e, engine.Step{Name: "replication", Title: "replication jobs", Wait: e.Do(r.waitForJobRemovals)}, r.planJobsToNode),
+		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there
+		step("ceph-daemons", "daemons of Ceph on "+r.Node, r.planDaemonRemoval),
+		successors("ceph-after", false),
+		view.step(e, engine.Step{Name: "ceph-drain", Title: "new copies of the data", Wait: drained}, r.planOSDDrain),
+		step("ceph-osds", "OSDs of "+r.Node, r.planOSDRemoval),
+		view.step(e, engine.Step{Name: "power-off", Title: "end of " + r.Node, PartialPlan: true}, r.planPowerOff),
+		step("member", "membership", r.planLastMembership),
+		step("qdevice", "quorum device (QDevice)", r.planQDevice),
+		step("keys", "SSH keys", r.planKeys),
+		step("directories", "files of "+r.Node+" in /etc/pve", r.planDirectories),
+		step("storages", "storages", r.planStorages),
+		step("hosts", "name of "+r.Node+" in /etc/hosts", r.planHostNames),
+	}
+
+	begin := step("check", "state of "+r.Node+", and a copy of the configuration", r.planBegin)
+	end := step("finish", "end of the removal", r.planEnd)
+	return judgedByState(e, inOrder(slices.Concat([]engine.Step{begin}, work, monitoringSteps(e), []engine.Step{end})...))
+}
+
+// monitoringSteps are those of `quorate setup`. They are unused if the file has no monitoring.
+func monitoringSteps(e *op.Env) []engine.Step {
+	return []engine.Step{setup.Access(e), setup.Exporter(e), setup.InstallPager(e)}
+}
+
+// hasRemains returns whether the cluster has more of the node than names in files.
+func (r *NodeRemoval) hasRemains(o *op.Op, v nodeView) (bool, error) {
+	if v.saved || v.listed || r.isDead(v) || v.ceph.bucket {
+		return true, nil
+	}
+	directories, err := r.planDirectories(o, v)
+	return len(directories) > 0, err
+}
+
+// planBegin has the reasons against the removal, and saves the configuration.
+func (r *NodeRemoval) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if remains, err := r.hasRemains(o, v); err != nil || !remains {
+		members := strings.Join(v.state.NodeNames(), ", ")
+		return []engine.Change{remark("", "node/"+r.Node, r.Node+" is not in the cluster, whose members are "+members)}, err
+	}
+
+	c := engine.Change{Path: "node/" + r.Node, From: "dead", To: "saved", Action: engine.Create}
+	if v.online {
+		c.From = "online"
+	}
+	why, err := r.refusal(o, v)
+	if err != nil {
+		return nil, err
+	}
+	if len(why) > 0 {
+		c.Text = "remove " + r.Node
+		return []engine.Change{op.Refused(c, why)}, nil
+	}
+	if v.saved {
+		return []engine.Change{remark("", c.Path, "an earlier run has saved the configuration in "+v.Backup)}, nil
+	}
+
+	c.Text = "save /etc/pve and the maps of Ceph below " + backupDir + " on another node"
+	c.Do = o.Do(func(o *op.Op) (err error) {
+		if v.Backup, err = saveConfiguration(o, r.Node, v); err != nil {
+			return err
+		}
+		r.remark("the configuration from before the removal is in " + v.Backup + "; it contains keys, so remove it when all works")
+		if err := removeRecord(o, "add-"+r.Node); err != nil {
+			return err
+		}
+		return writeRecord(o, r.record, v.nodeRecord)
+	})
+	return []engine.Change{c}, nil
+}
+
+// refusal returns why the node cannot be removed.
+func (r *NodeRemoval) refusal(o *op.Op, v nodeView) (operation.Reasons, error) {
+	if !v.online && !v.SwitchedOff {
+		if why, err := r.whyNotGone(o, v, true); err != nil || len(why) > 0 {
+			return why, err
+		}
+	}
+
+	comingMonitors := 0
+	if v.online {
+		this, err := o.Program()
+		if err != nil {
+			return nil, err
+		}
+		if host, _, _ := strings.Cut(this.Host, "."); host == r.Node {
+			return operation.Because(operation.OwnNode, "this command runs on it, and would switch it off; run the command on another node"), nil
+		}
+
+		nodes.LocateQDevice(o.Ctx, o.Nodes, &v.state)
+		if why := r.whyVoteIsNeeded(v); len(why) > 0 {
+			return why, nil
+		}
+		successors, _, err := successorNodes(o, v, "mon")
+		if err != nil {
+			return nil, err
+		}
+		comingMonitors = min(len(successors), 1)
+	}
+
+	if why, err := r.whyOSDsStay(o, v); err != nil || len(why) > 0 {
+		return why, err
+	}
+	return v.ceph.whyMonitorsStay(comingMonitors), nil
+}
+
+// whyVoteIsNeeded returns why the cluster would lose its quorum when the node is switched off.
+func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) operation.Reasons {
+	reasons, unknown := v.state.QuorumLoss(r.Node)
+	if unknown != "" {
+		return operation.Because(operation.LossUnknown, "%s", unknown)
+	}
+	return operation.Unaccepted(reasons, nil)
+}
+
+// backupDir is also the default directory of `quorate backup`.
+const backupDir = "/var/backups/quorate"
+
+// saveConfiguration writes a copy of the configuration on a node, which has all its secrets anyway. It returns NODE:DIRECTORY.
+func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
+	member := v.state.Reader
+	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
+	archive, err := o.Output(member, nodes.PackClusterFiles())
+	if err != nil && !nodes.ExitedWith(err, 1) { // 1: a file has changed while tar read it
+		return "", err
+	}
+
+	files := map[string]string{"etc-pve.tar.gz": archive}
+	for name, command := range nodes.CephInventory() {
+		if v.ceph.via == "" {
+			break
+		}
+		if files[name], err = (cephop.Shell{Op: o, Node: v.ceph.via}).Output(command); err != nil {
+			return "", err
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := o.Run(member, nodes.WriteFile(path.Join(dir, name), "0600", []byte(files[name]))); err != nil {
+			return "", err
+		}
+	}
+	return member + ":" + dir, nil
+}
+
+// powerOffLimit is how long a server may need to shut down.
+const powerOffLimit = 15 * time.Minute
+
+func (r *NodeRemoval) planPowerOff(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if !v.online {
+		return nil, nil
+	}
+	r.remark("erase the disks of " + r.Node + " before you use the machine again: they have keys and data of the cluster. " +
+		"First copy what you need from its local storages, such as backups")
+	return []engine.Change{{
+		Node: r.Node, Text: "remove its key of corosync, and switch it off", Path: "power", From: "on", To: "off",
+		Action: engine.Update, Risk: engine.Medium, Note: "its local storages are not erased", Do: o.Do(r.powerOff),
+	}}, nil
+}
+
+func (r *NodeRemoval) powerOff(o *op.Op) error {
+	v, err := r.read(o)
+	if err != nil {
+		return err
+	}
+	if err := r.stillUsed(v); err != nil {
+		return err
+	}
+	if why := r.whyVoteIsNeeded(v); len(why) > 0 && v.online {
+		return op.ErrorOf(why)
+	}
+
+	if !v.SwitchedOff {
+		for _, name := range v.Daemons["mon"] {
+			if err := o.Run(r.Node, disableDaemon("mon", name)); err != nil {
+				return err
+			}
+		}
+		// Without the key, its corosync does not start at the next boot. Its pager would send alerts about the old cluster.
+		if err := o.Run(r.Node, nodes.RemoveFile("/etc/corosync/authkey")); err != nil {
+			return err
+		}
+		pager, err := setup.RemovePager(o, r.Node)
+		for _, c := range pager {
+			err = cmp.Or(err, c.Do(o.Ctx, o.Report))
+		}
+		if err != nil {
+			return err
+		}
+		if err := r.editRecord(o, func(record *nodeRecord) { record.SwitchedOff = true }); err != nil {
+			return err
+		}
+	}
+
+	// The connection can end before the answer arrives. The wait shows whether the node is off.
+	err = o.Run(r.Node, nodes.Change("systemctl", "poweroff"))
+	disconnected := nodes.Unreachable(err) || nodes.ExitedWith(err, -1)
+	if err != nil && !disconnected && !v.SwitchedOff {
+		return err
+	}
+	return r.waitUntilOff(o)
+}
+
+func (r *NodeRemoval) waitUntilOff(o *op.Op) error {
+	return o.Wait(r.Node+" to be off", powerOffLimit, func(o *op.Op) (bool, string, error) {
+		v, err := r.read(o)
+		if err != nil {
+			return false, "", err
+		}
+		signs, err := r.signsOfLife(o, v)
+		return len(signs) == 0, strings.Join(signs, ", "), err
+	})
+}
+
+// planLastMembership is planMembership for a node that must be empty. A node that shuts down answers longer than its corosync.
+func (r *NodeRemoval) planLastMembership(o *op.Op, v nodeView) ([]engine.Change, error) {
+	changes, err := r.planMembership(o, v)
+	for i, c := range changes {
+		changes[i].Do = o.Do(func(o *op.Op) error {
+			if v.SwitchedOff {
+				if err := r.waitUntilOff(o); err != nil {
+					return err
+				}
+			}
+			if err := r.stillUsed(v); err != nil {
+				return err
+			}
+			return c.Do(o.Ctx, o.Report)
+		})
+	}
+	return changes, err
+}
+
+// planQDevice removes the quorum device if an odd number of nodes is left. With it, they would tolerate fewer failures.
+func (r *NodeRemoval) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error) {
+	left := len(v.others) + len(r.offline(v))
+	switch {
+	case !v.listed && !v.saved:
+		return nil, nil
+	case left == 2 && v.QDevice == "":
+		r.remark("the cluster has no quorum if one of its two nodes fails: add a node or a quorum device")
+		return nil, nil
+	case left%2 == 0:
+		return nil, nil
+	}
+	return r.planQDeviceRemoval(o, v, human.Count(left, "node")+" need none")
+}
+
+func (r *NodeRemoval) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if remains, err := r.hasRemains(o, v); err != nil || !remains {
+		return nil, err
+	}
+	return []engine.Change{o.Remove("", "node/"+r.Node+"/record", "the record of this command", func(o *op.Op) error { return removeRecord(o, r.record) })}, nil
+}

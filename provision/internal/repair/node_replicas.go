@@ -1,0 +1,232 @@
+package repair
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// The ZFS replicas of a guest whose node is dead. The state of a replication job is a file on that node, so only the snapshots on the
+// other nodes show how old a replica is.
+
+// A localVolume is a disk of a guest on a storage that is not shared.
+type localVolume struct {
+	id      string // STORAGE:VOLUME
+	pool    string // "" if replication does not copy the volume
+	dataset string
+}
+
+func localVolumeOf(need pve.Need, storage pve.Storage) localVolume {
+	if storage.Type != "zfspool" || need.NoReplicate {
+		return localVolume{id: need.Name}
+	}
+	name := need.Name[strings.LastIndexAny(need.Name, ":/")+1:] // a linked clone is BASE/NAME
+	return localVolume{id: need.Name, pool: storage.Pool, dataset: storage.Pool + "/" + name}
+}
+
+// A replica is what one node has of the local disks of a guest.
+type replica struct {
+	node    string
+	time    time.Time // of its oldest disk
+	newer   []string  // disks with a later state: a job sends one disk after the other
+	missing []string
+}
+
+func (r replica) String() string {
+	text := "the replica on " + r.node + " is from " + human.UTC(r.time)
+	if len(r.newer) > 0 {
+		text += ", but an interrupted replication has left " + strings.Join(r.newer, ", ") + " newer"
+	}
+	if len(r.missing) > 0 {
+		text += ", and lacks " + strings.Join(r.missing, ", ")
+	}
+	return text
+}
+
+// guestReplicas are all replicas of a guest.
+type guestReplicas struct {
+	found  []replica            // the best first: the most disks, then the newest
+	unread []string             // a sentence for each node that may have one too
+	jobs   []pve.ReplicationJob // of the guest
+}
+
+func (r guestReplicas) String() string {
+	var texts []string
+	for _, one := range r.found {
+		texts = append(texts, one.String())
+	}
+	return strings.Join(append(texts, r.unread...), "; ")
+}
+
+// replicaNodes returns the nodes to which a guest was replicated. The source of a job counts too: Proxmox VE turns a job around only
+// some time after its guest has moved.
+func (d *departure) replicaNodes(v nodeView, vmid int, jobs []pve.ReplicationJob) []string {
+	names := slices.Clone(v.Replicated[vmid])
+	for _, job := range jobsOf(vmid, jobs) {
+		names = append(names, job.Source, job.Target)
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
+		return name == d.node || !slices.Contains(v.state.NodeNames(), name)
+	})
+}
+
+func jobsOf(vmid int, jobs []pve.ReplicationJob) []pve.ReplicationJob {
+	return slices.DeleteFunc(slices.Clone(jobs), func(job pve.ReplicationJob) bool { return job.Guest.V != int64(vmid) })
+}
+
+// readReplicas asks only the nodes of the guest's jobs. Volumes on other nodes can be those of a former guest with its ID.
+func (d *departure) readReplicas(o *op.Op, v nodeView, g pve.Guest, s strandedGuest) (r guestReplicas, err error) {
+	if !slices.ContainsFunc(s.volumes, func(volume localVolume) bool { return volume.pool != "" }) {
+		return r, nil
+	}
+	jobs, err := replicationJobs(o, v)
+	if err != nil {
+		return r, err
+	}
+
+	r.jobs = jobsOf(g.VMID, jobs)
+	for _, node := range d.replicaNodes(v, g.VMID, jobs) {
+		if !slices.Contains(v.others, node) {
+			r.unread = append(r.unread, r.unreadText(node, "the node is offline"))
+			continue
+		}
+		one, err := readReplica(o, node, s.volumes)
+		switch {
+		case op.CommandFailed(err):
+			r.unread = append(r.unread, r.unreadText(node, err.Error()))
+		case err != nil:
+			return r, err
+		case len(one.missing) < len(s.volumes) && node == g.Node: // first among equals
+			r.found = slices.Insert(r.found, 0, one)
+		case len(one.missing) < len(s.volumes):
+			r.found = append(r.found, one)
+		}
+	}
+
+	slices.SortStableFunc(r.found, func(a, b replica) int {
+		return cmp.Or(cmp.Compare(len(a.missing), len(b.missing)), b.time.Compare(a.time), cmp.Compare(len(a.newer), len(b.newer)))
+	})
+	return r, nil
+}
+
+func (r guestReplicas) unreadText(node, why string) string {
+	text := "the replica on " + node + " cannot be read: " + why
+	for _, job := range r.jobs {
+		if job.Target == node {
+			return text + " (to continue without this replica, run " + deleteJobCommand(job) + ", which keeps its data)"
+		}
+	}
+	return text
+}
+
+// unreadAdvice is for a guest on a dead node whose jobs are removed already, so that no job can be removed to leave a replica out.
+func (r guestReplicas) unreadAdvice(v nodeView, g pve.Guest) string {
+	if len(r.jobs) > 0 || len(r.found) == 0 || v.state.UnderHA(g) {
+		return ""
+	}
+	best := r.found[0].node
+	return "; to use the replica on " + best + " anyway, run `mv " + guestFile(g.Node, g) + " " + guestFile(best, g) + "`, then this command again"
+}
+
+// deleteJobCommand removes only the entry of the job. Without --force, Proxmox VE deletes the replica too.
+func deleteJobCommand(job pve.ReplicationJob) string { return "`pvesr delete " + job.ID + " --force`" }
+
+func readReplica(o *op.Op, node string, volumes []localVolume) (replica, error) {
+	r := replica{node: node}
+	pools := map[string]map[string]time.Time{}
+	for _, volume := range volumes {
+		if volume.pool != "" && pools[volume.pool] == nil {
+			times, err := nodes.ReadReplicaTimes(o.Ctx, o.Nodes.Shell(node), volume.pool)
+			if err != nil {
+				return r, err
+			}
+			pools[volume.pool] = times
+		}
+
+		at, exists := pools[volume.pool][volume.dataset]
+		switch {
+		case !exists:
+			r.missing = append(r.missing, volume.id)
+		case r.time.IsZero() || at.Before(r.time):
+			r.time = at
+		}
+	}
+
+	for _, volume := range volumes {
+		if pools[volume.pool][volume.dataset].After(r.time) {
+			r.newer = append(r.newer, volume.id)
+		}
+	}
+	return r, nil
+}
+
+// startAdvice is for a guest whose configuration is on the node with its best replica.
+func (r guestReplicas) startAdvice(g pve.Guest) string {
+	best := r.found[0]
+	if len(best.missing) > 0 {
+		return g.String() + " has no complete replica, and stays off on " + best.node + ": " + r.String() +
+			". For the missing disks, restore a backup under another VMID: a restore over the guest deletes the disks that it has"
+	}
+	return "start " + g.String() + " on " + best.node + " if its replica is recent enough: " + r.String()
+}
+
+// restoreAdvice is for a guest whose local disks are lost, and which has no replica.
+func (s strandedGuest) restoreAdvice(g pve.Guest) string {
+	if len(s.storages) > 0 {
+		return "restore " + g.String() + " from a backup under another VMID: a restore over it deletes its disks on shared storage, which are intact"
+	}
+	return "restore " + g.String() + " from a backup"
+}
+
+// remarkLocalDisks says what to do with a guest that has local disks on a node that was installed again. They can have survived, and
+// are then newer than each replica, so the command does not move the guest.
+func (a *NodeAddition) remarkLocalDisks(o *op.Op, v nodeView, g pve.Guest, s strandedGuest) error {
+	r, err := a.readReplicas(o, v, g, s)
+	if err != nil {
+		return err
+	}
+
+	text := "check that the disks of " + g.String() + " on " + strings.Join(s.local, ", ") + " still exist"
+	switch {
+	case len(r.unread) > 0:
+		text += ". If they are lost, find its newest replica before you restore a backup: " + r.String()
+	case len(r.found) == 0:
+		text += "; if they are lost, " + s.restoreAdvice(g)
+	case v.state.UnderHA(g):
+		text += ", and see `ha-manager status`. If they are lost, it needs a replica: " + r.String()
+	default:
+		var commands []string
+		for _, job := range r.jobs {
+			commands = append(commands, deleteJobCommand(job))
+		}
+		commands = append(commands, "`mv "+guestFile(a.node, g)+" "+guestFile(r.found[0].node, g)+"`")
+		text += " (`zpool import` lists the pools that are not imported). Only if they are lost, use a replica: " + r.String() +
+			". For that, run " + strings.Join(commands, ", ")
+	}
+	a.remark(text)
+	return nil
+}
+
+// remarkLocalDisksAgain repeats that advice after an interruption, for the guests that are still off.
+func (a *NodeAddition) remarkLocalDisksAgain(o *op.Op, v nodeView) error {
+	for _, g := range v.guests(a.node) {
+		if g.IsOn() {
+			continue
+		}
+		s, err := readStranded(o, v.state.Reader, g)
+		if err == nil && len(s.local) > 0 {
+			err = a.remarkLocalDisks(o, v, g, s)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,193 @@
+package repair
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// The replication jobs of a node that leaves.
+
+func replicationJobs(o *op.Op, v nodeView) ([]pve.ReplicationJob, error) {
+	jobs, err := op.Read[[]pve.ReplicationJob](o, v.state.Reader, "/cluster/replication")
+	slices.SortFunc(jobs, func(a, b pve.ReplicationJob) int { return strings.Compare(a.ID, b.ID) })
+	return jobs, err
+}
+
+// planJobsOfDeadNode removes the jobs of the guests of a dead node, before they move. On the new node of a guest, each of its jobs is
+// due at once, and rolls its target back to the newest common snapshot (PVE::Replication, `zfs recv -F`).
+func (r *NodeRemoval) planJobsOfDeadNode(o *op.Op, v nodeView) ([]engine.Change, error) {
+	if !r.isDead(v) {
+		return nil, nil
+	}
+	jobs, err := replicationJobs(o, v)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	for _, job := range jobs {
+		g, _ := v.state.Guest(int(job.Guest.V))
+		if g.Node != r.Node && job.Source != r.Node {
+			continue
+		}
+
+		c := r.jobRemoval(v, job)
+		r.remarkSnapshots(job)
+		c.Do = o.Do(func(o *op.Op) error {
+			if _, err := r.checkGone(o); err != nil {
+				return err
+			}
+			if err := r.saveReplicaNodes(o, int(job.Guest.V), r.replicaNodes(v, int(job.Guest.V), jobs)); err != nil {
+				return err
+			}
+			return deleteJob(o, job)
+		})
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+// saveReplicaNodes keeps the nodes with replicas of a guest in the record, because its jobs do not name them much longer.
+func (r *NodeRemoval) saveReplicaNodes(o *op.Op, vmid int, names []string) error {
+	return r.editRecord(o, func(record *nodeRecord) {
+		if record.Replicated == nil {
+			record.Replicated = map[int][]string{}
+		}
+		record.Replicated[vmid] = names
+	})
+}
+
+// planJobsToNode removes the jobs that copy to the node. Proxmox VE turns a job around when its guest migrates to its target.
+func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, error) {
+	jobs, err := replicationJobs(o, v)
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	for _, job := range jobs {
+		g, _ := v.state.Guest(int(job.Guest.V))
+		turned := g.Node == job.Target && cmp.Or(job.Source, r.Node) == r.Node
+		isOfDeadNode := r.isDead(v) && (g.Node == r.Node || job.Source == r.Node) // planJobsOfDeadNode has it
+		if isOfDeadNode || job.Target != r.Node && g.Node != r.Node && !turned {
+			continue
+		}
+
+		c := r.jobRemoval(v, job)
+		if g.Node == r.Node {
+			c.Note = "only if its guest migrates to " + job.Target + "; " + c.Note
+		}
+		if n, _ := v.state.Node(g.Node); n.Online {
+			c.Note += "; the snapshots of the job on the guest's node are removed"
+			c.Do = o.Do(func(o *op.Op) error { return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
+		} else { // no node would run the removal
+			r.remarkSnapshots(job)
+			c.Do = o.Do(func(o *op.Op) error { return deleteJob(o, job) })
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Change {
+	name := "guest " + strconv.FormatInt(job.Guest.V, 10) // a job can outlive its guest, and does not have its kind
+	if g, exists := v.state.Guest(int(job.Guest.V)); exists {
+		name = g.String()
+	}
+	r.remark("create a new replication job for " + name +
+		" if it needs one, but only when the guest works: a job overwrites the replica on its target")
+	return engine.Change{
+		Text: "remove the replication job " + job.ID, Path: "replication/" + job.ID, From: "there", To: "removed", Action: engine.Update,
+		Risk: engine.Low, Note: "its replica stays",
+	}
+}
+
+// jobRemovalLimit is the time for pvescheduler to remove jobs. It starts each minute, and runs one job after the other.
+const jobRemovalLimit = 30 * time.Minute
+
+// waitForJobRemovals returns when the nodes of the guests have removed the marked jobs to the node, with their snapshots.
+func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
+	err := o.Wait("the replication jobs to be removed", jobRemovalLimit, func(o *op.Op) (bool, string, error) {
+		jobs, err := op.Read[[]struct {
+			ID      string   `json:"id"`
+			Source  string   `json:"source"`
+			Target  string   `json:"target"`
+			Removal pve.Text `json:"remove_job"`
+		}](o, "", "/cluster/replication")
+
+		var left []string
+		for _, job := range jobs {
+			if job.Removal != "" && (job.Target == r.Node || job.Source == r.Node) {
+				left = append(left, job.ID)
+			}
+		}
+		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.Interrupted())
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return op.Advise(err, "", "see `pvesr status` on the node of the guest; `pvesr delete ID --force` removes a job, but leaves its snapshots")
+	}
+	return err
+}
+
+// remarkSnapshots names what deleteJob leaves.
+func (r *NodeRemoval) remarkSnapshots(job pve.ReplicationJob) {
+	r.remark("when the guest of the job " + job.ID + " works, remove its ZFS snapshots `@__replicate_" + job.ID +
+		"_…` on all nodes, unless a new job has this ID: they keep old data, and grow")
+}
+
+// deleteJob removes only the entry of a job, at once. All replicas and snapshots stay.
+func deleteJob(o *op.Op, job pve.ReplicationJob) error {
+	return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
+}
+
+// checkNoJobs is the last check before the configuration of a guest moves.
+func checkNoJobs(o *op.Op, v nodeView, g pve.Guest) error {
+	jobs, err := replicationJobs(o, v)
+	if err != nil {
+		return err
+	}
+	if left := jobsOf(g.VMID, jobs); len(left) > 0 {
+		return op.Advise(errors.New(g.String()+" still has the replication job "+left[0].ID+", which could overwrite a replica"), "", "run the command again")
+	}
+	return nil
+}
+
+// remarkReplicas says what to do with the guests that had replication jobs on the dead node, and have left it: in this run or an
+// earlier one, and by this command or by HA, which does not consider the age of a replica.
+func (r *NodeRemoval) remarkReplicas(o *op.Op) error {
+	v, err := r.read(o)
+	if err != nil {
+		return err
+	}
+
+	for _, g := range v.state.Guests {
+		if len(v.Replicated[g.VMID]) == 0 {
+			continue
+		}
+		s, err := readStranded(o, v.state.Reader, g)
+		if err != nil {
+			return err
+		}
+
+		replicas, err := r.readReplicas(o, v, g, s)
+		switch {
+		case err != nil:
+			return err
+		case len(replicas.found) == 0:
+		case replicas.found[0].node != g.Node:
+			r.remark("check the data of " + g.String() + ": it has moved to " + g.Node +
+				", which does not have its best replica: " + replicas.String())
+		case !g.IsOn():
+			r.remark(replicas.startAdvice(g))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,416 @@
+package repair
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/nodedisk"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// An OSDReplacement is the job of `quorate osd replace`.
+//
+// It destroys the old OSD, but keeps its ID and its place in the CRUSH map until the new disk is there. So no data moves twice,
+// and the alert about the OSD does not end before the repair.
+type OSDReplacement struct {
+	ID     int
+	Disk   string // serial number or path of the new disk; "" if it is not there yet
+	DBDisk string // replaces the disk for the DB of the old OSD, and for its WAL if that was on the same disk
+	Again  string // the command without Disk, for Next
+
+	mu       sync.Mutex
+	decision *osdDecision
+	accepted *pve.Disk // the new disk, since the first read that had no reason against it
+	last     osdView   // the latest one of the old OSD
+	file     *spec.Cluster
+}
+
+// An osdDecision is made once, so that a run does what its plan has shown.
+type osdDecision struct {
+	retirement
+	noRoom   operation.Reasons // why the data cannot move to the other OSDs
+	newFirst bool              // the new OSD is created first, and gets the data
+}
+
+// moves returns whether the data moves before the old OSD is destroyed.
+func (d osdDecision) moves() bool { return len(d.noRoom) == 0 || d.newFirst }
+
+// end returns the last state of an OSD for a plan. It includes the way, because the comparison of two plans ignores their remarks.
+func (d osdDecision) end(state string) string {
+	if d.moves() {
+		return state
+	}
+	return state + " without a drain"
+}
+
+// An osdView is the state of a replacement.
+type osdView struct {
+	osdDecision
+	osdRecord
+	saved bool   // the record is in /etc/pve
+	done  string // why there is nothing to replace, or ""
+	data  copies.Cluster
+	disks nodedisk.Inventory
+	uses  nodedisk.Uses
+
+	old         *ceph.OSD // nil after its destruction
+	placeholder bool      // the ID is still that of the destroyed OSD
+	target      newDisk
+}
+
+// canBeFirst returns whether the new OSD can be created beside a working old one. A disk for DBs seldom has room for one more.
+func (v osdView) canBeFirst() bool {
+	return v.old != nil && bool(v.old.Up) && v.target.free() && v.DB == nil && v.WAL == nil
+}
+
+// newForRest returns whether the new OSD is created after the drain, for the copies that have found no other place.
+func (v osdView) newForRest() bool {
+	return v.canBeFirst() && v.moves() && !v.newFirst && !bool(v.old.In) && v.data.Stranded(v.ids) > 0
+}
+
+// Steps is the method of steps.Job.
+func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
+	view := &sharedView[osdView]{read: r.read}
+	resume := e.Do(func(o *op.Op) error {
+		v, err := view.get(o)
+		if err != nil || v.done != "" {
+			return err
+		}
+		return o.Tasks().Resume(o.Ctx, []string{v.Node}, o.Report, "cephcreateosd")
+	})
+
+	moved := e.Do(func(o *op.Op) error {
+		v, err := view.get(o)
+		if err != nil || v.old == nil || !v.moves() {
+			return err
+		}
+		_, err = v.drain(o, v.canBeFirst())
+		return err
+	})
+
+	restMoved := e.Do(func(o *op.Op) error {
+		v, err := view.get(o)
+		if err != nil || v.old == nil || !v.moves() || v.target.osd == nil || v.newFirst {
+			return err
+		}
+		_, err = v.drain(o, false)
+		return err
+	})
+
+	return inOrder(
+		view.step(e, engine.Step{Name: "osd-record", Title: "disk and settings of " + cephop.OSDName(r.ID)}, r.planRecord),
+		view.step(e, engine.Step{Name: "osd-add", Title: "new OSD beside the old one", Resume: resume}, r.planNewFirst),
+		view.step(e, engine.Step{Name: "osd-drain", Title: "new copies of the data", Wait: moved}, r.planDrain),
+		view.step(e, engine.Step{Name: "osd-rest", Title: "copies without another place", Resume: resume, Wait: restMoved}, r.planNewForRest),
+		view.step(e, engine.Step{Name: "osd-destroy", Title: "old OSD"}, r.planDestroy),
+		view.step(e, engine.Step{Name: "osd-erase", Title: "volumes of the old OSD"}, r.planErase),
+		view.step(e, engine.Step{Name: "osd-group", Title: "volume group for the new DB"}, r.planGroups),
+		view.step(e, engine.Step{Name: "osd-create", Title: "new OSD"}, r.planCreate),
+		view.step(e, engine.Step{Name: "osd-fill", Title: "data on the new OSD"}, r.planFill),
+	)
+}
+
+func (r *OSDReplacement) read(o *op.Op) (v osdView, err error) {
+	m, err := quorateMember(o)
+	if err != nil {
+		return v, err
+	}
+	ceph := cephop.Shell{Op: o}
+	if ceph.Node, err = cephop.FindNode(o, m, ""); err != nil || ceph.Node == "" {
+		return v, cmp.Or(err, errNoCeph)
+	}
+
+	record, err := readRecord[osdRecord](o, m.Node, osdRecordName(r.ID), "uuid")
+	if err != nil {
+		return v, err
+	}
+	if v.data, err = ceph.Data(); err != nil {
+		return v, err
+	}
+	if v.saved = record != nil; v.saved {
+		v.osdRecord = *record
+		v.disks, err = disksOfMember(o, m, v.Node)
+	} else {
+		err = r.readWithoutRecord(ceph, m, &v)
+	}
+	if err != nil || v.done != "" {
+		return v, err
+	}
+
+	if osd, exists := v.data.WithUUID(v.UUID); exists {
+		v.old = &osd
+	}
+	osd, _ := v.data.OSD(r.ID)
+	v.placeholder = osd.Destroyed()
+	if v.uses, err = nodedisk.ReadUses(o, v.disks, v.data.OSDMap); err != nil {
+		return v, err
+	}
+
+	if v.target, err = r.findNewDisk(o, v); err != nil {
+		return v, err
+	}
+	if err := r.checkStillUsable(v); err != nil {
+		return v, err
+	}
+	err = r.decide(ceph, &v)
+	return v, err
+}
+
+func disksOfMember(o *op.Op, m pve.Members, node string) (nodedisk.Inventory, error) {
+	if _, online := m.Has(node); !online {
+		return nodedisk.Inventory{}, fmt.Errorf("the OSD is on %s, which is not online; start the node, or see `quorate node --help` if it is dead", node)
+	}
+	return nodedisk.Read(o, node)
+}
+
+// readWithoutRecord reads an OSD whose replacement has not begun, or finds that it has ended.
+func (r *OSDReplacement) readWithoutRecord(ceph cephop.Shell, m pve.Members, v *osdView) error {
+	osd, exists := v.data.OSD(r.ID)
+	if !exists {
+		return r.findFinished(ceph.Op, m, v)
+	}
+	if osd.Destroyed() {
+		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; step 5 of `quorate runbook replace-disk` shows how to create the new OSD", cephop.OSDName(r.ID))
+	}
+
+	meta, err := readOSDMetadata(ceph, r.ID)
+	if err != nil {
+		return err
+	}
+	if v.disks, err = disksOfMember(ceph.Op, m, meta.Host); err != nil {
+		return err
+	}
+	if v.osdRecord, err = describeOSD(ceph, osd, meta, v.disks); err != nil {
+		return err
+	}
+
+	// The new OSD usually has the ID of the old one. The same command must not destroy it too.
+	if disk, why := v.disks.Named(r.Disk); len(why) == 0 && v.disks.StableName(disk) == v.Data.Name {
+		v.done = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", cephop.OSDName(r.ID), r.Disk)
+	}
+	return nil
+}
+
+// findFinished looks for the new disk of an OSD that does not exist any more.
+func (r *OSDReplacement) findFinished(o *op.Op, m pve.Members, v *osdView) error {
+	for _, node := range o.Names() {
+		if _, online := m.Has(node); !online || r.Disk == "" {
+			continue
+		}
+		disks, err := nodedisk.Read(o, node)
+		if err != nil {
+			return err
+		}
+		disk, _ := disks.Named(r.Disk)
+		for _, volume := range disks.VolumesOn(disk) {
+			if osd, ours := v.data.WithUUID(volume.UUID); ours {
+				v.done = fmt.Sprintf("%s does not exist any more, and the disk %s of %s has %s", cephop.OSDName(r.ID), r.Disk, node, cephop.OSDName(osd.ID))
+				return nil
+			}
+		}
+	}
+	return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", cephop.OSDName(r.ID))
+}
+
+// decide chooses the way at the first read.
+func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if r.decision == nil {
+		var leaving []int
+		if v.old != nil || v.placeholder { // else the ID can be that of the new OSD
+			leaving = []int{r.ID}
+		}
+		d := osdDecision{retirement: newRetirement(ceph.Node, leaving, v.data.OSDMap)}
+		if v.old != nil {
+			if d.noRoom, err = d.whyNoRoom(ceph.Op, v.data); err != nil {
+				return err
+			}
+			d.newFirst = v.target.creating || (len(d.noRoom) > 0 && v.canBeFirst())
+		}
+		r.decision = &d
+	}
+
+	v.osdDecision = *r.decision
+	if r.last.UUID == "" || r.last.UUID == v.UUID { // at the end, the ID is that of the new OSD
+		r.last = *v
+	}
+	r.file = ceph.Op.Spec
+	return nil
+}
+
+// planRecord names the disk, and has all reasons against the replacement.
+func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error) {
+	name := cephop.OSDName(r.ID)
+	if v.done != "" {
+		return []engine.Change{remark("", name, v.done)}, nil
+	}
+
+	changes := []engine.Change{remark(v.Node, name+"/disk", "the old disk of "+name+": "+v.Data.String()+r.whereIs(v))}
+	if uses := usesBesideOSD(v.uses, v.osdRecord); len(uses) > 0 {
+		changes = append(changes, remark(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
+	}
+	if v.target.osd != nil {
+		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+cephop.OSDName(v.target.osd.ID)+" already, so no OSD is created"))
+	}
+
+	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
+	c.Text = "save the settings of " + name
+	c = op.WithDetails(c, v.settings())
+	c.Do = o.Do(func(o *op.Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
+
+	why := r.whyUnsupported(v)
+	if len(why) == 0 {
+		why = v.target.refusal
+	}
+	if len(why) == 0 && (v.old != nil || len(v.disks.VolumesOf(v.UUID)) > 0) {
+		why = v.refusal(v.data, v.old != nil && v.moves())
+	}
+	if len(why) == 0 {
+		var err error
+		if why, err = r.whyNoNewOSD(o, v); err != nil {
+			return nil, err
+		}
+	}
+
+	if len(why) > 0 {
+		c.Text = "replace " + name
+		return append(changes, op.Refused(c, why)), nil
+	}
+	if !v.saved {
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+func (r *OSDReplacement) whereIs(v osdView) string {
+	if disk, why := v.disks.Named(v.Data.Name); len(why) == 0 {
+		return "; it is " + disk.Dev + " now"
+	}
+	return "; the node does not see it any more"
+}
+
+// keepOldDisk returns why the old disk must stay in the node, or "" if it can be pulled.
+func (v osdView) keepOldDisk() string {
+	uses := usesBesideOSD(v.uses, v.osdRecord)
+	if len(uses) == 0 {
+		return ""
+	}
+	return "do not pull the old disk: it also has " + strings.Join(uses, ", ")
+}
+
+func (r *OSDReplacement) planDrain(o *op.Op, v osdView) ([]engine.Change, error) {
+	name := cephop.OSDName(r.ID)
+	note := drainNote
+	if v.canBeFirst() && !v.newFirst {
+		note = "this can take hours; if Ceph finds no other OSD for some data, the new OSD is created first, with another ID"
+	}
+
+	switch {
+	case v.old == nil:
+		return nil, nil
+	case !v.moves():
+		c := remark("", name+"/data", "the data cannot move first: "+v.noRoom.String())
+		c.Note = "it has one copy less until the new OSD is filled"
+		return []engine.Change{c}, nil
+	case !bool(v.old.In):
+		c := remark("", name+"/data", name+" is out; it is destroyed when Ceph has moved its data")
+		c.Note = note
+		return []engine.Change{c}, nil
+	}
+
+	return []engine.Change{{
+		Text: "mark " + name + " out, and wait until Ceph has moved its data", Path: name + "/data", From: "in", To: "out",
+		Action: engine.Update, Risk: engine.Medium, Note: note, Do: o.Do(v.markOut),
+	}}, nil
+}
+
+func (r *OSDReplacement) planDestroy(o *op.Op, v osdView) ([]engine.Change, error) {
+	if v.old == nil {
+		return nil, nil
+	}
+	return []engine.Change{{
+		Node: v.Node, Text: "stop and destroy " + cephop.OSDName(r.ID), Path: cephop.OSDName(r.ID), From: v.UUID, To: v.end("destroyed"),
+		Action: engine.Update, Risk: engine.High, Note: "only if all data has enough complete copies on other OSDs then",
+		Do: o.Do(func(o *op.Op) error { return r.destroy(o, v) }),
+	}}, nil
+}
+
+func (r *OSDReplacement) destroy(o *op.Op, v osdView) error {
+	ceph := cephop.Shell{Op: o, Node: v.cephNode}
+	if err := v.stopAndCheck(o, v.Node, r.checkNewDisks); err != nil {
+		return err
+	}
+	if !v.moves() { // else Ceph marks the OSD out after ten minutes, and fills the other OSDs of the node
+		if err := ceph.Change("osd", "add-noout", cephop.OSDName(r.ID)); err != nil {
+			return err
+		}
+	}
+
+	m, err := ceph.OSDMap()
+	if err != nil {
+		return err
+	}
+	if osd, _ := m.OSD(r.ID); osd.UUID != v.UUID {
+		return errors.New(cephop.OSDName(r.ID) + " is not the OSD of the plan any more")
+	}
+	if err := v.secondFault(m.Up()); err != nil {
+		return err
+	}
+
+	return ceph.Change("osd", "destroy", strconv.Itoa(r.ID), "--yes-i-really-mean-it")
+}
+
+func (r *OSDReplacement) planErase(o *op.Op, v osdView) ([]engine.Change, error) {
+	var places []string
+	for _, volume := range v.disks.VolumesOf(v.UUID) {
+		place := volume.Kind + " on " + strings.Join(volume.Devices, ", ")
+		if disk, _, found := v.disks.Under(volume); found {
+			place = volume.Kind + " on " + v.disks.StableName(disk)
+		}
+		places = append(places, place)
+	}
+	if len(places) == 0 || v.done != "" {
+		return nil, nil
+	}
+
+	slices.Sort(places)
+	return []engine.Change{{
+		Node: v.Node, Text: "erase the volumes of " + cephop.OSDName(r.ID) + " (" + strings.Join(places, "; ") + ")", Path: cephop.OSDName(r.ID) + "/volumes",
+		Summary: "erase the volumes of " + cephop.OSDName(r.ID),
+		From:    strings.Join(places, "; "), To: "erased", Action: engine.Update, Risk: engine.High,
+		Do: o.Do(func(o *op.Op) error { return r.erase(o, v) }),
+	}}, nil
+}
+
+// erase selects the volumes by the UUID of the OSD, so the names of disks do not matter.
+func (r *OSDReplacement) erase(o *op.Op, v osdView) error {
+	if v.old != nil {
+		return errors.New(cephop.OSDName(r.ID) + " is not destroyed yet")
+	}
+	if err := v.checkCopies(o); err != nil {
+		return err
+	}
+	err := o.Run(v.Node, nodes.EraseOSD(v.UUID))
+	if !op.CommandFailed(err) {
+		return err
+	}
+	if keep := v.keepOldDisk(); keep != "" {
+		return op.Advise(err, v.Node, "look for errors of the disk with `dmesg -T`, but %s", keep)
+	}
+	return op.Advise(err, v.Node, "if the old disk cannot be written, pull it (%s) and run the command again", v.Data)
+}

@@ -1,0 +1,121 @@
+package repair
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// whyUnsupported returns why the command does not replace an OSD with this layout. It supports an OSD that has a whole disk, with its DB
+// and WAL there or in a volume group on one other disk or partition. Each of these disks can be dead.
+//
+// A replacement that has begun continues: earlier releases accepted more layouts.
+func (r *OSDReplacement) whyUnsupported(v osdView) operation.Reasons {
+	if v.saved {
+		return nil
+	}
+	why := v.whyNoWholeDisk()
+	for _, db := range v.dbDevices() {
+		if len(why) == 0 {
+			why = r.whyNotInGroup(v, db)
+		}
+	}
+	return op.Reworded(why, "this layout is not supported: ", "; "+r.manualSteps())
+}
+
+func (r *OSDReplacement) manualSteps() string {
+	return fmt.Sprintf("follow \"Replace the disk by hand\" (`quorate runbook replace-disk`): check there first whether the data fits on other OSDs; "+
+		"if so, mark the OSD out, wait until `ceph osd safe-to-destroy %d` agrees, stop it, run `pveceph osd destroy %[1]d --cleanup` and `pveceph osd create`", r.ID)
+}
+
+func (v osdView) whyNoWholeDisk() operation.Reasons {
+	if why := v.whyNoSimpleVolume("block", "data"); len(why) > 0 {
+		return why
+	}
+	disk, gone := v.disks.Named(v.Data.Name)
+	if len(gone) > 0 {
+		return nil
+	}
+	device := disk.Dev + v.Data.Partition
+	if uses := v.uses.Beside(disk, v.UUID, device); len(uses) > 0 {
+		return operation.Because(layoutUnsupported, "the disk of the OSD also has %s", strings.Join(uses, ", "))
+	}
+	if v.Data.Partition != "" {
+		return operation.Because(layoutUnsupported, "the OSD is on the partition %s", device)
+	}
+	return nil
+}
+
+func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons {
+	what := strings.ToUpper(db.kind)
+	disk, missing := v.disks.Named(db.Name)
+	gone := len(missing) > 0
+	_, hasVolume := v.volume(db.kind)
+	// A dead disk that is still in the node shows no volumes.
+	replaced := r.DBDisk != "" && v.onDiskOfDB(db) && !v.uses.HasPartitions(disk)
+
+	switch {
+	case !gone && db.Name == v.Data.Name:
+		return operation.Because(layoutUnsupported, "the %s is a separate volume on the disk of the OSD", what)
+	case !gone && db.Name == disk.Dev: // after a reboot, another disk can have this name
+		return operation.Because(layoutUnsupported, "the disk of the %s (%s) has no serial number and no link in /dev/disk/by-id", what, disk.Dev)
+	case hasVolume || v.oldIsUp():
+		return v.whyNoSimpleVolume(db.kind, what)
+	case gone && !v.onDiskOfDB(db):
+		return operation.Because(layoutUnsupported, "the WAL had a disk of its own (%s), which is gone", db.osdDevice)
+	case !gone && !replaced:
+		return operation.Because(layoutUnsupported,
+			"the %s is not in a logical volume on %s, or LVM cannot read this disk (the command supports a dead disk once it is out of the node)",
+			what, disk.Dev)
+	}
+	return nil
+}
+
+// whyNoSimpleVolume returns why a part of the OSD is not in a volume group on one disk or partition. That of a dead OSD can be missing.
+func (v osdView) whyNoSimpleVolume(kind, what string) operation.Reasons {
+	volume, found := v.volume(kind)
+	if !found {
+		if v.oldIsUp() {
+			return operation.Because(layoutUnsupported,
+				"the %s is not in a logical volume of ceph-volume (if its disk has just died, wait until the OSD is down)", what)
+		}
+		return nil
+	}
+
+	disk, partition, found := v.disks.Under(volume)
+	if !found {
+		return operation.Because(layoutUnsupported, "the %s is on %s, which Proxmox VE does not list as a disk", what, strings.Join(volume.Devices, ", "))
+	}
+
+	own := v.uses.PhysicalVolume(disk.Dev + partition)
+	for _, other := range v.uses.Physical {
+		if own.Group != "" && other.Group == own.Group && other.Device != own.Device {
+			return operation.Because(layoutUnsupported, "the volume group of the %s is on both %s and %s", what, own.Device, other.Device)
+		}
+	}
+	return nil
+}
+
+func (v osdView) oldIsUp() bool { return v.old != nil && bool(v.old.Up) }
+
+// volume returns the volume of the old OSD with a kind.
+func (v osdView) volume(kind string) (nodes.OSDVolume, bool) {
+	volumes := v.disks.VolumesOf(v.UUID)
+	i := slices.IndexFunc(volumes, func(volume nodes.OSDVolume) bool { return volume.Kind == kind })
+	if i < 0 {
+		return nodes.OSDVolume{}, false
+	}
+	return volumes[i], true
+}
+
+// lostDBDisk reports whether the node no longer has the disk with the DB of the old OSD.
+func (v osdView) lostDBDisk() bool {
+	return slices.ContainsFunc(v.dbDevices(), func(db dbDevice) bool {
+		_, missing := v.disks.Named(db.Name)
+		return len(missing) > 0 && v.onDiskOfDB(db)
+	})
+}

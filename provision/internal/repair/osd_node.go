@@ -1,0 +1,80 @@
+package repair
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// whyNoNewOSD returns why Proxmox VE would not create the new OSD on a usable disk. Its own checks come too late: the old OSD is
+// destroyed by then.
+func (r *OSDReplacement) whyNoNewOSD(o *op.Op, v osdView) (operation.Reasons, error) {
+	if v.target.osd != nil || v.target.creating || (v.old == nil && r.Disk == "") {
+		return nil, nil
+	}
+	if why := r.whyNoDB(v); len(why) > 0 {
+		return why, nil
+	}
+	why, err := whyNoCephFiles(o, v.Node)
+	if err == nil && len(why) == 0 {
+		why, err = whyNoOSDAddress(o, v.Node)
+	}
+	return op.Reworded(why, "Proxmox VE would not create an OSD on "+v.Node+": ", ""), err
+}
+
+// whyNoCephFiles checks the files that only the creation of an OSD needs.
+func whyNoCephFiles(o *op.Op, node string) (operation.Reasons, error) {
+	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(node), "/usr/sbin/ceph-volume", nodes.CephConfigFile)
+	if err != nil {
+		return nil, err
+	}
+	hasProgram, hasConfig := exist[0], exist[1]
+	if !hasProgram {
+		return operation.Because(noCephVolume, "ceph-volume is missing; run `apt install ceph-volume` there"), nil
+	}
+	if !hasConfig { // Proxmox VE creates the link
+		return nil, nil
+	}
+
+	target, err := o.Output(node, nodes.Query("readlink", nodes.CephConfigFile))
+	if err != nil && !nodes.ExitedWith(err, 1) { // 1: it is no link
+		return nil, err
+	}
+	if strings.TrimSpace(target) != cephop.ConfPath {
+		return operation.Because(cephConfNotLinked, "%s is not a link to %s; compare the two files, then run `ln -sf %[2]s %[1]s` there",
+			nodes.CephConfigFile, cephop.ConfPath), nil
+	}
+	return nil, nil
+}
+
+// whyNoOSDAddress asks as Proxmox VE does, which passes the whole option to ip(8). So a list fails, although Ceph accepts one.
+func whyNoOSDAddress(o *op.Op, node string) (operation.Reasons, error) {
+	text, err := o.ReadFile(node, cephop.ConfPath)
+	if err != nil {
+		return nil, err
+	}
+	conf, err := cephconf.Parse([]byte(text))
+	if err != nil {
+		return nil, err
+	}
+
+	network := cmp.Or(conf["global"]["cluster_network"], conf["global"]["public_network"])
+	if network == "" {
+		return nil, nil
+	}
+	if strings.ContainsAny(network, ",; \t") {
+		return operation.Because(noOSDAddress, "it accepts only one network for OSDs, but %s has %s; "+
+			"follow \"Replace the disk by hand\" (`quorate runbook replace-disk`), and create the OSD with ceph-volume", cephop.ConfPath, network), nil
+	}
+
+	found, err := o.Output(node, nodes.Query("ip", "address", "show", "to", network, "up"))
+	if err != nil || strings.TrimSpace(found) != "" {
+		return nil, err
+	}
+	return operation.Because(noOSDAddress, "the node has no address in %s; compare `ip address` there with %s", network, cephop.ConfPath), nil
+}

@@ -1,0 +1,158 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/nodedisk"
+)
+
+// An osdRecord is what the new OSD gets from the old one. Ceph forgets it when the old one is destroyed.
+type osdRecord struct {
+	UUID      string     `json:"uuid"`
+	Node      string     `json:"node"`
+	Class     string     `json:"class,omitempty"`
+	Encrypted bool       `json:"encrypted"`
+	Data      osdDevice  `json:"data"`
+	DB        *osdDevice `json:"db,omitempty"`
+	WAL       *osdDevice `json:"wal,omitempty"`
+	// Earlier are the UUIDs of the other OSDs on the node. None of them is the new one.
+	Earlier []string `json:"earlier,omitempty"`
+}
+
+// An osdDevice is a disk that an OSD uses.
+type osdDevice struct {
+	Name      string `json:"name,omitempty"` // see nodedisk.Inventory.StableName; "" if the disk was gone
+	Partition string `json:"partition,omitempty"`
+	Model     string `json:"model,omitempty"`
+	Serial    string `json:"serial,omitempty"`
+	Bytes     int64  `json:"bytes"` // that the OSD has there
+	Dev       string `json:"dev,omitempty"`
+}
+
+func osdRecordName(id int) string { return "osd-" + strconv.Itoa(id) }
+
+func (d osdDevice) String() string {
+	return "model " + cmp.Or(d.Model, "unknown") + ", serial number " + cmp.Or(d.Serial, "unknown")
+}
+
+// settings describes what the new OSD gets.
+func (r osdRecord) settings() string {
+	parts := []string{"class " + cmp.Or(r.Class, "none"), "not encrypted"}
+	if r.Encrypted {
+		parts[1] = "encrypted"
+	}
+	if r.DB != nil {
+		parts = append(parts, "DB of "+human.Size(r.DB.Bytes))
+	}
+	if r.WAL != nil {
+		parts = append(parts, "WAL of "+human.Size(r.WAL.Bytes))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// osdMetadata is what an OSD has reported to the monitors at its last start. They keep it while the OSD is down.
+type osdMetadata struct {
+	Host      string `json:"hostname"`
+	DeviceIDs string `json:"device_ids"` // sdb=VENDOR_MODEL_SERIAL,nvme0n1=MODEL_SERIAL
+
+	Devices    string  `json:"bluestore_bdev_devices"` // sdb
+	Bytes      pve.Int `json:"bluestore_bdev_size"`
+	HasDB      string  `json:"bluefs_dedicated_db"`
+	DBDevices  string  `json:"bluefs_db_devices"`
+	DBBytes    pve.Int `json:"bluefs_db_size"`
+	HasWAL     string  `json:"bluefs_dedicated_wal"`
+	WALDevices string  `json:"bluefs_wal_devices"`
+	WALBytes   pve.Int `json:"bluefs_wal_size"`
+}
+
+func readOSDMetadata(c cephop.Shell, id int) (osdMetadata, error) {
+	meta, err := cephop.Ask[osdMetadata](c, "osd", "metadata", strconv.Itoa(id))
+	if nodes.ExitedWith(err, cephop.ExitNotFound) || err == nil && meta.Host == "" {
+		return meta, fmt.Errorf("%s has not reported its node and its disk to Ceph; if no task is creating it and `ceph osd safe-to-destroy %d` agrees, "+
+			"remove it with `ceph osd purge %[2]d`", cephop.OSDName(id), id)
+	}
+	meta.Host, _, _ = strings.Cut(meta.Host, ".")
+	return meta, err
+}
+
+// describeOSD makes the record of an OSD that exists. Its disk can be gone.
+func describeOSD(c cephop.Shell, osd ceph.OSD, meta osdMetadata, disks nodedisk.Inventory) (osdRecord, error) {
+	r := osdRecord{UUID: osd.UUID, Node: meta.Host}
+	layout, err := c.Layout()
+	if err != nil {
+		return r, err
+	}
+	if i := slices.IndexFunc(layout.OSDs, func(o crush.OSD) bool { return o.ID == osd.ID }); i >= 0 {
+		r.Class = layout.OSDs[i].Class
+	}
+	// The monitors keep the key of an encrypted OSD under this name.
+	if r.Encrypted, err = c.ExitsZero([]string{"config-key", "exists", "dm-crypt/osd/" + osd.UUID + "/luks"}, cephop.ExitNotFound); err != nil {
+		return r, err
+	}
+
+	r.Data = meta.device(disks, osd.UUID, "block", meta.Devices, meta.Bytes.V)
+	if meta.HasDB == "1" {
+		r.DB = new(meta.device(disks, osd.UUID, "db", meta.DBDevices, meta.DBBytes.V))
+	}
+	if meta.HasWAL == "1" {
+		r.WAL = new(meta.device(disks, osd.UUID, "wal", meta.WALDevices, meta.WALBytes.V))
+	}
+
+	for _, v := range disks.Volumes {
+		if v.UUID != osd.UUID && !slices.Contains(r.Earlier, v.UUID) {
+			r.Earlier = append(r.Earlier, v.UUID)
+		}
+	}
+	return r, nil
+}
+
+// device finds a disk of an OSD by its volume, or else by the serial number that Ceph has. name is the one at the last start of the
+// OSD, which another disk can have now.
+func (m osdMetadata) device(disks nodedisk.Inventory, uuid, kind, name string, bytes int64) osdDevice {
+	describe := func(d pve.Disk, partition string) osdDevice {
+		return osdDevice{Name: disks.StableName(d), Partition: partition, Model: string(d.Model), Serial: nodedisk.SerialOf(d), Bytes: bytes, Dev: d.Dev}
+	}
+
+	for _, v := range disks.VolumesOf(uuid) {
+		if disk, partition, found := disks.Under(v); found && v.Kind == kind {
+			return describe(disk, partition)
+		}
+	}
+	id := pve.ParseProperties(m.DeviceIDs)[name]
+	if disk, found := disks.WithDeviceID(id); found {
+		return describe(disk, "")
+	}
+
+	gone := osdDevice{Bytes: bytes, Dev: "/dev/" + name}
+	if i := strings.LastIndex(id, "_"); i >= 0 {
+		gone.Model = id[:i]
+		gone.Serial = id[i+1:]
+	}
+	return gone
+}
+
+// usesBesideOSD lists what else the node loses when the data disk of an OSD is pulled. Disks with its serial number, such as the
+// namespaces of an NVMe disk, are pulled with it.
+func usesBesideOSD(u nodedisk.Uses, osd osdRecord) []string {
+	own, _ := u.Inventory.Named(osd.Data.Name)
+	var uses []string
+	for _, disk := range u.Inventory.Disks {
+		switch {
+		case disk.Dev == own.Dev:
+			uses = append(uses, u.Beside(disk, osd.UUID, disk.Dev+osd.Data.Partition)...)
+		case osd.Data.Serial != "" && nodedisk.SerialOf(disk) == osd.Data.Serial:
+			uses = append(uses, u.Beside(disk, osd.UUID, "")...)
+		}
+	}
+	return uses
+}

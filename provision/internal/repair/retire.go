@@ -1,0 +1,269 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// A retirement takes OSDs out of service without the loss of data. `osd replace` and `node remove` share it.
+type retirement struct {
+	cephNode string
+	ids      []int
+	others   []int // OSDs that were up when the command started
+}
+
+const (
+	// roomMargin is the distance to the fill level at which Ceph stops a backfill. CRUSH fills OSDs unevenly.
+	roomMargin = 0.05
+
+	dataEvery   = 5 * time.Second
+	stallLimit  = 5 * time.Minute // placement groups that are not clean, while none of them moves
+	settleLimit = 5 * time.Minute // peering, and the recovery of the last writes
+)
+
+func newRetirement(cephNode string, ids []int, m ceph.OSDMap) retirement {
+	others := slices.DeleteFunc(m.Up(), func(id int) bool { return slices.Contains(ids, id) })
+	return retirement{cephNode: cephNode, ids: ids, others: others}
+}
+
+// whyNoRoom returns why the data of the OSDs cannot move to other OSDs.
+func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons, error) {
+	layout, err := cephop.Shell{Op: o, Node: r.cephNode}.Layout()
+	if err != nil {
+		return nil, err
+	}
+	if pools := copies.Homeless(layout, r.ids); len(pools) > 0 {
+		return operation.Because(noPlaceForCopies, "the rule of pool %s has no other place for a copy", strings.Join(pools, ", ")), nil
+	}
+	if full := data.Progress().TooFull; full > 0 {
+		return operation.Because(osdsTooFull, "%s cannot move because an OSD is too full", human.Count(full, "placement group")), nil
+	}
+
+	bytesDown := data.BytesDown(layout)
+	in := r.stillIn(data.OSDMap)
+	if len(in) < len(r.ids) {
+		// Without a margin: the places are chosen, and a second run must accept what the first one has begun.
+		if fill := addPlannedMoves(layout, data); fill > layout.BackfillFull {
+			return wouldBeFull(fill), nil
+		}
+	}
+	if len(in) == 0 {
+		return nil, nil
+	}
+
+	r.addUseOfDead(layout, bytesDown)
+	if fill := cluster.FillWithout(layout, r.ids); fill > layout.BackfillFull-roomMargin {
+		return wouldBeFull(fill), nil
+	}
+	return nil, nil
+}
+
+func wouldBeFull(fill float64) operation.Reasons {
+	return operation.Because(osdsWouldBeFull, "other OSDs would be %.0f %% full", 100*fill)
+}
+
+// addPlannedMoves changes the layout to that after the moves that Ceph has planned. It returns the used share of the fullest OSD that
+// gets data.
+func addPlannedMoves(layout *crush.Layout, data copies.Cluster) (fill float64) {
+	growth := data.Growth(layout)
+	for i := range layout.OSDs {
+		osd := &layout.OSDs[i]
+		osd.Used = max(osd.Used+growth[osd.ID], 0)
+		if growth[osd.ID] > 0 && osd.Size > 0 {
+			fill = max(fill, osd.Used/osd.Size)
+		}
+	}
+	return fill
+}
+
+// addUseOfDead enters the OSDs that leave and are down as if they still reported their use. Their weight alone suggests too little on
+// a small host that has a copy of all data.
+func (r retirement) addUseOfDead(layout *crush.Layout, bytes float64) {
+	weight := 0.0
+	for _, osd := range layout.OSDs {
+		if !osd.Up {
+			weight += osd.Weight
+		}
+	}
+	for i := range layout.OSDs {
+		if osd := &layout.OSDs[i]; !osd.Up && osd.Weight > 0 && slices.Contains(r.ids, osd.ID) {
+			osd.Up = true
+			osd.Used = bytes * osd.Weight / weight
+		}
+	}
+}
+
+func (r retirement) stillIn(m ceph.OSDMap) []int {
+	return slices.DeleteFunc(slices.Clone(r.ids), func(id int) bool {
+		osd, exists := m.OSD(id)
+		return !exists || !bool(osd.In)
+	})
+}
+
+// refusal returns why the OSDs must stay, and what to do. With moves, their data gets new copies first.
+func (r retirement) refusal(data copies.Cluster, moves bool) operation.Reasons {
+	if flags := data.Hindrances(); len(flags) > 0 {
+		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `%s`", flagNames(flags), flags[0].Unset)
+	}
+	v := data.Without(r.ids, data.Up())
+	switch {
+	case v.Damaged != "":
+		return operation.Because(dataDamaged, "%s; repair that first, see `ceph health detail`", v.Damaged)
+	case v.Lacking != "" && !moves:
+		return operation.Because(tooFewCopies, "%s; %s", v.Lacking, lackAdvice)
+	}
+	return nil
+}
+
+func flagNames(flags []ceph.Hindrance) string {
+	var names []string
+	for _, f := range flags {
+		names = append(names, f.Flag)
+	}
+	return strings.Join(names, ", ")
+}
+
+const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
+
+// secondFault returns an error if another OSD has failed since the command started.
+func (r retirement) secondFault(running []int) error {
+	lost := slices.DeleteFunc(slices.Clone(r.others), func(id int) bool { return slices.Contains(running, id) })
+	if len(lost) == 0 {
+		return nil
+	}
+	return op.Advise(fmt.Errorf("%s failed while this command ran", cephop.OSDNames(lost)), "", "check `ceph health detail`, and repair that first")
+}
+
+// waitForData waits as long as Ceph moves data, until done returns true. It stops at a second fault.
+func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster) (bool, error)) error {
+	moved := o.Clock.Now()
+	p := wait.Poll{Clock: o.Clock, What: what, Every: dataEvery, Limit: op.DataLimit, Again: nodes.Passing, Show: o.ReportWait}
+	return o.Until(p, func(context.Context) (bool, string, error) {
+		if err := o.Interrupted(); err != nil {
+			return false, "", err
+		}
+
+		data, err := cephop.Shell{Op: o, Node: r.cephNode}.Data()
+		if err != nil {
+			return false, "", err
+		}
+		if err := r.secondFault(data.Up()); err != nil {
+			return false, "", err
+		}
+
+		progress := data.Progress()
+		if finished, err := done(data); err != nil || finished {
+			return finished, "", err
+		}
+
+		state := progress.String()
+		if flags := data.Hindrances(); len(flags) > 0 { // placement groups that a flag holds back still count as moving
+			state += "; Ceph has the flag " + flagNames(flags)
+		}
+		if progress.Moving > 0 {
+			moved = o.Clock.Now()
+		}
+		if o.Clock.Now().Sub(moved) > stallLimit {
+			return false, "", op.Advise(fmt.Errorf("no data has moved for %s: %s", stallLimit, state), "", "check `ceph health detail`")
+		}
+		return false, state, nil
+	})
+}
+
+// checkCopies returns nil if all data has enough complete copies on other OSDs that answer. It is the last thing before each command
+// that destroys an OSD or its data, and no flag skips it.
+func (r retirement) checkCopies(o *op.Op) error {
+	ceph := cephop.Shell{Op: o, Node: r.cephNode}
+	p := wait.Poll{Clock: o.Clock, What: "complete copies on other OSDs than " + cephop.OSDNames(r.ids), Limit: settleLimit, Show: o.ReportWait}
+	return o.Until(p, func(context.Context) (bool, string, error) {
+		data, err := ceph.Data()
+		if err != nil {
+			return false, "", err
+		}
+		if err := r.secondFault(data.Up()); err != nil {
+			return false, "", err
+		}
+		if why := r.refusal(data, false); len(why) > 0 {
+			return false, "", op.ErrorOf(why)
+		}
+		if why := data.Without(r.ids, data.Up()).Reason(); why != "" {
+			return false, why, nil
+		}
+
+		answering, err := ceph.Answering()
+		if err != nil {
+			return false, "", err
+		}
+		if err := r.secondFault(answering); err != nil {
+			return false, "", err
+		}
+		why := data.Without(r.ids, answering).Reason()
+		return why == "", why, nil
+	})
+}
+
+// stopAndCheck stops the OSDs on their node, and makes checkCopies and the other checks before and after that. If one fails then, it
+// starts those again that were up, because their copies may be needed now.
+func (r retirement) stopAndCheck(o *op.Op, node string, others ...func(*op.Op) error) error {
+	check := func() error {
+		err := r.checkCopies(o) // first, because it can wait for minutes
+		for _, other := range others {
+			if err == nil {
+				err = other(o)
+			}
+		}
+		return err
+	}
+	if err := check(); err != nil {
+		return err
+	}
+
+	ceph := cephop.Shell{Op: o, Node: r.cephNode}
+	before, err := ceph.OSDMap()
+	if err != nil {
+		return err
+	}
+	if err = r.stop(o, node); err == nil {
+		err = check()
+	}
+	if err == nil {
+		return nil
+	}
+
+	for _, id := range r.ids {
+		if slices.Contains(before.Up(), id) && o.Ctx.Err() == nil {
+			o.Report.Progress(node, "starting "+cephop.OSDName(id)+" again")
+			_ = o.Run(node, nodes.ResetOSDStarts(id)) // if that was needed and has failed, the start fails too
+			err = errors.Join(err, o.Run(node, nodes.Change("systemctl", "start", cephop.OSDUnit(id))))
+		}
+	}
+	return err
+}
+
+func (r retirement) stop(o *op.Op, node string) error {
+	for _, id := range r.ids {
+		if err := o.Run(node, nodes.Change("systemctl", "stop", cephop.OSDUnit(id))); err != nil {
+			return err
+		}
+	}
+	return o.Wait(cephop.OSDNames(r.ids)+" to be down", op.AnswerLimit, func(o *op.Op) (bool, string, error) {
+		m, err := cephop.Shell{Op: o, Node: r.cephNode}.OSDMap()
+		up := slices.DeleteFunc(m.Up(), func(id int) bool { return !slices.Contains(r.ids, id) })
+		return len(up) == 0, cephop.OSDNames(up) + " is up", err
+	})
+}

@@ -1,0 +1,238 @@
+package setup
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// Exporter installs quorate with its API token and its Ceph user, on one node after the other. An exporter that does not start ends
+// the step, so a faulty version reaches only one node. The step also writes the list of targets for Prometheus.
+func Exporter(e *op.Env) engine.Step {
+	m := e.Want().Monitoring
+	s := engine.Step{
+		Name:   "exporter",
+		Title:  "program, API token and service on every node",
+		Needs:  []string{"monitoring", "ceph-mgrs"},
+		Unused: !m.Exporter.Install && m.Cephx.Name == "" && m.Targets == "",
+		Plan:   e.Plan(planExporters),
+
+		PartialPlan: true,
+	}
+	if m.Exporter.Install {
+		hint := "check `journalctl -u " + exporterUnit + "` on "
+		s.Wait = e.WaitUntilNone("the exporter to run on all nodes", op.AnswerLimit, hint, ExportersDown)
+	}
+	return s
+}
+
+const (
+	exporterUnit  = "quorate" // also the name of the Debian package
+	exporterToken = "/etc/quorate/pve-token"
+
+	programPath  = "/usr/local/bin/quorate"
+	packagedPath = packaging.PackagedProgram
+	unitPath     = "/etc/systemd/system/quorate.service"
+	dropInPath   = "/etc/systemd/system/quorate.service.d/cluster.conf"
+
+	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation.
+	packageUpload = "/var/cache/quorate/upload/quorate.deb"
+	packagePath   = "/var/cache/quorate/quorate.deb"
+
+	// header is the first line of files that quorate can remove.
+	header = "# Written by `quorate provision apply`.\n"
+
+	// Default values of `quorate serve`.
+	servePort    = 9921
+	serveUser    = "client.quorate"
+	serveKeyring = "/etc/ceph/ceph.client.quorate.keyring"
+)
+
+// ExportersDown lists the nodes on which the exporter does not run.
+func ExportersDown(o *op.Op) ([]string, error) {
+	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {
+		if active, err := o.IsActive(node, exporterUnit); err != nil || active {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+}
+
+// An exporterInstall is what the service of the exporter needs on every node.
+type exporterInstall struct {
+	files  []file
+	token  string // "" if it does not exist yet
+	rotate bool   // the step before creates the token again
+
+	security security
+}
+
+func readExporterInstall(o *op.Op) (want exporterInstall, err error) {
+	if want.rotate, err = tokenToRotate(o); err != nil {
+		return want, err
+	}
+	if want.security, err = readSecurity(o); err != nil {
+		return want, err
+	}
+	if want.files, err = exporterFiles(o.Env, want.security.on); err != nil {
+		return want, err
+	}
+	want.token, err = knownToken(o)
+	return want, err
+}
+
+func planExporters(o *op.Op) (changes []engine.Change, err error) {
+	m := o.Want().Monitoring
+	var want exporterInstall
+	if m.Exporter.Install {
+		if want, err = readExporterInstall(o); err != nil {
+			return nil, err
+		}
+		if changes, err = planSecrets(o, want.security); err != nil {
+			return nil, err
+		}
+		ca, err := planCA(o, want.security)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, ca...)
+	}
+
+	keyring := ""
+	if m.Cephx.Name != "" {
+		if keyring, err = cephKeyring(o); err != nil {
+			return nil, err
+		}
+		if keyring == "" {
+			changes = append(changes, planCephUser(o.Env))
+		}
+		keyType, err := planKeyType(o, keyring)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, keyType...)
+	}
+
+	ofNodes, err := op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]engine.Change, error) {
+		key, err := planKeyring(o, node, keyring)
+		if err != nil || !m.Exporter.Install {
+			return key, err
+		}
+		service, err := planExporter(o, node, want)
+		return append(key, service...), err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	targets, err := planTargets(o.Env)
+	if err != nil {
+		return nil, err
+	}
+	nodesChange := len(ofNodes) > 0
+	return slices.Concat(changes, ofNodes, planOpening(o, want.security, nodesChange), unlimitedCANote(o.Env, want.security, nodesChange), targets), nil
+}
+
+// replace plans the change of a file. have is its old content or sum, or "".
+func replace(e *op.Env, node, text, path, have, to string, do func(*op.Op) error) engine.Change {
+	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.Do(do)}
+	if have != "" {
+		c.From = "another"
+		c.Action = engine.Update
+	}
+	return c
+}
+
+// planExporter plans the files and the service of one node.
+func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change, error) {
+	active, err := o.IsActive(node, exporterUnit)
+	if err != nil {
+		return nil, err
+	}
+	// An interrupted upgrade leaves the exporter stopped, and the next run starts it with all new files.
+	var stop []nodes.Command
+	if active {
+		stop = []nodes.Command{nodes.Change("systemctl", "stop", exporterUnit)}
+	}
+
+	// An exporter whose flags name the certificate does not start without it. The installation of the package starts it.
+	before, after, err := planCertificate(o, node, want.security, stop)
+	if err != nil {
+		return nil, err
+	}
+	files, err := planExporterFiles(o, node, want.files, stop)
+	if err != nil {
+		return nil, err
+	}
+	changes := slices.Concat(before, files, after)
+
+	have, err := o.ReadFile(node, exporterToken)
+	if err != nil {
+		return nil, err
+	}
+	isNew := want.token == "" && have == "" || want.rotate // an earlier step creates the token
+	if isNew || want.token != "" && have != want.token {
+		to := "as in " + o.Want().Monitoring.Token.SecretOut
+		write := func(o *op.Op) error { return writeToken(o, node, stop) }
+		changes = append(changes, replace(o.Env, node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))
+	}
+
+	if !active || len(changes) > 0 {
+		changes = append(changes, engine.Change{
+			Node: node, Text: "start the service " + exporterUnit, Path: "service/" + exporterUnit, To: "running", Action: engine.Create,
+			Do: o.Do(func(o *op.Op) error { return o.Run(node, nodes.StartService(exporterUnit)...) }),
+		})
+	}
+	return changes, nil
+}
+
+// writeToken copies the saved token to a node, after the commands that stop the exporter.
+func writeToken(o *op.Op, node string, stop []nodes.Command) error {
+	path := o.Want().Monitoring.Token.SecretOut
+	token, err := knownToken(o)
+	if err != nil {
+		return err
+	}
+	if token == "" {
+		return op.Advise(fmt.Errorf("neither %s nor a node has the secret of the API token", path), node, "create a new secret with --rotate-token")
+	}
+	if err := o.Run(node, stop...); err != nil {
+		return err
+	}
+	return o.Run(node, nodes.WriteFile(exporterToken, "0600", []byte(token)))
+}
+
+// planTargets plans the list of targets on this machine.
+func planTargets(e *op.Env) ([]engine.Change, error) {
+	path := e.Want().Monitoring.Targets
+	if path == "" {
+		return nil, nil
+	}
+	want := targets(e)
+	have, err := e.LocalFile(path)
+	if err != nil || have == want {
+		return nil, err
+	}
+	to := fmt.Sprintf("%d targets", len(e.Names()))
+	write := func(*op.Op) error { return e.Files.Write(path, []byte(want), 0o644) }
+	return []engine.Change{replace(e, "", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
+}
+
+// targets returns the file for file_sd_configs of Prometheus. The targets are host names, because the alerts show them.
+func targets(e *op.Env) string {
+	type group struct {
+		Targets []string          `json:"targets"`
+		Labels  map[string]string `json:"labels"`
+	}
+	g := group{Labels: map[string]string{"cluster": e.Name()}}
+	for _, n := range e.Names() {
+		g.Targets = append(g.Targets, fmt.Sprintf("%s:%d", n, e.Want().Monitoring.Exporter.Port))
+	}
+	b, _ := json.MarshalIndent([]group{g}, "", "  ") // there are only strings, so this cannot fail
+	return string(b) + "\n"
+}

@@ -1,0 +1,230 @@
+package setup
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// The CA of the exporters is replaced in two runs, so that the user can update other clients between them. --rotate-ca creates the
+// new CA, and all nodes trust both. --drop-old-ca replaces the certificates of the nodes, and then ends the trust in the old CA.
+//
+// After each single command, the pagers can read all exporters. No service is stopped: Prometheus and the exporter read their file
+// with the CAs again for each request.
+
+const caPath = "secure/ca"
+
+// certificateOwner returns the name and the address that the certificate of a node must have.
+func certificateOwner(e *op.Env, node string) secure.Node {
+	n, _ := e.Spec.Node(node)
+	return secure.Node{Name: node, Addr: n.Management}
+}
+
+func certificateOwners(e *op.Env) (all []secure.Node) {
+	for _, node := range e.Names() {
+		all = append(all, certificateOwner(e, node))
+	}
+	return all
+}
+
+// planCA plans the replacement of the CA, and refuses the nodes that the CA cannot sign for. Its changes have no node, because the
+// engine would otherwise make all changes of one node before the first one of the next.
+func planCA(o *op.Op, s security) ([]engine.Change, error) {
+	if o.RotateCA || o.DropOldCA {
+		c := engine.Change{Path: caPath, Text: "replace the CA of the exporters"}
+		if s.secrets.CA == "" {
+			return []engine.Change{op.Forbidden(c, "the cluster has none; `quorate setup --secure` creates one")}, nil
+		}
+		if o.SomeNodes {
+			return []engine.Change{op.Forbidden(c, "all nodes need the new one: run the command without --nodes")}, nil
+		}
+	}
+	if s.secrets.CA == "" {
+		return nil, nil
+	}
+
+	refusals := refuseUncovered(o.Env, s.secrets)
+	begun := s.secrets.OldCAs != ""
+	if o.RotateCA && (!begun || len(refusals) > 0) {
+		create := engine.Change{
+			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.Do(createNextCA),
+			Text: "create a new CA for the names and addresses of " + strings.Join(o.Names(), ", ") + ", and let all nodes trust both CAs",
+		}
+		return []engine.Change{create, unfinishedRotation()}, nil
+	}
+	if len(refusals) > 0 {
+		return refusals, nil
+	}
+
+	changes, err := planTrust(o, s.secrets)
+	if err != nil || !begun {
+		return changes, err
+	}
+	if !o.DropOldCA {
+		return append(changes, unfinishedRotation()), nil
+	}
+	return append(changes, engine.Change{
+		Path: caPath, From: "old and new", To: "new", Action: engine.Update, Risk: engine.Low, Do: o.Do(dropOldCAs),
+		Text: "give each exporter a certificate from the new CA, restart it, and then remove the old CA from all nodes",
+		Note: "your own Prometheus and Grafana must have the new " + secure.CAFile + " by now",
+	}), nil
+}
+
+func refuseUncovered(e *op.Env, s secure.Secrets) (refusals []engine.Change) {
+	for _, n := range certificateOwners(e) {
+		if !s.Covers(n) {
+			c := engine.Change{Node: n.Name, Path: caPath, Text: "create a certificate for " + n.String()}
+			refusals = append(refusals, op.Forbidden(c, "the CA of the exporters is limited to the names and addresses that the nodes had "+
+				"when it was created; use --rotate-ca to create a new CA, see docs/02-install.md"))
+		}
+	}
+	return refusals
+}
+
+func unfinishedRotation() engine.Change {
+	return engine.Change{
+		Path: caPath + "/old", Action: engine.Noop,
+		Text: "the old CA of the exporters stays trusted until you run `quorate setup --drop-old-ca`",
+		Note: "before that, copy the new " + secure.CAFile + " to your browsers, your own Prometheus and Grafana; " +
+			"they need it at once for a node with a new name or address",
+	}
+}
+
+// unlimitedCANote is only in a plan that changes nodes, as that of an upgrade does.
+func unlimitedCANote(e *op.Env, s security, nodesChange bool) []engine.Change {
+	if !nodesChange || e.RotateCA || !s.secrets.SignsAnyName() {
+		return nil
+	}
+	return []engine.Change{{
+		Path: caPath, Action: engine.Noop,
+		Text: "the CA of the exporters can sign any name: with its key from a node or a backup, an attacker can pose as any web site " +
+			"to a browser that has imported " + secure.CAFile,
+		Note: "replace it with `quorate setup --rotate-ca`, and remove it from your browsers; see docs/02-install.md",
+	}}
+}
+
+// A trustFile has the CAs that the exporter or the pager of a node trusts.
+type trustFile struct{ node, path string }
+
+// outdatedTrust lists the files that a replacement of the CA has not reached yet. Files that belong to other secrets are left to the
+// changes that also replace the login.
+func outdatedTrust(o *op.Op, s secure.Secrets) ([]trustFile, error) {
+	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) (files []trustFile, err error) {
+		for _, path := range []string{secure.CAFile, install.CAFile} {
+			text, err := o.ReadFile(node, path)
+			if err != nil {
+				return nil, err
+			}
+			related := s.OldCAs != "" || strings.Contains(text, s.CA)
+			if text != "" && text != s.Trusted() && related {
+				files = append(files, trustFile{node, path})
+			}
+		}
+		return files, nil
+	})
+}
+
+// planTrust continues a run that was interrupted after it had changed the secrets.
+func planTrust(o *op.Op, s secure.Secrets) ([]engine.Change, error) {
+	if o.SomeNodes {
+		return nil, nil
+	}
+	files, err := outdatedTrust(o, s)
+	if err != nil || len(files) == 0 {
+		return nil, err
+	}
+	return []engine.Change{{
+		Path: caPath + "/trust", From: "another", To: "current", Action: engine.Update,
+		Text: "update the CAs that the exporters and the pagers trust",
+		Do:   o.Do(func(o *op.Op) error { return writeTrust(o, s) }),
+	}}, nil
+}
+
+func writeTrust(o *op.Op, s secure.Secrets) error {
+	files, err := outdatedTrust(o, s)
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		if err := replaceFiles(o, f.node, secure.File{Path: f.path, Mode: "0644", Data: []byte(s.Trusted())}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replaceFiles writes files that a running service reads. An interrupted run leaves none of them half written.
+func replaceFiles(o *op.Op, node string, files ...secure.File) error {
+	var commands []nodes.Command
+	for _, f := range files {
+		commands = append(commands, nodes.WriteFile(f.Path+".new", f.Mode, f.Data), nodes.Change("mv", "-f", f.Path+".new", f.Path))
+	}
+	return o.Run(node, commands...)
+}
+
+// storedSecrets reads the secrets again, for a change that replaces them.
+func storedSecrets(o *op.Op) (secure.Secrets, error) {
+	s, err := readSecurity(o)
+	if err == nil && s.secrets.CA == "" {
+		err = op.Advise(errors.New(secure.SecretsFile+" is missing"), "", "run `quorate setup`, which makes new secrets")
+	}
+	return s.secrets, err
+}
+
+// saveCAs stores the secrets, and gives their CAs to the nodes.
+func saveCAs(o *op.Op, s secure.Secrets) error {
+	if err := o.WriteClusterFile(secure.SecretsFile, s.Text()); err != nil {
+		return err
+	}
+	return writeTrust(o, s)
+}
+
+func createNextCA(o *op.Op) error {
+	s, err := storedSecrets(o)
+	if err != nil {
+		return err
+	}
+	if s, err = s.WithNewCA(o.Name(), certificateOwners(o.Env), o.Clock.Now()); err != nil {
+		return err
+	}
+	o.Redact.Add(s.CAKey)
+	return saveCAs(o, s)
+}
+
+func dropOldCAs(o *op.Op) error {
+	s, err := storedSecrets(o)
+	if err != nil {
+		return err
+	}
+	for _, node := range o.Names() {
+		if err := o.Interrupted(); err != nil {
+			return err
+		}
+		if err := renewCertificate(o, node, s); err != nil {
+			return err
+		}
+	}
+	s.OldCAs = ""
+	return saveCAs(o, s)
+}
+
+// renewCertificate also restarts the exporter, which would otherwise use its old certificate for up to 30 seconds.
+func renewCertificate(o *op.Op, node string, s secure.Secrets) error {
+	pair, err := s.KeyPair(certificateOwner(o.Env, node), o.Clock.Now())
+	if err != nil {
+		return err
+	}
+	if err := replaceFiles(o, node, pair); err != nil {
+		return err
+	}
+	active, err := o.IsActive(node, exporterUnit)
+	if err != nil || !active {
+		return err
+	}
+	return o.Run(node, nodes.Change("systemctl", "restart", exporterUnit))
+}

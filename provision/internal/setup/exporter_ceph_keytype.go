@@ -1,0 +1,160 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// libradosPackage has the library with which the exporter reads Ceph. It does not use the kernel's client.
+const libradosPackage = "librados2"
+
+// planKeyType plans to replace a key of the type aes. Such a key keeps a health check raised, and Proxmox VE's tool neither changes it
+// nor turns that type off while it exists.
+func planKeyType(o *op.Op, keyring string) ([]engine.Change, error) {
+	due, obstacle, err := keyReplacement(o, keyring)
+	if err != nil || !due {
+		return nil, err
+	}
+	name := o.Want().Monitoring.Cephx.Name
+	c := engine.Change{Path: "cephx/" + name + "/key"}
+	if obstacle != "" {
+		c.Action = engine.Noop
+		c.Text = "the key of " + name + " keeps the insecure type aes: " + obstacle
+		return []engine.Change{c}, nil
+	}
+
+	c.Action = engine.Update
+	c.From = string(cephconf.AES)
+	c.To = string(cephconf.AES256K)
+	c.Text = "replace the key of " + name + " by one of the type aes256k on all nodes, and restart the exporters"
+	c.Note = "copies of the old key on other machines stop working"
+	c.Do = o.Do(replaceKey)
+	return []engine.Change{c}, nil
+}
+
+// keyReplacement returns whether the key has the old type although the monitors allow the new one, and what prevents its replacement.
+func keyReplacement(o *op.Op, keyring string) (due bool, obstacle string, err error) {
+	if cephconf.TypeOf(keyOf(keyring)) != cephconf.AES {
+		return false, "", nil
+	}
+	node, err := cephop.NeedNode(o)
+	if err != nil {
+		return false, "", err
+	}
+	status, err := op.OfNode(o, node, pve.ReadCephStatus)
+	if err != nil || !status.AllowsKeys(cephconf.AES256K) {
+		return false, "", err
+	}
+	if obstacle, err = otherKeyUsers(o, keyring); err != nil || obstacle != "" {
+		return true, obstacle, err
+	}
+	obstacle, err = oldCephSoftware(o, node)
+	return true, obstacle, err
+}
+
+// otherKeyUsers says why a user of the key may not get the new one from this run, or "".
+func otherKeyUsers(o *op.Op, keyring string) (string, error) {
+	m := o.Want().Monitoring
+	byHand := fmt.Sprintf("; run `%s`, and copy the new key to all its users", rotateKey(m.Cephx.Name))
+	switch {
+	case !m.Exporter.Install:
+		return "the file does not install the exporters" + byHand, nil
+	case !hasOnlyExporterCaps(keyring, m.Cephx.Name):
+		return "its rights are not those of an exporter, so other programs may use it" + byHand, nil
+	case o.SomeNodes:
+		return "all nodes need the new key; run this command without --nodes", nil
+	}
+
+	members, err := o.Cluster()
+	if err != nil {
+		return "", err
+	}
+	for _, n := range members.Nodes {
+		if !slices.Contains(o.Names(), n.Name) {
+			return "all nodes need the new key; add " + n.Name + " to the file", nil
+		}
+	}
+	return "", nil
+}
+
+func hasOnlyExporterCaps(keyring, name string) bool {
+	file, err := cephconf.Parse([]byte(keyring))
+	if err != nil {
+		return false
+	}
+	want := map[string]string{"key": keyOf(keyring)}
+	for pair := range slices.Chunk(cephCaps, 2) {
+		want["caps_"+pair[0]] = pair[1]
+	}
+	return maps.Equal(file[name], want)
+}
+
+// oldCephSoftware names a library or a manager that cannot use a key of the new type, or returns "". cephop.Node is asked for the managers.
+func oldCephSoftware(o *op.Op, cephNode string) (string, error) {
+	for _, node := range o.Names() {
+		if old, err := oldLibrados(o, node); err != nil || old != "" {
+			return old, err
+		}
+	}
+	managers, err := cephop.Daemons(o, cephNode, "mgr")
+	if err != nil {
+		return "", err
+	}
+	for _, name := range slices.Sorted(maps.Keys(managers)) {
+		if !cephconf.HasAES256K(string(managers[name].Version)) {
+			return "the manager " + name + " does not run Ceph " + cephconf.AES256KReleases + " or later; restart it, and run this command again", nil
+		}
+	}
+	return "", nil
+}
+
+// oldLibrados says that the exporter of a node cannot use a key of the new type, or returns "".
+func oldLibrados(o *op.Op, node string) (string, error) {
+	version, err := o.PackageVersion(node, libradosPackage)
+	if err != nil || cephconf.HasAES256K(version) {
+		return "", err
+	}
+	return fmt.Sprintf("%s needs %s %s or later for the type aes256k; update it, and run this command again",
+		node, libradosPackage, cephconf.AES256KReleases), nil
+}
+
+func rotateKey(name string) nodes.Command {
+	return nodes.Change("ceph", "auth", "rotate", "--key-type="+string(cephconf.AES256K), name)
+}
+
+// rotateOldKey gives the exporter's user a key of the new type, if that is due and possible. The old key stops working.
+func rotateOldKey(o *op.Op) error {
+	keyring, err := cephKeyring(o)
+	if err != nil {
+		return err
+	}
+	due, obstacle, err := keyReplacement(o, keyring)
+	if err != nil || !due || obstacle != "" {
+		return err
+	}
+	keyring, err = cephop.Run(o, rotateKey(o.Want().Monitoring.Cephx.Name))
+	o.Redact.Add(keyOf(keyring))
+	return err
+}
+
+// replaceKey replaces the key, and gives it to all nodes before any other change of a node can fail. Ceph stores the new key, so after
+// an interruption the next run finds the keyrings that differ.
+func replaceKey(o *op.Op) error {
+	if err := rotateOldKey(o); err != nil {
+		return err
+	}
+	var failed []error
+	for _, node := range o.Names() {
+		failed = append(failed, op.Advise(writeKeyring(o, node), node, "run this command again: the exporter needs the new key to read Ceph"))
+	}
+	return errors.Join(failed...)
+}

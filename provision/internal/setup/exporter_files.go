@@ -1,0 +1,192 @@
+package setup
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// A file is wanted on every node. Without data, it is removed if quorate has written it.
+type file struct {
+	kind, path, mode string
+	text, to         string // of the change
+	data             []byte
+	link             string // replace a different file by a link to this path
+}
+
+// removed returns a file that must not exist.
+func removed(kind, path string) file {
+	return file{kind: kind, path: path, to: "none", text: "remove " + path}
+}
+
+// exporterFiles returns the program or the Debian package, and the configuration of its service.
+func exporterFiles(e *op.Env, secured bool) ([]file, error) {
+	name, deb, program, err := exporterProgram(e)
+	if err != nil {
+		return nil, err
+	}
+	if deb == nil {
+		unit := []byte(header + packaging.Unit(programPath))
+		return []file{
+			exporterSettings(e, secured),
+			{kind: "program", path: programPath, mode: "0755", to: "this quorate", data: program, text: "copy this quorate to " + programPath},
+			{kind: "unit", path: unitPath, mode: "0644", to: "as in this quorate", data: unit, text: "write the service file " + unitPath},
+		}, nil
+	}
+
+	// The program and the unit of an installation without a package would replace those of the package. The program becomes a
+	// link, because the pager can use its path. The unit is removed last, because systemd needs one to stop the service.
+	link := "link to " + packagedPath
+	return []file{
+		exporterSettings(e, secured),
+		{kind: "package", path: packagePath, to: name, data: deb, text: "install " + name},
+		{kind: "program", path: programPath, link: packagedPath, to: link, text: "replace " + programPath + " by a " + link},
+		removed("unit", unitPath),
+	}, nil
+}
+
+// exporterSettings returns the file with the flags that differ from the default values.
+func exporterSettings(e *op.Env, secured bool) file {
+	m := e.Want().Monitoring
+	var flags []string
+	if m.Exporter.Port != servePort {
+		flags = append(flags, fmt.Sprintf("--web.listen-address=:%d", m.Exporter.Port))
+	}
+	if m.Cephx.Name != "" && m.Cephx.Name != serveUser {
+		flags = append(flags, "--ceph.user="+m.Cephx.Name)
+	}
+	if m.Cephx.Name != "" && m.Cephx.Keyring != serveKeyring {
+		flags = append(flags, "--ceph.keyring="+m.Cephx.Keyring)
+	}
+	if secured {
+		flags = append(flags, secure.Flag)
+	}
+
+	if flags == nil {
+		return removed("settings", dropInPath)
+	}
+	return file{
+		kind: "settings", path: dropInPath, mode: "0644", data: []byte(header + packaging.ClusterArguments(flags...)),
+		to: "port, user and keyring of the file", text: "write the flags of the exporter to " + dropInPath,
+	}
+}
+
+// exporterProgram returns the Debian package to install, or the program to copy if there is no package.
+func exporterProgram(e *op.Env) (name string, deb, program []byte, err error) {
+	if file := e.Want().Monitoring.Exporter.Package; file != "" {
+		if deb, err = e.Files.Read(file); err != nil {
+			return "", nil, nil, fmt.Errorf("spec.monitoring.exporter.package: %w", err)
+		}
+		if len(deb) == 0 {
+			return "", nil, nil, fmt.Errorf("spec.monitoring.exporter.package: %s is empty: download the package again", file)
+		}
+		return filepath.Base(file), deb, nil, nil
+	}
+
+	p, err := e.Program()
+	if err != nil {
+		return "", nil, nil, err
+	}
+	if p.Path == packagedPath { // quorate was installed from a package here
+		if name, deb, err = p.Package(); err != nil {
+			return "", nil, nil, fmt.Errorf("build the Debian package from the installed program: %w", err)
+		}
+	}
+	return name, deb, p.Data, nil
+}
+
+// planExporterFiles plans the files of one node. stop are the commands that stop the exporter before a file is replaced.
+func planExporterFiles(o *op.Op, node string, files []file, stop []nodes.Command) ([]engine.Change, error) {
+	var paths []string
+	for _, f := range files {
+		paths = append(paths, f.path)
+		if f.link != "" {
+			paths = append(paths, f.link)
+		}
+	}
+	sums, err := o.Sums(node, paths...)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	for _, f := range files {
+		differs, err := fileDiffers(o, node, f, sums)
+		if err != nil {
+			return nil, err
+		}
+		if !differs {
+			continue
+		}
+
+		changes = append(changes, replace(o.Env, node, f.text, f.kind+f.path, sums[f.path], f.to, func(o *op.Op) error {
+			commands, err := upload(o, node, f)
+			if err != nil {
+				return err
+			}
+			return o.Run(node, slices.Concat(stop, commands)...)
+		}))
+	}
+	return changes, nil
+}
+
+// fileDiffers returns whether a file must be written or removed. sums are those of the files on the node.
+func fileDiffers(o *op.Op, node string, f file, sums map[string]string) (bool, error) {
+	sum := sums[f.path]
+	switch {
+	case f.link != "":
+		return sum != "" && sum != sums[f.link], nil
+	case f.data == nil && sum == "":
+		return false, nil
+	case f.data == nil:
+		text, err := o.ReadFile(node, f.path)
+		return strings.HasPrefix(text, header), err
+	case f.path == packagePath && sum == op.Sum(f.data): // the package can be removed, or replaced by another version
+		installed, err := o.PackageVersion(node, exporterUnit)
+		if err != nil {
+			return false, err
+		}
+		version, err := o.Output(node, nodes.DebVersion(packagePath))
+		return installed != strings.TrimSpace(version), err
+	}
+	return sum != op.Sum(f.data), nil
+}
+
+// upload copies a large file to a node, and returns the commands that replace the old one.
+func upload(o *op.Op, node string, f file) ([]nodes.Command, error) {
+	switch {
+	case f.link != "":
+		return []nodes.Command{nodes.Change("ln", "-sf", f.link, f.path)}, nil
+	case f.data == nil:
+		return []nodes.Command{nodes.RemoveFile(f.path)}, nil
+	case f.path == packagePath:
+		o.Report.Progress(node, "installing "+f.to)
+		if err := o.Run(node, nodes.WriteFile(packageUpload, "0644", f.data)); err != nil {
+			return nil, err
+		}
+		return []nodes.Command{nodes.InstallDeb(packageUpload), nodes.Change("mv", "-f", packageUpload, packagePath)}, nil
+	case f.path == programPath:
+		const upload = programPath + ".new"
+		o.Report.Progress(node, fmt.Sprintf("copying quorate, %d MiB", len(f.data)>>20))
+		if err := o.Run(node, nodes.WriteFile(upload, f.mode, f.data)); err != nil {
+			return nil, err
+		}
+
+		err := o.Run(node, nodes.Query(upload, "--version")) // the old program stays if the new one does not run
+		if op.CommandFailed(err) {
+			err = op.Advise(err, node, "use a quorate that was built on Debian 12, or set spec.monitoring.exporter.package to a .deb file")
+		}
+		if err != nil {
+			return nil, err
+		}
+		return []nodes.Command{nodes.Change("mv", "-f", upload, programPath)}, nil
+	}
+	return []nodes.Command{nodes.WriteFile(f.path, f.mode, f.data)}, nil
+}

@@ -1,0 +1,224 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// security is what the cluster has of `quorate setup --secure`.
+type security struct {
+	on       bool           // after this run
+	stored   []string       // the files of the cluster that exist
+	secrets  secure.Secrets // empty if they do not exist yet
+	password string         // "" if it does not exist yet
+	ownTLS   []string       // nodes with a web configuration of the user
+}
+
+// IsSecure reports whether the exporters require TLS and a login after this run.
+func IsSecure(ctx context.Context, e *op.Env) (bool, error) {
+	s, err := readSecurity(&op.Op{Env: e, Ctx: ctx})
+	return s.on, err
+}
+
+// readSecurity takes a cluster for secure if it has the secrets, or if one node uses them. So only --no-secure opens the exporters,
+// and not a file that was lost.
+func readSecurity(o *op.Op) (s security, err error) {
+	secrets, err := o.ReadClusterFile(secure.SecretsFile)
+	if err != nil {
+		return s, err
+	}
+	password, err := o.ReadClusterFile(secure.PasswordFile)
+	if err != nil {
+		return s, err
+	}
+	o.Redact.Add(password)
+	if secrets != "" {
+		s.stored = append(s.stored, secure.SecretsFile)
+	}
+	if password != "" {
+		s.stored = append(s.stored, secure.PasswordFile)
+	}
+
+	secured, err := nodesWith(o, dropInPath, func(text string) bool { return strings.Contains(text, secure.Flag) })
+	if err != nil {
+		return s, err
+	}
+	if s.ownTLS, err = nodesWith(o, packaging.FlagsFile, webConfigFlag.MatchString); err != nil {
+		return s, err
+	}
+
+	s.on = secrets != "" || len(secured) > 0
+	if o.Secure != nil {
+		s.on = *o.Secure
+	}
+
+	if s.on && secrets != "" {
+		if s.secrets, err = secure.ParseSecrets(secrets); err != nil {
+			return s, op.Advise(err, "", "remove the file, and run `quorate setup --secure` to make new certificates")
+		}
+		o.Redact.Add(s.secrets.Login)
+		o.Redact.Add(s.secrets.CAKey)
+	}
+	if s.on && password != "" {
+		s.password, err = parsePassword(o, password, secured)
+	}
+	return s, err
+}
+
+// parsePassword compares a password that would be refused with the one that the secured nodes use.
+func parsePassword(o *op.Op, file string, secured []string) (string, error) {
+	if password, err := secure.ParsePassword([]byte(file)); err == nil {
+		return password, nil
+	}
+	installed, err := op.OnNodes(o, secured, func(o *op.Op, node string) ([]string, error) {
+		text, err := o.ReadFile(node, secure.WebConfig)
+		return []string{text}, err
+	})
+	if err != nil {
+		return "", err
+	}
+	return secure.ParsePassword([]byte(file), installed...)
+}
+
+// nodesWith returns the nodes on which the content of a file matches.
+func nodesWith(o *op.Op, path string, matches func(text string) bool) ([]string, error) {
+	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {
+		text, err := o.ReadFile(node, path)
+		if err != nil || !matches(text) {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+}
+
+// planSecrets plans the CA and the password of the cluster.
+func planSecrets(o *op.Op, s security) (changes []engine.Change, err error) {
+	if !s.on {
+		return nil, nil
+	}
+	if len(s.ownTLS) > 0 {
+		c := engine.Change{Node: s.ownTLS[0], Path: "secure", To: "on", Text: "turn on TLS and the login"}
+		return []engine.Change{op.Forbidden(c, "the exporter has your own web configuration: remove --web.config.file from "+
+			packaging.FlagsFile+" on "+strings.Join(s.ownTLS, ", ")+", or use --no-secure")}, nil
+	}
+	if o.SomeNodes && (s.secrets.CA == "" || s.password == "") {
+		c := engine.Change{Path: "secure", To: "on", Text: "create a new CA and password"}
+		return []engine.Change{op.Forbidden(c, "all nodes need them: run `quorate setup` without --nodes")}, nil
+	}
+
+	create := func(path, text string, content func(*op.Op) ([]byte, error)) engine.Change {
+		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.Do(func(o *op.Op) error {
+			data, err := content(o)
+			if err != nil {
+				return err
+			}
+			return o.WriteClusterFile(path, data)
+		})}
+	}
+
+	if s.password == "" {
+		changes = append(changes, create(secure.PasswordFile, "create a password for the user "+secure.User, func(o *op.Op) ([]byte, error) {
+			password := secure.NewPassword()
+			o.Redact.Add(password)
+			return []byte(password + "\n"), nil
+		}))
+	}
+	if s.secrets.CA == "" {
+		changes = append(changes, create(secure.SecretsFile, "create a CA for the exporters", func(o *op.Op) ([]byte, error) {
+			secrets, err := secure.NewSecrets(o.Name(), certificateOwners(o.Env), o.Clock.Now())
+			o.Redact.Add(secrets.Login)
+			o.Redact.Add(secrets.CAKey)
+			return secrets.Text(), err
+		}))
+	}
+	return changes, nil
+}
+
+// planCertificate plans the files of one node: their creation before the flags of the exporter change, or their removal after it.
+func planCertificate(o *op.Op, node string, s security, stop []nodes.Command) (before, after []engine.Change, err error) {
+	found, err := o.Existing(node, secure.Paths()...)
+	if err != nil || !s.on && len(found) == 0 {
+		return nil, nil, err
+	}
+	const path = "files" + secure.Dir
+	if !s.on {
+		remove := func(o *op.Op) error { return o.Run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }
+		return nil, []engine.Change{o.Remove(node, path, "the certificate and the login of the exporter", remove)}, nil
+	}
+	outdated, err := outdatedSecureFiles(o, node, s)
+	if err != nil || len(outdated) == 0 {
+		return nil, nil, err
+	}
+	write := func(o *op.Op) error { return writeCertificate(o, node) }
+	return []engine.Change{replace(o.Env, node, "write the certificate and the login of the exporter to "+secure.Dir, path, strings.Join(found, " "), "current", write)}, nil, nil
+}
+
+// outdatedSecureFiles lists the files in secure.Dir that a node must get.
+func outdatedSecureFiles(o *op.Op, node string, s security) (paths []string, err error) {
+	if s.secrets.CA == "" {
+		return secure.Paths(), nil
+	}
+	have := map[string]string{}
+	for _, path := range secure.Paths() {
+		if have[path], err = o.ReadFile(node, path); err != nil {
+			return nil, err
+		}
+	}
+	return s.secrets.Outdated(have, certificateOwner(o.Env, node), s.password, o.Clock.Now()), nil
+}
+
+// writeCertificate reads the secrets again, because an earlier change can have created them. A valid certificate stays, because the
+// user's clients may not trust a new CA yet. The exporter is not stopped: it reads these files again by itself.
+func writeCertificate(o *op.Op, node string) error {
+	s, err := readSecurity(o)
+	if err != nil {
+		return err
+	}
+	if s.secrets.CA == "" || s.password == "" {
+		return op.Advise(errors.New("the cluster has no CA or no password for the exporters"), node, "run `quorate setup --secure` without --nodes")
+	}
+	outdated, err := outdatedSecureFiles(o, node, s)
+	if err != nil {
+		return err
+	}
+	files, err := s.secrets.Files(certificateOwner(o.Env, node), s.password, o.Clock.Now())
+	if err != nil {
+		return err
+	}
+	files = slices.DeleteFunc(files, func(f secure.File) bool { return !slices.Contains(outdated, f.Path) })
+	return replaceFiles(o, node, files...)
+}
+
+// planOpening says that the exporters have no login, and removes the secrets after the nodes have stopped using them.
+func planOpening(o *op.Op, s security, nodesChange bool) (changes []engine.Change) {
+	if s.on || !o.Want().Monitoring.Exporter.Install {
+		return nil
+	}
+
+	if o.Secure != nil && len(s.stored) > 0 {
+		changes = append(changes, o.Remove("", "files"+secure.SecretsFile, "the CA and the password of the exporters", func(o *op.Op) error {
+			m, err := o.Cluster()
+			if err != nil {
+				return err
+			}
+			return o.Run(m.Node, nodes.RemoveFile(s.stored...))
+		}))
+	}
+
+	if nodesChange && len(s.ownTLS) < len(o.Names()) {
+		changes = append(changes, engine.Change{
+			Path: "secure", Action: engine.Noop,
+			Text: "the status page and the metrics are open: each machine that reaches a node can read the names and states of nodes, guests and disks",
+			Note: "`quorate setup --secure` turns on TLS and a login",
+		})
+	}
+	return changes
+}

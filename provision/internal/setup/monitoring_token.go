@@ -1,0 +1,255 @@
+package setup
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	proxmox "github.com/luthermonson/go-proxmox"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// tokenOf returns the token with an ID, or nil.
+func tokenOf(u pve.User, id string) *pve.Token {
+	if i := slices.IndexFunc(u.Tokens, func(t pve.Token) bool { return t.ID == id }); i >= 0 {
+		return &u.Tokens[i]
+	}
+	return nil
+}
+
+// tokenID returns the full name of the token of the exporter: USER@REALM!ID.
+func tokenID(e *op.Env) string { return e.Want().Monitoring.User + "!" + e.Want().Monitoring.Token.ID }
+
+// tokenPath returns the path of that token in the API.
+func tokenPath(e *op.Env) string {
+	m := e.Want().Monitoring
+	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
+}
+
+// unsaved is a file that exists while the token is created. If it is found later, the secret was lost.
+func unsaved(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
+
+// tokenToRotate returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
+// lifetime is left.
+func tokenToRotate(o *op.Op) (bool, error) {
+	if rotated := o.TokenRotated(); rotated || o.RotateToken {
+		return !rotated, nil
+	}
+	user, err := readAccount(o)
+	if err != nil {
+		return false, err
+	}
+	old := tokenOf(user, o.Want().Monitoring.Token.ID)
+	if old == nil || old.Expire.V == 0 {
+		return false, nil
+	}
+
+	options, err := op.From(o, "", pve.ClusterOptions().ByName)
+	if err != nil {
+		return false, err
+	}
+	now := o.Clock.Now()
+	lifetime := max(0, options[""].TokenExpiry(now)-now.Unix())
+	return old.Expire.V-now.Unix() < lifetime/3, nil
+}
+
+// planToken plans the token of the exporter. old is nil if it does not exist.
+func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error) {
+	want := o.Want().Monitoring.Token
+	options, err := op.From(o, "", pve.ClusterOptions().ByName)
+	if err != nil {
+		return nil, err
+	}
+	saved, err := o.LocalFile(want.SecretOut)
+	if err != nil {
+		return nil, err
+	}
+	if old == nil {
+		return []engine.Change{planNewToken(o.Env, options[""])}, nil
+	}
+
+	rotate, err := tokenToRotate(o)
+	if err != nil {
+		return nil, err
+	}
+	if !rotate && saved == "" {
+		pending, err := o.LocalFile(unsaved(o.Env))
+		if err != nil {
+			return nil, err
+		}
+		rotate = pending != ""
+	}
+
+	id := tokenID(o.Env)
+	switch {
+	case rotate:
+		expiry := options[""].TokenExpiry(o.Clock.Now())
+		return []engine.Change{{
+			Text: "create the API token " + id + " again and save the new secret in " + want.SecretOut, Path: "token/" + id,
+			From: "another secret", To: "new secret to " + want.SecretOut, Action: engine.Update, Risk: engine.Low,
+			Do: o.Do(func(o *op.Op) error { return rotateToken(o, acl, *old, expiry) }),
+		}}, nil
+	case saved == "":
+		installed, err := knownToken(o)
+		if err != nil {
+			return nil, err
+		}
+		c := engine.Change{
+			Text: "the API token " + id + " exists, but its secret is not in " + want.SecretOut, Path: "token/" + id,
+			From: "exists", Action: engine.Noop, Note: "create a new secret with --rotate-token",
+		}
+		if installed != "" {
+			c.Note = "the exporters get it from a node; if you need it in this file, create a new one with --rotate-token"
+			return []engine.Change{c}, nil
+		}
+		lacking, err := exportersWithoutToken(o)
+		if len(lacking) > 0 {
+			c.Text = "write the API token " + id + " to " + strings.Join(lacking, ", ")
+			c = op.Forbidden(c, "neither "+want.SecretOut+" nor a node has its secret; create a new one with --rotate-token")
+		}
+		return []engine.Change{c}, err
+	}
+	return nil, nil
+}
+
+// exportersWithoutToken lists the nodes that are to have an exporter, and have no file with a token.
+func exportersWithoutToken(o *op.Op) ([]string, error) {
+	if !o.Want().Monitoring.Exporter.Install {
+		return nil, nil
+	}
+	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {
+		if text, err := o.ReadFile(node, exporterToken); err != nil || text != "" {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+}
+
+func planNewToken(e *op.Env, options pve.Options) engine.Change {
+	want := e.Want().Monitoring.Token
+	c := engine.Change{Path: "token/" + tokenID(e), Text: "create the API token " + tokenID(e)}
+	if !want.PrivSep && options.TokenPolicy["require-privilege-separation"] == "1" {
+		c.To = "exists"
+		c.Text += " with all rights of its user"
+		return op.Forbidden(c, "the token policy of the cluster requires privilege separation: set privsep: true")
+	}
+	expiry := options.TokenExpiry(e.Clock.Now())
+	c.Action = engine.Create
+	c.To = "secret to " + want.SecretOut
+	c.Text += " and save its secret in " + want.SecretOut
+	c.Do = e.Do(func(o *op.Op) error {
+		return createToken(o, pve.Params{"privsep": want.PrivSep, "comment": tokenComment}, expiry)
+	})
+	return c
+}
+
+// rotateToken creates a token again, with the settings and the rights of the old one.
+func rotateToken(o *op.Op, acl []proxmox.ACL, old pve.Token, expiry int64) error {
+	if err := o.Send("", "DELETE", tokenPath(o.Env), nil); err != nil {
+		return err
+	}
+
+	p := pve.Params{"privsep": old.PrivSep.V || o.Want().Monitoring.Token.PrivSep} // a policy can require it
+	op.AddOptional(p, "comment", old.Comment)
+	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
+		expiry = old.Expire.V
+	}
+	if err := createToken(o, p, expiry); err != nil {
+		return err
+	}
+
+	for _, r := range acl { // Proxmox VE removes them together with the token
+		if r.UGID != tokenID(o.Env) {
+			continue
+		}
+		right := pve.Params{"path": r.Path, "roles": r.RoleID, "tokens": r.UGID, "propagate": bool(r.Propagate)}
+		if err := o.Send("", "PUT", "/access/acl", right); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0.
+func createToken(o *op.Op, p pve.Params, expiry int64) error {
+	op.AddOptional(p, "expire", expiry)
+	if err := o.Files.Write(unsaved(o.Env), []byte("the API token is being created\n"), 0o600); err != nil {
+		return err
+	}
+	type newToken struct {
+		Value string `json:"value"`
+	}
+	reply, err := op.Call[newToken](o, "", "POST", tokenPath(o.Env), p)
+	if err != nil {
+		return err
+	}
+	o.Redact.Add(reply.Value)
+	o.MarkTokenRotated()
+	if err := o.Files.Write(o.Want().Monitoring.Token.SecretOut, []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
+		return err
+	}
+	return o.Files.Remove(unsaved(o.Env))
+}
+
+// knownToken returns the token with its secret, or "". It is in a file on this machine, or on the nodes that have an exporter. If
+// these differ, because a run on another machine has created the token again, it returns the one that Proxmox VE has.
+func knownToken(o *op.Op) (string, error) {
+	local, err := o.LocalFile(o.Want().Monitoring.Token.SecretOut)
+	if err != nil {
+		return "", err
+	}
+	var installed []string
+	if o.Want().Monitoring.Exporter.Install {
+		installed, err = op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {
+			text, err := o.ReadFile(node, exporterToken)
+			return []string{text}, err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+
+	var candidates []string
+	if local != "" {
+		candidates = append(candidates, local)
+	}
+	for _, text := range installed {
+		if strings.HasPrefix(text, tokenID(o.Env)+"=") && !slices.Contains(candidates, text) {
+			candidates = append(candidates, text)
+		}
+	}
+	for _, text := range candidates {
+		o.Redact.Add(secretOf(text))
+	}
+
+	if len(candidates) == 0 {
+		return "", nil
+	}
+	if len(candidates) == 1 {
+		return candidates[0], nil
+	}
+
+	m, err := o.Cluster()
+	if err != nil {
+		return "", err
+	}
+	for _, text := range candidates {
+		switch err := o.Run(m.Node, nodes.HasToken(tokenID(o.Env), secretOf(text))); {
+		case err == nil:
+			return text, nil
+		case !nodes.ExitedWith(err, 1) && !nodes.MissingInCluster(err):
+			return "", err
+		}
+	}
+	return candidates[0], nil
+}
+
+// secretOf returns the secret in the text of a token file.
+func secretOf(token string) string {
+	_, secret, _ := strings.Cut(strings.TrimSpace(token), "=")
+	return secret
+}

@@ -1,0 +1,295 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// InstallPager installs Prometheus, Alertmanager and the relay on some nodes.
+func InstallPager(e *op.Env) engine.Step {
+	names := e.Want().Monitoring.Pager.Nodes
+	return engine.Step{
+		Name:   "pager",
+		Title:  "Prometheus, Alertmanager and the relay for messages",
+		Needs:  []string{"exporter"},
+		Spread: -1,
+		Unused: len(names) == 0,
+		Plan:   e.Plan(planPager),
+		Wait:   e.WaitUntilNone("the services of the pager on "+strings.Join(names, ", "), op.AnswerLimit, "", pagerServicesDown),
+
+		PartialPlan: true,
+	}
+}
+
+// pagerServicesDown lists the services of the pager that do not run.
+func pagerServicesDown(o *op.Op) ([]string, error) {
+	return op.OnNodes(o, o.Want().Monitoring.Pager.Nodes, func(o *op.Op, node string) ([]string, error) {
+		var problems []string
+		for _, unit := range install.Units() {
+			active, err := o.IsActive(node, unit)
+			if err != nil {
+				return nil, err
+			}
+			if !active {
+				problems = append(problems, fmt.Sprintf("%s is not running on %s (check `journalctl -u %[1]s` there)", unit, node))
+			}
+		}
+		return problems, nil
+	})
+}
+
+func planPager(o *op.Op) ([]engine.Change, error) {
+	c, err := pagerConfig(o)
+	if err != nil {
+		return nil, err
+	}
+	settings, err := planPagerSettings(o, c.Settings)
+	if err != nil {
+		return nil, err
+	}
+	changes := append(pagerNotes(o, c), settings...)
+
+	ofNodes, err := op.OnNodes(o, o.Want().Monitoring.Pager.Nodes, func(o *op.Op, node string) ([]engine.Change, error) {
+		i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
+		if i < 0 {
+			return nil, nil
+		}
+		files, err := c.Files(c.Pagers[i])
+		if err != nil {
+			return nil, err
+		}
+
+		check := func(o *op.Op) error { return checkPagerFiles(o, node, c, files) }
+		if c.Alerts.HasOwnRules() {
+			// In the plan, so that the exporters get no new certificate that the pagers then lack. A new pager has no promtool yet.
+			if err := checkOwnRules(o, node, files); err != nil && !nodes.ExitedWith(err, noSuchCommand) {
+				return nil, err
+			}
+		}
+
+		changes, err := planPagerOn(o, node, c, files, check)
+		if err != nil || len(changes) == 0 {
+			return nil, err
+		}
+		return append(changes, limitNotes(c, c.Pagers[i])...), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	if len(ofNodes) > 0 {
+		changes = append(changes, contentNotes(c)...)
+	}
+	unknown, err := c.UnknownMetrics()
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range unknown {
+		changes = append(changes, engine.Change{
+			Path: "alerts/metrics", Action: engine.Noop, Text: text, Note: "the rule gets no data from it; docs/reference/metrics.md lists the names",
+		})
+	}
+	return append(changes, ofNodes...), nil
+}
+
+// pagerNotes returns what the user must know about addresses that get no messages, and about pagers that stay as they are.
+func pagerNotes(o *op.Op, c install.Config) []engine.Change {
+	var notes []engine.Change
+	if !slices.ContainsFunc(c.Notify, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
+		notes = append(notes, engine.Change{
+			Path: "notify", Action: engine.Noop,
+			Text: "no address for alerts is given, so no messages are sent", Note: "add addresses, see docs/03-alerts.md",
+		})
+	}
+	for i, a := range c.Notify {
+		if a.Problem() != "" {
+			notes = append(notes, engine.Change{
+				Path: fmt.Sprint("notify/", i+1), Action: engine.Noop,
+				Text: "an address gets no messages: " + a.Problem(), Note: "set all addresses again with `quorate pager install --notify`",
+			})
+		}
+	}
+
+	if wanted := min(pager.Wanted, len(c.Nodes)); len(c.Pagers) < wanted {
+		notes = append(notes, engine.Change{
+			Path: "pagers", Action: engine.Noop,
+			Text: fmt.Sprintf("only %d of %d pagers are installed, so the alert PagersMissing fires", len(c.Pagers), wanted), Note: "`quorate setup` adds the others",
+		})
+	}
+	for _, n := range c.Pagers {
+		if !slices.Contains(o.Want().Monitoring.Pager.Nodes, n.Name) {
+			notes = append(notes, engine.Change{
+				Node: n.Name, Path: "pager", Action: engine.Noop,
+				Text: "its pager keeps the old addresses and rules", Note: "to change all pagers, run `quorate pager install` without --on",
+			})
+		}
+	}
+	return notes
+}
+
+// planPagerOn plans the packages, files and services of one node. check runs right before the files are written.
+func planPagerOn(o *op.Op, node string, c install.Config, files []install.File, check func(*op.Op) error) ([]engine.Change, error) {
+	changes, err := planPagerPackages(o, node)
+	if err != nil {
+		return nil, err
+	}
+
+	units := install.Units()
+	grafana, err := o.Existing(node, install.GrafanaConfig)
+	if err != nil {
+		return nil, err
+	}
+	if len(grafana) > 0 {
+		more, err := c.Grafana(node)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, more...)
+		units = append(units, install.GrafanaUnit)
+	}
+
+	written, restart, err := planPagerFiles(o, node, files, check)
+	if err != nil {
+		return nil, err
+	}
+	changes = append(changes, written...)
+
+	for _, unit := range units {
+		active, err := o.IsActive(node, unit)
+		if err != nil {
+			return nil, err
+		}
+		if !active && unit != install.GrafanaUnit || restart[unit] {
+			changes = append(changes, engine.Change{
+				Node: node, Text: "start " + unit, Path: "service/" + unit, To: "running", Action: engine.Create,
+				Do: o.Do(func(o *op.Op) error { return o.Run(node, nodes.StartService(unit)...) }),
+			})
+		}
+	}
+	return changes, nil
+}
+
+func planPagerPackages(o *op.Op, node string) ([]engine.Change, error) {
+	var missing []string
+	for _, name := range install.Packages() {
+		installed, err := o.HasPackage(node, name)
+		if err != nil {
+			return nil, err
+		}
+		if !installed {
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) == 0 {
+		return nil, nil
+	}
+
+	names := strings.Join(missing, ", ")
+	return []engine.Change{{
+		Node: node, Text: "install the packages " + names, Path: "packages", To: names, Action: engine.Create,
+		Do: o.Do(func(o *op.Op) error {
+			o.Report.Progress(node, "installing "+names)
+			return installStopped(o, node, missing)
+		}),
+	}}, nil
+}
+
+// planPagerFiles plans one change for all files that differ. restart has the units that read these files.
+func planPagerFiles(o *op.Op, node string, files []install.File, check func(*op.Op) error) (changes []engine.Change, restart map[string]bool, err error) {
+	var paths []string
+	for _, f := range files {
+		paths = append(paths, f.Path)
+	}
+	unwanted := slices.DeleteFunc(install.OptionalFiles(), func(path string) bool { return slices.Contains(paths, path) })
+	sums, err := o.Sums(node, slices.Concat(paths, unwanted)...)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	restart = map[string]bool{}
+	var writes []nodes.Command
+	for _, f := range files {
+		if sums[f.Path] != op.Sum(f.Data) {
+			for _, unit := range f.Units() {
+				restart[unit] = true
+			}
+			writes = append(writes, nodes.WriteFile(f.Path, f.Mode, f.Data))
+		}
+	}
+	for _, path := range unwanted {
+		if sums[path] != "" {
+			writes = append(writes, nodes.RemoveFile(path))
+		}
+	}
+	if len(writes) == 0 {
+		return nil, restart, nil
+	}
+
+	// An interrupted run leaves these services stopped, and the next run starts them with all new files.
+	var stops []nodes.Command
+	for _, unit := range install.Units() {
+		if _, installed := sums[unitFile(unit)]; installed && restart[unit] {
+			stops = append(stops, nodes.Change("systemctl", "stop", unit))
+		}
+	}
+
+	c := engine.Change{
+		Node: node, Text: describePagerWrites(len(writes)),
+		Path: "files" + pager.Dir, To: fmt.Sprintf("%d of %d files", len(writes), len(files)), Action: engine.Create,
+		Do: o.Do(func(o *op.Op) error {
+			if err := check(o); err != nil {
+				return err
+			}
+			return o.Run(node, slices.Concat(stops, writes)...)
+		}),
+	}
+	if len(sums) > 0 {
+		c.Action = engine.Update
+	}
+	c.ToOfProgram = c.Action == engine.Create // all files, however many this version has
+	return []engine.Change{c}, restart, nil
+}
+
+func describePagerWrites(files int) string {
+	if files == 1 {
+		return "write 1 file of the pager"
+	}
+	return fmt.Sprintf("write %d files of the pager, most of them in %s", files, pager.Dir)
+}
+
+// unitFile returns the path of a unit that quorate writes.
+func unitFile(unit string) string { return "/etc/systemd/system/" + unit }
+
+// installStopped installs Prometheus and Alertmanager of Debian, but does not start their own services.
+func installStopped(o *op.Op, node string, packages []string) error {
+	if err := o.Run(node, nodes.KeepStopped(packages...)); err != nil {
+		return err
+	}
+
+	install := nodes.InstallPackages(append([]string{"--no-install-recommends"}, packages...)...)
+	err := o.Run(node, install)
+	if op.CommandFailed(err) { // the package lists can be too old
+		// apt-get update also fails if only one repository does.
+		if err := o.Run(node, nodes.Change("apt-get", "update")); err != nil && !op.CommandFailed(err) {
+			return err
+		}
+		err = o.Run(node, install)
+	}
+
+	if op.CommandFailed(err) {
+		return errors.Join(err, o.Run(node, nodes.LeaveStopped(packages...)[0])) // there are no services to disable
+	}
+	if err != nil {
+		return err
+	}
+	return o.Run(node, nodes.LeaveStopped(packages...)...)
+}

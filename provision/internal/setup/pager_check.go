@@ -1,0 +1,54 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// noSuchCommand is the exit code of a shell that does not find a program.
+const noSuchCommand = 127
+
+// checkPagerFiles refuses files with which the pager of a node would not work.
+func checkPagerFiles(o *op.Op, node string, c install.Config, files []install.File) error {
+	if c.CA == notMadeYet {
+		err := errors.New("the exporters require a login, but " + secure.SecretsFile + " is missing")
+		return op.Advise(err, node, "run `quorate setup`, which makes new secrets; the pager of this node was not changed")
+	}
+	if !c.Alerts.HasOwnRules() {
+		return nil
+	}
+	err := checkOwnRules(o, node, files)
+	if nodes.ExitedWith(err, noSuchCommand) {
+		return op.Advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
+	}
+	return err
+}
+
+// checkOwnRules lets promtool of a node check the user's rules. With a wrong one, Prometheus would not start.
+func checkOwnRules(o *op.Op, node string, files []install.File) error {
+	for _, f := range files {
+		if f.Path != install.OwnRulesFile {
+			continue
+		}
+		check := nodes.Query("promtool", "check", "rules", "/dev/stdin")
+		check.Stdin = f.Data
+		err := o.Run(node, check)
+		if op.CommandFailed(err) && !nodes.ExitedWith(err, noSuchCommand) {
+			reason := strings.Fields(withoutPosition.ReplaceAllString(nodes.Stderr(err), ""))
+			return fmt.Errorf("correct the rule in %s: %s", alertconfig.Path, strings.Join(reason, " "))
+		}
+		return err
+	}
+	return nil
+}
+
+// withoutPosition matches the places that promtool names. They are not those of the user's file.
+var withoutPosition = regexp.MustCompile(`FAILED:|/dev/stdin:( \d+:\d+:)?`)

@@ -1,0 +1,187 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/internal/exporter/webconfig"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// notMadeYet stands for a secret in a plan.
+const notMadeYet = "not made yet"
+
+// pagerConfig returns the configuration of the pager, from the file and from what is installed on the nodes.
+func pagerConfig(o *op.Op) (c install.Config, err error) {
+	m := o.Want().Monitoring
+	c = install.Config{Cluster: o.Name(), Exporter: cmp.Or(m.Exporter.Port, servePort)}
+	if c.Program, err = installedProgram(o); err != nil {
+		return c, err
+	}
+	if c.Notify, err = pagerAddresses(o); err != nil {
+		return c, err
+	}
+	for _, a := range c.Notify {
+		o.Redact.Add(a.URL)
+	}
+	if err := readPagerInputs(o, &c); err != nil {
+		return c, err
+	}
+
+	security, err := readSecurity(o)
+	if err != nil {
+		return c, err
+	}
+	if security.on {
+		// The step before makes the secrets. Until then, the plan needs only the same number of files.
+		c.CA = cmp.Or(security.secrets.Trusted(), notMadeYet)
+		c.Password = cmp.Or(security.secrets.Login, notMadeYet)
+	}
+
+	// Commands list the nodes in different orders. Another order in the files would restart all pagers.
+	byName := func(a, b spec.Node) int { return cmp.Compare(a.Name, b.Name) }
+	for _, n := range slices.SortedFunc(slices.Values(o.Want().Nodes), byName) {
+		if !n.Management.IsValid() {
+			return c, op.Advise(errors.New("its address is unknown"), n.Name, "start the node, or write its name and address into /etc/hosts")
+		}
+
+		node := install.Node{Name: n.Name, Addr: n.Management}
+		login, err := exporterAccess(o, &node)
+		if err != nil {
+			return c, err
+		}
+		node.TLS = node.TLS || security.on
+		if login && c.Password == "" {
+			sums, err := o.Sums(n.Name, secure.AuthkeyPath)
+			if err != nil {
+				return c, err
+			}
+			c.Password = secure.PagerPassword(sums[secure.AuthkeyPath])
+			o.Redact.Add(c.Password)
+		}
+		c.Nodes = append(c.Nodes, node)
+
+		// A pager that this run does not change must stay a peer of the others, or each message would come twice.
+		unit, err := o.ReadFile(n.Name, pager.AlertmanagerUnitFile)
+		if err != nil {
+			return c, err
+		}
+		if unit != "" || slices.Contains(m.Pager.Nodes, n.Name) {
+			if node.Disk, err = pagerDisk(o, n.Name); err != nil {
+				return c, err
+			}
+			c.Pagers = append(c.Pagers, node)
+		}
+	}
+	return c, nil
+}
+
+// installedProgram returns the path of the program that the exporter step installs, or else the one that is on all nodes.
+func installedProgram(o *op.Op) (string, error) {
+	m := o.Want().Monitoring
+	if m.Exporter.Install {
+		p, err := o.Program()
+		if err != nil {
+			return "", err
+		}
+		if m.Exporter.Package != "" || p.Path == packagedPath {
+			return packagedPath, nil
+		}
+		return programPath, nil
+	}
+
+	paths := nodes.ProgramPaths()
+	for _, n := range m.Pager.Nodes {
+		var err error
+		if paths, err = o.Existing(n, paths...); err != nil {
+			return "", err
+		}
+		if len(paths) == 0 {
+			err := errors.New("quorate is not installed, and the pager needs it")
+			return "", op.Advise(err, n, "run `quorate setup`, which installs it on every node")
+		}
+	}
+	return paths[0], nil
+}
+
+// Flags of the exporter in /etc/default/quorate that its clients must know.
+var (
+	listenFlag    = regexp.MustCompile(`(?m)^[^#\n]*--web\.listen-address[= ]["']?[^"'\s]*:(\d+)`)
+	webConfigFlag = regexp.MustCompile(`(?m)^[^#\n]*--web\.config\.file[= ]["']?([^"'\s]+)`)
+)
+
+// exporterAccess adds to n how its exporter is reached, and returns whether the exporter requires a login.
+func exporterAccess(o *op.Op, n *install.Node) (login bool, err error) {
+	flags, err := o.ReadFile(n.Name, packaging.FlagsFile)
+	if err != nil {
+		return false, err
+	}
+	if found := listenFlag.FindStringSubmatch(flags); found != nil {
+		n.Port, _ = strconv.Atoi(found[1])
+	}
+
+	found := webConfigFlag.FindStringSubmatch(flags)
+	if found == nil {
+		return false, nil
+	}
+	text, err := o.ReadFile(n.Name, found[1])
+	if err != nil {
+		return false, err
+	}
+	web, err := webconfig.Parse(found[1], []byte(text))
+	if err != nil {
+		return false, fmt.Errorf("on %s: %w", n.Name, err)
+	}
+	n.TLS = web.HasTLS()
+	return web.HasUsers(), nil
+}
+
+// pagerAddresses returns the addresses of the file. Without an address for messages, the installed ones stay, and a heartbeat
+// of the file replaces only the installed heartbeat.
+func pagerAddresses(o *op.Op) ([]relay.Address, error) {
+	p := o.Want().Monitoring.Pager
+	own, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
+	if err != nil {
+		return nil, fmt.Errorf("addresses for alerts: %w", err)
+	}
+	if slices.ContainsFunc(own, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
+		return own, nil
+	}
+
+	var kept []relay.Address
+	var from string // the node of kept
+	for _, n := range p.Nodes {
+		text, err := o.ReadFile(n, pager.NotifyFile)
+		if err != nil {
+			return nil, err
+		}
+		var installed []relay.Address
+		for _, a := range relay.ParseInstalled(text) {
+			if !a.IsHeartbeat() || len(own) == 0 {
+				installed = append(installed, a.Upgraded())
+			}
+		}
+
+		switch {
+		case len(installed) == 0:
+		case kept == nil:
+			kept = installed
+			from = n
+		case !slices.EqualFunc(kept, installed, relay.Address.Same): // either list can be the newer one
+			err := fmt.Errorf("the pagers on %s and %s have different addresses in %s", from, n, pager.NotifyFile)
+			return nil, op.Advise(err, n, "run `quorate pager install` with --notify for each address that you want to keep")
+		}
+	}
+	return append(kept, own...), nil
+}

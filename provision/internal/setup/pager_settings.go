@@ -1,0 +1,120 @@
+package setup
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// readPagerInputs reads what the cluster knows for its pagers: its size, the settings, and the user's changes of the alerts.
+func readPagerInputs(o *op.Op, c *install.Config) (err error) {
+	if c.Members, err = o.Cluster(); err != nil {
+		return err
+	}
+	guests, err := op.From(o, "", pve.ReadResources)
+	if err != nil {
+		return err
+	}
+	for _, g := range guests {
+		if g.Type == "qemu" || g.Type == "lxc" {
+			c.Guests++
+		}
+	}
+	c.Guests = max(c.Guests, len(o.Want().Guests))
+
+	stored, err := storedPagerSettings(o)
+	if err != nil {
+		return err
+	}
+	if c.Settings, err = stored.With(install.SettingFlags(o.Pager), o.Files.Read); err != nil {
+		return err
+	}
+	for _, secret := range append(stored.Secrets(), c.Settings.Secrets()...) {
+		o.Redact.Add(secret)
+	}
+	text, err := o.ReadFile(c.Members.Node, alertconfig.Path)
+
+	if err != nil {
+		return err
+	}
+	c.Alerts, err = alertconfig.Parse([]byte(text))
+	return err
+}
+
+func storedPagerSettings(o *op.Op) (install.Settings, error) {
+	text, err := o.ReadClusterFile(install.SettingsFile)
+	if err != nil {
+		return install.Settings{}, err
+	}
+	return install.ParseSettings(text)
+}
+
+// planPagerSettings stores the settings before a pager gets them, so that the run after an interrupted one needs no flags.
+func planPagerSettings(o *op.Op, want install.Settings) ([]engine.Change, error) {
+	stored, err := storedPagerSettings(o)
+	if err != nil || stored == want {
+		return nil, err
+	}
+	return []engine.Change{{
+		Text: "save the settings of the pager in " + install.SettingsFile, Path: "files" + install.SettingsFile, To: "the flags", Action: engine.Create,
+		Do: o.Do(func(o *op.Op) error { return o.WriteClusterFile(install.SettingsFile, want.Text()) }),
+	}}, nil
+}
+
+// pagerDisk reads how much room the pager of a node has.
+func pagerDisk(o *op.Op, node string) (d install.Disk, err error) {
+	text, err := o.Output(node, nodes.Query("df", "--block-size=1", "--output=avail", "/var/lib"))
+	if err != nil {
+		return d, err
+	}
+	_, free, _ := strings.Cut(text, "\n")
+	if d.Free, err = strconv.ParseInt(strings.TrimSpace(free), 10, 64); err != nil {
+		return d, fmt.Errorf("df on %s prints no free space: %q", node, text)
+	}
+	d.Free = max(d.Free, 1) // a full disk is not an unknown one
+	if d.Used, err = nodes.DiskUsage(o.Ctx, o.Nodes.Shell(node), install.DataDir); err != nil {
+		return d, err
+	}
+	unit, err := o.ReadFile(node, install.PrometheusUnitFile)
+	d.Limit = install.InstalledDiskLimit(unit)
+	return d, err
+}
+
+// limitNotes returns the limits of a pager, and what the user must know about them.
+func limitNotes(c install.Config, n install.Node) []engine.Change {
+	limits := c.Limits(n.Disk)
+	note := engine.Change{Node: n.Name, Path: "limits", Action: engine.Noop, Text: limits.String()}
+	switch lacking := install.Lacking(limits.Kept()); {
+	case !n.Disk.Fits(limits.Disk):
+		note.Note = fmt.Sprintf("the root disk has only %s free, so the data can fill it: make room, or lower --disk-limit", human.Size(n.Disk.Free))
+	case len(lacking) > 0:
+		note.Note = "this is too short for the alerts " + strings.Join(lacking, ", ") + ": raise --disk-limit or --retention of `quorate pager install`"
+	case limits.Kept() < time.Duration(limits.Retention):
+		note.Note = "to keep more, raise --disk-limit of `quorate pager install`"
+	}
+	return []engine.Change{note}
+}
+
+// contentNotes says what the pagers leave out, and what the user has changed.
+func contentNotes(c install.Config) (notes []engine.Change) {
+	if c.Limits(install.Disk{}).Lean {
+		notes = append(notes, engine.Change{
+			Path: "series", Action: engine.Noop,
+			Text: "the cluster is large, so the pagers store only the metrics that a rule, a dashboard or a command reads",
+			Note: "`quorate pager install --keep-all-series` also stores the others, such as smartctl_*",
+		})
+	}
+	if summary := c.Alerts.Summary(); summary != "" {
+		notes = append(notes, engine.Change{Path: "alerts", Action: engine.Noop, Text: alertconfig.Path + " " + summary})
+	}
+	return notes
+}

@@ -1,0 +1,68 @@
+package setup
+
+import (
+	"context"
+	"errors"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// RunAgainLater marks what cannot be removed now, because a node does not answer or the cluster has no quorum.
+const RunAgainLater = "later"
+
+// Undo returns the steps that remove the pager and what `quorate setup` has installed. They also work if nodes do not answer or the
+// cluster has no quorum. Objects that others use or have created stay.
+func Undo(e *op.Env) []engine.Step {
+	return []engine.Step{undoPager(e), undoExporter(e), undoAccess(e)}
+}
+
+// UndoPager returns the steps that remove the pager. The Debian packages stay installed.
+func UndoPager(e *op.Env) []engine.Step { return []engine.Step{undoPager(e)} }
+
+// later returns a line that says that an object cannot be removed now, because of err.
+func later(node, path, text string, err error) []engine.Change {
+	return []engine.Change{{
+		Node: node, Text: text + " cannot be removed now", Path: path, To: RunAgainLater, Action: engine.Noop, Note: err.Error(),
+	}}
+}
+
+// planRemoval returns a function that plans the removal of an object from all nodes. A node that cannot be read does not stop the
+// others.
+func planRemoval(e *op.Env, path string, f func(o *op.Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
+	return e.PlanEach(e.Names(), func(o *op.Op, node string) ([]engine.Change, error) {
+		changes, err := f(o, node)
+		if err != nil {
+			return later(node, path, "the "+path, err), nil
+		}
+		return changes, nil
+	})
+}
+
+// withClusterFiles adds the removal of files in /etc/pve to a plan for all nodes. With --nodes, the other nodes still need them.
+func withClusterFiles(e *op.Env, ofNodes func(context.Context) ([]engine.Change, error), text string, paths ...string) func(context.Context) ([]engine.Change, error) {
+	return e.Plan(func(o *op.Op) ([]engine.Change, error) {
+		changes, err := ofNodes(o.Ctx)
+		if err != nil || e.SomeNodes {
+			return changes, err
+		}
+
+		path := "files" + paths[0]
+		m, err := o.Cluster()
+		var found []string
+		if err == nil {
+			found, err = o.Existing(m.Node, paths...)
+		}
+
+		switch {
+		case err != nil:
+			return append(changes, later("", path, text, err)...), nil
+		case len(found) == 0:
+			return changes, nil
+		case !m.Serves():
+			return append(changes, later("", path, text, errors.New("the cluster has no quorum"))...), nil
+		}
+		return append(changes, o.Remove("", path, text, func(o *op.Op) error { return o.Run(m.Node, nodes.RemoveFile(found...)) })), nil
+	})
+}

@@ -1,0 +1,39 @@
+package setup
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// removeBackupTimer plans the removal of the units of `quorate backup timer`, which fail without the program. They stay if their
+// program exists and is not among the removed files.
+func removeBackupTimer(o *op.Op, node string, removed []string) ([]engine.Change, error) {
+	found, err := o.Existing(node, nodes.BackupTimerFile, nodes.BackupServiceFile)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+
+	service, err := o.ReadFile(node, nodes.BackupServiceFile)
+	if err != nil {
+		return nil, err
+	}
+	_, start, _ := strings.Cut(service, "\nExecStart=")
+	if words := strings.Fields(start); len(words) > 0 && !slices.Contains(removed, words[0]) {
+		if program, err := o.Existing(node, words[0]); err != nil || len(program) > 0 {
+			return nil, err
+		}
+	}
+
+	var commands []nodes.Command
+	if slices.Contains(found, nodes.BackupTimerFile) {
+		commands = append(commands, nodes.Change("systemctl", "disable", "--now", nodes.BackupUnit+".timer"))
+	}
+	commands = append(commands, nodes.RemoveFile(found...), nodes.Change("systemctl", "daemon-reload"))
+	c := o.Remove(node, "backup-timer", "the backup timer", func(o *op.Op) error { return o.Run(node, commands...) })
+	c.Note = "the daily backup of the cluster configuration ends; its archives stay"
+	return []engine.Change{c}, nil
+}

@@ -1,0 +1,82 @@
+package setup
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// undoExporter removes the exporter that quorate has installed.
+func undoExporter(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:    "exporter",
+		Title:   "remove the exporter from every node",
+		Needs:   []string{"pager"},
+		Spread:  -1,
+		CarryOn: true,
+		Plan:    withClusterFiles(e, planRemoval(e, "exporter", removeTimerAndExporter), "the CA and the password of the exporters", secure.SecretsFile, secure.PasswordFile),
+	}
+}
+
+func removeTimerAndExporter(o *op.Op, node string) ([]engine.Change, error) {
+	exporter, removed, err := removeExporter(o, node)
+	if err != nil {
+		return nil, err
+	}
+	timer, err := removeBackupTimer(o, node, removed)
+	return append(timer, exporter...), err
+}
+
+// removeExporter also returns the files that its changes remove.
+func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []string, err error) {
+	keyring := o.Want().Monitoring.Cephx.Keyring
+	found, err := o.Existing(node, append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)...)
+	if err != nil {
+		return nil, nil, err
+	}
+	packaged, err := o.HasPackage(node, exporterUnit)
+	if err != nil {
+		return nil, nil, err
+	}
+	unit, err := o.ReadFile(node, unitPath)
+	if err != nil {
+		return nil, nil, err
+	}
+	this, err := o.Program()
+	if err != nil {
+		return nil, nil, err
+	}
+
+	own := slices.Contains(found, packagePath) // quorate has installed the package
+	var kept []string
+	if packaged && !own {
+		kept = append(kept, exporterToken, keyring) // the package uses them
+	}
+	if unit == "" && !own || this.Path == programPath && this.Host == node {
+		kept = append(kept, programPath) // the user has put it there
+	}
+	files := slices.DeleteFunc(found, func(f string) bool { return slices.Contains(kept, f) })
+	if len(files) == 0 {
+		return nil, nil, nil
+	}
+	if unit != "" && !strings.HasPrefix(unit, header) {
+		text := "the exporter is kept, because " + unitPath + " was not written by quorate"
+		return []engine.Change{{Node: node, Path: "exporter", Action: engine.Noop, Text: text}}, nil, nil
+	}
+
+	var commands []nodes.Command
+	if unit != "" {
+		commands = append(commands, nodes.Change("systemctl", "disable", "--now", exporterUnit))
+	}
+	if packaged && own {
+		commands = append(commands, nodes.PurgePackage(exporterUnit))
+		removed = []string{nodes.PackagedProgram}
+	}
+	commands = append(commands, nodes.RemoveFile(files...), nodes.Change("systemctl", "daemon-reload"))
+	text := "the exporter (" + strings.Join(files, ", ") + ")"
+	return []engine.Change{o.Remove(node, "exporter", text, func(o *op.Op) error { return o.Run(node, commands...) })}, append(removed, files...), nil
+}

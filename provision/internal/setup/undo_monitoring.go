@@ -1,0 +1,140 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// undoAccess removes the API account and the Ceph user of the exporter.
+func undoAccess(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:    "monitoring",
+		Title:   "remove its API account and its Ceph user",
+		Needs:   []string{"exporter"},
+		CarryOn: true,
+		Plan:    e.Plan(removeAccess),
+	}
+}
+
+func removeAccess(o *op.Op) ([]engine.Change, error) {
+	byHand, err := op.OnNodes(o, o.Names(), installedByHand)
+	if err != nil {
+		return later("", "account", "the API account and the Ceph user", err), nil
+	}
+	if len(byHand) > 0 {
+		text := "the API account and the Ceph user are kept, because the Debian package quorate uses them"
+		return []engine.Change{{Path: "account", Action: engine.Noop, Text: text}}, nil
+	}
+
+	m := o.Want().Monitoring
+	account, err := removeAccount(o)
+	if err != nil {
+		account = later("", "user/"+m.User, "the user "+m.User, err)
+	}
+	cephUser, err := removeCephUser(o)
+	if err != nil {
+		cephUser = later("", "cephx/"+m.Cephx.Name, "the Ceph user "+m.Cephx.Name, err)
+	}
+	return append(account, cephUser...), nil
+}
+
+// installedByHand returns the node if it has a Debian package that `quorate setup` did not install. That package uses the same
+// accounts. A node that is off does not count.
+func installedByHand(o *op.Op, node string) ([]string, error) {
+	packaged, err := o.HasPackage(node, exporterUnit)
+	if o.IsOff(node, err) {
+		return nil, nil
+	}
+	if err != nil || !packaged {
+		return nil, err
+	}
+	own, err := o.Existing(node, packagePath)
+	if err != nil || len(own) > 0 {
+		return nil, err
+	}
+	return []string{node}, nil
+}
+
+// removeAccount plans the removal of the token, and of the user if quorate has created it. Proxmox VE also removes their rights.
+func removeAccount(o *op.Op) ([]engine.Change, error) {
+	members, err := o.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	if !members.Serves() {
+		return nil, nodes.ErrNoQuorum
+	}
+	user, err := readAccount(o)
+	if err != nil {
+		return nil, err
+	}
+	m := o.Want().Monitoring
+	secret, err := o.LocalFile(m.Token.SecretOut)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []engine.Change
+	others := len(user.Tokens) // tokens that stay
+	if t := tokenOf(user, m.Token.ID); t != nil && string(t.Comment) == tokenComment {
+		others--
+		changes = append(changes, o.Remove("", "token/"+tokenID(o.Env), "the API token "+tokenID(o.Env), func(o *op.Op) error {
+			return o.Send("", "DELETE", tokenPath(o.Env), nil)
+		}))
+	}
+	if string(user.Comment) == userComment && others == 0 {
+		changes = append(changes, o.Remove("", "user/"+m.User, "the user "+m.User, func(o *op.Op) error {
+			return o.Send("", "DELETE", "/access/users/"+url.PathEscape(m.User), nil)
+		}))
+	}
+	if secret != "" {
+		changes = append(changes, o.Remove("", "secret"+m.Token.SecretOut, m.Token.SecretOut, func(o *op.Op) error {
+			return o.Files.Remove(m.Token.SecretOut)
+		}))
+	}
+	return changes, nil
+}
+
+// nodeWithCephConf returns the first node that has the configuration of Ceph, or "" if no node that is on has it.
+func nodeWithCephConf(o *op.Op) (string, error) {
+	var errs []error
+	for _, n := range o.Names() {
+		found, err := o.Existing(n, nodes.CephConfigFile)
+		if len(found) > 0 {
+			return n, nil
+		}
+		if !o.IsOff(n, err) {
+			errs = append(errs, err)
+		}
+	}
+	return "", errors.Join(errs...)
+}
+
+// removeCephUser plans the removal of the Ceph user, if it has only the rights that quorate gives.
+func removeCephUser(o *op.Op) ([]engine.Change, error) {
+	node, err := nodeWithCephConf(o)
+	if err != nil || node == "" {
+		return nil, err
+	}
+	keyring, err := cephKeyringAt(o, node)
+	if err != nil || keyring == "" {
+		return nil, err
+	}
+
+	name := o.Want().Monitoring.Cephx.Name
+	for i := 0; i < len(cephCaps); i += 2 {
+		if !strings.Contains(keyring, fmt.Sprintf("caps %s = %q", cephCaps[i], cephCaps[i+1])) {
+			text := "the Ceph user " + name + " is kept, because its rights are not those that `quorate setup` gives"
+			return []engine.Change{{Path: "cephx/" + name, Action: engine.Noop, Text: text}}, nil
+		}
+	}
+	return []engine.Change{o.Remove("", "cephx/"+name, "the Ceph user "+name, func(o *op.Op) error {
+		return o.Run(node, nodes.Change("ceph", "auth", "rm", name))
+	})}, nil
+}

@@ -1,0 +1,47 @@
+package setup
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// undoPager removes the services, files and data of the pager.
+func undoPager(e *op.Env) engine.Step {
+	return engine.Step{
+		Name:    "pager",
+		Title:   "remove the pager",
+		Spread:  -1,
+		CarryOn: true,
+		Plan:    withClusterFiles(e, planRemoval(e, "pager", RemovePager), "the settings of the pager", install.SettingsFile),
+	}
+}
+
+// RemovePager plans the removal of the units and files of the pager from one node.
+func RemovePager(o *op.Op, node string) ([]engine.Change, error) {
+	var units []string
+	for _, u := range install.Units() {
+		units = append(units, unitFile(u))
+	}
+	found, err := o.Existing(node, append([]string{pager.NotifyFile}, units...)...)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+
+	var commands []nodes.Command
+	for _, u := range slices.Backward(install.Units()) {
+		if slices.Contains(found, unitFile(u)) {
+			commands = append(commands, nodes.Change("systemctl", "disable", "--now", u))
+		}
+	}
+	commands = append(commands,
+		nodes.RemoveTree(install.Dirs()...),
+		nodes.RemoveFile(slices.Concat(units, []string{install.TargetsUnitFile}, install.GrafanaProvisioning())...),
+		nodes.Change("systemctl", "daemon-reload"),
+	)
+	return []engine.Change{o.Remove(node, "pager", "the pager", func(o *op.Op) error { return o.Run(node, commands...) })}, nil
+}

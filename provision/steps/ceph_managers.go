@@ -1,9 +1,0 @@
-package steps
-
-import "github.com/quorate/quorate/provision/engine"
-
-// Managers creates the managers. Proxmox VE creates the first one together with the first monitor.
-func Managers(e *Env) engine.Step {
-	want := DaemonSet{Kind: "mgr", Title: "manager", Nodes: e.Want().Ceph.Managers, Active: 1}
-	return daemonStep(e, want, engine.Step{Name: "ceph-mgrs", Title: "Ceph managers", Needs: []string{"ceph-mons"}})
-}

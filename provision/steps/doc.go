@@ -1,0 +1,12 @@
+// Package steps has the steps of all commands that plan and then apply. Each one is an engine.Step. It reads the cluster, compares
+// it with what is wanted, and returns the changes.
+//
+//   - [All] builds what the cluster file describes, and installs the exporter and the pager.
+//   - [Undo] and [UndoPager] remove the exporter and the pager.
+//   - A [Job] is `quorate osd replace`, `quorate node add` or `quorate node remove`.
+//
+// Settings that are not in the file are not compared. An object that an earlier step is going to create counts as missing, so
+// a plan for new machines is complete.
+//
+// This package is the exported API. The code of the steps is in the packages build, setup and repair below provision/internal.
+package steps
