@@ -169,8 +169,10 @@ func (r *Report) checkState(s cluster.State) {
 	for _, what := range s.Unchecked {
 		r.notRead("%s", what)
 	}
-	if s.Ceph.Runs() && (s.Ceph.Layout == nil || s.Ceph.Pools == nil) {
-		r.notRead("the pools and CRUSH rules of Ceph; `quorate status` shows why")
+	if s.Ceph.Runs() {
+		if s.Ceph.Layout == nil || s.Ceph.Pools == nil {
+			r.notRead("the pools and CRUSH rules of Ceph; `quorate status` shows why")
+		}
 	}
 }
 

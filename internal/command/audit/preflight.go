@@ -50,13 +50,14 @@ func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inven
 		}
 
 		for _, f := range check.Findings(preflight.Input{Spec: file, Facts: &inventory, Now: r.At}) {
+			isReportedWarning := f.Level == preflight.Warning && !risk.onlyErrors
 			switch {
 			case f.PingBlocked:
 				r.NotChecked = append(r.NotChecked, withNode(f.Node, f.Found))
 			case f.Unknown:
 				r.notRead("%s", withNode(f.Node, f.Found))
-			case f.Level == preflight.Error || f.Level == preflight.Warning && !risk.onlyErrors:
-				found, _, _ := strings.Cut(f.Found, ": ") // the rest explains it for a cluster that is not built yet
+			case f.Level == preflight.Error || isReportedWarning:
+				found, _, _ := strings.Cut(f.Found, ": ") // drop the explanation, which is written for a cluster that is not built yet
 				r.add(risk.Name, subjectOf(f, file), "%s", withNode(f.Node, found))
 			}
 		}

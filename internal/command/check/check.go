@@ -118,7 +118,8 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 		absent = "none from this node"
 	}
 
-	if s.Off[c.Name] || !s.has(c) || c.Name == "corosync" && s.count(metricname.CorosyncQuorate) == 0 {
+	lacksQuorumState := c.Name == "corosync" && s.count(metricname.CorosyncQuorate) == 0
+	if s.Off[c.Name] || !s.has(c) || lacksQuorumState {
 		return []Item{{name, Absent, absent, ""}}
 	}
 

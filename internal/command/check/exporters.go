@@ -35,7 +35,8 @@ func (e Exporters) fetch(ctx context.Context, address, path string) (body string
 		if err != nil {
 			return nil, "", err
 		}
-		if e.Login.Password != "" && (verified || strings.HasPrefix(address, "127.0.0.1:")) {
+		maySendPassword := verified || strings.HasPrefix(address, "127.0.0.1:")
+		if e.Login.Password != "" && maySendPassword {
 			req.SetBasicAuth(secure.PagerUser, e.Login.Password)
 		}
 

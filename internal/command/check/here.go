@@ -101,7 +101,9 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 // ownAddress returns where this machine reaches an exporter with the flag --web.listen-address.
 func ownAddress(listen string) (address, port string, err error) {
 	host, port, err := net.SplitHostPort(listen)
-	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+	ip := net.ParseIP(host)
+	isWildcardIP := ip != nil && ip.IsUnspecified()
+	if host == "" || isWildcardIP {
 		host = "127.0.0.1"
 	}
 	return net.JoinHostPort(host, port), port, err
@@ -266,14 +268,21 @@ func readOnce(ctx context.Context, p exporter.Program, client *privsep.Client, n
 		s.Off[name] = !slices.Contains(e.Names(), name)
 	}
 
-	for began := time.Now(); ; _ = wait.Sleep(ctx, time.Second) {
+	began := time.Now()
+	for {
 		scrape := e.Scrape(ctx, collector.Filter{})
 		families, err := scrape.Gather()
-		s.Facts, s.Errors = collector.NewFacts(families), scrape.Errors
-		took := time.Since(began) // links and migrations have no values at first, and no errors
-		if err != nil || ctx.Err() != nil || took > sourceLimit || len(s.Errors) == 0 && took > sourceLimit/2 {
+		s.Facts = collector.NewFacts(families)
+		s.Errors = scrape.Errors
+
+		// The collectors of links and migrations have neither values nor errors at first. So even a scrape without errors counts
+		// only after half of the time limit.
+		took := time.Since(began)
+		hasSucceeded := len(s.Errors) == 0 && took > sourceLimit/2
+		if err != nil || ctx.Err() != nil || took > sourceLimit || hasSucceeded {
 			return s, err
 		}
+		_ = wait.Sleep(ctx, time.Second) // if ctx ends, the next round returns
 	}
 }
 

@@ -13,4 +13,4 @@ func (r *DrillReport) WriteText(w io.Writer) error {
 // Wrong returns whether a needed phase is missing, or a bad one happened.
 //
 // Deprecated: Read the fields, or use DrillReport.OK.
-func (p Phase) Wrong() bool { return p.Needed && p.After == nil || p.Bad && p.After != nil }
+func (p Phase) Wrong() bool { return p.failsDrill() }

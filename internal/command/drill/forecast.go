@@ -21,14 +21,16 @@ func (d *nodeDrill) showForecast(loss cluster.Loss) {
 // mayStayOff reports whether the forecast has said that a guest does not start for sure. The drill then runs only if that is accepted.
 func (d *nodeDrill) mayStayOff(sid string) bool {
 	return slices.ContainsFunc(d.report.Forecast, func(c Comparison) bool {
-		return c.Forecast.ID == sid && (c.Forecast.Outcome == cluster.StaysOff || c.Forecast.Outcome == cluster.MayNotStart)
+		mayNotStart := c.Forecast.Outcome == cluster.StaysOff || c.Forecast.Outcome == cluster.MayNotStart
+		return c.Forecast.ID == sid && mayNotStart
 	})
 }
 
 // isGivenUp reports whether HA has ended its attempts for a guest that may stay off: with an error, or because it has no node.
 func (d *nodeDrill) isGivenUp(sid string) bool {
 	s, _ := d.last.ha.Service(sid)
-	return d.mayStayOff(sid) && (s.State == pve.HAServiceError || s.State == pve.HAServiceRecovery)
+	isStuck := s.State == pve.HAServiceError || s.State == pve.HAServiceRecovery
+	return d.mayStayOff(sid) && isStuck
 }
 
 // allStarted reports whether each HA guest runs again, or stays off as the forecast has said.
@@ -56,13 +58,18 @@ func (d *nodeDrill) compareForecast() {
 		if runs && s.Node != d.Node {
 			c.StartedOn = s.Node
 		}
+
+		runsOnFailedNode := runs && c.StartedOn == ""
+		stayedOffAfterFencing := f.Outcome == cluster.StaysOff && d.seen(phaseRecovery)
 		switch {
-		case runs && c.StartedOn == "" && !(f.Outcome == cluster.StaysOff && d.seen(phaseRecovery)):
+		case runsOnFailedNode && !stayedOffAfterFencing:
+			// The node was back before HA had moved the guest, so the forecast was not tested.
 		case f.Outcome == cluster.Starts:
 			c.Right = new(c.StartedOn == f.Target || slices.Contains(f.Candidates, c.StartedOn))
 		case f.Outcome == cluster.StaysOff:
 			c.Right = new(c.StartedOn == "")
 		}
+
 		if now, _ := d.last.ha.Service(f.ID); d.mayStayOff(f.ID) && now.State == pve.HAServiceError {
 			d.report.Left = append(d.report.Left, fmt.Sprintf("%s is in the HA state error on %s: move it back to %s, as the runbook HAServiceError says",
 				d.named(f.ID), now.Node, d.Node))

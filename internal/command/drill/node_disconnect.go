@@ -21,8 +21,11 @@ const transitSettings = `^[[:space:]]*((bridge|mstpctl)[-_]stp[[:space:]]+(on|ye
 func transitReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	out, err := nodes.Run(ctx, c.Nodes.Shell(node),
 		nodes.Query("grep", "-RhsE", transitSettings, "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/frr/frr.conf"))
-	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && (failed.Code == 1 || failed.Code == 2) && failed.Stderr == "" {
-		err = nil // no line matches, or a file does not exist
+	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && failed.Stderr == "" {
+		// grep exits with 1 if no line matches, and with 2 if a file does not exist.
+		if failed.Code == 1 || failed.Code == 2 {
+			err = nil
+		}
 	}
 	if err != nil {
 		return operation.Because(carriesTraffic, "it is unknown whether other nodes reach each other through %s: %v", node, err)

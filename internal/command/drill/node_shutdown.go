@@ -87,12 +87,13 @@ func (d *nodeDrill) shutdownPhases(crash []Phase) (phases []Phase) {
 	for _, p := range crash {
 		p.Expected = ""
 		p.limit = 0
+		hasFailover := policy != policyFreeze && policy != policyMigrate
 		switch {
 		case p.Name == phaseOffline:
 			p.Text = "the node has shut down, and left the cluster"
-		case p.Name == phaseRecovery && (policy == policyFreeze || policy == policyMigrate):
+		case p.Name == phaseRecovery && !hasFailover:
 			continue
-		case p.Name == phaseFence: // the node has released its lock, so recovery follows in the same round
+		case p.Name == phaseFence: // too short to be seen: the node has released its HA lock, so recovery follows in the same round
 			continue
 		case p.Name == phaseRecovery:
 			p.Expected = "60 to 80s after the node has left"

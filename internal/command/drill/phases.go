@@ -32,6 +32,14 @@ type Phase struct {
 	Bad      bool               `json:"bad,omitempty"` // it must not happen
 	Slow     bool               `json:"slow,omitempty"`
 
-	limit time.Duration // after which it is slow; 0 for none
-	seen  func(view) bool
+	limit time.Duration   // a phase that is first seen later than this is Slow; 0 for no limit
+	seen  func(view) bool // reports whether the cluster shows the phase
+}
+
+// failsDrill reports whether the phase is needed and did not happen, or is bad and happened.
+func (p Phase) failsDrill() bool {
+	if p.After == nil {
+		return p.Needed
+	}
+	return p.Bad
 }

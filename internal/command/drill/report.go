@@ -130,7 +130,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 	for _, p := range r.Phases {
 		mark := "ok"
 		switch {
-		case p.Needed && p.After == nil || p.Bad && p.After != nil:
+		case p.failsDrill():
 			mark = "FAIL"
 		case p.After == nil:
 			mark = "-"

@@ -274,10 +274,11 @@ func worse(before, now view) string {
 		}
 	}
 
-	added := slices.DeleteFunc(now.ceph.Codes(), func(code string) bool { return slices.Contains(before.ceph.Codes(), code) })
-	switch status := now.ceph.BlockingStatus(); {
-	case len(added) > 0 || status == "HEALTH_ERR" && before.ceph.BlockingStatus() != status:
-		return "Ceph is " + now.ceph.Health.Status + operation.Brackets(strings.Join(added, ", "))
+	newCodes := slices.DeleteFunc(now.ceph.Codes(), func(code string) bool { return slices.Contains(before.ceph.Codes(), code) })
+	becameError := now.ceph.BlockingStatus() == "HEALTH_ERR" && before.ceph.BlockingStatus() != "HEALTH_ERR"
+	switch {
+	case len(newCodes) > 0 || becameError:
+		return "Ceph is " + now.ceph.Health.Status + operation.Brackets(strings.Join(newCodes, ", "))
 	case hasCrash(now.ceph) && !hasCrash(before.ceph):
 		return "a daemon of Ceph has crashed"
 	case now.ceph.OSDMap.Up < before.ceph.OSDMap.Up:

@@ -87,10 +87,14 @@ func readClusterFiles(ctx context.Context, from []*node) []file {
 func (n *node) readFiles(ctx context.Context, args ...string) ([]file, error) {
 	out, runErr := n.run(ctx, commandLimit, packedBytes, nodes.PackFiles(args...).Argv...)
 	files, err := unpack(out.Stdout)
-	if errors.Is(runErr, nodes.ErrNotMounted) || (err != nil && runErr != nil) {
+	isUnmounted := errors.Is(runErr, nodes.ErrNotMounted)
+	isCutByRunError := err != nil && runErr != nil
+	if isUnmounted || isCutByRunError {
 		return files, runErr
 	}
-	// The archive is whole. The exit code of tar does not count, because it is 1 if a file has changed while tar read it.
+
+	// Otherwise ignore runErr: tar also exits with 1 if a file has only changed while it was read. Its stderr names the files that
+	// it could not read.
 	return files, cmp.Or(nodes.NotPacked(out.Stderr), err)
 }
 

@@ -99,10 +99,15 @@ func settledSnapshot(ctx context.Context, p client.Pager, shipped []rule, show f
 	wasSettled := false
 	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		s, readErr = readSnapshot(ctx, p, shipped)
-		// A target is shown as up before its samples are stored, so a recent reload needs a second reading.
-		done := s.pending() == "" && (wasSettled || s.now.Sub(s.loadedAt) > poll.Limit)
-		wasSettled = s.pending() == ""
-		return done, cmp.Or(s.pending(), "the samples of the first scrapes"), readErr
+		pending := s.pending()
+		isSettled := pending == ""
+
+		// Prometheus shows a target as up before it has stored its samples. So after a recent reload, two snapshots in a row
+		// must be settled.
+		isReloadOld := s.now.Sub(s.loadedAt) > poll.Limit
+		hasSamples := wasSettled || isReloadOld
+		wasSettled = isSettled
+		return isSettled && hasSamples, cmp.Or(pending, "the samples of the first scrapes"), readErr
 	})
 	if readErr != nil || errors.Is(err, wait.ErrTimeout) {
 		return s, readErr

@@ -64,7 +64,10 @@ func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule
 		for _, loaded := range g.Rules {
 			r := rule{LoadedRule: loaded, file: g.File, group: g.Name, frequent: g.Interval <= 15}
 			isOurAlert := r.Labels["subject"] != "" && r.Annotations["runbook_url"] != "" && path.Base(g.File) != alertconfig.OwnFile
-			if known[r.Name] != nil && (r.isRecord() || isOurAlert) {
+			if known[r.Name] == nil {
+				continue
+			}
+			if r.isRecord() || isOurAlert {
 				ours = append(ours, r)
 			}
 		}

@@ -53,7 +53,9 @@ func (t target) isMain() bool { return t.inNodeJob && !t.isForCeph() }
 
 // sameExporter reports whether two targets scrape one program.
 func (t target) sameExporter(other target) bool {
-	return (t.instance == other.instance && t.cluster == other.cluster) || (t.url.Host == other.url.Host && path.Dir(t.url.Path) == path.Dir(other.url.Path))
+	haveSameLabels := t.instance == other.instance && t.cluster == other.cluster
+	haveSameBaseURL := t.url.Host == other.url.Host && path.Dir(t.url.Path) == path.Dir(other.url.Path)
+	return haveSameLabels || haveSameBaseURL
 }
 
 func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn map[string]bool, err error) {
@@ -90,7 +92,9 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 		}
 
 		looksLikeOurs := t.isExporter || t.url.Port() == exporterPort || strings.HasSuffix(t.url.Path, "/ceph")
-		if t.inNodeJob || (looksLikeOurs && !strings.HasSuffix(t.url.Path, "/pve")) {
+		isPVEExporter := strings.HasSuffix(t.url.Path, "/pve") // the path of prometheus-pve-exporter
+		isOursInOtherJob := looksLikeOurs && !isPVEExporter
+		if t.inNodeJob || isOursInOtherJob {
 			targets = append(targets, t)
 		}
 	}

@@ -38,5 +38,8 @@ func isCause(name, before, after string) bool {
 	case !strings.HasSuffix(before, ": "):
 		return false
 	}
-	return systemError.MatchString(after) || !canHaveSpaces(name) && errorStart.MatchString(after)
+
+	// A passphrase can begin like an error message. So the first word is enough only for a secret that cannot have spaces.
+	beginsWithError := !canHaveSpaces(name) && errorStart.MatchString(after)
+	return systemError.MatchString(after) || beginsWithError
 }

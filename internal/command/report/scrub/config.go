@@ -64,8 +64,10 @@ func (s *Scrubber) Config(text string, syntax Syntax) string {
 }
 
 func (s *Scrubber) configLine(line string, syntax Syntax) string {
-	_, notAddress := netip.ParseAddr(strings.Fields(line)[0])
-	if notAddress == nil || structure.MatchString(line) || loneFlag.MatchString(line) || syntax == Sections && sectionHead.MatchString(line) {
+	_, addressErr := netip.ParseAddr(strings.Fields(line)[0])
+	isHostsEntry := addressErr == nil
+	isSectionHead := syntax == Sections && sectionHead.MatchString(line)
+	if isHostsEntry || isSectionHead || structure.MatchString(line) || loneFlag.MatchString(line) {
 		return s.Text(line)
 	}
 

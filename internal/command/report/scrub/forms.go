@@ -142,17 +142,21 @@ func findURLs(text string) (found []span) {
 
 // findRandom finds words that look generated: long words with digits, UUIDs and base64.
 func findRandom(text string) (found []span) {
+	// Blank out the paths of disks. The length stays the same, so that the positions still fit the original text.
 	text = diskPath.ReplaceAllStringFunc(text, func(path string) string { return strings.Repeat(" ", len(path)) })
-	from := 0
+
+	from := 0 // the start of the current word
 	for i := 0; i <= len(text); i++ {
-		if i < len(text) && (classOf(text[i]) != other || strings.IndexByte("+/_-", text[i]) >= 0) {
+		if i < len(text) && isWordByte(text[i]) {
 			continue
 		}
-		if looksRandom(text[from:i]) {
+
+		word := text[from:i]
+		if looksRandom(word) {
 			found = append(found, span{from, i})
-		} else if i-from >= 24 {
-			for _, m := range longID.FindAllStringIndex(text[from:i], -1) {
-				if strings.ContainsAny(text[from+m[0]:from+m[1]], "0123456789") {
+		} else if len(word) >= minLongID {
+			for _, m := range longID.FindAllStringIndex(word, -1) {
+				if strings.ContainsAny(word[m[0]:m[1]], "0123456789") {
 					found = append(found, span{from + m[0], from + m[1]})
 				}
 			}
@@ -160,6 +164,14 @@ func findRandom(text string) (found []span) {
 		from = i + 1
 	}
 	return found
+}
+
+// minLongID is the length of the shortest text that longID matches.
+const minLongID = 24
+
+// isWordByte reports whether a byte is a letter, a digit, or one of the signs that base64 uses.
+func isWordByte(c byte) bool {
+	return classOf(c) != other || strings.IndexByte("+/_-", c) >= 0
 }
 
 // diskPath looks generated, but says which disk has failed.
@@ -192,20 +204,33 @@ func classOf(c byte) class {
 // looksRandom counts how often the class of the characters changes. In base64 this happens at 6 of 10 places, in names and paths
 // much less often.
 func looksRandom(word string) bool {
-	if len(word) < 20 {
+	const (
+		minLength              = 20
+		minLengthWithoutDigits = 40
+		minLettersOfEachCase   = 3
+		minChangePercent       = 33
+	)
+	if len(word) < minLength {
 		return false
 	}
-	var count [digit + 1]int
+
+	var count [digit + 1]int // by class
 	changes := 0
+	previous := other
 	for i := range len(word) {
 		c := classOf(word[i])
 		count[c]++
-		if i > 0 && c != other && classOf(word[i-1]) != other && c != classOf(word[i-1]) {
+		if c != other && previous != other && c != previous {
 			changes++
 		}
+		previous = c
 	}
-	if count[lowerCase] < 3 || count[upperCase] < 3 || count[digit] == 0 && len(word) < 40 {
+
+	if count[lowerCase] < minLettersOfEachCase || count[upperCase] < minLettersOfEachCase {
 		return false
 	}
-	return changes*100 >= len(word)*33
+	if count[digit] == 0 && len(word) < minLengthWithoutDigits {
+		return false
+	}
+	return changes*100 >= len(word)*minChangePercent
 }

@@ -36,16 +36,17 @@ func findNamed(text string) (found []span) {
 	}
 
 	found = findEach(named, text, func(m []int) span {
-		name := text[max(m[2], m[4]):max(m[3], m[5])]
-		isDirectory := name == "PWD" && strings.HasPrefix(text[m[1]:], "/") // sudo logs it
-		isLoginError := strings.HasSuffix(text[:m[1]], " /access/ticket: ")
-		if isDirectory || isLoginError || name == "auth" && prose.MatchString(text[m[1]:]) {
+		isFlag := m[4] >= 0
+		name := text[max(m[2], m[4]):max(m[3], m[5])] // only one of the two groups has matched; the other has the positions -1
+		before, after := text[:m[1]], text[m[1]:]
+
+		isDirectory := name == "PWD" && strings.HasPrefix(after, "/") // sudo logs the working directory as PWD=
+		isLoginError := strings.HasSuffix(before, " /access/ticket: ")
+		isAuthMessage := name == "auth" && prose.MatchString(after)
+		if isDirectory || isLoginError || isAuthMessage || isCause(name, before, after) {
 			return span{}
 		}
-		if isCause(name, text[:m[1]], text[m[1]:]) {
-			return span{}
-		}
-		return valueAt(text, m[1], name, m[4] >= 0)
+		return valueAt(text, m[1], name, isFlag)
 	})
 
 	return append(found, findEach(spoken, text, func(m []int) span {
