@@ -105,7 +105,8 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 	if err != nil {
 		return nil, err
 	}
-	if r.Changed = !slices.Equal(r.Accepted, before); r.Changed {
+	r.Changed = !slices.Equal(r.Accepted, before)
+	if r.Changed {
 		if err := c.Run(ctx, s.Reader, nodes.WriteAccepted(r.Accepted)...); err != nil {
 			return nil, fmt.Errorf("write the accepted risks: %w", err)
 		}
@@ -143,7 +144,13 @@ func addAcceptance(all pve.Accepted, known subjects, a pve.Acceptance) (_ pve.Ac
 func removeAcceptance(all pve.Accepted, known subjects, a pve.Acceptance) (pve.Accepted, error) {
 	for _, typed := range pve.SplitSubjects(a.Subject) {
 		a.Subject = typed
-		rest := slices.DeleteFunc(all.Without(a.Risk, typed), func(have pve.Acceptance) bool { return a.Is(have.Risk, have.Subject) })
+
+		// First match the subject as it was typed. Either the typed or the stored subject can be a bare VMID, such as 100 for
+		// vm:100, so compare in both directions.
+		rest := all.Without(a.Risk, typed)
+		rest = slices.DeleteFunc(rest, func(have pve.Acceptance) bool { return a.Is(have.Risk, have.Subject) })
+
+		// If that removed nothing, try the form that findings use, such as the ID of a guest for its name.
 		if resolved, err := known.resolve(typed); err == nil && len(rest) == len(all) {
 			rest = all.Without(a.Risk, resolved)
 		}

@@ -139,13 +139,15 @@ func (r *Report) accept(all pve.Accepted) {
 				used = true
 			}
 		}
-		unchecked := len(r.NotChecked) > 0 && strings.EqualFold(a.Risk, "MTUEqual")
-		if !used && !unchecked && len(r.NotRead) == 0 {
+		isMTUUnchecked := len(r.NotChecked) > 0 && strings.EqualFold(a.Risk, "MTUEqual")
+		if !used && !isMTUUnchecked && len(r.NotRead) == 0 {
 			r.Unused = append(r.Unused, a)
 		}
 	}
+
 	open := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Accepted })
-	r.Findings = append(open, slices.DeleteFunc(r.Findings, func(f Finding) bool { return !f.Accepted })...)
+	accepted := slices.DeleteFunc(r.Findings, func(f Finding) bool { return !f.Accepted })
+	r.Findings = append(open, accepted...)
 }
 
 // checkState adds the forecast, and the other risks that `quorate status` shows.

@@ -23,13 +23,13 @@ type host struct {
 	err       error          // of the other values
 
 	units          map[string]nodes.Unit
-	pendingNetwork bool
-	journal        bool   // is persistent
-	nameRules      string // lines that give ports their names
-	bootStatus     string // of proxmox-boot-tool, "" if the node does not use it
-	unsafeBonds    map[string]string
-	pager          bool
-	heartbeat      bool
+	pendingNetwork bool              // /etc/network/interfaces.new exists
+	journal        bool              // the journal is stored on disk
+	nameRules      string            // the lines of systemd, udev and the kernel command line that fix the names of ports
+	bootStatus     string            // the output of `proxmox-boot-tool status`; "" if the node does not use that tool
+	unsafeBonds    map[string]string // the bonds whose mode is unsafe for corosync, with a description of the mode
+	pager          bool              // the node runs a pager
+	heartbeat      bool              // the pager has a heartbeat address
 }
 
 func timeUnits() []string {
@@ -61,13 +61,15 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 		return err
 	}
 	h.pendingNetwork = exist[0]
+	hasJournalDirectory := exist[1]
+	usesBootTool := exist[2]
 	h.pager = exist[3]
 
 	storage, err := grep(ctx, shell, "^Storage=", "/etc/systemd/journald.conf", "/etc/systemd/journald.conf.d")
 	if err != nil {
 		return err
 	}
-	h.journal = isPersistent(storage, exist[1])
+	h.journal = isPersistent(storage, hasJournalDirectory)
 
 	h.nameRules, err = grep(ctx, shell, `^Name=|^[^#]*NAME="|net\.naming.scheme=`,
 		"/etc/systemd/network", "/usr/local/lib/systemd/network", "/etc/udev/rules.d", "/proc/cmdline")
@@ -75,7 +77,7 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 		return err
 	}
 
-	if exist[2] {
+	if usesBootTool {
 		out, err := shell.Run(ctx, nodes.Query("proxmox-boot-tool", "status"))
 		if err != nil {
 			return err

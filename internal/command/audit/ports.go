@@ -12,21 +12,23 @@ import (
 // below follows an interface through bridges and VLANs to the ports and bonds.
 func below(network pve.Network, name string) (ends []string) {
 	seen := map[string]bool{}
-	for next := []string{name}; len(next) > 0; next = next[1:] {
-		name := next[0]
+	queue := []string{name}
+	for len(queue) > 0 {
+		name := queue[0]
+		queue = queue[1:]
 		i := network[name]
 		parent, _, isVLAN := strings.Cut(name, ".")
 
 		switch {
 		case seen[name]:
-		case len(i.Ports)+len(i.OVSPorts) > 0:
-			next = slices.Concat(next, []string(i.Ports), []string(i.OVSPorts))
+		case len(i.Ports)+len(i.OVSPorts) > 0: // a bridge with ports
+			queue = slices.Concat(queue, []string(i.Ports), []string(i.OVSPorts))
 		case i.Kind == "OVSIntPort":
-			next = append(next, i.Rest["ovs_bridge"])
+			queue = append(queue, i.Rest["ovs_bridge"])
 		case i.Below != "":
-			next = append(next, i.Below)
+			queue = append(queue, i.Below)
 		case isVLAN:
-			next = append(next, parent)
+			queue = append(queue, parent)
 		case name != "none" && !strings.HasSuffix(strings.ToLower(i.Kind), "bridge"):
 			ends = append(ends, name)
 		}

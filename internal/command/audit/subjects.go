@@ -69,8 +69,12 @@ func readSubjects(ctx context.Context, api pve.API, s cluster.State, risk cluste
 		pools, err = pve.ReadCeph[[]pve.Pool](ctx, api, s.Reader, "pool")
 		for _, p := range pools {
 			all.names = append(all.names, p.Name)
-			if base, isData := strings.CutSuffix(p.Name, "-data"); isData && p.Erasure() && !slices.Contains(cluster.AcceptableRisks(), risk) {
-				all.names = append(all.names, base) // preflight checks name the pool as a cluster file does
+
+			// Preflight checks name an erasure-coded pool as a cluster file does: without the suffix "-data" that it has in Ceph.
+			base, hasDataSuffix := strings.CutSuffix(p.Name, "-data")
+			isPreflightRisk := !slices.Contains(cluster.AcceptableRisks(), risk)
+			if hasDataSuffix && p.Erasure() && isPreflightRisk {
+				all.names = append(all.names, base)
 			}
 		}
 	case ofStorage:

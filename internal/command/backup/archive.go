@@ -84,12 +84,14 @@ func readArchive(r io.Reader, identities []age.Identity, do func(*tar.Header, io
 		return err
 	}
 
-	for files := tar.NewReader(data); ; {
+	files := tar.NewReader(data)
+	for {
 		h, err := files.Next()
 		if errors.Is(err, io.EOF) {
-			_, err = io.Copy(io.Discard, data) // the checksum is at the end
+			_, err = io.Copy(io.Discard, data) // read to the end, so that gzip verifies its checksum
 			return err
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 
@@ -129,11 +131,13 @@ func unpack(data, dir string) (out []archiveEntry, err error) {
 		return nil, err
 	}
 
-	for r := tar.NewReader(uncompressed); ; {
+	r := tar.NewReader(uncompressed)
+	for {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			return out, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
 		content, err := io.ReadAll(r)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"filippo.io/age"
 
@@ -73,7 +74,8 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 		return nil, fmt.Errorf("no file could be read: %s", strings.Join(parts.missing, "; "))
 	}
 
-	r := &BackupReport{Cluster: c.Name, At: at, Missing: parts.missing, WithoutQuorum: parts.withoutQuorum, Files: 1} // manifest.json
+	r := &BackupReport{Cluster: c.Name, At: at, Missing: parts.missing, WithoutQuorum: parts.withoutQuorum}
+	r.Files = 1 // manifest.json, which is added below
 	for _, f := range parts.files {
 		if f.Typeflag != tar.TypeDir {
 			r.Files++
@@ -90,7 +92,8 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	}
 	r.Archive = filepath.Join(b.Dir, name+archiveSuffix)
 
-	err = writeArchive(r.Archive, append([]archiveEntry{textFile("manifest.json", r.At, string(manifest))}, parts.files...), b.Recipients)
+	files := append([]archiveEntry{textFile("manifest.json", r.At, string(manifest))}, parts.files...)
+	err = writeArchive(r.Archive, files, b.Recipients)
 	if err != nil {
 		if diskFull(err) {
 			return nil, fmt.Errorf("%s is full; free some space, or use another directory with --to (no older archive was removed)", b.Dir)
@@ -108,12 +111,22 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 		return r, err
 	}
 
-	r.Noted = slices.ContainsFunc(c.Names, func(n string) bool { // /etc/pve can be written only with quorum
-		return operation.Within(ctx, commandLimit, func(ctx context.Context) error {
-			return c.Run(ctx, n, nodes.NoteBackup(r.At)...)
-		}) == nil
-	})
+	r.Noted = noteBackup(ctx, c, r.At)
 	return r, nil
+}
+
+// noteBackup writes the time of a backup to /etc/pve, and reports whether that worked. It tries one node after the other, because
+// only a node with quorum can write there.
+func noteBackup(ctx context.Context, c *operation.Cluster, at time.Time) bool {
+	for _, node := range c.Names {
+		err := operation.Within(ctx, commandLimit, func(ctx context.Context) error {
+			return c.Run(ctx, node, nodes.NoteBackup(at)...)
+		})
+		if err == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // removeOld removes all but the newest complete archives of a cluster. If keep is 0, it removes nothing.
@@ -135,7 +148,7 @@ func removeOld(dir, cluster string, keep int) (removed []string, err error) {
 		if m == nil || !e.Type().IsRegular() {
 			continue
 		}
-		if m[1] == "" {
+		if isComplete := m[1] == ""; isComplete {
 			complete++
 			if complete <= keep {
 				continue

@@ -99,11 +99,15 @@ func readCephFiles(ctx context.Context, c *operation.Cluster, p *collection) {
 		if err != nil {
 			continue
 		}
+
+		// Use one of the commands to test whether Ceph answers on this node.
 		commands := nodes.CephInventory()
-		if _, err := runCommand(ctx, c, n, commands["versions.json"]); err == nil {
+		_, err = runCommand(ctx, c, n, commands["versions.json"])
+		if err == nil {
 			readOutputs(ctx, c, p, n, "ceph", commands)
 			return
-		} else if missing == nil {
+		}
+		if missing == nil {
 			missing = []string{fmt.Sprintf("ceph: %v", err)}
 		}
 	}

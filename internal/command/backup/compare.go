@@ -44,7 +44,7 @@ var errTooManyFiles = fmt.Errorf("the archive has more than %d files, so it cann
 // listArchive reads the whole archive.
 func listArchive(name string, identities []age.Identity) (map[string]ArchiveFile, error) {
 	files := map[string]ArchiveFile{}
-	return files, openArchive(name, identities, func(h *tar.Header, r io.Reader) error {
+	err := openArchive(name, identities, func(h *tar.Header, r io.Reader) error {
 		if len(files) >= maxListed {
 			return errTooManyFiles
 		}
@@ -62,6 +62,7 @@ func listArchive(name string, identities []age.Identity) (map[string]ArchiveFile
 		}
 		return nil
 	})
+	return files, err
 }
 
 // ShowArchive lists the files of an archive.

@@ -50,12 +50,16 @@ type Scrape struct {
 
 // A Machine has an exporter, or should have one.
 type Machine struct {
-	Specs   []collector.Spec                                               // collectors that are on
-	Running *Scrape                                                        // of the running exporter, nil if there is none
-	Read    func(ctx context.Context, collectors []string) (Scrape, error) // reads with collectors in this process
-	Root    bool                                                           // this process has the rights of root
-	Node    bool                                                           // it is a node of Proxmox VE
-	CephKey cephconf.KeyType                                               // of the exporter's key, "" if it was not read
+	// Specs are the collectors that are turned on.
+	Specs []collector.Spec
+	// Running is a scrape of the running exporter, or nil if there is none.
+	Running *Scrape
+	// Read runs the named collectors in this process.
+	Read func(ctx context.Context, collectors []string) (Scrape, error)
+
+	Root    bool             // this process runs as root
+	Node    bool             // the machine is a Proxmox VE node
+	CephKey cephconf.KeyType // the type of the exporter's Ceph key; "" if it was not read
 }
 
 func (m Machine) Collectors(ctx context.Context) (items []Item) {
@@ -104,7 +108,8 @@ func (s Scrape) has(c collector.Spec) bool {
 func (s Scrape) count(metric string) int { return len(s.Facts[metric].GetMetric()) }
 
 func (m Machine) judge(s Scrape, c collector.Spec) []Item {
-	name, absent := title(c.Name), "not found on this machine"
+	name := title(c.Name)
+	absent := "not found on this machine"
 	switch err := s.Errors[c.Name]; {
 	case err != nil:
 		return []Item{m.failed(name, c.Name, err)}
@@ -131,8 +136,10 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 }
 
 func (m Machine) failed(name, collector string, err error) Item {
-	first, _, _ := strings.Cut(strings.TrimSpace(err.Error()), "\n") // one fault can cause several errors
-	denied := slices.Contains([]string{"access", "denied"}, source.Reason(err)) || strings.Contains(err.Error(), "ermission denied")
+	first, _, _ := strings.Cut(strings.TrimSpace(err.Error()), "\n") // show only the first error, because one fault can cause several
+	reason := source.Reason(err)
+	// The missing first letter matches both "Permission denied" and "permission denied".
+	denied := reason == "access" || reason == "denied" || strings.Contains(err.Error(), "ermission denied")
 	if !m.Root && denied {
 		return Item{name, Unknown, first, "sudo quorate check"}
 	}
@@ -158,12 +165,13 @@ func (s Scrape) summary(collector string) string {
 
 // links has an item for each other node and link. A node that never answered is only in this metric.
 func (s Scrape) links() (items []Item) {
-	for l, sent := range s.Each(metricname.CorosyncLinkProbeSentTotal) {
-		i := Item{fmt.Sprintf("link %s to %s", l.Label("link"), l.Label("peer")), OK, "measured", ""}
+	for series, sent := range s.Each(metricname.CorosyncLinkProbeSentTotal) {
+		name := fmt.Sprintf("link %s to %s", series.Label("link"), series.Label("peer"))
 		if sent == 0 {
-			i.State, i.Found, i.Repair = Failed, "no answer to the link probe", repair("links", "silent")
+			items = append(items, Item{name, Failed, "no answer to the link probe", repair("links", "silent")})
+		} else {
+			items = append(items, Item{name, OK, "measured", ""})
 		}
-		items = append(items, i)
 	}
 	if items == nil {
 		items = []Item{{title("links"), Absent, "no other nodes", ""}}
@@ -228,8 +236,11 @@ func renewal(c *x509.Certificate) string {
 }
 
 func repairOf(collector string, err error) string {
-	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && len(refused.UnverifiedCertificates) > 0 && fromCluster(refused.UnverifiedCertificates[0]) {
-		return renew
+	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		chain := refused.UnverifiedCertificates
+		if len(chain) > 0 && fromCluster(chain[0]) {
+			return renew
+		}
 	}
 	return repair(collector, source.Reason(err))
 }
@@ -268,8 +279,9 @@ func Nodes(ctx context.Context, names []string, set nodes.Set) []Report {
 	reports, _ := parallel.Map(names, func(node string) (Report, error) { // an error is an item of the report
 		r := Report{Machine: node}
 		out, err := set.Shell(node).Run(ctx, nodes.Change("quorate", "check", "--output=json"))
-		var found *nodes.CommandError // its exit code says that a check has failed
-		if err != nil && !errors.As(err, &found) {
+		// An exit code other than 0 only means that a check has failed. The output is still a report then.
+		var exited *nodes.CommandError
+		if err != nil && !errors.As(err, &exited) {
 			r.Items = []Item{Machine{Root: true}.failed("node", "", err)}
 			r.Items[0].Repair = "quorate status"
 		} else if json.Unmarshal([]byte(out.Stdout), &r) != nil {

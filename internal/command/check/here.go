@@ -85,10 +85,14 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	defer served.Wait()
 	defer client.Close()
 
+	// The collectors "faults" and "certificate" only report the state of the exporter itself.
+	isSkipped := func(c collector.Spec) bool { return !p.On(c.Name) || c.Name == "faults" || c.Name == "certificate" }
 	m := Machine{
-		Specs:   slices.DeleteFunc(collector.Specs(), func(c collector.Spec) bool { return !p.On(c.Name) || c.Name == "faults" || c.Name == "certificate" }), // these read nothing
-		Running: running, Root: os.Geteuid() == 0, Node: node,
-		Read: func(ctx context.Context, names []string) (Scrape, error) { return readOnce(ctx, p, client, names, log) },
+		Specs:   slices.DeleteFunc(collector.Specs(), isSkipped),
+		Running: running,
+		Root:    os.Geteuid() == 0,
+		Node:    node,
+		Read:    func(ctx context.Context, names []string) (Scrape, error) { return readOnce(ctx, p, client, names, log) },
 	}
 	if p.On("ceph") {
 		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the collector reports that error
@@ -119,7 +123,9 @@ func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, l
 	if missing, err := api.MissingRights(ctx); err == nil {
 		i := Item{"rights of the token", OK, "complete", ""}
 		if len(missing) > 0 {
-			i.State, i.Found, i.Repair = Failed, missing[len(missing)-1].String(), "quorate setup"
+			i.State = Failed
+			i.Found = missing[len(missing)-1].String()
+			i.Repair = "quorate setup"
 		}
 		items = append(items, i)
 	}
@@ -223,17 +229,22 @@ func (e Exporters) checkScraped(ctx context.Context, address string) Item {
 		i.Found = err.Error()
 		return i
 	}
+
 	at, by, _ := strings.Cut(strings.TrimSpace(text), " ")
 	last, err := time.Parse(time.RFC3339, at)
 	if err != nil {
-		i.State, i.Found, i.Repair = Failed, "no Prometheus has scraped this exporter since it started",
-			"quorate pager install   # not if the exporter is less than a minute old: then check again"
+		i.State = Failed
+		i.Found = "no Prometheus has scraped this exporter since it started"
+		i.Repair = "quorate pager install   # not if the exporter is less than a minute old: then check again"
 		return i
 	}
+
 	age := time.Since(last)
-	i.State, i.Found = OK, fmt.Sprintf("last scrape %s ago, by %s", age.Round(time.Second), by)
+	i.State = OK
+	i.Found = fmt.Sprintf("last scrape %s ago, by %s", age.Round(time.Second), by)
 	if age > scrapeAge {
-		i.State, i.Repair = Failed, "open http://PROMETHEUS/targets, or run `quorate pager install`"
+		i.State = Failed
+		i.Repair = "open http://PROMETHEUS/targets, or run `quorate pager install`"
 	}
 	return i
 }

@@ -38,15 +38,15 @@ type drill struct {
 	writer   *writer     // nil if writes are not measured
 	accepted []string    // risks; the drill does not wait for the health checks among them
 
-	background sync.WaitGroup
-	result     chan error // of the command that causes the failure
-	began      time.Time  // the failure
-	observed   time.Time  // last time
-	last       view
-	unread     error              // why the last observation has failed
-	running    map[string]Service // HA guests that run again, by SID
-	blind      time.Duration      // without an answer from any node
-	healthy    time.Time          // since when recovered has nothing to report
+	background sync.WaitGroup     // for the goroutine that runs the command that causes the failure
+	result     chan error         // receives the result of the command that causes the failure
+	began      time.Time          // when the failure was caused
+	observed   time.Time          // when the drill last tried to read the cluster
+	last       view               // the result of the last successful read
+	unread     error              // why the last read failed; nil if it succeeded
+	running    map[string]Service // the affected HA guests that run again, by HA resource ID
+	blind      time.Duration      // the total time in which no node answered
+	healthy    time.Time          // since when the cluster has been fully recovered; zero if it is not
 }
 
 // A view is what a node reports about the cluster.
@@ -58,32 +58,42 @@ type view struct {
 
 // Time limits of drills.
 const (
-	effectLimit   = 2 * time.Minute
-	effectTime    = 15 * time.Second // a failure that the drill ends lasts so long after it was noticed, so that its effects are seen
-	recoveryTime  = 30 * time.Minute // servers boot slowly
-	peeringTime   = 12 * time.Second // for a moment after a change, placement groups are inactive; Ceph reports their state every 5 s
-	cephViewLimit = 3 * time.Second  // Ceph does not answer during an election; the rest of the view does not wait for it
+	// effectLimit is how long the drill waits for the cluster to notice a stopped OSD or a blocked link, including effectTime.
+	effectLimit = 2 * time.Minute
+	// effectTime is how long the drill keeps an OSD or a link down after the cluster has noticed it, so that later effects show.
+	effectTime = 15 * time.Second
+	// recoveryTime is how long the drill waits for the cluster to recover. It is long, because servers boot slowly.
+	recoveryTime = 30 * time.Minute
+	// peeringTime is how long placement groups may be inactive without failing the drill. They are inactive for a moment after
+	// each change of the OSDs, and Ceph updates their reported state only every 5 s.
+	peeringTime = 12 * time.Second
+	// cephViewLimit limits the read of Ceph's status. Ceph does not answer during a monitor election, and that must not delay the
+	// observation of nodes and guests.
+	cephViewLimit = 3 * time.Second
 )
 
 // cause starts the failure. An error before d.started means that nothing was changed.
 func (d *drill) cause(ctx context.Context) error {
 	last := max(len(d.commands)-1, 0)
-	if err := d.c.Run(ctx, d.node, d.commands[:last]...); err != nil { // the timer may belong to another drill
+	preparations := d.commands[:last]
+	if err := d.c.Run(ctx, d.node, preparations...); err != nil {
 		return fmt.Errorf("%w; the drill did not start", err)
 	}
+
 	d.log.Change(d.node, d.text)
 	d.began = d.c.Clock.Now()
 	d.observed = d.began
 	d.report.At = d.began
 	d.running = map[string]Service{}
 	d.result = make(chan error, 1)
-	run := func() { d.result <- d.c.Run(ctx, d.node, d.commands[last]) }
+
+	runLastCommand := func() { d.result <- d.c.Run(ctx, d.node, d.commands[last]) }
 	switch {
-	case d.undo != nil:
-		run()
+	case d.undo != nil: // the node stays reachable, so the command returns
+		runLastCommand()
 		return <-d.result
-	case d.commands != nil: // it takes the node down, so its connection may hang
-		d.startInBackground(ctx, run)
+	case d.commands != nil: // the command takes the node down, so its SSH connection may hang
+		d.startInBackground(ctx, runLastCommand)
 	}
 	return nil
 }
@@ -104,13 +114,17 @@ func (d *drill) started() bool { return !d.began.IsZero() }
 // end ends the failure. The first command is sent even if the run has lost the cluster lock. The others are not, because the
 // timer may then belong to another drill. If the failure cannot be ended, its timer has to stay, except with stopTimer.
 func (d *drill) end(ctx context.Context, stopTimer bool) (err error) {
-	set := d.c.Unguarded
-	for _, command := range d.undo {
-		if err == nil || stopTimer {
-			_, rerr := nodes.Run(ctx, set.Shell(d.node), command)
-			err = cmp.Or(err, rerr)
+	for i, command := range d.undo {
+		if err != nil && !stopTimer {
+			break
 		}
-		set = d.c.Nodes
+
+		set := d.c.Nodes
+		if i == 0 {
+			set = d.c.Unguarded
+		}
+		_, commandErr := nodes.Run(ctx, set.Shell(d.node), command)
+		err = cmp.Or(err, commandErr)
 	}
 	return err
 }

@@ -35,10 +35,13 @@ func (d *nodeDrill) isGivenUp(sid string) bool {
 
 // allStarted reports whether each HA guest runs again, or stays off as the forecast has said.
 func (d *nodeDrill) allStarted() bool {
-	return !slices.ContainsFunc(d.guests, func(g pve.Guest) bool {
+	for _, g := range d.guests {
 		_, runs := d.running[g.SID()]
-		return !runs && !d.isGivenUp(g.SID())
-	})
+		if !runs && !d.isGivenUp(g.SID()) {
+			return false
+		}
+	}
+	return true
 }
 
 // A Comparison is the forecast for an HA guest, and what has happened to it.

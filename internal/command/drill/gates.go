@@ -51,26 +51,28 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 
 // guestReasons are the reasons that come from the guests of the node.
 func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
-	ha := s.HAGuests(n.Node)
-	var alone []string
+	haGuests := s.HAGuests(n.Node)
+	var withoutHA []string
 	for _, g := range s.Running(n.Node) {
-		if !slices.Contains(ha, g) {
-			alone = append(alone, g.String())
+		if !slices.Contains(haGuests, g) {
+			withoutHA = append(withoutHA, g.String())
 		}
 	}
-	if alone != nil && !n.LoseGuests {
+	if withoutHA != nil && !n.LoseGuests {
 		reasons.Add(operation.GuestsWithoutHA,
 			"HA does not restart these guests, so they stay off until %s is back: %s; move or stop them, or use --lose-guests",
-			n.Node, strings.Join(alone, ", "))
+			n.Node, strings.Join(withoutHA, ", "))
 	}
 
-	if !n.Any && !n.VM && !slices.ContainsFunc(ha, func(g pve.Guest) bool { return !isDrillVM(g) }) {
+	hasRealHAGuest := slices.ContainsFunc(haGuests, func(g pve.Guest) bool { return !isDrillVM(g) })
+	if !n.Any && !n.VM && !hasRealHAGuest {
 		reasons.Add(operation.NoHAGuest,
 			"no HA guest runs on %s, so no failover can be tested; use --vm to create a test VM, or --any to continue without one", n.Node)
 	}
 
 	for _, g := range s.Guests {
-		if leftover := isDrillVM(g) && g.Lock.IsOfMigration(); g.Node == n.Node && g.Lock.IsSet() && !leftover {
+		isLeftoverTestVM := isDrillVM(g) && g.Lock.IsOfMigration() // the drill unlocks and removes it
+		if g.Node == n.Node && g.Lock.IsSet() && !isLeftoverTestVM {
 			reasons = append(reasons, operation.UnlessAccepted(n.Accept, operation.AcceptTasks,
 				operation.GuestLocked, "%s", operation.LockedText(g))...)
 		}

@@ -26,8 +26,13 @@ func LinkDown(
 	}
 	defer unlock()
 
-	concerns := func(subject string) bool { return subject != node && !operation.IsCeph(subject) }
-	reasons := slices.Concat(ownNodeReasons(c, s, node), operation.OfflineReasons(s, node), operation.ProblemReasons(s, accept, concerns))
+	// Ignore the problems of Ceph and of the tested node. OfflineReasons and linkReasons check that node.
+	isBlockingSubject := func(subject string) bool { return subject != node && !operation.IsCeph(subject) }
+	reasons := slices.Concat(
+		ownNodeReasons(c, s, node),
+		operation.OfflineReasons(s, node),
+		operation.ProblemReasons(s, accept, isBlockingSubject),
+	)
 	observer, err := c.Members(ctx, node)
 	if err != nil {
 		reasons.Add(operation.NoObserver, "no other node can observe the drill: %v", err)
@@ -67,10 +72,12 @@ func LinkDown(
 
 // linkPhases are the phases of a link that goes down and comes back, as the observer sees it.
 func (d *drill) linkPhases(ctx context.Context, link cluster.Link) []Phase {
-	connected := func(want bool) bool {
+	isLinkInState := func(connected bool) bool {
 		links, err := d.c.ReadLinks(ctx, d.report.Observer)
-		return err == nil && slices.Contains(links, operation.CorosyncLink{Link: link, Connected: want})
+		return err == nil && slices.Contains(links, operation.CorosyncLink{Link: link, Connected: connected})
 	}
+	isDown := func() bool { return isLinkInState(false) }
+	isUp := func() bool { return isLinkInState(true) }
 	offline := func(m pve.Member) bool { return !m.Online.V }
 
 	return []Phase{{
@@ -78,7 +85,7 @@ func (d *drill) linkPhases(ctx context.Context, link cluster.Link) []Phase {
 		Text:     "the link is down for the other nodes",
 		Expected: "some seconds, corosync token timeout",
 		Needed:   true,
-		seen:     func(view) bool { return connected(false) },
+		seen:     func(view) bool { return isDown() },
 	}, {
 		Name: "lost",
 		Text: "a node left the cluster, although it has another link",
@@ -88,7 +95,7 @@ func (d *drill) linkPhases(ctx context.Context, link cluster.Link) []Phase {
 		Name:   phaseUp,
 		Text:   "the link is up again",
 		Needed: true,
-		seen:   func(view) bool { return d.seen(phaseDown) && connected(true) },
+		seen:   func(view) bool { return d.seen(phaseDown) && isUp() },
 	}}
 }
 

@@ -52,11 +52,11 @@ type NodeDown struct {
 
 // offlineLimit is how long a node may take to go offline, and plugLimit until a person has pulled its plug.
 const (
-	offlineLimit = 90 * time.Second
-	plugLimit    = 10 * time.Minute
-	bootIDLimit  = 30 * time.Second
-	restartLimit = 15 * time.Minute // of HA guests: fencing takes 2 minutes, and a start can be repeated
-	settledTime  = 20 * time.Second // two rounds of the HA manager, in which it can still move guests back
+	offlineLimit = 90 * time.Second // for the node to go offline after the command
+	plugLimit    = 10 * time.Minute // for a person to pull the power plug
+	bootIDLimit  = 30 * time.Second // for reading the boot ID over SSH
+	restartLimit = 15 * time.Minute // for HA to restart the guests: fencing takes 2 minutes, and HA can retry a start
+	settledTime  = 20 * time.Second // the cluster must stay healthy this long: two rounds of the HA manager, which can move guests back
 )
 
 // A nodeDrill is a NodeDown that runs.
@@ -124,12 +124,12 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		}
 	}
 
-	stop := operation.WatchProbe(ctx, d.Probe, &d.report.ProbeResult)
-	striking, cancel := context.WithCancel(ctx)
-	err := d.takeDown(striking)
-	cancel()
+	stopProbe := operation.WatchProbe(ctx, d.Probe, &d.report.ProbeResult)
+	takeDownCtx, cancel := context.WithCancel(ctx)
+	err := d.takeDown(takeDownCtx)
+	cancel() // ends the command that took the node down, if its connection hangs
 	d.background.Wait()
-	stop()
+	stopProbe()
 	if err != nil {
 		return nil, d.interrupted(ctx, err)
 	}
@@ -138,19 +138,44 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	d.checkWatchdog(ctx)
 	d.finishMigration(ctx)
 	d.writer.finish(ctx, r)
-	if d.vm != nil {
-		same, err := removeVM(ctx, d.c, d.vm, d.log)
-		r.Image = d.vm.image
-		r.Same = same
-		if err != nil {
-			r.Failed = append(r.Failed, fmt.Sprintf("cannot remove the test VM %s: %v; the next drill removes it", d.vm.guest, err))
-		}
-		if same != nil && !*same {
-			r.Failed = append(r.Failed, "the data on "+r.Image+" has changed")
-		}
-	}
+	d.finishTestVM(ctx)
 
 	d.finish()
+	d.reportServices(ctx)
+	d.compareForecast()
+	d.reportRecovery()
+	if d.alerts != nil {
+		d.alerts.finish(ctx, &d.drill)
+	}
+
+	r.Over = r.exceeded(d.Budget, map[string]*operation.Seconds{
+		BudgetRecovery:    r.after(phaseStarted),
+		BudgetBack:        r.after(phaseBack),
+		migrate.BudgetGap: r.Gap,
+	})
+	return r, ctx.Err()
+}
+
+// finishTestVM removes the test VM, if there is one. The drill fails if the VM cannot be removed, or if its data has changed.
+func (d *nodeDrill) finishTestVM(ctx context.Context) {
+	if d.vm == nil {
+		return
+	}
+
+	r := d.report
+	same, err := removeVM(ctx, d.c, d.vm, d.log)
+	r.Image = d.vm.image
+	r.Same = same
+	if err != nil {
+		r.Failed = append(r.Failed, fmt.Sprintf("cannot remove the test VM %s: %v; the next drill removes it", d.vm.guest, err))
+	}
+	if same != nil && !*same {
+		r.Failed = append(r.Failed, "the data on "+r.Image+" has changed")
+	}
+}
+
+// reportServices adds each affected HA guest to the report, with its node and HA state at the end of the drill.
+func (d *nodeDrill) reportServices(ctx context.Context) {
 	for _, g := range d.guests {
 		now, _ := d.last.ha.Service(g.SID())
 		s, runs := d.running[g.SID()]
@@ -160,35 +185,30 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		if now.State == pve.HAServiceError {
 			d.log.Warning(now.Node, "", "HA has given up on "+g.String()+d.c.WhyNotStarted(ctx, g.VMID, now.Node), nil)
 		}
+
 		s.name = g.Name
 		s.State = string(now.State)
 		s.Now = now.Node
 		s.mayStayOff = d.mayStayOff(s.SID) || d.freezes()
-		r.Services = append(r.Services, s)
+		d.report.Services = append(d.report.Services, s)
 	}
+}
 
-	d.compareForecast()
+// reportRecovery fails the drill for each part of the cluster that has not recovered. If the node stays off as planned, it adds
+// turning the node on as a next step instead.
+func (d *nodeDrill) reportRecovery() {
+	r := d.report
 	switch {
 	case d.seen(phaseBack):
-		d.recovered()
-		for _, t := range d.missing {
-			r.Failed = append(r.Failed, "not recovered: "+t)
+		d.recovered() // updates d.missing
+		for _, what := range d.missing {
+			r.Failed = append(r.Failed, "not recovered: "+what)
 		}
 	case d.way.returns:
 		r.Failed = append(r.Failed, d.Node+" did not come back; check its console")
 	default:
 		r.Left = append(r.Left, "turn on "+d.Node+", and wait until Ceph has recovered")
 	}
-
-	if d.alerts != nil {
-		d.alerts.finish(ctx, &d.drill)
-	}
-	r.Over = r.exceeded(d.Budget, map[string]*operation.Seconds{
-		BudgetRecovery:    r.after(phaseStarted),
-		BudgetBack:        r.after(phaseBack),
-		migrate.BudgetGap: r.Gap,
-	})
-	return r, ctx.Err()
 }
 
 // prepare creates the test VM, starts the writer, and repeats the checks because this takes time.
@@ -202,7 +222,8 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 		}
 	}
 
-	if err := d.measureWrites(ctx, s, s.Ceph.UpOSDs(d.Node), d.Budget, false); err != nil {
+	const nodeStaysUp = false
+	if err := d.measureWrites(ctx, s, s.Ceph.UpOSDs(d.Node), d.Budget, nodeStaysUp); err != nil {
 		return err
 	}
 
@@ -260,10 +281,13 @@ func (d *nodeDrill) createVM(ctx context.Context, s cluster.State) (err error) {
 		}
 		node = s.Nodes[i].Name
 	}
+
 	began := d.c.Clock.Now()
-	if d.vm, err = createTestVM(ctx, d.c, s, node, d.way.migrates, d.log); err != nil || !d.Golden {
+	d.vm, err = createTestVM(ctx, d.c, s, node, d.way.migrates, d.log)
+	if err != nil || !d.Golden {
 		return err
 	}
+
 	d.report.Made = operation.SecondsOf(d.c.Clock.Now().Sub(began))
 	d.report.Move, err = migrate.Run(ctx, d.c, migrate.Move{VMID: d.vm.guest.VMID, Target: d.Node})
 	d.vm.guest.Node = d.Node
@@ -287,23 +311,17 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	}
 	d.checkMigrationWasCut(ctx)
 
-	if d.way.byHand { // it is unknown when the plug was pulled, so the times count from here
-		moved := d.report.after(phaseOffline).Duration()
-		d.began = d.began.Add(moved)
-		d.report.At = d.began
-		for i := range d.report.Phases {
-			if p := &d.report.Phases[i]; p.After != nil {
-				p.After = operation.SecondsOf(max(0, p.After.Duration()-moved))
-			}
-		}
+	if d.way.byHand {
+		d.countTimesFromOffline()
 	}
 
 	if err := d.until(ctx, "HA to restart guests", restartLimit, d.restarted); err != nil {
 		return err
 	}
-	if a := d.alerts; a != nil { // a node that is back early causes no alert
-		fires := func() (bool, []string) { return a.expected() || d.seen(phaseBack), nil }
-		if err := d.until(ctx, "the alert "+a.name+" about "+d.Node, a.delay+2*alertDelay, fires); err != nil {
+	if a := d.alerts; a != nil {
+		// Stop waiting when the node is back: after a short outage, the alert never fires.
+		firedOrBack := func() (bool, []string) { return a.expected() || d.seen(phaseBack), nil }
+		if err := d.until(ctx, "the alert "+a.name+" about "+d.Node, a.delay+2*alertDelay, firedOrBack); err != nil {
 			return err
 		}
 	}
@@ -321,17 +339,40 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	})
 }
 
-// needsRepair reports whether waiting cannot help: the node and Ceph are back, but HA has given up on a guest.
+// countTimesFromOffline makes the moment when the node went offline the start of all times in the report. It is for a failure that
+// a person causes: the drill does not know when the plug was pulled.
+func (d *nodeDrill) countTimesFromOffline() {
+	shift := d.report.after(phaseOffline).Duration()
+	d.began = d.began.Add(shift)
+	d.report.At = d.began
+	for i := range d.report.Phases {
+		if p := &d.report.Phases[i]; p.After != nil {
+			p.After = operation.SecondsOf(max(0, p.After.Duration()-shift))
+		}
+	}
+}
+
+// needsRepair reports whether more waiting cannot help: the node and Ceph are back, but a guest that should run is in the HA state
+// "error", which only a person can end.
 func (d *nodeDrill) needsRepair() bool {
-	waits := func(p Phase) bool { return (p.Name == phaseBack || p.Name == phaseClean) && p.After == nil }
-	away := func(n pve.HANode) bool { return n.State != pve.HANodeOnline }
-	failed := func(s pve.HAService) bool { return s.State == pve.HAServiceError && !d.mayStayOff(s.SID) }
-	return !slices.ContainsFunc(d.report.Phases, waits) && !slices.ContainsFunc(d.last.ha.Nodes, away) && slices.ContainsFunc(d.services(), failed)
+	for _, p := range d.report.Phases {
+		isRecoveryPhase := p.Name == phaseBack || p.Name == phaseClean
+		if isRecoveryPhase && p.After == nil {
+			return false
+		}
+	}
+	for _, n := range d.last.ha.Nodes {
+		if n.State != pve.HANodeOnline {
+			return false
+		}
+	}
+	return slices.ContainsFunc(d.services(), func(s pve.HAService) bool { return s.State == pve.HAServiceError && !d.mayStayOff(s.SID) })
 }
 
 // unblock ends the failure of WayIsolate. The watchdog may have reset the node, which ends it too.
 func (d *nodeDrill) unblock(ctx context.Context) {
-	if err := d.end(ctx, true); err != nil {
+	const stopTimer = true
+	if err := d.end(ctx, stopTimer); err != nil {
 		d.log.Progress(d.Node, "cannot unblock the corosync traffic; the timer or the watchdog of the node does it: "+err.Error())
 	}
 }
@@ -387,10 +428,11 @@ func (d *nodeDrill) recovered() bool {
 	}
 
 	if s := d.last.ceph; s != nil {
-		lack := d.cephLack(s)
-		expect(lack == "", "%s", lack)
+		problem := d.cephLack(s)
+		expect(problem == "", "%s", problem)
 	} else {
-		expect(!slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean }), "Ceph does not answer")
+		nodeHasOSDs := slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean })
+		expect(!nodeHasOSDs, "Ceph does not answer")
 	}
 
 	if d.alerts != nil {
@@ -434,12 +476,15 @@ func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
 
 	next := "check `quorate status`"
 	if d.vm != nil {
-		rerr := errors.New("the HA manager fences the node") // and cannot stop the VM at the same time
-		if !d.seen(phaseOffline) || d.seen(phaseStarted) {
-			_, rerr = removeVM(ctx, d.c, d.vm, d.log)
+		var removeErr error
+		if d.seen(phaseOffline) && !d.seen(phaseStarted) {
+			// The HA manager cannot stop the VM before it has fenced the node and recovered its guests.
+			removeErr = errors.New("the HA manager fences the node")
+		} else {
+			_, removeErr = removeVM(ctx, d.c, d.vm, d.log)
 		}
-		if rerr != nil {
-			next += fmt.Sprintf("; the next drill removes the test VM %s, which still exists (%v)", d.vm.guest, rerr)
+		if removeErr != nil {
+			next += fmt.Sprintf("; the next drill removes the test VM %s, which still exists (%v)", d.vm.guest, removeErr)
 		}
 	}
 	return operation.Unfinished(err, state, next)

@@ -47,13 +47,16 @@ func (d *nodeDrill) readBootID(ctx context.Context) (string, error) {
 // checkWatchdog fails the drill if HA has started guests on other nodes, but the node that was cut off has not reset itself. HA only
 // assumes the reset.
 func (d *nodeDrill) checkWatchdog(ctx context.Context) {
-	moved := false
+	guestMoved := false
 	for _, s := range d.running {
-		moved = moved || s.Node != d.Node
+		if s.Node != d.Node {
+			guestMoved = true
+		}
 	}
-	if !d.way.needsWatchdog || !moved || !d.seen(phaseBack) {
+	if !d.way.needsWatchdog || !guestMoved || !d.seen(phaseBack) {
 		return
 	}
+
 	r := d.report
 	switch id, err := d.readBootID(ctx); {
 	case err != nil:

@@ -13,85 +13,87 @@ import (
 
 // addPhases adds the phases of a node that goes down. The HA manager fences a node after 60 s (fence_delay in
 // pve-ha-manager), and gets its lock after 120 s (lifetime of a lock in pmxcfs).
-func (d *nodeDrill) addPhases(offline time.Duration, osds bool) {
-	add := func(possible bool, p Phase) {
-		if possible {
+func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
+	addIf := func(applies bool, p Phase) {
+		if applies {
 			d.report.Phases = append(d.report.Phases, p)
 		}
 	}
+	add := func(p Phase) { addIf(true, p) }
 
-	ha := len(d.guests) > 0
-	started := "all HA guests of the node run again"
+	hasHAGuests := len(d.guests) > 0
+	startedText := "all HA guests of the node run again"
 	if slices.ContainsFunc(d.guests, func(g pve.Guest) bool { return d.mayStayOff(g.SID()) }) {
-		started += ", except those that the forecast has named"
+		startedText += ", except those that the forecast has named"
 	}
 
-	online := func(v view) bool { _, online := v.Has(d.Node); return online }
-	clean := func(v view) bool {
-		n, _ := v.ceph.Dirty()
-		return n == 0 && v.ceph.OSDMap.Up == v.ceph.OSDMap.In
+	isOnline := func(v view) bool {
+		_, online := v.Has(d.Node)
+		return online
 	}
-	service := func(is func(pve.HAService) bool) func(view) bool {
-		return func(view) bool {
-			return slices.ContainsFunc(d.services(), func(s pve.HAService) bool { return s.Known && is(s) })
-		}
-	}
-	fence := service(func(s pve.HAService) bool { return s.State == pve.HAServiceFence })
+	isCephClean := func(v view) bool { return !degraded(v.ceph) && v.ceph.OSDMap.Up == v.ceph.OSDMap.In }
+	isFencing := func(s pve.HAService) bool { return s.State == pve.HAServiceFence }
+	isRecoveringOrMoved := func(s pve.HAService) bool { return s.State == pve.HAServiceRecovery || s.Node != d.Node }
 
-	add(true, Phase{
+	add(Phase{
 		Name:     phaseOffline,
 		Text:     "the other nodes lose contact with the node",
 		Expected: fmt.Sprintf("about %s, corosync token and consensus timeout", offline.Round(100*time.Millisecond)),
 		Needed:   true,
 		limit:    offline + 5*time.Second,
-		seen:     func(v view) bool { return !online(v) },
+		seen:     func(v view) bool { return !isOnline(v) },
 	})
-	add(ha, Phase{
+	addIf(hasHAGuests, Phase{
 		Name:     phaseFence,
 		Text:     "the HA manager starts to fence the node",
 		Expected: "60 to 80s",
 		limit:    90 * time.Second,
 		seen: func(v view) bool {
-			return fence(v) || slices.Contains(v.ha.Nodes, pve.HANode{Name: d.Node, State: pve.HANodeFence})
+			return d.anyService(isFencing) || slices.Contains(v.ha.Nodes, pve.HANode{Name: d.Node, State: pve.HANodeFence})
 		},
 	})
-	add(ha, Phase{
+	addIf(hasHAGuests, Phase{
 		Name:     phaseRecovery,
 		Text:     "the node is fenced, and its HA guests can start on other nodes",
 		Expected: "120 to 150s",
 		limit:    160 * time.Second,
-		seen:     service(func(s pve.HAService) bool { return s.State == pve.HAServiceRecovery || s.Node != d.Node }),
+		seen:     func(view) bool { return d.anyService(isRecoveringOrMoved) },
 	})
-	add(ha, Phase{
+	addIf(hasHAGuests, Phase{
 		Name:     phaseStarted,
-		Text:     started,
+		Text:     startedText,
 		Expected: "120 to 180s",
 		Needed:   true,
 		limit:    180 * time.Second,
 		seen:     func(view) bool { return d.allStarted() },
 	})
-	add(osds, Phase{
+	addIf(hasOSDs, Phase{
 		Name: phaseDegraded,
 		Text: "Ceph is degraded, because the OSDs of the node are down",
-		seen: func(v view) bool { return v.ceph != nil && !clean(v) },
+		seen: func(v view) bool { return v.ceph != nil && !isCephClean(v) },
 	})
-	add(true, Phase{
+	add(Phase{
 		Name:   phaseBack,
 		Text:   "the node is online again",
 		Needed: d.way.returns,
-		seen:   func(v view) bool { return d.seen(phaseOffline) && online(v) },
+		seen:   func(v view) bool { return d.seen(phaseOffline) && isOnline(v) },
 	})
-	add(osds, Phase{
+	addIf(hasOSDs, Phase{
 		Name:   phaseClean,
 		Text:   "all placement groups are active and clean",
 		Needed: d.way.returns,
-		seen:   func(v view) bool { return d.seen(phaseBack) && v.ceph != nil && clean(v) },
+		seen:   func(v view) bool { return d.seen(phaseBack) && v.ceph != nil && isCephClean(v) },
 	})
-	add(ha, Phase{
+	addIf(hasHAGuests, Phase{
 		Name: phaseFailback,
 		Text: "an HA guest moved back to the node, as its HA rules require",
-		seen: service(d.failedBack),
+		seen: func(view) bool { return d.anyService(d.failedBack) },
 	})
+}
+
+// anyService reports whether the HA state of any affected guest is known and meets a condition.
+func (d *drill) anyService(condition func(pve.HAService) bool) bool {
+	return slices.ContainsFunc(d.services(), func(s pve.HAService) bool { return s.Known && condition(s) })
 }
 
 // failedBack reports whether an HA guest had started on another node, and runs on its first node again.
@@ -125,12 +127,19 @@ func (d *drill) named(sid string) string {
 func (d *drill) observeGuests(ctx context.Context) {
 	for _, g := range d.guests {
 		s, _ := d.last.ha.Service(g.SID())
-		if _, known := d.running[s.SID]; known || s.State != pve.HAServiceStarted || !s.Running {
+		_, isNoted := d.running[s.SID]
+		if isNoted || s.State != pve.HAServiceStarted || !s.Running {
 			continue
 		}
-		if s.Node == d.node && !(d.seen(phaseBack) && d.restartedThere(ctx, g)) {
-			continue // the HA manager still has the state from before the failure
+
+		// For a guest on the failed node, "started" can be the HA state from before the failure. So ask the node itself.
+		if s.Node == d.node {
+			hasRestarted := d.seen(phaseBack) && d.restartedThere(ctx, g)
+			if !hasRestarted {
+				continue
+			}
 		}
+
 		after := operation.SecondsOf(d.observed.Sub(d.began))
 		d.running[s.SID] = Service{SID: s.SID, Node: s.Node, Started: after}
 		d.log.Change(s.Node, fmt.Sprintf("after %s: %s is running on %s", after, g, s.Node))
@@ -144,7 +153,13 @@ func (d *drill) restartedThere(ctx context.Context, g pve.Guest) bool {
 		Status pve.GuestStatus `json:"status"`
 		Uptime pve.Int         `json:"uptime"`
 	}](ctx, d.c.Nodes.API(d.report.Observer), fmt.Sprintf("/nodes/%s/%s/%d/status/current", d.node, g.Kind, g.VMID))
-	return err == nil && now.Status.Activity() == pve.Running && now.Uptime.Known && time.Duration(now.Uptime.V)*time.Second <= d.observed.Sub(d.began)
+	if err != nil || now.Status.Activity() != pve.Running || !now.Uptime.Known {
+		return false
+	}
+
+	uptime := time.Duration(now.Uptime.V) * time.Second
+	sinceFailure := d.observed.Sub(d.began)
+	return uptime <= sinceFailure
 }
 
 // offlineTime is how long corosync takes to notice that a node is lost: token and consensus timeout, see corosync.conf(5).

@@ -46,12 +46,14 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 	}
 
 	return d.recorded(ctx, func() (*DrillReport, error) {
-		if err := d.measureWrites(ctx, s, []int{id}, budget, true); err != nil {
+		const nodeStaysUp = true
+		if err := d.measureWrites(ctx, s, []int{id}, budget, nodeStaysUp); err != nil {
 			return nil, err
 		}
 		defer d.writer.abort(ctx)
 
-		if s, err = c.ReadState(ctx); err == nil { // the start of the writer has taken time
+		// Starting the writer takes time, so repeat the safety checks.
+		if s, err = c.ReadState(ctx); err == nil {
 			_, err = checkOSDDown(ctx, c, s, id, what, accept)
 		}
 		if err != nil {

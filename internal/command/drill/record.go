@@ -21,8 +21,9 @@ func (d *drill) recorded(ctx context.Context, run func() (*DrillReport, error)) 
 	store := func(result string) (before pve.Drills, err error) {
 		entry := pve.DrillRun{At: d.c.Clock.Now().UTC().Truncate(time.Second), Result: result, What: r.What, Way: r.Way}
 		if w := r.Writes; w != nil {
+			entry.WhyNotMeasured = cmp.Or(w.NotMeasured, w.Error)
 			entry.Writes = pve.WritesMeasured
-			if entry.WhyNotMeasured = cmp.Or(w.NotMeasured, w.Error); entry.WhyNotMeasured != "" {
+			if entry.WhyNotMeasured != "" {
 				entry.Writes = pve.WritesNotMeasured
 			}
 		}

@@ -41,7 +41,10 @@ func (r *DrillReport) WriteHTML(w io.Writer) error {
 
 // timeline returns a lane for the node, each guest, Ceph and each alert, and the marks of the time axis.
 func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
-	end := max(1, r.end) * 1.03 // so that the end of the last bar is visible
+	end := max(1, r.end) * 1.03 // a margin of 3 %, so that the end of the last bar is visible
+	percent := func(t operation.Seconds) float64 { return float64(t / end * 100) }
+
+	// span returns a bar between two times: none if from is nil, and one that reaches the end if to is nil.
 	span := func(kind string, from, to *operation.Seconds, text string) []bar {
 		if from == nil {
 			return nil
@@ -50,7 +53,7 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 		if to != nil {
 			width = *to - *from
 		}
-		return []bar{{kind, float64(*from / end * 100), float64(width / end * 100), text}}
+		return []bar{{Kind: kind, From: percent(*from), Width: percent(width), Text: text}}
 	}
 
 	failure := new(operation.Seconds)
@@ -77,14 +80,16 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 		}
 	}
 
+	// Use the smallest step that divides the axis into at most maxSteps whole steps.
+	const maxSteps = 8
 	step := 10 * time.Second
-	for _, s := range []time.Duration{30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, time.Hour} {
-		if end.Duration()/step > 8 {
-			step = s
+	for _, larger := range []time.Duration{30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, time.Hour} {
+		if end.Duration()/step > maxSteps {
+			step = larger
 		}
 	}
 	for t := time.Duration(0); t < end.Duration(); t += step {
-		ticks = append(ticks, bar{From: float64(*operation.SecondsOf(t) / end * 100), Text: t.String()})
+		ticks = append(ticks, bar{From: percent(*operation.SecondsOf(t)), Text: t.String()})
 	}
 	return lanes, ticks
 }

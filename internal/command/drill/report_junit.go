@@ -31,8 +31,8 @@ func (r *DrillReport) WriteJUnit(w io.Writer) error {
 	}
 
 	for _, row := range rows {
-		if result, counts := results[row.Mark]; counts {
-			took := cmp.Or(row.Took, new(operation.Seconds))
+		if result, isTestCase := results[row.Mark]; isTestCase {
+			took := cmp.Or(row.Took, new(operation.Seconds)) // zero for a row without a time
 			suite.Checks = append(suite.Checks, ui.Check{
 				Name:   row.Name,
 				Result: result,

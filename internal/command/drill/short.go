@@ -29,7 +29,8 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 
 	if err == nil {
 		d.log.Change(d.node, "end the failure with `"+d.undo[0].String()+"`")
-		err = d.end(ctx, false)
+		const stopTimer = false
+		err = d.end(ctx, stopTimer)
 	}
 	if err == nil && d.seen(first) {
 		err = d.until(ctx, d.report.What+" to recover", recoveryTime, d.isOver)
@@ -65,15 +66,17 @@ func (d *drill) isOver() (done bool, missing []string) {
 func (d *drill) interrupted(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
-	eerr := d.end(ctx, false)
-	if eerr == nil {
+	const stopTimer = false
+	endErr := d.end(ctx, stopTimer)
+	if endErr == nil {
 		return operation.Unfinished(err, "the failure was ended", "check `quorate status`")
 	}
+
 	var commands []string
 	for _, command := range d.undo {
 		commands = append(commands, "`"+command.String()+"`")
 	}
-	return operation.Unfinished(err, "the failure is still active, because it cannot be ended: "+eerr.Error(),
+	return operation.Unfinished(err, "the failure is still active, because it cannot be ended: "+endErr.Error(),
 		fmt.Sprintf("wait until a timer on %s ends it, within %s, or run on this node: %s",
 			d.node, nodes.DrillTime, strings.Join(commands, ", ")))
 }

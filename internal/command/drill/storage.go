@@ -187,7 +187,11 @@ func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
 	err := d.watch(ctx, rbdwriter.OrderWrite, func() bool { return d.c.Clock.Now().Sub(r.At) >= d.Time })
 	if err == nil {
 		d.log.Change(d.writer.node, fmt.Sprintf("write %d MiB/s for %s to a second image of %d MiB", d.Rate, d.Time, loadSize>>20))
-		err = d.watch(ctx, rbdwriter.OrderLoad, func() bool { return d.writer.state.Load != nil && d.writer.state.Load.Stage == rbdwriter.LoadDone })
+		isLoadDone := func() bool {
+			load := d.writer.state.Load
+			return load != nil && load.Stage == rbdwriter.LoadDone
+		}
+		err = d.watch(ctx, rbdwriter.OrderLoad, isLoadDone)
 	}
 
 	if ctx.Err() != nil {

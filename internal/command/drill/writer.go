@@ -80,7 +80,8 @@ func rbdPools(ctx context.Context, c *operation.Cluster, s cluster.State) (pools
 		return nil, cmp.Or[error](ctx.Err(), &unavailableError{"cannot read the storages: " + err.Error()})
 	}
 	for _, storage := range all {
-		if external := storage.Rest["monhost"] != ""; storage.Type == "rbd" && !external && !storage.Disabled.V {
+		isExternal := storage.Rest["monhost"] != ""
+		if storage.Type == "rbd" && !isExternal && !storage.Disabled.V {
 			pools = append(pools, rbdwriter.Pool{Storage: storage.ID, Name: cmp.Or(storage.Pool, "rbd"), DataPool: storage.DataPool})
 		}
 	}

@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,12 +29,14 @@ func (l Latency) Duration() time.Duration {
 
 // String has about three digits.
 func (l Latency) String() string {
-	d, unit := l.Duration(), 10*time.Microsecond
-	for d >= 1000*unit && unit < time.Second {
-		unit *= 10
-	}
+	d := l.Duration()
 	if d < time.Millisecond {
 		return fmt.Sprintf("%.2fms", d.Seconds()*1000)
+	}
+
+	unit := 10 * time.Microsecond
+	for d >= 1000*unit && unit < time.Second {
+		unit *= 10
 	}
 	return d.Round(unit).String()
 }
@@ -164,7 +165,7 @@ func (r *DrillReport) writeRows() (rows []Row) {
 		return []Row{{Mark: "FAIL", Name: "writes", Text: "no result: " + w.Error, noTime: true}}
 	}
 
-	n := w.Counts
+	counts := w.Counts
 	latencyRow := func(name string, ok bool, l Latency, text string) {
 		mark := markOf(ok && !slices.Contains(r.slow, name))
 		rows = append(rows, Row{Mark: mark, Name: name, Took: operation.SecondsOf(l.Duration()), Text: text, latency: &l})
@@ -174,28 +175,29 @@ func (r *DrillReport) writeRows() (rows []Row) {
 	}
 
 	if r.Load == nil {
-		latencyRow("writes", n.Errors == 0, w.Latency.P99, describe(w.Latency))
+		latencyRow("writes", counts.Errors == 0, w.Latency.P99, describe(w.Latency))
 	} else {
-		latencyRow(budgetRest, n.Errors == 0, w.Latency.P99, describe(w.Latency))
+		latencyRow(budgetRest, counts.Errors == 0, w.Latency.P99, describe(w.Latency))
 		if w.UnderLoad != nil {
-			latencyRow(budgetLoad, n.Errors == 0 && r.Load.Stopped == "", w.UnderLoad.P99, describe(w.UnderLoad))
+			latencyRow(budgetLoad, counts.Errors == 0 && r.Load.Stopped == "", w.UnderLoad.P99, describe(w.UnderLoad))
 		}
 		rows = append(rows, r.Load.row())
 	}
 
-	text := fmt.Sprintf("longest wait of a write; the test image on %s is in %d placement groups", w.Storage, w.PGs)
+	pauseText := fmt.Sprintf("longest wait of a write; the test image on %s is in %d placement groups", w.Storage, w.PGs)
 	if w.AffectedPGs > 0 {
-		text += fmt.Sprintf(", %d of them on the tested OSDs", w.AffectedPGs)
+		pauseText += fmt.Sprintf(", %d of them on the tested OSDs", w.AffectedPGs)
 	}
-	if n.Hanging > 0 {
-		text = fmt.Sprintf("at least; writes that still hang: %d", n.Hanging)
+	if counts.Hanging > 0 {
+		pauseText = fmt.Sprintf("at least; writes that still hang: %d", counts.Hanging)
 	}
-	latencyRow(BudgetPause, n.Hanging == 0, w.latencies()[BudgetPause], text)
+	latencyRow(BudgetPause, counts.Hanging == 0, w.latencies()[BudgetPause], pauseText)
 
-	var wrong string
-	if n.Lost > 0 || n.Unread > 0 {
-		wrong = fmt.Sprintf("of %d acknowledged writes, %d were LOST and %d could not be read", n.Acknowledged, n.Lost, n.Unread)
+	isDamaged := counts.Lost > 0 || counts.Unread > 0
+	readBackText := fmt.Sprintf("all %d acknowledged writes were read back unchanged", counts.Acknowledged)
+	if isDamaged {
+		readBackText = fmt.Sprintf("of %d acknowledged writes, %d were LOST and %d could not be read",
+			counts.Acknowledged, counts.Lost, counts.Unread)
 	}
-	text = cmp.Or(wrong, fmt.Sprintf("all %d acknowledged writes were read back unchanged", n.Acknowledged))
-	return append(rows, Row{Mark: markOf(wrong == ""), Name: "read-back", Text: text, noTime: true})
+	return append(rows, Row{Mark: markOf(!isDamaged), Name: "read-back", Text: readBackText, noTime: true})
 }

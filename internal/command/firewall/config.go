@@ -147,7 +147,8 @@ func (t traffic) eachPort(yield func(int) bool) {
 }
 
 func (t traffic) includes(proto string, port int) bool {
-	if t.macro != "" || cmp.Or(t.proto, proto) != proto {
+	isOtherProtocol := t.proto != "" && t.proto != proto
+	if t.macro != "" || isOtherProtocol {
 		return false
 	}
 	return t.ports == "" || slices.ContainsFunc(strings.Split(t.ports, ","), func(part string) bool {

@@ -82,19 +82,27 @@ func Collect(ctx context.Context, c *operation.Cluster, request Request) (*Repor
 	})
 
 	silent := parallel.Each(r.nodes, func(n *node) error {
-		if n.silent = n.readClock(ctx, c.Clock.Now); n.silent == nil {
-			// The clock can have been right or wrong in the period.
-			p := Period{request.Period.From.Add(min(n.ahead, 0)), request.Period.To.Add(max(n.ahead, 0))}
-			n.readJournal(ctx, p, request.JournalBytes)
-			n.readBoots(ctx, p)
-			n.readState(ctx)
-			n.readOwnFiles(ctx)
+		n.silent = n.readClock(ctx, c.Clock.Now)
+		if n.silent != nil {
+			return n.silent
 		}
-		return n.silent
+
+		// If the node's clock is off, it is unknown whether it was already off during the period. So widen the period by the
+		// offset, which covers both cases.
+		p := Period{
+			From: request.Period.From.Add(min(n.ahead, 0)),
+			To:   request.Period.To.Add(max(n.ahead, 0)),
+		}
+		n.readJournal(ctx, p, request.JournalBytes)
+		n.readBoots(ctx, p)
+		n.readState(ctx)
+		n.readOwnFiles(ctx)
+		return nil
 	})
 
 	answered := r.answered()
-	readCeph(ctx, answered, readClusterFiles(ctx, answered))
+	clusterFiles := readClusterFiles(ctx, answered)
+	readCeph(ctx, answered, clusterFiles)
 	wg.Wait()
 
 	if err := ctx.Err(); err != nil {

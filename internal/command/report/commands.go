@@ -116,7 +116,10 @@ func readCeph(ctx context.Context, from []*node, clusterFiles []file) {
 			query{stateSection, "ceph osd tree"},
 			query{versionSection, "ceph versions"},
 		)
-		if outputs[0].err == nil || outputs[0].text != "" || i == len(from)-1 {
+		health := outputs[0]
+		cephAnswered := health.err == nil || health.text != ""
+		isLastTry := i == len(from)-1
+		if cephAnswered || isLastTry {
 			n.keep(outputs)
 			return
 		}

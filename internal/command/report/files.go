@@ -114,10 +114,14 @@ func (r *Report) learnSecrets() {
 	for _, n := range r.nodes {
 		for _, f := range n.files {
 			_, shown := syntaxOf(f.name)
+			hasOnlySecrets := matchesAny(path.Base(f.name), "*.pw", "*.secret") ||
+				matchesAny(f.name, secure.PasswordFile, secure.LoginFile, pagerLogin, remoteLogin)
+			isLocal := !strings.HasPrefix(f.name, "/etc/pve/")
+			isPrivate := strings.HasPrefix(f.name, "/etc/pve/priv/")
 			switch {
-			case matchesAny(path.Base(f.name), "*.pw", "*.secret") || matchesAny(f.name, secure.PasswordFile, secure.LoginFile, pagerLogin, remoteLogin):
+			case hasOnlySecrets:
 				r.secrets.LearnFile(f.text)
-			case shown || !strings.HasPrefix(f.name, "/etc/pve/") || strings.HasPrefix(f.name, "/etc/pve/priv/") || matchesAny(f.name, "/etc/pve/sdn/*.cfg"):
+			case shown || isLocal || isPrivate || matchesAny(f.name, "/etc/pve/sdn/*.cfg"):
 				r.secrets.Learn(f.text)
 			}
 		}

@@ -44,10 +44,10 @@ func (f Forecast) text() string {
 	var b strings.Builder
 	fmt.Fprintln(&b, f.headline().Text)
 
-	wide := map[string]bool{} // reasons that are printed once
+	printed := map[string]bool{} // the reasons that are printed for the whole cluster, and so are not repeated for each guest
 	for _, p := range f.Reasons {
 		if p.Code != cluster.HAFailoverImpossible {
-			wide[p.Text] = true
+			printed[p.Text] = true
 			fmt.Fprintf(&b, "  ! %s\n", p.Sentence())
 		}
 		if p.Code == cluster.QuorumWouldBeLost {
@@ -57,7 +57,7 @@ func (f Forecast) text() string {
 
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, g := range f.Guests {
-		fmt.Fprintf(t, "  %s\t%s\n", g.Guest, withoutReasons(g, wide).Result())
+		fmt.Fprintf(t, "  %s\t%s\n", g.Guest, withoutReasons(g, printed).Result())
 	}
 	for _, line := range f.Ceph.lines() {
 		fmt.Fprintf(t, "  Ceph\t%s\n", line)

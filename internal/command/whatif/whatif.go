@@ -67,14 +67,16 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 
 	c.LocateQDevice(ctx, &s)
 	r := &Report{At: s.At, Cluster: s.Name}
+
+	// Read Ceph and the needs of the guests in parallel. ReadFailover changes s, so the goroutine gets a copy.
 	var layoutErr error
 	var reads sync.WaitGroup
 	ceph := s.Ceph
-	asked := s // ReadFailover changes s
+	stateCopy := s
 	reads.Go(func() {
 		layoutErr = c.ReadLayout(ctx, ceph)
 		if len(names) == 0 {
-			c.ReadAllNeeded(ctx, asked)
+			c.ReadAllNeeded(ctx, stateCopy)
 		} else {
 			failure = c.AskCeph(ctx, ceph, failure)
 		}
@@ -156,8 +158,11 @@ func newForecast(s cluster.State, failure cluster.Failure, l cluster.Loss) Forec
 	}
 	f.Ceph = &Ceph{}
 	if s.Ceph.Layout != nil {
+		// Start from an empty slice, because nil means "unknown".
 		f.Ceph.Rebuilds = append([]cluster.Rebuild{}, s.Ceph.RebuildsAfter(failure)...)
 	}
+
+	// One reason is enough to know that data is unavailable. That it stays available is known only if nothing is unknown.
 	if reasons, unknown := s.CephLoss(failure); len(reasons) > 0 || unknown == "" {
 		f.Ceph.Available = new(len(reasons) == 0)
 	}

@@ -43,7 +43,8 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 	d.samples = s.sampleAlerts(d.alerts, external)
 
 	if p.Alertmanager != "" {
-		return append(items, d.checkAlertmanager(ctx, p, true)...)
+		const mustListen = true // the user has given this address
+		return append(items, d.checkAlertmanager(ctx, p, mustListen)...)
 	}
 
 	for _, address := range all {

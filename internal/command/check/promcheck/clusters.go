@@ -44,7 +44,9 @@ func (c cluster) names() (names []string) {
 // completes reports whether both are parts of one cluster. Two clusters can have the same names of nodes, but then a name has two targets.
 func (c cluster) completes(other cluster) bool {
 	overlap := slices.ContainsFunc(other, func(t target) bool { return c.scrapes(t.nodeName()) })
-	return !overlap && len(c.members()) > 0 && slices.Equal(c.members(), other.members()) && len(slices.Concat(c, other).names()) < 2
+	haveSameMembers := len(c.members()) > 0 && slices.Equal(c.members(), other.members())
+	haveDifferentNames := len(slices.Concat(c, other).names()) > 1
+	return !overlap && haveSameMembers && !haveDifferentNames
 }
 
 // isSeveral reports whether the targets belong to more than one cluster.
@@ -111,7 +113,8 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 
 	differing := s.named(func(t target) bool {
 		return slices.ContainsFunc(s.targets, func(main target) bool {
-			return main.isMain() && main.sameExporter(t) && main.cluster != t.cluster && main.cluster != "" && t.cluster != ""
+			labelsDiffer := main.cluster != "" && t.cluster != "" && main.cluster != t.cluster
+			return main.isMain() && main.sameExporter(t) && labelsDiffer
 		})
 	})
 	if differing != nil {

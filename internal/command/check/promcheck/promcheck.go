@@ -120,9 +120,12 @@ func (s snapshot) pending() string {
 	if s.now.Sub(s.loadedAt) < discoveryTime {
 		return "the targets of the new configuration"
 	}
+
+	// If the time of the reload is unknown, any scrape counts. A target that was never scraped has a time before 1970.
+	since := cmp.Or(s.loadedAt, time.Unix(1, 0))
 	var unscraped []string
 	for _, t := range s.targets {
-		if t.ScrapeInterval <= model.Duration(maxInterval) && t.LastScrape.Before(cmp.Or(s.loadedAt, time.Unix(1, 0))) {
+		if t.ScrapeInterval <= model.Duration(maxInterval) && t.LastScrape.Before(since) {
 			unscraped = append(unscraped, t.instance)
 		}
 	}

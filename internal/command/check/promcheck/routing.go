@@ -140,7 +140,8 @@ func (c routing) receiverOf(r *amroute.Route) receiver {
 
 func (c routing) hasAddress(r *amroute.Route) bool {
 	to := c.receiverOf(r)
-	return len(to.Webhooks)+len(to.Mails) > 0 || slices.ContainsFunc(sortedKeys(to.Others), func(key string) bool { return strings.HasSuffix(key, "_configs") })
+	hasOtherIntegration := slices.ContainsFunc(sortedKeys(to.Others), func(key string) bool { return strings.HasSuffix(key, "_configs") })
+	return len(to.Webhooks) > 0 || len(to.Mails) > 0 || hasOtherIntegration
 }
 
 // checkRoutes checks the only route that Quorate needs. The user's routes send all other alerts.

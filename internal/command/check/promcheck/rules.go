@@ -221,7 +221,8 @@ func evaluated(ctx context.Context, p client.Pager, r rule) (rule, error) {
 
 func checkEvaluation(ctx context.Context, p client.Pager, rules []rule) (items []check.Item) {
 	const name = "evaluation"
-	rules, err := parallel.MapLimit(rules, 4, func(r rule) (rule, error) { return evaluated(ctx, p, r) })
+	const parallelQueries = 4
+	rules, err := parallel.MapLimit(rules, parallelQueries, func(r rule) (rule, error) { return evaluated(ctx, p, r) })
 	if err != nil {
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		items = append(items, unknown(name, "some rules are not evaluated yet, and their query fails: "+first, runAgain))

@@ -71,8 +71,10 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 		}
 
 		failing = slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return now.failed[kind] <= before.failed[kind] })
-		waits := slices.ContainsFunc(kinds, func(kind string) bool { return now.sent[kind] <= before.sent[kind] }) || time.Now().Before(notBefore)
-		return suppressor != "" || len(failing) > 0 || !waits, "the test message to " + receivers, nil
+		hasUnsent := slices.ContainsFunc(kinds, func(kind string) bool { return now.sent[kind] <= before.sent[kind] })
+		// Before the test alert is due, a counter that has risen stands for the message of another alert.
+		isSent := !hasUnsent && !time.Now().Before(notBefore)
+		return suppressor != "" || len(failing) > 0 || isSent, "the test message to " + receivers, nil
 	})
 
 	switch {
@@ -94,7 +96,9 @@ type dueTime struct{ first, last time.Duration }
 // integrationsOf returns the integrations that send an alert, such as "email".
 func (c routing) integrationsOf(labels amroute.Labels) (kinds []string, due dueTime) {
 	for _, r := range c.route.Find(labels) {
-		wait, interval := r.Duration("group_wait"), r.Duration("group_interval") // the latter for a group that exists
+		// An alert waits for group_wait if it starts a new group, and for up to group_interval if its group exists already.
+		wait := r.Duration("group_wait")
+		interval := r.Duration("group_interval")
 		due.first = max(due.first, min(wait, interval))
 		due.last = max(due.last, wait, interval)
 

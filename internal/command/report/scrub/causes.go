@@ -31,7 +31,7 @@ var (
 // isCause reports whether the text after the name of a secret is the cause of an error. before ends with the name and its separator.
 func isCause(name, before, after string) bool {
 	switch {
-	case notSecret.MatchString(before[max(0, len(before)-32):]):
+	case notSecret.MatchString(tail(before)):
 		return true
 	case name == "secret_id": // Ceph numbers its rotating keys
 		return harmless.MatchString(after)

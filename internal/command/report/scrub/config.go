@@ -80,10 +80,12 @@ func (s *Scrubber) configLine(line string, syntax Syntax) string {
 		return Mark
 	}
 
-	name, value := strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(m[2])), strings.TrimSpace(m[4])
-	start := m[1] + s.Text(m[2]) + m[3]
+	indent, rawName, separator := m[1], m[2], m[3]
+	name := strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(rawName))
+	value := strings.TrimSpace(m[4])
+	start := indent + s.Text(rawName) + separator
 	switch {
-	case name == "token" && harmless.MatchString(value): // a timeout of corosync
+	case name == "token" && harmless.MatchString(value): // corosync's token timeout, not a secret
 		return start + value
 	case isSecretName.MatchString(name), name == "comment", name == "description":
 		return start + Mark

@@ -118,8 +118,10 @@ func findURLs(text string) (found []span) {
 	}
 
 	for _, m := range anyURL.FindAllStringSubmatchIndex(text, -1) {
-		scheme, from := strings.ToLower(text[m[2]:m[3]]), m[4]
-		to := from + len(strings.TrimRight(text[from:m[5]], `"'):,.`))
+		scheme := strings.ToLower(text[m[2]:m[3]])
+		from := m[4] // right after "://"
+		withoutPunctuation := strings.TrimRight(text[from:m[5]], `"'):,.`)
+		to := from + len(withoutPunctuation)
 		if !slices.Contains([]string{"http", "https", "tcp", "nbd", "iscsi", "nfs", "ldap", "ldaps"}, scheme) {
 			found = append(found, span{from, to})
 			continue

@@ -28,11 +28,13 @@ var (
 func (s *Scrubber) Learn(text string) {
 	text = commentLine.ReplaceAllString(text, "") // the words in the URL of a manual are no secrets
 	for _, m := range setting.FindAllStringSubmatch(text, -1) {
-		name, value := m[1], strings.Trim(m[2], `"'`)
-		if name == "token" && harmless.MatchString(value) {
+		name := m[1]
+		value := strings.Trim(m[2], `"'`)
+		if name == "token" && harmless.MatchString(value) { // corosync's token timeout, not a secret
 			continue
 		}
-		if isSecretName.MatchString(name) || strings.Contains(name, "!") || name == "login" {
+		isAPITokenID := strings.Contains(name, "!") // USER@REALM!NAME
+		if isSecretName.MatchString(name) || isAPITokenID || name == "login" {
 			s.Add(value)
 		}
 	}
@@ -66,15 +68,20 @@ func (s *Scrubber) learnURL(address string) {
 	for _, values := range u.Query() {
 		parts = append(parts, values...)
 	}
-	if password == "" {
+	if password == "" { // a user name without a password is often a token
 		parts = append(parts, u.User.Username())
 	}
-	if !strings.HasPrefix(u.Scheme, "http") && !strings.Contains(u.Host, ".") && len(u.Host) >= 12 {
+
+	// Some notification services have a scheme of their own, and a token in place of the host.
+	const minTokenLength = 12
+	isHostAToken := !strings.HasPrefix(u.Scheme, "http") && !strings.Contains(u.Host, ".") && len(u.Host) >= minTokenLength
+	if isHostAToken {
 		parts = append(parts, u.Host)
 	}
 
+	const minPartLength = 6
 	for _, part := range parts {
-		if len(part) >= 6 && !slices.Contains(commonParts, part) {
+		if len(part) >= minPartLength && !slices.Contains(commonParts, part) {
 			s.Add(part)
 		}
 	}

@@ -49,30 +49,37 @@ func findNamed(text string) (found []span) {
 		return valueAt(text, m[1], name, isFlag)
 	})
 
-	return append(found, findEach(spoken, text, func(m []int) span {
-		if prose.MatchString(text[m[1]:]) || statement.MatchString(text[m[1]:]) {
+	inSentences := findEach(spoken, text, func(m []int) span {
+		name := text[m[2]:m[3]]
+		after := text[m[1]:]
+		if prose.MatchString(after) || statement.MatchString(after) {
 			return span{}
 		}
-		return valueAt(text, m[1], text[m[2]:m[3]], true)
-	})...)
+		const isArgument = true // the value ends at the next flag
+		return valueAt(text, m[1], name, isArgument)
+	})
+	return append(found, inSentences...)
 }
 
 // valueAt returns the value that begins at a place. A password can contain spaces, so without quotes it ends only with the line,
 // or at the next flag if it is an argument.
 func valueAt(text string, from int, name string, isArgument bool) span {
-	rest, name := text[from:], strings.ToLower(name)
+	rest := text[from:]
+	name = strings.ToLower(name)
 	if q := quoted.FindString(rest); q != "" {
 		return span{from, from + len(q)}
 	}
-	if name == "token" && harmless.MatchString(rest) { // a timeout of corosync
+	if name == "token" && harmless.MatchString(rest) { // corosync's token timeout, not a secret
 		return span{}
 	}
+
 	isList := strings.HasPrefix(rest, "[") || strings.HasPrefix(rest, "{")
 	if !isList && !canHaveSpaces(name) {
 		return span{from, from + len(firstWord.FindString(rest))}
 	}
+
 	rest, _, _ = strings.Cut(rest, "\n")
-	rest, _, _ = strings.Cut(rest, "' failed: ") // Proxmox VE quotes a command that has failed
+	rest, _, _ = strings.Cut(rest, "' failed: ") // keep the cause in Proxmox VE's "command '…' failed: CAUSE"
 	if next := nextFlag.FindStringIndex(rest); next != nil && isArgument {
 		rest = rest[:next[0]]
 	}

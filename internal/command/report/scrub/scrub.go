@@ -56,13 +56,16 @@ func (s *Scrubber) Text(text string) string {
 	// All means search the original text, so that none destroys what another would recognise.
 	found := slices.Concat(s.findValues(text), findForms(text), findNamed(text), findURLs(text), findRandom(text))
 	slices.SortFunc(found, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+
+	// Replace the spans by Mark. Spans that overlap or touch share one mark.
 	var b strings.Builder
-	done := 0
+	done := 0 // the text before this position is written or removed
 	for _, f := range found {
 		if f.to <= f.from {
 			continue
 		}
-		if f.from > done || b.Len() == 0 {
+		isFirst := b.Len() == 0
+		if isFirst || f.from > done {
 			b.WriteString(text[done:f.from] + Mark)
 		}
 		done = max(done, f.to)
@@ -89,6 +92,12 @@ var (
 	openName = lazyregexp.New(`(?i)(password|passphrase|secret|token|key)["']?\s*[:=]\s*$`)
 )
 
+// tail returns the last bytes of a text. They are enough for a pattern that matches a name at the end, and keep the match fast.
+func tail(text string) string {
+	const length = 32
+	return text[max(0, len(text)-length):]
+}
+
 // Lines is Text for the successive lines of one program. journald makes an entry of each line, so a private key is many entries,
 // and a value can be in the entry after its name.
 func (s *Scrubber) Lines(lines []string) []string {
@@ -97,7 +106,7 @@ func (s *Scrubber) Lines(lines []string) []string {
 		clean[i] = s.Text(line)
 	}
 	for i, line := range lines {
-		if i+1 < len(lines) && openName.MatchString(line[max(0, len(line)-32):]) {
+		if i+1 < len(lines) && openName.MatchString(tail(line)) {
 			clean[i+1] = Mark
 		}
 		if strings.Contains(line, "PRIVATE KEY") {
@@ -117,16 +126,21 @@ const maxKeyLines = 128
 func keyAround(lines []string, i int) (from, to int) {
 	isEnd := func(line string) bool { return strings.Contains(line, "END ") && strings.Contains(line, "PRIVATE KEY") }
 	if isEnd(lines[i]) {
-		for from = i; from > 0 && keyLine.MatchString(lines[from-1]); {
+		from = i
+		for from > 0 && keyLine.MatchString(lines[from-1]) {
 			from--
 		}
 		return from, i
 	}
+
 	from = i + 1
-	if n := slices.IndexFunc(lines[from:min(from+maxKeyLines, len(lines))], isEnd); n >= 0 {
+	following := lines[from:min(from+maxKeyLines, len(lines))]
+	if n := slices.IndexFunc(following, isEnd); n >= 0 {
 		return from, from + n
 	}
-	for to = from; to < len(lines) && keyLine.MatchString(lines[to]); {
+
+	to = from
+	for to < len(lines) && keyLine.MatchString(lines[to]) {
 		to++
 	}
 	return from, to
