@@ -75,7 +75,7 @@ func CheckAcceptance(a pve.Acceptance) error {
 // Accept accepts a risk for the whole cluster, or with undo ends that. a.Subject can name several subjects; if one is wrong, nothing
 // changes. It holds the cluster lock, so no other change is lost.
 func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bool) (*AcceptReport, error) {
-	c, s, unlock, err := begin(ctx, c)
+	c, s, unlock, err := readAndLock(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -162,8 +162,8 @@ func removeAcceptance(all pve.Accepted, known subjects, a pve.Acceptance) (pve.A
 	return all, nil
 }
 
-// begin takes the lock, and reads only the nodes and guests. So a risk can be accepted while Ceph does not answer.
-func begin(ctx context.Context, c *operation.Cluster) (locked *operation.Cluster, s cluster.State, unlock func(), err error) {
+// readAndLock takes the lock, and reads only the nodes and guests. So a risk can be accepted while Ceph does not answer.
+func readAndLock(ctx context.Context, c *operation.Cluster) (locked *operation.Cluster, s cluster.State, unlock func(), err error) {
 	members, err := c.Members(ctx)
 	if err != nil {
 		return nil, s, nil, err

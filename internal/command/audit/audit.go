@@ -113,7 +113,7 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 	r.checkHeartbeat(hosts)
 
 	if s.Failover != nil {
-		r.accept(s.Failover.Accepted)
+		r.markAccepted(s.Failover.Accepted)
 		r.checkAcceptances(s)
 	}
 	return r, ctx.Err()
@@ -128,8 +128,8 @@ func (r *Report) checkAcceptances(s cluster.State) {
 	}
 }
 
-// accept marks the accepted findings, and puts them last.
-func (r *Report) accept(all pve.Accepted) {
+// markAccepted marks the accepted findings, and puts them last.
+func (r *Report) markAccepted(all pve.Accepted) {
 	for _, a := range all {
 		used := strings.EqualFold(a.Risk, string(cluster.GuestsWithoutHA)) // only `quorate status` shows it
 		for i, f := range r.Findings {

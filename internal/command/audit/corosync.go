@@ -57,7 +57,7 @@ func (r *Report) checkLinks(h host) {
 			continue
 		}
 
-		ports := below(h.network, holder)
+		ports := underlyingPorts(h.network, holder)
 		for _, port := range ports {
 			linksOn[port] = append(linksOn[port], strconv.Itoa(number))
 		}

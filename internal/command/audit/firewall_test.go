@@ -51,7 +51,7 @@ func TestABlockedPingIsOKOnlyIfTheNodeAnswersOtherwise(t *testing.T) {
 		answers := map[string]string{"ping": "2 packets transmitted, 0 received", "ip": tt.neighbor, "bash": tt.portIsOpen}
 		l.Cluster.Nodes = otherNetwork{simulated, func(_ context.Context, argv []string) ([]byte, error) { return []byte(answers[argv[0]]), nil }}
 		r, _ := audit(t, l)
-		r.accept(pve.Accepted{{Risk: "MTUEqual"}})
+		r.markAccepted(pve.Accepted{{Risk: "MTUEqual"}})
 		if r.OK() != (tt.want == pingIsBlocked) || len(r.Findings)+len(r.Unused) > 0 || !strings.Contains(r.Text(), tt.want) {
 			t.Errorf("%+v: OK is %t:\n%s", tt, r.OK(), r.Text())
 		}

@@ -22,14 +22,14 @@ type host struct {
 	links     map[int]string // of corosync: the address by number
 	err       error          // of the other values
 
-	units          map[string]nodes.Unit
-	pendingNetwork bool              // /etc/network/interfaces.new exists
-	journal        bool              // the journal is stored on disk
-	nameRules      string            // the lines of systemd, udev and the kernel command line that fix the names of ports
-	bootStatus     string            // the output of `proxmox-boot-tool status`; "" if the node does not use that tool
-	unsafeBonds    map[string]string // the bonds whose mode is unsafe for corosync, with a description of the mode
-	pager          bool              // the node runs a pager
-	heartbeat      bool              // the pager has a heartbeat address
+	units                map[string]nodes.Unit
+	hasPendingNetwork    bool              // /etc/network/interfaces.new exists
+	hasPersistentJournal bool              // the journal is stored on disk
+	nameRules            string            // the lines of systemd, udev and the kernel command line that fix the names of ports
+	bootStatus           string            // the output of `proxmox-boot-tool status`; "" if the node does not use that tool
+	unsafeBonds          map[string]string // the bonds whose mode is unsafe for corosync, with a description of the mode
+	hasPager             bool              // the node runs a pager
+	hasHeartbeat         bool              // the pager has a heartbeat address
 }
 
 func timeUnits() []string {
@@ -60,16 +60,16 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 	if err != nil {
 		return err
 	}
-	h.pendingNetwork = exist[0]
+	h.hasPendingNetwork = exist[0]
 	hasJournalDirectory := exist[1]
 	usesBootTool := exist[2]
-	h.pager = exist[3]
+	h.hasPager = exist[3]
 
 	storage, err := grep(ctx, shell, "^Storage=", "/etc/systemd/journald.conf", "/etc/systemd/journald.conf.d")
 	if err != nil {
 		return err
 	}
-	h.journal = isPersistent(storage, hasJournalDirectory)
+	h.hasPersistentJournal = isPersistent(storage, hasJournalDirectory)
 
 	h.nameRules, err = grep(ctx, shell, `^Name=|^[^#]*NAME="|net\.naming.scheme=`,
 		"/etc/systemd/network", "/usr/local/lib/systemd/network", "/etc/udev/rules.d", "/proc/cmdline")
@@ -85,13 +85,13 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 		h.bootStatus = out.Stdout + out.Stderr
 	}
 
-	if h.pager {
+	if h.hasPager {
 		// Only the word, because the addresses are secret.
 		found, err := grep(ctx, shell, `^\s*heartbeat\s`, "--only-matching", pager.NotifyFile)
 		if err != nil {
 			return err
 		}
-		h.heartbeat = found != ""
+		h.hasHeartbeat = found != ""
 	}
 	return h.readBonds(ctx, shell)
 }
@@ -153,9 +153,9 @@ func (r *Report) checkHost(h host, usesHA bool) {
 	if ports := h.unpinnedPorts(); ports != nil {
 		r.add(PortNamesNotPinned, h.name, "%s has no pinned name for the %s %s", h.name, human.Plural(len(ports), "port", "ports"), human.ShortList(ports))
 	}
-	if h.pendingNetwork {
+	if h.hasPendingNetwork {
 		repair := ""
-		if h.awaitsNames() {
+		if h.awaitsPinnedNames() {
 			repair = "reboot " + h.name + "; do not apply the change before, because the ports get their pinned names at boot"
 		}
 		r.addWithRepair(NetworkChangePending, h.name, h.name+" has /etc/network/interfaces.new", repair)
@@ -176,7 +176,7 @@ func (r *Report) checkHost(h host, usesHA bool) {
 	if !slices.ContainsFunc(timeUnits(), func(unit string) bool { return h.units[unit].Active }) {
 		r.add(NoTimeService, h.name, "no time service runs on %s", h.name)
 	}
-	if !h.journal {
+	if !h.hasPersistentJournal {
 		r.add(JournalNotPersistent, h.name, "%s keeps its journal only in memory", h.name)
 	}
 }
@@ -201,7 +201,7 @@ func staleBoot(status string) string {
 
 // checkHeartbeat checks the pager, if the cluster has one.
 func (r *Report) checkHeartbeat(hosts []host) {
-	if slices.ContainsFunc(hosts, func(h host) bool { return h.err == nil && h.pager && !h.heartbeat }) {
+	if slices.ContainsFunc(hosts, func(h host) bool { return h.err == nil && h.hasPager && !h.hasHeartbeat }) {
 		r.add(NoHeartbeat, "", "the pager has no heartbeat")
 	}
 }

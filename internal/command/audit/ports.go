@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// below follows an interface through bridges and VLANs to the ports and bonds.
-func below(network pve.Network, name string) (ends []string) {
+// underlyingPorts follows an interface through bridges and VLANs to the ports and bonds.
+func underlyingPorts(network pve.Network, name string) (ends []string) {
 	seen := map[string]bool{}
 	queue := []string{name}
 	for len(queue) > 0 {
@@ -40,7 +40,7 @@ func below(network pve.Network, name string) (ends []string) {
 // portsOf returns the ports and bonds below an address. In a routed mesh, several interfaces have it.
 func (h host) portsOf(address netip.Addr) (ends []string) {
 	for _, holder := range h.network.Holders(address) {
-		ends = append(ends, below(h.network, holder)...)
+		ends = append(ends, underlyingPorts(h.network, holder)...)
 	}
 	return ends
 }
@@ -70,7 +70,7 @@ func (h host) hasOtherPort(ends []string) bool {
 func (h host) usedPorts() (ports []string) {
 	for name, i := range h.network {
 		if len(i.Addresses()) > 0 || strings.HasSuffix(strings.ToLower(i.Kind), "bridge") {
-			ports = append(ports, h.withMembers(below(h.network, name))...)
+			ports = append(ports, h.withMembers(underlyingPorts(h.network, name))...)
 		}
 	}
 	slices.Sort(ports)
@@ -97,8 +97,8 @@ func (h host) isPinned(port string) bool {
 	return strings.Contains(h.nameRules, "Name="+port+"\n") || strings.Contains(h.nameRules, `NAME="`+port+`"`)
 }
 
-// awaitsNames reports whether the configuration has names that the ports get only at the next boot, as after
+// awaitsPinnedNames reports whether the configuration has names that the ports get only at the next boot, as after
 // pve-network-interface-pinning. The API shows the pending configuration.
-func (h host) awaitsNames() bool {
+func (h host) awaitsPinnedNames() bool {
 	return slices.ContainsFunc(h.usedPorts(), func(port string) bool { return h.isPinned(port) && !h.network[port].Exists.V })
 }

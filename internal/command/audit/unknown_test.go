@@ -13,7 +13,7 @@ func TestAnAcceptedFindingHidesNothingUnread(t *testing.T) {
 	s.Votes = &pve.Votes{Expected: 2, Present: 2, Majority: 2, Of: map[string]int{"pve1": 1, "pve2": 1}}
 	r := &Report{}
 	r.checkState(s)
-	r.accept(pve.Accepted{{Risk: string(cluster.QuorumWouldBeLost)}})
+	r.markAccepted(pve.Accepted{{Risk: string(cluster.QuorumWouldBeLost)}})
 	if len(r.Findings) != 2 || r.Open() != 0 || r.OK() {
 		t.Errorf("got\n%s", r.Text())
 	}

@@ -95,7 +95,7 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	files := append([]archiveEntry{textFile("manifest.json", r.At, string(manifest))}, parts.files...)
 	err = writeArchive(r.Archive, files, b.Recipients)
 	if err != nil {
-		if diskFull(err) {
+		if isDiskFull(err) {
 			return nil, fmt.Errorf("%s is full; free some space, or use another directory with --to (no older archive was removed)", b.Dir)
 		}
 		return nil, fmt.Errorf("cannot write %s: %w", r.Archive, err)
@@ -163,8 +163,8 @@ func removeOld(dir, cluster string, keep int) (removed []string, err error) {
 	return removed, nil
 }
 
-// diskFull reports whether a write failed for lack of space. age keeps only the text of the error.
-func diskFull(err error) bool {
+// isDiskFull reports whether a write failed for lack of space. age keeps only the text of the error.
+func isDiskFull(err error) bool {
 	text := err.Error()
 	return strings.Contains(text, syscall.ENOSPC.Error()) || strings.Contains(text, syscall.EDQUOT.Error())
 }

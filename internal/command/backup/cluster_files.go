@@ -17,10 +17,10 @@ import (
 
 // A clusterCopy is /etc/pve of one node. A node without quorum does not get the changes of the others.
 type clusterCopy struct {
-	node    string
-	members pve.Members
-	current bool // the node has quorum, or is standalone
-	files   []archiveEntry
+	node      string
+	members   pve.Members
+	isCurrent bool // the node has quorum, or is standalone
+	files     []archiveEntry
 }
 
 // readClusterFiles reads /etc/pve from the first node with quorum, or else from all nodes. It saves a doubtful copy rather than none.
@@ -34,7 +34,7 @@ func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) 
 			errs = append(errs, err)
 		case !found.belongsTo(c):
 			foreign = append(foreign, found)
-		case found.current:
+		case found.isCurrent:
 			p.add(found.files)
 			return
 		default:
@@ -74,12 +74,12 @@ func readClusterCopy(ctx context.Context, c *operation.Cluster, node string) (cl
 // newClusterCopy takes the members from corosync.conf if pmxcfs lists none. Until pmxcfs has reached corosync for the first time,
 // .members looks like that of a standalone node.
 func newClusterCopy(node string, members pve.Members, files []archiveEntry) clusterCopy {
-	c := clusterCopy{node: node, members: members, current: members.Quorate, files: files}
+	c := clusterCopy{node: node, members: members, isCurrent: members.Quorate, files: files}
 	if members.Name != "" {
 		return c
 	}
 	conf, clustered := c.contents()["etc/pve/corosync.conf"]
-	c.current = !clustered
+	c.isCurrent = !clustered
 	for _, n := range corosync.ParseConfig([]byte(conf), "corosync.conf").Nodes {
 		c.members.Nodes = append(c.members.Nodes, pve.Member{Name: n.Name})
 	}

@@ -157,7 +157,7 @@ func TestAStandaloneNodeNeedsNoQuorumAndIsInNoCluster(t *testing.T) {
 	found := newClusterCopy("pve1", pve.Members{Node: "pve1"}, nil)
 	alone := &operation.Cluster{Name: "lab", Names: []string{"pve1"}}
 	cluster := &operation.Cluster{Name: "lab", Names: []string{"pve1", "pve2"}}
-	if !found.current || !found.belongsTo(alone) || found.belongsTo(cluster) {
+	if !found.isCurrent || !found.belongsTo(alone) || found.belongsTo(cluster) {
 		t.Errorf("%+v", found)
 	}
 }

@@ -65,7 +65,7 @@ type Machine struct {
 func (m Machine) Collectors(ctx context.Context) (items []Item) {
 	var missing []string // in the scrape of the running exporter
 	for _, c := range m.Specs {
-		if m.Running == nil || !m.Running.complete(c) {
+		if m.Running == nil || !m.Running.isComplete(c) {
 			missing = append(missing, c.Name)
 		}
 	}
@@ -93,15 +93,15 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 	return items
 }
 
-// complete reports whether the scrape contains all that is needed to judge a collector.
-func (s Scrape) complete(c collector.Spec) bool {
+// isComplete reports whether the scrape contains all that is needed to judge a collector.
+func (s Scrape) isComplete(c collector.Spec) bool {
 	if c.Name == "links" { // the running exporter uses its port, so no other program can probe
 		return len(s.Facts) > 0
 	}
-	return s.Errors[c.Name] == nil && !s.Off[c.Name] && s.has(c)
+	return s.Errors[c.Name] == nil && !s.Off[c.Name] && s.hasSeries(c)
 }
 
-func (s Scrape) has(c collector.Spec) bool {
+func (s Scrape) hasSeries(c collector.Spec) bool {
 	return slices.ContainsFunc(c.Families, func(f *collector.Family) bool { return s.count(f.Name) > 0 })
 }
 
@@ -124,7 +124,7 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 	}
 
 	lacksQuorumState := c.Name == "corosync" && s.count(metricname.CorosyncQuorate) == 0
-	if s.Off[c.Name] || !s.has(c) || lacksQuorumState {
+	if s.Off[c.Name] || !s.hasSeries(c) || lacksQuorumState {
 		return []Item{{name, Absent, absent, ""}}
 	}
 
@@ -221,16 +221,16 @@ func title(collector string) string {
 	}[collector], collector)
 }
 
-// renew renews a certificate that the CA of the cluster has issued.
-const renew = "pvecm updatecerts --force && systemctl restart pveproxy"
+// renewCommand renews a certificate that the CA of the cluster has issued.
+const renewCommand = "pvecm updatecerts --force && systemctl restart pveproxy"
 
-func fromCluster(c *x509.Certificate) bool {
+func isFromClusterCA(c *x509.Certificate) bool {
 	return slices.Contains(c.Issuer.Organization, "PVE Cluster Manager CA")
 }
 
 func renewal(c *x509.Certificate) string {
-	if fromCluster(c) {
-		return renew
+	if isFromClusterCA(c) {
+		return renewCommand
 	}
 	return "pvenode acme cert renew   # or install a new certificate: pvenode cert set FILE KEY --force --restart"
 }
@@ -238,8 +238,8 @@ func renewal(c *x509.Certificate) string {
 func repairOf(collector string, err error) string {
 	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		chain := refused.UnverifiedCertificates
-		if len(chain) > 0 && fromCluster(chain[0]) {
-			return renew
+		if len(chain) > 0 && isFromClusterCA(chain[0]) {
+			return renewCommand
 		}
 	}
 	return repair(collector, source.Reason(err))

@@ -33,7 +33,7 @@ const (
 	exporterLimit = 12 * time.Second   // for the answer of the exporter on this machine
 	peerLimit     = 3 * time.Second    // for that of another node
 	sourceLimit   = 8 * time.Second    // for the connections of the collectors, and their first values
-	scrapeAge     = 5 * time.Minute    // maximum, of the last scrape by Prometheus
+	maxScrapeAge  = 5 * time.Minute    // maximum, of the last scrape by Prometheus
 	renewBefore   = 7 * 24 * time.Hour // the end of a certificate; Proxmox VE renews its own ones two weeks before
 )
 
@@ -92,7 +92,9 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		Running: running,
 		Root:    os.Geteuid() == 0,
 		Node:    node,
-		Read:    func(ctx context.Context, names []string) (Scrape, error) { return readOnce(ctx, p, client, names, log) },
+		Read: func(ctx context.Context, names []string) (Scrape, error) {
+			return scrapeInProcess(ctx, p, client, names, log)
+		},
 	}
 	if p.On("ceph") {
 		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the collector reports that error
@@ -242,15 +244,15 @@ func (e Exporters) checkScraped(ctx context.Context, address string) Item {
 	age := time.Since(last)
 	i.State = OK
 	i.Found = fmt.Sprintf("last scrape %s ago, by %s", age.Round(time.Second), by)
-	if age > scrapeAge {
+	if age > maxScrapeAge {
 		i.State = Failed
 		i.Repair = "open http://PROMETHEUS/targets, or run `quorate pager install`"
 	}
 	return i
 }
 
-// readOnce scrapes some collectors in this process. It repeats that until all succeed, or until the time limit.
-func readOnce(ctx context.Context, p exporter.Program, client *privsep.Client, names []string, log *slog.Logger) (s Scrape, err error) {
+// scrapeInProcess scrapes some collectors in this process. It repeats that until all succeed, or until the time limit.
+func scrapeInProcess(ctx context.Context, p exporter.Program, client *privsep.Client, names []string, log *slog.Logger) (s Scrape, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	src, err := p.Sources.Open(ctx, client, func(name string) bool { return slices.Contains(names, name) }, log)
 	if err != nil {

@@ -42,31 +42,31 @@ func (a DrillAlert) String() string {
 
 // An alertWatch observes the alerts of one Alertmanager during a drill.
 type alertWatch struct {
-	chain   client.Pager
-	cluster string // as the label of the alerts has it
-	node    string
-	name    string        // of the expected alert
-	delay   time.Duration // of the rule of the expected alert
-	before  []string      // IDs of alerts that were active before the drill
-	alerts  []*DrillAlert
-	read    time.Time
-	broken  []string // why the expected alert is not sent
+	pager        client.Pager
+	cluster      string // as the label of the alerts has it
+	node         string
+	expectedName string        // of the expected alert
+	ruleDelay    time.Duration // of the rule of the expected alert
+	activeBefore []string      // IDs of alerts that were active before the drill
+	alerts       []*DrillAlert
+	lastPoll     time.Time
+	routeErrors  []string // why the expected alert is not sent
 }
 
 const (
-	nodeDownAlert = "NodeDown"
-	nodeAwayAlert = "NodeAway" // after an orderly shutdown; it sends no message, and suppresses the alerts that follow
-	alertsEvery   = 5 * time.Second
-	// alertDelay is the time that an alert needs beside the delay of its rule: for corosync, a scrape, an evaluation, and the
+	nodeDownAlert     = "NodeDown"
+	nodeAwayAlert     = "NodeAway" // after an orderly shutdown; it sends no message, and suppresses the alerts that follow
+	alertPollInterval = 5 * time.Second
+	// alertTransitTime is the time that an alert needs beside the delay of its rule: for corosync, a scrape, an evaluation, and the
 	// transfer to Alertmanager.
-	alertDelay = time.Minute
+	alertTransitTime = time.Minute
 )
 
 // watchAlerts fails if the expected alert cannot become active.
 func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expected string) (*alertWatch, error) {
-	a := &alertWatch{chain: chain, node: node, name: expected}
+	a := &alertWatch{pager: chain, node: node, expectedName: expected}
 	var err error
-	if a.delay, err = chain.RuleDelay(ctx, a.name); err != nil {
+	if a.ruleDelay, err = chain.RuleDelay(ctx, a.expectedName); err != nil {
 		return nil, err
 	}
 	if a.cluster, err = chain.ClusterLabel(ctx, cluster); err != nil {
@@ -77,7 +77,7 @@ func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expecte
 		return nil, client.NotAnswering("Alertmanager", err)
 	}
 	for _, t := range active {
-		a.before = append(a.before, alertID(t))
+		a.activeBefore = append(a.activeBefore, alertID(t))
 	}
 	return a, nil
 }
@@ -93,17 +93,17 @@ func alertID(t client.Alert) string { return fmt.Sprint(t.Labels) }
 
 // observe notes which alerts are new, and which have ended. It ignores errors: finish reports a missing alert.
 func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
-	if now.Sub(a.read) < alertsEvery {
+	if now.Sub(a.lastPoll) < alertPollInterval {
 		return
 	}
-	a.read = now
+	a.lastPoll = now
 
-	active, err := a.chain.AlertsOf(ctx, a.cluster)
+	active, err := a.pager.AlertsOf(ctx, a.cluster)
 	if err != nil {
 		return
 	}
 
-	after := operation.SecondsOf(now.Sub(d.began))
+	after := operation.SecondsOf(now.Sub(d.failedAt))
 	for _, known := range a.alerts {
 		if !slices.ContainsFunc(active, func(t client.Alert) bool { return alertID(t) == known.id }) {
 			known.Ended = cmp.Or(known.Ended, after)
@@ -112,7 +112,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 
 	for _, t := range active {
 		id := alertID(t)
-		if slices.Contains(a.before, id) || t.Name() == pager.HeartbeatAlert { // the heartbeat always fires
+		if slices.Contains(a.activeBefore, id) || t.Name() == pager.HeartbeatAlert { // the heartbeat always fires
 			continue
 		}
 
@@ -128,7 +128,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		alert := &DrillAlert{
 			Name:         t.Name(),
 			Severity:     t.Labels["severity"],
-			Expected:     t.Name() == a.name && t.Labels["node"] == a.node,
+			Expected:     t.Name() == a.expectedName && t.Labels["node"] == a.node,
 			Active:       after,
 			SuppressedBy: t.SuppressedBy(),
 			id:           id,
@@ -139,21 +139,21 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		a.alerts = append(a.alerts, alert)
 		d.log.Change(d.node, fmt.Sprintf("after %s: alert %s fires", after, t.Name()+operation.Brackets(alert.About)))
 
-		if alert.Expected && a.name == nodeDownAlert {
-			if err := a.chain.CheckRoute(ctx, t); err != nil {
-				a.broken = append(a.broken, err.Error())
+		if alert.Expected && a.expectedName == nodeDownAlert {
+			if err := a.pager.CheckRoute(ctx, t); err != nil {
+				a.routeErrors = append(a.routeErrors, err.Error())
 			}
 		}
 	}
 }
 
-// expected reports whether the expected alert was active.
-func (a *alertWatch) expected() bool {
+// hasExpectedFired reports whether the expected alert was active.
+func (a *alertWatch) hasExpectedFired() bool {
 	return slices.ContainsFunc(a.alerts, func(d *DrillAlert) bool { return d.Expected })
 }
 
-// active are the critical alerts that are active and not suppressed.
-func (a *alertWatch) active() (names []string) {
+// activeCritical are the critical alerts that are active and not suppressed.
+func (a *alertWatch) activeCritical() (names []string) {
 	for _, d := range a.alerts {
 		if d.Ended == nil && d.SuppressedBy == "" && d.Severity == "critical" {
 			names = append(names, d.Name)
@@ -173,29 +173,31 @@ func (a *alertWatch) finish(ctx context.Context, d *drill) {
 					alert.Name, alert.Name))
 		}
 	}
-	r.Failed = append(r.Failed, a.broken...)
+	r.Failed = append(r.Failed, a.routeErrors...)
 
-	if a.expected() {
+	if a.hasExpectedFired() {
 		return
 	}
 
 	offline := time.Duration(0)
 	if from := r.after(phaseOffline); from != nil {
-		until := cmp.Or(r.after(phaseBack), operation.SecondsOf(d.observed.Sub(d.began)))
+		until := cmp.Or(r.after(phaseBack), operation.SecondsOf(d.observedAt.Sub(d.failedAt)))
 		offline = until.Duration() - from.Duration()
 	}
 
-	why := func() error { return a.chain.WhyNotReceived(ctx, a.name, a.read.Sub(r.At)+alertsEvery) }
+	why := func() error {
+		return a.pager.WhyNotReceived(ctx, a.expectedName, a.lastPoll.Sub(r.At)+alertPollInterval)
+	}
 	switch {
-	case a.name == nodeAwayAlert:
+	case a.expectedName == nodeAwayAlert:
 		r.Failed = append(r.Failed, fmt.Sprintf("the pager did not recognize the orderly shutdown: %v", why()))
-	case offline > a.delay+alertDelay:
+	case offline > a.ruleDelay+alertTransitTime:
 		r.Failed = append(r.Failed, fmt.Sprintf("the alert did not reach a receiver: %v", why()))
 	default:
 		r.Phases = append(r.Phases, Phase{
 			Name: "alert",
 			Text: fmt.Sprintf("%s fires only if a node is offline for %s or longer; test it with --way poweroff or manual",
-				a.name, operation.SecondsOf(a.delay)),
+				a.expectedName, operation.SecondsOf(a.ruleDelay)),
 		})
 	}
 }

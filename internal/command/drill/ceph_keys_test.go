@@ -50,7 +50,7 @@ func TestChecksAboutKeyTypesDoNotHideThatAWarningBecomesAnError(t *testing.T) {
 		}
 		return view{ceph: s}
 	}
-	if got := worse(with("HEALTH_WARN"), with("HEALTH_ERR")); got != "Ceph is HEALTH_ERR" {
+	if got := describeDeterioration(with("HEALTH_WARN"), with("HEALTH_ERR")); got != "Ceph is HEALTH_ERR" {
 		t.Errorf("got %q", got)
 	}
 }

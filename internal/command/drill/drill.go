@@ -38,15 +38,15 @@ type drill struct {
 	writer   *writer     // nil if writes are not measured
 	accepted []string    // risks; the drill does not wait for the health checks among them
 
-	background sync.WaitGroup     // for the goroutine that runs the command that causes the failure
-	result     chan error         // receives the result of the command that causes the failure
-	began      time.Time          // when the failure was caused
-	observed   time.Time          // when the drill last tried to read the cluster
-	last       view               // the result of the last successful read
-	unread     error              // why the last read failed; nil if it succeeded
-	running    map[string]Service // the affected HA guests that run again, by HA resource ID
-	blind      time.Duration      // the total time in which no node answered
-	healthy    time.Time          // since when the cluster has been fully recovered; zero if it is not
+	background   sync.WaitGroup     // for the goroutine that runs the command that causes the failure
+	result       chan error         // receives the result of the command that causes the failure
+	failedAt     time.Time          // when the failure was caused
+	observedAt   time.Time          // when the drill last tried to read the cluster
+	last         view               // the result of the last successful read
+	readErr      error              // why the last read failed; nil if it succeeded
+	running      map[string]Service // the affected HA guests that run again, by HA resource ID
+	blindTime    time.Duration      // the total time in which no node answered
+	healthySince time.Time          // since when the cluster has been fully recovered; zero if it is not
 }
 
 // A view is what a node reports about the cluster.
@@ -81,9 +81,9 @@ func (d *drill) cause(ctx context.Context) error {
 	}
 
 	d.log.Change(d.node, d.text)
-	d.began = d.c.Clock.Now()
-	d.observed = d.began
-	d.report.At = d.began
+	d.failedAt = d.c.Clock.Now()
+	d.observedAt = d.failedAt
+	d.report.At = d.failedAt
 	d.running = map[string]Service{}
 	d.result = make(chan error, 1)
 
@@ -109,7 +109,7 @@ func (d *drill) startInBackground(ctx context.Context, run func()) {
 	<-sending.Done()
 }
 
-func (d *drill) started() bool { return !d.began.IsZero() }
+func (d *drill) hasStarted() bool { return !d.failedAt.IsZero() }
 
 // end ends the failure. The first command is sent even if the run has lost the cluster lock. The others are not, because the
 // timer may then belong to another drill. If the failure cannot be ended, its timer has to stay, except with stopTimer.
@@ -129,17 +129,17 @@ func (d *drill) end(ctx context.Context, stopTimer bool) (err error) {
 	return err
 }
 
-// until observes the cluster every second until check returns true. At the time limit, it warns of what is missing, and the drill
+// observeUntil observes the cluster every second until check returns true. At the time limit, it warns of what is missing, and the drill
 // continues. It fails if the failure could not be caused.
-func (d *drill) until(ctx context.Context, what string, limit time.Duration, check func() (done bool, missing []string)) error {
+func (d *drill) observeUntil(ctx context.Context, what string, limit time.Duration, check func() (done bool, missing []string)) error {
 	p := wait.Poll{Clock: d.c.Clock, What: what, Every: time.Second, Limit: limit, Show: d.log.ShowWait(d.node)}
 	err := p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		if err := d.observe(ctx); err != nil {
 			return false, "", err
 		}
 		done, missing := check()
-		if d.unread != nil {
-			return done, "no node answers: " + d.unread.Error(), nil
+		if d.readErr != nil {
+			return done, "no node answers: " + d.readErr.Error(), nil
 		}
 		return done, strings.Join(missing, "; "), nil
 	})
@@ -162,7 +162,7 @@ func (d *drill) observe(ctx context.Context) error {
 	default:
 	}
 
-	defer d.writer.keep(ctx) // after the phases, whose times it must not change
+	defer d.writer.renewLease(ctx) // after the phases, whose times it must not change
 	v, err := d.view(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -173,11 +173,11 @@ func (d *drill) observe(ctx context.Context) error {
 		d.alerts.observe(ctx, d, now)
 	}
 
-	before := d.observed
-	d.observed = now
-	d.unread = err
+	before := d.observedAt
+	d.observedAt = now
+	d.readErr = err
 	if err != nil {
-		d.blind += now.Sub(before)
+		d.blindTime += now.Sub(before)
 		return nil
 	}
 
@@ -186,8 +186,8 @@ func (d *drill) observe(ctx context.Context) error {
 	for i := range d.report.Phases {
 		p := &d.report.Phases[i]
 		if p.After == nil && p.seen(v) {
-			p.After = operation.SecondsOf(now.Sub(d.began))
-			p.Slow = p.limit > 0 && now.Sub(d.began) > p.limit
+			p.After = operation.SecondsOf(now.Sub(d.failedAt))
+			p.Slow = p.limit > 0 && now.Sub(d.failedAt) > p.limit
 			d.log.Change(d.node, fmt.Sprintf("after %s: %s (%s)", p.After, p.Text, p.Name))
 		}
 	}
@@ -255,13 +255,13 @@ func (d *drill) muteAccepted(checks map[string]pve.CephCheck) {
 	}
 }
 
-// seen reports whether a phase has happened.
-func (d *drill) seen(phase string) bool { return d.report.after(phase) != nil }
+// hasSeen reports whether a phase has happened.
+func (d *drill) hasSeen(phase string) bool { return d.report.after(phase) != nil }
 
 // finish adds to the report what was seen.
 func (d *drill) finish() {
 	r := d.report
-	r.end = operation.Seconds(d.observed.Sub(d.began).Seconds())
+	r.end = operation.Seconds(d.observedAt.Sub(d.failedAt).Seconds())
 	for _, p := range r.Phases {
 		switch {
 		case p.Needed && p.After == nil:
@@ -270,7 +270,7 @@ func (d *drill) finish() {
 			r.Failed = append(r.Failed, fmt.Sprintf("after %s: %s", p.After, p.Text))
 		}
 	}
-	if d.blind > 0 {
-		r.Blind = operation.SecondsOf(d.blind)
+	if d.blindTime > 0 {
+		r.Blind = operation.SecondsOf(d.blindTime)
 	}
 }

@@ -63,7 +63,7 @@ func (d *nodeDrill) compareForecast() {
 		}
 
 		runsOnFailedNode := runs && c.StartedOn == ""
-		stayedOffAfterFencing := f.Outcome == cluster.StaysOff && d.seen(phaseRecovery)
+		stayedOffAfterFencing := f.Outcome == cluster.StaysOff && d.hasSeen(phaseRecovery)
 		switch {
 		case runsOnFailedNode && !stayedOffAfterFencing:
 			// The node was back before HA had moved the guest, so the forecast was not tested.
@@ -75,7 +75,7 @@ func (d *nodeDrill) compareForecast() {
 
 		if now, _ := d.last.ha.Service(f.ID); d.mayStayOff(f.ID) && now.State == pve.HAServiceError {
 			d.report.Left = append(d.report.Left, fmt.Sprintf("%s is in the HA state error on %s: move it back to %s, as the runbook HAServiceError says",
-				d.named(f.ID), now.Node, d.Node))
+				d.guestName(f.ID), now.Node, d.Node))
 		}
 	}
 }

@@ -30,7 +30,7 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 		}
 
 		if !w.byHand {
-			reasons = append(reasons, needSSH(ctx, c, n.Node)...)
+			reasons = append(reasons, sshReasons(ctx, c, n.Node)...)
 		}
 		if w.nodeReasons != nil {
 			reasons = append(reasons, w.nodeReasons(ctx, c, n.Node)...)
@@ -93,16 +93,16 @@ func ownNodeReasons(c *operation.Cluster, s cluster.State, node string) operatio
 	return operation.Because(operation.OwnNode, "this command runs on %s, so it cannot observe a failure of that node; run it on %s", node, where)
 }
 
-// needSSH is a reason if a node does not answer over SSH.
-func needSSH(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
+// sshReasons is a reason if a node does not answer over SSH.
+func sshReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if err := c.Run(ctx, node, nodes.BootID()); err != nil {
 		return operation.Because(operation.NoSSH, "the drill needs SSH to %s: %v", node, err)
 	}
 	return nil
 }
 
-// needNFT is a reason if a node does not have the program that blocks corosync.
-func needNFT(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
+// nftReasons is a reason if a node does not have the program that blocks corosync.
+func nftReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if err := c.Run(ctx, node, nodes.Query("nft", "--version")); err != nil {
 		return operation.Because(operation.NoNFT, "the drill needs nft on %s; install it with `apt install nftables` (%v)", node, err)
 	}
@@ -111,7 +111,7 @@ func needNFT(ctx context.Context, c *operation.Cluster, node string) operation.R
 
 // isolateReasons are the reasons why corosync of a node cannot be blocked.
 func isolateReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
-	return slices.Concat(needNFT(ctx, c, node), qdevicePortReasons(ctx, c, node))
+	return slices.Concat(nftReasons(ctx, c, node), qdevicePortReasons(ctx, c, node))
 }
 
 // qdevicePortReasons is a reason if the rules that isolate a node would leave it connected to the quorum device.
@@ -130,7 +130,7 @@ func qdevicePortReasons(ctx context.Context, c *operation.Cluster, node string) 
 
 // disconnectReasons is a reason if a node cannot load the rules that block all its networks, or if they would affect other nodes.
 func disconnectReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
-	if reasons := needNFT(ctx, c, node); reasons != nil {
+	if reasons := nftReasons(ctx, c, node); reasons != nil {
 		return reasons
 	}
 	if err := c.Run(ctx, node, nodes.CheckDisconnect()); err != nil {

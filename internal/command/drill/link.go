@@ -38,7 +38,7 @@ func LinkDown(
 		reasons.Add(operation.NoObserver, "no other node can observe the drill: %v", err)
 	}
 	if reasons == nil {
-		reasons = slices.Concat(needSSH(ctx, c, node), needNFT(ctx, c, node), needSSH(ctx, c, observer.Node))
+		reasons = slices.Concat(sshReasons(ctx, c, node), nftReasons(ctx, c, node), sshReasons(ctx, c, observer.Node))
 	}
 
 	if reasons == nil {
@@ -67,7 +67,7 @@ func LinkDown(
 		Phases:   d.linkPhases(ctx, cluster.Link{Peer: node, Number: fmt.Sprint(link)}),
 	}
 
-	return d.recorded(ctx, func() (*DrillReport, error) { return d.runShort(ctx, budget) })
+	return d.runAndRecord(ctx, func() (*DrillReport, error) { return d.runShort(ctx, budget) })
 }
 
 // linkPhases are the phases of a link that goes down and comes back, as the observer sees it.
@@ -95,7 +95,7 @@ func (d *drill) linkPhases(ctx context.Context, link cluster.Link) []Phase {
 		Name:   phaseUp,
 		Text:   "the link is up again",
 		Needed: true,
-		seen:   func(view) bool { return d.seen(phaseDown) && isUp() },
+		seen:   func(view) bool { return d.hasSeen(phaseDown) && isUp() },
 	}}
 }
 

@@ -56,7 +56,7 @@ const (
 	plugLimit    = 10 * time.Minute // for a person to pull the power plug
 	bootIDLimit  = 30 * time.Second // for reading the boot ID over SSH
 	restartLimit = 15 * time.Minute // for HA to restart the guests: fencing takes 2 minutes, and HA can retry a start
-	settledTime  = 20 * time.Second // the cluster must stay healthy this long: two rounds of the HA manager, which can move guests back
+	settleTime   = 20 * time.Second // the cluster must stay healthy this long: two rounds of the HA manager, which can move guests back
 )
 
 // A nodeDrill is a NodeDown that runs.
@@ -106,7 +106,7 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 		d.report.Drill = "golden-path"
 	}
 
-	return d.recorded(ctx, func() (*DrillReport, error) { return d.run(ctx, s) })
+	return d.runAndRecord(ctx, func() (*DrillReport, error) { return d.run(ctx, s) })
 }
 
 // run prepares the drill, causes the failure, and removes the test VM.
@@ -131,7 +131,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	d.background.Wait()
 	stopProbe()
 	if err != nil {
-		return nil, d.interrupted(ctx, err)
+		return nil, d.cleanUpAfterError(ctx, err)
 	}
 
 	r := d.report
@@ -189,7 +189,7 @@ func (d *nodeDrill) reportServices(ctx context.Context) {
 		s.name = g.Name
 		s.State = string(now.State)
 		s.Now = now.Node
-		s.mayStayOff = d.mayStayOff(s.SID) || d.freezes()
+		s.mayStayOff = d.mayStayOff(s.SID) || d.hasFreezePolicy()
 		d.report.Services = append(d.report.Services, s)
 	}
 }
@@ -199,8 +199,8 @@ func (d *nodeDrill) reportServices(ctx context.Context) {
 func (d *nodeDrill) reportRecovery() {
 	r := d.report
 	switch {
-	case d.seen(phaseBack):
-		d.recovered() // updates d.missing
+	case d.hasSeen(phaseBack):
+		d.checkRecovery() // updates d.missing
 		for _, what := range d.missing {
 			r.Failed = append(r.Failed, "not recovered: "+what)
 		}
@@ -253,7 +253,7 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 		}
 		d.log.Change(d.Node, "the shutdown policy of HA is "+d.report.Policy+": "+policyEffect(d.report.Policy))
 	}
-	if !d.freezes() {
+	if !d.hasFreezePolicy() {
 		d.showForecast(loss)
 	}
 
@@ -302,11 +302,11 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	}
 
 	limit := d.way.limit
-	offline := func() (bool, []string) { return d.seen(phaseOffline), nil }
-	if err := d.until(ctx, d.Node+" to go offline", limit, offline); err != nil {
+	offline := func() (bool, []string) { return d.hasSeen(phaseOffline), nil }
+	if err := d.observeUntil(ctx, d.Node+" to go offline", limit, offline); err != nil {
 		return err
 	}
-	if !d.seen(phaseOffline) {
+	if !d.hasSeen(phaseOffline) {
 		return fmt.Errorf("%s did not go offline within %s", d.Node, limit)
 	}
 	d.checkMigrationWasCut(ctx)
@@ -315,13 +315,13 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 		d.countTimesFromOffline()
 	}
 
-	if err := d.until(ctx, "HA to restart guests", restartLimit, d.restarted); err != nil {
+	if err := d.observeUntil(ctx, "HA to restart guests", restartLimit, d.checkRestarts); err != nil {
 		return err
 	}
 	if a := d.alerts; a != nil {
 		// Stop waiting when the node is back: after a short outage, the alert never fires.
-		firedOrBack := func() (bool, []string) { return a.expected() || d.seen(phaseBack), nil }
-		if err := d.until(ctx, "the alert "+a.name+" about "+d.Node, a.delay+2*alertDelay, firedOrBack); err != nil {
+		firedOrBack := func() (bool, []string) { return a.hasExpectedFired() || d.hasSeen(phaseBack), nil }
+		if err := d.observeUntil(ctx, "the alert "+a.expectedName+" about "+d.Node, a.ruleDelay+2*alertTransitTime, firedOrBack); err != nil {
 			return err
 		}
 	}
@@ -330,10 +330,10 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 		return nil
 	}
 	d.unblock(ctx)
-	return d.until(ctx, "recovery", recoveryTime, func() (bool, []string) {
-		done := d.recovered() || d.needsRepair()
+	return d.observeUntil(ctx, "recovery", recoveryTime, func() (bool, []string) {
+		done := d.checkRecovery() || d.needsRepair()
 		if d.missing == nil {
-			return done, []string{fmt.Sprintf("the cluster must stay healthy for %s", settledTime)}
+			return done, []string{fmt.Sprintf("the cluster must stay healthy for %s", settleTime)}
 		}
 		return done, d.missing
 	})
@@ -343,8 +343,8 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 // a person causes: the drill does not know when the plug was pulled.
 func (d *nodeDrill) countTimesFromOffline() {
 	shift := d.report.after(phaseOffline).Duration()
-	d.began = d.began.Add(shift)
-	d.report.At = d.began
+	d.failedAt = d.failedAt.Add(shift)
+	d.report.At = d.failedAt
 	for i := range d.report.Phases {
 		if p := &d.report.Phases[i]; p.After != nil {
 			p.After = operation.SecondsOf(max(0, p.After.Duration()-shift))
@@ -377,12 +377,12 @@ func (d *nodeDrill) unblock(ctx context.Context) {
 	}
 }
 
-// restarted reports whether all HA guests run again, or cannot start. missing describes the others.
-func (d *nodeDrill) restarted() (done bool, missing []string) {
+// checkRestarts reports whether all HA guests run again, or cannot start. missing describes the others.
+func (d *nodeDrill) checkRestarts() (done bool, missing []string) {
 	for _, g := range d.guests {
 		s, _ := d.last.ha.Service(g.SID())
 		_, runs := d.running[g.SID()]
-		frozen := d.freezes() && s.State == pve.HAServiceFreeze
+		frozen := d.hasFreezePolicy() && s.State == pve.HAServiceFreeze
 		if !runs && !frozen && s.State != pve.HAServiceError && !d.isGivenUp(g.SID()) {
 			missing = append(missing, fmt.Sprintf("%s has the HA state %q on %s", g, s.State, s.Node))
 		}
@@ -390,8 +390,8 @@ func (d *nodeDrill) restarted() (done bool, missing []string) {
 	return missing == nil, missing
 }
 
-// cephLack says how Ceph is worse than before the failure, or is "". An accepted health check can hide that.
-func (d *nodeDrill) cephLack(now *pve.CephStatus) string {
+// cephRecoveryProblem says how Ceph is worse than before the failure, or is "". An accepted health check can hide that.
+func (d *nodeDrill) cephRecoveryProblem(now *pve.CephStatus) string {
 	switch before := d.cephBefore; {
 	case now.BlockingStatus() != "HEALTH_OK":
 		return fmt.Sprintf("Ceph is %s (%s)", now.Health.Status, strings.Join(now.Codes(), ", "))
@@ -401,15 +401,15 @@ func (d *nodeDrill) cephLack(now *pve.CephStatus) string {
 		return fmt.Sprintf("%d of %d monitors of Ceph are in quorum, and %d were before", len(now.Quorum), now.Monitors(), len(before.Quorum))
 	case now.OSDMap.Up < before.Up:
 		return fmt.Sprintf("%d of %d OSDs are up, and %d were before", now.OSDMap.Up, now.OSDMap.Num, before.Up)
-	case d.way.returns && before.Unclean == 0 && degraded(now):
+	case d.way.returns && before.Unclean == 0 && isDegraded(now):
 		return "some placement groups are not active and clean"
 	}
 	return ""
 }
 
-// recovered reports whether the cluster is as before. With HA guests, this must be true for some time, because the HA manager
+// checkRecovery reports whether the cluster is as before. With HA guests, this must be true for some time, because the HA manager
 // can still move them back.
-func (d *nodeDrill) recovered() bool {
+func (d *nodeDrill) checkRecovery() bool {
 	d.missing = nil
 	expect := func(ok bool, format string, args ...any) {
 		if !ok {
@@ -417,18 +417,18 @@ func (d *nodeDrill) recovered() bool {
 		}
 	}
 
-	expect(d.seen(phaseBack), "%s is offline", d.Node)
+	expect(d.hasSeen(phaseBack), "%s is offline", d.Node)
 	for _, n := range d.last.ha.Nodes {
 		expect(n.State == pve.HANodeOnline, "the HA state of %s is %q", n.Name, n.State)
 	}
 	for _, s := range d.services() {
 		staysOff := s.State == pve.HAServiceError && d.mayStayOff(s.SID)
 		runs := s.State == pve.HAServiceStarted && s.Running
-		expect(staysOff || runs, "the HA state of %s is %q on %s", d.named(s.SID), s.State, s.Node)
+		expect(staysOff || runs, "the HA state of %s is %q on %s", d.guestName(s.SID), s.State, s.Node)
 	}
 
 	if s := d.last.ceph; s != nil {
-		problem := d.cephLack(s)
+		problem := d.cephRecoveryProblem(s)
 		expect(problem == "", "%s", problem)
 	} else {
 		nodeHasOSDs := slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean })
@@ -436,48 +436,48 @@ func (d *nodeDrill) recovered() bool {
 	}
 
 	if d.alerts != nil {
-		active := d.alerts.active()
+		active := d.alerts.activeCritical()
 		expect(active == nil, "alert %s is still active", strings.Join(active, ", "))
 	}
 
 	if d.missing != nil {
-		d.healthy = time.Time{}
+		d.healthySince = time.Time{}
 		return false
 	}
-	if d.healthy.IsZero() {
-		d.healthy = d.observed
+	if d.healthySince.IsZero() {
+		d.healthySince = d.observedAt
 	}
-	return len(d.guests) == 0 || d.observed.Sub(d.healthy) >= settledTime
+	return len(d.guests) == 0 || d.observedAt.Sub(d.healthySince) >= settleTime
 }
 
-// interrupted ends the failure after an error, and removes the test VM.
-func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
+// cleanUpAfterError ends the failure after an error, and removes the test VM.
+func (d *nodeDrill) cleanUpAfterError(ctx context.Context, err error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), vmCleanupLimit)
 	defer cancel()
-	if d.started() { // else the timer may belong to another drill
+	if d.hasStarted() { // else the timer may belong to another drill
 		d.unblock(ctx)
 	}
 
 	state := d.Node + " did not go offline yet"
 	switch {
-	case !d.started():
+	case !d.hasStarted():
 		state = d.Node + " was not changed"
-	case d.seen(phaseBack):
+	case d.hasSeen(phaseBack):
 		state = d.Node + " is back"
-	case d.way.orderly && !d.seen(phaseOffline):
+	case d.way.orderly && !d.hasSeen(phaseOffline):
 		state = d.Node + " may still shut down, after its guests have stopped or moved, and then stays off until you turn it on"
 	case d.way.blocksAll:
 		state = fmt.Sprintf("%s may be without network, which ends without your help after %s at most", d.Node, nodes.DisconnectTime)
-	case d.seen(phaseOffline) && d.way.returns:
+	case d.hasSeen(phaseOffline) && d.way.returns:
 		state = d.Node + " is offline and comes back without your help"
-	case d.seen(phaseOffline):
+	case d.hasSeen(phaseOffline):
 		state = d.Node + " is offline until you turn it on"
 	}
 
 	next := "check `quorate status`"
 	if d.vm != nil {
 		var removeErr error
-		if d.seen(phaseOffline) && !d.seen(phaseStarted) {
+		if d.hasSeen(phaseOffline) && !d.hasSeen(phaseStarted) {
 			// The HA manager cannot stop the VM before it has fenced the node and recovered its guests.
 			removeErr = errors.New("the HA manager fences the node")
 		} else {

@@ -43,7 +43,7 @@ func TestAnAcceptedHealthCheckHidesNoDaemonThatStaysDown(t *testing.T) {
 		now.OSDMap.Up = left.osds
 		now.Health.Checks = map[string]pve.CephCheck{"MON_DOWN": {Severity: "HEALTH_WARN"}, "OSD_DOWN": {Severity: "HEALTH_WARN"}}
 		d.muteAccepted(now.Health.Checks)
-		if got := d.cephLack(now); got != want {
+		if got := d.cephRecoveryProblem(now); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -53,7 +53,7 @@ func (d *nodeDrill) checkWatchdog(ctx context.Context) {
 			guestMoved = true
 		}
 	}
-	if !d.way.needsWatchdog || !guestMoved || !d.seen(phaseBack) {
+	if !d.way.needsWatchdog || !guestMoved || !d.hasSeen(phaseBack) {
 		return
 	}
 

@@ -82,7 +82,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 			if err != nil {
 				return false, "", err
 			}
-			if why := worse(before, now); why != "" {
+			if why := describeDeterioration(before, now); why != "" {
 				return false, "", errors.New("the cluster has changed since the checks: " + why)
 			}
 		}
@@ -102,7 +102,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 		cut.UPID = tasks[i].UPID
 		const lastLines = 50
 		lines, err := d.c.Tasks(operation.TaskLimit).Log(cut.UPID, lastLines).Read(ctx)
-		return err == nil && slices.ContainsFunc(lines, sendsMemory), "QEMU has not started to send", err
+		return err == nil && slices.ContainsFunc(lines, isTransferLine), "QEMU has not started to send", err
 	})
 }
 
@@ -116,8 +116,8 @@ func (d *nodeDrill) endedEarly(ctx context.Context, upid string) error {
 	return fmt.Errorf("%s; see the task %s", text, upid)
 }
 
-// sendsMemory reports whether QemuMigrate.pm logs a line when the transfer starts or runs.
-func sendsMemory(line string) bool {
+// isTransferLine reports whether QemuMigrate.pm logs a line when the transfer starts or runs.
+func isTransferLine(line string) bool {
 	return strings.Contains(line, "start migrate command to") || strings.Contains(line, "migration active")
 }
 
@@ -144,7 +144,7 @@ func (d *nodeDrill) finishMigration(ctx context.Context) {
 	if err := d.readMigratedVM(ctx, cut); err != nil {
 		cut.Unknown = err.Error()
 	}
-	d.endStray(ctx, cut)
+	d.endStrayProcess(ctx, cut)
 	for _, row := range cut.rows() {
 		if row.Mark == "FAIL" {
 			d.report.Failed = append(d.report.Failed, row.Text)
@@ -152,9 +152,9 @@ func (d *nodeDrill) finishMigration(ctx context.Context) {
 	}
 }
 
-// endStray ends the process on the target. A reset does not close the tunnel of a migration, so that process waits on, and it keeps
+// endStrayProcess ends the process on the target. A reset does not close the tunnel of a migration, so that process waits on, and it keeps
 // the disk of the test VM from being removed.
-func (d *nodeDrill) endStray(ctx context.Context, cut *CutMigration) {
+func (d *nodeDrill) endStrayProcess(ctx context.Context, cut *CutMigration) {
 	if cut.Stray == "" {
 		return
 	}

@@ -31,7 +31,7 @@ func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
 		_, online := v.Has(d.Node)
 		return online
 	}
-	isCephClean := func(v view) bool { return !degraded(v.ceph) && v.ceph.OSDMap.Up == v.ceph.OSDMap.In }
+	isCephClean := func(v view) bool { return !isDegraded(v.ceph) && v.ceph.OSDMap.Up == v.ceph.OSDMap.In }
 	isFencing := func(s pve.HAService) bool { return s.State == pve.HAServiceFence }
 	isRecoveringOrMoved := func(s pve.HAService) bool { return s.State == pve.HAServiceRecovery || s.Node != d.Node }
 
@@ -76,18 +76,18 @@ func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
 		Name:   phaseBack,
 		Text:   "the node is online again",
 		Needed: d.way.returns,
-		seen:   func(v view) bool { return d.seen(phaseOffline) && isOnline(v) },
+		seen:   func(v view) bool { return d.hasSeen(phaseOffline) && isOnline(v) },
 	})
 	addIf(hasOSDs, Phase{
 		Name:   phaseClean,
 		Text:   "all placement groups are active and clean",
 		Needed: d.way.returns,
-		seen:   func(v view) bool { return d.seen(phaseBack) && v.ceph != nil && isCephClean(v) },
+		seen:   func(v view) bool { return d.hasSeen(phaseBack) && v.ceph != nil && isCephClean(v) },
 	})
 	addIf(hasHAGuests, Phase{
 		Name: phaseFailback,
 		Text: "an HA guest moved back to the node, as its HA rules require",
-		seen: func(view) bool { return d.anyService(d.failedBack) },
+		seen: func(view) bool { return d.anyService(d.hasFailedBack) },
 	})
 }
 
@@ -96,11 +96,11 @@ func (d *drill) anyService(condition func(pve.HAService) bool) bool {
 	return slices.ContainsFunc(d.services(), func(s pve.HAService) bool { return s.Known && condition(s) })
 }
 
-// failedBack reports whether an HA guest had started on another node, and runs on its first node again.
-func (d *nodeDrill) failedBack(s pve.HAService) bool {
+// hasFailedBack reports whether an HA guest had started on another node, and runs on its first node again.
+func (d *nodeDrill) hasFailedBack(s pve.HAService) bool {
 	before, restarted := d.running[s.SID]
 	runsHere := s.Node == d.Node && s.State == pve.HAServiceStarted && s.Running
-	return d.seen(phaseBack) && restarted && before.Node != d.Node && runsHere
+	return d.hasSeen(phaseBack) && restarted && before.Node != d.Node && runsHere
 }
 
 // services are the HA states of the guests of the drill.
@@ -113,8 +113,8 @@ func (d *drill) services() (out []pve.HAService) {
 	return out
 }
 
-// named returns an HA resource of the drill as people see it.
-func (d *drill) named(sid string) string {
+// guestName returns an HA resource of the drill as people see it.
+func (d *drill) guestName(sid string) string {
 	for _, g := range d.guests {
 		if g.SID() == sid {
 			return g.String()
@@ -134,21 +134,21 @@ func (d *drill) observeGuests(ctx context.Context) {
 
 		// For a guest on the failed node, "started" can be the HA state from before the failure. So ask the node itself.
 		if s.Node == d.node {
-			hasRestarted := d.seen(phaseBack) && d.restartedThere(ctx, g)
+			hasRestarted := d.hasSeen(phaseBack) && d.hasRestartedOnFailedNode(ctx, g)
 			if !hasRestarted {
 				continue
 			}
 		}
 
-		after := operation.SecondsOf(d.observed.Sub(d.began))
+		after := operation.SecondsOf(d.observedAt.Sub(d.failedAt))
 		d.running[s.SID] = Service{SID: s.SID, Node: s.Node, Started: after}
 		d.log.Change(s.Node, fmt.Sprintf("after %s: %s is running on %s", after, g, s.Node))
 	}
 }
 
-// restartedThere reports whether a guest has started on the failed node after the failure. A node that is back before it was
+// hasRestartedOnFailedNode reports whether a guest has started on the failed node after the failure. A node that is back before it was
 // fenced starts its guests itself, and their HA state is "started" all the time.
-func (d *drill) restartedThere(ctx context.Context, g pve.Guest) bool {
+func (d *drill) hasRestartedOnFailedNode(ctx context.Context, g pve.Guest) bool {
 	now, err := pve.Read[struct {
 		Status pve.GuestStatus `json:"status"`
 		Uptime pve.Int         `json:"uptime"`
@@ -158,7 +158,7 @@ func (d *drill) restartedThere(ctx context.Context, g pve.Guest) bool {
 	}
 
 	uptime := time.Duration(now.Uptime.V) * time.Second
-	sinceFailure := d.observed.Sub(d.began)
+	sinceFailure := d.observedAt.Sub(d.failedAt)
 	return uptime <= sinceFailure
 }
 

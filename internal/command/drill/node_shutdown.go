@@ -43,8 +43,8 @@ func policyEffect(policy string) string {
 	return "HA stops the guests, and starts them on other nodes after the node has gone off"
 }
 
-// freezes reports whether the HA guests have to stay off.
-func (d *nodeDrill) freezes() bool { return d.report.Policy == policyFreeze }
+// hasFreezePolicy reports whether the HA guests have to stay off.
+func (d *nodeDrill) hasFreezePolicy() bool { return d.report.Policy == policyFreeze }
 
 // shutdownReasons are the reasons that come from the shutdown policy.
 func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s cluster.State) (reasons operation.Reasons, err error) {

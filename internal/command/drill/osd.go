@@ -45,7 +45,7 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 		Phases:   d.osdPhases(s.Ceph.Up),
 	}
 
-	return d.recorded(ctx, func() (*DrillReport, error) {
+	return d.runAndRecord(ctx, func() (*DrillReport, error) {
 		const nodeStaysUp = true
 		if err := d.measureWrites(ctx, s, []int{id}, budget, nodeStaysUp); err != nil {
 			return nil, err
@@ -79,7 +79,7 @@ func checkOSDDown(ctx context.Context, c *operation.Cluster, s cluster.State, id
 		if reasons, err = c.OSDLossReasons(ctx, s, id, accept...); err != nil {
 			return "", err
 		}
-		reasons = append(reasons, needSSH(ctx, c, node)...)
+		reasons = append(reasons, sshReasons(ctx, c, node)...)
 	}
 	return node, operation.Refuse(what, reasons)
 }
@@ -93,7 +93,7 @@ func (d *drill) osdPhases(up int) []Phase {
 	var inactiveSince time.Time
 	staysInactive := func(s *pve.CephStatus) bool {
 		now := d.c.Clock.Now()
-		if !inactive(s) {
+		if !hasInactivePGs(s) {
 			inactiveSince = time.Time{}
 		} else if inactiveSince.IsZero() {
 			inactiveSince = now
@@ -111,7 +111,7 @@ func (d *drill) osdPhases(up int) []Phase {
 	}, {
 		Name: phaseDegraded,
 		Text: "placement groups are degraded",
-		seen: ceph(degraded),
+		seen: ceph(isDegraded),
 	}, {
 		Name: phaseInactive,
 		Text: "placement groups are inactive, so guests cannot use their data",
@@ -121,23 +121,23 @@ func (d *drill) osdPhases(up int) []Phase {
 		Name:   phaseUp,
 		Text:   "the OSD is up again",
 		Needed: true,
-		seen:   ceph(func(s *pve.CephStatus) bool { return d.seen(phaseDown) && s.OSDMap.Up >= up }),
+		seen:   ceph(func(s *pve.CephStatus) bool { return d.hasSeen(phaseDown) && s.OSDMap.Up >= up }),
 	}, {
 		Name:   phaseClean,
 		Text:   "all placement groups are active and clean",
 		Needed: true,
-		seen:   ceph(func(s *pve.CephStatus) bool { return d.seen(phaseUp) && !degraded(s) }),
+		seen:   ceph(func(s *pve.CephStatus) bool { return d.hasSeen(phaseUp) && !isDegraded(s) }),
 	}}
 }
 
-// degraded reports whether a placement group is not active and clean.
-func degraded(s *pve.CephStatus) bool {
+// isDegraded reports whether a placement group is not active and clean.
+func isDegraded(s *pve.CephStatus) bool {
 	n, _ := s.Dirty()
 	return n > 0
 }
 
-// inactive reports whether a placement group does not serve clients.
-func inactive(s *pve.CephStatus) bool {
+// hasInactivePGs reports whether a placement group does not serve clients.
+func hasInactivePGs(s *pve.CephStatus) bool {
 	for _, g := range s.PGMap.States {
 		if g.Count > 0 && !strings.Contains(g.Name, "active") {
 			return true

@@ -14,9 +14,9 @@ import (
 // recordLimit is for one change of the records. A node that does not answer costs a part of it.
 const recordLimit = time.Minute
 
-// recorded runs a drill, and stores its result in the cluster. The drill counts as unfinished from its start, so that an older
+// runAndRecord runs a drill, and stores its result in the cluster. The drill counts as unfinished from its start, so that an older
 // pass is not the last result if the drill is killed, or breaks the cluster.
-func (d *drill) recorded(ctx context.Context, run func() (*DrillReport, error)) (*DrillReport, error) {
+func (d *drill) runAndRecord(ctx context.Context, run func() (*DrillReport, error)) (*DrillReport, error) {
 	r := d.report
 	store := func(result string) (before pve.Drills, err error) {
 		entry := pve.DrillRun{At: d.c.Clock.Now().UTC().Truncate(time.Second), Result: result, What: r.What, Way: r.Way}

@@ -83,11 +83,11 @@ func TestProcessThatWaitsForTheTestVMIsEnded(t *testing.T) {
 	report := &DrillReport{Cut: cut}
 
 	repair := w.Fake.Inject(pvesim.Rule{Command: "pkill", Status: 3})
-	d.endStray(t.Context(), cut)
+	d.endStrayProcess(t.Context(), cut)
 	wantTexts(t, report.Text(), "FAIL target", "`kill 4711`")
 
 	repair()
-	d.endStray(t.Context(), cut)
+	d.endStrayProcess(t.Context(), cut)
 	wantTexts(t, report.Text(), "- target", "the drill has ended it")
 	if _, runs := w.Fake.GuestNode(110); runs {
 		t.Error("the process still runs")

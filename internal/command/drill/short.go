@@ -13,16 +13,16 @@ import (
 func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillReport, error) {
 	first := d.report.Phases[0].Name
 	err := d.cause(ctx)
-	if err != nil && !d.started() {
+	if err != nil && !d.hasStarted() {
 		return nil, err
 	}
 
 	if err == nil {
-		err = d.until(ctx, "the failure of "+d.report.What, effectLimit, func() (bool, []string) {
-			if !d.seen(first) {
+		err = d.observeUntil(ctx, "the failure of "+d.report.What, effectLimit, func() (bool, []string) {
+			if !d.hasSeen(first) {
 				return false, []string{"not seen yet: " + d.report.Phases[0].Text}
 			}
-			over := d.observed.Sub(d.began) >= d.report.after(first).Duration()+effectTime
+			over := d.observedAt.Sub(d.failedAt) >= d.report.after(first).Duration()+effectTime
 			return over, []string{fmt.Sprintf("its effects are observed for %s", effectTime)}
 		})
 	}
@@ -32,11 +32,11 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 		const stopTimer = false
 		err = d.end(ctx, stopTimer)
 	}
-	if err == nil && d.seen(first) {
-		err = d.until(ctx, d.report.What+" to recover", recoveryTime, d.isOver)
+	if err == nil && d.hasSeen(first) {
+		err = d.observeUntil(ctx, d.report.What+" to recover", recoveryTime, d.checkShortRecovery)
 	}
 	if err != nil {
-		return nil, d.interrupted(ctx, err)
+		return nil, d.cleanUpAfterError(ctx, err)
 	}
 
 	d.finish()
@@ -49,8 +49,8 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 	return d.report, ctx.Err()
 }
 
-// isOver reports whether all needed phases were seen, and Ceph is healthy.
-func (d *drill) isOver() (done bool, missing []string) {
+// checkShortRecovery reports whether all needed phases were seen, and Ceph is healthy.
+func (d *drill) checkShortRecovery() (done bool, missing []string) {
 	for _, p := range d.report.Phases {
 		if p.Needed && p.After == nil {
 			missing = append(missing, "not seen yet: "+p.Text)
@@ -62,8 +62,8 @@ func (d *drill) isOver() (done bool, missing []string) {
 	return missing == nil, missing
 }
 
-// interrupted ends the failure after an error.
-func (d *drill) interrupted(ctx context.Context, err error) error {
+// cleanUpAfterError ends the failure after an error.
+func (d *drill) cleanUpAfterError(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
 	const stopTimer = false

@@ -81,8 +81,8 @@ func (l *LoadResult) row() Row {
 type storageDrill struct {
 	drill
 	Storage
-	before  view      // the drill stops if the cluster becomes worse than this
-	checked time.Time // when it was last seen not to be worse
+	before        view      // the drill stops if the cluster becomes worse than this
+	lastHealthyAt time.Time // when it was last seen not to be worse
 }
 
 // RunStorage measures the latency of a storage. The error is a *RefusedError if nothing was changed.
@@ -122,7 +122,7 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 	}
 	d.report.What = pool.Storage
 
-	return d.recorded(ctx, func() (*DrillReport, error) {
+	return d.runAndRecord(ctx, func() (*DrillReport, error) {
 		if err := d.start(ctx, s, pool); err != nil {
 			return nil, refuse(err)
 		}
@@ -181,7 +181,7 @@ func (d *storageDrill) start(ctx context.Context, s cluster.State, pool rbdwrite
 func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
 	r := d.report
 	r.At = d.c.Clock.Now()
-	d.checked = r.At
+	d.lastHealthyAt = r.At
 
 	d.log.Change(d.writer.node, fmt.Sprintf("measure at rest for %s", d.Time))
 	err := d.watch(ctx, rbdwriter.OrderWrite, func() bool { return d.c.Clock.Now().Sub(r.At) >= d.Time })
@@ -243,14 +243,14 @@ func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done fu
 			return err
 		})
 		if err == nil {
-			if why := worse(d.before, v); why != "" {
+			if why := describeDeterioration(d.before, v); why != "" {
 				return false, "", errors.New(why)
 			}
-			err = d.writer.tell(ctx, order)
+			err = d.writer.sendOrder(ctx, order)
 		}
 
 		switch state := d.writer.state; {
-		case err != nil && d.c.Clock.Now().Sub(d.checked) >= blindLimit:
+		case err != nil && d.c.Clock.Now().Sub(d.lastHealthyAt) >= blindLimit:
 			return false, "", fmt.Errorf("the state of the cluster has been unknown for %s: %w", blindLimit, err)
 		case err != nil:
 			return false, err.Error(), nil
@@ -260,7 +260,7 @@ func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done fu
 			return false, "", fmt.Errorf("the writer has stopped the load, after an error or %s without an order", loadLease)
 		}
 
-		d.checked = d.c.Clock.Now()
+		d.lastHealthyAt = d.c.Clock.Now()
 		return done(), "", nil
 	})
 }
@@ -270,8 +270,8 @@ func hasCrash(s *pve.CephStatus) bool {
 	return raised && !check.Muted.V
 }
 
-// worse says how the cluster has become less healthy, "" if it has not. Problems from before were accepted.
-func worse(before, now view) string {
+// describeDeterioration says how the cluster has become less healthy, "" if it has not. Problems from before were accepted.
+func describeDeterioration(before, now view) string {
 	for _, n := range before.Nodes {
 		if _, online := now.Has(n.Name); n.Online.V && !online {
 			return n.Name + " is offline"
@@ -287,7 +287,7 @@ func worse(before, now view) string {
 		return "a daemon of Ceph has crashed"
 	case now.ceph.OSDMap.Up < before.ceph.OSDMap.Up:
 		return "an OSD is down"
-	case inactive(now.ceph) && !inactive(before.ceph):
+	case hasInactivePGs(now.ceph) && !hasInactivePGs(before.ceph):
 		return "placement groups are inactive"
 	}
 

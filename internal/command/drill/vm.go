@@ -131,8 +131,8 @@ func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error 
 	return nil
 }
 
-// noData is the SHA-256 of nothing. A failed export has it.
-const noData = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+// emptySHA256 is the SHA-256 of nothing. A failed export has it.
+const emptySHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
 // checksum is the SHA-256 of the image of a VM, which must not run.
 func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillVM) (string, error) {
@@ -141,7 +141,7 @@ func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillV
 		return "", fmt.Errorf("cannot read image %s: %w", vm.image, err)
 	}
 	sum, _, _ := strings.Cut(out.Stdout, " ")
-	if len(sum) != len(noData) || sum == noData {
+	if len(sum) != len(emptySHA256) || sum == emptySHA256 {
 		return "", fmt.Errorf("cannot read image %s: %s", vm.image, cmp.Or(strings.TrimSpace(out.Stderr), "no data"))
 	}
 	return sum, nil

@@ -19,21 +19,21 @@ import (
 
 // Time limits of the writer.
 const (
-	writerCallLimit   = 10 * time.Second
-	writerOrderEvery  = 15 * time.Second // while the drill observes
-	writerStartLimit  = 3 * time.Minute
-	writerResultLimit = 6 * time.Minute // it waits for writes that hang, then for reads
-	writerRemoveLimit = time.Minute
+	writerCallLimit     = 10 * time.Second
+	writerOrderInterval = 15 * time.Second // while the drill observes
+	writerStartLimit    = 3 * time.Minute
+	writerResultLimit   = 6 * time.Minute // it waits for writes that hang, then for reads
+	writerRemoveLimit   = time.Minute
 )
 
 // A writer writes to a test image on a node during a drill. The methods that a drill calls after the start also take nil.
 type writer struct {
-	process *rbdwriter.Writer
-	c       *operation.Cluster
-	log     *operation.EventLog
-	node    string
-	state   rbdwriter.State // the last one that was read
-	ordered time.Time
+	process     *rbdwriter.Writer
+	c           *operation.Cluster
+	log         *operation.EventLog
+	node        string
+	state       rbdwriter.State // the last one that was read
+	lastOrderAt time.Time
 }
 
 // An unavailableError says why no writer can run. Nothing is wrong with Ceph then.
@@ -167,8 +167,8 @@ func (w *writer) whyEnded() error {
 	return errors.New(cmp.Or(w.state.Error, "the writer has died"))
 }
 
-func (w *writer) tell(ctx context.Context, order rbdwriter.Order) error {
-	w.ordered = w.c.Clock.Now()
+func (w *writer) sendOrder(ctx context.Context, order rbdwriter.Order) error {
+	w.lastOrderAt = w.c.Clock.Now()
 	return operation.Within(ctx, writerCallLimit, func(ctx context.Context) error {
 		s, err := w.process.Tell(ctx, order)
 		if err == nil {
@@ -182,17 +182,17 @@ func (w *writer) tell(ctx context.Context, order rbdwriter.Order) error {
 func (w *writer) await(ctx context.Context, order rbdwriter.Order, what string, limit time.Duration, done func(rbdwriter.State) bool) error {
 	p := wait.Poll{Clock: w.c.Clock, What: what, Every: time.Second, Limit: limit, Show: w.log.ShowWait(w.node)}
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		if err := w.tell(ctx, order); err != nil {
+		if err := w.sendOrder(ctx, order); err != nil {
 			return false, err.Error(), ctx.Err()
 		}
 		return done(w.state), "the writer on " + w.node + " is " + string(w.state.Stage), nil
 	})
 }
 
-// keep prevents the writer from ending by itself. If that fails for long, finish reports it.
-func (w *writer) keep(ctx context.Context) {
-	if w != nil && !w.state.Ended() && w.c.Clock.Now().Sub(w.ordered) >= writerOrderEvery {
-		_ = w.tell(ctx, rbdwriter.OrderWrite)
+// renewLease prevents the writer from ending by itself. If that fails for long, finish reports it.
+func (w *writer) renewLease(ctx context.Context) {
+	if w != nil && !w.state.Ended() && w.c.Clock.Now().Sub(w.lastOrderAt) >= writerOrderInterval {
+		_ = w.sendOrder(ctx, rbdwriter.OrderWrite)
 	}
 }
 
@@ -203,19 +203,19 @@ func (w *writer) abort(ctx context.Context) {
 	}
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
-	if w.tell(ctx, rbdwriter.OrderAbort) == nil {
+	if w.sendOrder(ctx, rbdwriter.OrderAbort) == nil {
 		_ = w.await(ctx, rbdwriter.OrderAbort, "the removal of the test image", writerCallLimit, hasExited) // the stage tells the result
 	}
 	if w.state.Stage != rbdwriter.Done {
-		w.log.Warning(w.node, "", w.leftover(), nil)
+		w.log.Warning(w.node, "", w.leftoverText(), nil)
 	}
 	w.process = nil
 }
 
 func hasExited(s rbdwriter.State) bool { return !s.Running || s.Stage == rbdwriter.Done }
 
-// leftover says that the image was not seen to be removed.
-func (w *writer) leftover() string {
+// leftoverText says that the image was not seen to be removed.
+func (w *writer) leftoverText() string {
 	return fmt.Sprintf("the test image%s may still exist; the writer on %s or the next drill removes it", operation.Brackets(w.state.Image), w.node)
 }
 
@@ -240,7 +240,7 @@ func (w *writer) finish(ctx context.Context, r *DrillReport) {
 		_ = w.await(ctx, rbdwriter.OrderFinish, "the removal of the test image", writerRemoveLimit, hasExited) // the stage tells the result
 	}
 	if w.state.Stage != rbdwriter.Done {
-		r.Left = append(r.Left, w.leftover())
+		r.Left = append(r.Left, w.leftoverText())
 	}
 
 	w.process = nil

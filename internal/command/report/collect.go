@@ -31,7 +31,7 @@ type Request struct {
 type Report struct {
 	cluster   string
 	request   Request
-	made      time.Time
+	createdAt time.Time
 	status    string
 	statusErr error
 	nodes     []*node
@@ -40,19 +40,21 @@ type Report struct {
 
 // A node has what was read from one node. One goroutine at a time uses it.
 type node struct {
-	name     string
-	shell    nodes.Shell
-	silent   error         // why it did not answer
-	ahead    time.Duration // its clock, of that of this machine
-	entries  []journal.Entry
-	boots    []boot
-	bootsAll bool // boots is complete
-	outputs  []output
-	files    []file
-	gaps     []string
+	name        string
+	shell       nodes.Shell
+	answerErr   error         // why it did not answer
+	clockOffset time.Duration // its clock, of that of this machine
+	entries     []journal.Entry
+	boots       []boot
+	hasAllBoots bool // boots is complete
+	outputs     []output
+	files       []file
+	gaps        []string
 }
 
-func (n *node) gap(format string, args ...any) { n.gaps = append(n.gaps, fmt.Sprintf(format, args...)) }
+func (n *node) addGap(format string, args ...any) {
+	n.gaps = append(n.gaps, fmt.Sprintf(format, args...))
+}
 
 const (
 	statusLimit = 90 * time.Second
@@ -68,7 +70,7 @@ func Collect(ctx context.Context, c *operation.Cluster, request Request) (*Repor
 	if request.JournalBytes == 0 {
 		request.JournalBytes = min(journalBytesOfNode, journalBytesOfCluster/max(len(c.Names), 1))
 	}
-	r := &Report{cluster: c.Name, request: request, made: c.Clock.Now()}
+	r := &Report{cluster: c.Name, request: request, createdAt: c.Clock.Now()}
 	for _, name := range c.Names {
 		r.nodes = append(r.nodes, &node{name: name, shell: nodes.ReadOnly(c.Nodes).Shell(name)})
 	}
@@ -82,16 +84,16 @@ func Collect(ctx context.Context, c *operation.Cluster, request Request) (*Repor
 	})
 
 	silent := parallel.Each(r.nodes, func(n *node) error {
-		n.silent = n.readClock(ctx, c.Clock.Now)
-		if n.silent != nil {
-			return n.silent
+		n.answerErr = n.readClock(ctx, c.Clock.Now)
+		if n.answerErr != nil {
+			return n.answerErr
 		}
 
 		// If the node's clock is off, it is unknown whether it was already off during the period. So widen the period by the
 		// offset, which covers both cases.
 		p := Period{
-			From: request.Period.From.Add(min(n.ahead, 0)),
-			To:   request.Period.To.Add(max(n.ahead, 0)),
+			From: request.Period.From.Add(min(n.clockOffset, 0)),
+			To:   request.Period.To.Add(max(n.clockOffset, 0)),
 		}
 		n.readJournal(ctx, p, request.JournalBytes)
 		n.readBoots(ctx, p)
@@ -121,7 +123,7 @@ func (r *Report) answered() []*node {
 	var with, without []*node
 	for _, n := range r.nodes {
 		switch {
-		case n.silent != nil:
+		case n.answerErr != nil:
 		case slices.ContainsFunc(n.outputs, showsQuorum):
 			with = append(with, n)
 		default:
@@ -143,15 +145,15 @@ func (n *node) readClock(ctx context.Context, now func() time.Time) error {
 		after := now()
 		seconds, parseErr := strconv.ParseFloat(strings.TrimSpace(out.Stdout), 64)
 		if err := errors.Join(err, parseErr); err != nil {
-			n.gap("clock: %v", err)
+			n.addGap("clock: %v", err)
 			return nil
 		}
 
 		switch theirs := time.UnixMilli(int64(seconds * 1000)); {
 		case theirs.Before(before):
-			n.ahead = theirs.Sub(before)
+			n.clockOffset = theirs.Sub(before)
 		case theirs.After(after):
-			n.ahead = theirs.Sub(after)
+			n.clockOffset = theirs.Sub(after)
 		}
 		return nil
 	})

@@ -81,17 +81,17 @@ func (n *node) query(ctx context.Context, queries ...query) []output {
 	return outputs
 }
 
-func (n *node) keep(outputs []output) {
+func (n *node) addOutputs(outputs []output) {
 	for _, o := range outputs {
 		if o.err != nil {
-			n.gap("`%s`: %v", o.line, o.err)
+			n.addGap("`%s`: %v", o.line, o.err)
 		}
 	}
 	n.outputs = append(n.outputs, outputs...)
 }
 
 func (n *node) readState(ctx context.Context) {
-	n.keep(n.query(ctx,
+	n.addOutputs(n.query(ctx,
 		query{stateSection, "pvecm status"},
 		query{stateSection, "corosync-cfgtool -s"},
 		query{stateSection, "ip -brief address"},
@@ -120,7 +120,7 @@ func readCeph(ctx context.Context, from []*node, clusterFiles []file) {
 		cephAnswered := health.err == nil || health.text != ""
 		isLastTry := i == len(from)-1
 		if cephAnswered || isLastTry {
-			n.keep(outputs)
+			n.addOutputs(outputs)
 			return
 		}
 	}

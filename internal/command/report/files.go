@@ -55,14 +55,14 @@ func (n *node) readOwnFiles(ctx context.Context) {
 	own, err := n.readFiles(ctx, "/etc/corosync/corosync.conf", "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/hosts",
 		"/etc/default/pve-ha-manager", "/etc/quorate/pve-token", secure.LoginFile, pager.NotifyFile, pagerLogin, remoteLogin)
 	if err != nil {
-		n.gap("files in /etc: %v. %s", err, weaker)
+		n.addGap("files in /etc: %v. %s", err, weaker)
 	}
 	const priv = "/etc/pve/priv/"
 	private, err := n.readFiles(ctx, priv+"token.cfg", priv+"notifications.cfg", priv+"storage", priv+"ceph",
 		priv+"ceph.client.admin.keyring", priv+"ceph.mon.keyring", priv+"metricserver", priv+"realm", priv+"ldap", priv+"acme/plugins.cfg",
 		secure.PasswordFile, secure.SecretsFile, install.SettingsFile)
 	if err != nil {
-		n.gap("/etc/pve/priv: %v. %s", err, weaker)
+		n.addGap("/etc/pve/priv: %v. %s", err, weaker)
 	}
 	n.files = append(own, private...)
 }
@@ -77,7 +77,7 @@ func readClusterFiles(ctx context.Context, from []*node) []file {
 			return files
 		}
 		if i == len(from)-1 {
-			n.gap("configuration of the cluster: %v", err)
+			n.addGap("configuration of the cluster: %v", err)
 		}
 	}
 	return nil

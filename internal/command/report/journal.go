@@ -24,10 +24,10 @@ func (n *node) readEntries(ctx context.Context, limit time.Duration, bytes int, 
 	out, err := n.run(ctx, limit, bytes, argv...)
 	entries, damaged := journal.Parse(wholeLines(out.Stdout, err))
 	if damaged > 0 {
-		n.gap("journal: %d lines of journalctl are not valid", damaged)
+		n.addGap("journal: %d lines of journalctl are not valid", damaged)
 	}
 	if warning := strings.TrimSpace(out.Stderr); err == nil && warning != "" { // it skips a damaged file
-		n.gap("journal: %s", warning)
+		n.addGap("journal: %s", warning)
 	}
 	return entries, err
 }
@@ -38,15 +38,15 @@ func (n *node) readJournal(ctx context.Context, p Period, bytes int) {
 	switch {
 	case errors.Is(err, errCut):
 		rest := Period{p.From, oldest(entries, p.To)}
-		n.gap("journal: %v. Before %s, the timeline has only warnings and errors: use --until for that time", err, human.UTC(rest.To))
+		n.addGap("journal: %v. Before %s, the timeline has only warnings and errors: use --until for that time", err, human.UTC(rest.To))
 		warnings, err := n.readEntries(ctx, journalLimit, bytes/2, journal.Period(rest.From, rest.To, journal.Warning))
 		warnings = slices.DeleteFunc(warnings, func(e journal.Entry) bool { return !e.Time.Before(rest.To) })
 		if err != nil {
-			n.gap("journal: %v. Before %s, the timeline has nothing", err, human.UTC(oldest(warnings, rest.To)))
+			n.addGap("journal: %v. Before %s, the timeline has nothing", err, human.UTC(oldest(warnings, rest.To)))
 		}
 		entries = append(entries, warnings...)
 	case err != nil:
-		n.gap("journal: %v", err)
+		n.addGap("journal: %v", err)
 	}
 	slices.Reverse(entries)
 	n.entries = entries
@@ -76,13 +76,13 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 		all, err = journal.ParseBoots(out.Stdout)
 	}
 	if err != nil {
-		n.gap("boots: %v", err)
+		n.addGap("boots: %v", err)
 		return
 	}
 
-	n.bootsAll = !all[0].First.After(p.From)
-	if !n.bootsAll {
-		n.gap("journal: it begins at %s. Older entries were removed, or the journal is not persistent: check that /var/log/journal exists", human.UTC(all[0].First))
+	n.hasAllBoots = !all[0].First.After(p.From)
+	if !n.hasAllBoots {
+		n.addGap("journal: it begins at %s. Older entries were removed, or the journal is not persistent: check that /var/log/journal exists", human.UTC(all[0].First))
 	}
 
 	for i := len(all) - 1; i > 0; i-- {
@@ -91,8 +91,8 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 			continue
 		}
 		if len(n.boots) == maxBoots {
-			n.gap("boots: only the last %d are explained: use --until for earlier ones", maxBoots)
-			n.bootsAll = false
+			n.addGap("boots: only the last %d are explained: use --until for earlier ones", maxBoots)
+			n.hasAllBoots = false
 			break
 		}
 		n.boots = append(n.boots, n.explain(ctx, all[i-1], all[i]))
@@ -103,12 +103,12 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 func (n *node) explain(ctx context.Context, previous, next journal.Boot) boot {
 	end, err := n.readEntries(ctx, commandLimit, bootBytes, journal.EndOfBoot(previous.ID, bootreason.EndEntries))
 	if err != nil {
-		n.gap("end of the journal before the boot at %s: %v", human.UTC(next.First), err)
+		n.addGap("end of the journal before the boot at %s: %v", human.UTC(next.First), err)
 	}
 	slices.Reverse(end)
 	start, startErr := n.readEntries(ctx, commandLimit, bootBytes, journal.StartOfBoot(next.ID))
 	if startErr != nil {
-		n.gap("messages of the kernel in the boot at %s: %v", human.UTC(next.First), startErr)
+		n.addGap("messages of the kernel in the boot at %s: %v", human.UTC(next.First), startErr)
 	}
 	return boot{at: next.First, previousEnd: previous.Last, reason: bootreason.Explain(end, start), unread: err != nil || startErr != nil}
 }

@@ -19,7 +19,7 @@ const maxLine = 2000
 // clockTolerance is the difference between clocks that the report does not mention.
 const clockTolerance = time.Second
 
-func (r *Report) line(text string) string {
+func (r *Report) cleanLine(text string) string {
 	return plaintext.Cut(plaintext.Line(r.secrets.Text(text)), maxLine)
 }
 
@@ -27,8 +27,8 @@ func (r *Report) line(text string) string {
 func (r *Report) Gaps() []string {
 	var gaps []string
 	for _, n := range r.nodes {
-		if n.silent != nil {
-			gaps = append(gaps, n.name+" did not answer: "+strings.TrimPrefix(n.silent.Error(), n.name+": "))
+		if n.answerErr != nil {
+			gaps = append(gaps, n.name+" did not answer: "+strings.TrimPrefix(n.answerErr.Error(), n.name+": "))
 		}
 	}
 	if r.statusErr != nil {
@@ -40,7 +40,7 @@ func (r *Report) Gaps() []string {
 		}
 	}
 	for i, gap := range gaps {
-		gaps[i] = r.line(ui.PlainError(gap))
+		gaps[i] = r.cleanLine(ui.PlainError(gap))
 	}
 	return slices.Compact(gaps)
 }
@@ -48,9 +48,9 @@ func (r *Report) Gaps() []string {
 // Text returns the report, without secrets and without control characters.
 func (r *Report) Text() string {
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "Report of cluster %s\n", r.line(r.cluster))
+	fmt.Fprintf(b, "Report of cluster %s\n", r.cleanLine(r.cluster))
 	fmt.Fprintf(b, "Period:  %s to %s\n", human.UTC(r.request.Period.From), human.UTC(r.request.Period.To))
-	fmt.Fprintf(b, "Written: %s by quorate %s. State, versions and configuration are of this time.\n", human.UTC(r.made), r.request.Version)
+	fmt.Fprintf(b, "Written: %s by quorate %s. State, versions and configuration are of this time.\n", human.UTC(r.createdAt), r.request.Version)
 	fmt.Fprintf(b, "%s stands for removed text. Names and addresses of nodes, guests and users are not removed.\n", scrub.Mark)
 
 	b.WriteString("\n== Not read ==\n")
@@ -103,17 +103,17 @@ func (r *Report) writeBoots(b *strings.Builder, n *node) {
 		fmt.Fprintf(b, "  last entry before: %s\n", human.UTC(boot.previousEnd))
 		if boot.reason.Code != bootreason.Unknown {
 			e := boot.reason.Evidence
-			fmt.Fprintf(b, "  evidence: %s %s\n", human.UTC(e.Time), r.line(e.Program+": "+e.Message))
+			fmt.Fprintf(b, "  evidence: %s %s\n", human.UTC(e.Time), r.cleanLine(e.Program+": "+e.Message))
 		}
 		for _, s := range boot.reason.Before {
-			fmt.Fprintf(b, "  before: %s %s (%s)\n", human.UTC(s.Entry.Time), s.What, r.line(s.Entry.Message))
+			fmt.Fprintf(b, "  before: %s %s (%s)\n", human.UTC(s.Entry.Time), s.What, r.cleanLine(s.Entry.Message))
 		}
 	}
 
 	switch {
-	case !n.bootsAll && len(n.boots) > 0:
+	case !n.hasAllBoots && len(n.boots) > 0:
 		fmt.Fprintf(b, "%s: earlier boots are unknown, see \"Not read\"\n", name)
-	case !n.bootsAll:
+	case !n.hasAllBoots:
 		fmt.Fprintf(b, "%s: unknown, see \"Not read\"\n", name)
 	case len(n.boots) == 0:
 		fmt.Fprintf(b, "%s: no boot in the period\n", name)
@@ -129,15 +129,15 @@ func (b boot) sentence() string {
 
 func (r *Report) writeClocks(b *strings.Builder) {
 	for _, n := range r.nodes {
-		if n.ahead.Abs() <= clockTolerance {
+		if n.clockOffset.Abs() <= clockTolerance {
 			continue
 		}
 		direction := "ahead of"
-		if n.ahead < 0 {
+		if n.clockOffset < 0 {
 			direction = "behind"
 		}
 		fmt.Fprintf(b, "The clock of %s is %s %s that of the machine that wrote this report. Its times are not corrected.\n",
-			plaintext.Line(n.name), n.ahead.Abs().Round(time.Second), direction)
+			plaintext.Line(n.name), n.clockOffset.Abs().Round(time.Second), direction)
 	}
 }
 

@@ -41,7 +41,7 @@ func (r *Report) events(n *node) []event {
 	for i, message := range r.messages(n) {
 		e := n.entries[i]
 		if programs[e.Program] == "" {
-			programs[e.Program] = r.line(e.Program)
+			programs[e.Program] = r.cleanLine(e.Program)
 		}
 		sender := programs[e.Program]
 		if e.PID != 0 {

@@ -17,7 +17,7 @@ type cluster []target
 // nodeName returns the node of a target. Without data it is the host in its name, as in the rules.
 func (t target) nodeName() string {
 	host, _, _ := strings.Cut((&url.URL{Host: t.instance}).Hostname(), ".")
-	return cmp.Or(t.node, t.recorded, host)
+	return cmp.Or(t.node, t.recordedNode, host)
 }
 
 func (c cluster) members() (nodes []string) {
@@ -41,16 +41,16 @@ func (c cluster) names() (names []string) {
 	return distinct(names)
 }
 
-// completes reports whether both are parts of one cluster. Two clusters can have the same names of nodes, but then a name has two targets.
-func (c cluster) completes(other cluster) bool {
+// isSameCluster reports whether both are parts of one cluster. Two clusters can have the same names of nodes, but then a name has two targets.
+func (c cluster) isSameCluster(other cluster) bool {
 	overlap := slices.ContainsFunc(other, func(t target) bool { return c.scrapes(t.nodeName()) })
 	haveSameMembers := len(c.members()) > 0 && slices.Equal(c.members(), other.members())
 	haveDifferentNames := len(slices.Concat(c, other).names()) > 1
 	return !overlap && haveSameMembers && !haveDifferentNames
 }
 
-// isSeveral reports whether the targets belong to more than one cluster.
-func (c cluster) isSeveral() bool {
+// mixesClusters reports whether the targets belong to more than one cluster.
+func (c cluster) mixesClusters() bool {
 	for _, a := range c {
 		for _, b := range c {
 			shareNode := slices.ContainsFunc(a.members, func(node string) bool { return slices.Contains(b.members, node) })
@@ -74,7 +74,7 @@ func (s snapshot) checkClusters() []check.Item {
 	for _, label := range sortedKeys(clusters) {
 		whole := clusters[label]
 		for _, other := range sortedKeys(clusters) {
-			if clusters[label].completes(clusters[other]) { // a node with a wrong label is not missing
+			if clusters[label].isSameCluster(clusters[other]) { // a node with a wrong label is not missing
 				whole = slices.Concat(whole, clusters[other])
 			}
 		}
@@ -95,23 +95,23 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 		repair = "set `labels: {cluster: NAME}` on the targets of both jobs, with one name for each cluster"
 	)
 
-	if without := s.named(func(t target) bool { return t.cluster == "" }); without != nil {
+	if without := s.targetNames(func(t target) bool { return t.cluster == "" }); without != nil {
 		items = append(items, failed(name, "no label cluster on "+list(without), repair))
 	}
 
 	labels := slices.DeleteFunc(sortedKeys(clusters), func(label string) bool { return label == "" })
 	for i, label := range labels {
-		if clusters[label].isSeveral() {
+		if clusters[label].mixesClusters() {
 			items = append(items, failed(name, fmt.Sprintf("nodes of different clusters have the label cluster=%q", label), repair))
 		}
 		for _, other := range labels[i+1:] {
-			if clusters[label].completes(clusters[other]) {
+			if clusters[label].isSameCluster(clusters[other]) {
 				items = append(items, failed(name, fmt.Sprintf("nodes of one cluster have the labels cluster=%q and cluster=%q", label, other), repair))
 			}
 		}
 	}
 
-	differing := s.named(func(t target) bool {
+	differing := s.targetNames(func(t target) bool {
 		return slices.ContainsFunc(s.targets, func(main target) bool {
 			labelsDiffer := main.cluster != "" && t.cluster != "" && main.cluster != t.cluster
 			return main.isMain() && main.sameExporter(t) && labelsDiffer
@@ -121,7 +121,7 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 		items = append(items, failed(name, "the label cluster differs from that in the job "+s.names.NodeJob+" on "+list(differing), repair))
 	}
 
-	if with := s.named(func(t target) bool { return t.Labels["node"] != "" }); with != nil {
+	if with := s.targetNames(func(t target) bool { return t.Labels["node"] != "" }); with != nil {
 		items = append(items, failed(name, "a target label node makes alerts name the wrong node: "+list(with),
 			"remove the label node from the targets and from relabel_configs"))
 	}
@@ -145,7 +145,7 @@ func (c cluster) checkNodes(name string) (items []check.Item) {
 		seen = append(seen, t.node)
 	}
 
-	if twice != nil && !c.isSeveral() {
+	if twice != nil && !c.mixesClusters() {
 		items = append(items, failed(name, "more than one target for "+list(twice), "keep one target for each node, and give each cluster its own label"))
 	}
 

@@ -57,9 +57,9 @@ func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line str
 type snapshot struct {
 	now time.Time // on the clock of Prometheus
 
-	loadedAt  time.Time
-	reloaded  bool
-	reloadErr error
+	loadedAt        time.Time
+	reloadSucceeded bool
+	reloadErr       error
 
 	targets    []target
 	cephIn     map[string]bool // by the label cluster: a job that the rules read has the metrics of Ceph
@@ -80,7 +80,7 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 		return s, errors.New("the answer is not from Prometheus: it is empty")
 	}
 	s.now = clock[0].Timestamp.Time()
-	s.loadedAt, s.reloaded, s.reloadErr = p.LastReload(ctx)
+	s.loadedAt, s.reloadSucceeded, s.reloadErr = p.LastReload(ctx)
 	s.rules, s.rulesErr = readRules(ctx, p, shipped)
 	s.names, s.readsAllJobs = namesIn(s.rules)
 	s.targets, s.cephIn, s.targetsErr = s.readTargets(ctx, p)
@@ -143,7 +143,7 @@ func (s snapshot) checkReload() []check.Item {
 	switch {
 	case s.reloadErr != nil:
 		return []check.Item{unreadable(name, s.reloadErr)}
-	case !s.reloaded:
+	case !s.reloadSucceeded:
 		return []check.Item{failed(name, "the last reload failed, so Prometheus uses an older configuration",
 			"correct what `promtool check config /etc/prometheus/prometheus.yml` shows, and reload Prometheus")}
 	}

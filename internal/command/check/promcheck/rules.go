@@ -205,8 +205,8 @@ func groupCount(rules []rule) int {
 	return len(groups)
 }
 
-// evaluated returns a rule with its health. The first evaluation of a group can be an hour away, so it tries such a rule as a query.
-func evaluated(ctx context.Context, p client.Pager, r rule) (rule, error) {
+// withHealth returns a rule with its health. The first evaluation of a group can be an hour away, so it tries such a rule as a query.
+func withHealth(ctx context.Context, p client.Pager, r rule) (rule, error) {
 	if r.Health == v1.RuleHealthGood || r.Health == v1.RuleHealthBad {
 		return r, nil
 	}
@@ -222,7 +222,7 @@ func evaluated(ctx context.Context, p client.Pager, r rule) (rule, error) {
 func checkEvaluation(ctx context.Context, p client.Pager, rules []rule) (items []check.Item) {
 	const name = "evaluation"
 	const parallelQueries = 4
-	rules, err := parallel.MapLimit(rules, parallelQueries, func(r rule) (rule, error) { return evaluated(ctx, p, r) })
+	rules, err := parallel.MapLimit(rules, parallelQueries, func(r rule) (rule, error) { return withHealth(ctx, p, r) })
 	if err != nil {
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		items = append(items, unknown(name, "some rules are not evaluated yet, and their query fails: "+first, runAgain))

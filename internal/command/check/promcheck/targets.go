@@ -24,7 +24,7 @@ const (
 	exporterPort  = "9921"
 	cephCollector = "ceph"
 
-	orTellBundle = "; or name your jobs with `quorate bundle write DIR --jobs JOB,CEPH-JOB`"
+	bundleJobsHint = "; or name your jobs with `quorate bundle write DIR --jobs JOB,CEPH-JOB`"
 )
 
 // A target is an exporter of Quorate in one job, or has the job name or the port of one.
@@ -37,7 +37,7 @@ type target struct {
 	inNodeJob    bool     // the rules use its job for the state of the node
 	isExporter   bool     // it has metrics of Quorate
 	node         string   // on which it runs, or "" if it does not report that
-	recorded     string   // the node that the rules assume
+	recordedNode string   // the node that the rules assume
 	members      []string // the nodes of its cluster
 	clusterName  string   // in Proxmox VE
 	storageTypes []string
@@ -82,7 +82,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 
 		// The series of a removed target stay for some minutes, so only those of active targets count.
 		for _, sample := range series {
-			if !t.has(sample.Metric) {
+			if !t.ownsSeries(sample.Metric) {
 				continue
 			}
 			t.add(sample.Metric, s.names.Prefix)
@@ -103,8 +103,8 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 	return targets, cephIn, nil
 }
 
-// has reports whether a series is from or about the target.
-func (t target) has(m model.Metric) bool {
+// ownsSeries reports whether a series is from or about the target.
+func (t target) ownsSeries(m model.Metric) bool {
 	if m[model.MetricNameLabel] == "quorate:instance_node" {
 		return string(m["instance"]) == t.instance && string(m["cluster"]) == t.cluster
 	}
@@ -120,7 +120,7 @@ func (t *target) add(m model.Metric, prefix string) {
 	case metricname.NodeInfo:
 		t.node = node
 	case "quorate:instance_node":
-		t.recorded = node
+		t.recordedNode = node
 	case metricname.CorosyncMemberUp:
 		t.members = distinct(append(t.members, node))
 	case prefix + metricname.PVENodeInfo:
@@ -143,8 +143,8 @@ func (s snapshot) checkTargets() []check.Item {
 	return slices.Concat(s.checkJobName(), s.checkHealth(), s.checkInterval(), s.checkClusters())
 }
 
-// named returns the names of the targets that meet a condition.
-func (s snapshot) named(condition func(target) bool) (names []string) {
+// targetNames returns the names of the targets that meet a condition.
+func (s snapshot) targetNames(condition func(target) bool) (names []string) {
 	for _, t := range s.targets {
 		if condition(t) {
 			names = append(names, t.String())
@@ -160,13 +160,13 @@ func (s snapshot) isMisnamed(t target) bool {
 
 func (s snapshot) checkJobName() (items []check.Item) {
 	const name = "job name"
-	if wrong := s.named(s.isMisnamed); wrong != nil {
+	if wrong := s.targetNames(s.isMisnamed); wrong != nil {
 		items = append(items, failed(name, fmt.Sprintf("the rules need the label job=%q, which is missing on %s", s.names.NodeJob, list(wrong)),
-			fmt.Sprintf("set `job_name: %s` in prometheus.yml, or `job: %[1]s` in the labels of the targets", s.names.NodeJob)+orTellBundle))
+			fmt.Sprintf("set `job_name: %s` in prometheus.yml, or `job: %[1]s` in the labels of the targets", s.names.NodeJob)+bundleJobsHint))
 	}
 	items = append(items, s.checkUnreadJobs(name)...)
 
-	foreign := s.named(func(t target) bool {
+	foreign := s.targetNames(func(t target) bool {
 		return t.isMain() && t.Health == v1.HealthGood && !t.isExporter && t.ScrapeInterval <= model.Duration(maxInterval)
 	})
 	if foreign != nil {
@@ -188,7 +188,7 @@ func (s snapshot) checkUnreadJobs(name string) (items []check.Item) {
 	others := cmp.Or(strings.Join(s.names.OtherJobs, ", "), s.names.NodeJob)
 	for _, job := range sortedKeys(instances) {
 		items = append(items, failed(name, fmt.Sprintf("the rules do not read the job %q, so no alert can fire for its metrics from %s", job, list(instances[job])),
-			"give the targets one of these job labels: "+others+orTellBundle))
+			"give the targets one of these job labels: "+others+bundleJobsHint))
 	}
 	return items
 }
@@ -232,7 +232,7 @@ func (s snapshot) checkHealth() (items []check.Item) {
 		}
 		items = append(items, failed(name, "down: "+list(names)+": "+down[repair][0].LastError, repair))
 	}
-	if unscraped := s.named(func(t target) bool { return t.Health != v1.HealthGood && t.Health != v1.HealthBad }); unscraped != nil {
+	if unscraped := s.targetNames(func(t target) bool { return t.Health != v1.HealthGood && t.Health != v1.HealthBad }); unscraped != nil {
 		items = append(items, unknown(name, "not scraped yet: "+list(unscraped), "run this check again after one scrape interval"))
 	}
 	return orGood(items, name, human.Count(len(s.targets), "target")+" up")

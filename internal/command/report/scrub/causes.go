@@ -34,7 +34,7 @@ func isCause(name, before, after string) bool {
 	case notSecret.MatchString(tail(before)):
 		return true
 	case name == "secret_id": // Ceph numbers its rotating keys
-		return harmless.MatchString(after)
+		return smallNumber.MatchString(after)
 	case !strings.HasSuffix(before, ": "):
 		return false
 	}

@@ -85,9 +85,9 @@ func (s *Scrubber) configLine(line string, syntax Syntax) string {
 	value := strings.TrimSpace(m[4])
 	start := indent + s.Text(rawName) + separator
 	switch {
-	case name == "token" && harmless.MatchString(value): // corosync's token timeout, not a secret
+	case name == "token" && smallNumber.MatchString(value): // corosync's token timeout, not a secret
 		return start + value
-	case isSecretName.MatchString(name), name == "comment", name == "description":
+	case endsWithSecretName.MatchString(name), name == "comment", name == "description":
 		return start + Mark
 	case harmlessName.MatchString(name), harmlessValue.MatchString(value):
 		return start + s.Text(value)

@@ -30,11 +30,11 @@ func (s *Scrubber) Learn(text string) {
 	for _, m := range setting.FindAllStringSubmatch(text, -1) {
 		name := m[1]
 		value := strings.Trim(m[2], `"'`)
-		if name == "token" && harmless.MatchString(value) { // corosync's token timeout, not a secret
+		if name == "token" && smallNumber.MatchString(value) { // corosync's token timeout, not a secret
 			continue
 		}
 		isAPITokenID := strings.Contains(name, "!") // USER@REALM!NAME
-		if isSecretName.MatchString(name) || isAPITokenID || name == "login" {
+		if endsWithSecretName.MatchString(name) || isAPITokenID || name == "login" {
 			s.Add(value)
 		}
 	}

@@ -13,20 +13,20 @@ const secretName = `(?i:pass(?:w(?:or)?[dt]s?|phrase|code)?|pwd?|secrets?|tokens
 var (
 	nameHints = []string{"pass", "pw", "secret", "token", "ticket", "key", "cred", "psk", "pin", "otp", "community", "signature", "sessionid", "session_id", "auth"}
 
-	isSecretName = lazyregexp.New(secretName + `$`)
-	// named matches a name with what separates it from its value: NAME=, "NAME": , <NAME>, --NAME and a space.
-	named = lazyregexp.New(`(` + secretName + `)(?:\\*["']?[ \t]*(?:=>|[:=]|%3[AD])\s*|>)|` +
+	endsWithSecretName = lazyregexp.New(secretName + `$`)
+	// namedSecret matches a name with what separates it from its value: NAME=, "NAME": , <NAME>, --NAME and a space.
+	namedSecret = lazyregexp.New(`(` + secretName + `)(?:\\*["']?[ \t]*(?:=>|[:=]|%3[AD])\s*|>)|` +
 		`(?:^|[\s"'\[])--?[\w-]*?(` + secretName + `)(?:["',]*[ \t]+|["'],)`)
-	// spoken matches a password in a sentence, or in a file such as .netrc.
-	spoken = lazyregexp.New(`(?i)(pass(?:word|wd|phrase)|_pass|\w\wpw|\bsecret|\btoken|\bticket|\bapi[ _-]?key)[ \t]+(?:value:? |id: )?(?:(?:for|of) (?:\S+ ){1,3}?(?:is|was|to):? |(?:for|of) (?:\S+ ){0,2}?\S+: |(?:is|was|(?:set |changed )?to):? )?`)
+	// secretInSentence matches a password in a sentence, or in a file such as .netrc.
+	secretInSentence = lazyregexp.New(`(?i)(pass(?:word|wd|phrase)|_pass|\w\wpw|\bsecret|\btoken|\bticket|\bapi[ _-]?key)[ \t]+(?:value:? |id: )?(?:(?:for|of) (?:\S+ ){1,3}?(?:is|was|to):? |(?:for|of) (?:\S+ ){0,2}?\S+: |(?:is|was|(?:set |changed )?to):? )?`)
 	// prose matches words that follow such a name in messages of sshd, PAM, systemd and corosync.
 	prose = lazyregexp.New(`(?i)^(for|of|has|not|no|is|was|and|or|in|to|from|file|check|changed?|expired|required|requests?|authentication|agent|` +
 		`unable|could|incorrect|invalid|wrong|missing|empty|failed|timed|timeout|lost|loss|retransmits?|warning|hold)\b[.,:;]?(\s|$)`)
 
-	quoted    = lazyregexp.New(`^(?:\\"(?:[^\\]|\\[^"])*\\"|"(?:[^"\\]|\\.)*"|'(?:[^']|'\\'')*')(?:[^\s,;)\]}]*)`)
-	firstWord = lazyregexp.New(`^\S+`)
-	nextFlag  = lazyregexp.New(`\s--?[a-z][\w-]+(\s|=|$)`)
-	harmless  = lazyregexp.New(`^(\d{1,5}|\(\d+)(\s|$)`)
+	quoted      = lazyregexp.New(`^(?:\\"(?:[^\\]|\\[^"])*\\"|"(?:[^"\\]|\\.)*"|'(?:[^']|'\\'')*')(?:[^\s,;)\]}]*)`)
+	firstWord   = lazyregexp.New(`^\S+`)
+	nextFlag    = lazyregexp.New(`\s--?[a-z][\w-]+(\s|=|$)`)
+	smallNumber = lazyregexp.New(`^(\d{1,5}|\(\d+)(\s|$)`)
 )
 
 // findNamed finds the values that follow the name of a secret.
@@ -35,7 +35,7 @@ func findNamed(text string) (found []span) {
 		return nil
 	}
 
-	found = findEach(named, text, func(m []int) span {
+	found = findEach(namedSecret, text, func(m []int) span {
 		isFlag := m[4] >= 0
 		name := text[max(m[2], m[4]):max(m[3], m[5])] // only one of the two groups has matched; the other has the positions -1
 		before, after := text[:m[1]], text[m[1]:]
@@ -49,7 +49,7 @@ func findNamed(text string) (found []span) {
 		return valueAt(text, m[1], name, isFlag)
 	})
 
-	inSentences := findEach(spoken, text, func(m []int) span {
+	inSentences := findEach(secretInSentence, text, func(m []int) span {
 		name := text[m[2]:m[3]]
 		after := text[m[1]:]
 		if prose.MatchString(after) || statement.MatchString(after) {
@@ -69,7 +69,7 @@ func valueAt(text string, from int, name string, isArgument bool) span {
 	if q := quoted.FindString(rest); q != "" {
 		return span{from, from + len(q)}
 	}
-	if name == "token" && harmless.MatchString(rest) { // corosync's token timeout, not a secret
+	if name == "token" && smallNumber.MatchString(rest) { // corosync's token timeout, not a secret
 		return span{}
 	}
 

@@ -88,8 +88,8 @@ func (s *Scrubber) findValues(text string) (found []span) {
 }
 
 var (
-	keyLine  = lazyregexp.New(`^\s*[A-Za-z0-9+/=]*\s*$`)
-	openName = lazyregexp.New(`(?i)(password|passphrase|secret|token|key)["']?\s*[:=]\s*$`)
+	keyLine          = lazyregexp.New(`^\s*[A-Za-z0-9+/=]*\s*$`)
+	nameWithoutValue = lazyregexp.New(`(?i)(password|passphrase|secret|token|key)["']?\s*[:=]\s*$`)
 )
 
 // tail returns the last bytes of a text. They are enough for a pattern that matches a name at the end, and keep the match fast.
@@ -106,7 +106,7 @@ func (s *Scrubber) Lines(lines []string) []string {
 		clean[i] = s.Text(line)
 	}
 	for i, line := range lines {
-		if i+1 < len(lines) && openName.MatchString(tail(line)) {
+		if i+1 < len(lines) && nameWithoutValue.MatchString(tail(line)) {
 			clean[i+1] = Mark
 		}
 		if strings.Contains(line, "PRIVATE KEY") {
