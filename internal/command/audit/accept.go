@@ -21,7 +21,7 @@ type AcceptReport struct {
 	Warnings []string     `json:"warnings,omitempty"`
 }
 
-// OK is always true.
+// OK is always true: a change that fails returns an error instead of a report.
 func (r *AcceptReport) OK() bool { return true }
 
 // Text returns the report for people.
@@ -43,7 +43,7 @@ func (r *AcceptReport) Text() string {
 	return text
 }
 
-// AcceptableRisk returns the risk with a name, in any case. It is an error if users cannot accept it.
+// AcceptableRisk returns the risk with this name, ignoring case. It fails if there is no such risk, or if users cannot accept it.
 func AcceptableRisk(name string) (cluster.Code, error) {
 	for _, code := range Acceptable() {
 		if strings.EqualFold(string(code), name) {
@@ -59,7 +59,7 @@ func AcceptableRisk(name string) (cluster.Code, error) {
 // validSubject matches nodes, guests, device classes, and "pool NAME".
 var validSubject = regexp.MustCompile(`^[\w.:@+ -]*$`)
 
-// CheckAcceptance returns an error if a risk cannot be accepted in any cluster.
+// CheckAcceptance checks an acceptance without reading a cluster: the risk must be acceptable, and each subject must be well-formed.
 func CheckAcceptance(a pve.Acceptance) error {
 	if _, err := AcceptableRisk(a.Risk); err != nil {
 		return err
@@ -72,8 +72,8 @@ func CheckAcceptance(a pve.Acceptance) error {
 	return nil
 }
 
-// Accept accepts a risk for the whole cluster, or with undo ends that. a.Subject can name several subjects; if one is wrong, nothing
-// changes. It holds the cluster lock, so no other change is lost.
+// Accept stores in the cluster that the user accepts a risk; with undo, it removes that acceptance. a.Subject can name several subjects; if
+// one of them is wrong, nothing changes. Accept holds the cluster lock, so that concurrent changes do not overwrite each other.
 func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bool) (*AcceptReport, error) {
 	c, s, unlock, err := readAndLock(ctx, c)
 	if err != nil {
@@ -85,7 +85,8 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 	if err != nil {
 		return nil, fmt.Errorf("read the accepted risks: %w", err)
 	}
-	if code, err := AcceptableRisk(a.Risk); err == nil { // undo also takes the names of other releases
+	// Use the official spelling of the risk. An unknown name is no error here, so that undo can remove an entry of another release.
+	if code, err := AcceptableRisk(a.Risk); err == nil {
 		a.Risk = string(code)
 	}
 
@@ -125,7 +126,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 
 func entryName(a pve.Acceptance) string { return strings.TrimSpace(a.Risk + " " + a.Subject) }
 
-// addAcceptance returns all with one entry for each subject of a.
+// addAcceptance returns the list all with an entry for each subject that a names. A new entry replaces one with another comment.
 func addAcceptance(all pve.Accepted, known subjects, a pve.Acceptance) (_ pve.Accepted, err error) {
 	a.Comment = strings.Join(strings.Fields(a.Comment), " ")
 	for _, typed := range pve.SplitSubjects(a.Subject) {
@@ -140,7 +141,8 @@ func addAcceptance(all pve.Accepted, known subjects, a pve.Acceptance) (_ pve.Ac
 	return all, nil
 }
 
-// removeAcceptance returns all without the subjects of a. They need not exist any more.
+// removeAcceptance returns the list all without the entries for the subjects that a names. It also works for a subject that has been
+// removed from the cluster, such as a deleted guest.
 func removeAcceptance(all pve.Accepted, known subjects, a pve.Acceptance) (pve.Accepted, error) {
 	for _, typed := range pve.SplitSubjects(a.Subject) {
 		a.Subject = typed
@@ -162,7 +164,8 @@ func removeAcceptance(all pve.Accepted, known subjects, a pve.Acceptance) (pve.A
 	return all, nil
 }
 
-// readAndLock takes the lock, and reads only the nodes and guests. So a risk can be accepted while Ceph does not answer.
+// readAndLock reads the nodes and guests of the cluster, and takes the cluster lock. It does not read Ceph, so that a risk can be accepted
+// while Ceph does not answer.
 func readAndLock(ctx context.Context, c *operation.Cluster) (locked *operation.Cluster, s cluster.State, unlock func(), err error) {
 	members, err := c.Members(ctx)
 	if err != nil {

@@ -1,7 +1,9 @@
-// Package audit is `quorate audit` and `quorate accept`. It lists the risks of a running cluster that can cause an outage or a loss
-// of data: those of internal/cluster, the preflight checks that apply to a running cluster, and those of its networks and nodes.
+// Package audit is `quorate audit` and `quorate accept`. It lists the risks of a running cluster that can cause an outage or a loss of
+// data. They have three sources: the forecast and verdict of internal/cluster, the preflight checks of provisioning that apply to a running
+// cluster, and this package's checks of networks and nodes.
 //
-// Run reads the nodes first. Most checks are functions of what was read.
+// A risk is a kind of weakness, and a finding is one risk of one subject, such as a node or a guest. An acceptance is the user's stored
+// decision to live with a risk. Run reads the nodes first; most checks only examine what was read.
 package audit
 
 import (
@@ -28,7 +30,7 @@ type Finding struct {
 	Consequence string       `json:"consequence"`
 	Repair      string       `json:"repair"`
 	Accepted    bool         `json:"accepted,omitempty"`
-	Comment     string       `json:"comment,omitempty"` // of the acceptance
+	Comment     string       `json:"comment,omitempty"` // the user's comment on the acceptance
 }
 
 // A Report has the risks of a cluster.
@@ -36,12 +38,13 @@ type Report struct {
 	At       time.Time `json:"at"`
 	Cluster  string    `json:"cluster"`
 	Findings []Finding `json:"findings"`          // the accepted ones are last
-	NotRead  []string  `json:"notRead,omitempty"` // so these checks were not made
-	// NotChecked are the paths whose MTU is unknown because a firewall blocks ping. That is a usual setting, and no fault.
+	NotRead  []string  `json:"notRead,omitempty"` // what could not be read; the checks that need it were not made
+	// NotChecked lists the network paths whose MTU is unknown because a firewall blocks ping. Blocking ping is common, so unlike NotRead,
+	// this does not fail the audit.
 	NotChecked []string `json:"notChecked,omitempty"`
-	// Unused are acceptances that match no finding. They would hide the risk if it comes back.
+	// Unused lists the acceptances that match no finding. They are shown because they would hide the risk if it came back.
 	Unused pve.Accepted `json:"unusedAcceptances,omitempty"`
-	// Mistakes are the lines of the file of acceptances that can match no finding, with the cause.
+	// Mistakes lists the lines in the file of accepted risks that can never match a finding, each with the reason.
 	Mistakes []string `json:"acceptanceMistakes,omitempty"`
 }
 
@@ -62,7 +65,7 @@ func (r *Report) add(name cluster.Code, subject, format string, args ...any) {
 	r.addWithRepair(name, subject, fmt.Sprintf(format, args...), "")
 }
 
-// addWithRepair adds a finding. Without a repair, it has the usual one of its risk.
+// addWithRepair adds a finding with its own repair advice. If repair is "", the finding gets the default advice of its risk.
 func (r *Report) addWithRepair(name cluster.Code, subject, found, repair string) {
 	risk, _ := findRisk(name)
 	r.Findings = append(r.Findings, Finding{
@@ -119,7 +122,8 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 	return r, ctx.Err()
 }
 
-// checkAcceptances names the entries that have no effect, also if some checks could not be made.
+// checkAcceptances reports the stored acceptances that can never match a finding, such as one with a misspelled risk. This does not depend
+// on the findings, so it works even if some checks could not be made.
 func (r *Report) checkAcceptances(s cluster.State) {
 	for _, a := range s.Failover.Accepted {
 		if err := mistakeIn(s, a); err != nil {
@@ -128,10 +132,11 @@ func (r *Report) checkAcceptances(s cluster.State) {
 	}
 }
 
-// markAccepted marks the accepted findings, and puts them last.
+// markAccepted marks the findings that the user has accepted, and moves them to the end. It also notes the acceptances that match no
+// finding, unless the finding may be missing only because a check was not made.
 func (r *Report) markAccepted(all pve.Accepted) {
 	for _, a := range all {
-		used := strings.EqualFold(a.Risk, string(cluster.GuestsWithoutHA)) // only `quorate status` shows it
+		used := strings.EqualFold(a.Risk, string(cluster.GuestsWithoutHA)) // an audit never finds this risk; only `quorate status` shows it
 		for i, f := range r.Findings {
 			if a.Covers(string(f.Name), f.Subject) && canAccept(f.Name) {
 				r.Findings[i].Accepted = true
@@ -150,11 +155,12 @@ func (r *Report) markAccepted(all pve.Accepted) {
 	r.Findings = append(open, accepted...)
 }
 
-// checkState adds the forecast, and the other risks that `quorate status` shows.
+// checkState adds the risks from the forecast for the loss of each node, and the other risks that `quorate status` shows.
 func (r *Report) checkState(s cluster.State) {
 	for _, l := range s.Losses() {
 		r.checkLoss(l)
-		if unknown := s.ClusterUnknown(l.Node); unknown != "" { // also beside findings, which can be accepted
+		// Report what is unknown even if this loss has findings. The user can accept those, and the audit must not pass then.
+		if unknown := s.ClusterUnknown(l.Node); unknown != "" {
 			r.notRead("whether the cluster survives the loss of a node: %s", unknown)
 		}
 	}
@@ -178,6 +184,7 @@ func (r *Report) checkState(s cluster.State) {
 	}
 }
 
+// checkLoss adds the findings from the forecast for the loss of one node: first those of single HA guests, then those of the cluster.
 func (r *Report) checkLoss(l cluster.Loss) {
 	for _, g := range l.Guests {
 		for _, issue := range g.Reasons {
@@ -188,7 +195,7 @@ func (r *Report) checkLoss(l cluster.Loss) {
 	}
 	for _, p := range l.Reasons {
 		switch p.Code {
-		case cluster.HAFailoverImpossible, cluster.NotEnoughMemory: // each guest has its finding
+		case cluster.HAFailoverImpossible, cluster.NotEnoughMemory: // already reported above, for each guest
 		case cluster.CephSilent:
 			r.notRead("%s", p.Text)
 		default:
@@ -197,7 +204,7 @@ func (r *Report) checkLoss(l cluster.Loss) {
 	}
 }
 
-// Highlights returns the verdict in Text.
+// Highlights returns the part of Text that a terminal shows in color: the summary.
 func (r *Report) Highlights() []ui.Highlight {
 	if r.OK() && len(r.NotChecked) == 0 {
 		return []ui.Highlight{{Text: r.Summary(), Color: ui.Green}}
@@ -205,7 +212,8 @@ func (r *Report) Highlights() []ui.Highlight {
 	return []ui.Highlight{{Text: r.Summary(), Color: ui.Yellow}}
 }
 
-// Summary returns the number of risks as a sentence. It counts the headings of Text: a risk can have several findings.
+// Summary returns the number of risks as a sentence. A risk with several findings counts once, so the number equals that of the headings in
+// Text.
 func (r *Report) Summary() string {
 	var open, accepted int
 	for _, group := range r.groups() {
@@ -231,7 +239,7 @@ func (r *Report) Summary() string {
 	return text
 }
 
-// Text returns the report for people. Findings with the same name share their consequence.
+// Text returns the report for people. Findings of the same risk are listed under one heading, which states the consequence once.
 func (r *Report) Text() string {
 	var b strings.Builder
 	b.WriteString(r.Summary() + ".\n")
@@ -268,6 +276,7 @@ func (r *Report) Text() string {
 	return b.String()
 }
 
+// groups groups the findings by risk, in the order of their first appearance. Accepted and open findings of a risk form separate groups.
 func (r *Report) groups() (all [][]Finding) {
 	for _, f := range r.Findings {
 		i := slices.IndexFunc(all, func(group []Finding) bool { return group[0].Name == f.Name && group[0].Accepted == f.Accepted })

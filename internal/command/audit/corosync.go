@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// longTimeout is the time to form a new membership from which the watchdog comes too close. It resets a node after 60 s without
-// quorum, and the HA agent can have last updated it 10 s before the failure.
+// longTimeout is the membership timeout of corosync (token plus consensus) from which an audit warns. While corosync forms a new
+// membership, nodes have no quorum, and HA does not update the watchdog. The watchdog resets a node 60 s after its last update, which can
+// be 10 s before the failure.
 const longTimeout = 45 * time.Second
 
 func (r *Report) checkTimeout(inventory nodes.Inventory, members int) {
@@ -28,7 +29,7 @@ func (r *Report) checkTimeout(inventory nodes.Inventory, members int) {
 // checkCorosync checks the links of corosync. file is nil if the networks of the cluster were not read.
 func (r *Report) checkCorosync(inventory nodes.Inventory, file *spec.Cluster, hosts []host) {
 	hosts = slices.DeleteFunc(slices.Clone(hosts), func(h host) bool { return h.network == nil || len(h.links) == 0 })
-	if len(hosts) == 0 || len(inventory.Ring.Or(nil)) == 1 {
+	if len(hosts) == 0 || len(inventory.Ring.Or(nil)) == 1 { // a single node needs no corosync links
 		return
 	}
 	totem, hasPriorities := inventory.Totem.Get()
@@ -46,9 +47,10 @@ func (r *Report) checkCorosync(inventory nodes.Inventory, file *spec.Cluster, ho
 	}
 }
 
-// checkLinks checks the ports and bonds below the corosync links of a node.
+// checkLinks checks the ports and bonds that carry the corosync links of a node. It reports unsafe bond modes, and a port or bond that all
+// links depend on.
 func (r *Report) checkLinks(h host) {
-	linksOn := map[string][]string{} // by port or bond
+	linksOn := map[string][]string{} // the numbers of the links on each port or bond
 	var unsafe []string
 	for _, number := range slices.Sorted(maps.Keys(h.links)) {
 		holder := h.network.Holding(h.linkAddress(number))
@@ -61,7 +63,7 @@ func (r *Report) checkLinks(h host) {
 		for _, port := range ports {
 			linksOn[port] = append(linksOn[port], strconv.Itoa(number))
 		}
-		// Proxmox advises against these modes also for a further link ("Corosync Over Bonds" in pvecm(1)).
+		// Proxmox advises against these bond modes for every corosync link, not only the first ("Corosync Over Bonds" in pvecm(1)).
 		for _, port := range ports {
 			if mode := h.unsafeBonds[port]; mode != "" && !slices.Contains(unsafe, port) {
 				unsafe = append(unsafe, port)
@@ -79,7 +81,8 @@ func (r *Report) checkLinks(h host) {
 	}
 }
 
-// linkAddress returns the address of a link, or an invalid one. corosync.conf can have a name of /etc/hosts instead.
+// linkAddress returns the node's IP address on a corosync link, or an invalid address if it is unknown. If corosync.conf has a host name
+// for the link, the name is looked up in the node's /etc/hosts.
 func (h host) linkAddress(link int) netip.Addr {
 	address := h.links[link]
 	for line := range strings.Lines(h.hostsFile) {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// byPriority returns the numbers of the links in the order in which corosync uses them.
+// byPriority returns the numbers of the links in the order in which corosync prefers them: the highest priority first.
 func byPriority(links map[int]string, totem pve.Totem) []int {
 	priority := func(link int) int { return int(totem.Links[strconv.Itoa(link)].Priority.V) }
 	numbers := slices.Sorted(maps.Keys(links))
@@ -19,7 +19,8 @@ func byPriority(links map[int]string, totem pve.Totem) []int {
 	return numbers
 }
 
-// checkTraffic looks for Ceph and migrations on the link that corosync uses, which is the first of links.
+// checkTraffic reports Ceph or migration traffic that shares a network or a port with the link that corosync uses. links is sorted by
+// priority, so that link is links[0].
 func (r *Report) checkTraffic(file *spec.Cluster, hosts []host, links []int) {
 	used := links[0]
 	repair := quietLinkRepair(file, hosts, links[1:])
@@ -28,7 +29,7 @@ func (r *Report) checkTraffic(file *spec.Cluster, hosts []host, links []int) {
 		inside := func(h host) bool { return network.CIDR.Contains(h.linkAddress(used)) }
 		if network.Ceph != "none" && slices.ContainsFunc(hosts, inside) {
 			r.addWithRepair(CephNetDistinct, "", fmt.Sprintf("corosync uses link %d, which is in the network %s of Ceph", used, network.CIDR), repair)
-			return // the shared ports are the same risk
+			return // a shared network implies shared ports, so do not report those too
 		}
 	}
 	for _, h := range hosts {
@@ -38,7 +39,7 @@ func (r *Report) checkTraffic(file *spec.Cluster, hosts []host, links []int) {
 	}
 }
 
-// busyPorts returns the ports and bonds below the networks of Ceph and of migrations, with the name of that traffic.
+// busyPorts returns the ports and bonds that carry Ceph or migrations. The value for each is "Ceph" or "migrations".
 func (h host) busyPorts(file *spec.Cluster) map[string]string {
 	busy := map[string]string{}
 	node, _ := file.Node(h.name)
@@ -55,7 +56,8 @@ func (h host) busyPorts(file *spec.Cluster) map[string]string {
 	return busy
 }
 
-// sharedPort returns a busy port of a link, "" if it has none.
+// sharedPort returns a port or bond that carries both a corosync link and Ceph or migrations, and the name of that traffic. It returns ""
+// if there is none.
 func (h host) sharedPort(file *spec.Cluster, link int) (port, traffic string) {
 	busy := h.busyPorts(file)
 	for _, port := range h.portsOf(h.linkAddress(link)) {
@@ -66,7 +68,8 @@ func (h host) sharedPort(file *spec.Cluster, link int) (port, traffic string) {
 	return "", ""
 }
 
-// quietLinkRepair says how corosync gets a link without Ceph and migrations. others are the links that it does not use now.
+// quietLinkRepair returns advice on how to move corosync to a link without Ceph and migration traffic: prefer one of the standby links in
+// others if it is free of such traffic on all nodes, or else add a link.
 func quietLinkRepair(file *spec.Cluster, hosts []host, others []int) string {
 	for _, link := range others {
 		mayBeBusy := func(h host) bool {
@@ -81,7 +84,8 @@ func quietLinkRepair(file *spec.Cluster, hosts []host, others []int) string {
 	return withNewPorts(hosts, busy, "add a link on a port without Ceph and migrations to /etc/pve/corosync.conf, with the highest knet_link_priority")
 }
 
-// withNewPorts completes a repair that needs a port on each node, beside the taken ones.
+// withNewPorts completes repair advice that needs another network port on each node. If some nodes have no port besides those that taken
+// returns, the advice first says to add a network card to them.
 func withNewPorts(hosts []host, taken func(host) []string, repair string) string {
 	var lacking []string
 	for _, h := range hosts {

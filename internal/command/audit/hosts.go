@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A host is what an audit reads of a node beside its inventory.
+// A host holds what an audit knows about one node: parts of the inventory, and settings that only an audit reads.
 type host struct {
 	name      string
 	network   pve.Network // nil if it was not read
 	hostsFile string
-	links     map[int]string // of corosync: the address by number
-	err       error          // of the other values
+	links     map[int]string // the node's address for each corosync link, by link number
+	err       error          // why network or the fields below could not be read
 
 	units                map[string]nodes.Unit
 	hasPendingNetwork    bool              // /etc/network/interfaces.new exists
@@ -50,6 +50,7 @@ func readHosts(ctx context.Context, set nodes.Set, inventory nodes.Inventory) []
 	return all
 }
 
+// read reads the node's services, journal, port names, boot partitions, pager and bonds over SSH.
 func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 	if h.units, err = nodes.ReadUnits(ctx, shell, slices.Concat(timeUnits(), clusterUnits(), haUnits())...); err != nil {
 		return err
@@ -86,7 +87,7 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 	}
 
 	if h.hasPager {
-		// Only the word, because the addresses are secret.
+		// Print only the word "heartbeat", because the rest of the line is a secret address.
 		found, err := grep(ctx, shell, `^\s*heartbeat\s`, "--only-matching", pager.NotifyFile)
 		if err != nil {
 			return err
@@ -96,7 +97,7 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 	return h.readBonds(ctx, shell)
 }
 
-// grep returns the lines that match a pattern. Files and directories need not exist.
+// grep returns the lines on a node that match a pattern. It is no error if nothing matches (exit code 1), or if a file is missing (2).
 func grep(ctx context.Context, shell nodes.Shell, pattern string, args ...string) (string, error) {
 	found, err := nodes.Run(ctx, shell, nodes.Query(append([]string{"grep", "-RhsE", pattern}, args...)...))
 	if nodes.ExitedWith(err, 1, 2) && nodes.Stderr(err) == "" {
@@ -105,7 +106,8 @@ func grep(ctx context.Context, shell nodes.Shell, pattern string, args ...string
 	return found, err
 }
 
-// isPersistent reports whether the journal is on a disk. settings are the lines with Storage=, of which the last counts.
+// isPersistent reports whether journald stores the journal on disk. settings has the Storage= lines of its configuration; the last one
+// counts. With the default, "auto", the journal is on disk if /var/log/journal exists.
 func isPersistent(settings string, hasDirectory bool) bool {
 	lines := strings.Split(strings.TrimSpace(settings), "\n")
 	switch strings.TrimSpace(strings.TrimPrefix(lines[len(lines)-1], "Storage=")) {
@@ -117,7 +119,7 @@ func isPersistent(settings string, hasDirectory bool) bool {
 	return hasDirectory
 }
 
-// readBonds reads the modes in the kernel, because the API does not show the rate of LACP.
+// readBonds finds the active bonds whose mode is unsafe for corosync. It reads sysfs, because the API does not show the LACP rate.
 func (h *host) readBonds(ctx context.Context, shell nodes.Shell) error {
 	h.unsafeBonds = map[string]string{}
 	for name, i := range h.network {
@@ -143,6 +145,7 @@ func (h *host) readBonds(ctx context.Context, shell nodes.Shell) error {
 	return nil
 }
 
+// checkHost adds the findings about one node: port names, a pending network change, boot partitions, services and the journal.
 func (r *Report) checkHost(h host, usesHA bool) {
 	if h.err != nil {
 		first, _, _ := strings.Cut(h.err.Error(), "\n")
@@ -181,7 +184,8 @@ func (r *Report) checkHost(h host, usesHA bool) {
 	}
 }
 
-// staleBoot says what is wrong in the output of `proxmox-boot-tool status`, "" if nothing is.
+// staleBoot returns the problem that the output of `proxmox-boot-tool status` shows, or "" if there is none. A problem is a warning of the
+// tool, or boot partitions with different contents.
 func staleBoot(status string) string {
 	var contents []string
 	for line := range strings.Lines(status) {
@@ -199,7 +203,7 @@ func staleBoot(status string) string {
 	return ""
 }
 
-// checkHeartbeat checks the pager, if the cluster has one.
+// checkHeartbeat adds a finding if a node runs a pager that has no heartbeat address.
 func (r *Report) checkHeartbeat(hosts []host) {
 	if slices.ContainsFunc(hosts, func(h host) bool { return h.err == nil && h.hasPager && !h.hasHeartbeat }) {
 		r.add(NoHeartbeat, "", "the pager has no heartbeat")

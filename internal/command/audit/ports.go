@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// underlyingPorts follows an interface through bridges and VLANs to the ports and bonds.
+// underlyingPorts follows an interface down through bridges and VLANs, and returns the physical ports and bonds that it ends on. It does
+// not resolve a bond to its members.
 func underlyingPorts(network pve.Network, name string) (ends []string) {
 	seen := map[string]bool{}
 	queue := []string{name}
@@ -37,7 +38,7 @@ func underlyingPorts(network pve.Network, name string) (ends []string) {
 	return ends
 }
 
-// portsOf returns the ports and bonds below an address. In a routed mesh, several interfaces have it.
+// portsOf returns the ports and bonds that carry an address. In a routed mesh, several interfaces have the same address.
 func (h host) portsOf(address netip.Addr) (ends []string) {
 	for _, holder := range h.network.Holders(address) {
 		ends = append(ends, underlyingPorts(h.network, holder)...)
@@ -45,7 +46,7 @@ func (h host) portsOf(address netip.Addr) (ends []string) {
 	return ends
 }
 
-// withMembers adds the ports of the bonds among some interfaces.
+// withMembers returns the given interfaces, and for each bond among them also its member ports.
 func (h host) withMembers(ends []string) (all []string) {
 	for _, end := range ends {
 		i := h.network[end]
@@ -54,7 +55,7 @@ func (h host) withMembers(ends []string) (all []string) {
 	return all
 }
 
-// hasOtherPort reports whether the node has a port beside some ports and bonds.
+// hasOtherPort reports whether the node has a physical port that is neither in ends nor a member of a bond in ends.
 func (h host) hasOtherPort(ends []string) bool {
 	taken := h.withMembers(ends)
 	for name, i := range h.network {
@@ -66,7 +67,7 @@ func (h host) hasOtherPort(ends []string) bool {
 	return false
 }
 
-// usedPorts returns the ports and bonds below all addresses and bridges.
+// usedPorts returns the ports, bonds and bond members that carry an address or belong to a bridge.
 func (h host) usedPorts() (ports []string) {
 	for name, i := range h.network {
 		if len(i.Addresses()) > 0 || strings.HasSuffix(strings.ToLower(i.Kind), "bridge") {
@@ -83,7 +84,7 @@ var automaticName = regexp.MustCompile(`^(en[ospPdv]|eth|ib[sp]?)\d`)
 // unpinnedPorts returns the ports in use whose names can change.
 func (h host) unpinnedPorts() (ports []string) {
 	if strings.Contains(h.nameRules, "net.naming") {
-		return nil // the scheme of the names is fixed
+		return nil // the kernel command line fixes systemd's naming scheme
 	}
 	for _, port := range h.usedPorts() {
 		if automaticName.MatchString(port) && !h.isPinned(port) {
@@ -97,8 +98,8 @@ func (h host) isPinned(port string) bool {
 	return strings.Contains(h.nameRules, "Name="+port+"\n") || strings.Contains(h.nameRules, `NAME="`+port+`"`)
 }
 
-// awaitsPinnedNames reports whether the configuration has names that the ports get only at the next boot, as after
-// pve-network-interface-pinning. The API shows the pending configuration.
+// awaitsPinnedNames reports whether the network configuration uses pinned port names that do not exist until the next boot, as after
+// pve-network-interface-pinning. h.network has these names already, because the API returns the pending configuration.
 func (h host) awaitsPinnedNames() bool {
 	return slices.ContainsFunc(h.usedPorts(), func(port string) bool { return h.isPinned(port) && !h.network[port].Exists.V })
 }

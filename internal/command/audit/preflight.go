@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// importCluster returns the cluster file that `quorate provision import` would write, or nil if a part of it was not read.
+// importCluster returns the cluster file that `quorate provision import` would write. If a part of the inventory that the file needs could
+// not be read, it notes that in the report and returns nil.
 func (r *Report) importCluster(inventory nodes.Inventory) *spec.Cluster {
 	if err := inventory.Members.Err(); err != nil {
 		r.notRead("the nodes of the cluster: %v", err)
@@ -30,7 +31,8 @@ func (r *Report) importCluster(inventory nodes.Inventory) *spec.Cluster {
 
 // checkPreflight runs the preflight checks that apply to a running cluster.
 func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inventory nodes.Inventory, file *spec.Cluster) {
-	// Only large packets are tried. One measurement of the latency says little, and the exporter measures it all the time.
+	// Keep only the probes that test the MTU, and do not measure latency: a single sample says little, and the exporter measures latency
+	// continuously.
 	probes := slices.DeleteFunc(preflight.Probes(file), func(p nodes.Probe) bool { return p.MTU == 0 })
 	for i := range probes {
 		probes[i].Latency = false
@@ -45,7 +47,7 @@ func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inven
 			continue
 		case check.Name == "MTUEqual" && len(probes) == 0:
 			continue
-		case check.Name == "PoolSize" && !complete: // without a node, its OSDs are missing in the file
+		case check.Name == "PoolSize" && !complete: // the file lacks the OSDs of a node that was not read, so the check could be wrong
 			continue
 		}
 

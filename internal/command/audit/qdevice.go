@@ -9,12 +9,12 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 )
 
-// checkQDevice looks for the server of the quorum device among the nodes and guests.
+// checkQDevice adds a finding if the server of the quorum device (corosync-qnetd) runs on a node or in a guest of this cluster.
 func (r *Report) checkQDevice(ctx context.Context, set nodes.Set, inventory nodes.Inventory, s cluster.State) {
 	if s.Votes == nil || !s.Votes.QDevice {
 		return
 	}
-	server := inventory.QDevice.Or(nil)["QNetd host"] // HOST:PORT, without brackets around IPv6
+	server := inventory.QDevice.Or(nil)["QNetd host"] // HOST:PORT; an IPv6 address has no brackets, so cut at the last colon
 	host := server[:max(strings.LastIndexByte(server, ':'), 0)]
 	if host == "" {
 		r.notRead("where the quorum device runs: corosync-qdevice on %s reports no server", inventory.Reader)

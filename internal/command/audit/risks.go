@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// Names of the risks that only an audit finds, beside those of preflight checks.
+// Names of the risks that this package's own checks find. The other risks have their names from internal/cluster or from a preflight check.
 const (
 	CorosyncRedundant      cluster.Code = "CorosyncRedundant"
 	CorosyncSeparateNIC    cluster.Code = "CorosyncSeparateNIC"
@@ -28,12 +28,12 @@ const (
 type Risk struct {
 	Name        cluster.Code
 	Consequence string
-	Repair      string // "" if each finding has its own
+	Repair      string // the default advice; "" if each finding brings its own
 
-	ofGuests    bool // its subject can be a guest
-	ofVerdict   bool // it is a problem or a risk of cluster.Verdict
-	ofPreflight bool // it is a preflight check
-	onlyErrors  bool // of that check
+	ofGuests    bool // the subject of a finding can be a guest
+	ofVerdict   bool // the findings come from cluster.Verdict
+	ofPreflight bool // the findings come from the preflight check of the same name
+	onlyErrors  bool // warnings of the preflight check are ignored
 }
 
 // Risks returns all risks that an audit looks for.

@@ -43,15 +43,15 @@ func kindOf(risk cluster.Code) subjectKind {
 	return ofNode
 }
 
-// subjects are all that one risk can have in a cluster.
+// subjects lists what one risk can be about in a cluster: the guests, or the names of the nodes, pools, storages or device classes.
 type subjects struct {
 	risk   cluster.Code
 	guests []pve.Guest
-	names  []string // of the other kinds
-	unread bool     // names is unknown, so each name counts
+	names  []string // the valid subjects, if the risk is not about guests
+	unread bool     // names could not be read or was not read, so any name is valid
 }
 
-// subjectsIn returns the subjects that need no further request.
+// subjectsIn returns the subjects of a risk as far as the state has them: nodes and guests. Other kinds are marked as unread.
 func subjectsIn(s cluster.State, risk cluster.Code) subjects {
 	if kindOf(risk) == ofNode {
 		return subjects{risk: risk, names: s.NodeNames()}
@@ -59,8 +59,8 @@ func subjectsIn(s cluster.State, risk cluster.Code) subjects {
 	return subjects{risk: risk, guests: s.Guests, unread: true}
 }
 
-// readSubjects also reads pools, storages and device classes. The result is usable beside an error, so that a risk can be accepted
-// while Ceph does not answer.
+// readSubjects returns the subjects of a risk, and reads pools, storages or device classes if the risk is about those. After an error, the
+// result is still usable and allows any name, so that a risk can be accepted while Ceph does not answer.
 func readSubjects(ctx context.Context, api pve.API, s cluster.State, risk cluster.Code) (all subjects, err error) {
 	all = subjectsIn(s, risk)
 	switch kindOf(risk) {
@@ -91,7 +91,8 @@ func readSubjects(ctx context.Context, api pve.API, s cluster.State, risk cluste
 	return all, err
 }
 
-// resolve returns a subject as the findings have it. It is an error if no finding can have it.
+// resolve converts a subject that the user has typed to the form that findings use, such as "vm:100" or "pool rbd". It fails if the risk
+// can have no such subject in this cluster.
 func (all subjects) resolve(typed string) (string, error) {
 	kind := kindOf(all.risk)
 	switch {
@@ -101,7 +102,7 @@ func (all subjects) resolve(typed string) (string, error) {
 		return "", fmt.Errorf("%s is about the whole cluster: leave out %q", all.risk, typed)
 	case kind == ofGuest:
 		return all.resolveGuest(typed)
-	case all.risk == cluster.PGsWouldGoOffline && osdName.MatchString(typed): // for `quorate what-if osd.N`
+	case all.risk == cluster.PGsWouldGoOffline && osdName.MatchString(typed): // `quorate what-if osd.N` reports this risk for an OSD
 		return typed, nil
 	}
 	name := strings.TrimPrefix(strings.TrimPrefix(typed, string(kind)+" "), "class ")
@@ -128,7 +129,7 @@ func (all subjects) resolveGuest(typed string) (string, error) {
 	return g.ID().String(), nil
 }
 
-// mistakeIn returns why an entry of the file has no effect, as far as a state shows that.
+// mistakeIn returns why a stored acceptance can never match a finding, or nil. It checks subjects only against the nodes and guests in s.
 func mistakeIn(s cluster.State, a pve.Acceptance) error {
 	if cause := textfile.Cause(a.Risk + a.Subject); cause != "" {
 		return errors.New("the line " + cause)

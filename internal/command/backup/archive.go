@@ -31,14 +31,15 @@ func textFile(name string, at time.Time, text string) archiveEntry {
 	return archiveEntry{Header: header, data: []byte(text)}
 }
 
-// writeArchive writes an encrypted archive into a temporary file, reads it back, and then renames it. So an archive with the
-// right name is complete and can be decrypted.
+// writeArchive writes an encrypted archive to a temporary file, reads it back, and only then renames it to path. So a file that has the
+// final name is whole and can be decrypted.
 func writeArchive(path string, files []archiveEntry, recipients []age.Recipient) error {
 	return atomicfile.Replace(path, func(f *os.File) error { return fillArchive(f, files, recipients) })
 }
 
 func fillArchive(f *os.File, files []archiveEntry, recipients []age.Recipient) error {
-	// The keys of the recipients are not here, so a temporary one shows that the archive can be decrypted.
+	// The recipients' secret keys are not available here. So the archive is also encrypted for a temporary key, with which it is read back
+	// below.
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		return err
@@ -72,8 +73,8 @@ func fillArchive(f *os.File, files []archiveEntry, recipients []age.Recipient) e
 	return nil
 }
 
-// readArchive calls do for each file. It fails if any byte of the archive has changed, or if its end is missing: age and gzip
-// have checksums.
+// readArchive calls do for each file of an archive. It fails if any byte of the archive has changed or its end is missing, because age and
+// gzip verify checksums.
 func readArchive(r io.Reader, identities []age.Identity, do func(*tar.Header, io.Reader) error) error {
 	decrypted, err := age.Decrypt(r, identities...)
 	if err != nil {
@@ -101,7 +102,7 @@ func readArchive(r io.Reader, identities []age.Identity, do func(*tar.Header, io
 	}
 }
 
-// openArchive is readArchive for a file of the user.
+// openArchive calls readArchive on the named file, and turns its errors into advice for the user.
 func openArchive(name string, identities []age.Identity, do func(*tar.Header, io.Reader) error) error {
 	f, err := os.Open(name)
 	if err != nil {
@@ -110,7 +111,7 @@ func openArchive(name string, identities []age.Identity, do func(*tar.Header, io
 	defer f.Close()
 	err = readArchive(f, identities, do)
 	var otherKey *age.NoIdentityMatchError
-	var file *fs.PathError // of a file that is written
+	var file *fs.PathError // an error of the file system, as when do writes a file; no sign of a damaged archive
 	switch {
 	case err == nil || errors.As(err, &file):
 		return err
@@ -124,7 +125,7 @@ func openArchive(name string, identities []age.Identity, do func(*tar.Header, io
 	return fmt.Errorf("%s is damaged or incomplete; use another copy of it, or an older archive (%w)", name, err)
 }
 
-// unpack returns the files of a compressed tar, with dir before their names.
+// unpack returns the entries of a gzip-compressed tar archive, with dir prepended to their names.
 func unpack(data, dir string) (out []archiveEntry, err error) {
 	uncompressed, err := gzip.NewReader(strings.NewReader(data))
 	if err != nil {
@@ -148,7 +149,7 @@ func unpack(data, dir string) (out []archiveEntry, err error) {
 		h.Name = path.Join(dir, h.Name)
 		h.Format = tar.FormatPAX
 		switch h.Typeflag {
-		case tar.TypeLink: // it contains the name of another file in the tar
+		case tar.TypeLink: // a hard link names another entry of the archive, so its target needs the prefix too
 			h.Linkname = path.Join(dir, h.Linkname)
 		case tar.TypeDir:
 			h.Name += "/"

@@ -22,10 +22,10 @@ import (
 // DefaultDir is the default directory for archives.
 const DefaultDir = "/var/backups/quorate"
 
-// A Backup is where the configuration of a cluster is saved, and who can read it.
+// A Backup holds the settings of a backup: where archives are stored, how many are kept, and whose keys can decrypt them.
 type Backup struct {
 	Dir        string
-	Keep       int // number of complete archives; 0 keeps all, also incomplete ones
+	Keep       int // how many complete archives to keep; 0 keeps all archives, even incomplete ones
 	Recipients []age.Recipient
 }
 
@@ -49,8 +49,8 @@ func Parse(dir string, keep int, recipients []string) (Backup, error) {
 	return b, nil
 }
 
-// The name of an archive: quorate-lab1-20261218T030000Z.tar.gz.age. It is a compressed tar, encrypted by age, so that Debian's
-// `age -d -i KEY FILE | tar xz` can read it too.
+// Parts of the name of an archive, such as quorate-lab1-20261218T030000Z.tar.gz.age. An archive is a compressed tar file that is encrypted
+// with age, so it can also be read without Quorate: `age -d -i KEY FILE | tar xz`.
 const (
 	archiveTime       = "20060102T150405Z"
 	archiveIncomplete = "-incomplete"
@@ -129,7 +129,8 @@ func noteBackup(ctx context.Context, c *operation.Cluster, at time.Time) bool {
 	return false
 }
 
-// removeOld removes all but the newest complete archives of a cluster. If keep is 0, it removes nothing.
+// removeOld keeps the newest keep complete archives of a cluster. It removes the older ones, and all incomplete ones. If keep is 0, it
+// removes nothing.
 func removeOld(dir, cluster string, keep int) (removed []string, err error) {
 	if keep == 0 {
 		return nil, nil
@@ -163,7 +164,7 @@ func removeOld(dir, cluster string, keep int) (removed []string, err error) {
 	return removed, nil
 }
 
-// isDiskFull reports whether a write failed for lack of space. age keeps only the text of the error.
+// isDiskFull reports whether a write failed for lack of space. It compares texts, because age does not wrap the original error.
 func isDiskFull(err error) bool {
 	text := err.Error()
 	return strings.Contains(text, syscall.ENOSPC.Error()) || strings.Contains(text, syscall.EDQUOT.Error())

@@ -15,15 +15,18 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
-// A clusterCopy is /etc/pve of one node. A node without quorum does not get the changes of the others.
+// A clusterCopy is /etc/pve as one node has it. The copy of a node without quorum can be outdated, because such a node does not get the
+// changes of the others.
 type clusterCopy struct {
 	node      string
 	members   pve.Members
-	isCurrent bool // the node has quorum, or is standalone
+	isCurrent bool // the copy is up to date: the node has quorum, or is standalone
 	files     []archiveEntry
 }
 
-// readClusterFiles reads /etc/pve from the first node with quorum, or else from all nodes. It saves a doubtful copy rather than none.
+// readClusterFiles saves /etc/pve of the first node that has quorum. If no node has, it saves the copies of the nodes without quorum, or as
+// a last resort that of a node that seems not to be in this cluster. A doubtful copy is better than none; the doubt is noted as a missing
+// part.
 func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) {
 	var withoutQuorum, foreign []clusterCopy
 	var errs []error
@@ -53,7 +56,8 @@ func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) 
 	}
 }
 
-// readClusterCopy reads the quorum before the files, so a copy with quorum is not older than the start of the backup.
+// readClusterCopy reads /etc/pve of one node. It reads the quorum state before the files: if the node had quorum then, its files include
+// all changes from before the backup began.
 func readClusterCopy(ctx context.Context, c *operation.Cluster, node string) (clusterCopy, error) {
 	const membersFile = pve.DefaultFilesRoot + "/.members"
 	text, err := nodes.Read(ctx, nodes.WithTimeout(c.Nodes.Shell(node), commandLimit), membersFile)
@@ -71,8 +75,8 @@ func readClusterCopy(ctx context.Context, c *operation.Cluster, node string) (cl
 	return newClusterCopy(node, members, files), nil
 }
 
-// newClusterCopy takes the members from corosync.conf if pmxcfs lists none. Until pmxcfs has reached corosync for the first time,
-// .members looks like that of a standalone node.
+// newClusterCopy builds the copy of one node. If .members names no cluster, the node is standalone, or pmxcfs has not reached corosync
+// since it started. corosync.conf tells these cases apart, and then supplies the list of members.
 func newClusterCopy(node string, members pve.Members, files []archiveEntry) clusterCopy {
 	c := clusterCopy{node: node, members: members, isCurrent: members.Quorate, files: files}
 	if members.Name != "" {
@@ -86,7 +90,8 @@ func newClusterCopy(node string, members pve.Members, files []archiveEntry) clus
 	return c
 }
 
-// belongsTo reports whether the node is in a cluster, by the name of that or by another member. A node that was installed again is not.
+// belongsTo reports whether the copy comes from a member of the cluster: it has the cluster's name, or lists another of its nodes. That is
+// false for a node that was reinstalled and has not joined again.
 func (c clusterCopy) belongsTo(cluster *operation.Cluster) bool {
 	if c.members.Name == cluster.Name || len(cluster.Names) == 1 {
 		return true
@@ -94,8 +99,8 @@ func (c clusterCopy) belongsTo(cluster *operation.Cluster) bool {
 	return slices.ContainsFunc(c.members.Nodes, func(m pve.Member) bool { return m.Name != c.node && slices.Contains(cluster.Names, m.Name) })
 }
 
-// addCopiesWithoutQuorum adds the first copy, and those that differ from it. The first is known to be current only if all
-// members have the same files.
+// addCopiesWithoutQuorum saves the first copy as /etc/pve, and each copy that differs from it below nodes/NAME. Without quorum, the first
+// copy is known to be up to date only if all members have the same files. Otherwise the archive is marked as incomplete.
 func addCopiesWithoutQuorum(p *collection, copies []clusterCopy) {
 	first := copies[0]
 	p.add(first.files)
@@ -129,7 +134,8 @@ func addCopiesWithoutQuorum(p *collection, copies []clusterCopy) {
 	}
 }
 
-// contents returns the regular files by name. The links, such as local, differ on each node.
+// contents returns the contents of the regular files by name. It leaves out symbolic links such as /etc/pve/local, because those differ on
+// each node.
 func (c clusterCopy) contents() map[string]string {
 	contents := map[string]string{}
 	for _, f := range c.files {

@@ -21,10 +21,10 @@ type collection struct {
 	files   []archiveEntry
 	missing []string
 
-	withoutQuorum string // see BackupReport; only the reader of /etc/pve sets it
+	withoutQuorum string // becomes BackupReport.WithoutQuorum; needs no lock, because only one goroutine sets it
 }
 
-// add is safe for concurrent use.
+// add adds files, and descriptions of parts that could not be read. It is safe for concurrent use.
 func (p *collection) add(files []archiveEntry, missing ...string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -32,7 +32,7 @@ func (p *collection) add(files []archiveEntry, missing ...string) {
 	p.missing = append(p.missing, missing...)
 }
 
-// readParts reads from all nodes at the same time.
+// readParts reads everything that goes into an archive, in parallel: /etc/pve, the configuration of Ceph, and the files of each node.
 func readParts(ctx context.Context, c *operation.Cluster) *collection {
 	p := &collection{}
 	var wg sync.WaitGroup
@@ -40,7 +40,7 @@ func readParts(ctx context.Context, c *operation.Cluster) *collection {
 	wg.Go(func() { readCephFiles(ctx, c, p) })
 	_ = parallel.Each(c.Names, func(node string) error {
 		readNodeFiles(ctx, c, p, node)
-		return nil // p has the errors
+		return nil // errors are collected in p.missing
 	})
 	wg.Wait()
 	slices.Sort(p.missing)
@@ -62,15 +62,15 @@ func readNodeFiles(ctx context.Context, c *operation.Cluster, p *collection, nod
 // commandLimit is the time limit of a command on a node.
 const commandLimit = 2 * time.Minute
 
-// runCommand runs a command. If /etc/pve hangs, the command ends after some time, and the other parts are saved.
+// runCommand runs a command on a node with a time limit, so that a hanging /etc/pve does not keep the other parts from being saved.
 func runCommand(ctx context.Context, c *operation.Cluster, node string, command nodes.Command) (string, error) {
 	return nodes.Run(ctx, nodes.WithTimeout(c.Nodes.Shell(node), commandLimit), command)
 }
 
-// readTar reads the files that tar writes on a node.
+// readTar runs a tar command on a node, and returns the entries of its output, with dir prepended to their names.
 func readTar(ctx context.Context, c *operation.Cluster, node, dir string, command nodes.Command) ([]archiveEntry, error) {
 	data, err := runCommand(ctx, c, node, command)
-	if err != nil && !nodes.ExitedWith(err, 1) { // 1: a file changed while tar read it
+	if err != nil && !nodes.ExitedWith(err, 1) { // exit code 1 only means that a file changed while tar read it
 		return nil, err
 	}
 	return unpack(data, dir)
@@ -88,7 +88,8 @@ func readOutputs(ctx context.Context, c *operation.Cluster, p *collection, node,
 	}
 }
 
-// readCephFiles reads from the first node on which Ceph answers. A cluster without Ceph misses nothing.
+// readCephFiles saves the configuration of Ceph from the first node on which Ceph answers. If no node has a ceph.conf, the cluster has no
+// Ceph, and the archive is complete without it.
 func readCephFiles(ctx context.Context, c *operation.Cluster, p *collection) {
 	var missing []string
 	for _, n := range c.Names {

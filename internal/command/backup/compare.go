@@ -23,7 +23,7 @@ type ArchiveFile struct {
 	Name  string    `json:"name"`
 	Bytes int64     `json:"bytes"`
 	Time  time.Time `json:"time"`
-	sum   string    // of content, target of a link, mode and owner
+	sum   string    // what is compared between archives: the hash of the content, link target, mode and owner
 }
 
 // An ArchiveReport lists the files of an archive, or the differences to a newer one.
@@ -36,12 +36,12 @@ type ArchiveReport struct {
 	Changed []string      `json:"changed,omitempty"`
 }
 
-// maxListed limits the memory for the list of an archive. A node has about 3,000 files in /etc.
+// maxListed is the largest number of files that are listed, which limits the memory used. A node has about 3,000 files in /etc.
 const maxListed = 200_000
 
 var errTooManyFiles = fmt.Errorf("the archive has more than %d files, so it cannot be listed; use `quorate backup extract`", maxListed)
 
-// listArchive reads the whole archive.
+// listArchive returns the files of an archive by name. It reads the whole archive, so it also detects damage.
 func listArchive(name string, identities []age.Identity) (map[string]ArchiveFile, error) {
 	files := map[string]ArchiveFile{}
 	err := openArchive(name, identities, func(h *tar.Header, r io.Reader) error {
@@ -78,14 +78,14 @@ func ShowArchive(name string, identities []age.Identity) (*ArchiveReport, error)
 	return r, nil
 }
 
-// volatile are files that change without a change by a person: keys that Proxmox VE renews each day, counters, and the time of
-// the last backup.
+// volatile matches the files that a comparison ignores, because they change by themselves: keys that Proxmox VE renews each day, caches,
+// counters, and the time of the last backup.
 var volatile = regexp.MustCompile(`^(` +
 	`etc/pve/(authkey\.pub.*|priv/authkey\.key|priv/quorate-backup|replication\.cfg\.state)|` +
 	`nodes/[^/]+/(addresses\.json|etc/(adjtime|ld\.so\.cache|lvm/(archive|backup)/.*|mtab))|` +
 	`ceph/osd-dump\.json|manifest\.json)$`)
 
-// CompareArchives lists the files that differ. It does not show their contents, because they contain secrets.
+// CompareArchives lists the files that differ between two archives. It does not show their contents, which can be secret.
 func CompareArchives(older, newer string, identities []age.Identity) (*ArchiveReport, error) {
 	before, err := listArchive(older, identities)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"filippo.io/age"
 )
 
-// ExtractArchive writes files of an archive to a new or empty directory, and returns their number. names are files or
-// directories of the archive; none means all. It sets their modes, but not their owners, because people copy the files later.
+// ExtractArchive writes files of an archive to a new or empty directory, and returns their number. names selects files or directories of
+// the archive; without names, all are extracted. Modes are restored but owners are not, because the user copies the files into place later.
 func ExtractArchive(name, dir string, identities []age.Identity, names ...string) (n int, err error) {
 	if entries, rerr := os.ReadDir(dir); rerr == nil && len(entries) > 0 {
 		return 0, fmt.Errorf("%s is not empty; use an empty directory or a new one", dir)
@@ -26,7 +26,7 @@ func ExtractArchive(name, dir string, identities []age.Identity, names ...string
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return 0, err
 	}
-	root, err := os.OpenRoot(dir) // names and links in the archive cannot lead to other directories
+	root, err := os.OpenRoot(dir) // with os.Root, no name or link in the archive can cause a write outside dir
 	if err != nil {
 		return 0, err
 	}
@@ -67,5 +67,5 @@ func extract(root *os.Root, h *tar.Header, r io.Reader) error {
 		_, err = io.Copy(f, r)
 		return errors.Join(err, f.Close())
 	}
-	return nil // a configuration contains no devices
+	return nil // skip devices and other special files: they are no configuration
 }

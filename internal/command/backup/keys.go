@@ -35,7 +35,7 @@ func ReadKey(path string) ([]age.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines := textfile.Lines(data) // the key is often copied from a password manager or a mail
+	lines := textfile.Lines(data) // tolerate the extra spaces and quotes of a key that was pasted from a mail
 	for i, line := range lines {
 		lines[i] = textfile.Unquote(line)
 		if cause := textfile.Cause(lines[i]); cause != "" {
@@ -44,7 +44,7 @@ func ReadKey(path string) ([]age.Identity, error) {
 	}
 	ids, err := age.ParseIdentities(strings.NewReader(strings.Join(lines, "\n")))
 	if err != nil {
-		// err contains the line, which can be a secret.
+		// Do not include err: it quotes the line, which can be a secret key.
 		return nil, fmt.Errorf("%s is not a key file; create one with `quorate backup key` or age-keygen", path)
 	}
 	return ids, nil

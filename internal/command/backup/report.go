@@ -18,7 +18,7 @@ type BackupReport struct {
 	Files   int       `json:"files"`
 	Missing []string  `json:"missing,omitempty"` // parts that could not be read, with the reason
 	Removed []string  `json:"removed,omitempty"` // older archives
-	Noted   bool      `json:"noted"`             // the exporters know the time of the backup
+	Noted   bool      `json:"noted"`             // the time of the backup was written to /etc/pve for the exporters
 
 	// WithoutQuorum is the node from which /etc/pve was read, if that node had no quorum.
 	WithoutQuorum string `json:"withoutQuorum,omitempty"`

@@ -57,7 +57,7 @@ func InstallTimer(ctx context.Context, c *operation.Cluster, node string, b Back
 	for _, r := range b.Recipients {
 		args = append(args, fmt.Sprintf("--for=%s", r))
 	}
-	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `%`, `%%`, `$`, `$$`) // see systemd.service(5)
+	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `%`, `%%`, `$`, `$$`) // the quoting rules of ExecStart=, see systemd.service(5)
 	line := ""
 	for _, a := range args {
 		line += ` "` + escape.Replace(a) + `"`
@@ -71,7 +71,8 @@ func InstallTimer(ctx context.Context, c *operation.Cluster, node string, b Back
 	return c.Run(ctx, node, append(commands, nodes.Change("systemctl", "start", nodes.BackupUnit+".service"))...)
 }
 
-// noSuchProgram is the exit code of env for a program that does not exist. Its message depends on the locale of the login.
+// noSuchProgram is the exit code of env(1), which starts commands on a node, if the program does not exist. The code is checked instead of
+// the error message, because the message depends on the locale.
 const noSuchProgram = 127
 
 // findProgram returns the path of quorate on a node.

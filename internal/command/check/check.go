@@ -1,5 +1,6 @@
-// Package check says what the exporter of this machine can read, and which command repairs what it cannot read. It judges the
-// scrape of the running exporter. What that one does not read, the same collectors try to read in this process.
+// Package check is `quorate check`. It reports what the exporter of this machine can read, and which command repairs what it cannot read.
+// It first examines a scrape of the running exporter. Collectors that are missing there, or have failed, run again in this process to find
+// the cause.
 package check
 
 import (
@@ -23,32 +24,37 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
+// A State is the result of one check.
 type State string
 
+// The states of an item.
 const (
 	OK      State = "ok"
 	Failed  State = "failed"
-	Absent  State = "absent"  // this machine does not have it
-	Unknown State = "unknown" // it cannot be read, for example without root
+	Absent  State = "absent"  // this machine does not have the component
+	Unknown State = "unknown" // the component cannot be read, for example without root
 
-	// Untested is unknown until the user asks for a further test. It is no fault: a healthy setup has it too.
+	// Untested means that the result is known only after a further test that the user has to request. It is no fault: a healthy setup has
+	// untested items too.
 	Untested State = "untested"
 )
 
+// An Item is one line of a report: what was checked, the result, and how to repair a fault.
 type Item struct {
 	Name   string `json:"name"`
 	State  State  `json:"state"`
 	Found  string `json:"found"`
-	Repair string `json:"repair,omitempty"` // a command
+	Repair string `json:"repair,omitempty"` // a command or an instruction
 }
 
+// A Scrape holds the metrics of one scrape of an exporter, and the state of its collectors.
 type Scrape struct {
 	collector.Facts
 	Errors map[string]error // by collector
 	Off    map[string]bool  // collectors that have nothing to read
 }
 
-// A Machine has an exporter, or should have one.
+// A Machine holds what is needed to check the collectors of one machine.
 type Machine struct {
 	// Specs are the collectors that are turned on.
 	Specs []collector.Spec
@@ -62,8 +68,10 @@ type Machine struct {
 	CephKey cephconf.KeyType // the type of the exporter's Ceph key; "" if it was not read
 }
 
+// Collectors returns the items for all collectors. If the running exporter has no data of a collector, that collector runs in this process,
+// which shows either the cause, or that the exporter only needs a restart.
 func (m Machine) Collectors(ctx context.Context) (items []Item) {
-	var missing []string // in the scrape of the running exporter
+	var missing []string // the collectors of which the running exporter has no data
 	for _, c := range m.Specs {
 		if m.Running == nil || !m.Running.isComplete(c) {
 			missing = append(missing, c.Name)
@@ -93,20 +101,23 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 	return items
 }
 
-// isComplete reports whether the scrape contains all that is needed to judge a collector.
+// isComplete reports whether the scrape has enough data of a collector, so that the collector need not run again in this process.
 func (s Scrape) isComplete(c collector.Spec) bool {
-	if c.Name == "links" { // the running exporter uses its port, so no other program can probe
+	// The link probe cannot run a second time, because the running exporter holds its port. So any scrape with data has to do.
+	if c.Name == "links" {
 		return len(s.Facts) > 0
 	}
 	return s.Errors[c.Name] == nil && !s.Off[c.Name] && s.hasSeries(c)
 }
 
+// hasSeries reports whether the scrape has at least one series of a collector.
 func (s Scrape) hasSeries(c collector.Spec) bool {
 	return slices.ContainsFunc(c.Families, func(f *collector.Family) bool { return s.count(f.Name) > 0 })
 }
 
 func (s Scrape) count(metric string) int { return len(s.Facts[metric].GetMetric()) }
 
+// judge returns the items for one collector in a scrape: failed, absent, or ok with a summary.
 func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 	name := title(c.Name)
 	absent := "not found on this machine"
@@ -135,6 +146,7 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 	return items
 }
 
+// failed returns the item for the error of a collector. If access is denied and this process is not root, the state is only unknown.
 func (m Machine) failed(name, collector string, err error) Item {
 	first, _, _ := strings.Cut(strings.TrimSpace(err.Error()), "\n") // show only the first error, because one fault can cause several
 	reason := source.Reason(err)
@@ -163,7 +175,8 @@ func (s Scrape) summary(collector string) string {
 	return "readable"
 }
 
-// links has an item for each other node and link. A node that never answered is only in this metric.
+// links returns an item for each corosync link to each other node. It uses the counter of sent probes, because that is the only metric that
+// exists for a peer that has never answered. The counter is 0 for such a peer.
 func (s Scrape) links() (items []Item) {
 	for series, sent := range s.Each(metricname.CorosyncLinkProbeSentTotal) {
 		name := fmt.Sprintf("link %s to %s", series.Label("link"), series.Label("peer"))
@@ -179,7 +192,8 @@ func (s Scrape) links() (items []Item) {
 	return items
 }
 
-// repairs are harmless commands by collector and by the reason of its error. "" is for all others.
+// repairs has the advice for an error, by collector and then by the reason of the error. At both levels, "" is the fallback. Each command
+// must be harmless to run.
 var repairs = map[string]map[string]string{
 	"corosync": {
 		"not_built": "install the Debian package of quorate (`make deb` builds it)",
@@ -212,6 +226,7 @@ var repairs = map[string]map[string]string{
 	},
 }
 
+// title returns the name under which a report shows a collector.
 func title(collector string) string {
 	return cmp.Or(map[string]string{
 		"ceph": "Ceph", "ha": "HA manager", "pve": "Proxmox VE's API", "pve-node": "this node in /etc/pve", "tasks": "task log",
@@ -228,6 +243,7 @@ func isFromClusterCA(c *x509.Certificate) bool {
 	return slices.Contains(c.Issuer.Organization, "PVE Cluster Manager CA")
 }
 
+// renewal returns the command that renews a certificate of the API, which depends on who issued it.
 func renewal(c *x509.Certificate) string {
 	if isFromClusterCA(c) {
 		return renewCommand
@@ -235,6 +251,7 @@ func renewal(c *x509.Certificate) string {
 	return "pvenode acme cert renew   # or install a new certificate: pvenode cert set FILE KEY --force --restart"
 }
 
+// repairOf returns the advice for the error of a collector. A rejected certificate from the cluster's own CA has to be renewed.
 func repairOf(collector string, err error) string {
 	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		chain := refused.UnverifiedCertificates
@@ -245,6 +262,7 @@ func repairOf(collector string, err error) string {
 	return repair(collector, source.Reason(err))
 }
 
+// repair looks up the most specific advice in repairs. An error without a known reason gets the general advice.
 func repair(collector, reason string) string {
 	if reason == "" {
 		collector = ""
@@ -252,12 +270,13 @@ func repair(collector, reason string) string {
 	return cmp.Or(repairs[collector][reason], repairs[""][reason], repairs[collector][""], repairs[""][""])
 }
 
+// A Report has the results of all checks of one machine, or of one Prometheus.
 type Report struct {
 	Machine string `json:"machine"`
 	Items   []Item `json:"items"`
 }
 
-// OK reports whether something can be read, and nothing has failed.
+// OK reports whether at least one item is ok, and none is failed or unknown.
 func (r Report) OK() bool {
 	n := r.count()
 	return n[OK] > 0 && n[Failed]+n[Unknown] == 0
@@ -276,7 +295,7 @@ func (r Report) WriteJSON(w io.Writer) error { return ui.WriteJSON(w, r) }
 
 // Nodes runs `quorate check` on nodes, and returns their reports in the same order.
 func Nodes(ctx context.Context, names []string, set nodes.Set) []Report {
-	reports, _ := parallel.Map(names, func(node string) (Report, error) { // an error is an item of the report
+	reports, _ := parallel.Map(names, func(node string) (Report, error) { // never fails: an error becomes an item
 		r := Report{Machine: node}
 		out, err := set.Shell(node).Run(ctx, nodes.Change("quorate", "check", "--output=json"))
 		// An exit code other than 0 only means that a check has failed. The output is still a report then.

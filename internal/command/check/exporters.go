@@ -18,7 +18,8 @@ type Exporters struct{ Login exporter.Login }
 
 var errLogin = errors.New("login required")
 
-// fetch reads a page of an exporter. With a CA, it uses only TLS. Without one, it sends the password only to this machine.
+// fetch reads a path from an exporter, and returns the exporter's certificate if it uses TLS. If the login has a CA, fetch uses only
+// verified TLS. Without a CA, it tries HTTP first, and sends the password only to 127.0.0.1.
 func (e Exporters) fetch(ctx context.Context, address, path string) (body string, cert *x509.Certificate, err error) {
 	ctx, cancel := context.WithTimeout(ctx, exporterLimit)
 	defer cancel()
@@ -54,6 +55,7 @@ func (e Exporters) fetch(ctx context.Context, address, path string) (body string
 	}
 	resp, text, err := get(scheme)
 	if err == nil && resp.StatusCode == http.StatusBadRequest && strings.Contains(text, "HTTPS server") {
+		// This is how a Go server with TLS answers a plain HTTP request.
 		resp, text, err = get("https://")
 	}
 	if err != nil {
@@ -82,7 +84,7 @@ func isUntrusted(err error) bool {
 	return refused || errors.Is(err, errRefusedLogin) || errors.Is(err, http.ErrSchemeMismatch)
 }
 
-// renewal says how the certificate of the exporter is renewed.
+// renewal returns the advice on how to renew the certificate of the exporter.
 func (e Exporters) renewal() string {
 	if e.Login.CA != nil {
 		return "quorate setup"

@@ -31,13 +31,13 @@ import (
 
 const (
 	exporterLimit = 12 * time.Second   // for the answer of the exporter on this machine
-	peerLimit     = 3 * time.Second    // for that of another node
-	sourceLimit   = 8 * time.Second    // for the connections of the collectors, and their first values
-	maxScrapeAge  = 5 * time.Minute    // maximum, of the last scrape by Prometheus
-	renewBefore   = 7 * 24 * time.Hour // the end of a certificate; Proxmox VE renews its own ones two weeks before
+	peerLimit     = 3 * time.Second    // for the answer of another node's exporter
+	sourceLimit   = 8 * time.Second    // for the collectors to connect and deliver their first values
+	maxScrapeAge  = 5 * time.Minute    // the check fails if Prometheus has not scraped the exporter for this long
+	renewBefore   = 7 * 24 * time.Hour // the check fails this long before an expiry; Proxmox VE renews its certificates 2 weeks before
 )
 
-// ServiceFlags are the flags of the exporter's service, none if it does not run.
+// ServiceFlags returns the flags with which quorate.service runs the exporter, or nil if the service does not run.
 func ServiceFlags(ctx context.Context) []string {
 	pid, err := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", "--value", "quorate.service").Output()
 	if err != nil {
@@ -51,7 +51,7 @@ func ServiceFlags(ctx context.Context) []string {
 	return slices.DeleteFunc(words[2:], func(w string) bool { return strings.HasPrefix(w, exporter.HalfFlag+"=") })
 }
 
-// Here checks this machine. p is the exporter with the flags of the service.
+// Here checks the machine on which this program runs. p describes the exporter, configured with the flags of its service.
 func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	if r.Machine, err = p.Sources.PVE.NodeName(); err != nil {
 		return r, err
@@ -64,7 +64,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 
 	exporters := Exporters{}
 	if *p.Web.WebConfigFile != "" {
-		// Without root's rights there is no login, and the report says so.
+		// Only root can read the login. The error is ignored: the check continues without a login, and its report mentions that.
 		exporters.Login, _ = exporter.ReadLogin(*p.Web.WebConfigFile, p.Sources.Probe.Authkey)
 	}
 
@@ -74,6 +74,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		r.Items = append(r.Items, PagerHealth(ctx, client.Here())...)
 	}
 
+	// Collectors get privileged data from the exporter's root process. Here that part runs in a goroutine of this process.
 	web, root, err := privsep.Pair()
 	if err != nil {
 		return r, err
@@ -97,14 +98,14 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		},
 	}
 	if p.On("ceph") {
-		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the collector reports that error
+		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the Ceph collector reports an unreadable key
 	}
 
 	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
 	return r, nil
 }
 
-// ownAddress returns where this machine reaches an exporter with the flag --web.listen-address.
+// ownAddress converts the value of --web.listen-address to an address at which this machine reaches its own exporter.
 func ownAddress(listen string) (address, port string, err error) {
 	host, port, err := net.SplitHostPort(listen)
 	ip := net.ParseIP(host)
@@ -115,7 +116,8 @@ func ownAddress(listen string) (address, port string, err error) {
 	return net.JoinHostPort(host, port), port, err
 }
 
-// checkAPI checks the exporter's token and the certificate of the API. If it does not answer, its collector reports that.
+// checkAPI checks the rights and the expiry of the exporter's API token, and the certificate of the API. It skips what it cannot read,
+// because the collector "pve" already reports an API that does not answer.
 func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, log *slog.Logger) (items []Item) {
 	api, err := p.Sources.PVE.Client(ctx, client, log)
 	if err != nil || api == nil {
@@ -146,7 +148,7 @@ func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, l
 	return items
 }
 
-// expiry checks that a certificate or token is valid for some more days.
+// expiry returns the item for a certificate or token. It is failed if less than renewBefore remains.
 func expiry(name string, until time.Time, repair string) Item {
 	if time.Until(until) < renewBefore {
 		return Item{name, Failed, "expires on " + until.Format(time.DateOnly), repair}
@@ -154,7 +156,7 @@ func expiry(name string, until time.Time, repair string) Item {
 	return Item{name, OK, "valid until " + until.Format(time.DateOnly), ""}
 }
 
-// checkPeers checks that the exporters of the other nodes can be reached. The Prometheus of each node scrapes all of them.
+// checkPeers checks that this node reaches the exporters of the other nodes, because the Prometheus of each pager scrapes all nodes.
 func (e Exporters) checkPeers(ctx context.Context, client *privsep.Client, port string) []Item {
 	known, err := exporter.Peers(ctx, client)
 	if err != nil {
@@ -164,7 +166,8 @@ func (e Exporters) checkPeers(ctx context.Context, client *privsep.Client, port 
 	return slices.DeleteFunc(items, func(i Item) bool { return i.Name == "" })
 }
 
-// checkPeer returns an empty item for a node without an address.
+// checkPeer checks that the exporter of another node answers on the address of its first corosync link. For a node without an address, it
+// returns the zero Item.
 func (e Exporters) checkPeer(ctx context.Context, p linkprobe.Peer, port string) Item {
 	links := slices.Sorted(maps.Keys(p.Links))
 	if len(links) == 0 {
@@ -184,7 +187,8 @@ func (e Exporters) checkPeer(ctx context.Context, p linkprobe.Peer, port string)
 	return Item{name, Failed, err.Error(), "quorate setup   # or allow TCP port " + port + " on " + p.Name}
 }
 
-// Running reads the scrape of the exporter on this machine. It is nil if there is none, or if the login is unknown.
+// Running scrapes the exporter on this machine, and returns items about the exporter itself. The scrape is nil if the exporter cannot be
+// read, for example without its login. node says whether this is a Proxmox VE node, where an exporter must run.
 func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scrape, []Item) {
 	text, cert, err := e.fetch(ctx, address, "/metrics")
 	item := Item{"exporter", OK, "answers on " + address, ""}
@@ -224,6 +228,8 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 	return s, append(items, e.checkScraped(ctx, address))
 }
 
+// checkScraped checks that a Prometheus has scraped the exporter recently. The exporter's /-/scraped has the time and the client of that
+// scrape.
 func (e Exporters) checkScraped(ctx context.Context, address string) Item {
 	i := Item{Name: "Prometheus", State: Unknown}
 	text, _, err := e.fetch(ctx, address, "/-/scraped")
@@ -251,7 +257,8 @@ func (e Exporters) checkScraped(ctx context.Context, address string) Item {
 	return i
 }
 
-// scrapeInProcess scrapes some collectors in this process. It repeats that until all succeed, or until the time limit.
+// scrapeInProcess runs the named collectors in this process. Their sources need time to connect, so it scrapes every second until no
+// collector fails or sourceLimit has passed, and returns the last scrape.
 func scrapeInProcess(ctx context.Context, p exporter.Program, client *privsep.Client, names []string, log *slog.Logger) (s Scrape, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	src, err := p.Sources.Open(ctx, client, func(name string) bool { return slices.Contains(names, name) }, log)
@@ -260,13 +267,13 @@ func scrapeInProcess(ctx context.Context, p exporter.Program, client *privsep.Cl
 		return s, err
 	}
 
-	finished := src.Start(ctx, func(error) {}) // the collectors report the same errors
+	finished := src.Start(ctx, func(error) {}) // errors of sources are ignored here, because the scrape reports them too
 	defer func() {
 		cancel(nil)
 		<-finished
 	}()
 
-	p.Timeout = sourceLimit // Proxmox VE takes 3 s to refuse a token
+	p.Timeout = sourceLimit // must be longer than the 3 s that Proxmox VE takes to refuse a token
 	p.Collectors = maps.Clone(p.Collectors)
 	for name, is := range p.Collectors {
 		p.Collectors[name] = &exporter.Switch{On: slices.Contains(names, name), Asked: is.Asked}
@@ -299,7 +306,8 @@ func scrapeInProcess(ctx context.Context, p exporter.Program, client *privsep.Cl
 	}
 }
 
-// Pager returns the receivers of alerts that get no messages, from the file of the pager.
+// Pager returns a failed item for each receiver to which the pager cannot deliver messages. The pager lists those in file, one per line. If
+// the file cannot be read, as on a node without a pager, there are no items.
 func Pager(file string) []Item {
 	text, err := os.ReadFile(file)
 	if err != nil {

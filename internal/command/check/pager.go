@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// PagerHealth checks that the pager of this node has the history that its rules need, and that there are enough pagers.
+// PagerHealth checks that this node's pager stores enough history for its alert rules, and that the cluster has enough pagers.
 func PagerHealth(ctx context.Context, own client.Pager) []Item {
 	const name = "history of the pager"
 	stored, err := own.ReadStored(ctx, time.Now())

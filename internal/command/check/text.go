@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// Text returns all items, and then their sum.
+// Text returns the report for people: a line for each item, and then a summary.
 func (r Report) Text() string { return itemLines(r.Items, "") + r.summary() + "\n" + r.advice() }
 
-// Overview returns a line for each node. Below it are the items that have failed, are unknown or have a repair; with verbose, all items.
+// Overview returns a summary line for each report. Below each line, it lists the items that have failed, are unknown or have a repair; with
+// verbose, it lists all items.
 func Overview(reports []Report, verbose bool) string {
 	var b strings.Builder
 	for _, r := range reports {
@@ -27,7 +28,7 @@ func Overview(reports []Report, verbose bool) string {
 	return b.String()
 }
 
-// Highlights returns the verdicts in Text and Overview.
+// Highlights returns the parts of Text and Overview that a terminal shows in color.
 func (r Report) Highlights() []ui.Highlight {
 	switch {
 	case r.OK() && r.count()[Untested] == 0:
@@ -69,7 +70,7 @@ func (r Report) summary() string {
 	return text
 }
 
-// advice is a line for a machine that has nothing to read.
+// advice returns a hint if the check has found nothing to read on the machine, and otherwise "".
 func (r Report) advice() string {
 	if n := r.count(); n[OK]+n[Failed]+n[Unknown] > 0 {
 		return ""

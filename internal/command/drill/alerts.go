@@ -16,16 +16,16 @@ import (
 // A DrillAlert is an alert that Alertmanager received during a drill.
 type DrillAlert struct {
 	Name         string             `json:"name"`
-	About        string             `json:"about,omitempty"` // the node, link, service, …
+	About        string             `json:"about,omitempty"` // the alert's subject: a node, a guest, an OSD, a pool, …
 	Severity     string             `json:"severity"`
-	Expected     bool               `json:"expected"`             // the drill should cause it
-	Active       *operation.Seconds `json:"seconds"`              // since the failure
-	Ended        *operation.Seconds `json:"endedSeconds"`         // nil if it is still active
-	SuppressedBy string             `json:"heldBackBy,omitempty"` // what suppresses it
+	Expected     bool               `json:"expected"`             // true for the alert that the drill should cause
+	Active       *operation.Seconds `json:"seconds"`              // time from the failure until the alert was first seen
+	Ended        *operation.Seconds `json:"endedSeconds"`         // time from the failure until the alert ended; nil if it is still active
+	SuppressedBy string             `json:"heldBackBy,omitempty"` // what suppressed the alert; "" if it was unsuppressed at any time
 	id           string
 }
 
-// String is the alert, its subject and its end.
+// String returns the name and the subject of the alert, and whether it is suppressed, still active or resolved.
 func (a DrillAlert) String() string {
 	text := a.Name + operation.Brackets(a.About)
 	if a.Severity == "info" {
@@ -43,26 +43,28 @@ func (a DrillAlert) String() string {
 // An alertWatch observes the alerts of one Alertmanager during a drill.
 type alertWatch struct {
 	pager        client.Pager
-	cluster      string // as the label of the alerts has it
-	node         string
-	expectedName string        // of the expected alert
-	ruleDelay    time.Duration // of the rule of the expected alert
+	cluster      string        // the value of the alerts' label "cluster"
+	node         string        // the node that the drill takes down
+	expectedName string        // the name of the alert that the drill should cause
+	ruleDelay    time.Duration // the "for" duration in the rule of the expected alert
 	activeBefore []string      // IDs of alerts that were active before the drill
 	alerts       []*DrillAlert
 	lastPoll     time.Time
-	routeErrors  []string // why the expected alert is not sent
+	routeErrors  []string // why Alertmanager's routes do not send the expected alert
 }
 
 const (
-	nodeDownAlert     = "NodeDown"
-	nodeAwayAlert     = "NodeAway" // after an orderly shutdown; it sends no message, and suppresses the alerts that follow
+	nodeDownAlert = "NodeDown"
+	// nodeAwayAlert fires after an orderly shutdown. It sends no message; it only suppresses the alerts that the shutdown causes.
+	nodeAwayAlert     = "NodeAway"
 	alertPollInterval = 5 * time.Second
-	// alertTransitTime is the time that an alert needs beside the delay of its rule: for corosync, a scrape, an evaluation, and the
-	// transfer to Alertmanager.
+	// alertTransitTime is how long an alert takes to reach Alertmanager, in addition to the "for" duration of its rule. It covers
+	// corosync's timeout, one scrape, one rule evaluation, and the transfer.
 	alertTransitTime = time.Minute
 )
 
-// watchAlerts fails if the expected alert cannot become active.
+// watchAlerts starts a watch, and notes which alerts are already active. It fails if the expected alert could not be seen: Prometheus has
+// no rule for it, or Prometheus or Alertmanager does not answer.
 func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expected string) (*alertWatch, error) {
 	a := &alertWatch{pager: chain, node: node, expectedName: expected}
 	var err error
@@ -82,16 +84,17 @@ func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expecte
 	return a, nil
 }
 
-// PagerBeside returns the pager of another node than this one, or nil if there is none.
+// PagerBeside returns a pager that runs on a node other than the given one, or nil if there is none.
 func PagerBeside(ctx context.Context, c *operation.Cluster, node string) *client.Pager {
 	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return name == node })
 	return remote.FindPager(ctx, c.Nodes, others...)
 }
 
-// alertID identifies an alert by its labels, which fmt sorts.
+// alertID identifies an alert by its labels. The result is stable, because fmt prints a map sorted by key.
 func alertID(t client.Alert) string { return fmt.Sprint(t.Labels) }
 
-// observe notes which alerts are new, and which have ended. It ignores errors: finish reports a missing alert.
+// observe polls Alertmanager, and notes which alerts are new and which have ended. A failed poll is ignored: if the expected alert is
+// missed because of it, finish reports that.
 func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 	if now.Sub(a.lastPoll) < alertPollInterval {
 		return
@@ -112,14 +115,14 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 
 	for _, t := range active {
 		id := alertID(t)
-		if slices.Contains(a.activeBefore, id) || t.Name() == pager.HeartbeatAlert { // the heartbeat always fires
+		if slices.Contains(a.activeBefore, id) || t.Name() == pager.HeartbeatAlert { // the heartbeat alert always fires
 			continue
 		}
 
 		i := slices.IndexFunc(a.alerts, func(known *DrillAlert) bool { return known.id == id })
 		if i >= 0 {
 			a.alerts[i].Ended = nil
-			if t.SuppressedBy() == "" { // it was sent at least for some time
+			if t.SuppressedBy() == "" { // an alert counts as suppressed only if it is suppressed at each poll
 				a.alerts[i].SuppressedBy = ""
 			}
 			continue
@@ -147,12 +150,12 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 	}
 }
 
-// hasExpectedFired reports whether the expected alert was active.
+// hasExpectedFired reports whether the expected alert was active at any time of the drill.
 func (a *alertWatch) hasExpectedFired() bool {
 	return slices.ContainsFunc(a.alerts, func(d *DrillAlert) bool { return d.Expected })
 }
 
-// activeCritical are the critical alerts that are active and not suppressed.
+// activeCritical returns the names of the critical alerts that began during the drill, are still active, and are not suppressed.
 func (a *alertWatch) activeCritical() (names []string) {
 	for _, d := range a.alerts {
 		if d.Ended == nil && d.SuppressedBy == "" && d.Severity == "critical" {
@@ -162,7 +165,8 @@ func (a *alertWatch) activeCritical() (names []string) {
 	return names
 }
 
-// finish adds the alerts to the report: also those that should not have been active, and why the expected one is missing.
+// finish adds the observed alerts to the report. An unexpected critical alert fails the drill. So does a missing expected alert, unless the
+// node was offline too briefly for that alert to fire.
 func (a *alertWatch) finish(ctx context.Context, d *drill) {
 	r := d.report
 	for _, alert := range a.alerts {

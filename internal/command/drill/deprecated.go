@@ -10,7 +10,7 @@ func (r *DrillReport) WriteText(w io.Writer) error {
 	return err
 }
 
-// Wrong returns whether a needed phase is missing, or a bad one happened.
+// Wrong reports whether the phase fails the drill: it is needed and did not happen, or it is bad and happened.
 //
 // Deprecated: Read the fields, or use DrillReport.OK.
 func (p Phase) Wrong() bool { return p.failsDrill() }

@@ -16,14 +16,15 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A failure is what a drill causes on a node, and how it ends it.
+// A failure describes the fault that a drill causes on a node: the commands that cause it, and those that end it.
 type failure struct {
 	node string
-	text string // what happens: "reset the node"
-	// The last command causes the failure. The one before arms a timer that ends it if the drill cannot. There are none if a
-	// person causes the failure.
+	text string // the action, for the log: "reset the node"
+	// commands run in order, and the last one causes the failure. Earlier ones prepare it, for example by starting the undo timer, which
+	// ends the failure if the drill cannot. The list is empty if a person causes the failure.
 	commands []nodes.Command
-	// The first command ends the failure, the others stop the timer. There are none if the drill cannot end it.
+	// undo ends the failure with its first command, and stops the undo timer with the others. The list is empty if the drill cannot end the
+	// failure, as after a reset.
 	undo []nodes.Command
 }
 
@@ -36,7 +37,7 @@ type drill struct {
 	guests   []pve.Guest // HA guests that the failure affects
 	alerts   *alertWatch // nil without a pager
 	writer   *writer     // nil if writes are not measured
-	accepted []string    // risks; the drill does not wait for the health checks among them
+	accepted []string    // risks that the user has accepted; Ceph health checks named here are treated as muted
 
 	background   sync.WaitGroup     // for the goroutine that runs the command that causes the failure
 	result       chan error         // receives the result of the command that causes the failure
@@ -72,7 +73,8 @@ const (
 	cephViewLimit = 3 * time.Second
 )
 
-// cause starts the failure. An error before d.started means that nothing was changed.
+// cause starts the failure. If it returns an error while hasStarted is false, the failure was not caused, and the caller must not undo it:
+// an undo timer on the node may belong to another drill.
 func (d *drill) cause(ctx context.Context) error {
 	last := max(len(d.commands)-1, 0)
 	preparations := d.commands[:last]
@@ -98,9 +100,10 @@ func (d *drill) cause(ctx context.Context) error {
 	return nil
 }
 
-// startInBackground returns when run has ended, or after sendTime. That is real time: a simulated clock must not run ahead of the command.
+// startInBackground calls run in a goroutine, and waits until it has ended or until sendTime has passed. The wait uses real time, not the
+// cluster's clock, so that a simulated clock in a test does not advance before the command was sent.
 func (d *drill) startInBackground(ctx context.Context, run func()) {
-	const sendTime = 2 * time.Second // corosync needs longer to give up a node
+	const sendTime = 2 * time.Second // shorter than corosync's timeout, so the wait does not delay the first phase
 	sending, ended := context.WithTimeout(ctx, sendTime)
 	d.background.Go(func() {
 		defer ended()
@@ -111,8 +114,11 @@ func (d *drill) startInBackground(ctx context.Context, run func()) {
 
 func (d *drill) hasStarted() bool { return !d.failedAt.IsZero() }
 
-// end ends the failure. The first command is sent even if the run has lost the cluster lock. The others are not, because the
-// timer may then belong to another drill. If the failure cannot be ended, its timer has to stay, except with stopTimer.
+// end runs the undo commands: the first ends the failure, and the others stop the undo timer. If a command fails, the rest is skipped, so
+// that the timer can still end the failure; with stopTimer, all commands run anyway.
+//
+// The first command is sent even if this drill has lost the cluster lock. The others need the lock, because without it the timer may belong
+// to another drill.
 func (d *drill) end(ctx context.Context, stopTimer bool) (err error) {
 	for i, command := range d.undo {
 		if err != nil && !stopTimer {
@@ -129,8 +135,8 @@ func (d *drill) end(ctx context.Context, stopTimer bool) (err error) {
 	return err
 }
 
-// observeUntil observes the cluster every second until check returns true. At the time limit, it warns of what is missing, and the drill
-// continues. It fails if the failure could not be caused.
+// observeUntil observes the cluster every second until check reports done. Reaching the time limit is only a warning, so that the drill
+// continues. An error means that the command that causes the failure has failed, or that ctx has ended.
 func (d *drill) observeUntil(ctx context.Context, what string, limit time.Duration, check func() (done bool, missing []string)) error {
 	p := wait.Poll{Clock: d.c.Clock, What: what, Every: time.Second, Limit: limit, Show: d.log.ShowWait(d.node)}
 	err := p.Until(ctx, func(ctx context.Context) (bool, string, error) {
@@ -150,19 +156,21 @@ func (d *drill) observeUntil(ctx context.Context, what string, limit time.Durati
 	return err
 }
 
-// observe notes what is new. It is no error if no node answers.
+// observe reads the cluster once, and notes the alerts, restarted guests and phases that are new. If no node answers, it only notes that,
+// and returns no error.
 func (d *drill) observe(ctx context.Context) error {
 	select {
 	case err := <-d.result:
 		var failed *nodes.CommandError
-		// Other errors come from the connection, which ends with the node. A shutdown can also end the command by a signal.
+		// Only an exit code from 1 to 127 shows that the command has failed. A broken connection is expected when the node goes down, and a
+		// shutdown can kill the command with a signal (128 and above).
 		if errors.As(err, &failed) && failed.Code > 0 && failed.Code < 128 {
 			return err
 		}
 	default:
 	}
 
-	defer d.writer.renewLease(ctx) // after the phases, whose times it must not change
+	defer d.writer.renewLease(ctx) // deferred, because this call can be slow and would make the times of the phases too long
 	v, err := d.view(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -194,7 +202,7 @@ func (d *drill) observe(ctx context.Context) error {
 	return nil
 }
 
-// view reads from the last observer, or from another node if it does not answer.
+// view reads the state of the cluster from the current observer node. If that fails, another node becomes the observer.
 func (d *drill) view(ctx context.Context) (v view, err error) {
 	if d.report.Observer != "" {
 		if v, err = d.viewFrom(ctx, d.report.Observer); err == nil {
@@ -209,7 +217,7 @@ func (d *drill) view(ctx context.Context) (v view, err error) {
 	return d.viewFrom(ctx, m.Node)
 }
 
-// viewWithCeph is view, and fails if Ceph does not answer.
+// viewWithCeph reads the state of the cluster as view does, but fails if Ceph does not answer.
 func (d *drill) viewWithCeph(ctx context.Context) (view, error) {
 	v, err := d.view(ctx)
 	if err == nil && v.ceph == nil {
@@ -218,6 +226,7 @@ func (d *drill) viewWithCeph(ctx context.Context) (view, error) {
 	return v, err
 }
 
+// viewFrom reads the members, the HA state and Ceph's status from one node. It fails if that node has no quorum.
 func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 	if v.Members, err = nodes.MembersAt(ctx, d.c.Nodes, node); err != nil {
 		return v, err
@@ -229,12 +238,14 @@ func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 	if v.ha, err = d.c.StateReader().HA(ctx, node); err != nil {
 		return v, err
 	}
-	// A node that was removed during its maintenance, or while no manager ran, can keep its last state (PVE::HA::NodeStatus).
+	// Drop the HA entries of nodes that are not cluster members. The HA manager can keep the last state of a node that was removed during
+	// its maintenance, or while no manager ran (PVE::HA::NodeStatus).
 	v.ha.Nodes = slices.DeleteFunc(v.ha.Nodes, func(n pve.HANode) bool {
 		listed, _ := v.Has(n.Name)
 		return !listed
 	})
 
+	// An error leaves v.ceph nil, which means that Ceph does not answer.
 	_ = operation.Within(ctx, cephViewLimit, func(ctx context.Context) error {
 		ceph, err := pve.ReadCephStatus(ctx, d.c.Nodes.API(node), node)
 		if err == nil {
@@ -246,6 +257,7 @@ func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 	return v, nil
 }
 
+// muteAccepted marks the Ceph health checks that the user has accepted as muted, so that the drill does not wait for them to clear.
 func (d *drill) muteAccepted(checks map[string]pve.CephCheck) {
 	for code, check := range checks {
 		if slices.Contains(d.accepted, code) {
@@ -258,7 +270,8 @@ func (d *drill) muteAccepted(checks map[string]pve.CephCheck) {
 // hasSeen reports whether a phase has happened.
 func (d *drill) hasSeen(phase string) bool { return d.report.after(phase) != nil }
 
-// finish adds to the report what was seen.
+// finish completes the report: it fails the drill for each needed phase that did not happen and each bad phase that did, and adds the time
+// in which no node answered.
 func (d *drill) finish() {
 	r := d.report
 	r.end = operation.Seconds(d.observedAt.Sub(d.failedAt).Seconds())

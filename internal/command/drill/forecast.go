@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// showForecast keeps the forecast of the HA guests for the report, and shows it before the failure.
+// showForecast logs what is predicted for each guest of the node, and stores the predictions for its HA guests in the report.
 func (d *nodeDrill) showForecast(loss cluster.Loss) {
 	for _, g := range loss.Guests {
 		d.log.Change(d.Node, "forecast: "+g.Guest.String()+" "+g.Result())
@@ -18,7 +18,8 @@ func (d *nodeDrill) showForecast(loss cluster.Loss) {
 	}
 }
 
-// mayStayOff reports whether the forecast has said that a guest does not start for sure. The drill then runs only if that is accepted.
+// mayStayOff reports whether the forecast says that an HA guest will not, or may not, start on another node. A drill with such a guest runs
+// only if the user has accepted that risk.
 func (d *nodeDrill) mayStayOff(sid string) bool {
 	return slices.ContainsFunc(d.report.Forecast, func(c Comparison) bool {
 		mayNotStart := c.Forecast.Outcome == cluster.StaysOff || c.Forecast.Outcome == cluster.MayNotStart
@@ -26,7 +27,8 @@ func (d *nodeDrill) mayStayOff(sid string) bool {
 	})
 }
 
-// isGivenUp reports whether HA has ended its attempts for a guest that may stay off: with an error, or because it has no node.
+// isGivenUp reports whether an HA guest stays off as the forecast allows: its HA state is "error" (its starts have failed) or "recovery"
+// (HA has found no node for it).
 func (d *nodeDrill) isGivenUp(sid string) bool {
 	s, _ := d.last.ha.Service(sid)
 	isStuck := s.State == pve.HAServiceError || s.State == pve.HAServiceRecovery
@@ -48,11 +50,13 @@ func (d *nodeDrill) allStarted() bool {
 type Comparison struct {
 	Forecast  cluster.GuestForecast `json:"forecast"`
 	StartedOn string                `json:"startedOn,omitempty"` // "" if it did not start on another node
-	// Right is missing if there is nothing to compare: the forecast was not sure, or the node was back before HA had moved the guest.
+	// Right says whether the forecast came true. It is nil if there is nothing to compare: the forecast was uncertain, or the node was back
+	// before HA had moved the guest.
 	Right *bool `json:"right,omitempty"`
 }
 
-// compareForecast adds what has happened to the forecast.
+// compareForecast notes for each forecast in the report where the guest has started, and whether the forecast came true. For a guest that
+// was allowed to stay off and is in the HA state "error", it adds the repair as a next step.
 func (d *nodeDrill) compareForecast() {
 	for i := range d.report.Forecast {
 		c := &d.report.Forecast[i]
@@ -80,7 +84,8 @@ func (d *nodeDrill) compareForecast() {
 	}
 }
 
-// row returns the line of the report. A wrong forecast does not fail the drill, which tests the cluster.
+// row returns the comparison as a line of the report. A wrong forecast is marked "diff" and does not fail the drill, because the drill
+// tests the cluster, not the forecast.
 func (c Comparison) row() Row {
 	row := Row{Mark: "-", Name: "forecast", Text: c.Forecast.Guest.String() + " " + c.Forecast.Result(), noTime: true}
 	switch {

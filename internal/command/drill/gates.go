@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// checkNodeDown returns the forecast, and a *RefusedError if the drill must not start.
+// checkNodeDown runs the safety checks of a node drill, and returns the forecast for the loss of the node. The error is a *RefusedError if
+// the drill must not start.
 func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n NodeDown, w way) (cluster.Loss, error) {
 	reasons, loss, err := c.CrashReasons(ctx, s, n.Node, n.Accept...)
 	if err != nil {
@@ -49,7 +50,8 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 	return loss, cmp.Or(ctx.Err(), operation.Refuse("take "+n.Node+" down", reasons))
 }
 
-// guestReasons are the reasons that come from the guests of the node.
+// guestReasons returns the reasons to refuse the drill that come from the node's guests: guests without HA would stay off, there is no HA
+// guest to fail over, or a guest is locked.
 func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 	haGuests := s.HAGuests(n.Node)
 	var withoutHA []string
@@ -80,8 +82,8 @@ func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 	return reasons
 }
 
-// ownNodeReasons is a reason if the drill runs on the node that it disturbs. It could end with that node, without a report and
-// without cleaning up.
+// ownNodeReasons refuses a drill of the node on which this program runs. The program could die with that node, without a report and without
+// cleaning up.
 func ownNodeReasons(c *operation.Cluster, s cluster.State, node string) operation.Reasons {
 	if node != c.OwnNode {
 		return nil
@@ -93,7 +95,7 @@ func ownNodeReasons(c *operation.Cluster, s cluster.State, node string) operatio
 	return operation.Because(operation.OwnNode, "this command runs on %s, so it cannot observe a failure of that node; run it on %s", node, where)
 }
 
-// sshReasons is a reason if a node does not answer over SSH.
+// sshReasons refuses the drill if a node does not answer over SSH.
 func sshReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if err := c.Run(ctx, node, nodes.BootID()); err != nil {
 		return operation.Because(operation.NoSSH, "the drill needs SSH to %s: %v", node, err)
@@ -101,7 +103,7 @@ func sshReasons(ctx context.Context, c *operation.Cluster, node string) operatio
 	return nil
 }
 
-// nftReasons is a reason if a node does not have the program that blocks corosync.
+// nftReasons refuses the drill if a node has no nft, which the drill uses to block traffic.
 func nftReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if err := c.Run(ctx, node, nodes.Query("nft", "--version")); err != nil {
 		return operation.Because(operation.NoNFT, "the drill needs nft on %s; install it with `apt install nftables` (%v)", node, err)
@@ -109,12 +111,13 @@ func nftReasons(ctx context.Context, c *operation.Cluster, node string) operatio
 	return nil
 }
 
-// isolateReasons are the reasons why corosync of a node cannot be blocked.
+// isolateReasons returns the reasons to refuse WayIsolate, which blocks the corosync traffic of a node.
 func isolateReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	return slices.Concat(nftReasons(ctx, c, node), qdevicePortReasons(ctx, c, node))
 }
 
-// qdevicePortReasons is a reason if the rules that isolate a node would leave it connected to the quorum device.
+// qdevicePortReasons refuses WayIsolate if the quorum device uses a port other than the default. The drill's firewall rules block only the
+// default port, so the isolated node could still get the vote of the device.
 func qdevicePortReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	device, err := pve.ReadQDevice(ctx, c.Nodes.API(node))
 	if err != nil {
@@ -128,7 +131,8 @@ func qdevicePortReasons(ctx context.Context, c *operation.Cluster, node string) 
 	return nil
 }
 
-// disconnectReasons is a reason if a node cannot load the rules that block all its networks, or if they would affect other nodes.
+// disconnectReasons refuses WayDisconnect if the node cannot load the firewall rules that block all its networks, or if those rules could
+// cut off other nodes too.
 func disconnectReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if reasons := nftReasons(ctx, c, node); reasons != nil {
 		return reasons

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// LinkBudgets are the names in the Budget of LinkDown.
+// LinkBudgets returns the names of the time limits that the budget of LinkDown can have.
 func LinkBudgets() []string { return []string{phaseDown, phaseUp} }
 
 // LinkDown blocks a corosync link of a node, and checks that the cluster stays together. The error is a *RefusedError if
@@ -70,7 +70,7 @@ func LinkDown(
 	return d.runAndRecord(ctx, func() (*DrillReport, error) { return d.runShort(ctx, budget) })
 }
 
-// linkPhases are the phases of a link that goes down and comes back, as the observer sees it.
+// linkPhases returns the phases of a corosync link that goes down and comes back, as the observer node reports them.
 func (d *drill) linkPhases(ctx context.Context, link cluster.Link) []Phase {
 	isLinkInState := func(connected bool) bool {
 		links, err := d.c.ReadLinks(ctx, d.report.Observer)
@@ -99,7 +99,8 @@ func (d *drill) linkPhases(ctx context.Context, link cluster.Link) []Phase {
 	}}
 }
 
-// linkReasons are the reasons why a link must not be blocked. Each other node needs another link that works.
+// linkReasons returns the reasons to refuse blocking the link with this number. The link must exist and be connected, and each peer must
+// also be connected on another link.
 func linkReasons(links []operation.CorosyncLink, number string) (reasons operation.Reasons) {
 	var numbers []string
 	connected := map[string]bool{} // nodes that are connected on another link

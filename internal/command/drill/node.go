@@ -24,12 +24,12 @@ const (
 	WayIsolate  = "isolate"  // block corosync, for 10 minutes at most
 	WayManual   = "manual"   // a person pulls the power plug
 
-	WayShutdown   = "shutdown"   // orderly; HA follows its shutdown policy, and a person has to turn the node on again
+	WayShutdown   = "shutdown"   // orderly shutdown under HA's shutdown policy; a person has to turn the node on again
 	WayDisconnect = "disconnect" // block all networks, for 5 minutes at most
 	WayMigration  = "migration"  // reset while the test VM migrates away from the node
 )
 
-// Names in the Budget of a NodeDown, beside BudgetGap and BudgetPause.
+// Names of the time limits that the Budget of a NodeDown can have, in addition to migrate.BudgetGap and BudgetPause.
 const (
 	BudgetRecovery = "recovery" // until all HA guests run again
 	BudgetBack     = "back"     // until the node is online again
@@ -38,19 +38,19 @@ const (
 // A NodeDown is a drill that takes a node down.
 type NodeDown struct {
 	Node       string
-	Understood string // the name of the node as a person confirmed it; if it is set, it must be Node
-	Way        string
+	Understood string        // the node name that a person typed to confirm the drill; if set, it must equal Node
+	Way        string        // one of Ways; "" for WayHard
 	Any        bool          // continue if no HA guest runs on the node
 	LoseGuests bool          // continue if guests without HA run on the node
-	Accept     []string      // risks, see Acceptable
+	Accept     []string      // the risks that the user accepts for this drill
 	VM         bool          // create a test VM, and remove it at the end
-	Golden     bool          // create the test VM on another node, and move it to the node
-	Pager      *client.Pager // that has to send an alert; nil for the pager of the cluster, if there is one
+	Golden     bool          // create the test VM on another node, and migrate it to Node first
+	Pager      *client.Pager // must receive the alert about the node; nil for the cluster's own pager, if there is one
 	Probe      operation.Prober
 	Budget     operation.Budget
 }
 
-// offlineLimit is how long a node may take to go offline, and plugLimit until a person has pulled its plug.
+// Time limits of a node drill.
 const (
 	offlineLimit = 90 * time.Second // for the node to go offline after the command
 	plugLimit    = 10 * time.Minute // for a person to pull the power plug
@@ -59,16 +59,16 @@ const (
 	settleTime   = 20 * time.Second // the cluster must stay healthy this long: two rounds of the HA manager, which can move guests back
 )
 
-// A nodeDrill is a NodeDown that runs.
+// A nodeDrill holds the state of a running NodeDown.
 type nodeDrill struct {
 	drill
 	NodeDown
 	way     way
 	vm      *drillVM
-	missing []string // what has not recovered
-	bootID  string   // before the failure, if the drill needs the watchdog
+	missing []string // what has not recovered yet; checkRecovery sets it
+	bootID  string   // the node's boot ID before the failure; read only if the watchdog has to reset the node
 
-	cephBefore *cluster.Ceph // right before the failure
+	cephBefore *cluster.Ceph // the state of Ceph right before the failure
 }
 
 // RunNodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
@@ -109,7 +109,7 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 	return d.runAndRecord(ctx, func() (*DrillReport, error) { return d.run(ctx, s) })
 }
 
-// run prepares the drill, causes the failure, and removes the test VM.
+// run prepares the drill, takes the node down, removes the test VM, and completes the report.
 func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, error) {
 	defer func() { d.writer.abort(ctx) }()
 	if err := d.prepare(ctx, s); err != nil {
@@ -211,7 +211,8 @@ func (d *nodeDrill) reportRecovery() {
 	}
 }
 
-// prepare creates the test VM, starts the writer, and repeats the checks because this takes time.
+// prepare creates the test VM and starts the writer. Both take time, so it then repeats the safety checks. Last, it notes the state before
+// the failure, and sets up the phases and the watch of alerts.
 func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err := removeOldVMs(ctx, d.c, s, d.log); err != nil {
 		return err
@@ -271,7 +272,7 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	return nil
 }
 
-// createVM creates the test VM on the node, or creates it on another node and moves it.
+// createVM creates the test VM on the node of the drill. With Golden, it creates the VM on another node and migrates it there.
 func (d *nodeDrill) createVM(ctx context.Context, s cluster.State) (err error) {
 	node := d.Node
 	if d.Golden {
@@ -294,8 +295,8 @@ func (d *nodeDrill) createVM(ctx context.Context, s cluster.State) (err error) {
 	return err
 }
 
-// takeDown causes the failure, and observes until the guests run again, the alert is active, and the node is back if it comes
-// back by itself.
+// takeDown causes the failure, and then waits for each step in turn: the node goes offline, HA restarts its guests, and the alert fires. If
+// the node comes back by itself, takeDown also waits for the cluster to recover.
 func (d *nodeDrill) takeDown(ctx context.Context) error {
 	if err := d.cause(ctx); err != nil {
 		return err
@@ -369,7 +370,8 @@ func (d *nodeDrill) needsRepair() bool {
 	return slices.ContainsFunc(d.services(), func(s pve.HAService) bool { return s.State == pve.HAServiceError && !d.mayStayOff(s.SID) })
 }
 
-// unblock ends the failure of WayIsolate. The watchdog may have reset the node, which ends it too.
+// unblock removes the block of corosync traffic after WayIsolate; other ways have nothing to undo. An error is only logged, because the
+// undo timer or a reset by the watchdog removes the block too.
 func (d *nodeDrill) unblock(ctx context.Context) {
 	const stopTimer = true
 	if err := d.end(ctx, stopTimer); err != nil {
@@ -377,7 +379,8 @@ func (d *nodeDrill) unblock(ctx context.Context) {
 	}
 }
 
-// checkRestarts reports whether all HA guests run again, or cannot start. missing describes the others.
+// checkRestarts reports whether the wait for the HA guests is over: each one runs again, is frozen by the shutdown policy, or cannot start.
+// missing describes the guests that are still awaited.
 func (d *nodeDrill) checkRestarts() (done bool, missing []string) {
 	for _, g := range d.guests {
 		s, _ := d.last.ha.Service(g.SID())
@@ -390,7 +393,8 @@ func (d *nodeDrill) checkRestarts() (done bool, missing []string) {
 	return missing == nil, missing
 }
 
-// cephRecoveryProblem says how Ceph is worse than before the failure, or is "". An accepted health check can hide that.
+// cephRecoveryProblem says why Ceph has not recovered from the failure, or returns "" if it has. HEALTH_OK is not enough, because accepted
+// health checks are ignored in that status. So monitors, OSDs and placement groups are also compared with the state before.
 func (d *nodeDrill) cephRecoveryProblem(now *pve.CephStatus) string {
 	switch before := d.cephBefore; {
 	case now.BlockingStatus() != "HEALTH_OK":
@@ -407,8 +411,8 @@ func (d *nodeDrill) cephRecoveryProblem(now *pve.CephStatus) string {
 	return ""
 }
 
-// checkRecovery reports whether the cluster is as before. With HA guests, this must be true for some time, because the HA manager
-// can still move them back.
+// checkRecovery reports whether the cluster is as healthy as before the failure, and lists in d.missing what is not. If the node had HA
+// guests, the cluster must have been healthy for settleTime, because the HA manager can still move guests back.
 func (d *nodeDrill) checkRecovery() bool {
 	d.missing = nil
 	expect := func(ok bool, format string, args ...any) {
@@ -450,11 +454,12 @@ func (d *nodeDrill) checkRecovery() bool {
 	return len(d.guests) == 0 || d.observedAt.Sub(d.healthySince) >= settleTime
 }
 
-// cleanUpAfterError ends the failure after an error, and removes the test VM.
+// cleanUpAfterError ends the failure and removes the test VM, even if ctx has ended. It returns err together with the state in which the
+// node is left, and the next step for the user.
 func (d *nodeDrill) cleanUpAfterError(ctx context.Context, err error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), vmCleanupLimit)
 	defer cancel()
-	if d.hasStarted() { // else the timer may belong to another drill
+	if d.hasStarted() { // if this drill has not caused its failure, an undo timer on the node may belong to another drill
 		d.unblock(ctx)
 	}
 

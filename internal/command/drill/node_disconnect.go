@@ -13,11 +13,12 @@ import (
 
 const carriesTraffic cluster.Code = "CarriesTraffic"
 
-// transitSettings matches the lines that turn on STP for a Linux bridge, or a routing protocol that does not use IP.
+// transitSettings matches the configuration lines that turn on STP for a Linux bridge, or the routing protocols IS-IS and OpenFabric, whose
+// packets are not IP. A node with such a line may forward traffic between other nodes.
 const transitSettings = `^[[:space:]]*((bridge|mstpctl)[-_]stp[[:space:]]+(on|yes|1)|router[[:space:]]+(openfabric|isis))`
 
-// transitReasons is a reason if other nodes may reach each other through a node. The rules of a disconnection drop that traffic,
-// but not the packets of STP and IS-IS, so the other nodes would not change to another path.
+// transitReasons refuses WayDisconnect if other nodes may reach each other through this node. The drill's firewall rules would drop the
+// forwarded traffic, but not the packets of STP and IS-IS. The other nodes would then see a working path, and not switch to another one.
 func transitReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	out, err := nodes.Run(ctx, c.Nodes.Shell(node),
 		nodes.Query("grep", "-RhsE", transitSettings, "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/frr/frr.conf"))
@@ -44,8 +45,8 @@ func (d *nodeDrill) readBootID(ctx context.Context) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// checkWatchdog fails the drill if HA has started guests on other nodes, but the node that was cut off has not reset itself. HA only
-// assumes the reset.
+// checkWatchdog fails the drill if HA has started guests on other nodes, but the watchdog has not reset the node that was cut off. HA does
+// not verify that reset, so the guests could then run twice. An unchanged boot ID shows that there was no reset.
 func (d *nodeDrill) checkWatchdog(ctx context.Context) {
 	guestMoved := false
 	for _, s := range d.running {

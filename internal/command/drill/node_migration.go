@@ -18,7 +18,7 @@ import (
 
 const (
 	migrationStartLimit = 2 * time.Minute
-	migrationPoll       = 200 * time.Millisecond // the test VM has only some MiB to send
+	migrationPoll       = 200 * time.Millisecond // short, because the test VM has only a few MiB to send
 )
 
 // A CutMigration says what became of a VM whose node was lost during its migration.
@@ -27,23 +27,23 @@ type CutMigration struct {
 	Source string `json:"source"`
 	Target string `json:"target"`
 	UPID   string `json:"upid"`
-	// Interrupted is false if the migration had ended before the node was lost, and missing if that is unknown.
+	// Interrupted says whether the migration was still running when the node was lost. It is nil if that is unknown.
 	Interrupted *bool `json:"interrupted,omitempty"`
 
-	// The VM at the end of the drill. These are missing if Unknown says why.
+	// Node, Status and Lock describe the VM at the end of the drill. If they could not be read, they are empty, and Unknown has the error.
 	Node    string  `json:"node,omitempty"`
 	Status  string  `json:"status,omitempty"` // as QEMU reports it: running, inmigrate, paused, stopped, …
-	Lock    *string `json:"lock,omitempty"`   // "" if it has none
+	Lock    *string `json:"lock,omitempty"`   // "" if the VM has no lock
 	Unknown string  `json:"unknown,omitempty"`
-	// Stray is the QEMU process on the target that still waits for the VM, although the VM is on another node.
+	// Stray is the PID of a QEMU process on the target node that still waits for the migration, although the VM is on another node.
 	Stray string `json:"strayProcess,omitempty"`
-	// StrayEnded is true if the drill has ended that process.
+	// StrayEnded is true if the drill has ended the process in Stray.
 	StrayEnded bool `json:"strayProcessEnded,omitempty"`
 
-	name string // of the VM
+	name string // the name of the VM
 }
 
-// beginMigration requests the migration of the test VM, and returns while QEMU sends its memory.
+// beginMigration requests a live migration of the test VM, and returns as soon as QEMU sends the VM's memory.
 func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	s, err := d.c.ReadState(ctx)
 	if err != nil {
@@ -77,7 +77,9 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 		Show: d.log.ShowWait(d.Node),
 	}
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		if cut.UPID == "" { // the HA manager takes its time; later, a check could take longer than the migration
+		// The HA manager can take a while to start the migration, so check meanwhile that the cluster stays healthy. Once the migration
+		// runs, skip this check: it could take longer than the migration.
+		if cut.UPID == "" {
 			now, err := d.viewWithCeph(ctx)
 			if err != nil {
 				return false, "", err
@@ -106,7 +108,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	})
 }
 
-// endedEarly is the error if the migration has ended before the reset.
+// endedEarly returns the error for a migration that has ended before the node was reset. If the task has failed, the error says why.
 func (d *nodeDrill) endedEarly(ctx context.Context, upid string) error {
 	const text = "the migration of the test VM has ended before the node could be reset"
 	tasks := d.c.Tasks(operation.TaskLimit)
@@ -116,18 +118,20 @@ func (d *nodeDrill) endedEarly(ctx context.Context, upid string) error {
 	return fmt.Errorf("%s; see the task %s", text, upid)
 }
 
-// isTransferLine reports whether QemuMigrate.pm logs a line when the transfer starts or runs.
+// isTransferLine reports whether a line of a migration's task log shows that the transfer of memory starts or runs. The texts are from
+// QemuMigrate.pm.
 func isTransferLine(line string) bool {
 	return strings.Contains(line, "start migrate command to") || strings.Contains(line, "migration active")
 }
 
-// checkMigrationWasCut runs when the node has gone offline. The configuration of a VM moves at the end of its migration.
+// checkMigrationWasCut notes whether the loss of the node has interrupted the migration. It must run right after the node has gone offline.
+// A VM's configuration moves only at the end of a migration, so the migration was interrupted if the VM is still on the source.
 func (d *nodeDrill) checkMigrationWasCut(ctx context.Context) {
 	cut := d.report.Cut
 	if cut == nil {
 		return
 	}
-	guests, _ := pve.ReadGuests(ctx, d.c.Nodes.API(d.report.Observer)) // after an error it stays unknown
+	guests, _ := pve.ReadGuests(ctx, d.c.Nodes.API(d.report.Observer)) // after an error, Interrupted stays nil: unknown
 	for _, g := range guests {
 		if g.VMID == d.vm.guest.VMID {
 			cut.Interrupted = new(g.Node == d.Node)
@@ -135,7 +139,8 @@ func (d *nodeDrill) checkMigrationWasCut(ctx context.Context) {
 	}
 }
 
-// finishMigration reads what became of the test VM. HA counts each QEMU process as running, also one that waits for a migration.
+// finishMigration reads the state of the test VM after an interrupted migration, and fails the drill if that state is wrong. The HA state
+// is not enough: HA counts any QEMU process as running, even one that only waits for a migration.
 func (d *nodeDrill) finishMigration(ctx context.Context) {
 	cut := d.report.Cut
 	if cut == nil {
@@ -152,8 +157,8 @@ func (d *nodeDrill) finishMigration(ctx context.Context) {
 	}
 }
 
-// endStrayProcess ends the process on the target. A reset does not close the tunnel of a migration, so that process waits on, and it keeps
-// the disk of the test VM from being removed.
+// endStrayProcess ends the QEMU process that still waits on the target of the migration. A reset of the source does not close the migration
+// tunnel, so the process keeps waiting. While it runs, the disk of the test VM cannot be removed.
 func (d *nodeDrill) endStrayProcess(ctx context.Context, cut *CutMigration) {
 	if cut.Stray == "" {
 		return
@@ -166,6 +171,7 @@ func (d *nodeDrill) endStrayProcess(ctx context.Context, cut *CutMigration) {
 	cut.StrayEnded = true
 }
 
+// readMigratedVM fills in the node, status and lock of the test VM, and looks for a stray QEMU process on the target.
 func (d *nodeDrill) readMigratedVM(ctx context.Context, cut *CutMigration) error {
 	g, err := d.c.FindGuest(ctx, d.vm.guest.VMID)
 	if err != nil {
@@ -173,7 +179,7 @@ func (d *nodeDrill) readMigratedVM(ctx context.Context, cut *CutMigration) error
 	}
 	if g.Node != cut.Target {
 		out, err := nodes.Run(ctx, d.c.Nodes.Shell(cut.Target), nodes.FindQEMU(g.VMID))
-		if err != nil && !nodes.ExitedWith(err, 1) { // 1: there is no such process
+		if err != nil && !nodes.ExitedWith(err, 1) { // exit code 1 means that there is no such process
 			return err
 		}
 		cut.Stray = strings.Join(strings.Fields(out), " ")
@@ -184,7 +190,7 @@ func (d *nodeDrill) readMigratedVM(ctx context.Context, cut *CutMigration) error
 	return nil
 }
 
-// rows are the lines of the report. m can be nil.
+// rows returns the lines of the report about the interrupted migration, or none if m is nil.
 func (m *CutMigration) rows() (rows []Row) {
 	if m == nil {
 		return nil

@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// addPhases adds the phases of a node that goes down. The HA manager fences a node after 60 s (fence_delay in
-// pve-ha-manager), and gets its lock after 120 s (lifetime of a lock in pmxcfs).
+// addPhases adds to the report the phases of a node that crashes. offline is the time that corosync needs to notice the loss.
+//
+// The expected times of HA follow from two values: the HA manager starts to fence a node after 60 s (fence_delay in pve-ha-manager), and
+// gets the node's lock after 120 s (the lifetime of a lock in pmxcfs).
 func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
 	addIf := func(applies bool, p Phase) {
 		if applies {
@@ -96,14 +98,14 @@ func (d *drill) anyService(condition func(pve.HAService) bool) bool {
 	return slices.ContainsFunc(d.services(), func(s pve.HAService) bool { return s.Known && condition(s) })
 }
 
-// hasFailedBack reports whether an HA guest had started on another node, and runs on its first node again.
+// hasFailedBack reports whether an HA guest was restarted on another node, and has since moved back to the node of the drill.
 func (d *nodeDrill) hasFailedBack(s pve.HAService) bool {
 	before, restarted := d.running[s.SID]
 	runsHere := s.Node == d.Node && s.State == pve.HAServiceStarted && s.Running
 	return d.hasSeen(phaseBack) && restarted && before.Node != d.Node && runsHere
 }
 
-// services are the HA states of the guests of the drill.
+// services returns the last known HA state of each affected guest.
 func (d *drill) services() (out []pve.HAService) {
 	for _, g := range d.guests {
 		if s, ok := d.last.ha.Service(g.SID()); ok {
@@ -113,7 +115,7 @@ func (d *drill) services() (out []pve.HAService) {
 	return out
 }
 
-// guestName returns an HA resource of the drill as people see it.
+// guestName returns the display name of the affected guest with this HA resource ID, or the ID itself if there is no such guest.
 func (d *drill) guestName(sid string) string {
 	for _, g := range d.guests {
 		if g.SID() == sid {
@@ -146,8 +148,8 @@ func (d *drill) observeGuests(ctx context.Context) {
 	}
 }
 
-// hasRestartedOnFailedNode reports whether a guest has started on the failed node after the failure. A node that is back before it was
-// fenced starts its guests itself, and their HA state is "started" all the time.
+// hasRestartedOnFailedNode reports whether a guest runs on the failed node, and was started after the failure. If a node is back before it
+// was fenced, it starts its guests itself, and their HA state stays "started" throughout. So only the uptime shows the restart.
 func (d *drill) hasRestartedOnFailedNode(ctx context.Context, g pve.Guest) bool {
 	now, err := pve.Read[struct {
 		Status pve.GuestStatus `json:"status"`
@@ -164,6 +166,6 @@ func (d *drill) hasRestartedOnFailedNode(ctx context.Context, g pve.Guest) bool 
 
 // offlineTime is how long corosync takes to notice that a node is lost: token and consensus timeout, see corosync.conf(5).
 func offlineTime(ctx context.Context, c *operation.Cluster, s cluster.State) time.Duration {
-	totem, _ := pve.ReadTotem(ctx, c.Nodes.API(s.Reader)) // the defaults apply to what is not known
+	totem, _ := pve.ReadTotem(ctx, c.Nodes.API(s.Reader)) // after an error, corosync's default timeouts are used
 	return totem.MembershipTime(len(s.Nodes))
 }

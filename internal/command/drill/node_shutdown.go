@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Shutdown policies of HA, see shutdown_request in LRM.pm of pve-ha-manager. With a power-off, conditional works as failover, and
-// so does an unknown policy.
+// Shutdown policies of HA; see shutdown_request in LRM.pm of pve-ha-manager. When a node is powered off, as in a drill, "conditional" and
+// any unknown policy act like "failover": the guests start on other nodes.
 const (
 	policyConditional = "conditional"
 	policyFreeze      = "freeze"
@@ -43,10 +43,11 @@ func policyEffect(policy string) string {
 	return "HA stops the guests, and starts them on other nodes after the node has gone off"
 }
 
-// hasFreezePolicy reports whether the HA guests have to stay off.
+// hasFreezePolicy reports whether the drill is a shutdown under the policy "freeze", so that the HA guests stay off with the node.
 func (d *nodeDrill) hasFreezePolicy() bool { return d.report.Policy == policyFreeze }
 
-// shutdownReasons are the reasons that come from the shutdown policy.
+// shutdownReasons returns the reasons to refuse WayShutdown that come from HA's shutdown policy: with "freeze", guests would stay off; with
+// "migrate", the shutdown would wait forever for a guest that cannot move.
 func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s cluster.State) (reasons operation.Reasons, err error) {
 	policy, err := shutdownPolicy(ctx, c, s)
 	if err != nil {
@@ -67,7 +68,7 @@ func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s c
 			"change the policy, or use --lose-guests", n.Node, strings.Join(names, ", "))
 	case policy == policyMigrate:
 		targets := migrate.NewTargetFinder(c, s, guests...)
-		for _, g := range guests { // the node would wait forever for a guest that cannot move
+		for _, g := range guests {
 			target, why, err := targets.Find(ctx, g, n.Accept)
 			if err != nil {
 				return nil, err
@@ -80,8 +81,8 @@ func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s c
 	return reasons, nil
 }
 
-// shutdownPhases changes the phases of a crash to those of an orderly shutdown. They have no time limits, because the guests decide
-// how long it takes.
+// shutdownPhases converts the phases of a crash to those of an orderly shutdown. No phase is marked as slow, because the duration of a
+// shutdown depends on the guests.
 func (d *nodeDrill) shutdownPhases(crash []Phase) (phases []Phase) {
 	policy := d.report.Policy
 	for _, p := range crash {

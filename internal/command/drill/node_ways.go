@@ -8,25 +8,25 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// A way is how a drill takes a node down, and what it expects then.
+// A way is a method to take a node down, with what the drill then expects.
 type way struct {
 	name string
-	// These three are as in a failure.
+	// text, commands and undo become the fields of the same names in the drill's failure.
 	text           string
 	commands, undo []nodes.Command
 
-	limit time.Duration // until the node is offline
-	alert string        // that has to fire
-	// phases changes the phases of a crash; nil if they apply as they are.
+	limit time.Duration // how long the node may take to go offline
+	alert string        // the name of the alert that has to fire
+	// phases adapts the phases of a crash to this way. It is nil if they apply unchanged.
 	phases func(d *nodeDrill, crash []Phase) []Phase
-	// nodeReasons are further checks of the node; may be nil.
+	// nodeReasons runs the additional checks of this way, and returns the reasons to refuse the drill. It can be nil.
 	nodeReasons func(ctx context.Context, c *operation.Cluster, node string) operation.Reasons
 
 	returns       bool // the node comes back by itself
 	byHand        bool // a person causes the failure, at an unknown time
 	orderly       bool // HA follows its shutdown policy
-	needsWatchdog bool // the node goes on running outside of the cluster, until its watchdog resets it
-	blocksAll     bool // the node has no network, so only its timer can end the failure
+	needsWatchdog bool // the node keeps running outside the cluster until its watchdog resets it
+	blocksAll     bool // the node has no network, so only the undo timer on the node can end the failure
 	migrates      bool // the test VM migrates away at the time of the failure
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// OSDBudgets are the names in the Budget of OSDDown.
+// OSDBudgets returns the names of the time limits that the budget of OSDDown can have.
 func OSDBudgets() []string { return []string{phaseDown, phaseUp, phaseClean, BudgetPause} }
 
 // OSDDown stops an OSD, and starts it again. The error is a *RefusedError if nothing was changed.
@@ -84,12 +84,14 @@ func checkOSDDown(ctx context.Context, c *operation.Cluster, s cluster.State, id
 	return node, operation.Refuse(what, reasons)
 }
 
-// osdPhases are the phases of an OSD that stops and starts again. up is the number of OSDs that were up before.
+// osdPhases returns the phases of an OSD that stops and starts again. up is the number of OSDs that were up before the drill.
 func (d *drill) osdPhases(up int) []Phase {
+	// ceph turns a condition on Ceph's status into the test of a phase. While Ceph does not answer, the test is false.
 	ceph := func(is func(s *pve.CephStatus) bool) func(view) bool {
 		return func(v view) bool { return v.ceph != nil && is(v.ceph) }
 	}
 
+	// Placement groups are inactive for a moment while they peer. That fails the drill only if it lasts for peeringTime.
 	var inactiveSince time.Time
 	staysInactive := func(s *pve.CephStatus) bool {
 		now := d.c.Clock.Now()
@@ -130,13 +132,13 @@ func (d *drill) osdPhases(up int) []Phase {
 	}}
 }
 
-// isDegraded reports whether a placement group is not active and clean.
+// isDegraded reports whether any placement group is not active+clean.
 func isDegraded(s *pve.CephStatus) bool {
 	n, _ := s.Dirty()
 	return n > 0
 }
 
-// hasInactivePGs reports whether a placement group does not serve clients.
+// hasInactivePGs reports whether any placement group is not active, and so serves no clients.
 func hasInactivePGs(s *pve.CephStatus) bool {
 	for _, g := range s.PGMap.States {
 		if g.Count > 0 && !strings.Contains(g.Name, "active") {

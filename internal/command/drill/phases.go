@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// Names of phases that the code refers to. People use some of them in a Budget.
+// Names of the phases that the code refers to. Users also type some of them in --budget.
 const (
 	phaseOffline  = "offline"
 	phaseFence    = "fence"
@@ -22,14 +22,14 @@ const (
 	phaseUp       = "up"
 )
 
-// A Phase is an effect of a failure.
+// A Phase is an effect of a failure that a drill watches for, such as "the node is offline".
 type Phase struct {
 	Name     string             `json:"name"`
 	Text     string             `json:"says"`
-	After    *operation.Seconds `json:"seconds,omitempty"` // nil if it did not happen
+	After    *operation.Seconds `json:"seconds,omitempty"` // time from the failure until the phase was seen; nil if it was not
 	Expected string             `json:"expected,omitempty"`
-	Needed   bool               `json:"needed"`        // it must happen
-	Bad      bool               `json:"bad,omitempty"` // it must not happen
+	Needed   bool               `json:"needed"`        // the drill fails if the phase does not happen
+	Bad      bool               `json:"bad,omitempty"` // the drill fails if the phase happens
 	Slow     bool               `json:"slow,omitempty"`
 
 	limit time.Duration   // a phase that is first seen later than this is Slow; 0 for no limit

@@ -11,11 +11,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// recordLimit is for one change of the records. A node that does not answer costs a part of it.
+// recordLimit is the time limit for one update of the stored drill results. It includes the time lost on a node that does not answer.
 const recordLimit = time.Minute
 
-// runAndRecord runs a drill, and stores its result in the cluster. The drill counts as unfinished from its start, so that an older
-// pass is not the last result if the drill is killed, or breaks the cluster.
+// runAndRecord calls run, and stores the result of the drill in the cluster, where `quorate status` shows it. It first stores "unfinished".
+// Otherwise, if this drill is killed or breaks the cluster, an older "passed" would remain the latest result.
 func (d *drill) runAndRecord(ctx context.Context, run func() (*DrillReport, error)) (*DrillReport, error) {
 	r := d.report
 	store := func(result string) (before pve.Drills, err error) {
@@ -37,6 +37,7 @@ func (d *drill) runAndRecord(ctx context.Context, run func() (*DrillReport, erro
 
 	report, err := run()
 	if _, refused := errors.AsType[*operation.RefusedError](err); refused && startErr == nil {
+		// A refused drill has changed nothing, so restore the earlier results.
 		if _, err := d.changeRecords(ctx, func(pve.Drills) pve.Drills { return before }); err != nil {
 			d.log.Warning("", "", "`quorate status` shows this drill as not finished: "+err.Error(), nil)
 		}
@@ -55,13 +56,14 @@ func (d *drill) runAndRecord(ctx context.Context, run func() (*DrillReport, erro
 	return report, nil
 }
 
-// changeRecords returns the records from before the change. The cluster lock protects them.
+// changeRecords applies change to the drill results that are stored in the cluster, and returns the results from before. The caller holds
+// the cluster lock, so no other drill writes them meanwhile.
 func (d *drill) changeRecords(ctx context.Context, change func(pve.Drills) pve.Drills) (pve.Drills, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordLimit)
 	defer cancel()
 
 	var except []string
-	if d.report.Way != "" { // the node may be off
+	if d.report.Way != "" { // only node drills have a way; their node may be off
 		except = []string{d.node}
 	}
 	m, err := d.c.Members(ctx, except...)

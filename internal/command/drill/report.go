@@ -13,62 +13,63 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// A DrillReport is the result of a drill. All times count from the failure, except those of Made and Move.
+// A DrillReport is the result of a drill. Its times count from the failure, except Made and Move, which are durations of the preparation.
 type DrillReport struct {
 	Drill    string              `json:"drill"` // golden-path, node-down, osd, network, storage
 	Cluster  string              `json:"cluster"`
 	What     string              `json:"what"` // pve3, osd.4 of pve2, link 1 of pve3
 	Way      string              `json:"way,omitempty"`
-	Policy   string              `json:"shutdownPolicy,omitempty"` // of HA, with WayShutdown
-	Observer string              `json:"observer"`                 // node that was asked last
-	At       time.Time           `json:"at"`                       // of the failure
-	Made     *operation.Seconds  `json:"madeSeconds,omitempty"`    // for the test VM
-	Move     *migrate.MoveReport `json:"move,omitempty"`           // of the test VM
-	Cut      *CutMigration       `json:"cutMigration,omitempty"`   // with WayMigration
+	Policy   string              `json:"shutdownPolicy,omitempty"` // HA's shutdown policy; only with WayShutdown
+	Observer string              `json:"observer"`                 // the node from which the cluster was last read
+	At       time.Time           `json:"at"`                       // when the failure began
+	Made     *operation.Seconds  `json:"madeSeconds,omitempty"`    // how long the creation of the test VM took
+	Move     *migrate.MoveReport `json:"move,omitempty"`           // the migration of the test VM before the failure
+	Cut      *CutMigration       `json:"cutMigration,omitempty"`   // only with WayMigration
 	Phases   []Phase             `json:"phases"`
 	Alerts   []DrillAlert        `json:"alerts,omitempty"`
 	Services []Service           `json:"services,omitempty"`
 	Forecast []Comparison        `json:"forecast,omitempty"`
-	Writes   *Writes             `json:"writes,omitempty"` // nil in a drill of a link
-	Load     *LoadResult         `json:"load,omitempty"`   // of the drill storage
+	Writes   *Writes             `json:"writes,omitempty"` // nil in a link drill
+	Load     *LoadResult         `json:"load,omitempty"`   // only in a storage drill
 	operation.ProbeResult
-	Image  string             `json:"image,omitempty"`        // of the test VM
-	Same   *bool              `json:"imageSame,omitempty"`    // its data is unchanged
-	Blind  *operation.Seconds `json:"blindSeconds,omitempty"` // without an answer from any node, so some times are too long
+	Image  string             `json:"image,omitempty"`        // the RBD image of the test VM
+	Same   *bool              `json:"imageSame,omitempty"`    // whether the data in Image is unchanged; nil if unknown
+	Blind  *operation.Seconds `json:"blindSeconds,omitempty"` // how long no node answered; other times can then be too long
 	Over   []string           `json:"overBudget,omitempty"`
 	Failed []string           `json:"failed,omitempty"`
-	Left   []string           `json:"left,omitempty"` // what a person has to do now, as expected
-	// NotChecked is what the drill usually checks, but could not. It does not fail the drill.
+	Left   []string           `json:"left,omitempty"` // next steps for a person; they do not fail the drill
+	// NotChecked lists the usual checks that could not be made. They do not fail the drill.
 	NotChecked []string `json:"notChecked,omitempty"`
 
-	end  operation.Seconds // of the observation
-	slow []string          // budgets of latencies that are exceeded
+	end  operation.Seconds // time from the failure until the last observation
+	slow []string          // the names of the latency budgets that were exceeded
 }
 
 // A Service is an HA guest that the failure affected.
 type Service struct {
 	SID     string             `json:"sid"`
-	Node    string             `json:"node"` // where it started again
-	Now     string             `json:"now"`  // where it is at the end
+	Node    string             `json:"node"` // the node on which the guest started again
+	Now     string             `json:"now"`  // the node of the guest at the end of the drill
 	State   string             `json:"state"`
-	Started *operation.Seconds `json:"seconds,omitempty"` // nil if it does not run
+	Started *operation.Seconds `json:"seconds,omitempty"` // time from the failure until the guest ran again; nil if it did not
 
-	name       string // of the guest
-	mayStayOff bool   // as the forecast has said
+	name       string // the name of the guest
+	mayStayOff bool   // the forecast or the shutdown policy allows the guest to stay off
 }
 
-// guest returns the guest as people see it.
+// guest returns the display name of the guest, such as "vm:100 (mail)".
 func (s Service) guest() string { return cluster.Guest{ID: s.SID, Name: s.name}.String() }
 
 // OK reports whether the drill passed and stayed within its budget.
 func (r *DrillReport) OK() bool { return len(r.Over) == 0 && len(r.Failed) == 0 }
 
-// PassedWithoutWrites reports whether the drill has passed, but shows nothing about the pause or the loss of writes.
+// PassedWithoutWrites reports whether the drill has passed without measuring writes, so that it is unknown whether writes paused or were
+// lost.
 func (r *DrillReport) PassedWithoutWrites() bool {
 	return r.OK() && r.Writes != nil && r.Writes.NotMeasured != ""
 }
 
-// after is the time of a phase, nil if it did not happen.
+// after returns the time from the failure until a phase was first seen, or nil if the phase did not happen.
 func (r *DrillReport) after(phase string) *operation.Seconds {
 	for _, p := range r.Phases {
 		if p.Name == phase {
@@ -80,21 +81,22 @@ func (r *DrillReport) after(phase string) *operation.Seconds {
 
 // A Row is a line of the report.
 type Row struct {
-	Mark     string // ok, slow, FAIL, diff for a wrong forecast, or - for what did not happen and does not have to
+	Mark     string // "ok", "slow", "FAIL", "diff" for a wrong forecast, or "-" for a line that neither passes nor fails
 	Name     string
 	Took     *operation.Seconds
 	Text     string
 	Expected string
 
-	title   string // is shown instead of Name
-	noTime  bool
-	latency *Latency // is shown instead of Took
+	title   string   // if set, people see it instead of Name
+	noTime  bool     // the line has no time, so that column stays empty
+	latency *Latency // if set, it is shown instead of Took
 }
 
-// Title is Name for people: a guest has its name too. CI systems get Name, which stays the same when a guest is renamed.
+// Title returns the name of the row for people, which for a guest includes the guest's name. CI systems get Name instead, because that
+// stays the same when a guest is renamed.
 func (r Row) Title() string { return cmp.Or(r.title, r.Name) }
 
-// Time is for people.
+// Time returns the text for the time column of the row.
 func (r Row) Time() string {
 	if r.noTime {
 		return ""
@@ -108,7 +110,7 @@ func (r Row) Time() string {
 	return r.Took.String()
 }
 
-// Rows are the lines of the report, in all formats for people and CI systems.
+// Rows returns the lines of the report. The text, HTML and JUnit formats all use them.
 func (r *DrillReport) Rows() (rows []Row) {
 	if m := r.Move; m != nil {
 		text := "live migration to " + m.Target
@@ -171,7 +173,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 	return rows
 }
 
-// Data says whether the data of the test VM is unchanged, "" without one.
+// Data returns a sentence that says whether the data of the test VM is unchanged, or "" if no data was compared.
 func (r *DrillReport) Data() string {
 	switch {
 	case r.Same == nil:

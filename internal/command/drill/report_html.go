@@ -18,14 +18,14 @@ type lane struct {
 	Bars []bar
 }
 
-// A bar is a part of a lane, in percent of its length.
+// A bar is a section of a lane. From and Width are in percent of the lane's length.
 type bar struct {
 	Kind        string // good, warning, bad, alert
 	From, Width float64
 	Text        string
 }
 
-// WriteHTML writes the report as a page without references to other files.
+// WriteHTML writes the report as a self-contained HTML page.
 func (r *DrillReport) WriteHTML(w io.Writer) error {
 	page, err := template.New("drill").Parse(drillPage)
 	if err != nil {
@@ -56,7 +56,7 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 		return []bar{{Kind: kind, From: percent(*from), Width: percent(width), Text: text}}
 	}
 
-	failure := new(operation.Seconds)
+	failure := new(operation.Seconds) // time zero
 	if r.after(phaseOffline) != nil {
 		back := r.after(phaseBack)
 		lanes = append(lanes, lane{r.What, append(span("bad", failure, back, "offline"), span("good", back, nil, "online")...)})

@@ -20,7 +20,7 @@ func (r *DrillReport) WriteJUnit(w io.Writer) error {
 		}
 	}
 
-	if data := r.Data(); data != "" && *r.Same { // else it is in Failed
+	if data := r.Data(); data != "" && *r.Same { // changed data is reported below, as an entry of r.Failed
 		rows = append(rows, Row{Mark: "ok", Name: "data", Text: data})
 	}
 	for _, t := range r.Over {

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// runShort causes a failure, and ends it soon after the first phase was seen.
+// runShort runs an OSD or link drill. It causes the failure, keeps it for effectTime after the first phase was seen, ends it, and waits for
+// the cluster to recover.
 func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillReport, error) {
 	first := d.report.Phases[0].Name
 	err := d.cause(ctx)
@@ -49,7 +50,7 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 	return d.report, ctx.Err()
 }
 
-// checkShortRecovery reports whether all needed phases were seen, and Ceph is healthy.
+// checkShortRecovery reports whether all needed phases were seen and Ceph reports no health problem. missing lists what is still awaited.
 func (d *drill) checkShortRecovery() (done bool, missing []string) {
 	for _, p := range d.report.Phases {
 		if p.Needed && p.After == nil {
@@ -62,7 +63,8 @@ func (d *drill) checkShortRecovery() (done bool, missing []string) {
 	return missing == nil, missing
 }
 
-// cleanUpAfterError ends the failure after an error.
+// cleanUpAfterError tries to end the failure, even if ctx has ended. It returns err together with the state in which the node is left, and
+// the next step for the user.
 func (d *drill) cleanUpAfterError(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()

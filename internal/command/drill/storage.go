@@ -23,20 +23,20 @@ const (
 	minLoadTime = 5 * time.Second
 	maxLoadTime = 10 * time.Minute
 	loadSize    = 256 << 20
-	loadLease   = 15 * time.Second // the writer stops the load after this time without an order
-	blindLimit  = 10 * time.Second // the drill stops the load after this time without the state of the cluster
+	loadLease   = 15 * time.Second // the writer stops the load if it gets no order for this long
+	blindLimit  = 10 * time.Second // the drill stops the load if it cannot read the cluster for this long
 )
 
-// StorageBudgets are the names in the Budget of a Storage.
+// StorageBudgets returns the names of the latency limits that the Budget of a Storage can have.
 func StorageBudgets() []string { return []string{budgetLoad, budgetRest, BudgetPause} }
 
 // A Storage is a drill that measures the latency of a storage at rest, and under a limited load.
 type Storage struct {
-	Storage string        // "" for the first one of type rbd
-	Node    string        // that writes; "" for the first one with OSDs
+	Storage string        // the storage to measure; "" for the first one of type rbd
+	Node    string        // the node that writes; "" for the first one with OSDs
 	Rate    int           // of the load, in MiB/s
-	Time    time.Duration // at rest, and again under load
-	Accept  []string      // risks, see Acceptable
+	Time    time.Duration // how long to measure: once at rest, and once under load
+	Accept  []string      // the risks that the user accepts for this drill
 	Budget  operation.Budget
 }
 
@@ -51,13 +51,13 @@ func (s Storage) Validate() error {
 	return nil
 }
 
-// A LoadResult is the load of a Storage, as it was written.
+// A LoadResult says how much load a storage drill has really written.
 type LoadResult struct {
 	Limit   int64             `json:"limitBytesPerSecond"`
 	Size    int64             `json:"imageBytes"`
-	Bytes   int64             `json:"bytes"` // that Ceph has acknowledged
+	Bytes   int64             `json:"bytes"` // the bytes that Ceph has acknowledged
 	Seconds operation.Seconds `json:"seconds"`
-	Stopped string            `json:"stopped,omitempty"` // why it has ended early, or has not started
+	Stopped string            `json:"stopped,omitempty"` // why the load ended early or did not start
 }
 
 func (l *LoadResult) row() Row {
@@ -77,12 +77,12 @@ func (l *LoadResult) row() Row {
 	return row
 }
 
-// A storageDrill is a Storage that runs.
+// A storageDrill holds the state of a running Storage.
 type storageDrill struct {
 	drill
 	Storage
-	before        view      // the drill stops if the cluster becomes worse than this
-	lastHealthyAt time.Time // when it was last seen not to be worse
+	before        view      // the cluster at the start; the drill stops if the cluster becomes less healthy than this
+	lastHealthyAt time.Time // when the cluster was last seen to be as healthy as at the start
 }
 
 // RunStorage measures the latency of a storage. The error is a *RefusedError if nothing was changed.
@@ -131,6 +131,7 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 	})
 }
 
+// reasons returns the reasons to refuse the storage drill: no Ceph, an offline node to write from, or any unaccepted problem.
 func (o Storage) reasons(s cluster.State) operation.Reasons {
 	if s.Ceph.Absent {
 		return operation.Because(operation.NoCeph, "the cluster has no Ceph, so nothing can be measured")
@@ -143,7 +144,7 @@ func (o Storage) reasons(s cluster.State) operation.Reasons {
 	return operation.ProblemReasons(s, o.Accept, func(string) bool { return true })
 }
 
-// pool is that of the storage to measure.
+// pool returns the Ceph pool of the storage to measure.
 func (o Storage) pool(ctx context.Context, c *operation.Cluster, s cluster.State) (rbdwriter.Pool, error) {
 	pools, err := rbdPools(ctx, c, s)
 	if err != nil {
@@ -178,6 +179,7 @@ func (d *storageDrill) start(ctx context.Context, s cluster.State, pool rbdwrite
 	return err
 }
 
+// run measures the latency at rest and then under load, and completes the report.
 func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
 	r := d.report
 	r.At = d.c.Clock.Now()
@@ -212,7 +214,7 @@ func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
 	return r, ctx.Err()
 }
 
-// addLoad adds the load from the last state of the writer.
+// addLoad adds to the report how much load was written, and fails the drill if writes of the load have failed or hang.
 func (r *DrillReport) addLoad(s rbdwriter.State) {
 	load := s.Load
 	if load == nil {
@@ -223,13 +225,13 @@ func (r *DrillReport) addLoad(s rbdwriter.State) {
 	if load.Errors > 0 {
 		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that Ceph answered with an error: %d", load.Errors))
 	}
-	if load.Waiting > 0 && s.Result != nil { // only a writer with a result has waited for them
+	if load.Waiting > 0 && s.Result != nil { // without a result, the writer has not waited for its last writes, so they need not hang
 		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that still hang: %d", load.Waiting))
 	}
 }
 
-// watch gives an order every second until done, but only after it has seen that the cluster is not worse than before. The error
-// says why the drill has to stop.
+// watch repeats an order to the writer every second until done returns true. Before each order, it checks that the cluster is as healthy as
+// at the start. An error says why the drill has to stop.
 func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done func() bool) error {
 	p := wait.Poll{
 		Clock: d.c.Clock, What: "the measurement on " + d.writer.node, Every: time.Second, Limit: d.Time + time.Minute,
@@ -270,7 +272,8 @@ func hasCrash(s *pve.CephStatus) bool {
 	return raised && !check.Muted.V
 }
 
-// describeDeterioration says how the cluster has become less healthy, "" if it has not. Problems from before were accepted.
+// describeDeterioration says how the cluster has become less healthy between two views, or returns "" if it has not. Problems that are
+// already in before do not count: the user has accepted them.
 func describeDeterioration(before, now view) string {
 	for _, n := range before.Nodes {
 		if _, online := now.Has(n.Name); n.Online.V && !online {

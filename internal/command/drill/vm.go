@@ -21,12 +21,12 @@ import (
 const (
 	drillVMName    = "quorate-drill" // name and tag of a test VM
 	drillMemory    = 512 << 20
-	drillData      = 1 << 20 // bytes on its disk, which have to be unchanged at the end
+	drillData      = 1 << 20 // bytes of random data on the VM's disk; they must be unchanged at the end
 	serviceLimit   = 3 * time.Minute
 	vmCleanupLimit = 10 * time.Minute
 )
 
-// isDrillVM reports whether a guest is a test VM, also one of another drill.
+// isDrillVM reports whether a guest is the test VM of this or an earlier drill. Such a VM has drillVMName as its name and as a tag.
 func isDrillVM(g pve.Guest) bool {
 	tags := strings.FieldsFunc(g.Tags, func(r rune) bool { return r == ';' || r == ',' || r == ' ' })
 	return g.Kind == "qemu" && g.Name == drillVMName && slices.Contains(tags, drillVMName)
@@ -35,12 +35,12 @@ func isDrillVM(g pve.Guest) bool {
 // A drillVM is a small VM under HA, without an operating system.
 type drillVM struct {
 	guest pve.Guest
-	image string // with its pool and namespace
+	image string // the RBD image of the VM's disk, with its pool and namespace
 	sum   string // SHA-256 of the image, "" if there is no data to check
 }
 
-// createTestVM creates a test VM, and waits until the HA manager has started it. If it returns a VM with an error, the VM exists.
-// A slow VM needs some seconds to migrate, although it uses little memory.
+// createTestVM creates a test VM, and waits until the HA manager has started it. If it returns both a VM and an error, the VM may exist,
+// and the caller has to remove it. slow limits the migration speed, so that a migration of this tiny VM lasts some seconds.
 func createTestVM(
 	ctx context.Context, c *operation.Cluster, s cluster.State, node string, slow bool, log *operation.EventLog,
 ) (vm *drillVM, err error) {
@@ -56,7 +56,7 @@ func createTestVM(
 
 	status, err := pve.Read[struct {
 		CPU struct {
-			HVM pve.Text `json:"hvm"` // "1" if the CPU supports virtualization, which that of a virtual node often does not
+			HVM pve.Text `json:"hvm"` // "1" if the CPU supports virtualization; often missing on a node that is itself a VM
 		} `json:"cpuinfo"`
 	}](ctx, c.Nodes.API(node), "/nodes/"+node+"/status")
 	if err != nil {
@@ -83,6 +83,7 @@ func createTestVM(
 		return vm, fmt.Errorf("cannot create the test VM %s: %w", vm.guest, err)
 	}
 
+	// Put random data on the disk, and note its checksum for the comparison at the end of the drill.
 	config, err := pve.Read[pve.Settings](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/config", node, id.V))
 	if err != nil {
 		return vm, err
@@ -110,7 +111,8 @@ func createTestVM(
 	return vm, c.ShownIn(log, node).WaitService(ctx, "start", vm.guest, serviceLimit, started)
 }
 
-// fillEmptyImage writes random data to an image that reads as zeros. An image with data can be the disk of another guest.
+// fillEmptyImage writes random data to an empty image. It refuses an image that already has data, because that could be the disk of another
+// guest.
 func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error {
 	out, err := nodes.Run(ctx, shell, nodes.ImageExtents(image))
 	if err != nil {
@@ -131,10 +133,10 @@ func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error 
 	return nil
 }
 
-// emptySHA256 is the SHA-256 of nothing. A failed export has it.
+// emptySHA256 is the SHA-256 of empty input. The checksum command prints it if the export of the image fails.
 const emptySHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
-// checksum is the SHA-256 of the image of a VM, which must not run.
+// checksum returns the SHA-256 of the image of a test VM. The VM must not be running.
 func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillVM) (string, error) {
 	out, err := c.Nodes.Shell(node).Run(ctx, nodes.SumImage(vm.image))
 	if err != nil {
@@ -147,8 +149,8 @@ func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillV
 	return sum, nil
 }
 
-// removeVM stops and removes a test VM. same is whether its data is unchanged, nil if that is unknown. A VM with changed data is
-// kept.
+// removeVM stops and removes a test VM. same says whether the data on its disk is unchanged, and is nil if that was not checked. If the
+// data has changed, the VM is kept, and that is an error.
 func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *operation.EventLog) (same *bool, err error) {
 	s, err := c.ReadState(ctx)
 	if err != nil {
@@ -199,11 +201,11 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 		}
 	}
 
-	now, err := c.FindGuest(ctx, g.VMID) // the HA manager can have moved it
+	now, err := c.FindGuest(ctx, g.VMID) // read again, because the HA manager may have moved the VM meanwhile
 	if err != nil {
 		return same, err
 	}
-	if now.Lock.IsOfMigration() { // the VM is off, so no migration runs
+	if now.Lock.IsOfMigration() { // the VM is off, so this lock is left over from an interrupted migration
 		if err := c.Run(ctx, now.Node, operation.UnlockGuest(g)); err != nil {
 			return same, err
 		}
@@ -213,7 +215,8 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	return same, c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "DELETE", path, nil, log.Reporter)
 }
 
-// discardVM removes a test VM after an error in the preparation of a drill. vm can be nil.
+// discardVM removes the test VM after the preparation of a drill has failed with err. It returns err together with what became of the VM.
+// vm can be nil.
 func discardVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *operation.EventLog, err error) error {
 	if vm == nil {
 		return err

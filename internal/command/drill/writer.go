@@ -20,29 +20,30 @@ import (
 // Time limits of the writer.
 const (
 	writerCallLimit     = 10 * time.Second
-	writerOrderInterval = 15 * time.Second // while the drill observes
+	writerOrderInterval = 15 * time.Second // how often the drill renews the writer's lease while it observes the cluster
 	writerStartLimit    = 3 * time.Minute
-	writerResultLimit   = 6 * time.Minute // it waits for writes that hang, then for reads
+	writerResultLimit   = 6 * time.Minute // long, because the writer first waits for writes that hang, and then reads all blocks back
 	writerRemoveLimit   = time.Minute
 )
 
-// A writer writes to a test image on a node during a drill. The methods that a drill calls after the start also take nil.
+// A writer controls the process that writes to a test image during a drill. A drill that measures no writes has a nil writer, so
+// renewLease, abort and finish do nothing on nil.
 type writer struct {
 	process     *rbdwriter.Writer
 	c           *operation.Cluster
 	log         *operation.EventLog
 	node        string
-	state       rbdwriter.State // the last one that was read
+	state       rbdwriter.State // the last state that the process reported
 	lastOrderAt time.Time
 }
 
-// An unavailableError says why no writer can run. Nothing is wrong with Ceph then.
+// An unavailableError says why no writer can run, for example because Python's bindings are missing. It is no sign of a fault in Ceph.
 type unavailableError struct{ why string }
 
 func (e *unavailableError) Error() string { return e.why }
 
-// measureWrites starts the writer of a drill that makes OSDs of a node fail. If no writer can run, the drill continues without
-// one, unless it has a budget for the pause.
+// measureWrites starts the writer for a drill in which the given OSDs will fail. The writer runs on another node if possible, and on the
+// node of the drill only if nodeStays. If no writer can run, the drill continues without one, unless the budget limits the pause of writes.
 func (d *drill) measureWrites(ctx context.Context, s cluster.State, osds []int, budget operation.Budget, nodeStays bool) error {
 	pools, err := rbdPools(ctx, d.c, s)
 	if err == nil {
@@ -70,7 +71,7 @@ func (d *drill) measureWrites(ctx context.Context, s cluster.State, osds []int, 
 	return nil
 }
 
-// rbdPools are the pools of the storages for guests on the cluster's own Ceph.
+// rbdPools returns the pools of the enabled RBD storages on the cluster's own Ceph, sorted by storage.
 func rbdPools(ctx context.Context, c *operation.Cluster, s cluster.State) (pools []rbdwriter.Pool, err error) {
 	if !s.Ceph.Runs() {
 		return nil, &unavailableError{"the cluster has no Ceph"}
@@ -92,7 +93,7 @@ func rbdPools(ctx context.Context, c *operation.Cluster, s cluster.State) (pools
 	return pools, nil
 }
 
-// writerNodes are the online nodes. Those with OSDs are first, because they surely reach Ceph.
+// writerNodes returns the online nodes on which a writer could run. Nodes with OSDs come first, because they can surely reach Ceph.
 func writerNodes(c *operation.Cluster, s cluster.State) []string {
 	var withOSDs, others []string
 	for _, n := range s.Nodes {
@@ -107,10 +108,11 @@ func writerNodes(c *operation.Cluster, s cluster.State) []string {
 	return append(withOSDs, others...)
 }
 
-// writerAttempts is the number of nodes that are tried. Most reasons are the same on all of them.
+// writerAttempts is the number of nodes on which the drill tries to start a writer. It is small, because a start that fails on one node
+// usually fails on all.
 const writerAttempts = 2
 
-// startWriter returns a writer whose first writes were acknowledged.
+// startWriter starts a writer on the first candidate node that can run one, and returns once Ceph has acknowledged its first writes.
 func startWriter(ctx context.Context, c *operation.Cluster, log *operation.EventLog, candidates []string, plan rbdwriter.Plan) (*writer, error) {
 	var first error
 	for _, node := range candidates[:min(len(candidates), writerAttempts)] {
@@ -132,13 +134,13 @@ func startWriter(ctx context.Context, c *operation.Cluster, log *operation.Event
 func (w *writer) start(ctx context.Context, plan rbdwriter.Plan) error {
 	w.log.Progress(w.node, "creating a test image")
 	err := operation.Within(ctx, writerCallLimit, func(ctx context.Context) (err error) {
-		// A run that has lost the cluster lock must still be able to end its own writer.
+		// The writer's shell does not check the cluster lock, so that a drill that has lost the lock can still end its writer.
 		w.process, err = rbdwriter.Start(ctx, w.c.Unguarded.Shell(w.node), plan)
 		return err
 	})
 
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
-		lines := strings.Split(strings.TrimSpace(failed.Stderr), "\n") // a traceback ends with the error
+		lines := strings.Split(strings.TrimSpace(failed.Stderr), "\n") // the last line of a Python traceback has the error
 		return &unavailableError{fmt.Sprintf("python3 on %s ended with exit code %d: %s", w.node, failed.Code, lines[len(lines)-1])}
 	}
 	if err != nil {
@@ -159,7 +161,7 @@ func (w *writer) start(ctx context.Context, plan rbdwriter.Plan) error {
 	return nil
 }
 
-// whyEnded is the error of a writer that has no result.
+// whyEnded returns the error for a writer that has ended without a result.
 func (w *writer) whyEnded() error {
 	if w.state.Stage == rbdwriter.Unknown {
 		return errors.New("the writer has died, because its node has booted")
@@ -178,7 +180,8 @@ func (w *writer) sendOrder(ctx context.Context, order rbdwriter.Order) error {
 	})
 }
 
-// await repeats an order until the state is as wanted. Errors are repeated too, because the node may be busy for a moment.
+// await repeats an order every second until done accepts the writer's state. It also retries after an error, because the node may only be
+// busy for a moment.
 func (w *writer) await(ctx context.Context, order rbdwriter.Order, what string, limit time.Duration, done func(rbdwriter.State) bool) error {
 	p := wait.Poll{Clock: w.c.Clock, What: what, Every: time.Second, Limit: limit, Show: w.log.ShowWait(w.node)}
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
@@ -189,7 +192,8 @@ func (w *writer) await(ctx context.Context, order rbdwriter.Order, what string, 
 	})
 }
 
-// renewLease prevents the writer from ending by itself. If that fails for long, finish reports it.
+// renewLease sends an order from time to time, because a writer that gets no orders exits. Errors are ignored: if the writer exits because
+// of them, finish reports that.
 func (w *writer) renewLease(ctx context.Context) {
 	if w != nil && !w.state.Ended() && w.c.Clock.Now().Sub(w.lastOrderAt) >= writerOrderInterval {
 		_ = w.sendOrder(ctx, rbdwriter.OrderWrite)
@@ -204,7 +208,8 @@ func (w *writer) abort(ctx context.Context) {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
 	if w.sendOrder(ctx, rbdwriter.OrderAbort) == nil {
-		_ = w.await(ctx, rbdwriter.OrderAbort, "the removal of the test image", writerCallLimit, hasExited) // the stage tells the result
+		// The error is not needed: the check of the stage below shows whether the image was removed.
+		_ = w.await(ctx, rbdwriter.OrderAbort, "the removal of the test image", writerCallLimit, hasExited)
 	}
 	if w.state.Stage != rbdwriter.Done {
 		w.log.Warning(w.node, "", w.leftoverText(), nil)
@@ -214,7 +219,7 @@ func (w *writer) abort(ctx context.Context) {
 
 func hasExited(s rbdwriter.State) bool { return !s.Running || s.Stage == rbdwriter.Done }
 
-// leftoverText says that the image was not seen to be removed.
+// leftoverText returns the warning for a test image whose removal was not confirmed.
 func (w *writer) leftoverText() string {
 	return fmt.Sprintf("the test image%s may still exist; the writer on %s or the next drill removes it", operation.Brackets(w.state.Image), w.node)
 }
@@ -234,10 +239,11 @@ func (w *writer) finish(ctx context.Context, r *DrillReport) {
 	r.Failed = append(r.Failed, r.Writes.failures()...)
 
 	if ctx.Err() != nil {
-		return // abort follows
+		return // the caller's deferred abort removes the image
 	}
 	if err == nil || w.state.Ended() {
-		_ = w.await(ctx, rbdwriter.OrderFinish, "the removal of the test image", writerRemoveLimit, hasExited) // the stage tells the result
+		// The error is not needed: the check of the stage below shows whether the image was removed.
+		_ = w.await(ctx, rbdwriter.OrderFinish, "the removal of the test image", writerRemoveLimit, hasExited)
 	}
 	if w.state.Stage != rbdwriter.Done {
 		r.Left = append(r.Left, w.leftoverText())

@@ -17,17 +17,17 @@ const (
 	budgetLoad  = "load"  // the 99th percentile under load
 )
 
-// A Latency is a time in seconds, exact to a microsecond.
+// A Latency is a time in seconds, rounded to microseconds.
 type Latency float64
 
 func latencyOf(seconds float64) Latency { return Latency(Latency(seconds).Duration().Seconds()) }
 
-// Duration is l in microseconds.
+// Duration returns l as a duration, rounded to microseconds.
 func (l Latency) Duration() time.Duration {
 	return time.Duration(float64(l) * float64(time.Second)).Round(time.Microsecond)
 }
 
-// String has about three digits.
+// String returns the latency with about three significant digits, such as "0.42ms" or "12.3ms".
 func (l Latency) String() string {
 	d := l.Duration()
 	if d < time.Millisecond {
@@ -41,12 +41,12 @@ func (l Latency) String() string {
 	return d.Round(unit).String()
 }
 
-// Latencies describe how long writes have waited. A write that still hangs at the end counts with its time until then.
+// Latencies describe how long writes have waited. For a write that still hangs, the latency is the time until the end of the drill.
 type Latencies struct {
 	Count  int     `json:"count"`
 	Median Latency `json:"medianSeconds"`
 	P99    Latency `json:"p99Seconds"`
-	Pause  Latency `json:"pauseSeconds"` // the longest one
+	Pause  Latency `json:"pauseSeconds"` // the longest latency
 }
 
 func latenciesOf(s *rbdwriter.Series) *Latencies {
@@ -56,7 +56,7 @@ func latenciesOf(s *rbdwriter.Series) *Latencies {
 	return &Latencies{Count: s.Count, Median: latencyOf(s.Median), P99: latencyOf(s.P99), Pause: latencyOf(s.Longest)}
 }
 
-// Writes are what a client of Ceph has felt during a drill. Exactly one of NotMeasured, Error and Latency is set.
+// Writes is the result of the test writes to Ceph during a drill. Exactly one of NotMeasured, Error and Latency is set.
 type Writes struct {
 	NotMeasured string `json:"notMeasured,omitempty"` // why no writer could start
 	Error       string `json:"error,omitempty"`       // why the writer has no result; the drill has then failed
@@ -64,24 +64,24 @@ type Writes struct {
 	Node        string `json:"node,omitempty"`
 	Storage     string `json:"storage,omitempty"`
 	Image       string `json:"image,omitempty"`
-	PGs         int    `json:"pgs,omitempty"`         // with data of the image
-	AffectedPGs int    `json:"affectedPGs,omitempty"` // those of them on the OSDs that failed
+	PGs         int    `json:"pgs,omitempty"`         // the number of placement groups that hold the image
+	AffectedPGs int    `json:"affectedPGs,omitempty"` // how many of PGs use the OSDs that failed
 
-	Latency   *Latencies   `json:"latency,omitempty"`   // in the drill storage: at rest
-	UnderLoad *Latencies   `json:"underLoad,omitempty"` // only in the drill storage
+	Latency   *Latencies   `json:"latency,omitempty"`   // in a storage drill, only the writes at rest
+	UnderLoad *Latencies   `json:"underLoad,omitempty"` // only in a storage drill
 	Counts    *WriteCounts `json:"counts,omitempty"`
 }
 
 // WriteCounts say what became of the writes.
 type WriteCounts struct {
-	Acknowledged int `json:"acknowledged"` // with those of the warm-up, whose latency does not count
+	Acknowledged int `json:"acknowledged"` // includes the warm-up writes, whose latencies are not recorded
 	Hanging      int `json:"hanging"`      // without an answer at the end
-	Errors       int `json:"errors"`       // of writes and reads
+	Errors       int `json:"errors"`       // writes and reads that Ceph answered with an error
 	Lost         int `json:"lost"`         // acknowledged, but a read returned other data
 	Unread       int `json:"unread"`       // acknowledged, but could not be read back
 }
 
-// newWrites converts the last state of a writer. err says why it has no result.
+// newWrites builds the Writes of a report from the last state of a writer. If the writer has no result, err must say why.
 func newWrites(node string, s rbdwriter.State, err error) *Writes {
 	w := &Writes{Node: node, Storage: s.Storage, Image: s.Image, PGs: s.PGs, AffectedPGs: s.AffectedPGs}
 	switch r := s.Result; {
@@ -97,7 +97,7 @@ func newWrites(node string, s rbdwriter.State, err error) *Writes {
 	return w
 }
 
-// failures are the sentences for DrillReport.Failed.
+// failures returns a sentence for DrillReport.Failed for each kind of write that went wrong.
 func (w *Writes) failures() (all []string) {
 	if w.Error != "" {
 		return []string{fmt.Sprintf("the writes from %s have no result: %s", w.Node, w.Error)}
@@ -114,7 +114,7 @@ func (w *Writes) failures() (all []string) {
 	return all
 }
 
-// latencies are the measured values, by their names in a Budget.
+// latencies returns the measured latencies, keyed by the name of the budget that limits each. w can be nil.
 func (w *Writes) latencies() map[string]Latency {
 	all := map[string]Latency{}
 	if w == nil || w.Latency == nil {
@@ -129,7 +129,8 @@ func (w *Writes) latencies() map[string]Latency {
 	return all
 }
 
-// exceeded is operation.Exceeded, and compares the latencies without rounding them to milliseconds.
+// exceeded returns a sentence for each limit of the budget that was exceeded or not measured. It compares write latencies itself, because
+// operation.Seconds would round them to milliseconds, and notes the exceeded ones in r.slow. operation.Exceeded compares the rest.
 func (r *DrillReport) exceeded(b operation.Budget, measured map[string]*operation.Seconds) []string {
 	latencies := r.Writes.latencies()
 	others := operation.Budget{}
@@ -153,7 +154,7 @@ func markOf(ok bool) string {
 	return "FAIL"
 }
 
-// writeRows are the lines of the report about the writes.
+// writeRows returns the lines of the report about the test writes.
 func (r *DrillReport) writeRows() (rows []Row) {
 	w := r.Writes
 	switch {

@@ -9,14 +9,14 @@ import (
 	"strings"
 )
 
-// A config is a part of cluster.fw. It does not follow aliases, IP sets or groups.
+// A config holds the options and rules of a firewall file such as cluster.fw. Aliases, IP sets and security groups are not resolved.
 type config struct {
-	options map[string]string // in lower case
+	options map[string]string // names and values are in lower case
 	rules   []rule
-	hosts   []host
+	hosts   []host // the host.fw of each node
 }
 
-// traffic has a macro, or a protocol with a list of ports.
+// traffic is what a rule matches: either a macro such as Ping, or a protocol with a list of ports.
 type traffic struct{ macro, proto, ports string }
 
 // A rule accepts or blocks traffic.
@@ -24,9 +24,10 @@ type rule struct {
 	direction string // in or out
 	blocks    bool
 	traffic
-	peers []string // nil for all
+	peers []string // the addresses or networks of the other side; nil for any
 }
 
+// peerOption returns the name of the rule option that has the addresses of the other side.
 func (r rule) peerOption() string {
 	if r.direction == "out" {
 		return "dest"
@@ -34,6 +35,7 @@ func (r rule) peerOption() string {
 	return "source"
 }
 
+// command returns the pvesh command that creates the rule, as an ACCEPT rule, in the firewall at this API path.
 func (r rule) command(path string) string {
 	what := "--macro " + r.macro
 	if r.macro == "" {
@@ -63,14 +65,14 @@ func parseConfig(text string) config {
 	return c
 }
 
-// parseRule reads a line such as "in ping(accept) -source 10.0.0.0/24". In doubt, traffic is blocked: with further
-// conditions, a rule that accepts is left out, and one that blocks counts.
+// parseRule parses a line such as "in ping(accept) -source 10.0.0.0/24". If the rule has options that are not understood here, it errs
+// towards blocked traffic: it drops an accepting rule (ok is false), and keeps a blocking rule without those options.
 func parseRule(words []string) (r rule, ok bool) {
 	if len(words) < 2 || len(words)%2 != 0 {
 		return r, false
 	}
 
-	r.direction = words[0] // that of a disabled rule begins with "|"
+	r.direction = words[0] // a disabled rule begins with "|", so its direction never matches
 	action := words[1]
 	if macro, rest, isMacro := strings.Cut(action, "("); isMacro {
 		r.macro = macro
@@ -101,7 +103,8 @@ func parseRule(words []string) (r rule, ok bool) {
 
 func (c config) enabled() bool { return c.options["enable"] == "1" }
 
-// allows reports whether each port of the traffic passes. The first rule that matches decides, else the policy.
+// allows reports whether the firewall lets all ports of the traffic pass. For each port, the first matching rule decides; if no rule
+// matches, the default policy does.
 func (c config) allows(direction string, t traffic, peer netip.Prefix) bool {
 	if !c.enabled() {
 		return true
@@ -122,7 +125,8 @@ func (c config) allows(direction string, t traffic, peer netip.Prefix) bool {
 	return true
 }
 
-// withoutMacro replaces the macros that the nodes need.
+// withoutMacro expands the macros Ceph and Ping, the only ones that the nodes need, to protocol and ports. It also changes "icmpv6" to its
+// synonym "ipv6-icmp".
 func (t traffic) withoutMacro(peer netip.Prefix) traffic {
 	switch macro := strings.ToLower(t.macro); {
 	case macro == "ceph":
@@ -135,7 +139,7 @@ func (t traffic) withoutMacro(peer netip.Prefix) traffic {
 	return t
 }
 
-// eachPort yields the ports of the list. ICMP has the single port 0.
+// eachPort yields each port of the traffic. For traffic without ports, such as ICMP, it yields 0 once.
 func (t traffic) eachPort(yield func(int) bool) {
 	for part := range strings.SplitSeq(cmp.Or(t.ports, "0"), ",") {
 		for port, last := portRange(part); port <= last; port++ {
@@ -146,6 +150,8 @@ func (t traffic) eachPort(yield func(int) bool) {
 	}
 }
 
+// includes reports whether the traffic covers a port of a protocol. An empty protocol or port list covers all. A macro that was not
+// expanded covers nothing.
 func (t traffic) includes(proto string, port int) bool {
 	isOtherProtocol := t.proto != "" && t.proto != proto
 	if t.macro != "" || isOtherProtocol {
@@ -157,7 +163,7 @@ func (t traffic) includes(proto string, port int) bool {
 	})
 }
 
-// portRange reads PORT or FIRST:LAST. The range of a name is empty.
+// portRange parses PORT or FIRST:LAST. For a service name such as "ssh", it returns an empty range.
 func portRange(text string) (first, last int) {
 	from, to, _ := strings.Cut(text, ":")
 	first, firstErr := strconv.Atoi(from)
@@ -168,7 +174,8 @@ func portRange(text string) (first, last int) {
 	return first, last
 }
 
-// hasPeer reports whether a rule accepts all of a network, or can block a part of it.
+// hasPeer reports whether a rule applies to a peer network. An accepting rule applies only if it covers the whole network. A blocking rule
+// applies if it overlaps the network, or if it has an alias or IP set, which might.
 func (r rule) hasPeer(peer netip.Prefix) bool {
 	return r.peers == nil || slices.ContainsFunc(r.peers, func(text string) bool {
 		own := network(text)
@@ -179,7 +186,7 @@ func (r rule) hasPeer(peer netip.Prefix) bool {
 	})
 }
 
-// network reads an address or a network. Anything else contains no address.
+// network parses an IP address or a network. For other text, such as an alias, it returns an invalid prefix, which contains no address.
 func network(text string) netip.Prefix {
 	if address, err := netip.ParseAddr(text); err == nil {
 		return netip.PrefixFrom(address, address.BitLen())

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/source/linkprobe"
 )
 
-// Advice returns the text with the commands that add the missing rules. It is empty if the firewall is off or has them all.
-// port is that of the exporters.
+// Advice returns a text with the commands that add the firewall rules which Quorate needs. The text is empty if the firewall is off, or has
+// all these rules. port is the TCP port of the exporters.
 func Advice(ctx context.Context, from nodes.Target, port int) (string, error) {
 	text, err := nodes.ConcatClusterFiles(ctx, from.Shell, "/etc/pve/firewall/cluster.fw")
 	if err != nil {
@@ -50,7 +50,7 @@ func Advice(ctx context.Context, from nodes.Target, port int) (string, error) {
 // peers has the addresses or networks between which the nodes communicate.
 type peers struct {
 	names              []string // of the nodes
-	nodes, rings, ceph []string
+	nodes, rings, ceph []string // the nodes' main addresses, their corosync addresses, and the networks of Ceph
 }
 
 func readPeers(ctx context.Context, from nodes.Target) (p peers, err error) {
@@ -81,13 +81,13 @@ func readPeers(ctx context.Context, from nodes.Target) (p peers, err error) {
 	isSeparator := func(r rune) bool { return strings.ContainsRune(",; \t", r) }
 	for _, word := range strings.FieldsFunc(ceph["public_network"]+" "+ceph["cluster_network"], isSeparator) {
 		if network, err := netip.ParsePrefix(word); err == nil {
-			p.ceph = append(p.ceph, network.Masked().String()) // the firewall refuses a network with bits of a host
+			p.ceph = append(p.ceph, network.Masked().String()) // the firewall refuses a network whose host bits are set
 		}
 	}
 	return p, err
 }
 
-// resolve returns the addresses that a ring address of corosync.conf has on a node.
+// resolve returns the IP addresses of a ring address in corosync.conf. A host name is looked up on the node.
 func resolve(ctx context.Context, shell nodes.Shell, host string) (all []string, err error) {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return []string{host}, nil
@@ -104,7 +104,8 @@ func resolve(ctx context.Context, shell nodes.Shell, host string) (all []string,
 	return all, nil
 }
 
-// missing returns the commands for the rules that c does not have. Traffic that a node's own rules block needs a rule of that node.
+// missing returns the commands that add the missing rules. If the host.fw of a node blocks traffic, the rule is added for that node,
+// because its rules come before those of the cluster.
 func (c config) missing(p peers, port int) []string {
 	commands := commandsFor("/cluster", c.needsClusterRule, p, port)
 	for _, h := range c.hosts {
@@ -115,7 +116,8 @@ func (c config) missing(p peers, port int) []string {
 	return commands
 }
 
-// commandsFor returns the commands that accept the blocked traffic in the firewall below a path of the API.
+// commandsFor returns the commands that add a rule for each needed kind of traffic for which blocks returns true. path is the API path of
+// the firewall: /cluster or /nodes/NAME.
 func commandsFor(path string, blocks func(direction string, t traffic, peer netip.Prefix) bool, p peers, port int) (commands []string) {
 	exporter := strconv.Itoa(port)
 	gossip := strconv.Itoa(pager.GossipPort)
@@ -146,7 +148,8 @@ func commandsFor(path string, blocks func(direction string, t traffic, peer neti
 	return commands
 }
 
-// addressLists splits addresses into lists for one rule each. A list has one version of IP, and at most 512 characters.
+// addressLists splits addresses into lists that each fit into one rule. Proxmox VE allows at most 512 characters in a list, and does not
+// allow IPv4 and IPv6 in the same one.
 func addressLists(all []string) [][]string {
 	const perRule = 10
 	var v4, v6 []string

@@ -17,13 +17,14 @@ func parseHost(node, text string) host {
 	return host{node: node, enabled: c.options["enable"] != "0", rules: c.rules}
 }
 
-// blocks reports whether a rule of the node blocks a part of the traffic.
+// blocks reports whether a rule in the node's own host.fw blocks any part of the traffic.
 func (h host) blocks(direction string, t traffic, peer netip.Prefix) bool {
 	own := config{options: map[string]string{"enable": "1", "policy_" + direction: "accept"}, rules: h.rules}
 	return h.enabled && !own.allows(direction, t, peer)
 }
 
-// needsClusterRule reports whether the rules or the policy of the cluster block the traffic on a node.
+// needsClusterRule reports whether the cluster's rules or default policy block the traffic on any node. Nodes whose firewall is off, or
+// whose own rules block the traffic, do not count: a rule in cluster.fw would not change anything there.
 func (c config) needsClusterRule(direction string, t traffic, peer netip.Prefix) bool {
 	if len(c.hosts) == 0 {
 		return !c.allows(direction, t, peer)

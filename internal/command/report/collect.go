@@ -23,7 +23,7 @@ type Request struct {
 	Version string // of this program
 	// Status returns the text of `quorate status`.
 	Status func(context.Context) (string, error)
-	// JournalBytes limits the output of journalctl for the period, on each node. 0 chooses it by the number of nodes.
+	// JournalBytes limits the output of journalctl for the period, on each node. With 0, the limit depends on the number of nodes.
 	JournalBytes int
 }
 
@@ -38,18 +38,18 @@ type Report struct {
 	secrets   scrub.Scrubber
 }
 
-// A node has what was read from one node. One goroutine at a time uses it.
+// A node holds what was read from one node. It has no lock: only one goroutine uses it at a time.
 type node struct {
 	name        string
 	shell       nodes.Shell
-	answerErr   error         // why it did not answer
-	clockOffset time.Duration // its clock, of that of this machine
+	answerErr   error         // why the node did not answer; nil if it did
+	clockOffset time.Duration // how far the node's clock is ahead of this machine's; negative if it is behind
 	entries     []journal.Entry
 	boots       []boot
-	hasAllBoots bool // boots is complete
+	hasAllBoots bool // boots has all boots of the period
 	outputs     []output
 	files       []file
-	gaps        []string
+	gaps        []string // what could not be read, for the section "Not read"
 }
 
 func (n *node) addGap(format string, args ...any) {
@@ -58,14 +58,14 @@ func (n *node) addGap(format string, args ...any) {
 
 const (
 	statusLimit = 90 * time.Second
-	// In the JSON of journalctl, an entry has about 500 bytes.
+	// Default limits for the output of journalctl, for one node and for all together. One entry has about 500 bytes in JSON.
 	journalBytesOfNode    = 16 << 20
 	journalBytesOfCluster = 96 << 20
-	// sharedTries is how many nodes are asked for what is the same on all. Each can cost a timeout.
+	// sharedTries is how many nodes are tried for data that is the same on all nodes. It is small, because each try can cost a timeout.
 	sharedTries = 3
 )
 
-// Collect reads a report. It changes nothing. It fails only if no node answers, or if the context ends.
+// Collect reads the data for a report from all nodes. It changes nothing. It fails only if no node answers, or if the context ends.
 func Collect(ctx context.Context, c *operation.Cluster, request Request) (*Report, error) {
 	if request.JournalBytes == 0 {
 		request.JournalBytes = min(journalBytesOfNode, journalBytesOfCluster/max(len(c.Names), 1))
@@ -133,7 +133,8 @@ func (r *Report) answered() []*node {
 	return append(with, without...)
 }
 
-// readClock finds out whether the node answers, and compares its clock. The first call includes the login, so it is not timed.
+// readClock measures how far the node's clock differs from this machine's. An error means that the node does not answer. It runs `true`
+// first, so that the SSH login is not part of the timed call.
 func (n *node) readClock(ctx context.Context, now func() time.Time) error {
 	return operation.Within(ctx, commandLimit, func(ctx context.Context) error {
 		if _, err := n.shell.Run(ctx, nodes.Query("true")); err != nil {
@@ -149,6 +150,7 @@ func (n *node) readClock(ctx context.Context, now func() time.Time) error {
 			return nil
 		}
 
+		// The node has read its clock at some time between before and after. Only a time outside that range shows an offset.
 		switch theirs := time.UnixMilli(int64(seconds * 1000)); {
 		case theirs.Before(before):
 			n.clockOffset = theirs.Sub(before)

@@ -16,14 +16,15 @@ import (
 const (
 	commandLimit = 20 * time.Second
 	commandBytes = 256 << 10
-	// answerGrace is for the output to arrive after the limit on the node. A process that hangs in pmxcfs ignores that limit.
+	// answerGrace is how long this machine waits beyond the time limit that a command has on the node, so that its output can arrive. The
+	// wait needs its own end, because a process that hangs in pmxcfs ignores the limit on the node.
 	answerGrace = 10 * time.Second
 )
 
-// errCut means that the output is only the beginning.
+// errCut means that a limit of time or size was reached, so that only the beginning of the output was read.
 var errCut = errors.New("limit reached")
 
-// run runs a command that only reads. It returns the output also beside an error.
+// run runs a read-only command on the node, with limits on its time and output size. It returns the output so far even with an error.
 func (n *node) run(ctx context.Context, limit time.Duration, bytes int, argv ...string) (nodes.Output, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit+answerGrace)
 	defer cancel()
@@ -37,7 +38,7 @@ func (n *node) run(ctx context.Context, limit time.Duration, bytes int, argv ...
 		return out, fmt.Errorf("%w: more than %s", errCut, limit)
 	case errors.Is(err, nodes.ErrNotMounted):
 		return out, fmt.Errorf("%w: check `systemctl status pve-cluster`", nodes.ErrNotMounted)
-	case failed: // the text of these errors has the whole command line
+	case failed: // use a short text, because that of a CommandError has the whole command line
 		return out, fmt.Errorf("exit code %d: %s", ended.Code, ended.Message())
 	case isLost:
 		return out, lost.Err
@@ -45,7 +46,8 @@ func (n *node) run(ctx context.Context, limit time.Duration, bytes int, argv ...
 	return out, err
 }
 
-// wholeLines drops the last line of an output that was cut. A part of a secret would not be recognised.
+// wholeLines drops the incomplete last line if err says that the output was cut. That line could end in a part of a secret, which the
+// scrubber would not recognize.
 func wholeLines(text string, err error) string {
 	if !errors.Is(err, errCut) {
 		return text
@@ -61,6 +63,7 @@ const (
 	versionSection
 )
 
+// A query is a command line whose output the report shows, and the section in which it does.
 type query struct {
 	section section
 	line    string
@@ -81,6 +84,7 @@ func (n *node) query(ctx context.Context, queries ...query) []output {
 	return outputs
 }
 
+// addOutputs stores outputs for the report, and notes a gap for each command that has failed.
 func (n *node) addOutputs(outputs []output) {
 	for _, o := range outputs {
 		if o.err != nil {
@@ -104,7 +108,8 @@ var quorate = regexp.MustCompile(`(?m)^Quorate:\s+Yes`)
 
 func showsQuorum(o output) bool { return quorate.MatchString(o.text) }
 
-// readCeph asks the first node that reaches the monitors. clusterFiles is nil if /etc/pve was not read; then Ceph may exist.
+// readCeph reads the state of Ceph from the first node that reaches the monitors. It does nothing if the files of /etc/pve have no
+// ceph.conf. If clusterFiles is nil, /etc/pve could not be read, and Ceph is tried anyway.
 func readCeph(ctx context.Context, from []*node, clusterFiles []file) {
 	if clusterFiles != nil && !slices.ContainsFunc(clusterFiles, func(f file) bool { return f.name == cephConfig }) {
 		return

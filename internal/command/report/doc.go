@@ -1,8 +1,9 @@
-// Package report is `quorate report`: one text for a post-mortem or a forum post, with the journals of all nodes as one timeline,
-// and with state, versions and configuration.
+// Package report is `quorate report`. It writes one text for a post-mortem or a forum post: the journals of all nodes as one timeline, and
+// the state, versions and configuration of the cluster.
 //
-// Collect reads over SSH, from all nodes at the same time, and needs neither quorum nor Prometheus. Each part that it cannot read
-// becomes a gap, which the text names first. Its goroutines have ended when it returns.
+// Collect reads over SSH, from all nodes at the same time, and needs neither quorum nor Prometheus. Each part that it cannot read becomes a
+// gap: a line in the first section of the text. Its goroutines have ended when it returns.
 //
-// A Report holds what was read, with secrets. They are removed in Text and Gaps, when the secrets of all nodes are known.
+// A Report holds the data as it was read, including secrets. Text and Gaps remove them, because only then are the secrets of all nodes
+// known.
 package report

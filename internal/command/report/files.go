@@ -24,10 +24,10 @@ const (
 	remoteLogin   = pager.Dir + "/remote-write"
 )
 
-// A file is a configuration file, or one with secrets.
+// A file is a file that was read from a node: either to be shown in the report, or only to learn which secrets to remove.
 type file struct{ name, text string }
 
-// syntaxOf returns the syntax of the files that the report shows. It shows no others.
+// syntaxOf reports whether the report shows a file, and returns its syntax if so. The report shows only the files listed here.
 func syntaxOf(name string) (syntax scrub.Syntax, shown bool) {
 	switch {
 	case name == cephConfig:
@@ -48,8 +48,9 @@ func matchesAny(name string, patterns ...string) bool {
 	})
 }
 
-// readOwnFiles reads the files of the node, and its secrets. Those in /etc/pve are read on each node, because the copies
-// can differ without quorum. They are read apart, because /etc/pve can hang. Private keys are recognised by their form.
+// readOwnFiles reads the node's configuration files, and the files with secrets that have to be removed from the report. /etc/pve/priv is
+// read on each node, because without quorum the copies can differ. It has a command of its own, because /etc/pve can hang. Private keys are
+// not read: the scrubber recognizes them by their form.
 func (n *node) readOwnFiles(ctx context.Context) {
 	const weaker = "Secrets from there were removed only if their form or their name shows them"
 	own, err := n.readFiles(ctx, "/etc/corosync/corosync.conf", "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/hosts",
@@ -67,7 +68,7 @@ func (n *node) readOwnFiles(ctx context.Context) {
 	n.files = append(own, private...)
 }
 
-// readClusterFiles reads /etc/pve from the first node that has it. It returns nil if none has.
+// readClusterFiles reads /etc/pve, without its secrets, from the first node on which that works. It returns nil if all tries fail.
 func readClusterFiles(ctx context.Context, from []*node) []file {
 	from = from[:min(len(from), sharedTries)]
 	for i, n := range from {
@@ -83,7 +84,8 @@ func readClusterFiles(ctx context.Context, from []*node) []file {
 	return nil
 }
 
-// readFiles reads files and directories. Those that do not exist are no error. It returns what it has read also beside an error.
+// readFiles reads files and directories from the node; args are arguments of tar. A missing file is no error. It returns the files read so
+// far even with an error.
 func (n *node) readFiles(ctx context.Context, args ...string) ([]file, error) {
 	out, runErr := n.run(ctx, commandLimit, packedBytes, nodes.PackFiles(args...).Argv...)
 	files, err := unpack(out.Stdout)
@@ -109,7 +111,7 @@ func unpack(archive string) (files []file, err error) {
 	return files, err
 }
 
-// learnSecrets learns from the files of all nodes, because the secret of one can be in the journal of another.
+// learnSecrets gives the scrubber the secrets in the files of all nodes, because a secret of one node can appear in the journal of another.
 func (r *Report) learnSecrets() {
 	for _, n := range r.nodes {
 		for _, f := range n.files {

@@ -15,24 +15,25 @@ import (
 const (
 	journalLimit = time.Minute
 	bootBytes    = 4 << 20
-	// maxBoots limits the work for a node that resets again and again.
+	// maxBoots is how many boots of a node are explained. It limits the work for a node that resets again and again.
 	maxBoots = 10
 )
 
-// readEntries runs journalctl. It returns the entries that were read also beside an error.
+// readEntries runs a journalctl command, and parses its output. It returns the entries read so far even with an error.
 func (n *node) readEntries(ctx context.Context, limit time.Duration, bytes int, argv []string) ([]journal.Entry, error) {
 	out, err := n.run(ctx, limit, bytes, argv...)
 	entries, damaged := journal.Parse(wholeLines(out.Stdout, err))
 	if damaged > 0 {
 		n.addGap("journal: %d lines of journalctl are not valid", damaged)
 	}
-	if warning := strings.TrimSpace(out.Stderr); err == nil && warning != "" { // it skips a damaged file
+	if warning := strings.TrimSpace(out.Stderr); err == nil && warning != "" { // journalctl only warns if it skips a damaged file
 		n.addGap("journal: %s", warning)
 	}
 	return entries, err
 }
 
-// readJournal reads the period, newest first. If that reaches a limit, it reads at least the warnings of the rest.
+// readJournal reads the journal of the period, beginning with the newest entries. If that reaches the limit of time or size, it reads only
+// the warnings and errors of the remaining, older part.
 func (n *node) readJournal(ctx context.Context, p Period, bytes int) {
 	entries, err := n.readEntries(ctx, journalLimit, bytes, journal.Period(p.From, p.To, journal.Debug))
 	switch {
@@ -52,7 +53,7 @@ func (n *node) readJournal(ctx context.Context, p Period, bytes int) {
 	n.entries = entries
 }
 
-// oldest returns the time of the last of the entries, which are newest first.
+// oldest returns the time of the oldest entry in a list that is sorted newest first, or ifNone if the list is empty.
 func oldest(entries []journal.Entry, ifNone time.Time) time.Time {
 	if len(entries) == 0 {
 		return ifNone
@@ -63,9 +64,9 @@ func oldest(entries []journal.Entry, ifNone time.Time) time.Time {
 // A boot is a start of a node in the period.
 type boot struct {
 	at          time.Time
-	previousEnd time.Time
+	previousEnd time.Time // the time of the last journal entry of the boot before
 	reason      bootreason.Reason
-	unread      bool // a part of the journal that could show the reason
+	unread      bool // a part of the journal that could show the reason was not read
 }
 
 // readBoots finds the boots of the period, and their reasons.
@@ -86,7 +87,7 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 	}
 
 	for i := len(all) - 1; i > 0; i-- {
-		// A boot after the period counts if the one before it ended in the period.
+		// Include a boot after the period if the boot before it ended in the period: the node then went down in the period.
 		if !p.contains(all[i].First) && !p.contains(all[i-1].Last) {
 			continue
 		}
@@ -100,6 +101,7 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 	slices.Reverse(n.boots)
 }
 
+// explain finds out why a node has booted, from the last journal entries of the previous boot and the first kernel messages of the next.
 func (n *node) explain(ctx context.Context, previous, next journal.Boot) boot {
 	end, err := n.readEntries(ctx, commandLimit, bootBytes, journal.EndOfBoot(previous.ID, bootreason.EndEntries))
 	if err != nil {

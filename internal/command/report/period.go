@@ -10,7 +10,7 @@ import (
 // A Period is the time that a report covers.
 type Period struct{ From, To time.Time }
 
-// ParsePeriod reads --since and --until. Each has a form of human.ParseTime. until can be "".
+// ParsePeriod parses the values of --since and --until, in the formats of human.ParseTime. An empty until means now.
 func ParsePeriod(since, until string, now time.Time) (Period, error) {
 	from, err := human.ParseTime(since, now)
 	if err != nil {

@@ -13,12 +13,14 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// maxLine is the length of a message or an error, in characters. A text is cut after its secrets were removed.
+// maxLine is the maximum length of a message or an error in the report, in characters. A text is cut only after it was scrubbed, because a
+// part of a secret would not be recognized.
 const maxLine = 2000
 
-// clockTolerance is the difference between clocks that the report does not mention.
+// clockTolerance is the largest offset of a node's clock that the report does not mention.
 const clockTolerance = time.Second
 
+// cleanLine returns a text as one line of the report: without secrets and control characters, and cut to maxLine.
 func (r *Report) cleanLine(text string) string {
 	return plaintext.Cut(plaintext.Line(r.secrets.Text(text)), maxLine)
 }
@@ -85,7 +87,7 @@ func (r *Report) Text() string {
 	return b.String()
 }
 
-// writeBlock indents a text, so that no line of it looks like a heading.
+// writeBlock writes a title and a text. The text is indented, so that none of its lines looks like a heading of the report.
 func writeBlock(b *strings.Builder, title, text string) {
 	fmt.Fprintf(b, "-- %s --\n", plaintext.Line(title))
 	if strings.TrimSpace(text) == "" {
@@ -141,10 +143,10 @@ func (r *Report) writeClocks(b *strings.Builder) {
 	}
 }
 
-// A block is a text that several nodes can have.
+// A block is the output of a command or the content of a file, with its title.
 type block struct{ title, text string }
 
-// blocks shows a text that is the same on several nodes once, so that differences stand out.
+// blocks collects the blocks of all nodes. A block that is the same on several nodes is written only once, so that differences stand out.
 type blocks struct {
 	order []block
 	nodes map[block][]string

@@ -18,7 +18,7 @@ type event struct {
 	text string
 }
 
-// writeTimeline merges the journals by the clocks of their nodes.
+// writeTimeline writes the journals of all nodes as one list, sorted by time. Offsets between the clocks of the nodes are not corrected.
 func (r *Report) writeTimeline(b *strings.Builder) {
 	ofNodes, _ := parallel.Map(r.nodes, func(n *node) ([]event, error) { return r.events(n), nil })
 	events := slices.Concat(ofNodes...)
@@ -31,13 +31,14 @@ func (r *Report) writeTimeline(b *strings.Builder) {
 	}
 }
 
+// events returns the boots and journal entries of one node as lines of the timeline.
 func (r *Report) events(n *node) []event {
 	name := plaintext.Line(n.name)
 	var events []event
 	for _, boot := range n.boots {
 		events = append(events, event{boot.at, name, "-- boot, reason: " + boot.sentence() + " --"})
 	}
-	programs := map[string]string{}
+	programs := map[string]string{} // caches the scrubbed name of each program
 	for i, message := range r.messages(n) {
 		e := n.entries[i]
 		if programs[e.Program] == "" {
@@ -52,8 +53,8 @@ func (r *Report) events(n *node) []event {
 	return events
 }
 
-// messages returns the message of each entry without secrets. A secret can have several entries, with those of other programs
-// between them.
+// messages returns the scrubbed message of each journal entry of a node. It scrubs the entries of each program together, because a secret
+// can span several entries, and entries of other programs can lie between them.
 func (r *Report) messages(n *node) []string {
 	byProgram := map[string][]int{}
 	for i, e := range n.entries {

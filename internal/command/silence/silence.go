@@ -1,4 +1,5 @@
-// Package silence is `quorate silence`: it selects alerts, and finds and shows silences. The client of the pager stores them.
+// Package silence is `quorate silence`. It turns the user's conditions into a selector of alerts, and finds and lists silences. Package
+// client of the pager stores the silences in Alertmanager.
 package silence
 
 import (
@@ -15,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A Selection has the conditions of a silence as a person has typed them. Empty fields are no conditions.
+// A Selection has the conditions of a silence as the user has typed them. An empty field matches all alerts.
 type Selection struct {
 	Alert  string
 	Node   string
@@ -49,8 +50,9 @@ func (s Selection) Check() error {
 	return nil
 }
 
-// Resolve returns the selector for Alertmanager. It is an error if Prometheus has no alert or no node of that name: such a silence
-// would match nothing. If Prometheus is unknown or does not answer, a silence must be possible too. Only a guest's name needs it.
+// Resolve returns the selector for Alertmanager. It fails if Prometheus knows no alert or no node of the given name, because such a silence
+// would match nothing. If there is no Prometheus or it does not answer, these checks are skipped, so that silencing still works. Only a
+// guest that is given by name cannot be resolved without Prometheus.
 func (s Selection) Resolve(ctx context.Context, p client.Pager) (client.Selector, error) {
 	selector := client.Selector{Alert: s.Alert, Node: s.Node, Guest: s.Guest.ID.VMID, Labels: s.Labels}
 	if s.Guest.Name != "" {
@@ -77,6 +79,7 @@ func findGuest(ctx context.Context, p client.Pager, guest pve.GuestSelector) (pv
 	return guest.Find(guests)
 }
 
+// checkAlert returns an error if Prometheus has alert rules, but none of this name. If the rules cannot be read, any name passes.
 func checkAlert(ctx context.Context, p client.Pager, name string) error {
 	if name == "" {
 		return nil
@@ -93,6 +96,7 @@ func checkAlert(ctx context.Context, p client.Pager, name string) error {
 	return fmt.Errorf("unknown alert %q: docs/reference/alerts.md lists the names, and `quorate status` those that fire", name)
 }
 
+// checkNode returns an error if Prometheus knows nodes, but none of this name. If the nodes cannot be read, any name passes.
 func checkNode(ctx context.Context, p client.Pager, name string) error {
 	if name == "" {
 		return nil
@@ -104,7 +108,7 @@ func checkNode(ctx context.Context, p client.Pager, name string) error {
 	return fmt.Errorf("there is no node %q: use one of %s", name, strings.Join(nodes, ", "))
 }
 
-// Matched returns the summaries of the alerts that fire, and that a silence matches.
+// Matched returns the name and summary of each firing alert that the silence suppresses.
 func Matched(ctx context.Context, p client.Pager, s client.Silence) ([]string, error) {
 	alerts, err := p.Alerts(ctx)
 	if err != nil {
@@ -120,7 +124,7 @@ func Matched(ctx context.Context, p client.Pager, s client.Silence) ([]string, e
 	return all, nil
 }
 
-// Find returns each silence once that one of the IDs names. The beginning of an ID is enough.
+// Find returns the silences that have the given IDs, without duplicates. A unique prefix of an ID is enough.
 func Find(all []client.Silence, ids ...string) ([]client.Silence, error) {
 	var chosen []client.Silence
 	for _, id := range ids {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// WriteTable writes silences for people, with times in the zone of now.
+// WriteTable writes the silences as a table for people. Times are shown in the time zone of the argument now.
 func WriteTable(w io.Writer, all []client.Silence, now time.Time) error {
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(w, "There are no silences.")

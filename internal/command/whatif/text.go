@@ -23,7 +23,7 @@ func (r *Report) Text() string {
 	return text
 }
 
-// Highlights returns the verdicts in Text.
+// Highlights returns the parts of Text that a terminal shows in color: the headline of each forecast.
 func (r *Report) Highlights() (all []ui.Highlight) {
 	for _, f := range r.Forecasts {
 		all = append(all, f.headline())
@@ -62,7 +62,7 @@ func (f Forecast) text() string {
 	for _, line := range f.Ceph.lines() {
 		fmt.Fprintf(t, "  Ceph\t%s\n", line)
 	}
-	_ = t.Flush() // to a strings.Builder, which does not fail
+	_ = t.Flush() // writing to a strings.Builder cannot fail
 	return b.String()
 }
 
@@ -83,7 +83,7 @@ func (f Forecast) verdict() (string, ui.Color) {
 	return "the cluster survives", ui.Green
 }
 
-// withoutReasons returns the forecast without the reasons that have one of some texts.
+// withoutReasons returns a copy of a guest's forecast without the reasons whose text is in texts.
 func withoutReasons(g cluster.GuestForecast, texts map[string]bool) cluster.GuestForecast {
 	all := g.Reasons
 	g.Reasons = nil

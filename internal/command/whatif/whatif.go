@@ -28,29 +28,29 @@ type Report struct {
 // A Forecast says what happens if some nodes and OSDs fail at the same time.
 type Forecast struct {
 	Nodes     []string                `json:"nodes,omitempty"`
-	OSDs      []int                   `json:"osds,omitempty"` // beside those of the nodes
-	Tolerated bool                    `json:"tolerated"`      // false also if it is unknown
+	OSDs      []int                   `json:"osds,omitempty"` // single OSDs that fail, in addition to those on Nodes
+	Tolerated bool                    `json:"tolerated"`      // false if the cluster does not survive, or if that is unknown
 	Unknown   string                  `json:"unknown,omitempty"`
-	Reasons   []cluster.Problem       `json:"reasons,omitempty"` // why it is not tolerated
+	Reasons   []cluster.Problem       `json:"reasons,omitempty"` // why the cluster does not survive
 	Guests    []cluster.GuestForecast `json:"guests"`
 	Ceph      *Ceph                   `json:"ceph,omitempty"` // missing if no OSD is lost
 }
 
 // Ceph is what a failure does to the data in Ceph.
 type Ceph struct {
-	Available *bool             `json:"available,omitempty"` // all data; missing if it is unknown
-	Rebuilds  []cluster.Rebuild `json:"rebuilds"`            // null if it is unknown
+	Available *bool             `json:"available,omitempty"` // whether all data stays available; nil if unknown
+	Rebuilds  []cluster.Rebuild `json:"rebuilds"`            // how Ceph would restore the lost copies; nil if unknown
 }
 
-// OK reports whether each failure is tolerated, or all reasons against it are accepted.
+// OK reports whether the outcome of each failure is known, and the cluster either survives it or the user has accepted all its risks.
 func (r *Report) OK() bool {
 	return !slices.ContainsFunc(r.Forecasts, func(f Forecast) bool {
 		return f.Unknown != "" || slices.ContainsFunc(f.Reasons, func(p cluster.Problem) bool { return !p.Accepted })
 	})
 }
 
-// Run returns the forecast for the loss of all named nodes and OSDs (osd.4 or 4) at the same time. Without names, it has one for each
-// node that is online.
+// Run returns the forecast for the simultaneous loss of all named nodes and OSDs. An OSD is named as osd.4 or 4. Without names, Run returns
+// a separate forecast for the loss of each online node.
 func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, error) {
 	members, err := c.Members(ctx)
 	if err != nil {
@@ -103,7 +103,7 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 	return r, ctx.Err()
 }
 
-// parseFailure returns the failure of nodes and OSDs that work now.
+// parseFailure converts the names of nodes and OSDs to a failure. It returns an error if one of them does not exist, or is already down.
 func parseFailure(s cluster.State, names []string) (f cluster.Failure, err error) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		n, isNode := s.Node(name)

@@ -16,15 +16,16 @@ import (
 
 const alertmanagerItem = "Alertmanager"
 
-// A deliveryCheck is what the check of each Alertmanager needs.
+// A deliveryCheck holds the inputs for checking an Alertmanager.
 type deliveryCheck struct {
-	example   routing
-	alerts    []amroute.Labels // as shipped
-	samples   []amroute.Labels // as this Prometheus sends them
+	example   routing          // the Alertmanager configuration that Quorate ships
+	alerts    []amroute.Labels // the labels of all alerts that Quorate ships
+	samples   []amroute.Labels // a few alerts, with the labels that the checked Prometheus would give them
 	testAlert bool
 	show      func(line string)
 }
 
+// checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts, or only that of p if the user has named one.
 func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item) {
 	all, err := p.Alertmanagers(ctx)
 	switch {
@@ -60,8 +61,8 @@ func isLoopback(u *url.URL) bool {
 	return u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
 }
 
-// addressFromHere returns the address of an Alertmanager for this machine, and whether Prometheus uses the same one. A loopback address
-// means the machine of Prometheus.
+// addressFromHere converts the address that Prometheus has for an Alertmanager to one that works from this machine. If Prometheus runs
+// elsewhere and uses a loopback address, the host of Prometheus replaces it, and same is false.
 func addressFromHere(alertmanager url.URL, prometheus string) (address string, same bool) {
 	machine, err := url.Parse(client.WithoutLogin(prometheus))
 	if err != nil || isLoopback(machine) || !isLoopback(&alertmanager) {
@@ -71,7 +72,8 @@ func addressFromHere(alertmanager url.URL, prometheus string) (address string, s
 	return alertmanager.String(), false
 }
 
-// checkAlertmanager checks the Alertmanager of p. mustListen is false for a guessed address.
+// checkAlertmanager checks the routes, inhibitions, receivers and deliveries of the Alertmanager of p. If mustListen is set, a refused
+// connection is a failure. Otherwise the address is only a guess, and the result is unknown.
 func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mustListen bool) []check.Item {
 	address := cmp.Or(client.WithoutLogin(p.Alertmanager), "--alertmanager")
 	status, err := p.Status(ctx)

@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A cluster is the main targets with one value of the label cluster.
+// A cluster is a group of main targets (see target.isMain) that have the same value of the label "cluster".
 type cluster []target
 
-// nodeName returns the node of a target. Without data it is the host in its name, as in the rules.
+// nodeName returns the name of the node behind a target. If no metric has that name, it uses the short host name in the label "instance",
+// as the alert rules do.
 func (t target) nodeName() string {
 	host, _, _ := strings.Cut((&url.URL{Host: t.instance}).Hostname(), ".")
 	return cmp.Or(t.node, t.recordedNode, host)
@@ -31,7 +32,7 @@ func (c cluster) scrapes(node string) bool {
 	return slices.ContainsFunc(c, func(t target) bool { return t.nodeName() == node })
 }
 
-// names returns the names of clusters that the targets report.
+// names returns the distinct Proxmox VE cluster names that the targets report.
 func (c cluster) names() (names []string) {
 	for _, t := range c {
 		if t.clusterName != "" {
@@ -41,7 +42,8 @@ func (c cluster) names() (names []string) {
 	return distinct(names)
 }
 
-// isSameCluster reports whether both are parts of one cluster. Two clusters can have the same names of nodes, but then a name has two targets.
+// isSameCluster reports whether two groups of targets, with different labels, are parts of one real cluster: they report the same members
+// and no different cluster names. Two real clusters can use the same node names too, but then both groups have a target for the same name.
 func (c cluster) isSameCluster(other cluster) bool {
 	overlap := slices.ContainsFunc(other, func(t target) bool { return c.scrapes(t.nodeName()) })
 	haveSameMembers := len(c.members()) > 0 && slices.Equal(c.members(), other.members())
@@ -49,7 +51,8 @@ func (c cluster) isSameCluster(other cluster) bool {
 	return !overlap && haveSameMembers && !haveDifferentNames
 }
 
-// mixesClusters reports whether the targets belong to more than one cluster.
+// mixesClusters reports whether the targets belong to more than one real cluster: two of them have no member in common, or they report
+// different cluster names.
 func (c cluster) mixesClusters() bool {
 	for _, a := range c {
 		for _, b := range c {
@@ -62,6 +65,8 @@ func (c cluster) mixesClusters() bool {
 	return len(c.names()) > 1
 }
 
+// checkClusters groups the targets by their label "cluster". It checks those labels, and that each cluster has all its nodes and Ceph
+// scraped.
 func (s snapshot) checkClusters() []check.Item {
 	clusters := map[string]cluster{}
 	for _, t := range s.targets {
@@ -74,7 +79,8 @@ func (s snapshot) checkClusters() []check.Item {
 	for _, label := range sortedKeys(clusters) {
 		whole := clusters[label]
 		for _, other := range sortedKeys(clusters) {
-			if clusters[label].isSameCluster(clusters[other]) { // a node with a wrong label is not missing
+			// A node with a wrong label is reported by checkLabels. Count it here, so that it is not reported as missing too.
+			if clusters[label].isSameCluster(clusters[other]) {
 				whole = slices.Concat(whole, clusters[other])
 			}
 		}
@@ -89,6 +95,7 @@ func (s snapshot) checkClusters() []check.Item {
 	return items
 }
 
+// checkLabels checks that each real cluster has exactly one value of the label "cluster", and that no target has a label "node".
 func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) {
 	const (
 		name   = "labels"
@@ -128,6 +135,7 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 	return orGood(items, name, "cluster: "+list(labels))
 }
 
+// checkNodes checks that each member of the cluster has exactly one target. name is the name of the items.
 func (c cluster) checkNodes(name string) (items []check.Item) {
 	members := c.members()
 	if len(members) == 0 {
@@ -161,6 +169,8 @@ func (c cluster) checkNodes(name string) (items []check.Item) {
 	return orGood(items, name, human.Count(len(members), "node")+" with a target")
 }
 
+// checkCephJob checks that Ceph's metrics are scraped from each exporter of a cluster. Scraping none is fine if another target has these
+// metrics, or if the cluster has no Ceph storage.
 func (s snapshot) checkCephJob(name string, c cluster) check.Item {
 	var without, storageTypes []string
 	for _, main := range c {

@@ -25,10 +25,11 @@ func (i *inhibition) UnmarshalYAML(n *yaml.Node) error {
 	return errors.Join(sourceErr, targetErr)
 }
 
-// A suppression is the effect of an inhibition on two alerts.
+// A suppression is one effect of an inhibition rule: the alert source suppresses the alert target if they agree in the labels in equal.
 type suppression struct{ source, target, equal string }
 
-// selected describes each alert that the matchers select, with the conditions on labels that are not known in advance.
+// selected returns a text for each alert that the matchers can select. Matchers on labels that an alert gets only when it fires cannot be
+// evaluated here, so they become part of the text. Equal texts then mean equal selections.
 func selected(matchers amroute.Matchers, alerts []amroute.Labels) (all []string) {
 	for _, alert := range alerts {
 		var conditions []string
@@ -44,6 +45,7 @@ func selected(matchers amroute.Matchers, alerts []amroute.Labels) (all []string)
 	return all
 }
 
+// effects returns each pair of alerts in which this inhibition rule lets one suppress the other.
 func (i inhibition) effects(alerts []amroute.Labels) (all []suppression) {
 	targets := selected(i.Target, alerts)
 	for _, source := range selected(i.Source, alerts) {
@@ -54,7 +56,8 @@ func (i inhibition) effects(alerts []amroute.Labels) (all []suppression) {
 	return all
 }
 
-// checkInhibitions compares effects, because a merge splits and rewrites the rules of the example.
+// checkInhibitions checks that Alertmanager has all inhibition rules of the shipped example. It compares which alert suppresses which, not
+// the rules themselves, because `quorate bundle alertmanager` splits and rewrites them when it merges.
 func (c routing) checkInhibitions(example routing, alerts []amroute.Labels) check.Item {
 	const name = "inhibitions"
 	loaded := map[suppression]bool{}

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-// checkNotifications reads the counters of Alertmanager. They have no time and include the user's messages, so only a service that has
-// never worked is a certain fault.
+// checkNotifications checks Alertmanager's counters of sent and failed notifications. They count since its start, and include alerts that
+// are not Quorate's. So a failure is certain only for an integration, such as email, whose attempts have all failed.
 func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples []amroute.Labels) (items []check.Item) {
 	const name = "notifications"
 	metrics, err := p.AlertmanagerMetrics(ctx)

@@ -1,5 +1,5 @@
-// Package promcheck finds the mistakes in a Prometheus and an Alertmanager that monitor a cluster. It needs only their APIs, so it runs on
-// any machine. It takes a snapshot of Prometheus, and compares it with the rules and routes in this program.
+// Package promcheck finds mistakes in the setup of a Prometheus and an Alertmanager that monitor a cluster. It needs only their APIs, so it
+// runs on any machine. It takes a snapshot of Prometheus, and compares it with the rules and routes that this program ships.
 package promcheck
 
 import (
@@ -24,15 +24,15 @@ import (
 const (
 	// maxInterval is the longest scrape interval with which the rules work.
 	maxInterval = time.Minute
-	// discoveryTime is how long Prometheus can have the old targets after a reload: they pass two timers of 5 s, and the time of the
-	// reload is rounded down.
+	// discoveryTime is how long Prometheus can still list the old targets after a reload. New targets pass two timers of 5 s each in its
+	// service discovery, and the reported time of the reload is rounded down to a second.
 	discoveryTime = 11 * time.Second
 
 	runAgain = "run this check again in a minute"
 )
 
-// Run checks the Prometheus of p, and its Alertmanagers. If p has an Alertmanager, that address is read in place of theirs. show gets
-// what Run waits for. With testAlert, it also sends an alert through the routes of Alertmanager.
+// Run checks the Prometheus of p, and the Alertmanagers to which it sends alerts. If p names an Alertmanager, only that one is checked.
+// With testAlert, Run also sends an alert through the routes of Alertmanager. While it waits, it calls show with a line of progress.
 func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line string)) (check.Report, error) {
 	report := check.Report{Machine: cmp.Or(client.WithoutLogin(p.Prometheus), "Prometheus")}
 	shipped, err := shippedRules()
@@ -53,21 +53,22 @@ func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line str
 	return report, nil
 }
 
-// A snapshot is the state of Prometheus. Each part has its own error, because a proxy can refuse single paths.
+// A snapshot is the state of Prometheus at one time. Each part has its own error, because a proxy in front of Prometheus can refuse single
+// API paths.
 type snapshot struct {
 	now time.Time // on the clock of Prometheus
 
-	loadedAt        time.Time
-	reloadSucceeded bool
+	loadedAt        time.Time // when the configuration was last loaded
+	reloadSucceeded bool      // the last reload succeeded
 	reloadErr       error
 
 	targets    []target
-	cephIn     map[string]bool // by the label cluster: a job that the rules read has the metrics of Ceph
+	cephIn     map[string]bool // the values of the label "cluster" for which the rules get metrics of Ceph
 	targetsErr error
 
 	rules        []rule
-	names        rulegen.Names // that these rules read
-	readsAllJobs bool          // the rules are from a version that names only the job for the nodes
+	names        rulegen.Names // the job names and the metric prefix that the loaded rules use
+	readsAllJobs bool          // the rules are from an older version, which reads metrics of any job
 	rulesErr     error
 }
 
@@ -87,12 +88,13 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 	return s, nil
 }
 
-// settledSnapshot waits until the last reload has taken effect. What is still pending at the limit is unknown in the report.
+// settledSnapshot returns a snapshot in which the last reload of Prometheus has taken effect. At the time limit, it returns the last
+// snapshot without an error, and the report shows what is still pending as unknown.
 func settledSnapshot(ctx context.Context, p client.Pager, shipped []rule, show func(string)) (s snapshot, err error) {
 	poll := wait.Poll{
 		What:  "Prometheus",
 		Limit: discoveryTime + maxInterval + 15*time.Second,
-		Again: func(err error) bool { return client.HasStatus(err, http.StatusServiceUnavailable) }, // it is starting
+		Again: func(err error) bool { return client.HasStatus(err, http.StatusServiceUnavailable) }, // Prometheus is starting
 		Show:  show,
 	}
 	var readErr error
@@ -115,7 +117,8 @@ func settledSnapshot(ctx context.Context, p client.Pager, shipped []rule, show f
 	return s, err
 }
 
-// pending names what will have its first result soon, or is "".
+// pending says what Prometheus has yet to do after its last reload: discover targets, scrape them, or evaluate rules. It returns "" if
+// nothing is worth waiting for.
 func (s snapshot) pending() string {
 	if s.now.Sub(s.loadedAt) < discoveryTime {
 		return "the targets of the new configuration"
@@ -166,7 +169,7 @@ func untested(name, found, repair string) check.Item {
 	return check.Item{Name: name, State: check.Untested, Found: found, Repair: repair}
 }
 
-// unreadable is the item for a failed request to Prometheus.
+// unreadable returns the item for a failed request to Prometheus.
 func unreadable(name string, err error) check.Item {
 	repair := "check that Prometheus runs, and that --prometheus is its own URL, such as http://localhost:9090"
 	if client.NeedsLogin(err) {

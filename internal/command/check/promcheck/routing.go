@@ -37,7 +37,7 @@ type receiver struct {
 
 type mail struct{ To string }
 
-// isPlaceholder reports whether the address is one of Debian's default file.
+// isPlaceholder reports whether the address is one of the examples in Debian's default alertmanager.yml.
 func (m mail) isPlaceholder() bool {
 	return strings.HasSuffix(m.To, "@example.org") && strings.HasPrefix(m.To, "team-")
 }
@@ -47,7 +47,7 @@ type webhook struct {
 	MaxAlerts int `yaml:"max_alerts"`
 }
 
-// isHidden is true since Alertmanager 0.26.
+// isHidden reports whether Alertmanager has masked the URL in its status, which it does since version 0.26.
 func (w webhook) isHidden() bool { return w.URL == "<secret>" }
 
 func parseRouting(text []byte) (r routing, err error) {
@@ -87,8 +87,8 @@ func alertLabels(rules []rule) (all []amroute.Labels) {
 	return all
 }
 
-// sampleAlerts returns some alerts of each severity for each cluster, with the labels that Prometheus gives them. A user may route single
-// other alerts elsewhere.
+// sampleAlerts returns a few typical alerts of each severity for each cluster, with the labels that Prometheus would give them. Routes are
+// checked only with these samples, because a user may route other single alerts elsewhere on purpose.
 func (s snapshot) sampleAlerts(alerts []amroute.Labels, external map[string]string) (all []amroute.Labels) {
 	var clusters []string
 	for _, t := range s.targets {
@@ -115,7 +115,8 @@ func (s snapshot) sampleAlerts(alerts []amroute.Labels, external map[string]stri
 	return all
 }
 
-// expandLabels returns the labels of a rule for an alert of a cluster. A bundle uses templates for those that depend on the cluster.
+// expandLabels returns the labels that a rule gives to an alert of one cluster. It expands templates in their values, which a bundle uses
+// for labels that depend on the cluster. Empty labels are dropped.
 func expandLabels(labels map[string]string, cluster string) amroute.Labels {
 	expanded := amroute.Labels{"cluster": cluster}
 	for name, value := range labels {
@@ -138,13 +139,15 @@ func (c routing) receiverOf(r *amroute.Route) receiver {
 	return receiver{Name: r.Receiver()}
 }
 
+// hasAddress reports whether the receiver of a route has any integration, and so sends messages.
 func (c routing) hasAddress(r *amroute.Route) bool {
 	to := c.receiverOf(r)
 	hasOtherIntegration := slices.ContainsFunc(sortedKeys(to.Others), func(key string) bool { return strings.HasSuffix(key, "_configs") })
 	return len(to.Webhooks) > 0 || len(to.Mails) > 0 || hasOtherIntegration
 }
 
-// checkRoutes checks the only route that Quorate needs. The user's routes send all other alerts.
+// checkRoutes checks that alerts with the severity "info" cause no message, because they exist only to suppress other alerts. That is the
+// only route that Quorate needs; the user's own routes send all other alerts.
 func (c routing) checkRoutes(samples []amroute.Labels) check.Item {
 	for _, alert := range samples {
 		if alert["severity"] == "info" && slices.ContainsFunc(c.route.Find(alert), c.hasAddress) {
@@ -154,7 +157,8 @@ func (c routing) checkRoutes(samples []amroute.Labels) check.Item {
 	return good("routes", "alerts that only suppress others are not sent")
 }
 
-// checkTemplates names the receivers whose text is in a file of the bundle. Alertmanager does not report that such a file is missing.
+// checkTemplates returns an untested item if receivers of Quorate's alerts need a template file of the bundle. Alertmanager does not report
+// that such a file is missing, so only a test alert can show it.
 func (c routing) checkTemplates(samples []amroute.Labels) []check.Item {
 	var names []string
 	for _, r := range yamledit.Items(c.root, "receivers") {
@@ -174,6 +178,8 @@ func (c routing) checkTemplates(samples []amroute.Labels) []check.Item {
 		"add --test-alert, and check that the message has a text")}
 }
 
+// checkReceivers checks that the sample alerts reach a receiver with a real address: not an empty receiver, a placeholder from an example,
+// or a copy that an older version of Quorate has made.
 func (c routing) checkReceivers(example routing, samples []amroute.Labels) (items []check.Item) {
 	const (
 		name   = "receivers"

@@ -24,11 +24,11 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A rule is a rule of Quorate, in this program or in Prometheus.
+// A rule is an alerting or recording rule of Quorate, either as this program ships it or as Prometheus has loaded it.
 type rule struct {
 	client.LoadedRule
 	file, group string
-	frequent    bool // its first evaluation is worth a wait
+	frequent    bool // its group runs at least every 15 s, so the check waits for its first evaluation
 }
 
 func (r rule) isRecord() bool { return strings.Contains(r.Name, ":") }
@@ -56,7 +56,8 @@ func byName(rules []rule) map[string][]rule {
 	return named
 }
 
-// readRules returns the rules of Quorate in any group and file. Other alerts can have the same names, but have no subject or no runbook.
+// readRules returns the rules of Quorate that Prometheus has loaded, from any group and file. An alert of the user can have the same name
+// as one of Quorate, so an alert counts only if it also has the label "subject" and a runbook URL.
 func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule, err error) {
 	groups, err := p.RuleGroups(ctx)
 	known := byName(shipped)
@@ -83,8 +84,9 @@ func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
 	return rulegen.NamesIn(expressions)
 }
 
-// expectedSignatures returns the signatures that the rules of this program can have, by the name of the rule. A changed "for" removes a
-// part of some rules.
+// expectedSignatures returns the valid signatures (see signature) for each shipped rule, by the name of the rule. If the user changes the
+// "for" of an alert, some generated rules lose a part of their expression. So the rules are generated again with each "for" changed, and
+// those signatures are valid too.
 func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]string, error) {
 	signatures := map[string][]string{}
 	changes := map[string]rulegen.Change{}
@@ -111,22 +113,24 @@ func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]strin
 
 var promQLToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|` + "`[^`]*`" + `|#.*|\b[a-zA-Z_][\w:]*|[<>=!~]+|[*/]`)
 
-// labelsOfAlert matches a list that also has the labels which the user has added to alerts.
+// labelsOfAlert matches a clause "without (…, alertstate, …)". A signature leaves it out, because it also lists the labels that the user
+// has added to alerts.
 var labelsOfAlert = regexp.MustCompile(`without\s*\([^)]*\balertstate\b[^)]*\)`)
 
-// signature returns the sorted names, strings and comparisons of an expression. They stay when Prometheus prints it in its own form, and
-// when a user changes a threshold. The parser of Prometheus would add much to the memory of the exporter.
+// signature reduces a PromQL expression to its sorted names, strings and operators, so that two rules can be compared. The signature stays
+// the same if Prometheus reformats the expression, or if a user changes a threshold. The PromQL parser is not used, because linking it
+// would add much to the memory of the exporter, which is the same program.
 func signature(expr string) string {
 	var tokens []string
 	for _, token := range promQLToken.FindAllString(labelsOfAlert.ReplaceAllString(expr, ""), -1) {
 		switch {
 		case token[0] == '#':
-		case token == "by", token == "ignoring": // not printed with an empty list
+		case token == "by", token == "ignoring": // Prometheus omits these words if their list of labels is empty
 		default:
 			if text, err := strconv.Unquote(token); err == nil {
 				token = text
 			}
-			token, _, _ = strings.Cut(token, ":for_") // the copy of a record in the groups for Mimir
+			token, _, _ = strings.Cut(token, ":for_") // the rules for Mimir use copies of recording rules, named NAME:for_…
 			tokens = append(tokens, strings.ToLower(strings.Trim(token, "'")))
 		}
 	}
@@ -145,6 +149,8 @@ func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule
 	return append(compareRules(s.rules, shipped, s.names), checkEvaluation(ctx, p, s.rules)...)
 }
 
+// compareRules reports the rules that Prometheus has loaded twice, in another version, or not at all. A missing alert is no fault, because
+// the user may have switched it off, unless other rules rely on it.
 func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.Item) {
 	const name = "rules"
 	expected, err := expectedSignatures(shipped, names)
@@ -182,7 +188,7 @@ func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.It
 	}
 
 	switch {
-	case different != nil: // another version also explains missing rules
+	case different != nil: // checked first, because another version also explains why rules are missing
 		items = append(items, failed(name, "from an older or newer version of Quorate, or edited: "+list(different),
 			"run `quorate bundle write` again with the newest version, and reload Prometheus; for a pager, run `quorate pager install`"))
 	case missing != nil:
@@ -205,7 +211,8 @@ func groupCount(rules []rule) int {
 	return len(groups)
 }
 
-// withHealth returns a rule with its health. The first evaluation of a group can be an hour away, so it tries such a rule as a query.
+// withHealth returns the rule with its health. If Prometheus has not evaluated the rule yet, which can take an hour, withHealth runs its
+// expression as a query, and marks the rule as bad if the execution fails.
 func withHealth(ctx context.Context, p client.Pager, r rule) (rule, error) {
 	if r.Health == v1.RuleHealthGood || r.Health == v1.RuleHealthBad {
 		return r, nil

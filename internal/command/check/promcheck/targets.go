@@ -27,19 +27,20 @@ const (
 	bundleJobsHint = "; or name your jobs with `quorate bundle write DIR --jobs JOB,CEPH-JOB`"
 )
 
-// A target is an exporter of Quorate in one job, or has the job name or the port of one.
+// A target is a scrape target of Prometheus that is, or seems meant to be, an exporter of Quorate: it has its metrics, its job name, its
+// port, or the path /ceph.
 type target struct {
 	client.Target
 	job, instance, cluster string
 	url                    *url.URL
 
-	isRead       bool     // the rules read its job
-	inNodeJob    bool     // the rules use its job for the state of the node
-	isExporter   bool     // it has metrics of Quorate
-	node         string   // on which it runs, or "" if it does not report that
-	recordedNode string   // the node that the rules assume
-	members      []string // the nodes of its cluster
-	clusterName  string   // in Proxmox VE
+	isRead       bool     // the alert rules read the metrics of the target's job
+	inNodeJob    bool     // the target is in the job from which the rules take the state of nodes
+	isExporter   bool     // the target delivers metrics of Quorate
+	node         string   // the node on which the exporter runs; "" if it does not report that
+	recordedNode string   // the node that the recording rule quorate:instance_node assigns to the target
+	members      []string // the nodes of the cluster, as the exporter reports them
+	clusterName  string   // the name of the cluster in Proxmox VE
 	storageTypes []string
 }
 
@@ -49,22 +50,25 @@ func (t target) isForCeph() bool {
 	return strings.HasSuffix(t.url.Path, "/ceph") || slices.Equal(t.url.Query()["collect[]"], []string{"ceph"})
 }
 
+// isMain reports whether the target is the main scrape of its exporter: in the job for the nodes, and not the separate scrape of Ceph.
 func (t target) isMain() bool { return t.inNodeJob && !t.isForCeph() }
 
-// sameExporter reports whether two targets scrape one program.
+// sameExporter reports whether two targets scrape the same exporter, such as its /metrics and its /ceph.
 func (t target) sameExporter(other target) bool {
 	haveSameLabels := t.instance == other.instance && t.cluster == other.cluster
 	haveSameBaseURL := t.url.Host == other.url.Host && path.Dir(t.url.Path) == path.Dir(other.url.Path)
 	return haveSameLabels || haveSameBaseURL
 }
 
+// readTargets returns the active targets that belong to Quorate, with what their series say about them. cephIn has the clusters for which
+// the rules get metrics of Ceph.
 func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn map[string]bool, err error) {
 	active, err := p.TargetsWithIntervals(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	// A job that the rules do not read can have the names without the prefix.
+	// The prefix of the metric names is optional here, because a job that the rules do not read may not add it.
 	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|corosync_member_up|`+
 		`(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status)"}`, time.Time{})
 	if err != nil {
@@ -75,12 +79,12 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 	for _, a := range active {
 		t := target{Target: a, job: string(a.Labels["job"]), instance: string(a.Labels["instance"]), cluster: string(a.Labels["cluster"])}
 		if t.url, err = url.Parse(a.ScrapeURL); err != nil {
-			t.url = &url.URL{} // its scrapes fail, and LastError has the cause
+			t.url = &url.URL{} // Prometheus cannot scrape this URL either, so LastError reports it
 		}
 		t.inNodeJob = t.job == s.names.NodeJob
 		t.isRead = s.readsAllJobs || slices.Contains(s.names.Jobs(), t.job)
 
-		// The series of a removed target stay for some minutes, so only those of active targets count.
+		// Use only the series that belong to this active target. Those of a removed target remain in query results for some minutes.
 		for _, sample := range series {
 			if !t.ownsSeries(sample.Metric) {
 				continue
@@ -103,17 +107,19 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 	return targets, cephIn, nil
 }
 
-// ownsSeries reports whether a series is from or about the target.
+// ownsSeries reports whether a series was scraped from the target, or recorded for it by the rule quorate:instance_node.
 func (t target) ownsSeries(m model.Metric) bool {
 	if m[model.MetricNameLabel] == "quorate:instance_node" {
 		return string(m["instance"]) == t.instance && string(m["cluster"]) == t.cluster
 	}
+	// A series with exported_node was scraped while the target had a label "node". If that label is gone, the series is outdated.
 	hadNodeLabel := m["exported_node"] != "" && t.Labels["node"] == ""
 	return string(m["instance"]) == t.instance && string(m["job"]) == t.job && string(m["cluster"]) == t.cluster && !hadNodeLabel
 }
 
+// add notes in the target what one of its series says about it.
 func (t *target) add(m model.Metric, prefix string) {
-	node := string(cmp.Or(m["exported_node"], m["node"])) // a target label renames that of the exporter
+	node := string(cmp.Or(m["exported_node"], m["node"])) // if the target has a label "node", the exporter's is exported_node
 	switch string(m[model.MetricNameLabel]) {
 	case "quorate_build_info", metricname.SourceUp:
 		t.isExporter = true
@@ -153,7 +159,8 @@ func (s snapshot) targetNames(condition func(target) bool) (names []string) {
 	return names
 }
 
-// isMisnamed reports whether a target would be the main one of its exporter, with the right job name.
+// isMisnamed reports whether a target seems to have the wrong job name: it is not the scrape of Ceph, and its exporter has no target in the
+// job for the nodes.
 func (s snapshot) isMisnamed(t target) bool {
 	return !t.isForCeph() && !slices.ContainsFunc(s.targets, func(main target) bool { return main.isMain() && main.sameExporter(t) })
 }
@@ -176,7 +183,7 @@ func (s snapshot) checkJobName() (items []check.Item) {
 	return orGood(items, name, s.names.NodeJob)
 }
 
-// checkUnreadJobs returns an item for each further job whose metrics the rules do not get.
+// checkUnreadJobs returns a failed item for each additional job that scrapes metrics which the rules get from no other job.
 func (s snapshot) checkUnreadJobs(name string) (items []check.Item) {
 	instances := map[string][]string{} // by job
 	for _, t := range s.targets {
@@ -193,7 +200,7 @@ func (s snapshot) checkUnreadJobs(name string) (items []check.Item) {
 	return items
 }
 
-// isReadElsewhere reports whether jobs that the rules read have all collectors of a target.
+// isReadElsewhere reports whether each collector that a target scrapes is also scraped from the same exporter by a job that the rules read.
 func (s snapshot) isReadElsewhere(t target) bool {
 	for _, spec := range collector.Specs() {
 		isRead := slices.ContainsFunc(s.targets, func(other target) bool {
@@ -218,7 +225,7 @@ func (t target) collects(name string) bool {
 
 func (s snapshot) checkHealth() (items []check.Item) {
 	const name = "targets"
-	down := map[string][]target{} // by repair, so that one mistake is one item
+	down := map[string][]target{} // grouped by the repair, so that one mistake on many targets gives one item
 	for _, t := range s.targets {
 		if t.Health == v1.HealthBad {
 			repair := scrapeRepair(t.LastError)
@@ -238,7 +245,7 @@ func (s snapshot) checkHealth() (items []check.Item) {
 	return orGood(items, name, human.Count(len(s.targets), "target")+" up")
 }
 
-// scrapeRepair returns the repair for the error of a scrape. Prometheus gives only its text.
+// scrapeRepair returns the advice for a failed scrape. It matches on the text, because Prometheus gives no error code.
 func scrapeRepair(lastError string) string {
 	has := func(text string) bool { return strings.Contains(lastError, text) }
 	switch {

@@ -19,13 +19,15 @@ import (
 
 const (
 	testItem = "test alert"
-	// testModel is the alert whose labels the test alert has.
+	// testModel is the real alert from which the test alert copies its labels, so that both take the same route.
 	testModel = "ClusterQuorumLost"
-	// sendTime is how long an Alertmanager can need for a message that is due: it waits for its peers and for the service.
+	// sendTime is how long Alertmanager may take to send a message once it is due. It first waits for its peers, and then for the receiving
+	// service.
 	sendTime = time.Minute
 )
 
-// sendTestAlerts sends an alert for each cluster, one after the other, because the counters of Alertmanager do not name the alert.
+// sendTestAlerts sends a test alert for each cluster. It sends one at a time, because delivery shows only in Alertmanager's counters, and
+// those do not say which alert was sent.
 func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, samples []amroute.Labels, show func(string)) (items []check.Item) {
 	for _, sample := range samples {
 		if sample["alertname"] != testModel {
@@ -33,12 +35,14 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, samples []a
 		}
 		labels := maps.Clone(sample)
 		labels["alertname"] = pager.TestAlert
-		labels["test"] = strconv.FormatInt(time.Now().Unix(), 10) // so that it is no repetition
+		labels["test"] = strconv.FormatInt(time.Now().Unix(), 10) // unique, so that Alertmanager does not take it for a repetition
 		items = append(items, c.sendTestAlert(ctx, p, labels, show))
 	}
 	return items
 }
 
+// sendTestAlert sends one test alert, and waits until Alertmanager's counters show that each of its integrations has sent a message, or
+// that one has failed.
 func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amroute.Labels, show func(string)) check.Item {
 	receivers := list(c.route.Receivers(labels))
 	kinds, due := c.integrationsOf(labels)
@@ -90,10 +94,10 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 	return good(testItem, "routed to "+receivers+", and Alertmanager has sent by "+list(kinds)+"; check that the message has arrived, with a text")
 }
 
-// A dueTime is the range of times after which Alertmanager sends a new alert.
+// A dueTime is the earliest and the latest delay after which Alertmanager has sent a new alert on all its routes.
 type dueTime struct{ first, last time.Duration }
 
-// integrationsOf returns the integrations that send an alert, such as "email".
+// integrationsOf returns the integrations that send an alert, such as "email", and when the messages are due.
 func (c routing) integrationsOf(labels amroute.Labels) (kinds []string, due dueTime) {
 	for _, r := range c.route.Find(labels) {
 		// An alert waits for group_wait if it starts a new group, and for up to group_interval if its group exists already.
@@ -103,6 +107,7 @@ func (c routing) integrationsOf(labels amroute.Labels) (kinds []string, due dueT
 		due.last = max(due.last, wait, interval)
 
 		for _, receiver := range yamledit.Items(c.root, "receivers") {
+			// The content of a YAML mapping alternates between keys and values.
 			for pair := range slices.Chunk(receiver.Content, 2) {
 				if kind, ok := strings.CutSuffix(pair[0].Value, "_configs"); ok && yamledit.Text(receiver, "name") == r.Receiver() {
 					kinds = append(kinds, kind)
@@ -113,7 +118,7 @@ func (c routing) integrationsOf(labels amroute.Labels) (kinds []string, due dueT
 	return kinds, due
 }
 
-// progress is the number of finished attempts to send a message, by integration.
+// progress has Alertmanager's counts of successful and of failed attempts to send a message, by integration.
 type progress struct{ sent, failed map[string]float64 }
 
 func readProgress(ctx context.Context, p client.Pager) (progress, error) {
@@ -128,7 +133,7 @@ func readProgress(ctx context.Context, p client.Pager) (progress, error) {
 	return progress{sent: attempts, failed: failures}, nil
 }
 
-// suppressorOf returns what prevents a message about the test alert, or "".
+// suppressorOf returns what suppresses the test alert in Alertmanager, such as a silence, or "" if nothing does.
 func suppressorOf(ctx context.Context, p client.Pager, labels amroute.Labels) (string, error) {
 	found, err := p.Alerts(ctx, "test="+strconv.Quote(labels["test"]))
 	for _, a := range found {

@@ -17,7 +17,7 @@ const (
 	INI                    // "name = value": ceph.conf
 )
 
-// harmlessName matches the settings whose values are shown. Names have "-" instead of "_" and spaces.
+// harmlessName matches the names of the settings whose values are shown. Before matching, "_" and spaces in a name are replaced by "-".
 var harmlessName = lazyregexp.New(`^(?:` + strings.Join([]string{
 	// Guests.
 	`(?:scsi|sata|ide|virtio|efidisk|tpmstate|unused|mp|net|hostpci|usb|serial|numa|ipconfig|dev|virtiofs|rng|audio)\d+`,
@@ -46,8 +46,8 @@ var (
 	comment       = lazyregexp.New(`(?:^|\s)[#;].*`)
 )
 
-// Config returns a configuration file without comments, and without the values that are not known to be harmless. The notes of a
-// guest are comments, and people keep passwords there.
+// Config returns a configuration file without its comments, and with Mark in place of each value that is not known to be harmless. Comments
+// are removed because Proxmox VE stores the notes of a guest as comments, and people keep passwords there.
 func (s *Scrubber) Config(text string, syntax Syntax) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -63,6 +63,7 @@ func (s *Scrubber) Config(text string, syntax Syntax) string {
 	return b.String()
 }
 
+// configLine scrubs one line of a configuration file, which must not be empty. A line that it cannot parse is replaced by Mark.
 func (s *Scrubber) configLine(line string, syntax Syntax) string {
 	_, addressErr := netip.ParseAddr(strings.Fields(line)[0])
 	isHostsEntry := addressErr == nil

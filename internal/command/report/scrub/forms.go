@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// A form describes a secret, which is the first group of the pattern. The pattern is tried only if the text in lower case
-// contains one of the hints, because a journal has many lines.
+// A form describes a secret that is recognized by its shape or context. The first group of the pattern is the secret. Regular expressions
+// are slow for a long journal, so the pattern is tried only if the text, in lower case, contains one of the hints.
 type form struct {
 	hints   []string
 	pattern *lazyregexp.Regexp
@@ -18,7 +18,7 @@ func newForm(hints, pattern string) form {
 	return form{strings.Fields(hints), lazyregexp.New(pattern)}
 }
 
-// word is an argument of a command.
+// word matches one argument of a shell command, which can have quoted parts.
 const word = `(?:"(?:[^"\\]|\\.)*"|'[^']*'|\S)+`
 
 var forms = []form{
@@ -36,13 +36,13 @@ var forms = []form{
 	// The key of a subscription.
 	newForm("c- b- s- p- pom-", `\b(?:(?:pve\d+|pbs|pmg)[cbsp]|pom)-(?:arm-)?([0-9a-f]{10})\b`),
 	newForm("authorization cookie", `(?i)(?:authorization|cookie)\\?["']?\s*[:=]\s*(.+)`),
-	// Addresses without a scheme. The ID of a task ends in ":USER@REALM:".
+	// USER:PASSWORD@HOST without a URL scheme. The pattern must not match the ID of a task, which ends in ":USER@REALM:".
 	newForm("@", `(?:^|[\s='"(])[\w.-]+:([^\s:@]+)@(?:tcp\(|\[|[\w-]+[./]|[\w-]+:\d)`),
 	newForm("hooks. /webhooks/ /bot ntfy. hc-ping", `(?:hooks\.[\w.]+/|/webhooks/|telegram\.org/bot|ntfy\.[\w.]+/|hc-ping\.com/)([^\s"']+)`),
 	newForm("identified", `(?i)identified (?:with \S+ )?by (`+word+`)`),
 	newForm("bearer", `(?i)\bbearer\s+(\S+)`),
 	newForm("basic", `\bBasic ([A-Za-z0-9+/]{8,}=*)`),
-	// Programs that take a password as an argument without naming it.
+	// Programs that take a password after a short flag such as -p, so that no name marks it as a secret.
 	newForm("sshpass mysql mariadb ipmi redis-cli racadm mosquitto useradd usermod login",
 		`\b(?:sshpass|mysql\w*|mariadb[\w-]*|ipmi[\w-]+|racadm|mosquitto_\w+|useradd|usermod|login)\b.*?\s-[pP]\s*(`+word+`(?:.*\s-P\s*`+word+`)?)`),
 	newForm("redis-cli snmp", `\b(?:redis-cli|snmp\w+)\b.*?\s-[acAX]\s*(.+)`),
@@ -51,8 +51,9 @@ var forms = []form{
 	newForm("-u", `\s(?:-[uU]|--user|--proxy-user)[\s=]*("[^"]*[:%][^"]*"|'[^']*[:%][^']*'|[^\s:%]+[:%]\S+)`),
 	newForm("passwd cryptsetup sudo", `\b(?:echo|printf)\s+(.+?)\|\s*(?:chpasswd|passwd|smbpasswd|cryptsetup|sudo)`),
 	newForm("config-key", `config-key["', ]+(?:set|put)\b(.+)`),
-	// Notes and arguments of a guest are free text. People type a password at the prompt for the user.
+	// The notes and extra arguments of a guest are free text, which can contain anything.
 	newForm("-description -args -comment -notes -sshkeys -env", `(?s)\s--?(?:description|args|comment|notes|sshkeys|env)[\s=]+(.+)`),
+	// Unknown user names in failed logins, because people sometimes type their password at the prompt for the user name.
 	newForm("invalid illegal", `(?i)(?:invalid|illegal) user (.+?)(?: from |\s\S+ port |$)`),
 	newForm("such", `no such user \('(.*)'\)`),
 	newForm("msg=", `\buser=(.*) msg=(?:no such user|value '|user name ')`),
@@ -72,10 +73,12 @@ func containsAny(text string, parts []string) bool {
 	return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })
 }
 
-// maxMatches keeps the time for a text linear, because each match can read to its end.
+// maxMatches limits the matches of one pattern in one text. Each match can scan to the end of the text, so without a limit the time would
+// grow quadratically.
 const maxMatches = 50
 
-// findEach returns the secret of each match. After too many matches, the rest of the text counts as one.
+// findEach returns the span that secret gives for each match of the pattern. If there are more than maxMatches, the whole rest of the text
+// is treated as one secret.
 func findEach(pattern *lazyregexp.Regexp, text string, secret func(match []int) span) (found []span) {
 	for i, m := range pattern.FindAllStringSubmatchIndex(text, maxMatches+1) {
 		if i == maxMatches {
@@ -86,6 +89,7 @@ func findEach(pattern *lazyregexp.Regexp, text string, secret func(match []int) 
 	return found
 }
 
+// findForms finds the secrets that match one of forms, and mail addresses. A systemd unit such as getty@tty1.service is no mail address.
 func findForms(text string) (found []span) {
 	lower := strings.ToLower(text)
 	for _, f := range forms {
@@ -110,8 +114,9 @@ var (
 	urlHost = lazyregexp.New(`^[\w.\[\]:-]*`)
 )
 
-// findURLs finds all of a URL but its host, because the path of a webhook is its password. In the addresses of notification
-// services, the host can be a token too.
+// findURLs finds the parts of URLs that can be secret: the login, and the path and query, because the path of a webhook is its password.
+// The host and well-known API paths are kept. With an unknown scheme, as notification services use, even the host can be a token, so
+// nothing is kept.
 func findURLs(text string) (found []span) {
 	if !containsAny(text, []string{":/", `:\/`, "%2F", "%2f"}) {
 		return nil
@@ -142,7 +147,7 @@ func findURLs(text string) (found []span) {
 	return found
 }
 
-// findRandom finds words that look generated: long words with digits, UUIDs and base64.
+// findRandom finds words that look generated: base64, UUIDs, and long words with digits.
 func findRandom(text string) (found []span) {
 	// Blank out the paths of disks. The length stays the same, so that the positions still fit the original text.
 	text = diskPath.ReplaceAllStringFunc(text, func(path string) string { return strings.Repeat(" ", len(path)) })
@@ -176,10 +181,11 @@ func isWordByte(c byte) bool {
 	return classOf(c) != other || strings.IndexByte("+/_-", c) >= 0
 }
 
-// diskPath looks generated, but says which disk has failed.
+// diskPath matches the name of a disk with its serial number. Such a name looks generated, but is kept, because it says which disk has
+// failed.
 var diskPath = lazyregexp.New(`(/dev/disk/by-id/|\bvdev=(ata|nvme|scsi|usb|wwn)-)[\w.-]+`)
 
-// longID also matches each UUID, because the secret of an API token is one.
+// longID matches a long run of letters and digits, or a UUID. All UUIDs are removed, because the secret of an API token is a UUID.
 var longID = lazyregexp.New(`[0-9A-Za-z]{24,}|(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})`)
 
 type class int
@@ -203,8 +209,8 @@ func classOf(c byte) class {
 	return other
 }
 
-// looksRandom counts how often the class of the characters changes. In base64 this happens at 6 of 10 places, in names and paths
-// much less often.
+// looksRandom reports whether a word looks like base64. It counts how often neighboring characters change between lower case, upper case
+// and digits. In base64 that happens at about 6 of 10 positions, and in names and paths much less often.
 func looksRandom(word string) bool {
 	const (
 		minLength              = 20

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// LearnFile adds a file that has one secret in each line, such as the password of a storage.
+// LearnFile adds each line of a file as a secret, and also what Learn finds in it. It is for files that hold only secrets, such as the
+// password of a storage.
 func (s *Scrubber) LearnFile(text string) {
 	for line := range strings.Lines(text) {
 		s.Add(line)
@@ -24,9 +25,9 @@ var (
 	encoded = lazyregexp.New(`(?m)(?:,value=|^\s*data )([A-Za-z0-9+/=]+)`)
 )
 
-// Learn adds the secrets of a file with settings: the values whose names say so, API tokens, and the secret parts of URLs.
+// Learn adds the secrets in a file of settings: values whose name marks them as secret, API tokens, and the secret parts of URLs.
 func (s *Scrubber) Learn(text string) {
-	text = commentLine.ReplaceAllString(text, "") // the words in the URL of a manual are no secrets
+	text = commentLine.ReplaceAllString(text, "") // comments often link to manuals, and parts of those URLs must not become secrets
 	for _, m := range setting.FindAllStringSubmatch(text, -1) {
 		name := m[1]
 		value := strings.Trim(m[2], `"'`)
@@ -48,17 +49,18 @@ func (s *Scrubber) Learn(text string) {
 	}
 }
 
-// commonParts are parts of the addresses of notification services that are the same for all users.
+// commonParts are words in the URLs of notification services that are the same for all users, and so are not learned as secrets.
 var commonParts = []string{
 	"services", "webhook", "webhooks", "message", "messages", "telegram", "prometheus", "metrics", "notify", "alerts",
 	"powerautomate", "automations", "direct", "workflows", "triggers", "manual", "invoke",
 }
 
-// learnURL adds the parts that a service's error message could quote without the rest of the URL.
+// learnURL adds the password, path segments and query values of a URL as separate secrets, because an error message of a service can quote
+// one of them without the rest of the URL.
 func (s *Scrubber) learnURL(address string) {
 	u, err := url.Parse(address)
 	if err != nil {
-		return // findURLs removes it as a whole
+		return // nothing to learn; findURLs still scrubs the URL where it appears in full
 	}
 
 	password, _ := u.User.Password()

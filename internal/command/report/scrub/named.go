@@ -14,12 +14,15 @@ var (
 	nameHints = []string{"pass", "pw", "secret", "token", "ticket", "key", "cred", "psk", "pin", "otp", "community", "signature", "sessionid", "session_id", "auth"}
 
 	endsWithSecretName = lazyregexp.New(secretName + `$`)
-	// namedSecret matches a name with what separates it from its value: NAME=, "NAME": , <NAME>, --NAME and a space.
+	// namedSecret matches the name of a secret up to the start of its value. The first group is the name in NAME=, "NAME": or <NAME>. The
+	// second group is the name in a flag, --NAME followed by a space.
 	namedSecret = lazyregexp.New(`(` + secretName + `)(?:\\*["']?[ \t]*(?:=>|[:=]|%3[AD])\s*|>)|` +
 		`(?:^|[\s"'\[])--?[\w-]*?(` + secretName + `)(?:["',]*[ \t]+|["'],)`)
-	// secretInSentence matches a password in a sentence, or in a file such as .netrc.
+	// secretInSentence matches the words that introduce a password in a sentence ("the password for root is "), or in a file such as
+	// .netrc.
 	secretInSentence = lazyregexp.New(`(?i)(pass(?:word|wd|phrase)|_pass|\w\wpw|\bsecret|\btoken|\bticket|\bapi[ _-]?key)[ \t]+(?:value:? |id: )?(?:(?:for|of) (?:\S+ ){1,3}?(?:is|was|to):? |(?:for|of) (?:\S+ ){0,2}?\S+: |(?:is|was|(?:set |changed )?to):? )?`)
-	// prose matches words that follow such a name in messages of sshd, PAM, systemd and corosync.
+	// prose matches ordinary words that follow "password" or "token" in messages of sshd, PAM, systemd and corosync, as in "password
+	// expired". Such a word is not the secret.
 	prose = lazyregexp.New(`(?i)^(for|of|has|not|no|is|was|and|or|in|to|from|file|check|changed?|expired|required|requests?|authentication|agent|` +
 		`unable|could|incorrect|invalid|wrong|missing|empty|failed|timed|timeout|lost|loss|retransmits?|warning|hold)\b[.,:;]?(\s|$)`)
 
@@ -61,8 +64,8 @@ func findNamed(text string) (found []span) {
 	return append(found, inSentences...)
 }
 
-// valueAt returns the value that begins at a place. A password can contain spaces, so without quotes it ends only with the line,
-// or at the next flag if it is an argument.
+// valueAt returns the span of the secret value that begins at from. A quoted value ends at its closing quote, and a key or token at the
+// next space. A password or a list can contain spaces, so it reaches to the end of the line, or with isArgument to the next flag.
 func valueAt(text string, from int, name string, isArgument bool) span {
 	rest := text[from:]
 	name = strings.ToLower(name)

@@ -1,8 +1,10 @@
 // Package scrub removes secrets from text that leaves the cluster: journals, the output of commands, and configuration files.
 //
-// It has three means. A Scrubber learns the values of the cluster's secrets, and removes them wherever they are. It removes what
-// has the form of a secret, or follows the name of one. And of a configuration file it keeps only values that are known to be
-// harmless. A password that the cluster does not store, in a sentence that does not name it as one, is not found.
+// It works in three ways. A Scrubber learns the values of the cluster's secrets, and removes them wherever they appear. It removes text
+// that has the form of a secret, or follows the name of one. In a configuration file, it keeps only the values that are known to be
+// harmless.
+//
+// It cannot find a password that the cluster does not store, if the text does not name it as a password.
 package scrub
 
 import (
@@ -19,13 +21,13 @@ import (
 // Mark stands for a removed text.
 const Mark = "***"
 
-// minSecret is the minimum length of a value that is searched for. A shorter one would hide too much other text.
+// minSecret is the minimum length of a learned secret. Removing a shorter value everywhere would hide too much other text.
 const minSecret = 4
 
-// A Scrubber removes secrets. The zero value has learned none. Add and Learn must not run beside other methods.
+// A Scrubber removes secrets from text. The zero value is ready to use. Add, Learn and LearnFile must not run concurrently with any method.
 type Scrubber struct{ values []string }
 
-// Add adds the value of a secret, also in the forms that it has in JSON, in a URL, in a shell's quotes and in base64.
+// Add adds the value of a secret. It also adds the value as it looks in JSON, in a URL, in shell quotes and in base64.
 func (s *Scrubber) Add(secret string) {
 	secret = strings.TrimSpace(secret)
 	if len(secret) < minSecret {
@@ -48,12 +50,13 @@ type span struct{ from, to int }
 
 var colour = lazyregexp.New("\x1b\\[[0-9;]*m")
 
-// Text returns a text without secrets, and without the colours that could separate a secret from its name.
+// Text returns the text with Mark in place of each secret. It first removes ANSI color codes, because one between a name and its value
+// would hide the secret from the patterns.
 func (s *Scrubber) Text(text string) string {
 	if strings.Contains(text, "\x1b") {
 		text = colour.ReplaceAllString(text, "")
 	}
-	// All means search the original text, so that none destroys what another would recognise.
+	// Each search gets the original text. If one had already replaced a part, another might not recognize its secret any more.
 	found := slices.Concat(s.findValues(text), findForms(text), findNamed(text), findURLs(text), findRandom(text))
 	slices.SortFunc(found, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 
@@ -73,6 +76,7 @@ func (s *Scrubber) Text(text string) string {
 	return b.String() + text[done:]
 }
 
+// findValues finds each occurrence of a learned secret, including those that overlap.
 func (s *Scrubber) findValues(text string) (found []span) {
 	for _, value := range s.values {
 		for at := 0; ; at++ {
@@ -98,8 +102,8 @@ func tail(text string) string {
 	return text[max(0, len(text)-length):]
 }
 
-// Lines is Text for the successive lines of one program. journald makes an entry of each line, so a private key is many entries,
-// and a value can be in the entry after its name.
+// Lines scrubs successive log lines of one program as Text does, and also removes secrets that span lines. journald stores each line as an
+// entry of its own, so a private key takes many entries, and a value can be in the entry after its name.
 func (s *Scrubber) Lines(lines []string) []string {
 	clean := make([]string, len(lines))
 	for i, line := range lines {
@@ -122,7 +126,8 @@ func (s *Scrubber) Lines(lines []string) []string {
 // maxKeyLines is more than an RSA key of 8192 bits has.
 const maxKeyLines = 128
 
-// keyAround returns the lines of the private key that begins or ends in line i. Its other end can be outside of the period.
+// keyAround returns the range of lines that hold the body of a private key, whose BEGIN or END marker is in line i. The other marker can be
+// missing, because it is outside the period that was read. The key then reaches as far as the lines look like base64.
 func keyAround(lines []string, i int) (from, to int) {
 	isEnd := func(line string) bool { return strings.Contains(line, "END ") && strings.Contains(line, "PRIVATE KEY") }
 	if isEnd(lines[i]) {
