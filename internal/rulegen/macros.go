@@ -86,6 +86,7 @@ func splitArguments(text string) (arguments []string, rest string, closed bool) 
 	depth, start := 0, 0
 	var quote rune
 	for i, c := range text {
+		isClosingBracket := c == ')' || c == '}'
 		switch {
 		case quote != 0:
 			if c == quote {
@@ -95,7 +96,7 @@ func splitArguments(text string) (arguments []string, rest string, closed bool) 
 			quote = c
 		case c == '(', c == '{':
 			depth++
-		case depth > 0 && (c == ')' || c == '}'):
+		case depth > 0 && isClosingBracket:
 			depth--
 		case depth == 0 && c == ',':
 			arguments = append(arguments, strings.TrimSpace(text[start:i]))

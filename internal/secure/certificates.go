@@ -95,7 +95,10 @@ func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	if _, err := pair.Leaf.Verify(later); err != nil {
 		return false
 	}
-	return pair.Leaf.Subject.CommonName == n.Name && (!n.Addr.IsValid() || pair.Leaf.VerifyHostname(n.Addr.WithZone("").String()) == nil)
+	if pair.Leaf.Subject.CommonName != n.Name {
+		return false
+	}
+	return !n.Addr.IsValid() || pair.Leaf.VerifyHostname(n.Addr.WithZone("").String()) == nil
 }
 
 // ClientTLS returns the settings that accept only the exporters of the cluster with a CA.

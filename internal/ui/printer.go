@@ -54,7 +54,8 @@ func (p *Printer) refresh(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.dropOldMigrations(now)
-	if p.since.IsZero() || !p.Terminal && now.Sub(p.written) < maxSilence {
+	isDue := p.Terminal || now.Sub(p.written) >= maxSilence
+	if p.since.IsZero() || !isDue {
 		return
 	}
 	text := p.current(now)

@@ -34,7 +34,8 @@ func (p *Printer) printMigration(e Event) {
 	firstTrouble := now.Troubled() && !m.warned
 	changed := m.Phase != now.Phase || firstTrouble
 	m.warned = m.warned || now.Troubled()
-	due := !p.Terminal && (changed || p.Verbose || e.Time.Sub(m.written) >= maxSilence)
+	isWorthALine := changed || p.Verbose || e.Time.Sub(m.written) >= maxSilence
+	due := !p.Terminal && isWorthALine
 	m.Progress = now
 	m.received = time.Now()
 

@@ -59,8 +59,13 @@ func Fold(text string, width int) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		line, complete := strings.CutSuffix(line, "\n")
+		neededWidth := widthOf(line)
+		if !complete {
+			neededWidth += cursorWidth
+		}
+
 		switch {
-		case widthOf(line) <= width && complete || widthOf(line)+cursorWidth <= width:
+		case neededWidth <= width:
 			b.WriteString(line)
 		case strings.HasPrefix(line, "\r"):
 			start := 1 + len(invisible.FindString(line[1:]))
@@ -97,7 +102,7 @@ func fold(b *strings.Builder, line string, width int) {
 func lastColumn(line string, limit int) (start int) {
 	runes := []rune(line)
 	for i := range runes[:min(len(runes), limit)] {
-		if runes[i] != ' ' && (i == 0 || runes[i-1] == ' ' && (i == 1 || runes[i-2] == ' ')) {
+		if beginsColumn(runes, i) {
 			start = i
 		}
 	}
@@ -105,4 +110,10 @@ func lastColumn(line string, limit int) (start int) {
 		start += 2
 	}
 	return start
+}
+
+// beginsColumn reports whether a column of a table begins at an index: with text after two spaces, or with the first text of the line.
+func beginsColumn(line []rune, at int) bool {
+	before := string(line[max(at-2, 0):at])
+	return line[at] != ' ' && strings.Trim(before, " ") == ""
 }

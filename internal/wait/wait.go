@@ -90,7 +90,7 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 		switch {
 		case err != nil && ctx.Err() != nil:
 			return p.ended(seen, err)
-		case err != nil && (p.Again == nil || !p.Again(err)):
+		case err != nil && !p.isTemporary(err):
 			return p.ended("", err)
 		case err != nil:
 			state = err.Error() + after("; last seen: ", seen)
@@ -101,7 +101,9 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 		}
 
 		now := p.Clock.Now()
-		if line := Line(p.What, state); p.Show != nil && (line != shown || now.Sub(shownAt) >= ShowAgain) {
+		line := Line(p.What, state)
+		isDue := line != shown || now.Sub(shownAt) >= ShowAgain
+		if p.Show != nil && isDue {
 			p.Show(line)
 			shown = line
 			shownAt = now
@@ -115,6 +117,9 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 		}
 	}
 }
+
+// isTemporary reports whether the Poll continues after an error of the check.
+func (p Poll) isTemporary(err error) bool { return p.Again != nil && p.Again(err) }
 
 // ended is the error of a wait that ends before its limit.
 func (p Poll) ended(seen string, err error) error {
@@ -144,7 +149,10 @@ func Retry(ctx context.Context, p Policy, do func(context.Context) error) error 
 
 	for try := 1; ; try++ {
 		err := do(ctx)
-		if err == nil || try >= p.Tries || ctx.Err() != nil || p.Again != nil && !p.Again(err) {
+		if err == nil || try >= p.Tries || ctx.Err() != nil {
+			return err
+		}
+		if p.Again != nil && !p.Again(err) {
 			return err
 		}
 

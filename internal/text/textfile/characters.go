@@ -23,7 +23,8 @@ func Clean(data []byte) string {
 		default:
 			out = utf8.AppendRune(out, r)
 		}
-		if !IsOddSpace(r) && (r != ' ' || visibleEnd == len(out)-1) {
+		isSpaceAfterOddSpace := r == ' ' && visibleEnd != len(out)-1
+		if !IsOddSpace(r) && !isSpaceAfterOddSpace {
 			visibleEnd = len(out)
 		}
 		previous = r
@@ -45,7 +46,8 @@ func belongsTo(previous, r rune) bool {
 		return false
 	}
 	const firstTag = 0xe0020 // of the characters that make the flag of a region
-	return r >= '\u200c' && r <= '\u200f' || r >= firstTag || unicode.Is(unicode.Variation_Selector, r)
+	isJoinerOrDirectionMark := r >= '\u200c' && r <= '\u200f'
+	return isJoinerOrDirectionMark || r >= firstTag || unicode.Is(unicode.Variation_Selector, r)
 }
 
 // IsOddSpace returns whether a character looks like a space but is none, such as a non-breaking space.
@@ -64,7 +66,9 @@ func Unquote(text string) string {
 	if len(text) < firstSize+lastSize {
 		return text
 	}
-	paired := first == last && strings.ContainsRune("\"'`", first) || IsCurlyQuote(first) && IsCurlyQuote(last)
+	isStraightPair := first == last && strings.ContainsRune("\"'`", first)
+	isCurlyPair := IsCurlyQuote(first) && IsCurlyQuote(last)
+	paired := isStraightPair || isCurlyPair
 	inner := text[firstSize : len(text)-lastSize]
 	if !paired || strings.ContainsRune(inner, first) || strings.ContainsRune(inner, last) {
 		return text

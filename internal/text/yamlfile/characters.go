@@ -46,7 +46,8 @@ func checkScalars(n *yaml.Node, isKey bool) *Error {
 	if n.Style != 0 { // quotes say that the text is meant as it is
 		return nil
 	}
-	if isKey && strings.ContainsFunc(n.Value, textfile.IsOddSpace) || hasOddSeparator(n.Value) {
+	isKeyWithOddSpace := isKey && strings.ContainsFunc(n.Value, textfile.IsOddSpace)
+	if isKeyWithOddSpace || hasOddSeparator(n.Value) {
 		return &Error{Line: n.Line, Text: "the line " + textfile.Cause("\u00a0")}
 	}
 
@@ -153,5 +154,8 @@ func EscapeHidden(text []byte) []byte {
 }
 
 func isHidden(r rune) bool {
-	return r >= utf8.RuneSelf && (textfile.IsInvisible(r) || textfile.IsOddSpace(r) || plaintext.IsControl(r))
+	if r < utf8.RuneSelf {
+		return false
+	}
+	return textfile.IsInvisible(r) || textfile.IsOddSpace(r) || plaintext.IsControl(r)
 }

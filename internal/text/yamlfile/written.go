@@ -71,9 +71,16 @@ func (o *original) restorePlain(n *yaml.Node) {
 
 // moveTo moves to the beginning of a node, before the characters that were removed there.
 func (o *original) moveTo(n *yaml.Node) {
-	for o.clean != "" && (o.line < n.Line || o.line == n.Line && o.column < n.Column) {
+	for o.clean != "" && o.isBefore(n) {
 		o.step()
 	}
+}
+
+func (o *original) isBefore(n *yaml.Node) bool {
+	if o.line != n.Line {
+		return o.line < n.Line
+	}
+	return o.column < n.Column
 }
 
 // step moves behind the next character of the clean text.

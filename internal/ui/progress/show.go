@@ -60,7 +60,8 @@ const stopCommand = "`quorate operation stop`"
 func Show(records []Record, now time.Time) []Operation {
 	var all []Operation
 	for _, r := range records {
-		if !r.Ended || !r.Seen && now.Sub(r.Alive) < resultShown {
+		isRecentAndUnread := !r.Seen && now.Sub(r.Alive) < resultShown
+		if !r.Ended || isRecentAndUnread {
 			all = append(all, r.show(now))
 		}
 	}
