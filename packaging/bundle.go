@@ -111,14 +111,20 @@ func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, e
 
 // BeginBundle writes files for the user to edit, and returns the names of the new ones. It does not change files that exist.
 func BeginBundle(dir string, parts []Part) (out []string, err error) {
-	begun, err := ReadParts(parts...)
-	for _, name := range slices.Sorted(maps.Keys(begun)) {
-		if _, missing := os.Stat(filepath.Join(dir, name)); err == nil && missing != nil {
-			err = replace(dir, name, begun[name])
-			out = append(out, name)
+	files, err := ReadParts(parts...)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			continue
+		}
+		out = append(out, name)
+		if err := replace(dir, name, files[name]); err != nil {
+			return out, err
 		}
 	}
-	return out, err
+	return out, nil
 }
 
 // compare returns the necessary changes, and the files that the user has changed. before has the checksums of the last bundle.
@@ -128,7 +134,7 @@ func compare(dir string, want map[string][]byte, before map[string]string) (r Re
 	for _, name := range slices.Compact(names) {
 		have, err := os.ReadFile(filepath.Join(dir, name))
 		text, wanted := want[name]
-		own := before[name] == fmt.Sprintf("%x", sha256.Sum256(have))
+		isUnedited := before[name] == fmt.Sprintf("%x", sha256.Sum256(have))
 
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
@@ -139,11 +145,11 @@ func compare(dir string, want map[string][]byte, before map[string]string) (r Re
 			return r, nil, err
 		case wanted && bytes.Equal(have, text):
 			r.Same = append(r.Same, name)
-		case wanted && own:
+		case wanted && isUnedited:
 			r.Updated = append(r.Updated, name)
 		case wanted:
 			changed = append(changed, name)
-		case own:
+		case isUnedited:
 			r.Removed = append(r.Removed, name)
 		default:
 			r.Kept = append(r.Kept, name)

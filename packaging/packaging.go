@@ -86,12 +86,25 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		return "", nil, err
 	}
 
-	read := func(name string) []byte {
-		text, _ := debFiles.ReadFile(name) // it is in the program
-		return text
+	data, err := d.installedFiles()
+	if err != nil {
+		return "", nil, err
 	}
+
+	controlTar, controlErr := tarGz(d.controlFiles(arch, data))
+	dataTar, dataErr := tarGz(append(directories(data), data...))
+	archive = arArchive(
+		debFile{name: "debian-binary", data: []byte("2.0\n")},
+		debFile{name: "control.tar.gz", data: controlTar},
+		debFile{name: "data.tar.gz", data: dataTar},
+	)
+	return debFileName(d.Version, arch), archive, errors.Join(controlErr, dataErr)
+}
+
+// installedFiles returns the files that the package puts on a machine.
+func (d Deb) installedFiles() ([]debFile, error) {
 	data := []debFile{
-		{"etc/default/quorate", 0o644, read("default/quorate")},
+		{"etc/default/quorate", 0o644, embeddedDebFile("default/quorate")},
 		{PackagedProgram[1:], 0o755, d.Program},
 		{"usr/lib/systemd/system/quorate.service", 0o644, []byte(unit)},
 		{PackagedCopyright[1:], 0o644, d.Copyright},
@@ -99,15 +112,15 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 
 	completions, err := completionFiles()
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	manPages, err := manFiles()
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	nutExamples, err := nutFiles()
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	data = slices.Concat(data, completions, manPages, nutExamples)
 
@@ -115,29 +128,36 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 	for _, name := range manual.Names() {
 		data = append(data, debFile{"usr/share/doc/quorate/" + name, 0o644, pages[name]})
 	}
+	return data, nil
+}
 
+// controlFiles returns the files for dpkg: the description of the package, its checksums and its scripts.
+func (d Deb) controlFiles(arch string, installed []debFile) []debFile {
 	var sums strings.Builder
 	size := 0
-	for _, f := range data {
+	for _, f := range installed {
 		size += len(f.data)
 		if strings.HasPrefix(f.name, "usr/") {
 			fmt.Fprintf(&sums, "%x  %s\n", md5.Sum(f.data), f.name)
 		}
 	}
-	control := strings.NewReplacer("@VERSION@", DebVersion(d.Version), "@ARCH@", arch, "@SIZE@", fmt.Sprint(size>>10)).Replace(string(read("deb/control")))
+	sizeKiB := size >> 10
+	fill := strings.NewReplacer("@VERSION@", DebVersion(d.Version), "@ARCH@", arch, "@SIZE@", fmt.Sprint(sizeKiB))
+	control := fill.Replace(string(embeddedDebFile("deb/control")))
 
-	controlTar, err := tarGz([]debFile{
+	return []debFile{
 		{"conffiles", 0o644, []byte("/etc/default/quorate\n")},
 		{"control", 0o644, []byte(control)},
 		{"md5sums", 0o644, []byte(sums.String())},
-		{"postinst", 0o755, read("deb/postinst")},
-		{"postrm", 0o755, read("deb/postrm")},
-		{"prerm", 0o755, read("deb/prerm")},
-	})
-	dataTar, derr := tarGz(append(directories(data), data...))
+		{"postinst", 0o755, embeddedDebFile("deb/postinst")},
+		{"postrm", 0o755, embeddedDebFile("deb/postrm")},
+		{"prerm", 0o755, embeddedDebFile("deb/prerm")},
+	}
+}
 
-	name = debFileName(d.Version, arch)
-	return name, arArchive(debFile{name: "debian-binary", data: []byte("2.0\n")}, debFile{name: "control.tar.gz", data: controlTar}, debFile{name: "data.tar.gz", data: dataTar}), errors.Join(err, derr)
+func embeddedDebFile(name string) []byte {
+	text, _ := debFiles.ReadFile(name) // reading an embedded file cannot fail
+	return text
 }
 
 // directories returns those above some files, parents first. dpkg needs each directory before its first file.
@@ -200,25 +220,36 @@ func tarGz(files []debFile) ([]byte, error) {
 	zipped := gzip.NewWriter(&out)
 	archive := tar.NewWriter(zipped)
 	for _, f := range files {
-		header := tar.Header{Name: "./" + f.name, Typeflag: tar.TypeReg, Mode: f.mode, Size: int64(len(f.data)), ModTime: time.Unix(0, 0), Uname: "root", Gname: "root", Format: tar.FormatGNU}
-		if strings.HasSuffix(f.name, "/") {
-			header.Typeflag, header.Mode = tar.TypeDir, 0o755
+		header := tar.Header{
+			Name:     "./" + f.name,
+			Typeflag: tar.TypeReg,
+			Mode:     f.mode,
+			Size:     int64(len(f.data)),
+			ModTime:  time.Unix(0, 0),
+			Uname:    "root",
+			Gname:    "root",
+			Format:   tar.FormatGNU,
 		}
-		err := archive.WriteHeader(&header)
-		_, werr := archive.Write(f.data)
-		errs = append(errs, err, werr)
+		if strings.HasSuffix(f.name, "/") {
+			header.Typeflag = tar.TypeDir
+			header.Mode = 0o755
+		}
+		headerErr := archive.WriteHeader(&header)
+		_, dataErr := archive.Write(f.data)
+		errs = append(errs, headerErr, dataErr)
 	}
-	err := errors.Join(append(errs, archive.Close(), zipped.Close())...)
-	return out.Bytes(), err
+	errs = append(errs, archive.Close(), zipped.Close())
+	return out.Bytes(), errors.Join(errs...)
 }
 
 // arArchive returns an archive of ar(1), the outer format of a Debian package.
 func arArchive(files ...debFile) []byte {
 	out := []byte("!<arch>\n")
 	for _, f := range files {
+		// The header has the name, the time, the owner, the group, the mode and the size.
 		out = fmt.Appendf(out, "%-16s%-12d%-6d%-6d%-8s%-10d`\n", f.name, 0, 0, 0, "100644", len(f.data))
 		out = append(out, f.data...)
-		if len(f.data)%2 == 1 {
+		if len(f.data)%2 == 1 { // each header begins at an even offset
 			out = append(out, '\n')
 		}
 	}

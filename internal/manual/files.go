@@ -55,15 +55,20 @@ func Read(name string) ([]byte, error) {
 	if err != nil || path.Ext(name) != ".md" {
 		return data, err
 	}
+
 	sourceDir := path.Dir(strings.TrimPrefix(name, "docs/"))
-	return localLink.ReplaceAllFunc(comment.ReplaceAll(data, nil), func(link []byte) []byte {
-		m := localLink.FindSubmatch(link)
-		source := path.Join(sourceDir, string(m[2]))
-		if _, err := fs.Stat(locate(place(source))); err != nil {
-			return fmt.Appendf(nil, "%s (`%s` in the source)", m[1], path.Join("docs", source))
+	rewriteLink := func(link []byte) []byte {
+		parts := localLink.FindSubmatch(link)
+		text, file, anchor := parts[1], parts[2], parts[3]
+		source := path.Join(sourceDir, string(file))
+		target := place(source)
+		if _, err := fs.Stat(locate(target)); err != nil {
+			return fmt.Appendf(nil, "%s (`%s` in the source)", text, path.Join("docs", source))
 		}
-		return fmt.Appendf(nil, "[%s](%s%s)", m[1], relative(name, place(source)), m[3])
-	}), nil
+		return fmt.Appendf(nil, "[%s](%s%s)", text, relative(name, target), anchor)
+	}
+	withoutComments := comment.ReplaceAll(data, nil)
+	return localLink.ReplaceAllFunc(withoutComments, rewriteLink), nil
 }
 
 // relative returns the link from one of Files to another.

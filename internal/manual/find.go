@@ -73,7 +73,8 @@ func Topics() []Topic {
 // key is the same for NodeDown, node-down, docs/runbooks/NodeDown.md and a link to that runbook.
 func key(name string) string {
 	name, _, _ = strings.Cut(strings.ToLower(name), "#")
-	words := strings.FieldsFunc(strings.TrimSuffix(path.Base(name), ".md"), func(r rune) bool { return strings.ContainsRune("-_ ", r) })
+	name = strings.TrimSuffix(path.Base(name), ".md")
+	words := strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("-_ ", r) })
 	return strings.Join(words, "")
 }
 
@@ -98,19 +99,24 @@ func Find(name string) (Topic, bool) {
 
 // Similar returns some topics whose names contain a name or differ little from it. The nearest is first.
 func Similar(name string) (all []Topic) {
-	const most, longest, typos = 8, 60, 3
+	const (
+		maxTopics     = 8
+		maxNameLength = 60
+		maxTypos      = 3
+	)
 	want := key(name)
-	if want == "" || len(want) > longest {
+	if want == "" || len(want) > maxNameLength {
 		return nil
 	}
+
 	distance := func(t Topic) int { return levenshtein.ComputeDistance(want, key(t.Name)) }
 	for _, t := range Topics() {
-		if strings.Contains(key(t.Name), want) || distance(t) <= min(typos, len(want)/3) {
+		if strings.Contains(key(t.Name), want) || distance(t) <= min(maxTypos, len(want)/3) {
 			all = append(all, t)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Topic) int { return distance(a) - distance(b) })
-	return all[:min(len(all), most)]
+	return all[:min(len(all), maxTopics)]
 }
 
 // Path returns the path of the topic at an exporter, with its anchor.

@@ -25,7 +25,8 @@ func IsPath(path string) bool {
 // Rebase makes the links to SourceURL in a text point to the exporter at base. It inserts base as it is, so that can be a template.
 func Rebase(text, base string) string {
 	return sourceLink.ReplaceAllStringFunc(text, func(link string) string {
-		return base + "/" + strings.TrimSuffix(place(strings.TrimPrefix(link, SourceURL)), ".md")
+		file := place(strings.TrimPrefix(link, SourceURL))
+		return base + "/" + strings.TrimSuffix(file, ".md")
 	})
 }
 
@@ -46,5 +47,6 @@ func ParseBase(address string) (string, error) {
 	if err != nil || u.Hostname() == "" || !plainURL.MatchString(address) {
 		return "", errors.New("invalid address for runbooks: give that of an exporter, without a login, such as http://192.0.2.1:9921")
 	}
-	return u.Scheme + "://" + u.Host + strings.TrimSuffix(strings.TrimRight(u.EscapedPath(), "/"), "/runbooks"), nil
+	path := strings.TrimRight(u.EscapedPath(), "/")
+	return u.Scheme + "://" + u.Host + strings.TrimSuffix(path, "/runbooks"), nil
 }

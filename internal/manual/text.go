@@ -26,17 +26,19 @@ func (t Topic) Text() (string, error) {
 }
 
 func (t Topic) linkAsCommand(link string) string {
-	m := localLink.FindStringSubmatch(link)
-	if path.Ext(m[2]) != ".md" {
+	parts := localLink.FindStringSubmatch(link)
+	text, file := parts[1], parts[2]
+	if path.Ext(file) != ".md" {
 		return link
 	}
-	name := wholePage(path.Join(path.Dir(t.File), m[2])).Name
+
+	name := wholePage(path.Join(path.Dir(t.File), file)).Name
 	command := "`quorate runbook " + name + "`"
-	if anchor := strings.TrimPrefix(m[3], "#"); anchor != "" {
+	if anchor := strings.TrimPrefix(parts[3], "#"); anchor != "" {
 		command += fmt.Sprintf(", section %q", strings.ReplaceAll(anchor, "-", " "))
 	}
-	if m[1] == name+".md" {
+	if text == name+".md" {
 		return command
 	}
-	return m[1] + " (" + command + ")"
+	return text + " (" + command + ")"
 }

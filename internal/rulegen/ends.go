@@ -58,7 +58,8 @@ func parseEnd(text string, functions map[string]function) (*template.Template, e
 	if err != nil {
 		return nil, err
 	}
-	return template.New("").Option("missingkey=zero").Funcs(template.FuncMap{"reReplaceAll": reReplaceAll}).Parse("{{ $labels := . }}" + text)
+	end := template.New("").Option("missingkey=zero").Funcs(template.FuncMap{"reReplaceAll": reReplaceAll})
+	return end.Parse("{{ $labels := . }}" + text)
 }
 
 func reReplaceAll(pattern, replacement, text string) (string, error) {

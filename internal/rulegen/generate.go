@@ -101,7 +101,8 @@ func (g generator) group(file string, source sourceGroup) (alerts.Group, error) 
 			return group, fmt.Errorf("%s%s: %w", rule.Alert, rule.Record, err)
 		}
 		for _, generated := range rules {
-			if !g.Changes[generated.Alert].Off || generated.Alert == "" {
+			isAlertSwitchedOff := generated.Alert != "" && g.Changes[generated.Alert].Off
+			if !isAlertSwitchedOff {
 				group.Rules = append(group.Rules, generated)
 			}
 		}
@@ -160,10 +161,13 @@ func (g generator) alertRules(file string, source sourceRule, functions map[stri
 		return nil, fmt.Errorf("for: %w", err)
 	}
 	functions["twice_for"] = constant(inSeconds(2 * time.Duration(wait)).String())
-	functions["unless_for_is_changed"] = macro{Parameters: []string{"TEXT"}, Text: "TEXT"}.call
-	if changedFor != "" {
-		functions["unless_for_is_changed"] = macro{Parameters: []string{"TEXT"}}.call
+
+	// $unless_for_is_changed(TEXT) gives its argument, or nothing if the user has changed "for".
+	unlessChanged := macro{Parameters: []string{"TEXT"}}
+	if changedFor == "" {
+		unlessChanged.Text = "TEXT"
 	}
+	functions["unless_for_is_changed"] = unlessChanged.call
 
 	if source.Fault == "" && source.Expr == "" {
 		return nil, errors.New("an alert needs fault or expr")

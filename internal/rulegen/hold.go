@@ -62,10 +62,13 @@ func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 	var expr string
 	switch {
 	case rule.Healthy == "":
+		// The fault is 0 for health. Record 0 if it was 0 at any time of the wait, else its value if it existed before the wait too.
 		expr = fmt.Sprintf("min_over_time(%[1]s[%[2]s]) == 0\nor %[1]s and %[1]s offset %[2]s > 0", fault, inSeconds(wait))
 	case rule.ZeroWithoutFault:
+		// A 0 of the fault does not prove health. Record the fault if it was above 0 for the whole wait, and 0 by rule.Healthy.
 		expr = fmt.Sprintf("%[1]s and %[1]s offset %[2]s > 0 and min_over_time(%[1]s[%[2]s]) > 0\n%[3]s", fault, inSeconds(wait), orEnd(rule))
 	default:
+		// The fault exists only while it lasts. Record it if it exists at the start, the middle and the end of the wait.
 		seen = fault
 		expr = fmt.Sprintf("%[1]s and %[2]s offset %[3]s and %[2]s offset %[4]s\n%[5]s unless %[2]s",
 			positive(fault, rule.KeepsValue), fault, inSeconds(wait/2), inSeconds(wait), orEnd(rule))

@@ -46,11 +46,15 @@ func (m *memory) lastKnown(arguments []string) (string, error) {
 		return "", fmt.Errorf("%q is no time of more than %s: use last_over_time", arguments[1], model.Duration(recentRange))
 	}
 
-	name, matchers := arguments[0], ""
+	name := arguments[0]
+	matchers := ""
 	if at := strings.IndexByte(name, '{'); at >= 0 {
 		name, matchers = name[:at], name[at:]
 	}
-	window := strings.Join(append([]string{"[" + model.Duration(recentRange).String() + "]"}, arguments[2:]...), " ")
+	window := "[" + model.Duration(recentRange).String() + "]"
+	if len(arguments) == 3 {
+		window += " " + arguments[2] // the offset
+	}
 	copied := m.copyOf(name, arguments[1], time.Duration(hold))
 
 	return fmt.Sprintf("(last_over_time(%[1]s%[3]s%[4]s) or last_over_time(%[2]s%[3]s%[4]s))", name, copied, matchers, window), nil

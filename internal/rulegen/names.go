@@ -97,8 +97,9 @@ func (n Names) Template(text string) string {
 			if singleWord.MatchString(literal) && !strings.Contains(action, "query") {
 				return literal
 			}
-			last := len(literal) - 1
-			return literal[:1] + n.query(literal[1:last], "'") + literal[last:]
+			quote := literal[:1]
+			content := literal[1 : len(literal)-1]
+			return quote + n.query(content, "'") + quote
 		})
 	})
 }

@@ -78,7 +78,9 @@ func sign(template, ca *x509.Certificate, caKey crypto.PrivateKey) (cert, key []
 	if err != nil {
 		return nil, nil, err
 	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), nil
+	cert = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER})
+	key = pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})
+	return cert, key, nil
 }
 
 // isValidFor reports whether a certificate with its key is from a trusted CA, has the names of a node, and has a third of its life left.

@@ -36,8 +36,11 @@ type Renewer struct {
 // If that fails, it returns the best key pair that it has, beside the error.
 func (r *Renewer) KeyPair(stored []byte, now time.Time, secrets func() (Secrets, error)) ([]byte, error) {
 	err := r.renew(stored, now, secrets)
-	inTime := now.After(r.start.Add(lastDays-overlap)) && now.Before(r.start.Add(year+overlap-lastDays))
-	if inTime && bytes.Equal(stored, r.stored) {
+
+	notBefore := r.start.Add(-overlap)
+	notAfter := r.start.Add(year + overlap)
+	isWellWithinValidity := now.After(notBefore.Add(lastDays)) && now.Before(notAfter.Add(-lastDays))
+	if isWellWithinValidity && bytes.Equal(stored, r.stored) {
 		return r.yearly, err
 	}
 	return stored, err

@@ -17,6 +17,8 @@ const (
 	Red    Color = "\x1b[1;31m"
 )
 
+const resetColor = "\x1b[0m"
+
 // A Highlight is a verdict within the text of a report.
 type Highlight struct {
 	Text  string
@@ -29,7 +31,7 @@ func Colored(text string, highlights []Highlight) string {
 	var pairs []string
 	for _, h := range slices.SortedStableFunc(slices.Values(highlights), longestFirst) {
 		if shown := plaintext.Line(h.Text); shown != "" {
-			pairs = append(pairs, shown, string(h.Color)+shown+"\x1b[0m")
+			pairs = append(pairs, shown, string(h.Color)+shown+resetColor)
 		}
 	}
 	return strings.NewReplacer(pairs...).Replace(text)

@@ -31,6 +31,9 @@ type Printer struct {
 	drawn      bool // their bars are on the terminal
 }
 
+// eraseLine moves the cursor of a terminal to the beginning of its line, and erases the line.
+const eraseLine = "\r\x1b[K"
+
 // maxSilence is the time after which the current state is written where there is no terminal.
 const maxSilence = 30 * time.Second
 
@@ -112,14 +115,14 @@ func (p *Printer) Print(e Event) {
 
 func (p *Printer) overwrite(text string) {
 	p.drawMigrations()
-	p.write("\r\x1b[K" + text)
+	p.write(eraseLine + text)
 	p.open = true
 }
 
 func (p *Printer) clear() {
 	p.eraseMigrations()
 	if p.open {
-		p.write("\r\x1b[K")
+		p.write(eraseLine)
 		p.open = false
 	}
 }
@@ -164,7 +167,9 @@ func (p *Printer) line(e Event) (text string, temporary bool) {
 	case EventSkip:
 		return who + ": " + e.Text, true // the summary lists all skipped steps
 	case EventError:
-		text := strings.TrimPrefix(strings.TrimPrefix(e.Text, e.Node+": "), fmt.Sprintf("step %s: ", e.Step)) // who has both
+		// The line begins with the step and the node, so the text need not repeat them.
+		text := strings.TrimPrefix(e.Text, e.Node+": ")
+		text = strings.TrimPrefix(text, fmt.Sprintf("step %s: ", e.Step))
 		return strings.Join(append([]string{who + ": FAILED: " + text}, e.Log...), "\n    "), false
 	}
 	return "", true

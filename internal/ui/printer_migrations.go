@@ -23,23 +23,23 @@ type shownMigration struct {
 // printMigration keeps a running migration below the last line of a terminal. Elsewhere, it writes a line when the state changes,
 // and after maxSilence. The end is always a permanent line.
 func (p *Printer) printMigration(e Event) {
-	now := *e.Migration
-	i := slices.IndexFunc(p.migrations, func(m shownMigration) bool { return m.UPID == now.UPID })
+	latest := *e.Migration
+	i := slices.IndexFunc(p.migrations, func(m shownMigration) bool { return m.UPID == latest.UPID })
 	if i < 0 {
 		i = len(p.migrations)
 		p.migrations = append(p.migrations, shownMigration{})
 	}
 
 	m := &p.migrations[i]
-	firstTrouble := now.Troubled() && !m.warned
-	changed := m.Phase != now.Phase || firstTrouble
-	m.warned = m.warned || now.Troubled()
+	firstTrouble := latest.Troubled() && !m.warned
+	changed := m.Phase != latest.Phase || firstTrouble
+	m.warned = m.warned || latest.Troubled()
 	isWorthALine := changed || p.Verbose || e.Time.Sub(m.written) >= maxSilence
 	due := !p.Terminal && isWorthALine
-	m.Progress = now
+	m.Progress = latest
 	m.received = time.Now()
 
-	if due || now.Ended() {
+	if due || latest.Ended() {
 		text, _ := p.line(e)
 		p.clear()
 		p.write(text + "\n")
@@ -47,7 +47,7 @@ func (p *Printer) printMigration(e Event) {
 		m.written = e.Time
 	}
 
-	if now.Ended() {
+	if latest.Ended() {
 		p.migrations = slices.Delete(p.migrations, i, i+1)
 	}
 	if p.Terminal {
@@ -73,12 +73,13 @@ func (p *Printer) drawMigrations() {
 	if more := len(p.migrations) - maxBars; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
+
 	text := eraseBelow
 	for _, line := range lines {
 		text += "\n\r" + plaintext.Line(line) // Fold cuts such a line, and does not wrap it
 	}
 	p.write(text)
-	p.write(fmt.Sprintf("\x1b[%dA", len(lines)))
+	p.write(fmt.Sprintf("\x1b[%dA", len(lines))) // moves the cursor up
 	p.drawn = true
 }
 

@@ -31,14 +31,16 @@ func (r *Redactor) Add(s string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.secrets = append(r.secrets, s, url.QueryEscape(s), url.PathEscape(s), plaintext.Line(s), plaintext.Lines(s))
-	for _, html := range []bool{false, true} {
-		var b bytes.Buffer
-		e := json.NewEncoder(&b)
-		e.SetEscapeHTML(html)
-		if err := e.Encode(s); err == nil {
-			r.secrets = append(r.secrets, strings.TrimSuffix(b.String()[1:], "\"\n"))
+	for _, escapeHTML := range []bool{false, true} {
+		var quoted bytes.Buffer
+		encoder := json.NewEncoder(&quoted)
+		encoder.SetEscapeHTML(escapeHTML)
+		if err := encoder.Encode(s); err == nil {
+			withoutQuotes := strings.TrimSuffix(quoted.String()[1:], "\"\n")
+			r.secrets = append(r.secrets, withoutQuotes)
 		}
 	}
+
 	// Longest first, because a secret can be a part of another one.
 	slices.SortFunc(r.secrets, func(a, b string) int { return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a, b)) })
 	r.secrets = slices.Compact(r.secrets)

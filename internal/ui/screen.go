@@ -68,8 +68,7 @@ func Fold(text string, width int) string {
 		case neededWidth <= width:
 			b.WriteString(line)
 		case strings.HasPrefix(line, "\r"):
-			start := 1 + len(invisible.FindString(line[1:]))
-			b.WriteString(line[:start] + string([]rune(line[start:])[:max(width-cursorWidth-1, 0)]) + "…")
+			b.WriteString(cutLine(line, width))
 		default:
 			fold(&b, line, width)
 		}
@@ -80,20 +79,31 @@ func Fold(text string, width int) string {
 	return b.String()
 }
 
+// cutLine shortens a line that begins with \r, so that it leaves room for the cursor. It keeps the escape sequence after the \r.
+func cutLine(line string, width int) string {
+	textStart := 1 + len(invisible.FindString(line[1:]))
+	keptWidth := max(width-cursorWidth-1, 0) // one column is for the ellipsis
+	text := []rune(line[textStart:])
+	return line[:textStart] + string(text[:keptWidth]) + "…"
+}
+
 // word matches the next word with the spaces before it. A command in ` is one word, so that the user can copy it.
 var word = regexp.MustCompile("( *)(repair: .*|[^ `]*`[^`]*`[^ ]*|[^ ]+|$)")
 
+// fold wraps one line between its words.
 func fold(b *strings.Builder, line string, width int) {
 	indent := lastColumn(invisible.ReplaceAllString(line, ""), width/2)
-	at := 0
-	for _, w := range word.FindAllStringSubmatch(line, -1) {
-		n := widthOf(w[2])
-		if at+len(w[1])+n > width && at > indent && n > 0 {
-			b.WriteString("\n" + strings.Repeat(" ", indent) + w[2])
-			at = indent + n
+	column := 0
+	for _, match := range word.FindAllStringSubmatch(line, -1) {
+		spaces, text := match[1], match[2]
+		textWidth := widthOf(text)
+		overflows := column+len(spaces)+textWidth > width
+		if overflows && column > indent && textWidth > 0 {
+			b.WriteString("\n" + strings.Repeat(" ", indent) + text)
+			column = indent + textWidth
 		} else {
-			b.WriteString(w[0])
-			at += len(w[1]) + n
+			b.WriteString(spaces + text)
+			column += len(spaces) + textWidth
 		}
 	}
 }
@@ -106,7 +116,8 @@ func lastColumn(line string, limit int) (start int) {
 			start = i
 		}
 	}
-	if start+1 < len(runes) && runes[start+1] == ' ' && strings.ContainsRune("+-~!?", runes[start]) {
+	beginsWithMark := start+1 < len(runes) && runes[start+1] == ' ' && strings.ContainsRune("+-~!?", runes[start])
+	if beginsWithMark {
 		start += 2
 	}
 	return start

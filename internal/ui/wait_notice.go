@@ -52,7 +52,7 @@ func (n *WaitNotice) refresh(now time.Time) {
 		return
 	}
 	if n.terminal {
-		fmt.Fprint(n.out, "\r\x1b[K"+n.text(now))
+		fmt.Fprint(n.out, eraseLine+n.text(now))
 		n.shown = true
 		return
 	}
@@ -112,7 +112,7 @@ func (n *WaitNotice) Fd() uintptr { return descriptor(n.out) }
 
 func (n *WaitNotice) clear() {
 	if n.shown {
-		fmt.Fprint(n.out, "\r\x1b[K")
+		fmt.Fprint(n.out, eraseLine)
 		n.shown = false
 	}
 }

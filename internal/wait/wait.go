@@ -160,7 +160,9 @@ func Retry(ctx context.Context, p Policy, do func(context.Context) error) error 
 		if n := len(p.Pauses); n > 0 {
 			pause = p.Pauses[min(try, n)-1]
 		}
-		if end, ok := ctx.Deadline(); ok && p.Clock == Clock(WallClock{}) && time.Until(end) < 2*pause {
+		deadline, hasDeadline := ctx.Deadline()
+		isRealTime := p.Clock == Clock(WallClock{}) // the pause of a simulated clock does not use up the time of ctx
+		if hasDeadline && isRealTime && time.Until(deadline) < 2*pause {
 			return err
 		}
 

@@ -8,15 +8,17 @@ import (
 
 // Closest returns the known word that differs least from a mistyped one, or "" if no word is similar.
 func Closest(word string, known []string) string {
+	const maxDistance = 2 // characters that are added, removed or replaced
 	best := ""
-	distance := 3
-	for _, k := range known {
-		if len(word) > 4*len(k) { // the distance to a very long text takes long
+	bestDistance := maxDistance + 1
+	for _, candidate := range known {
+		if len(word) > 4*len(candidate) { // such a word is not similar, and its distance is slow to compute
 			continue
 		}
-		if n := levenshtein.ComputeDistance(strings.ToLower(word), strings.ToLower(k)); n < distance && n < len(k) {
-			best = k
-			distance = n
+		distance := levenshtein.ComputeDistance(strings.ToLower(word), strings.ToLower(candidate))
+		if distance < bestDistance && distance < len(candidate) {
+			best = candidate
+			bestDistance = distance
 		}
 	}
 	return best

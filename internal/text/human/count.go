@@ -29,14 +29,18 @@ func ShortList(names []string) string {
 
 // Size formats a number of bytes: 60.0 GiB.
 func Size[N int64 | float64](bytes N) string {
-	v, units := float64(bytes), []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
-	for ; v >= 1024 && len(units) > 1; units = units[1:] {
-		v /= 1024
+	units := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
+	value := float64(bytes)
+	unit := 0
+	for value >= 1024 && unit < len(units)-1 {
+		value /= 1024
+		unit++
 	}
-	if units[0] == "B" {
-		return fmt.Sprintf("%.0f B", v)
+
+	if unit == 0 {
+		return fmt.Sprintf("%.0f B", value)
 	}
-	return fmt.Sprintf("%.1f %s", v, units[0])
+	return fmt.Sprintf("%.1f %s", value, units[unit])
 }
 
 // Either joins alternatives: "a, b or c".

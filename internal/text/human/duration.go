@@ -15,7 +15,11 @@ const day = 24 * time.Hour
 
 // Duration formats a duration with two units, for tables: 12d 4h, 3h 20m, 5m 3s, 40s.
 func Duration(d time.Duration) string {
-	days, hours, minutes, seconds := int(d.Hours())/24, int(d.Hours())%24, int(d.Minutes())%60, int(d.Seconds())%60
+	days := int(d.Hours()) / 24
+	hours := int(d.Hours()) % 24
+	minutes := int(d.Minutes()) % 60
+	seconds := int(d.Seconds()) % 60
+
 	switch {
 	case days > 0:
 		return fmt.Sprintf("%dd %dh", days, hours)

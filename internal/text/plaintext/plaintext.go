@@ -54,14 +54,16 @@ func IsControl(r rune) bool {
 
 // Cut shortens a text to at most limit characters. The last one is then "…".
 func Cut(text string, limit int) string {
-	count, end := 0, 0
-	for i := range text {
+	count := 0 // of the characters before offset
+	ellipsisAt := 0
+	for offset := range text {
 		if count == limit-1 {
-			end = i
+			ellipsisAt = offset
 		}
-		if count++; count > limit {
-			return text[:end] + "…"
+		if count >= limit {
+			return text[:ellipsisAt] + "…"
 		}
+		count++
 	}
 	return text
 }

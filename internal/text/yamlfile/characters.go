@@ -32,7 +32,8 @@ func checkScalars(n *yaml.Node, isKey bool) *Error {
 		return &Error{Line: n.Line, Text: bareTemplate}
 	}
 	for i, child := range n.Content {
-		if err := checkScalars(child, n.Kind == yaml.MappingNode && i%2 == 0); err != nil {
+		childIsKey := n.Kind == yaml.MappingNode && i%2 == 0
+		if err := checkScalars(child, childIsKey); err != nil {
 			return err
 		}
 	}
@@ -85,21 +86,23 @@ var (
 
 // syntaxError adds the line to an error of the library, and the cause if an editor or a web page has changed the text.
 func syntaxError(text string, err error) *Error {
-	m := libraryError.FindStringSubmatch(err.Error())
-	if a := unknownAnchor.FindStringSubmatch(m[2]); a != nil { // this error has no line number
-		before, _, _ := strings.Cut(text, "*"+a[1])
-		return &Error{Line: 1 + strings.Count(before, "\n"), Text: m[2], Anchor: a[1], Syntax: true}
+	parts := libraryError.FindStringSubmatch(err.Error())
+	message := parts[2]
+	if found := unknownAnchor.FindStringSubmatch(message); found != nil { // this error has no line number
+		anchor := found[1]
+		before, _, _ := strings.Cut(text, "*"+anchor)
+		return &Error{Line: 1 + strings.Count(before, "\n"), Text: message, Anchor: anchor, Syntax: true}
 	}
 
-	named, _ := strconv.Atoi(m[1])
-	named = max(named, 1)
+	reportedLine, _ := strconv.Atoi(parts[1])
+	reportedLine = max(reportedLine, 1)
 	var elsewhere *Error // the library can name the line in which a mapping begins, far above the cause
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
 		cause, certain := causeIn(line)
 		switch {
-		case cause != "" && number >= named-1 && number <= named+1:
+		case cause != "" && number >= reportedLine-1 && number <= reportedLine+1:
 			return &Error{Line: number, Text: "the line " + cause, Syntax: true}
 		case certain && elsewhere == nil:
 			elsewhere = &Error{Line: number, Text: "the line " + cause, Syntax: true}
@@ -109,10 +112,10 @@ func syntaxError(text string, err error) *Error {
 	if elsewhere != nil {
 		return elsewhere
 	}
-	if slip := findSlip(text, named, err); slip != nil {
+	if slip := findSlip(text, reportedLine, err); slip != nil {
 		return slip
 	}
-	return &Error{Line: named, Text: m[2], Syntax: true, Vague: true}
+	return &Error{Line: reportedLine, Text: message, Syntax: true, Vague: true}
 }
 
 // causeIn returns what can make a line invalid YAML, or "". certain is true if a valid line hardly ever looks like this.

@@ -24,7 +24,9 @@ const (
 // checkLimits refuses a text that would cost the parser too much time or memory. It estimates the depth by open brackets and by
 // dashes at the beginning of a line, and the number of values by the characters that begin one.
 func checkLimits(text string) *Error {
-	number, open, values := 0, 0, 0
+	number := 0 // of the line
+	openBrackets := 0
+	values := 0
 	for line := range strings.Lines(text) {
 		number++
 		indent := line[:len(line)-len(strings.TrimLeft(line, " -?"))]
@@ -35,11 +37,11 @@ func checkLimits(text string) *Error {
 		for i := len(indent); i < len(line); i++ {
 			switch line[i] {
 			case '[', '{':
-				open++
+				openBrackets++
 				values++
-				depth = max(depth, open)
+				depth = max(depth, openBrackets)
 			case ']', '}':
-				open = max(open-1, 0)
+				openBrackets = max(openBrackets-1, 0)
 			case ',', ':':
 				values++
 			}

@@ -20,12 +20,13 @@ var (
 
 // findSlip looks for a common mistake that the library reports in another line, named. Such a line is valid within a longer text,
 // so it counts only if the error changes without it.
-func findSlip(text string, named int, was error) *Error {
-	tries := max(1, (1<<20)/len(text)) // each one parses the file
+func findSlip(text string, reportedLine int, reported error) *Error {
+	const parseBudget = 1 << 20 // bytes; each try parses the whole file
+	tries := max(1, parseBudget/len(text))
 	lines := strings.Split(text, "\n")
 	const above = 10 // comments and empty lines can be between the mistake and the named line
 
-	for i := max(named-above, 0); i < len(lines) && tries > 0; i++ {
+	for i := max(reportedLine-above, 0); i < len(lines) && tries > 0; i++ {
 		cause := noSpaceAfterColon
 		found := keyWithoutSpace.FindStringSubmatch(lines[i])
 		if found == nil {
@@ -43,7 +44,8 @@ func findSlip(text string, named int, was error) *Error {
 			continue
 		}
 		err := yaml.Unmarshal([]byte(strings.Join(repaired, "\n")), &yaml.Node{})
-		if err == nil || err.Error() != was.Error() || !parses(lines[:i+1]) {
+		repairChangesError := err == nil || err.Error() != reported.Error()
+		if repairChangesError || !parses(lines[:i+1]) {
 			return &Error{Line: i + 1, Text: cause, Syntax: true}
 		}
 	}

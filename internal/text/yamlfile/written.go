@@ -51,19 +51,25 @@ func (o *original) restoreQuoted(n *yaml.Node) {
 
 func (o *original) restorePlain(n *yaml.Node) {
 	o.moveTo(n)
-	for n.Anchor != "" && o.line == n.Line && o.clean != "" && o.column < n.Column+len("& ")+len(n.Anchor) {
-		o.step()
+	if n.Anchor != "" {
+		valueColumn := n.Column + len("& ") + len(n.Anchor)
+		for o.line == n.Line && o.clean != "" && o.column < valueColumn {
+			o.step()
+		}
 	}
 	if n.Value == "" || !strings.HasPrefix(o.clean, n.Value) { // it has several lines
 		return
 	}
+
 	from := o.written
 	for range n.Value {
 		o.step()
 	}
 	o.skipRemoved()
 	value := strings.TrimRight(from[:len(from)-len(o.written)], " ")
-	if strings.ContainsFunc(value, func(r rune) bool { return r >= utf8.RuneSelf }) {
+
+	hasNonASCII := strings.ContainsFunc(value, func(r rune) bool { return r >= utf8.RuneSelf })
+	if hasNonASCII {
 		n.SetString(strings.ToValidUTF8(value, "\ufffd"))
 		n.Style = yaml.DoubleQuotedStyle // so that curly quotes and odd spaces stay
 	}

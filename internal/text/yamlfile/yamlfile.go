@@ -36,10 +36,13 @@ func Documents(data []byte, secrets ...string) ([]*yaml.Node, *Error) {
 	if err := checkText(text); err != nil {
 		return nil, err
 	}
+
 	source := original{written: textfile.Decode(data), clean: text, line: 1, column: 1, secrets: secrets}
 	needsOriginal := source.written != text || len(secrets) > 0
+
 	var out []*yaml.Node
-	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	for {
 		var doc yaml.Node
 		err := decoder.Decode(&doc)
 		if errors.Is(err, io.EOF) {
@@ -48,6 +51,7 @@ func Documents(data []byte, secrets ...string) ([]*yaml.Node, *Error) {
 		if err != nil {
 			return nil, syntaxError(text, err)
 		}
+
 		if needsOriginal {
 			source.restore(&doc)
 		}
@@ -80,14 +84,22 @@ func flatten(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.ScalarNode && n.Anchor == "" {
 		return n
 	}
+
 	out := *n
-	out.Content, out.Anchor = nil, ""
+	out.Content = nil
+	out.Anchor = ""
 	if n.Kind != yaml.MappingNode {
 		for _, c := range n.Content {
 			out.Content = append(out.Content, flatten(c))
 		}
 		return &out
 	}
+	out.Content = flattenMapping(n)
+	return &out
+}
+
+// flattenMapping returns the keys and values of a mapping: first its own, then the merged ones whose keys it does not have.
+func flattenMapping(n *yaml.Node) (content []*yaml.Node) {
 	var merged []*yaml.Node
 	names := map[string]bool{}
 	for i := 0; i < len(n.Content); i += 2 {
@@ -95,20 +107,24 @@ func flatten(n *yaml.Node) *yaml.Node {
 		switch {
 		case key.ShortTag() != "!!merge":
 			names[key.Value] = true
-			out.Content = append(out.Content, key, value)
+			content = append(content, key, value)
 		case value.Kind == yaml.SequenceNode:
 			merged = append(merged, value.Content...)
 		default:
 			merged = append(merged, value)
 		}
 	}
+
 	for _, m := range merged {
-		for i := 0; i < len(m.Content) && m.Kind == yaml.MappingNode; i += 2 {
+		if m.Kind != yaml.MappingNode {
+			continue
+		}
+		for i := 0; i < len(m.Content); i += 2 {
 			if name := m.Content[i].Value; !names[name] {
 				names[name] = true
-				out.Content = append(out.Content, m.Content[i], m.Content[i+1])
+				content = append(content, m.Content[i], m.Content[i+1])
 			}
 		}
 	}
-	return &out
+	return content
 }

@@ -79,8 +79,14 @@ func (c *Command) All() []*Command {
 	return all
 }
 
-func (c *Command) visible() []*Command {
-	return slices.DeleteFunc(slices.Clone(c.Commands), func(sub *Command) bool { return sub.Hidden })
+// visible returns the direct subcommands that are not hidden.
+func (c *Command) visible() (all []*Command) {
+	for _, sub := range c.Commands {
+		if !sub.Hidden {
+			all = append(all, sub)
+		}
+	}
+	return all
 }
 
 // Find returns the command below c with a name such as "osd replace", or nil. For "" it returns c.

@@ -119,9 +119,11 @@ func (l *line) addLong(word string) error {
 func (l *line) addShort(word string) error {
 	flags := l.flags()
 	name, _, _ := strings.Cut(word, "=")
-	if slices.ContainsFunc(flags, func(f Flag) bool { return f.hasName("-" + name) }) {
+	isLongFlagWithOneDash := slices.ContainsFunc(flags, func(f Flag) bool { return f.hasName("-" + name) })
+	if isLongFlagWithOneDash {
 		return l.unknownFlag(name, name)
 	}
+
 	for at, letter := range word[1:] {
 		if l.open != nil && letter == '=' && len(l.open.Choices) > 0 {
 			return fmt.Errorf("write a space after -%s instead of =", l.open.Short)

@@ -16,8 +16,9 @@ func similar(word string, names []string) (found []string) {
 	if slices.Contains(names, word) {
 		return []string{word}
 	}
+	const minPartLength = 3
 	for _, name := range names {
-		if len(word) >= 3 && strings.Contains(name, word) {
+		if len(word) >= minPartLength && strings.Contains(name, word) {
 			found = append(found, name)
 		}
 	}
@@ -58,23 +59,24 @@ func (l *line) unknownCommand(word string) error {
 
 // unknownFlag returns the error about a flag. word is all that was typed before a value, such as -hots for the flag -o.
 func (l *line) unknownFlag(flag, word string) error {
-	isIt := func(f Flag) bool { return f.hasName(flag) || flag == "-"+f.Short }
+	isThisFlag := func(f Flag) bool { return f.hasName(flag) || flag == "-"+f.Short }
 	for _, c := range l.command.All()[1:] {
-		if slices.ContainsFunc(c.Flags, isIt) {
+		if slices.ContainsFunc(c.Flags, isThisFlag) {
 			return fmt.Errorf("%s is not valid here: write it after the command", flag)
 		}
 	}
 
+	typed := strings.TrimLeft(word, "-")
 	var names, meant []string
 	for _, f := range l.flags() {
-		if value := strings.TrimLeft(word, "-"); f.Name == "output" && slices.Contains(f.Choices, value) {
-			meant = append(meant, "--output="+value)
+		if f.Name == "output" && slices.Contains(f.Choices, typed) { // such as --json
+			meant = append(meant, "--output="+typed)
 		}
 		for _, spelling := range f.spellings() {
 			names = append(names, strings.TrimPrefix(spelling, "--"))
 		}
 	}
-	for _, name := range similar(strings.TrimLeft(word, "-"), names) {
+	for _, name := range similar(typed, names) {
 		meant = append(meant, "--"+name)
 	}
 

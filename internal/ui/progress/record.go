@@ -68,9 +68,10 @@ type Record struct {
 // Parse reads records that follow each other.
 func Parse(text []byte) ([]Record, error) {
 	var all []Record
-	for d := json.NewDecoder(bytes.NewReader(text)); ; {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	for {
 		var r Record
-		switch err := d.Decode(&r); {
+		switch err := decoder.Decode(&r); {
 		case errors.Is(err, io.EOF):
 			return all, nil
 		case err != nil:

@@ -99,7 +99,8 @@ func (r Record) show(now time.Time) Operation {
 	case o.Wait != nil && o.Wait.Until.IsZero():
 		add("waits for %s, without a time limit", o.Wait.For)
 	case o.Wait != nil:
-		add("waits for %s, until %s at most (%s left)", o.Wait.For, human.ExactClock(o.Wait.Until, now), human.Duration(max(o.Wait.Until.Sub(now), 0)))
+		left := max(o.Wait.Until.Sub(now), 0)
+		add("waits for %s, until %s at most (%s left)", o.Wait.For, human.ExactClock(o.Wait.Until, now), human.Duration(left))
 	}
 
 	switch {
