@@ -92,7 +92,7 @@ func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, e
 	report.Updated = append(report.Updated, changed...)
 	slices.Sort(report.Updated)
 	for _, name := range slices.Concat(report.New, report.Updated) {
-		if err := replace(dir, name, want[name]); err != nil {
+		if err := writeBundleFile(dir, name, want[name]); err != nil {
 			return Report{}, err
 		}
 	}
@@ -106,7 +106,7 @@ func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, e
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		fmt.Fprintf(&sums, "%x  %s\n", sha256.Sum256(want[name]), name)
 	}
-	return report, replace(dir, Sums, sums.Bytes())
+	return report, writeBundleFile(dir, Sums, sums.Bytes())
 }
 
 // BeginBundle writes files for the user to edit, and returns the names of the new ones. It does not change files that exist.
@@ -120,7 +120,7 @@ func BeginBundle(dir string, parts []Part) (out []string, err error) {
 			continue
 		}
 		out = append(out, name)
-		if err := replace(dir, name, files[name]); err != nil {
+		if err := writeBundleFile(dir, name, files[name]); err != nil {
 			return out, err
 		}
 	}
@@ -179,7 +179,7 @@ func readSums(file string) (map[string]string, error) {
 	return sums, nil
 }
 
-func replace(dir, name string, text []byte) error {
+func writeBundleFile(dir, name string, text []byte) error {
 	file := filepath.Join(dir, name)
 	if err := makeReadableDir(filepath.Dir(file)); err != nil {
 		return err

@@ -61,7 +61,7 @@ func Read(name string) ([]byte, error) {
 		parts := localLink.FindSubmatch(link)
 		text, file, anchor := parts[1], parts[2], parts[3]
 		source := path.Join(sourceDir, string(file))
-		target := place(source)
+		target := publishedPath(source)
 		if _, err := fs.Stat(locate(target)); err != nil {
 			return fmt.Appendf(nil, "%s (`%s` in the source)", text, path.Join("docs", source))
 		}

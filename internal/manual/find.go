@@ -71,7 +71,7 @@ func Topics() []Topic {
 }
 
 // key is the same for NodeDown, node-down, docs/runbooks/NodeDown.md and a link to that runbook.
-func key(name string) string {
+func lookupKey(name string) string {
 	name, _, _ = strings.Cut(strings.ToLower(name), "#")
 	name = strings.TrimSuffix(path.Base(name), ".md")
 	words := strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("-_ ", r) })
@@ -80,17 +80,17 @@ func key(name string) string {
 
 // Find returns the topic for a name as people write it: in any case, or as a path or a link.
 func Find(name string) (Topic, bool) {
-	want := key(name)
-	if want == key(Contents) && path.Base(path.Dir(name)) == "docs" { // Index has the same key
+	want := lookupKey(name)
+	if want == lookupKey(Contents) && path.Base(path.Dir(name)) == "docs" { // Index has the same key
 		return wholePage(Contents), true
 	}
 	for _, t := range Topics() {
-		if key(t.Name) == want {
+		if lookupKey(t.Name) == want {
 			return t, true
 		}
 	}
 	for _, file := range Names() {
-		if movedPage.MatchString(file) && key(file) == want {
+		if movedPage.MatchString(file) && lookupKey(file) == want {
 			return wholePage(file), true
 		}
 	}
@@ -104,14 +104,14 @@ func Similar(name string) (all []Topic) {
 		maxNameLength = 60
 		maxTypos      = 3
 	)
-	want := key(name)
+	want := lookupKey(name)
 	if want == "" || len(want) > maxNameLength {
 		return nil
 	}
 
-	distance := func(t Topic) int { return levenshtein.ComputeDistance(want, key(t.Name)) }
+	distance := func(t Topic) int { return levenshtein.ComputeDistance(want, lookupKey(t.Name)) }
 	for _, t := range Topics() {
-		if strings.Contains(key(t.Name), want) || distance(t) <= min(maxTypos, len(want)/3) {
+		if strings.Contains(lookupKey(t.Name), want) || distance(t) <= min(maxTypos, len(want)/3) {
 			all = append(all, t)
 		}
 	}

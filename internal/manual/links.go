@@ -25,13 +25,13 @@ func IsPath(path string) bool {
 // Rebase makes the links to SourceURL in a text point to the exporter at base. It inserts base as it is, so that can be a template.
 func Rebase(text, base string) string {
 	return sourceLink.ReplaceAllStringFunc(text, func(link string) string {
-		file := place(strings.TrimPrefix(link, SourceURL))
+		file := publishedPath(strings.TrimPrefix(link, SourceURL))
 		return base + "/" + strings.TrimSuffix(file, ".md")
 	})
 }
 
 // place returns the name that a file below docs in the source has for users.
-func place(source string) string {
+func publishedPath(source string) string {
 	if strings.HasPrefix(source, "runbooks/") {
 		return source
 	}

@@ -31,8 +31,8 @@ type memory struct {
 // A slowCopy records the last value of each series of a metric.
 type slowCopy struct {
 	alerts.Rule
-	of        string
-	firstUser string // a file
+	metric          string
+	firstCallerFile string // a file
 }
 
 // lastKnown is $last_known(SELECTOR, TIME), or $last_known(SELECTOR, TIME, offset DURATION). It gives the last value of each series
@@ -73,7 +73,7 @@ func (m *memory) copyOf(name, holdText string, hold time.Duration) string {
 	}
 
 	expr := fmt.Sprintf("last_over_time(%s[%s])", name, model.Duration(hold-recentRange))
-	m.copies = append(m.copies, slowCopy{Rule: alerts.Rule{Record: record, Expr: expr}, of: name, firstUser: m.file})
+	m.copies = append(m.copies, slowCopy{Rule: alerts.Rule{Record: record, Expr: expr}, metric: name, firstCallerFile: m.file})
 	return record
 }
 
@@ -90,9 +90,9 @@ func (m *memory) addGroups(files map[string][]alerts.Group, names Names) {
 
 	byFile := map[string][]alerts.Rule{}
 	for _, c := range m.copies {
-		file, isRecorded := recordedIn[c.of]
+		file, isRecorded := recordedIn[c.metric]
 		if !isRecorded {
-			file = c.firstUser
+			file = c.firstCallerFile
 		}
 		byFile[file] = append(byFile[file], alerts.Rule{Record: c.Record, Expr: names.Query(c.Expr)})
 	}

@@ -18,8 +18,8 @@ func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err e
 	name := "Quorate CA of " + cluster + " " + now.UTC().Format(time.DateTime)
 	ca := &x509.Certificate{
 		Subject:                     pkix.Name{Organization: []string{"Quorate"}, CommonName: name},
-		NotBefore:                   now.Add(-backdated),
-		NotAfter:                    now.Add(authorityLife),
+		NotBefore:                   now.Add(-clockSkewAllowance),
+		NotAfter:                    now.Add(authorityLifetime),
 		KeyUsage:                    x509.KeyUsageCertSign,
 		ExtKeyUsage:                 []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		IsCA:                        true,

@@ -19,10 +19,10 @@ const (
 	day  = 24 * time.Hour
 	year = 365 * day
 	// certificateLife is long, because an exporter shows the stored certificate if its Renewer fails.
-	certificateLife = 10 * year
-	authorityLife   = 50 * year
+	certificateLifetime = 10 * year
+	authorityLifetime   = 50 * year
 	// backdated allows for nodes whose clock is behind.
-	backdated = 7 * day
+	clockSkewAllowance = 7 * day
 )
 
 // KeyPair returns the file with a new certificate of a node and its key.
@@ -46,8 +46,8 @@ func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
 
 	template := &x509.Certificate{
 		Subject:     pkix.Name{Organization: []string{"Quorate"}, CommonName: n.Name},
-		NotBefore:   now.Add(-backdated),
-		NotAfter:    now.Add(certificateLife),
+		NotBefore:   now.Add(-clockSkewAllowance),
+		NotAfter:    now.Add(certificateLifetime),
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		DNSNames:    []string{n.Name, ServerName},
@@ -93,7 +93,7 @@ func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	if err != nil {
 		return false
 	}
-	later := x509.VerifyOptions{Roots: client.RootCAs, DNSName: ServerName, CurrentTime: now.Add(certificateLife / 3)}
+	later := x509.VerifyOptions{Roots: client.RootCAs, DNSName: ServerName, CurrentTime: now.Add(certificateLifetime / 3)}
 	if _, err := pair.Leaf.Verify(later); err != nil {
 		return false
 	}

@@ -18,7 +18,7 @@ const (
 	// renewals. macOS and iOS refuse a certificate for more than 825 days, also from a private CA (Apple's article HT210176).
 	overlap = 220 * day
 	// lastDays is the time before its end at which a yearly certificate that cannot be renewed is given up.
-	lastDays = 60 * day
+	validityMargin = 60 * day
 )
 
 // A Renewer chooses the certificate that an exporter shows. It is not safe for concurrent use.
@@ -39,7 +39,7 @@ func (r *Renewer) KeyPair(stored []byte, now time.Time, secrets func() (Secrets,
 
 	notBefore := r.start.Add(-overlap)
 	notAfter := r.start.Add(year + overlap)
-	isWellWithinValidity := now.After(notBefore.Add(lastDays)) && now.Before(notAfter.Add(-lastDays))
+	isWellWithinValidity := now.After(notBefore.Add(validityMargin)) && now.Before(notAfter.Add(-validityMargin))
 	if isWellWithinValidity && bytes.Equal(stored, r.stored) {
 		return r.yearly, err
 	}

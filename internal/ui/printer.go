@@ -21,14 +21,14 @@ type Printer struct {
 	Verbose  bool // also write tasks and progress as lines
 	Percent  bool // begin lines with the percentage of the run
 
-	mu      sync.Mutex
-	open    bool      // the last line is overwritten next
-	now     Event     // the current state
-	since   time.Time // when now was reported; zero if nothing runs
-	written time.Time // of the last permanent line
+	mu            sync.Mutex
+	hasStatusLine bool      // the last line is overwritten next
+	lastEvent     Event     // the current state
+	lastEventAt   time.Time // when now was reported; zero if nothing runs
+	lastLineAt    time.Time // of the last permanent line
 
 	migrations []shownMigration
-	drawn      bool // their bars are on the terminal
+	hasBars    bool // their bars are on the terminal
 }
 
 // eraseLine moves the cursor of a terminal to the beginning of its line, and erases the line.
@@ -57,26 +57,26 @@ func (p *Printer) refresh(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.dropOldMigrations(now)
-	isDue := p.Terminal || now.Sub(p.written) >= maxSilence
-	if p.since.IsZero() || !isDue {
+	isDue := p.Terminal || now.Sub(p.lastLineAt) >= maxSilence
+	if p.lastEventAt.IsZero() || !isDue {
 		return
 	}
-	text := p.current(now)
+	text := p.statusLine(now)
 	if p.Terminal {
 		p.overwrite(text)
 		return
 	}
 	p.write(text + "\n")
-	p.written = now
+	p.lastLineAt = now
 }
 
 // current returns the line of the current state, with its time.
-func (p *Printer) current(now time.Time) string {
-	if p.since.IsZero() {
+func (p *Printer) statusLine(now time.Time) string {
+	if p.lastEventAt.IsZero() {
 		return ""
 	}
-	e := p.now
-	e.Seconds += now.Sub(p.since).Seconds()
+	e := p.lastEvent
+	e.Seconds += now.Sub(p.lastEventAt).Seconds()
 	text, _ := p.line(e)
 	return text
 }
@@ -94,10 +94,10 @@ func (p *Printer) Print(e Event) {
 	text, temporary := p.line(e)
 	switch e.Event {
 	case EventStart, EventChange, EventTask, EventProgress:
-		p.now = e
-		p.since = time.Now()
+		p.lastEvent = e
+		p.lastEventAt = time.Now()
 	case EventDone, EventError, EventEnd:
-		p.since = time.Time{}
+		p.lastEventAt = time.Time{}
 		p.migrations = nil
 	}
 
@@ -109,21 +109,21 @@ func (p *Printer) Print(e Event) {
 	default:
 		p.clear()
 		p.write(text + "\n")
-		p.written = time.Now()
+		p.lastLineAt = time.Now()
 	}
 }
 
 func (p *Printer) overwrite(text string) {
 	p.drawMigrations()
 	p.write(eraseLine + text)
-	p.open = true
+	p.hasStatusLine = true
 }
 
 func (p *Printer) clear() {
 	p.eraseMigrations()
-	if p.open {
+	if p.hasStatusLine {
 		p.write(eraseLine)
-		p.open = false
+		p.hasStatusLine = false
 	}
 }
 

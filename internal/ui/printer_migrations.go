@@ -43,7 +43,7 @@ func (p *Printer) printMigration(e Event) {
 		text, _ := p.line(e)
 		p.clear()
 		p.write(text + "\n")
-		p.written = time.Now()
+		p.lastLineAt = time.Now()
 		m.written = e.Time
 	}
 
@@ -51,7 +51,7 @@ func (p *Printer) printMigration(e Event) {
 		p.migrations = slices.Delete(p.migrations, i, i+1)
 	}
 	if p.Terminal {
-		p.overwrite(p.current(time.Now()))
+		p.overwrite(p.statusLine(time.Now()))
 	}
 }
 
@@ -80,14 +80,14 @@ func (p *Printer) drawMigrations() {
 	}
 	p.write(text)
 	p.write(fmt.Sprintf("\x1b[%dA", len(lines))) // moves the cursor up
-	p.drawn = true
+	p.hasBars = true
 }
 
 const eraseBelow = "\r\x1b[J"
 
 func (p *Printer) eraseMigrations() {
-	if p.drawn {
+	if p.hasBars {
 		p.write(eraseBelow)
-		p.drawn = false
+		p.hasBars = false
 	}
 }

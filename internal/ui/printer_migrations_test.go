@@ -36,7 +36,7 @@ func TestEachMigrationHasABarWhileItIsReported(t *testing.T) {
 		t.Errorf("got\n%q\nwant\n%q", b.String(), want)
 	}
 	b.Reset()
-	p.refresh(p.since.Add(time.Hour))
+	p.refresh(p.lastEventAt.Add(time.Hour))
 	if want := "\r\x1b[J\r\x1b[Kcluster 1h0m0s: waiting"; b.String() != want {
 		t.Errorf("got %q, want %q", b.String(), want)
 	}

@@ -44,10 +44,10 @@ func TestLastLineShowsTheTimeOfTheStep(t *testing.T) {
 		false: "join pve2 1m46s: waiting for quorum\n"} {
 		var b strings.Builder
 		p := &Printer{Out: &b, Terminal: terminal}
-		p.written = time.Now()
+		p.lastLineAt = time.Now()
 		p.Print(Event{Event: EventProgress, Step: "join", Node: "pve2", Seconds: 66, Text: "waiting for quorum"})
-		p.refresh(p.since.Add(10 * time.Second))
-		p.refresh(p.since.Add(40 * time.Second))
+		p.refresh(p.lastEventAt.Add(10 * time.Second))
+		p.refresh(p.lastEventAt.Add(40 * time.Second))
 		if b.String() != want {
 			t.Errorf("terminal %t: got %q, want %q", terminal, b.String(), want)
 		}

@@ -20,12 +20,12 @@ type Redactor struct {
 }
 
 // minSecret is the minimum length of a secret. A shorter one would hide too much other text.
-const minSecret = 4
+const minSecretLength = 4
 
 // Add adds a secret, also in the forms that it has in JSON, in a URL and on a terminal.
 func (r *Redactor) Add(s string) {
 	s = strings.TrimSpace(s)
-	if len(s) < minSecret {
+	if len(s) < minSecretLength {
 		return
 	}
 	r.mu.Lock()

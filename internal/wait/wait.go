@@ -55,10 +55,10 @@ type Poll struct {
 const ShowAgain = 5 * time.Second
 
 // Line describes a wait. state can be empty.
-func Line(what, state string) string { return "waiting for " + what + after(": ", state) }
+func Line(what, state string) string { return "waiting for " + what + withPrefix(": ", state) }
 
 // after returns prefix + text, or "" if text is empty.
-func after(prefix, text string) string {
+func withPrefix(prefix, text string) string {
 	if text == "" {
 		return ""
 	}
@@ -89,11 +89,11 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 		done, state, err := check(ctx)
 		switch {
 		case err != nil && ctx.Err() != nil:
-			return p.ended(seen, err)
+			return p.abortError(seen, err)
 		case err != nil && !p.isTemporary(err):
-			return p.ended("", err)
+			return p.abortError("", err)
 		case err != nil:
-			state = err.Error() + after("; last seen: ", seen)
+			state = err.Error() + withPrefix("; last seen: ", seen)
 		case done:
 			return nil
 		default:
@@ -110,10 +110,10 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 		}
 
 		if !now.Before(end) {
-			return fmt.Errorf("%w: waited %s for %s%s", ErrTimeout, p.Limit, p.What, after("; now: ", state))
+			return fmt.Errorf("%w: waited %s for %s%s", ErrTimeout, p.Limit, p.What, withPrefix("; now: ", state))
 		}
 		if err := p.Clock.Sleep(ctx, p.Every); err != nil {
-			return p.ended(cmp.Or(seen, state), err)
+			return p.abortError(cmp.Or(seen, state), err)
 		}
 	}
 }
@@ -122,7 +122,7 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 func (p Poll) isTemporary(err error) bool { return p.Again != nil && p.Again(err) }
 
 // ended is the error of a wait that ends before its limit.
-func (p Poll) ended(seen string, err error) error {
+func (p Poll) abortError(seen string, err error) error {
 	if seen == "" {
 		return fmt.Errorf("while waiting for %s: %w", p.What, err)
 	}

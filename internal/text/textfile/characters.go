@@ -16,7 +16,7 @@ func Clean(data []byte) string {
 	var previous rune
 	for _, r := range text {
 		switch {
-		case IsInvisible(r) && !belongsTo(previous, r):
+		case IsInvisible(r) && !isNeededAfter(previous, r):
 			continue
 		case IsLineEnd(r):
 			out = append(out[:visibleEnd], '\n')
@@ -41,7 +41,7 @@ func IsInvisible(r rune) bool {
 }
 
 // belongsTo returns whether an invisible character is part of the text before it. Emoji and scripts such as Persian need some.
-func belongsTo(previous, r rune) bool {
+func isNeededAfter(previous, r rune) bool {
 	if previous < utf8.RuneSelf || !unicode.In(previous, unicode.L, unicode.M, unicode.So, unicode.Sk, unicode.Cf) {
 		return false
 	}

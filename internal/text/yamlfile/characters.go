@@ -112,7 +112,7 @@ func syntaxError(text string, err error) *Error {
 	if elsewhere != nil {
 		return elsewhere
 	}
-	if slip := findSlip(text, reportedLine, err); slip != nil {
+	if slip := findTypo(text, reportedLine, err); slip != nil {
 		return slip
 	}
 	return &Error{Line: reportedLine, Text: message, Syntax: true, Vague: true}

@@ -58,10 +58,10 @@ func checkLimits(text string) *Error {
 }
 
 // A measure is the size that a tree has after its aliases are replaced. Measuring needs no memory.
-type measure struct{ values, aliased, bytes int }
+type expandedSize struct{ values, aliased, bytes int }
 
 // add adds a tree, and stops at the first limit. aliasLine is the line of the outermost alias that leads to n, or 0.
-func (m *measure) add(n *yaml.Node, depth, aliasLine int) *Error {
+func (m *expandedSize) add(n *yaml.Node, depth, aliasLine int) *Error {
 	if n.Kind == yaml.AliasNode {
 		if aliasLine == 0 {
 			aliasLine = n.Line

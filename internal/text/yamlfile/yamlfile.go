@@ -70,7 +70,7 @@ func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag(
 // Flatten returns a tree without aliases and merge keys, which shares scalars with n. Merged keys are behind the keys of the
 // mapping itself, which replace merged keys with the same name.
 func Flatten(n *yaml.Node) (*yaml.Node, *Error) {
-	if err := (&measure{}).add(n, 0, 0); err != nil {
+	if err := (&expandedSize{}).add(n, 0, 0); err != nil {
 		return nil, err
 	}
 	return flatten(n), nil

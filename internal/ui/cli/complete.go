@@ -21,7 +21,7 @@ func (p Program) Complete(words []string) string {
 	}
 
 	if name, value, hasValue := strings.Cut(last, "="); hasValue && strings.HasPrefix(name, "--") {
-		if l.add(name) != nil || l.open == nil {
+		if l.add(name) != nil || l.awaitingValue == nil {
 			return ""
 		}
 		last = value
@@ -30,8 +30,8 @@ func (p Program) Complete(words []string) string {
 	var candidates []Entry
 	isFlag := strings.HasPrefix(last, "-") && !l.onlyArgs
 	switch arg := l.nextArg(); {
-	case l.open != nil:
-		return completeValue(last, l.open.IsPath, l.open.Choices)
+	case l.awaitingValue != nil:
+		return completeValue(last, l.awaitingValue.IsPath, l.awaitingValue.Choices)
 	case !isFlag && arg != nil:
 		return completeValue(last, arg.IsPath, arg.Choices)
 	case !isFlag && len(l.command.Commands) > 0:

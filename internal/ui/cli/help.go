@@ -10,9 +10,9 @@ import (
 
 // The layout of the help, in characters.
 const (
-	helpWidth    = 80
-	longestTerm  = 26 // a longer one has a line of its own
-	overviewTerm = 19
+	helpWidth         = 80
+	maxTermWidth      = 26 // a longer one has a line of its own
+	overviewTermWidth = 19
 )
 
 // Help returns the text of --help. That of the root fits on one screen.
@@ -22,7 +22,7 @@ func (p Program) Help(c *Command) string {
 	own, common := c.splitFlags()
 	if c == p.Root {
 		for _, g := range p.Groups {
-			helpList(&b, g.Title, summaries(p.members(g)), overviewTerm)
+			helpList(&b, g.Title, summaries(p.members(g)), overviewTermWidth)
 		}
 		helpFlags(&b, "Flags", own)
 		return ui.Fold(b.String(), helpWidth)
@@ -54,7 +54,7 @@ func helpList(b *strings.Builder, title string, entries []Entry, width int) {
 		return
 	}
 	for _, e := range entries {
-		if n := utf8.RuneCountInString(e.Term); n <= longestTerm {
+		if n := utf8.RuneCountInString(e.Term); n <= maxTermWidth {
 			width = max(width, n)
 		}
 	}

@@ -15,7 +15,7 @@ type line struct {
 	root, command *Command
 	args          int      // how many positional arguments were read
 	given         []string // names of the flags that were read
-	open          *Flag    // its value is the next word
+	awaitingValue *Flag    // its value is the next word
 	onlyArgs      bool     // after --
 }
 
@@ -45,9 +45,9 @@ func (l *line) add(word string) error {
 	switch {
 	case isFlag && word == "--":
 		l.onlyArgs = true
-	case isFlag && l.open != nil:
+	case isFlag && l.awaitingValue != nil:
 		return l.missing()
-	case l.open != nil:
+	case l.awaitingValue != nil:
 		return l.addValue(word)
 	case isFlag && word[1] == '-':
 		return l.addLong(word)
@@ -87,7 +87,7 @@ func (l *line) nextArg() *Arg {
 func (l *line) addFlag(f Flag) {
 	l.given = append(l.given, f.Name)
 	if f.Value != "" {
-		l.open = &f
+		l.awaitingValue = &f
 	}
 }
 
@@ -109,7 +109,7 @@ func (l *line) addLong(word string) error {
 	switch {
 	case !hasValue:
 		return nil
-	case l.open == nil:
+	case l.awaitingValue == nil:
 		return fmt.Errorf("%s takes no value", name)
 	}
 	return l.addValue(value)
@@ -125,10 +125,10 @@ func (l *line) addShort(word string) error {
 	}
 
 	for at, letter := range word[1:] {
-		if l.open != nil && letter == '=' && len(l.open.Choices) > 0 {
-			return fmt.Errorf("write a space after -%s instead of =", l.open.Short)
+		if l.awaitingValue != nil && letter == '=' && len(l.awaitingValue.Choices) > 0 {
+			return fmt.Errorf("write a space after -%s instead of =", l.awaitingValue.Short)
 		}
-		if l.open != nil {
+		if l.awaitingValue != nil {
 			return l.addValue(word[1+at:])
 		}
 		i := slices.IndexFunc(flags, func(f Flag) bool { return f.Short == string(letter) })
@@ -141,8 +141,8 @@ func (l *line) addShort(word string) error {
 }
 
 func (l *line) addValue(value string) error {
-	f := l.open
-	l.open = nil
+	f := l.awaitingValue
+	l.awaitingValue = nil
 	if len(f.Choices) > 0 && !slices.Contains(f.Choices, value) {
 		return fmt.Errorf("--%s cannot be %.40q: use %s", f.Name, value, human.Either(f.Choices))
 	}
@@ -156,8 +156,8 @@ func (l *line) addValue(value string) error {
 func (l *line) missing() error {
 	c := l.command
 	switch {
-	case l.open != nil:
-		return fmt.Errorf("--%s needs a value: write --%[1]s=%s", l.open.Name, l.open.Value)
+	case l.awaitingValue != nil:
+		return fmt.Errorf("--%s needs a value: write --%[1]s=%s", l.awaitingValue.Name, l.awaitingValue.Value)
 	case len(c.Commands) > 0:
 		return fmt.Errorf("`%s` needs a command: %s", c.Path, human.Either(c.commandNames()))
 	case l.args < len(c.Args) && c.Args[l.args].Required:

@@ -25,7 +25,7 @@ func (p Program) MainManPage() string {
 	for _, g := range p.Groups {
 		fmt.Fprintf(m, ".SS %s\n.PD 0\n", g.Title)
 		for _, e := range summaries(p.runnable(g)) {
-			fmt.Fprintf(m, ".TP %dn\n.B %s\n%s\n", overviewTerm+2, roff(e.Term), roff(e.Text))
+			fmt.Fprintf(m, ".TP %dn\n.B %s\n%s\n", overviewTermWidth+2, roff(e.Term), roff(e.Text))
 		}
 		m.WriteString(".PD\n")
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // mostSuggestions is the length of a list that still helps.
-const mostSuggestions = 4
+const maxSuggestions = 4
 
 // similar returns the name that a word is, else those that contain it, else one that differs by a typing error.
 func similar(word string, names []string) (found []string) {
@@ -26,7 +26,7 @@ func similar(word string, names []string) (found []string) {
 		return []string{name}
 	}
 	slices.SortStableFunc(found, func(a, b string) int { return len(a) - len(b) })
-	return found[:min(len(found), mostSuggestions)]
+	return found[:min(len(found), maxSuggestions)]
 }
 
 func (c *Command) commandNames() (names []string) {

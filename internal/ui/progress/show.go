@@ -52,7 +52,7 @@ type Operation struct {
 func (o Operation) Troubled() bool { return o.State == Silent || o.State == Failed }
 
 // resultShown is how long an unread result is shown.
-const resultShown = 24 * time.Hour
+const resultRetention = 24 * time.Hour
 
 const stopCommand = "`quorate operation stop`"
 
@@ -60,7 +60,7 @@ const stopCommand = "`quorate operation stop`"
 func Show(records []Record, now time.Time) []Operation {
 	var all []Operation
 	for _, r := range records {
-		isRecentAndUnread := !r.Seen && now.Sub(r.Alive) < resultShown
+		isRecentAndUnread := !r.Seen && now.Sub(r.Alive) < resultRetention
 		if !r.Ended || isRecentAndUnread {
 			all = append(all, r.show(now))
 		}

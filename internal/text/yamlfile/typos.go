@@ -20,7 +20,7 @@ var (
 
 // findSlip looks for a common mistake that the library reports in another line, named. Such a line is valid within a longer text,
 // so it counts only if the error changes without it.
-func findSlip(text string, reportedLine int, reported error) *Error {
+func findTypo(text string, reportedLine int, reported error) *Error {
 	const parseBudget = 1 << 20 // bytes; each try parses the whole file
 	tries := max(1, parseBudget/len(text))
 	lines := strings.Split(text, "\n")
