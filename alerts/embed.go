@@ -14,10 +14,10 @@ import (
 //go:embed rules/*.yaml source/*.yaml
 var files embed.FS
 
-// Rules are the rule files, by name: quorum.yaml and so on.
+// Rules returns the generated rule files, such as quorum.yaml.
 func Rules() fs.FS { return folder("rules") }
 
-// Source are the files from which the Rules are generated. Their format can change in any release.
+// Source returns the files from which the Rules are generated. Their format can change in any release.
 func Source() fs.FS { return folder("source") }
 
 func folder(name string) fs.FS {
@@ -28,11 +28,11 @@ func folder(name string) fs.FS {
 	return sub
 }
 
-// A Group is a group of rules as it stands in a rule file.
+// A Group is a group of rules in a rule file.
 type Group struct {
 	File     string `yaml:"-"` // name of the rule file
 	Name     string `yaml:"name"`
-	Interval string `yaml:"interval,omitempty"` // empty: Prometheus' own
+	Interval string `yaml:"interval,omitempty"` // if empty, the evaluation_interval of Prometheus applies
 	Rules    []Rule `yaml:"rules"`
 }
 
@@ -46,8 +46,8 @@ type Rule struct {
 	Annotations map[string]string `yaml:"annotations,omitempty"`
 }
 
-// Load reads the groups of all rule files in dir, in the order of the files' names. It fails at the
-// first file that is no rule file, and names it.
+// Load reads the groups of all rule files in dir, in the order of the files' names. Its error names the first file that is not a valid
+// rule file.
 func Load(dir fs.FS) ([]Group, error) {
 	names, err := fileglob.Files(dir, "*.yaml")
 	if err != nil {

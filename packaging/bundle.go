@@ -17,15 +17,15 @@ import (
 	"github.com/quorate/quorate/internal/text/glob"
 )
 
-// Sums is the name of the file in a bundle with the checksums of its files, in the format of sha256sum. A file with its checksum can be
-// replaced or removed. Another one was changed by the user.
+// Sums is the name of the file in a bundle with the checksums of its files, in the format of sha256sum. A file that still matches its
+// checksum may be replaced or removed. A file that does not match was changed by the user.
 const Sums = "SHA256SUMS"
 
 // A Part is a directory of the bundle. All files of Files that match Pattern are in it.
 type Part struct {
 	Dir     string // slash-separated, below the bundle's directory
 	Files   fs.FS
-	Pattern string // as of fs.Glob; only the last element of a name is kept
+	Pattern string // for fs.Glob; the files are written directly into Dir, without their folders
 }
 
 // ReadParts returns the files of parts by their slash-separated paths.
@@ -47,10 +47,10 @@ func ReadParts(parts ...Part) (map[string][]byte, error) {
 	return all, nil
 }
 
-// A Report lists the files that Write has changed, as sorted paths with slashes.
+// A Report lists what WriteBundle has done with each file, as sorted paths with slashes.
 type Report struct {
 	New, Updated, Same []string
-	Removed            []string // in no newer bundle, and unchanged
+	Removed            []string // no longer in the bundle, and not changed by the user
 	Kept               []string // no longer in the bundle, but changed by the user
 }
 
@@ -170,7 +170,7 @@ func readSums(file string) (map[string]string, error) {
 	sums := map[string]string{}
 	for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") {
 		hash, name, ok := strings.Cut(line, "  ")
-		// Files in this list can be removed, so they must be in the bundle.
+		// A listed file may be removed later, so refuse a path that leads out of the bundle's directory.
 		if !ok || len(hash) != 2*sha256.Size || !fs.ValidPath(name) || name == "." {
 			return nil, fmt.Errorf("%s:%d: not a checksum of the bundle: remove the file if `quorate bundle write` did not write it", file, i+1)
 		}
@@ -187,8 +187,8 @@ func writeBundleFile(dir, name string, text []byte) error {
 	return ReplaceFile(file, text, 0o644)
 }
 
-// makeReadableDir creates missing directories and ignores the umask. Prometheus and Alertmanager skip a directory that they cannot
-// read, without an error.
+// makeReadableDir creates missing directories with the mode 0755, whatever the umask is. Prometheus and Alertmanager silently skip a
+// directory that they cannot read.
 func makeReadableDir(dir string) error {
 	parent := filepath.Dir(dir)
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {

@@ -39,8 +39,8 @@ var unit string
 // Unit returns the systemd unit of the exporter for a program at path.
 func Unit(path string) string { return strings.ReplaceAll(unit, PackagedProgram, path) }
 
-// ClusterArguments are the settings of a unit that give the program arguments. systemd takes them apart twice:
-// when it reads the setting, and when it puts $CLUSTER_ARGS into the command (systemd.exec(5), Environment=).
+// ClusterArguments returns a systemd drop-in that passes arguments to the exporter. They are escaped twice, because systemd unquotes them
+// twice: when it reads the setting, and when it puts $CLUSTER_ARGS into the command (systemd.exec(5), Environment=).
 func ClusterArguments(args ...string) string {
 	inner := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 	outer := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `%`, `%%`, "\n", `\n`, "\r", `\r`)
@@ -54,21 +54,23 @@ func ClusterArguments(args ...string) string {
 	return "[Service]\nEnvironment=\"CLUSTER_ARGS=" + strings.Join(words, " ") + "\"\n"
 }
 
+// PackagedProgram is where the Debian package installs the program.
 const PackagedProgram = "/usr/bin/quorate"
 
 // FlagsFile has the user's flags for the exporter.
 const FlagsFile = "/etc/default/quorate"
 
+// PackagedCopyright is where the Debian package installs the licences.
 const PackagedCopyright = "/usr/share/doc/quorate/copyright"
 
 //go:embed deb default
 var debFiles embed.FS
 
-// A Deb is the content of the Debian package that the program cannot know itself.
+// A Deb has the inputs of the Debian package. All its other files are embedded in this Go package.
 type Deb struct {
 	Program   []byte // built with cgo
 	Copyright []byte // licences of the program and of its modules
-	Version   string // as of --version
+	Version   string // as --version prints it
 }
 
 // debFile is a file of an archive. A directory has the mode 0 and no data.
@@ -160,7 +162,7 @@ func embeddedDebFile(name string) []byte {
 	return text
 }
 
-// directories returns those above some files, parents first. dpkg needs each directory before its first file.
+// directories returns the directories that contain some files, parents first. dpkg needs each directory before its first file.
 func directories(files []debFile) (dirs []debFile) {
 	var names []string
 	for _, f := range files {
@@ -175,15 +177,17 @@ func directories(files []debFile) (dirs []debFile) {
 	return dirs
 }
 
-// debFileName has no ~. GitHub changes that to a dot in a release, and SHA256SUMS would then name a file that does not exist.
+// debFileName returns the file name of the package, with a dot for each ~. GitHub makes the same replacement in the files of a release,
+// so a name with ~ in SHA256SUMS would not match the download.
 func debFileName(version, arch string) string {
 	return fmt.Sprintf("quorate_%s_%s.deb", strings.ReplaceAll(DebVersion(version), "~", "."), arch)
 }
 
 var prerelease = regexp.MustCompile(`-(alpha|beta|rc)`)
 
-// DebVersion returns the version of the package. In a Debian version, a dash begins the revision, and "~" sorts before
-// the end: 1.0.0~rc1 < 1.0.0 < 1.0.0+3+gabc. A version that does not begin with a number is older than all releases.
+// DebVersion converts a version of the program to a Debian version. A dash would begin the Debian revision, so it becomes "~" before a
+// pre-release and "+" elsewhere, which sorts as 1.0.0~rc1 < 1.0.0 < 1.0.0+3+gabc. A version that does not look like a release, such as a
+// commit hash, gets the prefix "0~" and sorts before all releases.
 func DebVersion(version string) string {
 	v := prerelease.ReplaceAllString(strings.TrimPrefix(version, "v"), "~$1")
 	v = strings.ReplaceAll(v, "-", "+")

@@ -15,7 +15,7 @@ import (
 func Files() map[string][]byte {
 	all := map[string][]byte{}
 	for _, name := range Names() {
-		all[name], _ = Read(name) // it is in the program
+		all[name], _ = Read(name) // reading an embedded file cannot fail
 	}
 	return all
 }
@@ -35,7 +35,7 @@ func Names() (all []string) {
 	return all
 }
 
-// locate returns where the program has a file.
+// locate returns the embedded file system that has one of Files, and the file's path in it.
 func locate(name string) (fs.FS, string) {
 	if page, ok := strings.CutPrefix(name, "runbooks/"); ok {
 		return runbooks.Pages(), page
@@ -49,7 +49,8 @@ var (
 	comment   = regexp.MustCompile(`(?m)^<!--.*-->$`)
 )
 
-// Read returns one of Files. A link to a file that is only in the source becomes text.
+// Read returns one of Files. In Markdown, it removes comments and adapts the links to the layout for users. A link to a file that is not
+// shipped becomes plain text.
 func Read(name string) ([]byte, error) {
 	data, err := fs.ReadFile(locate(name))
 	if err != nil || path.Ext(name) != ".md" {

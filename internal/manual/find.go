@@ -18,7 +18,8 @@ const Index = "runbooks/README.md"
 // Contents is the page that lists the chapters.
 const Contents = "docs/README.md"
 
-// movedPage matches the pages that only keep the links of earlier releases working. The name of a chapter begins with its number.
+// movedPage matches the stub pages that keep the links of earlier releases working. It matches no chapter, because the name of a chapter
+// begins with a number.
 var movedPage = regexp.MustCompile(`^docs/[a-z-]+\.md$`)
 
 // A Topic is a page, or a section of a page.
@@ -70,7 +71,8 @@ func Topics() []Topic {
 	return all
 }
 
-// key is the same for NodeDown, node-down, docs/runbooks/NodeDown.md and a link to that runbook.
+// lookupKey normalizes the name of a topic. The result is the same for NodeDown, node-down, docs/runbooks/NodeDown.md and a link to that
+// runbook.
 func lookupKey(name string) string {
 	name, _, _ = strings.Cut(strings.ToLower(name), "#")
 	name = strings.TrimSuffix(path.Base(name), ".md")
@@ -81,7 +83,7 @@ func lookupKey(name string) string {
 // Find returns the topic for a name as people write it: in any case, or as a path or a link.
 func Find(name string) (Topic, bool) {
 	want := lookupKey(name)
-	if want == lookupKey(Contents) && path.Base(path.Dir(name)) == "docs" { // Index has the same key
+	if want == lookupKey(Contents) && path.Base(path.Dir(name)) == "docs" { // Index is named README.md too
 		return wholePage(Contents), true
 	}
 	for _, t := range Topics() {
@@ -97,7 +99,7 @@ func Find(name string) (Topic, bool) {
 	return Topic{}, false
 }
 
-// Similar returns some topics whose names contain a name or differ little from it. The nearest is first.
+// Similar returns a few topics whose names contain name or differ from it by a typing error. The most similar one is first.
 func Similar(name string) (all []Topic) {
 	const (
 		maxTopics     = 8

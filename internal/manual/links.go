@@ -22,7 +22,7 @@ func IsPath(path string) bool {
 	return strings.HasPrefix(path, "/runbooks/") || strings.HasPrefix(path, "/docs/")
 }
 
-// Rebase makes the links to SourceURL in a text point to the exporter at base. It inserts base as it is, so that can be a template.
+// Rebase makes the links to SourceURL in a text point to the exporter at base. base is inserted without escapes, so it can be a template.
 func Rebase(text, base string) string {
 	return sourceLink.ReplaceAllStringFunc(text, func(link string) string {
 		file := publishedPath(strings.TrimPrefix(link, SourceURL))
@@ -30,7 +30,8 @@ func Rebase(text, base string) string {
 	})
 }
 
-// place returns the name that a file below docs in the source has for users.
+// publishedPath converts a path below docs/ in the source to the path that users see: runbooks/NodeDown.md stays, and 03-alerts.md
+// becomes docs/03-alerts.md.
 func publishedPath(source string) string {
 	if strings.HasPrefix(source, "runbooks/") {
 		return source
@@ -38,7 +39,7 @@ func publishedPath(source string) string {
 	return "docs/" + source
 }
 
-// plainURL has no login, query or anchor, and no character that YAML, JSON or a template would have to escape.
+// plainURL matches a URL without a login, a query, an anchor, or a character that YAML, JSON or a template would have to escape.
 var plainURL = regexp.MustCompile(`^https?://[\w.:\[\]/~%-]+$`)
 
 // ParseBase checks the address of an exporter that a user has given, with or without /runbooks, and returns the base.

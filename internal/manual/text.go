@@ -15,7 +15,7 @@ func (t Topic) Text() (string, error) {
 	text := string(data)
 	if t.Heading != "" {
 		heading := "## " + t.Heading + "\n"
-		_, rest, found := strings.Cut(text, heading) // also a subsection
+		_, rest, found := strings.Cut(text, heading) // this also matches the heading of a subsection
 		if !found {
 			return "", fmt.Errorf("%s has no section %q", t.File, t.Heading)
 		}

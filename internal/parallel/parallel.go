@@ -1,5 +1,5 @@
 // Package parallel runs a function for all nodes of a cluster, or for other items, at the same time. A busy node needs seconds
-// for an answer, and a dead one needs a timeout, so these times must not add up.
+// to answer, and a call to a dead one lasts until its timeout. One after the other, these times would add up.
 //
 // A failed call does not cancel the others. All calls have ended when a function of this package returns.
 package parallel

@@ -9,12 +9,12 @@ import (
 	"github.com/quorate/quorate/alerts"
 )
 
-// An End says what is true when an alert is over.
+// An End is the text of the message that is sent when an alert stops firing.
 type End struct {
-	// Title is a sentence without a capital letter of its own, and without the name of the cluster.
+	// Title is the sentence after "Solved:". It is not capitalized, and does not have the name of the cluster.
 	Title string
-	// If is a query that has a result if Title is true. It is "" if the end of the alert shows that. A guest that was deleted,
-	// for example, ends its alert but does not run again.
+	// If is a query that has a result only if Title is true. It is "" if the end of the alert is proof enough. For example, deleting a
+	// guest ends its alert, but "runs again" would be false.
 	If string
 }
 
@@ -52,7 +52,8 @@ func ReadEnds() (Ends, error) {
 	return ends, nil
 }
 
-// parseEnd accepts the templates of Prometheus that read only $labels. An alert that is over has no series to query.
+// parseEnd parses the template of an end. It has the syntax of Prometheus, but can read only $labels: an alert that has ended has no
+// series to query.
 func parseEnd(text string, functions map[string]function) (*template.Template, error) {
 	text, err := expand(text, functions, 0)
 	if err != nil {
@@ -70,7 +71,7 @@ func reReplaceAll(pattern, replacement, text string) (string, error) {
 	return re.ReplaceAllString(text, replacement), nil
 }
 
-// Of returns the end of the alert with some labels. It is zero if the alert has none, as one of the user's own rules.
+// Of returns the End for the alert with these labels. It returns the zero value for an alert without one, such as a user's own rule.
 func (e Ends) Of(labels map[string]string) (End, error) {
 	templates, exists := e[labels["alertname"]]
 	if !exists {

@@ -17,15 +17,15 @@ import (
 	"github.com/quorate/quorate/alerts"
 )
 
-// Settings are what can differ from the shipped rules.
+// Settings are the user's changes to the shipped rules.
 type Settings struct {
 	Names   Names
 	Changes map[string]Change // by the name of the alert; unknown names change nothing
 }
 
-// A Change is about all rules of one alert.
+// A Change applies to all rules with the same alert name.
 type Change struct {
-	Off       bool     // its recording rules stay, because other rules can read them
+	Off       bool     // omit the alert; its recording rules stay, because other rules can read them
 	For       string   // a duration of Prometheus; "" for the shipped one
 	Threshold *float64 // in the unit of Threshold.Meaning
 }
@@ -74,7 +74,7 @@ func generate(source fs.FS, s Settings) (map[string][]byte, error) {
 
 type generator struct {
 	Settings
-	functions map[string]function // that each rule can call
+	functions map[string]function // by name; only those that all rules can call
 	memory    *memory
 }
 
@@ -110,7 +110,7 @@ func (g generator) group(file string, source sourceGroup) (alerts.Group, error) 
 	return group, nil
 }
 
-// rules returns what Prometheus gets for a rule of the source.
+// rules returns the Prometheus rules for one rule of the source, with all macros expanded.
 func (g generator) rules(file string, source sourceRule) ([]alerts.Rule, error) {
 	rules := []alerts.Rule{{Record: source.Record, Expr: source.Expr, Labels: source.Labels}}
 	functions := g.functions
@@ -140,7 +140,8 @@ func (g generator) rules(file string, source sourceRule) ([]alerts.Rule, error) 
 	return rules, nil
 }
 
-// alertRules returns an alert after the recording rules that hold it, and adds the functions that only these rules can call.
+// alertRules returns the recording rules that keep an alert firing without data, followed by the alert itself. It adds the macros that
+// are specific to this alert, such as $held(), to functions.
 func (g generator) alertRules(file string, source sourceRule, functions map[string]function) ([]alerts.Rule, error) {
 	changedFor := g.Changes[source.Alert].For
 	alert := alerts.Rule{
@@ -186,7 +187,7 @@ func (g generator) alertRules(file string, source sourceRule, functions map[stri
 	return append(h.records, alert), nil
 }
 
-// subjectOf returns what the name of a file begins with: ceph for ceph-osd.yaml.
+// subjectOf returns the label "subject" for the alerts in a file, which is the first word of its name: ceph for ceph-osd.yaml.
 func subjectOf(file string) string {
 	subject, _, _ := strings.Cut(strings.TrimSuffix(file, ".yaml"), "-")
 	return subject

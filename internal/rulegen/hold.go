@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// whileMonitored ends the alerts of a cluster whose targets were removed.
+// whileMonitored is the default for the key "while": an alert without data keeps firing only while Prometheus has a target in its
+// cluster. So removing the targets ends the alerts.
 const whileMonitored = `on (cluster) up{job="proxmox"}`
 
 var (
@@ -24,15 +25,15 @@ var (
 // A hold has the rules that keep an alert firing while its data is missing. Their expressions still have calls of macros.
 type hold struct {
 	records []alerts.Rule
-	held    string // the subjects whose last known state is the fault
-	firing  string // the subjects of the alert
+	held    string // a query for the subjects (guests, nodes, …) whose last known state is the fault
+	firing  string // a query for the subjects for which the alert fires
 }
 
 // holdOf returns the rules for an alert with a fault. wait is its "for".
 //
-// Prometheus counts "for" also while an alert only reads an old value. But most faults are normal for a moment, and the data can end
-// just then. So a series :lasting gets a fault only when that has lasted for the whole wait, and a 0 at its end. Without data, the alert
-// reads the last value of that series.
+// An alert cannot simply keep the last value of its fault. Most faults also occur briefly in normal operation. If the data ended at
+// such a moment, Prometheus would count "for" on the old value and fire. So a series NAME:lasting records the fault only after it
+// has lasted for the whole wait, and records 0 when it is over. Without data, the alert reads the last value of that series.
 func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 	var h hold
 	fault := strings.TrimSpace(rule.Fault)
@@ -55,7 +56,7 @@ func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 	h.held = fmt.Sprintf("($last_known(%s, %s) > 0)", lasting, rule.Hold)
 	withoutData := "$held()"
 	if !rule.KeepsValue && strings.Contains(rule.Title+rule.Description, "$value") {
-		withoutData = "0 * $held()" // the text must not give an old number as the present one
+		withoutData = "0 * $held()" // $value becomes 0, so that the message does not present an old number as current
 	}
 
 	seen := fault + " > 0"
@@ -91,13 +92,13 @@ func checkHold(rule sourceRule, fault string) error {
 	return errors.New("the fault is an expression, so it needs recorded_as: a name with a colon")
 }
 
-// orEnd returns the part of a rule :lasting that writes the end. healthy reads $held(), so the rule reads itself: it writes a 0 only
-// until it finds that 0. A healthy cluster has no such series.
+// orEnd returns the part of a NAME:lasting rule that records 0 when the fault is over. rule.Healthy reads $held(), which reads
+// NAME:lasting. So the rule records 0 only until it reads that 0 back, and a healthy cluster has no such series.
 func orEnd(rule sourceRule) string {
 	return "or 0 * (\n  " + strings.ReplaceAll(strings.TrimSpace(rule.Healthy), "\n", "\n  ") + "\n)"
 }
 
-// positive returns the series of a fault with a value above 0.
+// positive returns a query for the series of a fault with the value 1, or with their own value if keepsValue is set.
 func positive(fault string, keepsValue bool) string {
 	if keepsValue {
 		return fault
@@ -105,7 +106,7 @@ func positive(fault string, keepsValue bool) string {
 	return "group without () (" + fault + ")"
 }
 
-// inSeconds returns a duration that is valid as a range and as an offset, which 0 is not.
+// inSeconds rounds a duration down to whole seconds. The result is at least 1 s, because PromQL refuses 0 as a range.
 func inSeconds(d time.Duration) model.Duration {
 	return model.Duration(max(d.Truncate(time.Second), time.Second))
 }

@@ -12,8 +12,8 @@ var (
 	prefixedMetric  = lazyregexp.New(`(?:^|[^\w:])(\w*)pve_guest_info\{`)
 )
 
-// NamesIn returns the names for which the expressions of rules were generated. What they do not show is as in DefaultNames.
-// readsAllJobs is true for rules that name no job but the NodeJob, as older versions do.
+// NamesIn infers from the expressions of installed rules the Names that they were generated for. A name that cannot be inferred has its
+// value from DefaultNames. readsAllJobs is true if the rules do not restrict their metrics to our jobs, as in older releases.
 func NamesIn(expressions []string) (n Names, readsAllJobs bool) {
 	n = DefaultNames()
 	text := strings.Join(expressions, "\n")
@@ -35,7 +35,8 @@ func NamesIn(expressions []string) (n Names, readsAllJobs bool) {
 	return n, false
 }
 
-// mostFrequent returns the most frequent first group of the matches, so that one edited rule does not decide.
+// mostFrequent returns the text that the first capture group has most often. So one rule that a user has edited does not change the
+// result.
 func mostFrequent(matches [][]string) (value string) {
 	counts := map[string]int{}
 	for _, m := range matches {

@@ -15,10 +15,10 @@ type macro struct {
 	Text       string
 }
 
-// A function returns the text for a call.
+// A function implements a macro: it returns the text that replaces a call.
 type function func(arguments []string) (string, error)
 
-// maxDepth is the number of macros that can call each other. More mean that one calls itself.
+// maxDepth limits the nesting of macro calls. A deeper nesting is reported as a macro that calls itself.
 const maxDepth = 10
 
 var (
@@ -44,10 +44,10 @@ func (m macro) call(arguments []string) (string, error) {
 	}), nil
 }
 
-// constant returns a function without arguments.
+// constant returns a function without arguments that always gives text.
 func constant(text string) function { return macro{Text: text}.call }
 
-// expand replaces each call in a text, also those that a call returns.
+// expand replaces each macro call in a text by its result, and expands the calls in that result too.
 func expand(text string, functions map[string]function, depth int) (string, error) {
 	if depth > maxDepth {
 		return "", errors.New("a macro calls itself")

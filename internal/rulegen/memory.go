@@ -12,31 +12,31 @@ import (
 )
 
 const (
-	// recentRange is the range in which a rule looks for the last value itself. Prometheus decodes each sample of a range, so only a
-	// slow group reads further back, and records what it finds. After a pause of Prometheus that is longer than this range, older
-	// values are unknown until that group has run.
+	// recentRange is how far back an ordinary rule looks for the last value of a series. Long ranges are expensive, because Prometheus
+	// decodes each sample. So only a group with a long interval reads further back, and records what it finds. If Prometheus was off for
+	// longer than recentRange, older values are unknown until that group has run.
 	recentRange = 2 * time.Hour
-	// memoryInterval is the interval of that group.
+	// memoryInterval is the interval of the groups that read further back than recentRange.
 	memoryInterval = "4m"
-	// MemoryGroupSuffix ends the name of each such group.
+	// MemoryGroupSuffix ends the name of each group that records old values for $last_known.
 	MemoryGroupSuffix = "-last-known"
 )
 
-// A memory collects the slow rules that the calls of $last_known need.
+// A memory collects the recording rules that the calls of $last_known need. They are evaluated only every memoryInterval.
 type memory struct {
 	copies []slowCopy
-	file   string // that is generated now
+	file   string // the source file that is being generated
 }
 
 // A slowCopy records the last value of each series of a metric.
 type slowCopy struct {
 	alerts.Rule
 	metric          string
-	firstCallerFile string // a file
+	firstCallerFile string // the first source file that calls $last_known for the metric
 }
 
-// lastKnown is $last_known(SELECTOR, TIME), or $last_known(SELECTOR, TIME, offset DURATION). It gives the last value of each series
-// for that time, as last_over_time does.
+// lastKnown implements $last_known(SELECTOR, TIME) and $last_known(SELECTOR, TIME, offset DURATION). The query gives the last value that
+// each series had within TIME, as last_over_time does, but at a lower cost.
 func (m *memory) lastKnown(arguments []string) (string, error) {
 	if len(arguments) != 2 && len(arguments) != 3 {
 		return "", errors.New("it needs a selector and a time, and can have an offset")
@@ -60,7 +60,7 @@ func (m *memory) lastKnown(arguments []string) (string, error) {
 	return fmt.Sprintf("(last_over_time(%[1]s%[3]s%[4]s) or last_over_time(%[2]s%[3]s%[4]s))", name, copied, matchers, window), nil
 }
 
-// copyOf returns the name of the slow copy of a metric.
+// copyOf returns the name of the recording rule that keeps the last value of a metric. It adds the rule at the first call.
 func (m *memory) copyOf(name, holdText string, hold time.Duration) string {
 	record := name + ":last_" + holdText
 	if !strings.Contains(name, ":") {
@@ -77,7 +77,8 @@ func (m *memory) copyOf(name, holdText string, hold time.Duration) string {
 	return record
 }
 
-// addGroups gives each file a group with the copies of what it records. The copy of an exported metric goes to its first user.
+// addGroups adds the collected rules to the files, in one new group for each file. The copy of a recorded series goes to the file that
+// records it. The copy of an exported metric goes to the first file that uses it.
 func (m *memory) addGroups(files map[string][]alerts.Group, names Names) {
 	recordedIn := map[string]string{}
 	for file, groups := range files {

@@ -10,11 +10,11 @@ import (
 
 // Names say how Prometheus stores the series of the exporters.
 type Names struct {
-	// NodeJob is the label job of the scrape whose failure means that a node does not answer.
+	// NodeJob is the job label of the main scrape of each node. If this scrape fails, the node does not answer.
 	NodeJob string
-	// OtherJobs are the labels job of further scrapes of the same exporters, such as the one for Ceph.
+	// OtherJobs are the job labels of further scrapes of the same exporters, such as the one for Ceph.
 	OtherJobs []string
-	// Prefix stands before each metric that other exporters have too. These are all that match CompatibleMetrics.
+	// Prefix is put before each metric name that other exporters use too: all names that match CompatibleMetrics.
 	Prefix string
 }
 
@@ -26,7 +26,7 @@ func DefaultNames() Names {
 	return Names{NodeJob: "proxmox", OtherJobs: []string{"ceph", "quorate-ceph"}}
 }
 
-// Jobs returns the label job of each scrape that the rules read.
+// Jobs returns the job label of each scrape that the rules read.
 func (n Names) Jobs() []string { return append([]string{n.NodeJob}, n.OtherJobs...) }
 
 // IsDefault reports whether n are the DefaultNames.
@@ -39,7 +39,7 @@ var (
 	namePrefix = lazyregexp.New(`^(?:[A-Za-z_][A-Za-z0-9_]{0,49})?$`)
 )
 
-// Validate refuses names that cannot stand in a query without escapes.
+// Validate refuses names that would need escapes in a query.
 func (n Names) Validate() error {
 	for _, job := range n.Jobs() {
 		if !jobName.MatchString(job) {
@@ -52,21 +52,22 @@ func (n Names) Validate() error {
 	return nil
 }
 
-// jobPattern returns a regular expression for all jobs. It has no backslash, which each level of quotes would need doubled.
+// jobPattern returns a regular expression for all jobs. It writes a dot as [.], because a backslash would have to be doubled for each
+// level of quotes.
 func (n Names) jobPattern() string {
 	return strings.ReplaceAll(strings.Join(n.Jobs(), "|"), ".", "[.]")
 }
 
 const (
 	quoted = `"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`"
-	// matcherList allows for a variable of Grafana, such as ${node}, only within quotes.
+	// matcherList matches the {…} of a selector. Further braces, as in the Grafana variable ${node}, may occur only within quotes.
 	matcherList = `\{(?:[^{}"'` + "`" + `]|` + quoted + `)*\}`
 )
 
 var (
 	// queryToken matches a string, a comment, a name with its matchers, or matchers alone. A name can begin with the $ of a variable.
 	queryToken = lazyregexp.New(quoted + `|#.*|[$%]?[\w:]+(?:` + matcherList + `)?|` + matcherList)
-	// exportedMetric matches what a scrape of the exporter gives. A recording rule has a colon.
+	// exportedMetric matches the metric names that a scrape of the exporter gives. Names of recording rules differ by a colon.
 	exportedMetric   = lazyregexp.New(`^(?:up|(?:corosync|qemu|quorate|scrape|process|go)_\w+|` + CompatibleMetrics + `)$`)
 	compatibleMetric = lazyregexp.New(`^` + CompatibleMetrics + `$`)
 	jobMatcher       = lazyregexp.New(`\bjob(=~|!~|!=|=)["']([^"']*)["']`)
@@ -75,12 +76,13 @@ var (
 	templateString   = lazyregexp.New(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`")
 )
 
-// Query returns a query in which each metric of the exporter has its stored name, and is read only from our jobs. The query must
-// have the DefaultNames. It can name no job, the default NodeJob, or all default jobs. Any other job stays as it is.
+// Query rewrites a query that was written for the DefaultNames. Each metric of the exporter gets its name with the Prefix, and a matcher
+// for the jobs of n. A selector that names the default NodeJob, or all default jobs, gets the corresponding jobs of n. A selector that
+// names any other job keeps it.
 func (n Names) Query(query string) string { return n.query(query, `"`) }
 
-// WithoutOtherExporters returns a query that reads the CompatibleMetrics only from the jobs of the DefaultNames. Unlike Query, it
-// leaves the other metrics as they are, because a pager has some of them in a job of its own.
+// WithoutOtherExporters returns a query that reads the CompatibleMetrics only from the jobs of the DefaultNames. Unlike Query, it does
+// not restrict the other metrics, because the Prometheus of a pager also scrapes some of them under another job.
 func WithoutOtherExporters(query string) string {
 	return queryToken.ReplaceAllStringFunc(query, func(token string) string {
 		if name, _, _ := strings.Cut(token, "{"); !compatibleMetric.MatchString(name) {
@@ -90,7 +92,8 @@ func WithoutOtherExporters(query string) string {
 	})
 }
 
-// Template is Query for each string in a template of Prometheus. A single word is the value of a label, unless its action has a query.
+// Template applies Query to each string literal in an alert template. A literal of one word is taken to be a label value and is not
+// changed, unless its {{ … }} contains a query.
 func (n Names) Template(text string) string {
 	return templateAction.ReplaceAllStringFunc(text, func(action string) string {
 		return templateString.ReplaceAllStringFunc(action, func(literal string) string {
@@ -123,7 +126,7 @@ func isExported(name string) bool {
 	return exportedMetric.MatchString(name) && !strings.Contains(name, ":") && !isLabel
 }
 
-// withJob returns the matchers of a selector with one for the job.
+// withJob returns the matchers of a selector with a matcher for the jobs of n. It adds one, or replaces the default jobs.
 func (n Names) withJob(matchers, quote string) string {
 	found := jobMatcher.FindStringSubmatch(matchers)
 	if found == nil {

@@ -10,18 +10,18 @@ import (
 	fileglob "github.com/quorate/quorate/internal/text/glob"
 )
 
-// A sourceFile is a file of alerts/source. One without groups gives no rule file.
+// A sourceFile is a file of alerts/source. If it has no groups, no rule file is generated from it.
 type sourceFile struct {
 	name   string
 	Macros []macro
 	States []state
 	Groups []sourceGroup
-	// OtherAlerts have only their ends here.
+	// OtherAlerts are alerts whose rules are not in alerts/source. Only the texts for their ends are defined here.
 	OtherAlerts []sourceRule `yaml:"other_alerts"`
 }
 
-// A state is a recording rule that is written beside its relatives, but is evaluated at the start of another file's group. A rule
-// that reads a series of another group gets it up to one interval later.
+// A state is a recording rule that is written in the file of its subject, but is evaluated at the start of a group in another file. The
+// rules of that group then read a current value; a series from another group can be up to one interval old.
 type state struct {
 	Group  string
 	Record string
@@ -34,7 +34,7 @@ type sourceGroup struct {
 	Rules    []sourceRule
 }
 
-// A sourceRule is a recording rule, or an alert with the rules that hold it.
+// A sourceRule is a recording rule or an alert, as written in alerts/source. docs/dev/alerts.md describes its keys.
 type sourceRule struct {
 	Record string
 	Expr   string
@@ -58,7 +58,7 @@ type sourceRule struct {
 	Description      string
 }
 
-// readSource returns the files in the order of their names, with each state in its group.
+// readSource returns the files in the order of their names. The states are already inserted into their groups.
 func readSource(dir fs.FS) ([]sourceFile, error) {
 	names, err := fileglob.Files(dir, "*.yaml")
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// NamesRecord is the series by which a Prometheus tells other programs its Names. It does not exist for the DefaultNames.
+// NamesRecord is a recorded series whose labels have the Names, so that other programs can read them from Prometheus. It does not exist
+// for the DefaultNames.
 const NamesRecord = "quorate:names"
 
 // RecordFile returns a rule file that records NamesRecord.

@@ -10,13 +10,14 @@ import (
 	"github.com/quorate/quorate/alerts"
 )
 
-// A Threshold is the limit of an alert that users may change. The other limits are those of Proxmox VE and Ceph, or depend on each other.
+// A Threshold is a limit in an alert that users may change. Limits without a Threshold are fixed: they come from Proxmox VE or Ceph, or
+// depend on each other.
 type Threshold struct {
 	Alert    string `yaml:"-"`
-	Meaning  string // with the unit
+	Meaning  string // what the value measures, with its unit
 	Value    float64
 	Min, Max float64
-	Scale    float64 // from the unit of the user to that of the series; 0 means 1
+	Scale    float64 // the factor from the user's unit to that of the series; 0 means 1
 }
 
 // Thresholds returns all thresholds in the order of the alerts' names.
@@ -40,7 +41,8 @@ func thresholdsOf(files []sourceFile) []Threshold {
 	return all
 }
 
-// thresholdFunctions returns $threshold(ALERT) for expressions, and $threshold_text(ALERT), which has the unit of the user.
+// thresholdFunctions returns the macros $threshold(ALERT), which has the unit of the series and is for expressions, and
+// $threshold_text(ALERT), which has the user's unit and is for messages.
 func thresholdFunctions(all []Threshold, changes map[string]Change) (inSeries, inText function) {
 	format := func(arguments []string, scaled bool) (string, error) {
 		if len(arguments) != 1 {
@@ -59,7 +61,7 @@ func thresholdFunctions(all []Threshold, changes map[string]Change) (inSeries, i
 			value *= cmp.Or(all[at].Scale, 1)
 		}
 
-		const digits = 12 // 95 * 0.01 must be 0.95
+		const digits = 12 // hides rounding errors, so that 95 * 0.01 is printed as 0.95
 		return strconv.FormatFloat(value, 'g', digits, 64), nil
 	}
 

@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 )
 
-// AuthkeyPath is the key of the cluster. All nodes have the same one, and only root can read it.
+// AuthkeyPath is the file with corosync's shared key. All nodes of a cluster have the same key, and only root can read it.
 const AuthkeyPath = "/etc/corosync/authkey"
 
 // PagerUser is the user with which the Prometheus of the pager logs in to exporters that require a login.

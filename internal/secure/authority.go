@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// newCA returns a CA that can sign only for the names and the addresses of some nodes, and only for TLS servers. People import it
-// into their browsers, and its key is on each node and in the backups.
+// newCA returns a CA that can sign only for the names and the addresses of some nodes, and only for TLS servers. The limits matter
+// because people import the CA into their browsers, while its key is on each node and in the backups.
 func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err error) {
-	// The time lets people tell the old CA from the new one in the list of their browser.
+	// With the time in the name, people can distinguish an old CA from the new one in their browser's list.
 	name := "Quorate CA of " + cluster + " " + now.UTC().Format(time.DateTime)
 	ca := &x509.Certificate{
 		Subject:                     pkix.Name{Organization: []string{"Quorate"}, CommonName: name},
@@ -37,12 +37,12 @@ func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err e
 		}
 	}
 
-	// A permitted name includes all names below it (RFC 5280, 4.2.1.10), and a node can be called "cloud" or "com". With a leading
-	// dot, a constraint matches only the names below.
+	// A permitted name also permits all its subdomains (RFC 5280, 4.2.1.10), so a node called "cloud" or "com" would permit a whole
+	// top-level domain. Exclude the subdomains: a constraint with a leading dot matches only these.
 	for _, name := range ca.PermittedDNSDomains {
 		ca.ExcludedDNSDomains = append(ca.ExcludedDNSDomains, "."+name)
 	}
-	// Without a permitted address, all addresses would be permitted.
+	// An empty list of permitted addresses permits all addresses. So exclude them all.
 	if len(ca.PermittedIPRanges) == 0 {
 		ca.ExcludedIPRanges = []*net.IPNet{
 			{IP: net.IPv4zero.To4(), Mask: net.CIDRMask(0, 8*net.IPv4len)},
@@ -76,10 +76,11 @@ func (s Secrets) Covers(n Node) bool {
 	return !n.Addr.IsValid() || slices.ContainsFunc(ca.PermittedIPRanges, func(r *net.IPNet) bool { return r.Contains(n.ip()) })
 }
 
-// Trusted returns the certificates that clients must trust, as PEM. The CA is first, because a browser may import only one.
+// Trusted returns the certificates that clients must trust, as PEM. The current CA is first, because a browser may import only the first
+// certificate of a file.
 func (s Secrets) Trusted() string { return s.CA + s.OldCAs }
 
-// WithNewCA returns the secrets with a new CA for some nodes. The present CA stays trusted, but its key is gone.
+// WithNewCA returns the secrets with a new CA for some nodes. The previous CA stays trusted, but its key is discarded.
 func (s Secrets) WithNewCA(cluster string, nodes []Node, now time.Time) (Secrets, error) {
 	cert, key, err := newCA(cluster, nodes, now)
 	if err != nil {

@@ -18,10 +18,11 @@ import (
 const (
 	day  = 24 * time.Hour
 	year = 365 * day
-	// certificateLife is long, because an exporter shows the stored certificate if its Renewer fails.
+	// certificateLifetime is that of the stored certificate of a node. It is long, because an exporter falls back to this certificate if
+	// its Renewer fails.
 	certificateLifetime = 10 * year
 	authorityLifetime   = 50 * year
-	// backdated allows for nodes whose clock is behind.
+	// A certificate is valid from clockSkewAllowance before its creation, so that a node whose clock is behind accepts it.
 	clockSkewAllowance = 7 * day
 )
 
@@ -83,7 +84,8 @@ func sign(template, ca *x509.Certificate, caKey crypto.PrivateKey) (cert, key []
 	return cert, key, nil
 }
 
-// isValidFor reports whether a certificate with its key is from a trusted CA, has the names of a node, and has a third of its life left.
+// isValidFor reports whether a certificate with its key is from a trusted CA, has the name and the address of a node, and has at least a
+// third of its lifetime left.
 func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	pair, err := tls.X509KeyPair(keyPair, keyPair)
 	if err != nil {
@@ -103,7 +105,7 @@ func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	return !n.Addr.IsValid() || pair.Leaf.VerifyHostname(n.Addr.WithZone("").String()) == nil
 }
 
-// ClientTLS returns the settings that accept only the exporters of the cluster with a CA.
+// ClientTLS returns the TLS settings of a client that accepts only exporters with a certificate from ca, which is PEM.
 func ClientTLS(ca []byte) (*tls.Config, error) {
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(ca) {

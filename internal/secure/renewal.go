@@ -15,25 +15,27 @@ import (
 
 const (
 	// overlap is the time for which a yearly certificate is valid before and after its year. It allows for wrong clocks and for failed
-	// renewals. macOS and iOS refuse a certificate for more than 825 days, also from a private CA (Apple's article HT210176).
+	// renewals. The year and both overlaps must not exceed 825 days: macOS and iOS refuse a longer validity, also from a private CA
+	// (Apple's article HT210176).
 	overlap = 220 * day
-	// lastDays is the time before its end at which a yearly certificate that cannot be renewed is given up.
+	// A yearly certificate is not used within validityMargin of the beginning or the end of its validity. The exporter then presents the
+	// stored certificate.
 	validityMargin = 60 * day
 )
 
-// A Renewer chooses the certificate that an exporter shows. It is not safe for concurrent use.
+// A Renewer chooses the certificate that an exporter presents. It is not safe for concurrent use.
 //
-// The certificate in KeyPairFile is valid for too long for Safari. So the exporter signs a yearly one with the same key, names and CA:
-// a client that trusts one trusts the other. It is only in memory, so it cannot expire while a node is off. Without it, the exporter
-// shows the stored one, so the monitoring does not depend on the renewal.
+// Safari refuses the stored certificate in KeyPairFile, because it is valid for too long. So the exporter signs a yearly certificate
+// with the same key, names and CA, and a client that trusts one trusts the other. The yearly certificate is only in memory, so it
+// cannot expire while a node is off. If the renewal fails, the exporter presents the stored one, so the monitoring continues.
 type Renewer struct {
 	stored []byte    // the content of KeyPairFile from which yearly was made
-	start  time.Time // of the year
+	start  time.Time // the beginning of the year that yearly is for
 	yearly []byte    // certificate and key, as PEM
 }
 
-// KeyPair returns a certificate with its key, as PEM, for the content of KeyPairFile. It calls secrets only if a renewal is due.
-// If that fails, it returns the best key pair that it has, beside the error.
+// KeyPair returns the certificate and key to present, as PEM. stored is the content of KeyPairFile. KeyPair calls secrets only if a
+// renewal is due. If the renewal fails, it returns the error and still a key pair: the last yearly one if that is usable, or else stored.
 func (r *Renewer) KeyPair(stored []byte, now time.Time, secrets func() (Secrets, error)) ([]byte, error) {
 	err := r.renew(stored, now, secrets)
 
@@ -73,8 +75,8 @@ func (r *Renewer) renew(stored []byte, now time.Time, secrets func() (Secrets, e
 	return nil
 }
 
-// signYear returns the key pair for the year from start on. The result is the same after a restart, because a browser remembers an
-// accepted warning for one certificate.
+// signYear returns the key pair for the year that begins at start. The same input gives the same certificate, also after a restart,
+// because a browser remembers an accepted warning only for the exact certificate.
 func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, error) {
 	ca, caKey, err := s.authority()
 	if err != nil {
@@ -82,7 +84,7 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 	}
 
 	leaf := stored.Leaf
-	otherCA := leaf.CheckSignatureFrom(ca) != nil // clients may not trust the present one yet
+	otherCA := leaf.CheckSignatureFrom(ca) != nil // signing with a new CA could lock out clients that do not trust it yet
 	switch {
 	case otherCA && s.OldCAs != "":
 		return nil, errors.New("the replacement of the CA is not finished: run `quorate setup --drop-old-ca`, see docs/02-install.md")
@@ -103,7 +105,7 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 		DNSNames:     leaf.DNSNames,
 		IPAddresses:  leaf.IPAddresses,
 	}
-	// Without a random source, ECDSA signs as RFC 6979 describes.
+	// Without a random source, the ECDSA signature is deterministic (RFC 6979), so the certificate is the same each time.
 	cert, err := x509.CreateCertificate(nil, template, ca, leaf.PublicKey, caKey)
 	if err != nil {
 		return nil, err

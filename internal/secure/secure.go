@@ -1,7 +1,7 @@
 // Package secure makes the certificates and passwords of `quorate setup --secure`, and names their files.
 //
-// The cluster has a CA of its own for this. The key of the Proxmox VE API would serve too, but then the process of the exporter that
-// talks to the network would hold it.
+// The cluster gets a separate CA for this. The certificate of the Proxmox VE API would work too, but then the exporter's
+// network-facing process would hold the private key of that API.
 package secure
 
 import (
@@ -24,7 +24,7 @@ import (
 // The files of the whole cluster. Only root can read them.
 const (
 	SecretsFile  = "/etc/pve/priv/quorate-secure.json"
-	PasswordFile = "/etc/pve/priv/quorate-password" // of User; people may change it
+	PasswordFile = "/etc/pve/priv/quorate-password" // the password of User; people may change it
 )
 
 // The files of a node. They are not in /etc/pve, because the exporter must also start if that is not mounted.
@@ -51,9 +51,9 @@ type Secrets struct {
 	Version int    `json:"version"`
 	CA      string `json:"ca"`    // certificate, as PEM
 	CAKey   string `json:"caKey"` // as PEM
-	// OldCAs has the certificates of earlier CAs, as PEM. They are trusted until all nodes have a certificate from CA.
+	// OldCAs has the certificates of earlier CAs, as PEM. They are trusted until all nodes have a certificate from the current CA.
 	OldCAs string `json:"oldCAs,omitempty"`
-	// Login is the password with which the pagers, the exporters and the commands log in. It does not change with that of User.
+	// Login is the password with which the pagers, the exporters and the commands log in. A new password for User does not change it.
 	Login string `json:"login"`
 }
 
@@ -68,7 +68,7 @@ func NewPassword() string { return strings.ToLower(rand.Text()) }
 
 // ParseSecrets reads SecretsFile.
 func ParseSecrets(text string) (s Secrets, err error) {
-	// The errors of the libraries can quote a secret.
+	// Do not wrap the errors of the JSON and TLS libraries, because they can quote a secret.
 	if json.Unmarshal([]byte(text), &s) != nil || s.Version != 1 || s.Login == "" {
 		return s, errors.New(SecretsFile + " is damaged, or is of a newer version")
 	}
@@ -80,7 +80,7 @@ func ParseSecrets(text string) (s Secrets, err error) {
 
 // Text returns the content of SecretsFile.
 func (s Secrets) Text() []byte {
-	text, _ := json.MarshalIndent(s, "", "  ") // there are only texts and a number
+	text, _ := json.MarshalIndent(s, "", "  ") // strings and a number cannot fail to encode
 	return append(text, '\n')
 }
 
@@ -89,7 +89,8 @@ const (
 	longestPassword  = 72 // bytes; the limit of bcrypt
 )
 
-// ParsePassword reads PasswordFile. installed has the WebConfig of the nodes: a password that is in use stays valid, also if it is hard to type.
+// ParsePassword reads the content of PasswordFile. It refuses a password with invisible or damaged characters, unless a node already uses
+// that password. installed has the content of WebConfig on each node.
 func ParsePassword(data []byte, installed ...string) (string, error) {
 	text, rest, _ := strings.Cut(textfile.Decode(data), "\n")
 	if len(text) < shortestPassword || len(text) > longestPassword || strings.TrimSpace(rest) != "" {
@@ -102,10 +103,10 @@ func ParsePassword(data []byte, installed ...string) (string, error) {
 	return text, nil
 }
 
-// A Node is what a certificate says about its owner.
+// A Node has the name and the address for which a certificate is issued.
 type Node struct {
 	Name string
-	Addr netip.Addr // may be invalid
+	Addr netip.Addr // the zero value if the address is unknown
 }
 
 // String returns the name, and the address if there is one.
@@ -116,10 +117,10 @@ func (n Node) String() string {
 	return n.Name + " at " + n.Addr.String()
 }
 
-// ip returns the address as a certificate has it.
+// ip returns the address in the form for a certificate: 4 bytes for IPv4, also if it was mapped to IPv6.
 func (n Node) ip() net.IP { return n.Addr.Unmap().AsSlice() }
 
-// A File belongs on a node.
+// A File is a file to install on a node.
 type File struct {
 	Path, Mode string
 	Data       []byte
@@ -141,20 +142,21 @@ func (s Secrets) Files(n Node, password string, now time.Time) ([]File, error) {
 	return append(s.commonFiles(), pair, File{WebConfig, "0600", webConfig(string(hash))}), nil
 }
 
-// commonFiles are the same on all nodes.
+// commonFiles returns the files that are the same on all nodes.
 func (s Secrets) commonFiles() []File {
 	curl := fmt.Sprintf("user = \"%s:%s\"\ncacert = %q\n", PagerUser, s.Login, CAFile)
 	return []File{{CAFile, "0644", []byte(s.Trusted())}, {LoginFile, "0600", []byte(s.Login)}, {CurlConfig, "0600", []byte(curl)}}
 }
 
-// webConfig has no line for the login of programs, because the exporter adds it.
+// webConfig returns the content of WebConfig. hash is the bcrypt hash of the password of User. The file has no entry for PagerUser,
+// because the exporter adds that login itself.
 func webConfig(hash string) []byte {
 	return fmt.Appendf(nil, "# Written by `quorate setup --secure`, which overwrites your changes.\n"+
 		"tls_server_config:\n  cert_file: %[1]s\n  key_file: %[1]s\nbasic_auth_users:\n  %s: %q\n", KeyPairFile, User, hash)
 }
 
-// Outdated returns the paths of those files of a node that are not as Files would make them. have has their contents by path. Keys and
-// hashes differ each time, so it checks what they mean.
+// Outdated returns the paths of the files on a node that must be written again. have has their current contents by path. Files makes a
+// different key and password hash at each call, so these two are checked for validity instead of being compared.
 func (s Secrets) Outdated(have map[string]string, n Node, password string, now time.Time) (paths []string) {
 	for _, f := range s.commonFiles() {
 		if have[f.Path] != string(f.Data) {

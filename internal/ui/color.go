@@ -25,7 +25,7 @@ type Highlight struct {
 	Color Color
 }
 
-// Colored returns a text with its highlights in color. Call it after plaintext.Lines, which would escape the colors.
+// Colored returns a text with its highlights in color. Call it after plaintext.Lines, because that function would escape the color codes.
 func Colored(text string, highlights []Highlight) string {
 	longestFirst := func(a, b Highlight) int { return len(b.Text) - len(a.Text) }
 	var pairs []string

@@ -32,9 +32,9 @@ type Event struct {
 	Text    string    `json:"text,omitempty"`
 	Log     []string  `json:"log,omitempty"`
 	Seconds float64   `json:"seconds,omitempty"` // since the step started
-	Pct     int       `json:"pct"`               // how much of the run is done
+	Pct     int       `json:"pct"`               // the percentage of the run that is done
 
-	// Migration is set in an EventProgress about one migration. Text has its sentence.
+	// Migration is set in an EventProgress about one migration. Text then has the same progress as a sentence.
 	Migration *migration.Progress `json:"migration,omitempty"`
 
 	// IfLost says what to do if the node that runs the operation is lost after this event.
@@ -54,7 +54,8 @@ func JSONLines(w io.Writer) func(Event) {
 	return func(e Event) { _ = WriteEvent(w, e) } // the reader may have closed the output
 }
 
-// WaitEvents makes events from the states of a wait. The first state of each wait stays on the screen.
+// WaitEvents returns a function that sends each state of a wait as an event. The first state of a wait is an EventRetry, which a Printer
+// writes as a permanent line. Later states are an EventProgress, which is overwritten.
 func WaitEvents(send func(Event)) func(what, state string) {
 	last := ""
 	return func(what, state string) {

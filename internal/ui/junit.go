@@ -38,7 +38,7 @@ type Suite struct {
 	Checks  []Check
 }
 
-// WriteJUnit writes a suite for CI systems. A state that could not be read is an error.
+// WriteJUnit writes a suite as JUnit XML, for CI systems. The result Failed becomes a <failure>, and Unknown an <error>.
 func WriteJUnit(w io.Writer, s Suite) error {
 	var cases strings.Builder
 	results := map[Result]int{}

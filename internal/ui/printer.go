@@ -22,19 +22,19 @@ type Printer struct {
 	Percent  bool // begin lines with the percentage of the run
 
 	mu            sync.Mutex
-	hasStatusLine bool      // the last line is overwritten next
-	lastEvent     Event     // the current state
-	lastEventAt   time.Time // when now was reported; zero if nothing runs
+	hasStatusLine bool      // the last line of the terminal is temporary, and will be overwritten
+	lastEvent     Event     // describes what runs at the moment
+	lastEventAt   time.Time // zero if nothing runs
 	lastLineAt    time.Time // of the last permanent line
 
 	migrations []shownMigration
-	hasBars    bool // their bars are on the terminal
+	hasBars    bool // the progress bars of the migrations are on the terminal
 }
 
 // eraseLine moves the cursor of a terminal to the beginning of its line, and erases the line.
 const eraseLine = "\r\x1b[K"
 
-// maxSilence is the time after which the current state is written where there is no terminal.
+// maxSilence is the longest time without a line if the output is not a terminal. After it, the current state is written.
 const maxSilence = 30 * time.Second
 
 // Refresh updates the time in the last line until ctx ends.
@@ -70,7 +70,7 @@ func (p *Printer) refresh(now time.Time) {
 	p.lastLineAt = now
 }
 
-// current returns the line of the current state, with its time.
+// statusLine returns the line for the last event, with the elapsed time brought up to date. It returns "" if nothing runs.
 func (p *Printer) statusLine(now time.Time) string {
 	if p.lastEventAt.IsZero() {
 		return ""

@@ -15,13 +15,13 @@ const maxBars = 6
 // A shownMigration is a migration that has not ended.
 type shownMigration struct {
 	migration.Progress
-	warned   bool // once is enough: the convergence can change each second
+	warned   bool // trouble was reported; only the first time gets a line, because it can come and go each second
 	received time.Time
 	written  time.Time // of the last event that became a permanent line
 }
 
-// printMigration keeps a running migration below the last line of a terminal. Elsewhere, it writes a line when the state changes,
-// and after maxSilence. The end is always a permanent line.
+// printMigration shows the progress of a migration. On a terminal, that is a bar below the last line. In other output, it is a line when
+// the phase changes, at the first trouble, and after maxSilence. The end of a migration is always a permanent line.
 func (p *Printer) printMigration(e Event) {
 	latest := *e.Migration
 	i := slices.IndexFunc(p.migrations, func(m shownMigration) bool { return m.UPID == latest.UPID })
@@ -55,12 +55,14 @@ func (p *Printer) printMigration(e Event) {
 	}
 }
 
-// dropOldMigrations removes numbers that are no longer reported, for example because the node of the operation is lost.
+// dropOldMigrations removes the migrations whose progress is no longer reported, for example because the node that runs the operation is
+// lost.
 func (p *Printer) dropOldMigrations(now time.Time) {
 	p.migrations = slices.DeleteFunc(p.migrations, func(m shownMigration) bool { return now.Sub(m.received) > migration.MaxAge })
 }
 
-// drawMigrations writes the bars below the cursor, and moves it back. So erasing them never erases other output.
+// drawMigrations writes the bars below the cursor, and then moves the cursor back up. Nothing else is below the cursor, so erasing the
+// bars never erases other output.
 func (p *Printer) drawMigrations() {
 	if len(p.migrations) == 0 {
 		p.eraseMigrations()
@@ -76,7 +78,7 @@ func (p *Printer) drawMigrations() {
 
 	text := eraseBelow
 	for _, line := range lines {
-		text += "\n\r" + plaintext.Line(line) // Fold cuts such a line, and does not wrap it
+		text += "\n\r" + plaintext.Line(line) // the \r makes Fold cut a long line instead of wrapping it
 	}
 	p.write(text)
 	p.write(fmt.Sprintf("\x1b[%dA", len(lines))) // moves the cursor up

@@ -19,7 +19,7 @@ type Redactor struct {
 	secrets []string
 }
 
-// minSecret is the minimum length of a secret. A shorter one would hide too much other text.
+// minSecretLength is the length below which a secret is not removed, because it would match too much other text.
 const minSecretLength = 4
 
 // Add adds a secret, also in the forms that it has in JSON, in a URL and on a terminal.
@@ -59,8 +59,8 @@ func (r *Redactor) Clean(s string) string {
 	return s
 }
 
-// CleanEvent returns an event without secrets. Its time, its numbers, and the names of its step and its kind are no input, so
-// they stay even if a password has the same letters.
+// CleanEvent returns an event without secrets. The time, the numbers, Step and Event come from the program and cannot contain a secret.
+// So they are not changed, even if a password happens to match them.
 func (r *Redactor) CleanEvent(e Event) Event {
 	e.Node = r.Clean(e.Node)
 	e.Path = r.Clean(e.Path)

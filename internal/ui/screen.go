@@ -17,7 +17,7 @@ func IsTerminal(f interface{ Fd() uintptr }) bool {
 // Screen returns w or, for a terminal, a writer that wraps long lines between words. It needs whole lines in each Write.
 func Screen(w io.Writer) io.Writer {
 	switch w.(type) {
-	case screen, *WaitNotice: // a notice writes to a screen
+	case screen, *WaitNotice: // the output of a WaitNotice is already wrapped
 		return w
 	}
 	if f, ok := w.(file); ok && IsTerminal(f) {
@@ -26,7 +26,7 @@ func Screen(w io.Writer) io.Writer {
 	return w
 }
 
-// A file is an os.File, or a writer in front of one.
+// A file is an os.File, or a writer that wraps one.
 type file interface {
 	io.Writer
 	Fd() uintptr
@@ -48,13 +48,13 @@ func (s screen) Write(b []byte) (int, error) {
 // invisible matches text that has no width on a terminal.
 var invisible = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]|\r`)
 
-// cursorWidth is the free space after an open line, for the cursor and the ^C of an interrupt.
+// cursorWidth is the space to leave after a line without a line end, for the cursor and the ^C of an interrupt.
 const cursorWidth = 3
 
 func widthOf(s string) int { return utf8.RuneCountInString(invisible.ReplaceAllString(s, "")) }
 
-// Fold wraps lines that are too long. The next lines begin at the last column of a table. A line that begins with \r will be
-// overwritten, so it is cut instead.
+// Fold wraps lines that are longer than width. In a table, continuation lines are indented to the last column. A line that begins with \r
+// will be overwritten, so it is cut instead.
 func Fold(text string, width int) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -87,7 +87,8 @@ func cutLine(line string, width int) string {
 	return line[:textStart] + string(text[:keptWidth]) + "…"
 }
 
-// word matches the next word with the spaces before it. A command in ` is one word, so that the user can copy it.
+// word matches the next word with the spaces before it. A command in backticks or after "repair: " counts as one word, so that it is not
+// wrapped and the user can copy it.
 var word = regexp.MustCompile("( *)(repair: .*|[^ `]*`[^`]*`[^ ]*|[^ ]+|$)")
 
 // fold wraps one line between its words.
@@ -108,7 +109,8 @@ func fold(b *strings.Builder, line string, width int) {
 	}
 }
 
-// lastColumn returns where the last column of a table begins, up to a limit. A mark such as + or ! is not a column.
+// lastColumn returns where the last column of a table row begins. It looks only at the first limit characters. If the column begins with
+// a mark such as + or !, the result is the text after the mark.
 func lastColumn(line string, limit int) (start int) {
 	runes := []rune(line)
 	for i := range runes[:min(len(runes), limit)] {

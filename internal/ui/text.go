@@ -20,8 +20,8 @@ func WriteJSON(w io.Writer, v any) error {
 // WriteJSONLine writes a value as JSON in one line.
 func WriteJSONLine(w io.Writer, v any) error { return json.NewEncoder(jsonWriter{w}).Encode(v) }
 
-// A jsonWriter escapes the control characters that encoding/json leaves in strings, such as U+009B, which terminals take for the
-// beginning of an escape sequence. The values stay the same. It needs whole characters in each Write.
+// A jsonWriter escapes the control characters that encoding/json leaves in strings, such as U+009B, which starts an escape sequence on a
+// terminal. The decoded values stay the same. Each Write must have whole characters.
 type jsonWriter struct{ w io.Writer }
 
 func (j jsonWriter) Write(b []byte) (int, error) {

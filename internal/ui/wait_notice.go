@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// A WaitNotice is the standard error of a command that reads. While the command is silent, it shows what the command waits for.
-// On a terminal that is one line, which the next output replaces. Elsewhere it is a line every 30 s.
+// A WaitNotice wraps the standard error of a command that only reads the cluster. When the command has printed nothing for a while, the
+// notice shows what the command waits for. On a terminal that is one line, which the next output replaces. In other output it is a line
+// every 30 s.
 type WaitNotice struct {
 	out      io.Writer
 	terminal bool
@@ -24,7 +25,7 @@ type WaitNotice struct {
 	due     time.Time // of the next notice
 	calls   []*pendingCall
 	shown   bool // the last line is a notice
-	midLine bool // the last line is the command's question or progress
+	midLine bool // the command has left a line unfinished, such as a question; a notice would overwrite it
 	ended   bool
 }
 
@@ -33,7 +34,7 @@ type pendingCall struct {
 	began time.Time
 }
 
-// NewWaitNotice returns a notice that appears after some silence. The caller runs Refresh.
+// NewWaitNotice returns a notice that appears when the command has printed nothing for the duration after. The caller runs Refresh.
 func NewWaitNotice(stderr io.Writer, terminal bool, after time.Duration) *WaitNotice {
 	now := time.Now()
 	return &WaitNotice{out: stderr, terminal: terminal, after: after, began: now, due: now.Add(after)}
@@ -75,7 +76,7 @@ func (n *WaitNotice) text(now time.Time) string {
 	return text + ": waiting for " + human.ShortList(slices.Compact(slow))
 }
 
-// Call names a peer in the notice, until done is called.
+// Call records that a request to a peer has begun. The notice names the peer until done is called.
 func (n *WaitNotice) Call(peer string) (done func()) {
 	call := &pendingCall{peer, time.Now()}
 	n.mu.Lock()
@@ -100,7 +101,7 @@ func (n *WaitNotice) Write(b []byte) (int, error) {
 	return n.out.Write(b)
 }
 
-// Answered reports that the user has ended the line of a question.
+// Answered records that the user has answered a question. The Enter key has ended its line, so notices can appear again.
 func (n *WaitNotice) Answered() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -139,7 +140,7 @@ func (r resultWriter) Write(b []byte) (int, error) {
 	return r.out.Write(b)
 }
 
-// descriptor returns that of a file. For another writer it is invalid, as for a closed file.
+// descriptor returns the file descriptor of w. If w is not a file, it returns the invalid value that a closed os.File has.
 func descriptor(w io.Writer) uintptr {
 	if f, ok := w.(file); ok {
 		return f.Fd()

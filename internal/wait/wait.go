@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// A Clock tells the time and waits. Tests have one that moves a simulated cluster instead of waiting.
+// A Clock gives the time and sleeps. In tests, its Sleep advances a simulated cluster instead of waiting.
 type Clock interface {
 	Now() time.Time
 	// Sleep returns after d, or with the error of ctx.
@@ -42,10 +42,10 @@ func Sleep(ctx context.Context, d time.Duration) error {
 // A Poll checks a condition until it is true.
 type Poll struct {
 	Clock Clock         // default WallClock
-	What  string        // is waited for, as in "waited 1m for WHAT"
+	What  string        // the subject of the wait, as in "waited 1m for WHAT"
 	Every time.Duration // default 2 s
 	Limit time.Duration
-	// Again says which errors of the check mean "not yet". With nil, every error ends the Poll.
+	// Again reports whether an error of the check is temporary, so that the Poll continues. With nil, every error ends the Poll.
 	Again func(error) bool
 	// Show gets "waiting for WHAT: STATE" when the state changes, and again after ShowAgain. Only tests leave it nil.
 	Show func(line string)
@@ -57,7 +57,7 @@ const ShowAgain = 5 * time.Second
 // Line describes a wait. state can be empty.
 func Line(what, state string) string { return "waiting for " + what + withPrefix(": ", state) }
 
-// after returns prefix + text, or "" if text is empty.
+// withPrefix returns prefix + text, or "" if text is empty.
 func withPrefix(prefix, text string) string {
 	if text == "" {
 		return ""
@@ -68,8 +68,8 @@ func withPrefix(prefix, text string) string {
 // ErrTimeout says that the limit of a Poll has passed.
 var ErrTimeout = errors.New("timed out")
 
-// Until returns when check returns true. state names what is still missing: which guest, node or OSD. It is shown, and is part of
-// the error when the limit has passed or ctx has ended.
+// Until calls check until it returns done. check also returns a state, which names what is still missing, such as a guest, a node or an
+// OSD. The state is shown during the wait, and is part of the error when the limit has passed or ctx has ended.
 func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool, state string, err error)) error {
 	if p.Clock == nil {
 		p.Clock = WallClock{}
@@ -121,7 +121,7 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 // isTemporary reports whether the Poll continues after an error of the check.
 func (p Poll) isTemporary(err error) bool { return p.Again != nil && p.Again(err) }
 
-// ended is the error of a wait that ends before its limit.
+// abortError returns the error of a wait that fails before its limit. seen is the last state, or "".
 func (p Poll) abortError(seen string, err error) error {
 	if seen == "" {
 		return fmt.Errorf("while waiting for %s: %w", p.What, err)
@@ -132,9 +132,9 @@ func (p Poll) abortError(seen string, err error) error {
 // A Policy says how often something is tried.
 type Policy struct {
 	Clock  Clock           // default WallClock
-	Tries  int             // at most; 0 and 1 mean once
-	Pauses []time.Duration // after the first try, the second, …; the last one is used again
-	// Again says which errors may disappear by themselves. With nil, all.
+	Tries  int             // the maximum number of tries; 0 means 1
+	Pauses []time.Duration // after the first try, after the second, and so on; the last pause is repeated
+	// Again reports whether an error is temporary, so that another try is made. With nil, all errors are temporary.
 	Again func(error) bool
 	// Report, when not nil, gets each error that is followed by another try.
 	Report func(error)

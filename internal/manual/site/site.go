@@ -22,7 +22,7 @@ import (
 //go:embed page.html
 var frame string
 
-// A site has the content of each path. It is made at the first request, and all later ones share it.
+// A site maps each URL path to its content. A page is rendered at its first request, and later requests share the result.
 type site map[string]func() ([]byte, error)
 
 // Register adds /runbooks/ and /docs/ to a server. Links between the pages are relative, so they also work behind a proxy.
@@ -41,7 +41,7 @@ func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !exists {
 		root := rootOf(r.URL.EscapedPath())
 		if t, ok := manual.Find(r.URL.Path); ok {
-			w.Header().Set("Location", root+t.Path()) // http.Redirect would make it absolute
+			w.Header().Set("Location", root+t.Path()) // http.Redirect would make the path absolute, which fails behind a proxy
 			w.WriteHeader(http.StatusFound)
 			return
 		}
@@ -93,7 +93,7 @@ func title(markdown string) string {
 // fileLink matches the start of a relative link to a Markdown file.
 var fileLink = regexp.MustCompile(`(<a href="[\w./-]+)\.md\b`)
 
-// lineComment matches the comment beside a command. A phone shows it below the command.
+// lineComment matches the shell comment beside a command. It gets a CSS class, so that a narrow screen shows it below the command.
 var lineComment = regexp.MustCompile(` {2,}# [^<\n]*\n`)
 
 // render returns a whole page. root is the relative path from it to the status page.

@@ -1,6 +1,6 @@
 // Package atomicfile replaces files. Other programs see either the old or the complete new file, also after a power cut.
 //
-// Each call has its own temporary file. Of two calls for one path at the same time, either can win.
+// Each call has its own temporary file. If two calls replace the same path at the same time, either content can be the result.
 package atomicfile
 
 import (
@@ -14,18 +14,18 @@ import (
 
 const (
 	temporaryName = ".quorate-*.tmp"
-	// leftoverAge is the time without a write after which a temporary file is from a process that was killed.
+	// A temporary file that has not been written for leftoverAge is assumed to be from a process that was killed.
 	leftoverAge = time.Hour
 )
 
-// Write writes a file with this mode. It ignores the umask.
+// Write replaces a file with one that has exactly this mode: the umask does not apply.
 func Write(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, nil)
 }
 
 type fileOwner struct{ uid, gid int }
 
-// write keeps the default owner if owner is nil.
+// write replaces a file. If owner is nil, the file belongs to the user of this process.
 func write(path string, data []byte, mode fs.FileMode, owner *fileOwner) error {
 	return Replace(path, func(f *os.File) error {
 		_, err := f.Write(data)
@@ -62,7 +62,8 @@ func Replace(path string, fill func(*os.File) error) error {
 	return syncDir(dir)
 }
 
-// syncDir writes a rename to the disk. Some network file systems cannot do that, nor can a user who may not list the directory.
+// syncDir writes a directory to the disk, so that a rename in it survives a power cut. It ignores two errors: some network file systems
+// cannot sync a directory, and a user without read permission cannot open it.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err == nil {
@@ -74,10 +75,12 @@ func syncDir(dir string) error {
 	return err
 }
 
-// RemoveLeftovers removes all temporary files of this package from a directory. The only process that writes there calls it at its start.
+// RemoveLeftovers removes all temporary files of this package from a directory, also those that are in use. So call it only at the start
+// of the only process that writes to the directory.
 func RemoveLeftovers(dir string) { removeUnused(dir, 0) }
 
-// removeUnused removes the temporary files that have not changed for a time. It ignores errors, because such a file only costs space.
+// removeUnused removes the temporary files that have not changed for at least age. It ignores errors, because a temporary file that
+// remains only costs space.
 func removeUnused(dir string, age time.Duration) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// WriteLike writes a file with the mode and owner of another one.
+// WriteLike replaces a file, and gives it the mode and the owner of the file that other describes.
 func WriteLike(path string, data []byte, other fs.FileInfo) error {
 	var owner *fileOwner
 	if stat, ok := other.Sys().(*syscall.Stat_t); ok {

@@ -1,4 +1,4 @@
-// Package glob finds files by a pattern. Unlike fs.Glob, it does not take a directory that cannot be read for an empty one.
+// Package glob finds files by a pattern. Unlike fs.Glob, it reports a directory that cannot be read, instead of treating it as empty.
 package glob
 
 import (
@@ -20,7 +20,8 @@ func Files(fsys fs.FS, pattern string) ([]string, error) {
 	return names, nil
 }
 
-// An errorRecorder keeps the first error of the two calls whose errors fs.Glob ignores.
+// An errorRecorder is a file system that keeps the first error of ReadDir or Stat, because fs.Glob ignores these errors. A path that does
+// not exist is not an error.
 type errorRecorder struct {
 	fs.FS
 	err error
@@ -29,7 +30,7 @@ type errorRecorder struct {
 // ReadDir implements fs.ReadDirFS.
 func (r *errorRecorder) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(r.FS, name)
-	if err != nil && !r.isFile(name) { // a wildcard for directories also matches files
+	if err != nil && !r.isFile(name) { // fs.Glob also calls ReadDir for regular files that match a pattern such as */
 		r.record(err)
 	}
 	return entries, err

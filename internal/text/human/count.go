@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Count returns a number of things: "1 change", "2 changes".
+// Count returns a number with its noun: "1 change", "2 changes".
 func Count(n int, thing string) string {
 	return fmt.Sprintf("%d %s", n, Plural(n, thing, thing+"s"))
 }
 
-// Plural returns one if n is 1, and else many.
+// Plural returns the singular form (one) if n is 1, and otherwise the plural form (many).
 func Plural(n int, one, many string) string {
 	if n == 1 {
 		return one
@@ -18,7 +18,7 @@ func Plural(n int, one, many string) string {
 	return many
 }
 
-// ShortList lists a few names, and the number of the others: "a, b, c, d and 2 more".
+// ShortList joins names with commas. Of a list with more than five names, it shows four and counts the rest: "a, b, c, d and 2 more".
 func ShortList(names []string) string {
 	const few = 4
 	if len(names) <= few+1 {

@@ -9,9 +9,9 @@ import (
 const (
 	clockLayout     = "15:04"
 	dayLayout       = "2 January 15:04"
-	dashboardLayout = "01-02 15:04" // of a column that has no room for more
+	dashboardLayout = "01-02 15:04" // used in narrow columns of the dashboards
 	minutesLayout   = "2006-01-02 15:04"
-	headingLayout   = "Monday, 2006-01-02" // of a day in the history
+	headingLayout   = "Monday, 2006-01-02" // the heading of a day in `quorate history`
 )
 
 // Clock formats a time of day in the zone of now, with its date if that is not today: 03:12, 26 December 03:12.
@@ -38,9 +38,9 @@ func ExactClock(t, now time.Time) string {
 // UTC formats a time for a text that is read in other zones: 2026-12-26 03:12:40 UTC.
 func UTC(t time.Time) string { return t.UTC().Format(time.DateTime) + " UTC" }
 
-// ParseTime reads a point in time: a duration before now, a date, a date with a time of day, a result of Clock, or a weekday
-// with a time of day. A time is in the zone of now, unless it ends with UTC or has an offset. If it has no date or no year, it is the
-// last such time until now.
+// ParseTime reads a point in time: a duration before now, a date, a date with a time of day, a result of Clock, or a weekday with a time
+// of day. A time is in the zone of now, unless it ends with UTC or has an offset. If the text has no date or no year, the result is the
+// latest matching time that is not after now.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	rest := strings.TrimSpace(text)
 	if d, err := ParseDuration(strings.TrimSuffix(rest, " ago")); err == nil && d >= 0 {
@@ -51,7 +51,8 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		rest = local
 		now = now.UTC()
 	}
-	// Summer time has another name, and only the name distinguishes the hour that comes twice.
+	// At the end of summer time one hour occurs twice, and only the name of the zone (CEST or CET) says which one is meant. So the
+	// layouts with a name are tried first.
 	for _, layout := range []string{minutesLayout + " MST", time.DateTime + " MST"} {
 		t, err := time.ParseInLocation(layout, rest, now.Location())
 		if err == nil && t.Location() == now.Location() { // for an unknown name, Go assumes the offset 0
@@ -82,7 +83,7 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	return time.Time{}, fmt.Errorf(`%q is not a duration or a time: write it as 2h, 3d or "2026-03-04 02:00"`, text)
 }
 
-// lastTimeOfDay returns the last time until now that has the hour, minute and second of t.
+// lastTimeOfDay returns the latest time, not after now, that has the hour, minute and second of t.
 func lastTimeOfDay(t, now time.Time) time.Time {
 	for day := now.Day(); ; day-- {
 		found := time.Date(now.Year(), now.Month(), day, t.Hour(), t.Minute(), t.Second(), 0, now.Location())
@@ -92,7 +93,7 @@ func lastTimeOfDay(t, now time.Time) time.Time {
 	}
 }
 
-// lastWeekday returns the last time until now that a text such as "Sat 03:12" describes.
+// lastWeekday returns the latest time, not after now, that matches a text such as "Sat 03:12".
 func lastWeekday(text string, now time.Time) (time.Time, bool) {
 	weekday, clock, _ := strings.Cut(text, " ")
 	t, err := time.Parse(clockLayout, clock)
@@ -108,11 +109,11 @@ func lastWeekday(text string, now time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// lastDayOfYear returns the last time until now that has the month, day, hour and minute of t.
+// lastDayOfYear returns the latest time, not after now, that has the month, day, hour and minute of t.
 func lastDayOfYear(t, now time.Time) time.Time {
 	for year := now.Year(); ; year-- {
 		found := time.Date(year, t.Month(), t.Day(), t.Hour(), t.Minute(), 0, 0, now.Location())
-		exists := found.Month() == t.Month() // 29 February
+		exists := found.Month() == t.Month() // outside a leap year, time.Date turns 29 February into 1 March
 		if exists && !found.After(now) {
 			return found
 		}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// Unmarshal is json.Unmarshal for an object that must have these keys. A value can be null, as that of an empty list.
-// json.Unmarshal alone reads null, {} and the content of another file as empty.
+// Unmarshal is json.Unmarshal for an object that must have these keys. json.Unmarshal alone would accept null, {} or the content of an
+// unrelated file, and give an empty result. The value of a key may be null, because Go writes an empty list as null.
 func Unmarshal[T any](text []byte, into *T, keys ...string) error {
 	var values map[string]json.RawMessage
 	if err := json.Unmarshal(text, &values); err != nil {

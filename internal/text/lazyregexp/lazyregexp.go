@@ -1,5 +1,6 @@
-// Package lazyregexp compiles a regular expression at its first use. All commands are one program, so an expression in a
-// package variable would otherwise take memory in both processes of the exporter, also if they never use it.
+// Package lazyregexp compiles a regular expression at its first use. All commands and the exporter are one program. With
+// regexp.MustCompile in package variables, the two long-running processes of the exporter would hold the expressions of all commands in
+// memory.
 package lazyregexp
 
 import (
@@ -13,7 +14,8 @@ type Regexp struct {
 	compiled func() *regexp.Regexp
 }
 
-// New is for constant expressions. In a test it compiles at once, so that an invalid one panics there.
+// New returns a Regexp for a constant expression. An invalid expression panics at its first use. In a test binary New compiles at once,
+// so that each test run finds an invalid expression.
 func New(expr string) *Regexp {
 	r := &Regexp{sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })}
 	if testing.Testing() {

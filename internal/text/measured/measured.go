@@ -1,5 +1,5 @@
-// Package measured reads the sizes, counts and rates in the JSON of a daemon. One that is unreadable or impossible is unknown,
-// and the rest of the answer stays valid. Daemons do send such numbers, for example after an unsigned subtraction.
+// Package measured reads the sizes, counts and rates in the JSON of a daemon. A number that is unreadable or impossible becomes unknown,
+// and the rest of the answer stays valid. Daemons do send impossible numbers, for example when an unsigned subtraction underflows.
 package measured
 
 import (
@@ -8,13 +8,15 @@ import (
 	"strings"
 )
 
-// A Number is NaN if it is unknown, and so is each result that is computed from it. It is 0 if the answer omits it.
+// A Number is a size, a count or a rate. An unknown Number is NaN, so each result that is computed from it is unknown too. A Number that
+// the JSON omits is 0.
 type Number float64
 
-// Possible reports whether n can be a size, a count or a rate. From 2^63 on, it is a negative number that was printed as unsigned.
+// Possible reports whether n can be a size, a count or a rate. A value of 2^63 or more is a negative number that the daemon has printed
+// as unsigned.
 func Possible(n float64) bool { return n >= 0 && n < 1<<63 }
 
-// UnmarshalJSON reads 12 and "12". It never fails.
+// UnmarshalJSON reads a number with or without quotes: 12 or "12". It never fails: any other value gives an unknown Number.
 func (n *Number) UnmarshalJSON(text []byte) error {
 	v, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64)
 	if err != nil || !Possible(v) {

@@ -19,7 +19,7 @@ func Line(text string) string {
 	return Lines(spaces.Replace(strings.TrimRight(text, "\r\n")))
 }
 
-// Lines is Line that keeps line ends and tabs.
+// Lines escapes control characters as Line does, but keeps line ends and tabs.
 func Lines(text string) string {
 	if !needsEscapes(text) {
 		return text
@@ -52,7 +52,7 @@ func IsControl(r rune) bool {
 	return unicode.IsControl(r) || separatorOrOverride || isolate || r == '\ufffe' || r == '\uffff'
 }
 
-// Cut shortens a text to at most limit characters. The last one is then "…".
+// Cut shortens a text to at most limit characters. A text that was shortened ends with "…".
 func Cut(text string, limit int) string {
 	count := 0 // of the characters before offset
 	ellipsisAt := 0

@@ -12,7 +12,7 @@ import (
 func Clean(data []byte) string {
 	text := Decode(data)
 	out := make([]byte, 0, len(text))
-	visibleEnd := 0 // length of out without the odd spaces at its end
+	visibleEnd := 0 // the length of out without a run of spaces at its end that begins with an odd space
 	var previous rune
 	for _, r := range text {
 		switch {
@@ -32,7 +32,7 @@ func Clean(data []byte) string {
 	return string(out[:visibleEnd])
 }
 
-// IsLineEnd returns whether a character ends a line in a text of Decode.
+// IsLineEnd returns whether a character ends a line. It does not include \r, which Decode has already replaced.
 func IsLineEnd(r rune) bool { return r == '\n' || r == '\u0085' || r == '\u2028' || r == '\u2029' }
 
 // IsInvisible returns whether a character has no width, such as a zero-width space, a soft hyphen or a mark of the writing direction.
@@ -40,12 +40,13 @@ func IsInvisible(r rune) bool {
 	return r >= utf8.RuneSelf && unicode.In(r, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
 }
 
-// belongsTo returns whether an invisible character is part of the text before it. Emoji and scripts such as Persian need some.
+// isNeededAfter returns whether the invisible character r changes how the previous character is shown, and so must be kept. Emoji and
+// scripts such as Persian need such characters.
 func isNeededAfter(previous, r rune) bool {
 	if previous < utf8.RuneSelf || !unicode.In(previous, unicode.L, unicode.M, unicode.So, unicode.Sk, unicode.Cf) {
 		return false
 	}
-	const firstTag = 0xe0020 // of the characters that make the flag of a region
+	const firstTag = 0xe0020 // tag characters follow a flag emoji and select its region
 	isJoinerOrDirectionMark := r >= '\u200c' && r <= '\u200f'
 	return isJoinerOrDirectionMark || r >= firstTag || unicode.Is(unicode.Variation_Selector, r)
 }
@@ -76,7 +77,8 @@ func Unquote(text string) string {
 	return inner
 }
 
-// Damage returns why a text of Clean cannot be used in any format, or "". The words follow "the line" and do not quote the text.
+// Damage explains why a text that Clean has returned is unusable in any file format, or returns "". The explanation completes a sentence
+// that begins with "the line". It does not quote the text, which can be a secret.
 func Damage(text string) string {
 	if strings.Contains(text, "\x00") { // first, because it explains the other odd bytes
 		return "contains a NUL byte, so this is not a text file, or a part of it is UTF-16: save the file as UTF-8"
@@ -92,7 +94,8 @@ func Damage(text string) string {
 	return ""
 }
 
-// Cause is Damage that also names characters that look like others. Call it to explain why a text was not understood.
+// Cause explains why a parser may have refused a text, or returns "". It reports what Damage does, and also characters that look like
+// ASCII but are not, such as curly quotes.
 func Cause(text string) string {
 	if damage := Damage(text); damage != "" {
 		return damage
@@ -114,8 +117,9 @@ func Cause(text string) string {
 	return ""
 }
 
-// Lines returns the lines of a file with one entry in each line. They have ordinary spaces, none at their ends, and no comments. A
-// comment begins with # at the beginning of a line or after a space. The index of a line is its number minus 1.
+// Lines returns the lines of a file that has one entry in each line. It removes comments, trims each line, and replaces each run of white
+// space by one space. A comment begins with # at the beginning of a line or after a space. Empty lines are kept, so the index of a line
+// is its number minus 1.
 func Lines(data []byte) []string {
 	lines := strings.Split(Clean(data), "\n")
 	for i, line := range lines {

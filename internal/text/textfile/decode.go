@@ -11,11 +11,12 @@ import (
 // Decode returns the text of a file in UTF-8, with \n at the end of each line. It reads UTF-8, UTF-16 and UTF-32, with and without a
 // byte order mark, and removes the Ctrl-Z with which DOS programs end a file.
 //
-// Bytes of other encodings stay as they are. Windows-1252 cannot be distinguished from its relatives, and a guess could change a value.
+// Bytes of other encodings stay as they are. Windows-1252 cannot be distinguished from other 8-bit encodings, and a wrong guess
+// could change a value.
 func Decode(data []byte) string {
 	text := strings.TrimLeft(toUTF8(data), "\ufeff")
 	if strings.Contains(text, "\r") {
-		// A second conversion to Windows makes \r\r\n.
+		// A file that was converted to Windows line ends twice has \r\r\n.
 		text = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n").Replace(text)
 	}
 	if end := strings.TrimRight(text, "\n"); strings.HasSuffix(end, "\x1a") {
@@ -27,7 +28,7 @@ func Decode(data []byte) string {
 // toUTF8 finds the encoding as section 5.2 of YAML 1.2 does: by the byte order mark, or else by the zero bytes of a first
 // character that is ASCII.
 func toUTF8(data []byte) string {
-	var zeros strings.Builder // of the first bytes
+	var zeros strings.Builder // a pattern of the first four bytes: 0 for a zero byte, x for any other
 	for _, b := range data[:min(len(data), 4)] {
 		if b == 0 {
 			zeros.WriteByte('0')

@@ -2,8 +2,8 @@
 // configuration, and files with a secret or a key.
 //
 // It has three steps. Read limits the size. Decode removes the differences between encodings and line ends, and changes nothing
-// else, so it is also right for a password. Clean also removes what people do not see.
+// else, so it can be used for a password. Clean also removes invisible characters.
 //
-// Decode and Clean never fail, because an odd character in a comment does no harm. The parser of each format knows what a comment
-// is, and calls Cause for the other text.
+// Decode and Clean never fail, because an odd character in a comment does no harm. Only the parser of a format can recognize
+// comments, so each parser calls Cause for the text outside them.
 package textfile

@@ -7,7 +7,8 @@ import (
 	"unicode"
 )
 
-// PasswordCause returns why a password is not what its owner sees in an editor, or "". The words follow "the password".
+// PasswordCause explains why a password differs from what its owner sees in an editor, or returns "". The explanation completes a
+// sentence that begins with "the password".
 func PasswordCause(password string) string {
 	if damage := Damage(password); damage != "" {
 		return damage
@@ -21,8 +22,8 @@ func PasswordCause(password string) string {
 	return ""
 }
 
-// LoginCause returns why the login in a URL would be refused or misread, or "". The words follow "the user or password", and name
-// at most one of its characters.
+// LoginCause explains why the login in a URL would be refused or misread, or returns "". The explanation completes a sentence that begins
+// with "the user or password". The login is secret, so at most one of its characters is quoted.
 func LoginCause(address string) string {
 	_, rest, _ := strings.Cut(address, "://")
 	if end := strings.IndexAny(rest, "/?#"); end >= 0 {

@@ -9,11 +9,11 @@ import (
 
 // Limits of the size of files, in bytes. docs/reference/files.md lists them.
 const (
-	// MaxCluster allows 5,000 guests with several disks each.
+	// MaxCluster is the limit of the cluster file. It allows 5,000 guests with several disks each.
 	MaxCluster = 8 << 20
 	// MaxConfig is the limit of the other files that people write, and of keys and certificates.
 	MaxConfig = 8 << 20
-	// MaxPlan allows the plan that creates 5,000 guests.
+	// MaxPlan is the limit of a saved plan. It allows the plan that creates 5,000 guests.
 	MaxPlan = 32 << 20
 	// MaxPackage is several times the size of Quorate's Debian package.
 	MaxPackage = 256 << 20
@@ -29,7 +29,7 @@ func Read(path string, limit int64) ([]byte, error) {
 	return ReadRest(f, limit)
 }
 
-// ReadRest is Read for an open file. It refuses a regular file that is too large before it reads.
+// ReadRest is Read for an open file. It refuses a regular file that is too large without reading it.
 func ReadRest(f *os.File, limit int64) ([]byte, error) {
 	info, err := f.Stat()
 	if err != nil {

@@ -13,12 +13,14 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// checkText refuses a text before it is parsed. The library refuses control characters too, but names no line.
+// checkText refuses a text with control characters, or one that exceeds the limits, before it is parsed. The YAML library refuses control
+// characters too, but its error has no line number.
 func checkText(text string) *Error {
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
-		// A comment can have characters that are not UTF-8. checkScalars finds those in values.
+		// U+FFFD stands for bytes that are not UTF-8. They are allowed in comments, so they are ignored here; checkScalars finds them in
+		// keys and values.
 		if damage := textfile.Damage(strings.ReplaceAll(line, "\ufffd", "")); damage != "" {
 			return &Error{Line: number, Text: "the line " + damage}
 		}
@@ -26,7 +28,8 @@ func checkText(text string) *Error {
 	return checkLimits(text)
 }
 
-// checkScalars finds characters with which a key or a value is valid YAML, but not what it looks like. It removes curly quotes.
+// checkScalars refuses keys and values that are valid YAML, but have characters that make them differ from what they look like. It also
+// removes the curly quotes around a value.
 func checkScalars(n *yaml.Node, isKey bool) *Error {
 	if isBareTemplate(n) {
 		return &Error{Line: n.Line, Text: bareTemplate}
@@ -56,7 +59,7 @@ func checkScalars(n *yaml.Node, isKey bool) *Error {
 	if !textfile.IsCurlyQuote(first) {
 		return nil
 	}
-	if !strings.ContainsFunc(n.Value[size:], textfile.IsCurlyQuote) { // a comma or a # has ended the value
+	if !strings.ContainsFunc(n.Value[size:], textfile.IsCurlyQuote) { // a comma or a # has cut off the closing quote
 		return &Error{Line: n.Line, Text: "the line " + textfile.Cause(string(first))}
 	}
 	n.Value = textfile.Unquote(n.Value)
@@ -64,7 +67,8 @@ func checkScalars(n *yaml.Node, isKey bool) *Error {
 	return nil
 }
 
-// hasOddSeparator returns whether a value without quotes has an odd space where YAML needs or ignores a space.
+// hasOddSeparator returns whether a value without quotes has an odd space, such as a non-breaking one, at a place where the writer meant
+// an ordinary space: at either end, after a dash or a colon, or before a comment.
 func hasOddSeparator(value string) bool {
 	for i, r := range value {
 		if !textfile.IsOddSpace(r) {
@@ -84,7 +88,8 @@ var (
 	unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced`)
 )
 
-// syntaxError adds the line to an error of the library, and the cause if an editor or a web page has changed the text.
+// syntaxError converts an error of the YAML library. Where it can, it replaces the library's text by the likely cause: a character from a
+// word processor or a web page, or a common typing error.
 func syntaxError(text string, err error) *Error {
 	parts := libraryError.FindStringSubmatch(err.Error())
 	message := parts[2]
@@ -96,7 +101,7 @@ func syntaxError(text string, err error) *Error {
 
 	reportedLine, _ := strconv.Atoi(parts[1])
 	reportedLine = max(reportedLine, 1)
-	var elsewhere *Error // the library can name the line in which a mapping begins, far above the cause
+	var elsewhere *Error // a cause far from the reported line, which can be just the first line of the mapping
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
@@ -118,7 +123,7 @@ func syntaxError(text string, err error) *Error {
 	return &Error{Line: reportedLine, Text: message, Syntax: true, Vague: true}
 }
 
-// causeIn returns what can make a line invalid YAML, or "". certain is true if a valid line hardly ever looks like this.
+// causeIn returns a likely reason why a line is invalid YAML, or "". certain is true if a valid line hardly ever looks like this one.
 func causeIn(line string) (cause string, certain bool) {
 	content := strings.TrimLeft(line, " ")
 	first, _ := utf8.DecodeRuneInString(content)
@@ -134,13 +139,15 @@ func causeIn(line string) (cause string, certain bool) {
 	return textfile.Cause(content), textfile.IsOddSpace(first) || first == utf8.RuneError
 }
 
-// NeedsQuotes returns whether Documents returns a text unchanged only if it is written in double quotes, with EscapeHidden.
+// NeedsQuotes returns whether a value must be written in double quotes and passed through EscapeHidden. Otherwise Documents would change
+// it when the file is read.
 func NeedsQuotes(text string) bool {
 	first, _ := utf8.DecodeRuneInString(text)
 	return textfile.IsCurlyQuote(first) || strings.ContainsFunc(text, isHidden)
 }
 
-// EscapeHidden writes the characters that people do not see as escapes. They must be only in comments and in double quotes.
+// EscapeHidden replaces invisible characters and odd spaces in a YAML text by escapes such as \u00A0. YAML reads escapes only in double
+// quotes, so the text must have such characters only there and in comments.
 func EscapeHidden(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for _, r := range string(text) {

@@ -57,10 +57,11 @@ func checkLimits(text string) *Error {
 	return nil
 }
 
-// A measure is the size that a tree has after its aliases are replaced. Measuring needs no memory.
+// An expandedSize is the size that a tree would have after its aliases are replaced. It is counted without building that tree.
 type expandedSize struct{ values, aliased, bytes int }
 
-// add adds a tree, and stops at the first limit. aliasLine is the line of the outermost alias that leads to n, or 0.
+// add counts the tree n, and stops at the first limit that is exceeded. aliasLine is the line of the outermost alias that leads to n, or
+// 0.
 func (m *expandedSize) add(n *yaml.Node, depth, aliasLine int) *Error {
 	if n.Kind == yaml.AliasNode {
 		if aliasLine == 0 {

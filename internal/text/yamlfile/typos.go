@@ -18,8 +18,9 @@ var (
 	keyWithTemplate = regexp.MustCompile(`^([ -]*[A-Za-z_]\w*): +\{\{`)
 )
 
-// findSlip looks for a common mistake that the library reports in another line, named. Such a line is valid within a longer text,
-// so it counts only if the error changes without it.
+// findTypo looks for a common typing error that the YAML library has reported in another line: KEY:VALUE without a space, or a value that
+// begins with {{. Such a line is valid within a multi-line text. So it counts only if repairing it changes the error, or makes the file
+// valid up to that line.
 func findTypo(text string, reportedLine int, reported error) *Error {
 	const parseBudget = 1 << 20 // bytes; each try parses the whole file
 	tries := max(1, parseBudget/len(text))

@@ -11,11 +11,12 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// An original finds a place of the clean text in the text as it was written. The clean text has the same characters in the same
-// order, except that some are missing, and that each kind of line end is \n. An original only moves forward.
+// An original is a cursor in two versions of a file: the text as it was written, and the clean text that the parser has read. It finds
+// the written form of a parsed value. The clean text has the same characters in the same order, except that some are removed and that
+// each kind of line end is \n. The cursor only moves forward.
 type original struct {
-	written, clean string // from the current place on
-	line, column   int    // of this place in the clean text
+	written, clean string // the rest of each text, from the cursor on
+	line, column   int    // of the cursor in the clean text
 	secrets        []string
 }
 
@@ -57,7 +58,7 @@ func (o *original) restorePlain(n *yaml.Node) {
 			o.step()
 		}
 	}
-	if n.Value == "" || !strings.HasPrefix(o.clean, n.Value) { // it has several lines
+	if n.Value == "" || !strings.HasPrefix(o.clean, n.Value) { // the value is empty, or has several lines
 		return
 	}
 
@@ -71,7 +72,7 @@ func (o *original) restorePlain(n *yaml.Node) {
 	hasNonASCII := strings.ContainsFunc(value, func(r rune) bool { return r >= utf8.RuneSelf })
 	if hasNonASCII {
 		n.SetString(strings.ToValidUTF8(value, "\ufffd"))
-		n.Style = yaml.DoubleQuotedStyle // so that curly quotes and odd spaces stay
+		n.Style = yaml.DoubleQuotedStyle // checkScalars does not change or refuse a value in quotes
 	}
 }
 
@@ -89,7 +90,7 @@ func (o *original) isBefore(n *yaml.Node) bool {
 	return o.column < n.Column
 }
 
-// step moves behind the next character of the clean text.
+// step moves the cursor past the next character of the clean text.
 func (o *original) step() {
 	o.skipRemoved()
 	_, size := utf8.DecodeRuneInString(o.written)
@@ -103,7 +104,7 @@ func (o *original) step() {
 	}
 }
 
-// skipRemoved moves behind the characters that only the written text has at this place.
+// skipRemoved moves the cursor past the characters that textfile.Clean has removed at this place.
 func (o *original) skipRemoved() {
 	next, _ := utf8.DecodeRuneInString(o.clean)
 	for o.written != "" {

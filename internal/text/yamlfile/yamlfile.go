@@ -1,5 +1,5 @@
 // Package yamlfile reads YAML files that people write. It returns syntax trees of the YAML library, which have line
-// numbers for error messages. In them, aliases and merge keys (<<) are replaced by the values that they stand for.
+// numbers for error messages. Flatten replaces their aliases and merge keys (<<) by the values that they stand for.
 package yamlfile
 
 import (
@@ -29,8 +29,9 @@ func (e *Error) WithoutValues() string {
 	return e.Text
 }
 
-// Documents returns the documents of a file, without empty ones. It reads the file as textfile.Clean does, and takes curly quotes
-// around a value for quotes. Values in straight quotes, and the values of the keys in secrets, stay as they are written.
+// Documents returns the documents of a file, without empty ones. It removes invisible characters as textfile.Clean does, and treats curly
+// quotes around a value as quotes. Two kinds of values stay exactly as they are written: those in straight quotes, and those of the keys
+// that secrets lists.
 func Documents(data []byte, secrets ...string) ([]*yaml.Node, *Error) {
 	text := textfile.Clean(data)
 	if err := checkText(text); err != nil {
@@ -64,11 +65,11 @@ func Documents(data []byte, secrets ...string) ([]*yaml.Node, *Error) {
 	}
 }
 
-// IsNull returns whether a node has no value. For a key, this is the same as a missing key.
+// IsNull returns whether a node has no value. A key without a value counts as missing.
 func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
-// Flatten returns a tree without aliases and merge keys, which shares scalars with n. Merged keys are behind the keys of the
-// mapping itself, which replace merged keys with the same name.
+// Flatten returns a tree without aliases and merge keys, which shares scalars with n. Merged keys come after a mapping's own keys. If
+// both have the same name, the mapping's own key wins.
 func Flatten(n *yaml.Node) (*yaml.Node, *Error) {
 	if err := (&expandedSize{}).add(n, 0, 0); err != nil {
 		return nil, err
@@ -76,7 +77,7 @@ func Flatten(n *yaml.Node) (*yaml.Node, *Error) {
 	return flatten(n), nil
 }
 
-// flatten needs a tree in which no alias contains itself.
+// flatten is Flatten without the check of the size. It would not end for an alias that contains itself.
 func flatten(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias

@@ -27,7 +27,7 @@ type Group struct {
 	Commands []string // such as "status" or "pager test"
 }
 
-// A Command has subcommands, or can be run. In its texts, code is between backticks.
+// A Command either has subcommands or can be run. In its texts, code is between backticks.
 type Command struct {
 	Path      string // "quorate osd replace"
 	Help      string // the first sentence is the summary
@@ -35,7 +35,7 @@ type Command struct {
 	Args      []Arg
 	Flags     []Flag
 	Commands  []*Command
-	ExitCodes []Entry // those with a meaning of their own
+	ExitCodes []Entry // only the codes that have a special meaning for this command
 	Examples  []Entry
 }
 
@@ -44,7 +44,7 @@ type Arg struct {
 	Name, Help         string
 	Required, Repeated bool
 	IsPath             bool
-	Choices            []string // for the completion; others can be valid too
+	Choices            []string // offered by the shell completion; other values can be valid too
 }
 
 // A Flag is an option of a command.
@@ -155,7 +155,7 @@ func (f Flag) term() string {
 	return term
 }
 
-// spellings returns the long forms that are worth typing.
+// spellings returns the long forms of a flag for completion and suggestions: --NAME, and --no-NAME for a switch that is on by default.
 func (f Flag) spellings() []string {
 	switch {
 	case f.Hidden:
@@ -166,7 +166,7 @@ func (f Flag) spellings() []string {
 	return []string{"--" + f.Name}
 }
 
-// splitFlags returns the flags that are not hidden.
+// splitFlags returns the flags that are not hidden: those of this command only, and those that are in Program.CommonFlags.
 func (c *Command) splitFlags() (own, common []Flag) {
 	for _, f := range c.Flags {
 		switch {
@@ -210,7 +210,7 @@ func (p Program) members(g Group) (all []*Command) {
 	return all
 }
 
-// runnable returns the members of a group, with subcommands in the place of their parents.
+// runnable returns the commands of a group that can be run. A command with subcommands is replaced by these.
 func (p Program) runnable(g Group) (all []*Command) {
 	for _, c := range p.members(g) {
 		all = append(all, c.All()...)

@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// completePaths is the answer if the shell shall complete the name of a file.
+// completePaths is the result of Complete that makes the shell complete the name of a file.
 const completePaths = ":paths\n"
 
-// Complete returns the candidates for the last of some words, which can be empty. Each line has a candidate, and can have a tab and a
-// description. For a word such as --output=j, the candidates are only the values.
+// Complete returns the completions for the last word of a command line. That word can be empty. Each line of the result has a candidate,
+// and can have a tab and a description. For a word such as --output=j, the candidates are only the values.
 func (p Program) Complete(words []string) string {
 	if len(words) == 0 {
 		words = []string{""}

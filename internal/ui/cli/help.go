@@ -11,11 +11,11 @@ import (
 // The layout of the help, in characters.
 const (
 	helpWidth         = 80
-	maxTermWidth      = 26 // a longer one has a line of its own
+	maxTermWidth      = 26 // a longer term gets a line of its own
 	overviewTermWidth = 19
 )
 
-// Help returns the text of --help. That of the root fits on one screen.
+// Help returns the text of --help for a command. The help of the root command fits on one screen.
 func (p Program) Help(c *Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "usage: %s\n\n%s\n", c.usage(), c.Help)
@@ -37,7 +37,7 @@ func (p Program) Help(c *Command) string {
 	return ui.Fold(b.String(), helpWidth)
 }
 
-// helpFlags aligns the long names of flags with and without a short one.
+// helpFlags writes a list of flags. It indents those without a short name, so that all long names are aligned.
 func helpFlags(b *strings.Builder, title string, flags []Flag) {
 	entries := flagEntries(flags)
 	for i, f := range flags {

@@ -10,16 +10,16 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A line is the state after some words of a command line.
+// A line is the state of parsing a command line, word by word.
 type line struct {
 	root, command *Command
 	args          int      // how many positional arguments were read
 	given         []string // names of the flags that were read
-	awaitingValue *Flag    // its value is the next word
-	onlyArgs      bool     // after --
+	awaitingValue *Flag    // the flag whose value is the next word, or nil
+	onlyArgs      bool     // "--" was read, so no further word is a flag
 }
 
-// read stops at the first wrong word. Its error repeats no free-form value, because that can be a secret.
+// read parses words up to the first wrong one. Its error quotes no free-form value, because such a value can be a secret.
 func (p Program) read(words []string) (*line, error) {
 	l := &line{root: p.Root, command: p.Root}
 	for _, word := range words {
@@ -30,12 +30,13 @@ func (p Program) read(words []string) (*line, error) {
 	return l, nil
 }
 
-// Explain says why the parser has refused some words, and what to type. If it finds no mistake, it uses the parser's error.
+// Explain returns the message for a command line that the program's flag parser has refused: what is wrong, and what to type. If Explain
+// finds no mistake itself, it uses refusal, the error of that parser.
 func (p Program) Explain(words []string, refusal error) string {
 	l, err := p.read(words)
 	mistake := cmp.Or(err, l.missing(), refusal)
 	if slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, "@") }) {
-		mistake = refusal // the parser has read other words: it replaces @FILE with the lines of that file
+		mistake = refusal // the flag parser replaces @FILE with the lines of that file, which are unknown here
 	}
 	return fmt.Sprintf("%v\nSee `%s --help`.", mistake, l.command.Path)
 }
@@ -67,7 +68,7 @@ func (l *line) add(word string) error {
 	return nil
 }
 
-// flags returns those that are valid here.
+// flags returns the flags that are valid for the command that has been read so far.
 func (l *line) flags() []Flag {
 	if l.command == l.root {
 		return l.root.Flags

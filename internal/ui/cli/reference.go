@@ -82,7 +82,7 @@ func table(b *strings.Builder, heading string, entries []Entry) {
 
 func tableCell(text string) string { return strings.ReplaceAll(markdown(text), "|", `\|`) }
 
-// markdown escapes the text outside of backticks.
+// markdown escapes the characters that have a meaning in Markdown, except between backticks.
 func markdown(text string) string {
 	escape := strings.NewReplacer(`\`, `\\`, "*", `\*`, "<", `\<`, "~", `\~`, "[", `\[`)
 	parts := strings.Split(text, "`")

@@ -8,10 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// mostSuggestions is the length of a list that still helps.
+// maxSuggestions limits the names in "did you mean", because a long list does not help.
 const maxSuggestions = 4
 
-// similar returns the name that a word is, else those that contain it, else one that differs by a typing error.
+// similar returns the names that a word may mean: the exact name, or else the shortest names that contain the word, or else one name that
+// differs by a typing error.
 func similar(word string, names []string) (found []string) {
 	if slices.Contains(names, word) {
 		return []string{word}
@@ -39,7 +40,7 @@ func (c *Command) commandNames() (names []string) {
 func (l *line) unknownCommand(word string) error {
 	var meant []string
 	for _, c := range l.command.All()[1:] {
-		if c.Name() == word { // its parent was left out
+		if c.Name() == word { // the user has omitted the parent command
 			meant = append(meant, "`"+c.Path+"`")
 		}
 	}
@@ -57,7 +58,8 @@ func (l *line) unknownCommand(word string) error {
 	return fmt.Errorf("unknown command %.40q", word)
 }
 
-// unknownFlag returns the error about a flag. word is all that was typed before a value, such as -hots for the flag -o.
+// unknownFlag returns the error for a flag that is not valid here, with suggestions. word is the typed word without its value. It differs
+// from flag for short flags: in the word -hots, the unknown flag is -o.
 func (l *line) unknownFlag(flag, word string) error {
 	isThisFlag := func(f Flag) bool { return f.hasName(flag) || flag == "-"+f.Short }
 	for _, c := range l.command.All()[1:] {

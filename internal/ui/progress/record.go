@@ -1,5 +1,5 @@
-// Package progress is what a long operation publishes in the cluster file system, and how `quorate status` and the status page
-// show it. It only reads, so the exporter can use it.
+// Package progress has the record that a long operation publishes in the cluster file system, and the text that `quorate status` and the
+// status page make from it. The package only reads, so the exporter can use it.
 package progress
 
 import (
@@ -14,12 +14,12 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A Kind is a group of operations that replace each other. Each kind has one record.
+// A Kind is a group of operations that share one record. Each operation overwrites the record of the previous one of its kind.
 type Kind string
 
 // The kinds of operations.
 const (
-	Shutdown      Kind = "shutdown" // and the start after it
+	Shutdown      Kind = "shutdown" // includes the start of the cluster after the shutdown
 	RollingUpdate Kind = "rolling-update"
 	Maintenance   Kind = "maintenance"
 	OSD           Kind = "osd"  // osd replace
@@ -32,7 +32,8 @@ func Kinds() []Kind { return []Kind{Shutdown, RollingUpdate, Maintenance, OSD, N
 // File returns the path of the record below /etc/pve.
 func (k Kind) File() string { return "priv/quorate-operation-" + string(k) + ".json" }
 
-// A running operation writes its record at least every Heartbeat. One that is older than Silence does not count as running.
+// A running operation writes its record at least every Heartbeat. If the record is older than Silence, the operation does not count as
+// running.
 const (
 	Heartbeat = 10 * time.Second
 	Silence   = 45 * time.Second
@@ -49,15 +50,15 @@ type Wait struct {
 type Record struct {
 	Kind    Kind      `json:"kind"`
 	ID      string    `json:"id"`
-	Serial  int       `json:"serial"`         // one more than that of the operation before
+	Serial  int       `json:"serial"`         // one more than the serial of the previous operation
 	Command string    `json:"command"`        // without "quorate": maintenance enable pve2
 	Host    string    `json:"host"`           // the node, or the other machine, that runs it
-	Unit    string    `json:"unit,omitempty"` // of systemd; "" if it runs in a terminal
+	Unit    string    `json:"unit,omitempty"` // the systemd unit; "" if the operation runs in a terminal
 	Began   time.Time `json:"began"`
 	Alive   time.Time `json:"alive"`          // when this was written, by the clock of the nodes
 	Step    string    `json:"step,omitempty"` // the last change
 	Wait    *Wait     `json:"wait,omitempty"`
-	Back    time.Time `json:"back,omitzero"` // its node reboots, and it is expected to continue before this time
+	Back    time.Time `json:"back,omitzero"` // while Host reboots: the time by which the operation should continue
 
 	Ended bool   `json:"ended,omitempty"`
 	Exit  int    `json:"exit,omitempty"`
@@ -65,7 +66,7 @@ type Record struct {
 	Seen  bool   `json:"seen,omitempty"` // a person has got the result
 }
 
-// Parse reads records that follow each other.
+// Parse reads the JSON of one record, or of several that are concatenated.
 func Parse(text []byte) ([]Record, error) {
 	var all []Record
 	decoder := json.NewDecoder(bytes.NewReader(text))

@@ -15,13 +15,13 @@ type State string
 // The states of an operation.
 const (
 	Running   State = "running"
-	Rebooting State = "rebooting" // its node reboots, and it continues afterwards
-	Silent    State = "silent"    // it has neither ended nor reported
+	Rebooting State = "rebooting" // the operation's node reboots, and the operation continues afterwards
+	Silent    State = "silent"    // the operation has not ended, but its record is older than Silence
 	Failed    State = "failed"
 	Done      State = "done"
 )
 
-// State returns the state at a time of the nodes' clock.
+// State returns the state of the operation. now must be by the clock of the nodes, as the times in the record are.
 func (r Record) State(now time.Time) State {
 	switch {
 	case r.Ended && r.Exit == 0:
@@ -51,7 +51,7 @@ type Operation struct {
 // Troubled reports whether the operation needs a person.
 func (o Operation) Troubled() bool { return o.State == Silent || o.State == Failed }
 
-// resultShown is how long an unread result is shown.
+// resultRetention is how long the result of an operation is shown if nobody has read it.
 const resultRetention = 24 * time.Hour
 
 const stopCommand = "`quorate operation stop`"
