@@ -89,13 +89,17 @@ func (c *Client) counted(ctx context.Context, method, path string, send func(con
 	began := c.now()
 	err := requestError(method, path, send(ctx))
 	c.stats.Record(err)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var e *Error
 	switch {
-	case err == nil || errors.As(err, &e) && e.answered():
+	case err == nil, errors.As(err, &e) && e.answered():
 		delete(c.failing, path)
-	case !IsKind(err, Timeout) || !errors.Is(err, context.Canceled) && c.now().Sub(began) >= fairTime:
+	case !IsKind(err, Timeout):
+		c.failing[path] = c.now()
+	case errors.Is(err, context.Canceled): // the caller has given up, which says nothing about the API
+	case c.now().Sub(began) >= fairTime:
 		c.failing[path] = c.now()
 	}
 	return err

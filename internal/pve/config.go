@@ -89,12 +89,13 @@ func parseEndpoint(s string, insecure bool) (*url.URL, error) {
 	}
 
 	path := strings.TrimSuffix(u.Path, "/")
+	isAllowedHTTP := u.Scheme == "http" && insecure
 	switch {
 	case u.User != nil:
 		return nil, errors.New("endpoint: the URL must not contain a user or a password")
 	case u.Hostname() == "", u.RawQuery != "", u.Fragment != "", path != "" && path != apiPrefix:
 		return nil, fmt.Errorf("endpoint %q: write only https://HOST:PORT", s)
-	case u.Scheme != "https" && (u.Scheme != "http" || !insecure):
+	case u.Scheme != "https" && !isAllowedHTTP:
 		return nil, fmt.Errorf("endpoint %q: the scheme must be https", s)
 	}
 
@@ -112,12 +113,13 @@ func ParseFingerprint(s string) (fp [32]byte, err error) {
 }
 
 func (a Auth) check() error {
+	isFullTokenID := strings.Contains(a.TokenID, "!") && strings.Contains(a.TokenID, "@")
 	switch {
 	case a.ReadToken != nil:
 		return nil
 	case a.TokenID == "" && a.User == "":
 		return errors.New("login: no token and no user given: set one of them")
-	case a.TokenID != "" && (!strings.Contains(a.TokenID, "!") || !strings.Contains(a.TokenID, "@")):
+	case a.TokenID != "" && !isFullTokenID:
 		return fmt.Errorf("login: the token ID %q is not valid: write USER@REALM!NAME", a.TokenID)
 	case a.TokenID != "" && a.TokenSecret.Reveal() == "":
 		return fmt.Errorf("login: no secret given for the token %s", a.TokenID)

@@ -43,6 +43,17 @@ type DrillRecord struct {
 	Passed *DrillRun `json:"lastPassed,omitempty"`
 }
 
+// isValid reports whether the record has a name and its times, and whether Passed fits the last run.
+func (r DrillRecord) isValid() bool {
+	switch {
+	case r.Drill == "", r.Last.At.IsZero():
+		return false
+	case r.Passed == nil:
+		return r.Last.Result != DrillPassed
+	}
+	return r.Passed.Result == DrillPassed && !r.Passed.At.IsZero()
+}
+
 // Drills has a record for each kind of drill that has run, sorted by name.
 type Drills []DrillRecord
 
@@ -79,8 +90,7 @@ func ParseDrills(text string) (Drills, error) {
 	}
 	seen := map[string]bool{}
 	for _, r := range all {
-		wrongPass := r.Passed != nil && (r.Passed.Result != DrillPassed || r.Passed.At.IsZero())
-		if r.Drill == "" || seen[r.Drill] || r.Last.At.IsZero() || wrongPass || r.Last.Result == DrillPassed && r.Passed == nil {
+		if seen[r.Drill] || !r.isValid() {
 			return nil, damaged(fmt.Sprintf("record %q", r.Drill))
 		}
 		seen[r.Drill] = true

@@ -100,7 +100,7 @@ func (e *Error) Reason() string { return string(e.Kind) }
 func (e *Error) answered() bool {
 	switch e.Kind {
 	case Forbidden, NoQuorum, NotImplemented, Server, Client4xx:
-		return e.Status != 502 && e.Status != 503 && e.Status != 504
+		return !e.isGatewayError()
 	case NodeUnreachable:
 		return e.Node != ""
 	}
@@ -110,9 +110,14 @@ func (e *Error) answered() bool {
 // transient returns whether the same request may succeed a moment later. While its workers restart, pveproxy drops
 // connections, or answers 502 to 504 or "500 partial read". For 596, all workers are busy, so a repetition makes it worse.
 func (e *Error) transient() bool {
-	return e.Status == 502 || e.Status == 503 || e.Status == 504 || e.Status == 500 && strings.Contains(e.Text, "partial read") ||
-		e.Kind == Truncated && e.Status == 0 || e.Kind == Dial && connectionClosed(e.err)
+	isPartialRead := e.Status == 500 && strings.Contains(e.Text, "partial read")
+	closedBeforeReply := e.Kind == Truncated && e.Status == 0
+	closedWhileConnecting := e.Kind == Dial && connectionClosed(e.err)
+	return e.isGatewayError() || isPartialRead || closedBeforeReply || closedWhileConnecting
 }
+
+// isGatewayError reports whether the HTTP status is Bad Gateway, Service Unavailable or Gateway Timeout.
+func (e *Error) isGatewayError() bool { return e.Status == 502 || e.Status == 503 || e.Status == 504 }
 
 // elsewhere returns whether another endpoint may answer the same request.
 func (e *Error) elsewhere() bool {
@@ -131,6 +136,7 @@ func IsKind(err error, k Kind) bool {
 // statusKind returns the kind of a refusal. The texts about quorum are those of pve-cluster: "cluster not ready - no
 // quorum?" and "cfs-lock 'file-…' error: no quorum!".
 func statusKind(status int, text string) Kind {
+	saysNoQuorum := strings.Contains(text, "no quorum?") || strings.Contains(text, "no quorum!")
 	switch {
 	case status < 400:
 		return Type // a redirection
@@ -142,7 +148,7 @@ func statusKind(status int, text string) Kind {
 		return NodeUnreachable
 	case status == 501:
 		return NotImplemented
-	case status == 500 && (strings.Contains(text, "no quorum?") || strings.Contains(text, "no quorum!")):
+	case status == 500 && saysNoQuorum:
 		return NoQuorum
 	case status >= 500:
 		return Server

@@ -48,12 +48,14 @@ func (s Storage) IsShared() bool {
 
 // EnabledOn reports whether the configuration allows the storage on a node.
 func (s Storage) EnabledOn(node string) bool {
-	return !s.Disabled.V && (len(s.Nodes) == 0 || slices.Contains(s.Nodes, node))
+	isForNode := len(s.Nodes) == 0 || slices.Contains(s.Nodes, node)
+	return isForNode && !s.Disabled.V
 }
 
 // InOwnCeph reports whether the storage is in the Ceph of this cluster.
 func (s Storage) InOwnCeph() bool {
-	return (s.Type == "rbd" || s.Type == "cephfs") && s.Rest["monhost"] == ""
+	isCeph := s.Type == "rbd" || s.Type == "cephfs"
+	return isCeph && s.Rest["monhost"] == "" // only a storage in an external Ceph names the monitors
 }
 
 // StorageOf returns the storage of a volume or file, or the innermost one whose directory contains a path. It is empty if there is none.

@@ -58,10 +58,8 @@ type GuestTasks []GuestTask
 func StartsAndStops(tasks []GuestTask) GuestTasks {
 	var all GuestTasks
 	for _, t := range slices.SortedStableFunc(slices.Values(tasks), func(a, b GuestTask) int { return a.End.Compare(b.End) }) {
-		if !t.Starts() && !t.Stops() || all.hasAtEnd(t) {
-			continue
-		}
-		if !t.IsRefusedAfter(all.Newest()) {
+		startsOrStops := t.Starts() || t.Stops()
+		if startsOrStops && !all.hasAtEnd(t) && !t.IsRefusedAfter(all.Newest()) {
 			all = append(all, t)
 		}
 	}
@@ -113,12 +111,17 @@ func (all GuestTasks) EndsWithShutdownDuring(start, end time.Time) bool {
 	if !all.EndsWithShutdown() {
 		return false
 	}
+
 	last := len(all) - 1
-	if all[last].Start.Before(start) || !end.IsZero() && all[last].Start.After(end) {
+	isBeforeBackup := all[last].Start.Before(start)
+	isAfterBackup := !end.IsZero() && all[last].Start.After(end)
+	if isBeforeBackup || isAfterBackup {
 		return false
 	}
+
 	for i, t := range all[:last] {
-		if t.isVMShutdown() && !t.Start.Before(start) && all[i+1].Type != TaskStartVM {
+		isShutdownOfBackup := t.isVMShutdown() && !t.Start.Before(start) && all[i+1].Type != TaskStartVM
+		if isShutdownOfBackup {
 			return false
 		}
 	}

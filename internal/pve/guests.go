@@ -121,7 +121,8 @@ func Place(guests []Guest, free map[string]int64) (to map[int]string, left []Gue
 	for _, g := range slices.SortedStableFunc(slices.Values(guests), func(a, b Guest) int { return cmp.Compare(b.MemoryNeeded(), a.MemoryNeeded()) }) {
 		best := ""
 		for _, n := range slices.Sorted(maps.Keys(free)) {
-			if g.MemoryNeeded() <= free[n] && (best == "" || free[n] > free[best]) {
+			hasMostMemory := best == "" || free[n] > free[best]
+			if g.MemoryNeeded() <= free[n] && hasMostMemory {
 				best = n
 			}
 		}

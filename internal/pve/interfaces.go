@@ -80,6 +80,18 @@ func (i Interface) carriers() []string {
 	return out
 }
 
+// carriesMTU reports whether Proxmox VE accepts the interface as a port of another one with this MTU. An interface without an MTU
+// has the default of Ethernet, but a bond without one is accepted for any MTU.
+func (i Interface) carriesMTU(mtu int) bool {
+	if i.MTU == 0 {
+		return i.Kind == "bond" || mtu <= defaultMTU
+	}
+	return i.MTU >= mtu
+}
+
+// defaultMTU is the MTU of Ethernet.
+const defaultMTU = 1500
+
 type Network map[string]Interface
 
 func (n Network) Names() []string { return slices.Sorted(maps.Keys(n)) }
@@ -117,8 +129,20 @@ func ParseNetworks(s string) []netip.Prefix {
 // Missing returns whether the node does not have an interface. A removed network card can still be configured.
 func (n Network) Missing(name string) bool {
 	i, configured := n[name]
-	exists := func(i Interface) bool { return i.Exists.V } // no interface has it in old versions
-	return !configured || i.Kind == "eth" && !i.Exists.V && slices.ContainsFunc(slices.Collect(maps.Values(n)), exists)
+	if !configured {
+		return true
+	}
+	return i.Kind == "eth" && !i.Exists.V && n.reportsExistence()
+}
+
+// reportsExistence reports whether any interface has the property "exists". Old versions of Proxmox VE do not send it.
+func (n Network) reportsExistence() bool {
+	for _, i := range n {
+		if i.Exists.V {
+			return true
+		}
+	}
+	return false
 }
 
 // MTU returns the MTU of an interface. The default is that of Ethernet, for a bond that of its slaves.
@@ -128,11 +152,14 @@ func (n Network) MTU(name string) int {
 	case i.MTU > 0:
 		return i.MTU
 	case len(i.Slaves) == 0:
-		return 1500
+		return defaultMTU
 	}
+
 	least := 0
-	for _, s := range i.Slaves {
-		if mtu := n.MTU(s); s != name && (least == 0 || mtu < least) {
+	for _, slave := range i.Slaves {
+		mtu := n.MTU(slave)
+		isLeast := least == 0 || mtu < least
+		if slave != name && isLeast {
 			least = mtu
 		}
 	}
@@ -154,7 +181,6 @@ func (n Network) Refused() map[string]string {
 				port.Address4, port.Address6 = netip.Prefix{}, netip.Prefix{}
 			}
 
-			carries := port.MTU >= i.MTU || port.MTU == 0 && (port.Kind == "bond" || i.MTU <= 1500)
 			switch {
 			case !there:
 				out[name] = fmt.Sprintf("there is no interface %s; use one of %s", p, strings.Join(n.Names(), ", "))
@@ -164,7 +190,7 @@ func (n Network) Refused() map[string]string {
 				out[name] = fmt.Sprintf("%s has the address %s, but a port of a bridge cannot have an address", p, port.Addresses()[0])
 			case slices.Contains(i.Slaves, p) && i.MTU > 0 && i.MTU < port.MTU:
 				out[name] = fmt.Sprintf("its MTU %d is smaller than the MTU %d of %s", i.MTU, port.MTU, p)
-			case !slices.Contains(i.Slaves, p) && !carries:
+			case !slices.Contains(i.Slaves, p) && !port.carriesMTU(i.MTU):
 				out[name] = fmt.Sprintf("its MTU %d is larger than the MTU of its port %s", i.MTU, p)
 			}
 			if p != i.Below {

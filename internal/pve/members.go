@@ -60,7 +60,15 @@ type statusRow struct {
 func (*statusRow) optionalFields() []string { return []string{"version", "level"} }
 
 func (r *statusRow) complete() bool {
-	return r.Type != "" && r.Name != "" && (r.Type != "cluster" || r.Quorate.Known) && (r.Type != "node" || r.Online.Known)
+	switch {
+	case r.Type == "", r.Name == "":
+		return false
+	case r.Type == "cluster":
+		return r.Quorate.Known
+	case r.Type == "node":
+		return r.Online.Known
+	}
+	return true
 }
 
 func membersOf(rows []statusRow) (m Members) {

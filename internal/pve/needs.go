@@ -179,7 +179,10 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 }
 
 // AllowsKVM reports whether the guest is a VM that uses KVM on a node of its architecture.
-func (g GuestNeeds) AllowsKVM() bool { return g.Kind == KindVM && (g.KVM.V || !g.KVM.Known) }
+func (g GuestNeeds) AllowsKVM() bool {
+	isSwitchedOff := g.KVM.Known && !g.KVM.V
+	return g.Kind == KindVM && !isSwitchedOff
+}
 
 // needsOfSetting returns the needs of one setting. name is its key without the number.
 func needsOfSetting(name, value string) []Need {

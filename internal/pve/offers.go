@@ -124,7 +124,8 @@ func ReadOffers(ctx context.Context, api API, q Questions) Offers {
 	}
 	o.Unread = errors.Join(versionErr, nodesErr, o.readArchitectures(ctx, api, q.Nodes), o.readFiles(ctx, api, q))
 	for _, n := range q.Needs {
-		if n.Kind == NeedBridge || n.Kind == NeedFile && n.content() != "iso" {
+		isSnippet := n.Kind == NeedFile && n.content() != "iso"
+		if n.Kind == NeedBridge || isSnippet {
 			o.forgetIfHidden(n.Name)
 		}
 	}

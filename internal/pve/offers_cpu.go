@@ -96,7 +96,7 @@ func (o Offers) readArchitectures(ctx context.Context, api API, asked []string) 
 
 	// Since pve-manager 9.1.10, host-arch is missing only for x86_64. Before that, only unofficial ports had another architecture.
 	major, minor := o.Version.Numbers()
-	listsOthers := major > 9 || major == 9 && minor >= 2
+	listsOthers := slices.Compare([]int{major, minor}, []int{9, 2}) >= 0 // from 9.2 on
 	onlyX86 := !slices.ContainsFunc(asked, func(node string) bool { return o.Nodes[node].CPU.Architecture != X86 })
 
 	for _, r := range rows {

@@ -55,8 +55,11 @@ func (t GuestTask) IsFailedStart() bool {
 func ReadFailedStart(ctx context.Context, api API, g Guest) (task Task, failed bool, err error) {
 	rows, err := Read[[]Task](ctx, api, NodePath(g.Node, fmt.Sprintf("tasks?vmid=%d", g.VMID)))
 	for _, t := range rows { // the API lists the newest first
-		if !t.Runs() && (t.OfGuest().Starts() || t.OfGuest().Stops()) {
-			return t, t.OfGuest().IsFailedStart(), err
+		if t.Runs() {
+			continue
+		}
+		if ended := t.OfGuest(); ended.Starts() || ended.Stops() {
+			return t, ended.IsFailedStart(), err
 		}
 	}
 	return Task{}, false, err

@@ -56,10 +56,14 @@ func decodeValue(text []byte, v reflect.Value, allow string) error {
 	}
 
 	err := json.Unmarshal(text, into)
-	if decodesItself || (err == nil && !mayHideWrongValue(text)) {
+	if decodesItself {
 		return err
 	}
+	if err == nil && !mayHideWrongValue(text) {
+		return nil
+	}
 
+	// The text has a wrong value or may have one, so each part is read by itself, with its own tag.
 	switch v.Kind() {
 	case reflect.Struct:
 		return decodeFields(text, v)

@@ -21,7 +21,8 @@ func ParseTokenFile(name string, data []byte) (string, error) {
 			continue
 		}
 		id, secret, err := ParseToken(line)
-		if token != "" && (err == nil || errors.Is(err, ErrTokenForm)) {
+		hasBadCharacter := err != nil && !errors.Is(err, ErrTokenForm) // this error is more exact, so it stays
+		if token != "" && !hasBadCharacter {
 			err = fmt.Errorf("text after the token: %w in one line", ErrTokenForm)
 		}
 		if err != nil {

@@ -155,7 +155,9 @@ func (t *transport) tryEndpoints(r request) (res *http.Response, first *Error) {
 			}
 			return res, nil
 		}
-		if first == nil || first.Status == 0 && e.Status != 0 {
+
+		isFirstReply := first != nil && first.Status == 0 && e.Status != 0
+		if first == nil || isFirstReply {
 			first = e
 		}
 		if r.Context().Err() != nil || !r.repeatable || !e.elsewhere() {
@@ -204,9 +206,11 @@ func (r request) to(ctx context.Context, endpoint *url.URL) *http.Request {
 // read replaces the body of res by a copy in memory.
 func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res *http.Response) *Error {
 	body, err := readBody(res, t.maxReply+1)
-	if err == nil && (r.repeatable || len(body) == 0) {
+	isAnsweredWrite := !r.repeatable && len(body) > 0
+	if err == nil && !isAnsweredWrite {
 		err = ctx.Err() // the server may have ended its reply because the request was cancelled
 	}
+
 	switch {
 	case err != nil:
 		kind := networkKind(err)

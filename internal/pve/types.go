@@ -78,7 +78,7 @@ func (v *Bool) UnmarshalJSON(b []byte) error {
 	switch {
 	case ok && s == "1":
 		*v = Bool{true, true}
-	case ok && (s == "0" || s == ""):
+	case ok && s == "0", ok && s == "":
 		*v = Bool{false, true}
 	default:
 		return fmt.Errorf("%.40s is not a truth value", b)
