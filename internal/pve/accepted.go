@@ -75,10 +75,12 @@ func ParseAccepted(text string) (all Accepted) {
 		if len(words) == 0 {
 			continue
 		}
-		risk := cmp.Or(strings.TrimRight(words[0], ":,;"), words[0])
+
+		risk := cmp.Or(strings.TrimRight(words[0], ":,;"), words[0]) // a word of only punctuation stays as it is
 		comment = strings.Join(strings.Fields(comment), " ")
 		for _, subject := range SplitSubjects(strings.Join(words[1:], " ")) {
-			if key := (Acceptance{Risk: strings.ToLower(risk), Subject: subject}); !seen[key] {
+			key := Acceptance{Risk: strings.ToLower(risk), Subject: subject}
+			if !seen[key] {
 				seen[key] = true
 				all = append(all, Acceptance{Risk: risk, Subject: subject, Comment: comment, Line: i + 1})
 			}

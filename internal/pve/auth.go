@@ -68,7 +68,8 @@ func (a *auth) credential(ctx context.Context) (credential, error) {
 	}
 
 	a.mu.Lock()
-	have, valid := a.have, a.have.ticket != "" && a.now().Sub(a.since) < ticketAge
+	have := a.have
+	valid := have.ticket != "" && a.now().Sub(a.since) < ticketAge
 	a.mu.Unlock()
 	if valid {
 		return have, nil
@@ -132,14 +133,17 @@ func (a *auth) logInWith(ctx context.Context, password Secret) (credential, erro
 	case err != nil:
 		e.Text = "the reply to the login is not valid"
 	case reply.Data.NeedTFA.V:
-		e.Kind, e.err = Unauthorized, errSecondFactor
-		e.Text, e.hint = "user "+a.User+" needs a second factor to log in", cmp.Or(a.SecondFactor, "use an API token")
+		e.Kind = Unauthorized
+		e.err = errSecondFactor
+		e.Text = "user " + a.User + " needs a second factor to log in"
+		e.hint = cmp.Or(a.SecondFactor, "use an API token")
 	case reply.Data.Ticket == "":
 		e.Text = "the reply to the login contains no ticket"
 	default:
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.have, a.since = credential{ticket: reply.Data.Ticket, csrf: reply.Data.CSRF}, a.now()
+		a.have = credential{ticket: reply.Data.Ticket, csrf: reply.Data.CSRF}
+		a.since = a.now()
 		return a.have, nil
 	}
 	return credential{}, e

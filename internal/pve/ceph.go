@@ -124,18 +124,31 @@ func (s CephStatus) Dirty() (n int, states []string) {
 
 // DataMoves returns whether each of the states of Dirty is that of active placement groups that Ceph recovers or backfills.
 func DataMoves(states []string) bool {
-	moves := []string{"backfilling", "backfill_wait", "recovering", "recovery_wait"}
-	beside := []string{"active", "remapped", "degraded", "undersized", "forced_backfill", "forced_recovery"}
 	for _, counted := range states {
-		_, state, _ := strings.Cut(counted, " ")
-		words := strings.Split(state, "+")
-		rest := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return slices.Contains(beside, w) })
-		other := slices.ContainsFunc(rest, func(w string) bool { return !slices.Contains(moves, w) })
-		if !slices.Contains(words, "active") || len(rest) == 0 || other {
+		_, state, _ := strings.Cut(counted, " ") // without the number
+		if !isActiveAndMoving(state) {
 			return false
 		}
 	}
 	return true
+}
+
+// isActiveAndMoving reports whether a PG in a state such as active+remapped+backfilling serves clients, is in recovery or backfill,
+// and has no other problem.
+func isActiveAndMoving(state string) bool {
+	var active, moving bool
+	for word := range strings.SplitSeq(state, "+") {
+		switch word {
+		case "active":
+			active = true
+		case "backfilling", "backfill_wait", "recovering", "recovery_wait":
+			moving = true
+		case "remapped", "degraded", "undersized", "forced_backfill", "forced_recovery": // usual while data moves
+		default:
+			return false
+		}
+	}
+	return active && moving
 }
 
 // A CephDaemon is a monitor, a manager or a metadata server.
@@ -189,7 +202,7 @@ type crushNode struct {
 
 func (n crushNode) osds(all []OSD) []OSD {
 	if n.Type == "osd" {
-		return append(all, OSD{int(n.ID.V), n.Host, n.Status == "up", n.In.V})
+		return append(all, OSD{ID: int(n.ID.V), Node: n.Host, Up: n.Status == "up", In: n.In.V})
 	}
 	for _, child := range n.Children {
 		all = child.osds(all)

@@ -45,14 +45,23 @@ func New(c Config) (*Client, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+
 	t, err := newTransport(c)
 	if err != nil {
 		return nil, err
 	}
+	library := proxmox.NewClient(t.endpoints[0].String()+apiPrefix,
+		proxmox.WithHTTPClient(&http.Client{Transport: t}),
+		proxmox.WithUserAgent("quorate"),
+		proxmox.WithLogger(&proxmox.LeveledLogger{}),
+	)
+
 	return &Client{
-		transport: t, stats: source.NewStats("pve", c.Now, Kinds()...), now: c.Now, failing: map[string]time.Time{},
-		library: proxmox.NewClient(t.endpoints[0].String()+apiPrefix, proxmox.WithHTTPClient(&http.Client{Transport: t}),
-			proxmox.WithUserAgent("quorate"), proxmox.WithLogger(&proxmox.LeveledLogger{})),
+		transport: t,
+		library:   library,
+		stats:     source.NewStats("pve", c.Now, Kinds()...),
+		now:       c.Now,
+		failing:   map[string]time.Time{},
 	}, nil
 }
 

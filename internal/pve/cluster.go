@@ -124,6 +124,8 @@ func (t *Task) UnmarshalJSON(text []byte) error {
 	if t.Runs() {
 		return nil
 	}
+
+	// Only a running task may have the status null, so the status is read again without the tag that allows null.
 	var ended struct {
 		Status Text `json:"status"`
 	}
@@ -168,20 +170,23 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 	}
 
 	jobs, err := BackupJobs().List(ctx, c)
-	disabled := func(j BackupJob) bool { return j.Enabled.Known && !j.Enabled.V }
 	if IsKind(err, NotImplemented) {
 		err = nil // a proxy in front of the API may allow only what prometheus-pve-exporter reads
 	}
+	disabled := func(j BackupJob) bool { return j.Enabled.Known && !j.Enabled.V }
 	if err != nil || !slices.ContainsFunc(jobs, disabled) {
 		return guests, err
 	}
 
-	jobs = slices.DeleteFunc(jobs, disabled)
+	enabledJobs := slices.DeleteFunc(jobs, disabled)
 	rows, err := c.Resources(ctx)
 	for _, r := range rows {
 		listed := slices.ContainsFunc(guests, func(g UncoveredGuest) bool { return g.VMID.V == r.VMID.V })
-		if r.VMID.Known && !listed && !slices.ContainsFunc(jobs, func(j BackupJob) bool { return j.includes(r) }) {
-			guests = append(guests, UncoveredGuest{r.VMID, r.Type, r.Name})
+		if !r.VMID.Known || listed {
+			continue
+		}
+		if !slices.ContainsFunc(enabledJobs, func(j BackupJob) bool { return j.includes(r) }) {
+			guests = append(guests, UncoveredGuest{VMID: r.VMID, Type: r.Type, Name: r.Name})
 		}
 	}
 	return guests, err

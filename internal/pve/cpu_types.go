@@ -54,6 +54,8 @@ func CPUTypeNames() []string { return slices.Sorted(maps.Keys(parseCPUTypes(""))
 // parseCPUTypes returns the usual CPU types and the models in cpu-models.conf, by name.
 func parseCPUTypes(custom string) map[string]CPUType {
 	all := map[string]CPUType{"host": {Known: true, Lenient: true}}
+
+	// A line has the names of a type, a colon, the type on which it is based, and its flags.
 	for line := range strings.Lines(cpuTypesText) {
 		if strings.HasPrefix(line, "#") {
 			continue

@@ -23,10 +23,13 @@ func decodeRows[T any](body []byte, complete func(*T) bool) (all []T, err error)
 	var wrong error
 	for d.More() {
 		key, err := d.Token()
-		if err == nil && key == "data" {
+		if err != nil {
+			return nil, err
+		}
+		if key == "data" {
 			all, wrong, err = readRows(d, body, complete)
-		} else if err == nil {
-			err = d.Decode(new(json.RawMessage))
+		} else {
+			err = d.Decode(new(json.RawMessage)) // skips the value
 		}
 		if err != nil {
 			return nil, err
@@ -51,8 +54,9 @@ func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all 
 		return nil, nil, err
 	}
 
-	all = make([]T, 0, min(bytes.Count(body, []byte("},{"))+1, maxRows/2))
-	var row T // outside of the loop, because it is on the heap
+	estimatedRows := bytes.Count(body, []byte("},{")) + 1
+	all = make([]T, 0, min(estimatedRows, maxRows/2))
+	var row T // Decode moves it to the heap, so one variable for all rows saves an allocation for each
 	for i := 0; d.More(); i++ {
 		if i == maxRows { // a short row such as null takes a hundred times its size in memory
 			return nil, nil, &Error{Kind: TooLarge, Text: fmt.Sprintf("the reply has more than %d rows", maxRows)}
@@ -61,13 +65,13 @@ func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all 
 		row = *new(T)
 		start := d.InputOffset()
 		err := d.Decode(&row)
-		if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) || errors.Is(err, io.ErrUnexpectedEOF) {
+		if _, isSyntax := errors.AsType[*json.SyntaxError](err); isSyntax || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, nil, err
 		}
 
 		text := bytes.TrimLeft(body[start:d.InputOffset()], ", \t\r\n")
 		if err != nil && bytes.HasPrefix(text, []byte("{")) {
-			row, err = decodeRow[T](text)
+			row, err = decodeRow[T](text) // the row may be usable without its optional fields
 		}
 		if err == nil && complete(&row) {
 			all = append(all, row)

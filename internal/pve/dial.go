@@ -47,12 +47,16 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 				return nil, &handshakeError{err}
 			}
 
-			// VerifyConnection decides, in each handshake.
 			plain, err := dial(ctx, network, addr)
 			if err != nil {
 				return nil, &handshakeError{err}
 			}
-			conn := tls.Client(plain, &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: verify})
+			conn := tls.Client(plain, &tls.Config{
+				ServerName:         host,
+				MinVersion:         tls.VersionTLS12,
+				InsecureSkipVerify: true, // VerifyConnection checks the certificate instead, in each handshake
+				VerifyConnection:   verify,
+			})
 			if err := conn.HandshakeContext(ctx); err != nil {
 				_ = plain.Close()
 				return nil, &handshakeError{err}

@@ -212,13 +212,16 @@ func requestError(method, path string, err error) error {
 	made := &Error{Kind: Type, Text: err.Error(), Method: method, Path: path, Node: nodeOf(path), err: err}
 	switch {
 	case e != nil:
-		made.Kind, made.Text = e.Kind, e.Text
+		made.Kind = e.Kind
+		made.Text = e.Text
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		made.Kind = Timeout
 	case errors.As(err, &syntax) && strings.HasPrefix(syntax.Error(), "unexpected end"):
-		made.Kind, made.Text = Truncated, fmt.Sprintf("the reply ends after %d bytes in the middle of its JSON", syntax.Offset)
+		made.Kind = Truncated
+		made.Text = fmt.Sprintf("the reply ends after %d bytes in the middle of its JSON", syntax.Offset)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		made.Kind, made.Text = Truncated, "the reply ends in the middle of its JSON"
+		made.Kind = Truncated
+		made.Text = "the reply ends in the middle of its JSON"
 	case errors.As(err, &syntax):
 		made.Text = "the reply is not JSON: " + syntax.Error()
 	case errors.As(err, &mistyped):
@@ -245,6 +248,7 @@ func refusalText(status string, body []byte) string {
 		Errors  map[string]Text `json:"errors"`
 	}
 	_ = json.Unmarshal(body, &reply) // some refusals have no JSON
+
 	text := reason
 	if strings.HasPrefix(reply.Message, reason) {
 		text = reply.Message // the reason phrase is its first line
@@ -254,6 +258,9 @@ func refusalText(status string, body []byte) string {
 	for _, name := range slices.Sorted(maps.Keys(reply.Errors)) {
 		text += "; " + name + ": " + string(reply.Errors[name])
 	}
-	text = strings.Join(strings.FieldsFunc(strings.Trim(text, "; \n"), func(r rune) bool { return r < ' ' || r == 0x7f }), " ")
+
+	isControl := func(r rune) bool { return r < ' ' || r == 0x7f }
+	lines := strings.FieldsFunc(strings.Trim(text, "; \n"), isControl)
+	text = strings.Join(lines, " ")
 	return fmt.Sprintf("%.1000s", cmp.Or(text, "no reason given"))
 }

@@ -65,7 +65,9 @@ func (c FailoverConfig) StorageOf(n Need) (found Storage) {
 	}
 	name := path.Clean(n.Name) + "/"
 	for _, id := range slices.Sorted(maps.Keys(c.Storages)) {
-		if s := c.Storages[id]; len(s.Path) > len(found.Path) && strings.HasPrefix(name, path.Clean(s.Path)+"/") {
+		s := c.Storages[id]
+		containsPath := strings.HasPrefix(name, path.Clean(s.Path)+"/")
+		if containsPath && len(s.Path) > len(found.Path) {
 			found = s
 		}
 	}
@@ -116,10 +118,14 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 	}
 	c.Rules = append(c.Rules, RulesOfGroups(groups, c.Resources)...)
 
-	c.Guests = readGuestNeeds(ctx, api, slices.DeleteFunc(slices.Clone(guests), func(g Guest) bool {
-		_, underHA := c.Resources[g.SID()]
-		return !underHA
-	}))
+	var haGuests []Guest
+	for _, g := range guests {
+		if _, underHA := c.Resources[g.SID()]; underHA {
+			haGuests = append(haGuests, g)
+		}
+	}
+	c.Guests = readGuestNeeds(ctx, api, haGuests)
+
 	c.DisksOn = map[GuestID][]string{}
 	for _, g := range guests {
 		if needs, read := c.Guests[g.VMID]; read {
@@ -138,7 +144,7 @@ func ReadStartConfig(ctx context.Context, api API, guests []Guest) (c FailoverCo
 
 	configs, err := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) {
 		if g.MovesLive() {
-			return readGuestConfig(ctx, api, g, "config?current=1")
+			return readGuestConfig(ctx, api, g, "config?current=1") // without pending changes
 		}
 		return readGuestConfig(ctx, api, g, "config")
 	})

@@ -91,7 +91,8 @@ func ReadNodeGuests(ctx context.Context, api API, node string) ([]Guest, error) 
 	for _, kind := range []string{KindVM, KindContainer} {
 		rows, err := readAllRows(ctx, api, NodePath(node, kind), func(r *Resource) bool {
 			r.ID = GuestID{Kind: kind, VMID: int(r.VMID.V)}.Label()
-			r.Type, r.Node = kind, node
+			r.Type = kind
+			r.Node = node
 			return r.check()
 		})
 		if err != nil {
@@ -117,8 +118,12 @@ func FreeMemory(memory, used, promised int64, osds int) int64 {
 // Place distributes guests by the memory that they need: the largest first, each to the node with the most free
 // memory. left are the guests that do not fit on any node.
 func Place(guests []Guest, free map[string]int64) (to map[int]string, left []Guest) {
-	to, free = map[int]string{}, maps.Clone(free)
-	for _, g := range slices.SortedStableFunc(slices.Values(guests), func(a, b Guest) int { return cmp.Compare(b.MemoryNeeded(), a.MemoryNeeded()) }) {
+	to = map[int]string{}
+	free = maps.Clone(free)
+	largestFirst := slices.Clone(guests)
+	slices.SortStableFunc(largestFirst, func(a, b Guest) int { return cmp.Compare(b.MemoryNeeded(), a.MemoryNeeded()) })
+
+	for _, g := range largestFirst {
 		best := ""
 		for _, n := range slices.Sorted(maps.Keys(free)) {
 			hasMostMemory := best == "" || free[n] > free[best]

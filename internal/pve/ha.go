@@ -170,7 +170,8 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 	}
 
 	config := map[string]HAResource{}
-	quorate, arming := status.Quorum.Quorate.V, ""
+	quorate := status.Quorum.Quorate.V
+	arming := ""
 	for _, e := range entries {
 		switch e.Type {
 		case "fencing":
@@ -217,9 +218,17 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 		s, known := m.Services[sid]
 		c := config[sid]
 		h.Services = append(h.Services, HAService{
-			SID: sid, Known: known, State: HAState(s.State), Node: string(s.Node), Target: string(s.Target),
-			Running: s.Running.V, Confirmed: s.confirmed(lrms[string(s.Node)]), FailedNodes: len(s.FailedNodes),
-			Requested: ParseHARequest(c.State), MaxRestart: c.MaxRestart, MaxRelocate: c.MaxRelocate,
+			SID:         sid,
+			Known:       known,
+			State:       HAState(s.State),
+			Node:        string(s.Node),
+			Target:      string(s.Target),
+			Running:     s.Running.V,
+			Confirmed:   s.confirmed(lrms[string(s.Node)]),
+			FailedNodes: len(s.FailedNodes),
+			Requested:   ParseHARequest(c.State),
+			MaxRestart:  c.MaxRestart,
+			MaxRelocate: c.MaxRelocate,
 		})
 	}
 	return h
@@ -262,7 +271,10 @@ func (l haLRM) lrm(node string) HALRM {
 	}
 	slices.Sort(started)
 	return HALRM{
-		Node: node, State: LRMState(l.State), Mode: LRMMode(l.Mode), Updated: UnixTime(l.Timestamp),
+		Node:    node,
+		State:   LRMState(l.State),
+		Mode:    LRMMode(l.Mode),
+		Updated: UnixTime(l.Timestamp),
 		Started: slices.Compact(started),
 	}
 }

@@ -54,12 +54,19 @@ func (i Interface) Family(of netip.Prefix) netip.Prefix {
 // static address that uses DHCP or autoconfiguration, or has other lines. No parameter can keep it (update_network in
 // PVE::API2::Network).
 func (i Interface) Dropped() string {
-	for _, family := range []struct {
-		name, suffix string
-		address      netip.Prefix
-		stays        bool // the section stays, because the other family has no address either
-	}{{"inet", "", i.Address4, !i.Address6.IsValid()}, {"inet6", "6", i.Address6, false}} {
-		method, lines := i.Rest["method"+family.suffix], i.Rest["options"+family.suffix]
+	families := []struct {
+		name    string
+		suffix  string // of the properties of this family
+		address netip.Prefix
+		stays   bool // Proxmox VE keeps the section inet of an interface without any address
+	}{
+		{name: "inet", address: i.Address4, stays: !i.Address6.IsValid()},
+		{name: "inet6", suffix: "6", address: i.Address6},
+	}
+
+	for _, family := range families {
+		method := i.Rest["method"+family.suffix]
+		lines := i.Rest["options"+family.suffix]
 		switch {
 		case family.address.IsValid():
 		case method != "" && method != "manual" && method != "static":
@@ -171,43 +178,59 @@ var vlanName = regexp.MustCompile(`^(.+)\.\d+$`)
 
 // Refused returns why Proxmox VE would refuse a configuration, by interface (PVE::Network::Interfaces; seen on 9.2).
 func (n Network) Refused() map[string]string {
-	out, owner, gateways := map[string]string{}, map[string]string{}, map[bool]string{}
+	reasons := map[string]string{}
+	owners := map[string]string{}    // the bridge or bond of each port
+	withGateway := map[bool]string{} // the interface with the default gateway, by whether that is IPv4
 	for _, name := range n.Names() {
 		i := n[name]
-		for _, p := range slices.Concat(i.carriers(), i.Slaves) {
-			port, there := n[p]
-			if m := vlanName.FindStringSubmatch(p); m != nil && !there {
-				port, there = n[m[1]]
-				port.Address4, port.Address6 = netip.Prefix{}, netip.Prefix{}
+		for _, port := range slices.Concat(i.carriers(), i.Slaves) {
+			if reason := n.portRefusal(i, port, owners[port]); reason != "" {
+				reasons[name] = reason
 			}
-
-			switch {
-			case !there:
-				out[name] = fmt.Sprintf("there is no interface %s; use one of %s", p, strings.Join(n.Names(), ", "))
-			case p != i.Below && owner[p] != "":
-				out[name] = fmt.Sprintf("%s already belongs to %s", p, owner[p])
-			case p != i.Below && i.Kind == "bridge" && len(port.Addresses()) > 0:
-				out[name] = fmt.Sprintf("%s has the address %s, but a port of a bridge cannot have an address", p, port.Addresses()[0])
-			case slices.Contains(i.Slaves, p) && i.MTU > 0 && i.MTU < port.MTU:
-				out[name] = fmt.Sprintf("its MTU %d is smaller than the MTU %d of %s", i.MTU, port.MTU, p)
-			case !slices.Contains(i.Slaves, p) && !port.carriesMTU(i.MTU):
-				out[name] = fmt.Sprintf("its MTU %d is larger than the MTU of its port %s", i.MTU, p)
-			}
-			if p != i.Below {
-				owner[p] = name
+			if port != i.Below {
+				owners[port] = name
 			}
 		}
 
-		for _, g := range []netip.Addr{i.Gateway4, i.Gateway6} {
-			if other := gateways[g.Is4()]; g.IsValid() && other != "" && other != name {
-				out[name] = fmt.Sprintf("%s already has a default gateway", other)
+		for _, gateway := range []netip.Addr{i.Gateway4, i.Gateway6} {
+			if !gateway.IsValid() {
+				continue
 			}
-			if g.IsValid() {
-				gateways[g.Is4()] = name
+			if other := withGateway[gateway.Is4()]; other != "" && other != name {
+				reasons[name] = fmt.Sprintf("%s already has a default gateway", other)
 			}
+			withGateway[gateway.Is4()] = name
 		}
 	}
-	return out
+	return reasons
+}
+
+// portRefusal returns why Proxmox VE would refuse the interface name as a port, a slave or the VLAN device of i, or "". owner is the
+// bridge or bond to which that interface already belongs, or "".
+func (n Network) portRefusal(i Interface, name, owner string) string {
+	port, exists := n[name]
+	if vlan := vlanName.FindStringSubmatch(name); vlan != nil && !exists {
+		// A VLAN without an entry has the properties of its device, but no address.
+		port, exists = n[vlan[1]]
+		port.Address4 = netip.Prefix{}
+		port.Address6 = netip.Prefix{}
+	}
+
+	isVLANDevice := name == i.Below // several VLANs can share their device
+	isSlave := slices.Contains(i.Slaves, name)
+	switch {
+	case !exists:
+		return fmt.Sprintf("there is no interface %s; use one of %s", name, strings.Join(n.Names(), ", "))
+	case !isVLANDevice && owner != "":
+		return fmt.Sprintf("%s already belongs to %s", name, owner)
+	case !isVLANDevice && i.Kind == "bridge" && len(port.Addresses()) > 0:
+		return fmt.Sprintf("%s has the address %s, but a port of a bridge cannot have an address", name, port.Addresses()[0])
+	case isSlave && i.MTU > 0 && i.MTU < port.MTU:
+		return fmt.Sprintf("its MTU %d is smaller than the MTU %d of %s", i.MTU, port.MTU, name)
+	case !isSlave && !port.carriesMTU(i.MTU):
+		return fmt.Sprintf("its MTU %d is larger than the MTU of its port %s", i.MTU, name)
+	}
+	return ""
 }
 
 // MigrationNetworks returns the network for migrations in the text of datacenter.cfg, or nil.

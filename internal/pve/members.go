@@ -75,9 +75,11 @@ func membersOf(rows []statusRow) (m Members) {
 	for _, r := range rows {
 		switch r.Type {
 		case "cluster":
-			m.Name, m.Quorate, m.Version = string(r.Name), r.Quorate.V, r.Version
+			m.Name = string(r.Name)
+			m.Quorate = r.Quorate.V
+			m.Version = r.Version
 		case "node":
-			m.Nodes = append(m.Nodes, Member{string(r.Name), r.NodeID, r.IP, r.Online, r.Level})
+			m.Nodes = append(m.Nodes, Member{Name: string(r.Name), ID: r.NodeID, IP: r.IP, Online: r.Online, Level: r.Level})
 			if r.Local.V || len(rows) == 1 {
 				m.Node = string(r.Name)
 			}
@@ -136,7 +138,9 @@ func ParseMembers(b []byte) (Members, error) {
 		if c.Name == "" || !c.Quorate.Known {
 			return Members{}, errors.New("cluster: no name or no quorate")
 		}
-		m.Name, m.Version, m.Quorate = string(c.Name), c.Version, c.Quorate.V
+		m.Name = string(c.Name)
+		m.Version = c.Version
+		m.Quorate = c.Quorate.V
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(file.Nodes)) {

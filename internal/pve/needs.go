@@ -92,12 +92,14 @@ type GuestNeeds struct {
 // ParseGuestFile returns the configuration with which a guest starts next: with pending changes, and without snapshots.
 func ParseGuestFile(text string) Settings {
 	config := Settings{}
-	applies := true
+	applies := true // false in the section of a snapshot, and in other sections that are no pending changes
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		key, value, isSetting := strings.Cut(line, ":")
-		if rest, isRaw := strings.CutPrefix(line, RawMountKey); isRaw { // it can have "=" for ":"
-			key, value, isSetting = RawMountKey, strings.TrimLeft(rest, " \t:="), true
+		if rest, isRaw := strings.CutPrefix(line, RawMountKey); isRaw {
+			key = RawMountKey
+			value = strings.TrimLeft(rest, " \t:=") // a raw setting of LXC can have "=" instead of ":"
+			isSetting = true
 		}
 
 		switch {
@@ -136,7 +138,8 @@ func (n Need) IsCloudInitSnippet() bool { return n.Key == "cicustom" }
 func NeedsOf(kind, node string, config Settings) GuestNeeds {
 	g := GuestNeeds{Node: node, Kind: kind, Arch: config["arch"]}
 	for _, key := range slices.Sorted(maps.Keys(config)) {
-		for _, n := range needsOfSetting(strings.TrimRight(key, "0123456789"), config[key]) {
+		keyWithoutNumber := strings.TrimRight(key, "0123456789")
+		for _, n := range needsOfSetting(keyWithoutNumber, config[key]) {
 			if n.Kind == NeedNUMA && !On(config["numa"]) {
 				continue
 			}
@@ -147,10 +150,15 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 			g.UnusedOn = append(g.UnusedOn, storage)
 		}
 	}
-	if kind != KindVM {
-		return g
-	}
 
+	if kind == KindVM {
+		g.addVMNeeds(config)
+	}
+	return g
+}
+
+// addVMNeeds sets the fields that only a VM has: those about its CPUs, its machine type and its balloon. g.Needs must be set.
+func (g *GuestNeeds) addVMNeeds(config Settings) {
 	g.CPUs = number(config["sockets"], 1) * number(config["cores"], 1)
 	g.FirstCPU, _ = bounds(config["affinity"])
 
@@ -173,9 +181,8 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 	// A PCI device pins all memory, and without shares the node does not change the balloon.
 	hasPCI := slices.ContainsFunc(g.Needs, func(n Need) bool { return strings.HasPrefix(n.Key, "hostpci") })
 	if !hasPCI && config["hugepages"] == "" && config["shares"] != "0" {
-		g.Balloon = int64(number(config["balloon"], 0)) << 20
+		g.Balloon = int64(number(config["balloon"], 0)) << 20 // from MiB
 	}
-	return g
 }
 
 // AllowsKVM reports whether the guest is a VM that uses KVM on a node of its architecture.
@@ -231,12 +238,17 @@ func isOnEachNode(path string) bool {
 func rawMountNeeds(lines string) (all []Need) {
 	for line := range strings.Lines(lines) {
 		fields := strings.Fields(line)
-		if len(fields) < 4 || !strings.HasPrefix(fields[0], "/") || isOnEachNode(fields[0]) {
+		if len(fields) < 4 {
 			continue
 		}
-		n := Need{Kind: NeedPath, Name: strings.ReplaceAll(fields[0], `\040`, " ")}
+		source, options := fields[0], fields[3]
+		if !strings.HasPrefix(source, "/") || isOnEachNode(source) {
+			continue
+		}
+
+		n := Need{Kind: NeedPath, Name: strings.ReplaceAll(source, `\040`, " ")} // fstab writes a space as \040
 		switch {
-		case slices.Contains(ParseList(fields[3]), "optional"):
+		case slices.Contains(ParseList(options), "optional"):
 			n.Kind = NeedOptional
 		case strings.HasPrefix(n.Name, "/dev/"):
 			n.Kind = NeedDevice

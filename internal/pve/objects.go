@@ -34,6 +34,7 @@ func (k Objects[T]) List(ctx context.Context, api API) ([]T, error) {
 	} else if err := api.Do(ctx, "GET", k.Path, nil, &rows); err != nil {
 		return nil, err
 	}
+
 	out := make([]T, len(rows))
 	for i, r := range rows {
 		if len(r) == 0 && !k.One {
@@ -107,7 +108,8 @@ func (k Objects[T]) params(have, want T) Params {
 		return nil
 	}
 
-	p, now := Params{}, settings(want)
+	p := Params{}
+	wanted := settings(want)
 	var gone []string
 	for _, c := range changes {
 		if c.To == "" {
@@ -118,15 +120,15 @@ func (k Objects[T]) params(have, want T) Params {
 	}
 
 	for _, name := range slices.Concat(k.Whole, k.Always) {
-		if now[name] != "" {
-			p[name] = now[name]
+		if wanted[name] != "" {
+			p[name] = wanted[name]
 		}
 	}
 	if len(gone) > 0 {
 		p["delete"] = strings.Join(gone, ",")
 	}
-	if k.Digest && now["digest"] != "" {
-		p["digest"] = now["digest"]
+	if k.Digest && wanted["digest"] != "" {
+		p["digest"] = wanted["digest"]
 	}
 	return p
 }

@@ -87,7 +87,9 @@ func (c FailoverConfig) questions(nodes []string, counts func(vmid int) bool) Qu
 		}
 	}
 
-	q.Needs = slices.SortedFunc(maps.Keys(needs), func(a, b Need) int { return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
+	q.Needs = slices.SortedFunc(maps.Keys(needs), func(a, b Need) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+	})
 	q.Local = slices.Compact(slices.Sorted(slices.Values(q.Local)))
 	q.Replicated = slices.Compact(slices.Sorted(slices.Values(q.Replicated)))
 	return q
@@ -113,16 +115,26 @@ func ReadOffers(ctx context.Context, api API, q Questions) Offers {
 	o := Offers{Nodes: map[string]NodeOffer{}}
 	version, versionErr := Read[Version](ctx, api, "/version")
 	o.Version = version
+
 	offers, nodesErr := parallel.MapLimit(q.Nodes, parallelNodes, func(node string) (NodeOffer, error) {
 		n := NodeOffer{Has: map[string]bool{}}
-		n.Unread = errors.Join(n.readBridges(ctx, api, node, q), n.readCPU(ctx, api, node), n.readReplicas(ctx, api, node, q),
-			n.readPCI(ctx, api, node, q), n.readMachine(ctx, api, node, q))
+		n.Unread = errors.Join(
+			n.readBridges(ctx, api, node, q),
+			n.readCPU(ctx, api, node),
+			n.readReplicas(ctx, api, node, q),
+			n.readPCI(ctx, api, node, q),
+			n.readMachine(ctx, api, node, q),
+		)
 		return n, n.Unread
 	})
 	for i, node := range q.Nodes {
 		o.Nodes[node] = offers[i]
 	}
-	o.Unread = errors.Join(versionErr, nodesErr, o.readArchitectures(ctx, api, q.Nodes), o.readFiles(ctx, api, q))
+
+	architecturesErr := o.readArchitectures(ctx, api, q.Nodes)
+	filesErr := o.readFiles(ctx, api, q)
+	o.Unread = errors.Join(versionErr, nodesErr, architecturesErr, filesErr)
+
 	for _, n := range q.Needs {
 		isSnippet := n.Kind == NeedFile && n.content() != "iso"
 		if n.Kind == NeedBridge || isSnippet {
@@ -229,11 +241,12 @@ func listingsOf(files []Need, storages []Resource, q Questions) (all []listing) 
 				active = append(active, r.Node)
 			}
 		}
-		size := max(len(active), 1)
+
+		nodesPerListing := max(len(active), 1) // Chunk panics for 0
 		if slices.Contains(q.Local, file.Storage()) {
-			size = 1
+			nodesPerListing = 1
 		}
-		for nodes := range slices.Chunk(active, size) {
+		for nodes := range slices.Chunk(active, nodesPerListing) {
 			all = append(all, listing{storage: file.Storage(), content: file.content(), nodes: nodes})
 		}
 	}

@@ -40,8 +40,13 @@ const USBFiles = "/sys/bus/usb/devices/*/id[VP]*"
 // the USBFiles of the node by name, and is called only if there is such a mapping. If it fails, the result is empty.
 func (c FailoverConfig) USBMappings(node string, needs []Need, read func() (map[string]string, error)) map[string]bool {
 	has := map[string]bool{}
-	needs = slices.DeleteFunc(slices.Clone(needs), func(n Need) bool { return n.Kind != NeedMapping || !strings.HasPrefix(n.Name, "usb/") })
-	if len(needs) == 0 {
+	var usbMappings []string
+	for _, n := range needs {
+		if n.Kind == NeedMapping && strings.HasPrefix(n.Name, "usb/") {
+			usbMappings = append(usbMappings, n.Name)
+		}
+	}
+	if len(usbMappings) == 0 {
 		return has
 	}
 
@@ -54,13 +59,13 @@ func (c FailoverConfig) USBMappings(node string, needs []Need, read func() (map[
 	for name := range files {
 		dir := path.Dir(name)
 		id := strings.TrimSpace(files[dir+"/idVendor"]) + ":" + strings.TrimSpace(files[dir+"/idProduct"])
-		plugged[MappedDevice{ID: id}] = true
+		plugged[MappedDevice{ID: id}] = true // for a mapping that allows any port
 		plugged[MappedDevice{ID: id, Path: path.Base(dir)}] = true
 	}
 
-	for _, n := range needs {
-		for _, device := range c.Mappings[n.Name][node] {
-			has[n.Name] = plugged[device]
+	for _, name := range usbMappings {
+		for _, device := range c.Mappings[name][node] {
+			has[name] = plugged[device]
 		}
 	}
 	return has

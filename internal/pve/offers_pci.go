@@ -44,10 +44,15 @@ func (all PCIDevices) At(address string) MappedDevice {
 func (all PCIDevices) Match(mapped []MappedDevice) bool {
 	for _, want := range mapped {
 		for i, address := range ParseList(want.Path) {
-			switch have := all.At(address); {
-			case have.ID == "", cmp.Or(want.ID, have.ID) != have.ID, want.Subsystem != have.Subsystem:
+			have := all.At(address)
+			isMissing := have.ID == ""
+			hasOtherID := want.ID != "" && want.ID != have.ID
+			if isMissing || hasOtherID || want.Subsystem != have.Subsystem {
 				return false
-			case i == 0 && cmp.Or(want.IOMMUGroup, NoIOMMUGroup) != cmp.Or(have.IOMMUGroup, NoIOMMUGroup):
+			}
+
+			// The IOMMU group of a mapping is that of its first address.
+			if i == 0 && cmp.Or(want.IOMMUGroup, NoIOMMUGroup) != cmp.Or(have.IOMMUGroup, NoIOMMUGroup) {
 				return false
 			}
 		}

@@ -54,11 +54,15 @@ func (c *Client) MissingRights(ctx context.Context) (missing []Right, err error)
 // TokenExpiry returns when the API token of the client expires. The zero time means never.
 func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 	login, err := c.transport.auth.credential(ctx)
-	id, _, _ := strings.Cut(login.token, "=")
-	user, name, ok := strings.Cut(id, "!")
-	if err != nil || !ok {
+	if err != nil {
 		return time.Time{}, err
 	}
+	id, _, _ := strings.Cut(login.token, "=")
+	user, name, isToken := strings.Cut(id, "!")
+	if !isToken {
+		return time.Time{}, nil
+	}
+
 	var account struct {
 		Tokens map[string]Token `json:"tokens"`
 	}
@@ -77,7 +81,7 @@ func holds(held proxmox.Permissions, path, privilege string) bool {
 		return ok
 	}
 	for path != "/" {
-		path = path[:max(strings.LastIndexByte(path, '/'), 1)]
+		path = path[:max(strings.LastIndexByte(path, '/'), 1)] // its parent
 		if privileges, listed := held[path]; listed {
 			return bool(privileges[privilege])
 		}

@@ -19,16 +19,22 @@ type partialRow interface {
 // decodeRow reads a row, if necessary without its optional fields that are unreadable.
 func decodeRow[T any](text []byte) (row T, err error) {
 	err = json.Unmarshal(text, &row)
+	if err == nil {
+		return row, nil
+	}
 	partial, isPartial := any(&row).(partialRow)
 	var fields map[string]json.RawMessage
-	if err == nil || !isPartial || json.Unmarshal(text, &fields) != nil {
+	if !isPartial || json.Unmarshal(text, &fields) != nil {
 		return row, err
 	}
+
 	for _, name := range partial.optionalFields() {
-		if json.Unmarshal(fmt.Appendf(nil, "{%q:%s}", name, fields[name]), new(T)) != nil {
+		onlyThisField := fmt.Appendf(nil, "{%q:%s}", name, fields[name])
+		if json.Unmarshal(onlyThisField, new(T)) != nil {
 			delete(fields, name)
 		}
 	}
+
 	var rest T
 	if text, err = json.Marshal(fields); err == nil {
 		err = json.Unmarshal(text, &rest)

@@ -119,16 +119,22 @@ type Disk struct {
 
 // UnmarshalJSON refuses wrong values, also a wrong size: it selects the disks that are erased.
 func (d *Disk) UnmarshalJSON(text []byte) error {
-	if err := UnmarshalStrict(text, d); err != nil || d.Parent != "" {
+	if err := UnmarshalStrict(text, d); err != nil {
 		return err
 	}
+	if isPartition := d.Parent != ""; isPartition {
+		return nil
+	}
+
 	if percent, _ := strconv.ParseFloat(string(d.Wearout), 64); percent > 255 { // SMART has one byte for it
 		d.Wearout = ""
 	}
 	if d.OSD.V < -1 {
 		return fmt.Errorf("%s has the OSD ID %d", d.Dev, d.OSD.V)
 	}
-	var whole struct { // only an empty partition has null here
+
+	// Only an empty partition may have null for "used", so the field is read again without the tag that allows null.
+	var whole struct {
 		Used Text `json:"used"`
 	}
 	return UnmarshalStrict(text, &whole)
@@ -162,8 +168,11 @@ func (d Disk) OfSystem() bool {
 // MayBeInUse returns whether a pool, a volume group, a RAID or an OSD can be using the disk, although it is not mounted.
 func (d Disk) MayBeInUse() bool {
 	used := string(d.Used)
-	return slices.Contains([]string{"LVM", "ZFS", "ZFS reserved", "Device Mapper", "partitions", "ceph_bluestore", "crypto_LUKS", "btrfs", "swap"}, used) ||
-		strings.HasSuffix(used, "_member")
+	switch used {
+	case "LVM", "ZFS", "ZFS reserved", "Device Mapper", "partitions", "ceph_bluestore", "crypto_LUKS", "btrfs", "swap":
+		return true
+	}
+	return strings.HasSuffix(used, "_member") // such as linux_raid_member
 }
 
 // Empty returns whether the disk is unused.

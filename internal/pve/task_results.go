@@ -67,10 +67,10 @@ func (r TaskResult) Succeeded() bool { return r == TaskOK || r == TaskWarned }
 
 // Outcome shortens the status of a task, which can contain the long command line of QEMU.
 func Outcome(status string) string {
-	const most, end = 200, 80
+	const head, tail = 120, 80 // the characters that stay
 	text := []rune(status)
-	if len(text) <= most {
+	if len(text) <= head+tail {
 		return status
 	}
-	return string(text[:most-end]) + " … " + string(text[len(text)-end:])
+	return string(text[:head]) + " … " + string(text[len(text)-tail:])
 }

@@ -47,11 +47,14 @@ func ParseToken(text string) (id, secret string, err error) {
 	if cause := textfile.Cause(id + secret); cause != "" {
 		return "", "", errors.New("the line " + cause)
 	}
+
+	isBadID := strings.ContainsFunc(id, unicode.IsSpace) || strings.ContainsAny(id, "\"`\\:")
+	isHalfQuoted := strings.HasPrefix(id, "'") || strings.HasSuffix(id, "'")
 	notInSecret := func(r rune) bool { return r <= ' ' || r > unicode.MaxASCII || strings.ContainsRune("\"'`\\;,<>", r) }
 	switch {
 	case secret == "", !strings.Contains(id, "!"):
 		return "", "", ErrTokenForm
-	case strings.ContainsFunc(id, unicode.IsSpace), strings.ContainsAny(id, "\"`\\:"), id[0] == '\'', id[len(id)-1] == '\'':
+	case isBadID, isHalfQuoted:
 		return "", "", fmt.Errorf("the ID of the token contains a space, a quote, a colon or a backslash: %w", ErrTokenForm)
 	case strings.ContainsFunc(secret, notInSecret):
 		return "", "", fmt.Errorf("the secret of the token contains other characters than letters, digits and -: %w", ErrTokenForm)

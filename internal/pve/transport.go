@@ -77,7 +77,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 	}
 
-	for again := false; ; again = true {
+	for isSecondTry := false; ; isSecondTry = true {
 		var err error
 		if r.credential, err = t.auth.credential(ctx); err != nil {
 			var e *Error
@@ -99,7 +99,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 			if !IsRead(r.Method) { // after a join, an open connection keeps a worker with the old keys alive
 				t.http.CloseIdleConnections()
 			}
-			if r.repeatable && r.credential.ticket != "" && !again {
+			if r.repeatable && r.credential.ticket != "" && !isSecondTry {
 				continue
 			}
 		}
@@ -145,10 +145,12 @@ const maxEndpoints = 3
 // tryEndpoints sends r to the current endpoint, and a read also to the next ones. If all fail, it returns an error with a reply
 // rather than one without, because it is more exact.
 func (t *transport) tryEndpoints(r request) (res *http.Response, first *Error) {
-	start, tries := int(t.current.Load()), min(len(t.endpoints), maxEndpoints)
+	start := int(t.current.Load())
+	tries := min(len(t.endpoints), maxEndpoints)
 	for i := range tries {
 		n := (start + i) % len(t.endpoints)
-		res, e := t.attempt(r, t.endpoints[n], i == tries-1)
+		isLast := i == tries-1
+		res, e := t.attempt(r, t.endpoints[n], isLast)
 		if e == nil {
 			if t.current.Swap(int32(n)) != int32(n) {
 				t.log.Info("using another Proxmox VE endpoint", "endpoint", t.endpoints[n].Host, "before", t.endpoints[start].Host)
@@ -176,29 +178,39 @@ func (t *transport) attempt(r request, endpoint *url.URL, last bool) (*http.Resp
 		ctx, cancel = context.WithTimeout(ctx, time.Until(end)/2)
 		defer cancel()
 	}
+
 	res, err := t.http.RoundTrip(r.to(ctx, endpoint))
 	if err != nil {
 		return nil, t.failure(r, endpoint, networkKind(err), err.Error(), err)
 	}
 	defer res.Body.Close()
+
 	var e *Error
 	if res.StatusCode >= 300 {
 		e = t.refusal(r, endpoint, res)
-	} else if e = t.read(ctx, r, endpoint, res); e == nil {
-		return res, nil
+	} else {
+		e = t.read(ctx, r, endpoint, res)
 	}
-	e.Status = res.StatusCode
-	return nil, e
+	if e != nil {
+		e.Status = res.StatusCode
+		return nil, e
+	}
+	return res, nil
 }
 
 func (r request) to(ctx context.Context, endpoint *url.URL) *http.Request {
 	req := r.Clone(ctx)
-	req.URL.Scheme, req.URL.Host, req.Host = endpoint.Scheme, endpoint.Host, ""
+	req.URL.Scheme = endpoint.Scheme
+	req.URL.Host = endpoint.Host
+	req.Host = "" // the header Host then comes from the URL
+
 	req.GetBody = nil // so that net/http cannot send a write again
-	req.Body, req.ContentLength = nil, 0
+	req.Body = nil
+	req.ContentLength = int64(len(r.body))
 	if len(r.body) > 0 {
-		req.Body, req.ContentLength = io.NopCloser(bytes.NewReader(r.body)), int64(len(r.body))
+		req.Body = io.NopCloser(bytes.NewReader(r.body))
 	}
+
 	r.credential.apply(req)
 	return req
 }
@@ -221,7 +233,9 @@ func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res 
 	case int64(len(body)) > t.maxReply:
 		return t.failure(r, endpoint, TooLarge, fmt.Sprintf("the reply is larger than %d bytes: check that this is a Proxmox VE API", t.maxReply), nil)
 	}
-	res.Body, res.ContentLength = replyBody{bytes.NewBuffer(body)}, int64(len(body))
+
+	res.Body = replyBody{bytes.NewBuffer(body)}
+	res.ContentLength = int64(len(body))
 	return nil
 }
 

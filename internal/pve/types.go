@@ -39,12 +39,14 @@ func (i *Int) UnmarshalJSON(b []byte) error {
 		*i = Int{n, true}
 		return nil
 	}
+
 	*i = Int{}
 	s, ok := scalar(b)
 	if n, err := strconv.ParseInt(s, 10, 64); ok && err == nil {
 		*i = Int{n, true}
 		return nil
 	}
+
 	var f Float
 	if err := f.UnmarshalJSON(b); err != nil || f.V != math.Trunc(f.V) || math.Abs(f.V) >= 1<<63 {
 		return fmt.Errorf("%.40s is not a whole number", b)
@@ -61,7 +63,7 @@ func (f *Float) UnmarshalJSON(b []byte) error {
 		return nil
 	}
 	n, err := strconv.ParseFloat(s, 64)
-	if err != nil || strings.ContainsAny(s, "xXnN_") { // only decimal numbers
+	if err != nil || strings.ContainsAny(s, "xXnN_") { // ParseFloat also accepts hexadecimal numbers, Inf and NaN
 		return fmt.Errorf("%.40s is not a number", b)
 	}
 	*f = Float{n, true}

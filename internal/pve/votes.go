@@ -40,7 +40,7 @@ func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 		}
 
 		n := nodelist.Node{Name: string(r["name"]), ID: uint32(id), Votes: uint32(votes), Rings: map[int]string{}}
-		for i := range 8 {
+		for i := range 8 { // corosync has at most eight links
 			if addr := r[fmt.Sprintf("ring%d_addr", i)]; addr != "" {
 				n.Rings[i] = string(addr)
 			}
@@ -76,8 +76,11 @@ func (t Totem) MembershipTime(nodes int) time.Duration {
 		}
 		return otherwise
 	}
-	token := value(t.Token, 3000) + int64(max(0, nodes-2))*value(t.Coefficient, 650)
-	return time.Duration(token+value(t.Consensus, token*6/5)) * time.Millisecond
+
+	const defaultToken, defaultCoefficient = 3000, 650 // milliseconds
+	token := value(t.Token, defaultToken) + int64(max(0, nodes-2))*value(t.Coefficient, defaultCoefficient)
+	consensus := value(t.Consensus, token*6/5) // the default is 1.2 times the token timeout
+	return time.Duration(token+consensus) * time.Millisecond
 }
 
 type TotemLink struct {
@@ -110,6 +113,7 @@ func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 	device, err := ReadQDevice(ctx, api)
 	v := Votes{Estimated: true, QDevice: len(device) > 0}
 	if v.QDevice {
+		// pvecm gives the device one vote less than there are nodes with the algorithm lms, and one vote with ffsplit.
 		votes := max(len(ring)-1, 1)
 		if device["Algorithm"] != "LMS" {
 			v.FiftyFifty = true

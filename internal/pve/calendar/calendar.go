@@ -28,8 +28,10 @@ type values []span
 type span struct{ first, last, step int }
 
 func (v values) has(n int) bool {
-	return v == nil || slices.ContainsFunc(v, func(s span) bool { return n >= s.first && n <= s.last && (n-s.first)%s.step == 0 })
+	return v == nil || slices.ContainsFunc(v, func(s span) bool { return s.has(n) })
 }
+
+func (s span) has(n int) bool { return n >= s.first && n <= s.last && (n-s.first)%s.step == 0 }
 
 // keywords are the names of common events.
 var keywords = map[string]string{
@@ -231,10 +233,12 @@ func (e Event) search(t time.Time, direction int, fits func(time.Time) bool) (ti
 		t = t.UTC()
 	}
 
-	hours, minutes, secs := e.hours.list(24, direction), e.minutes.list(60, direction), e.secs.list(60, direction)
+	hours := e.hours.list(24, direction)
+	minutes := e.minutes.list(60, direction)
+	secs := e.secs.list(60, direction)
 	for i := range searchDays {
 		day := time.Date(t.Year(), t.Month(), t.Day()+i*direction, 0, 0, 0, 0, time.UTC)
-		if !e.years.has(day.Year()) || !e.months.has(int(day.Month())) || !e.days.has(day.Day()) || !e.weekdays.has((int(day.Weekday())+6)%7) {
+		if !e.occursOn(day) {
 			continue
 		}
 
@@ -250,6 +254,12 @@ func (e Event) search(t time.Time, direction int, fits func(time.Time) bool) (ti
 		}
 	}
 	return time.Time{}, false
+}
+
+// occursOn reports whether the date and the weekdays of the event allow a day.
+func (e Event) occursOn(day time.Time) bool {
+	weekday := (int(day.Weekday()) + 6) % 7 // the package time starts with Sunday, an Event with Monday
+	return e.years.has(day.Year()) && e.months.has(int(day.Month())) && e.days.has(day.Day()) && e.weekdays.has(weekday)
 }
 
 // list returns the allowed numbers below limit, in the order of the direction.
