@@ -18,7 +18,7 @@ import (
 const TicketPath = "/access/ticket"
 
 // ticketAge is the age at which a ticket is renewed. It is valid for two hours.
-const ticketAge = time.Hour
+const ticketRenewalAge = time.Hour
 
 type credential struct {
 	token        string // ID=SECRET
@@ -69,7 +69,7 @@ func (a *auth) credential(ctx context.Context) (credential, error) {
 
 	a.mu.Lock()
 	have := a.have
-	valid := have.ticket != "" && a.now().Sub(a.since) < ticketAge
+	valid := have.ticket != "" && a.now().Sub(a.since) < ticketRenewalAge
 	a.mu.Unlock()
 	if valid {
 		return have, nil
@@ -155,7 +155,7 @@ func (a *auth) redact(s string) string {
 	defer a.mu.Unlock()
 	for _, secret := range []string{a.TokenSecret.Reveal(), a.Password.Reveal(), a.have.ticket, a.have.csrf} {
 		if secret != "" {
-			s = strings.ReplaceAll(s, secret, hidden)
+			s = strings.ReplaceAll(s, secret, secretMask)
 		}
 	}
 	return s

@@ -17,7 +17,7 @@ import (
 )
 
 // noCeph are the refusals of a node without a configured Ceph (PVE::Ceph::Tools).
-var noCeph = []string{
+var noCephTexts = []string{
 	"binary not installed", "not fully installed", // check_ceph_installed
 	"configuration not initialized",          // check_ceph_inited
 	"ceph not fully configured",              // check_ceph_configured
@@ -28,7 +28,7 @@ var noCeph = []string{
 }
 
 // CephAbsent returns whether err means that there is no Ceph yet.
-func CephAbsent(err error) bool { return Says(err, noCeph...) }
+func CephAbsent(err error) bool { return Says(err, noCephTexts...) }
 
 // CephSilent returns whether err means that no monitor with quorum answered the API.
 func CephSilent(err error) bool {
@@ -103,14 +103,14 @@ func ReadCephStatus(ctx context.Context, api API, node string) (CephStatus, erro
 func (s CephStatus) Monitors() int { return max(s.MonMap.Num, len(s.MonMap.Mons)) }
 
 // clean are the healthy states of placement groups.
-var clean = []string{"active+clean", "active+clean+scrubbing", "active+clean+scrubbing+deep", "active+clean+snaptrim", "active+clean+snaptrim_wait"}
+var cleanPGStates = []string{"active+clean", "active+clean+scrubbing", "active+clean+scrubbing+deep", "active+clean+snaptrim", "active+clean+snaptrim_wait"}
 
 // Dirty returns the number of placement groups that are not active and clean, and their states.
 func (s CephStatus) Dirty() (n int, states []string) {
 	sum := 0
 	for _, g := range s.PGMap.States {
 		sum += g.Count
-		if !slices.Contains(clean, g.Name) {
+		if !slices.Contains(cleanPGStates, g.Name) {
 			n += g.Count
 			states = append(states, fmt.Sprintf("%d %s", g.Count, g.Name))
 		}
@@ -200,12 +200,12 @@ type crushNode struct {
 	Children []crushNode `json:"children"`
 }
 
-func (n crushNode) osds(all []OSD) []OSD {
+func (n crushNode) appendOSDs(all []OSD) []OSD {
 	if n.Type == "osd" {
 		return append(all, OSD{ID: int(n.ID.V), Node: n.Host, Up: n.Status == "up", In: n.In.V})
 	}
 	for _, child := range n.Children {
-		all = child.osds(all)
+		all = child.appendOSDs(all)
 	}
 	return all
 }
@@ -235,12 +235,12 @@ func readCrushTree(ctx context.Context, api API, node string) (root crushNode, e
 	return root, nil
 }
 
-func (n crushNode) classes(all []string) []string {
+func (n crushNode) appendClasses(all []string) []string {
 	if class := cmp.Or(n.Class, "none"); n.Type == "osd" && !slices.Contains(all, class) {
 		return append(all, class)
 	}
 	for _, child := range n.Children {
-		all = child.classes(all)
+		all = child.appendClasses(all)
 	}
 	return all
 }
@@ -248,7 +248,7 @@ func (n crushNode) classes(all []string) []string {
 // ReadDeviceClasses returns the classes of the OSDs. That of an OSD without one is "none".
 func ReadDeviceClasses(ctx context.Context, api API, node string) ([]string, error) {
 	root, err := readCrushTree(ctx, api, node)
-	return root.classes(nil), err
+	return root.appendClasses(nil), err
 }
 
 // ReadRacks returns the racks of the CRUSH map, by host.
@@ -265,7 +265,7 @@ func ReadOSDs(ctx context.Context, api API, node string) ([]OSD, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := root.osds(nil)
+	all := root.appendOSDs(nil)
 	slices.SortFunc(all, func(a, b OSD) int { return a.ID - b.ID })
 	return all, nil
 }

@@ -97,7 +97,7 @@ func (n crushNode) osdsOf(group string, isClass bool) (ids []int) {
 		name = n.Class
 	}
 	if name == group {
-		for _, o := range n.osds(nil) {
+		for _, o := range n.appendOSDs(nil) {
 			ids = append(ids, o.ID)
 		}
 		return ids

@@ -72,7 +72,7 @@ func (c *Client) Close() error {
 }
 
 // forgetAfter is when a failure no longer counts although the path was not requested again.
-const forgetAfter = 5 * time.Minute
+const failureExpiry = 5 * time.Minute
 
 // Status returns the state of the API. It is up if it answered the last request to each path. A refusal is an answer.
 func (c *Client) Status() source.Status {
@@ -81,7 +81,7 @@ func (c *Client) Status() source.Status {
 	defer c.mu.Unlock()
 	s.Up = s.Requests > 0
 	for path, at := range c.failing {
-		if c.now().Sub(at) >= forgetAfter {
+		if c.now().Sub(at) >= failureExpiry {
 			delete(c.failing, path)
 			continue
 		}
@@ -91,10 +91,10 @@ func (c *Client) Status() source.Status {
 }
 
 // fairTime is the least time that the API must have had before a timeout counts as its failure.
-const fairTime = time.Second
+const minTimeToAnswer = time.Second
 
 // counted runs a request to path, counts it, and makes an *Error of its error.
-func (c *Client) counted(ctx context.Context, method, path string, send func(context.Context) error) error {
+func (c *Client) sendAndCount(ctx context.Context, method, path string, send func(context.Context) error) error {
 	began := c.now()
 	err := requestError(method, path, send(ctx))
 	c.stats.Record(err)
@@ -103,12 +103,12 @@ func (c *Client) counted(ctx context.Context, method, path string, send func(con
 	defer c.mu.Unlock()
 	var e *Error
 	switch {
-	case err == nil, errors.As(err, &e) && e.answered():
+	case err == nil, errors.As(err, &e) && e.isFromWorkingAPI():
 		delete(c.failing, path)
 	case !IsKind(err, Timeout):
 		c.failing[path] = c.now()
 	case errors.Is(err, context.Canceled): // the caller has given up, which says nothing about the API
-	case c.now().Sub(began) >= fairTime:
+	case c.now().Sub(began) >= minTimeToAnswer:
 		c.failing[path] = c.now()
 	}
 	return err
@@ -121,7 +121,7 @@ func (c *Client) Get(ctx context.Context, path string, out any) error {
 
 // Do implements API. A write is sent at most once. After an error of kind Timeout or Truncated, it may have been carried out.
 func (c *Client) Do(ctx context.Context, method, path string, params Params, out any) error {
-	return c.counted(ctx, method, path, func(ctx context.Context) (err error) {
+	return c.sendAndCount(ctx, method, path, func(ctx context.Context) (err error) {
 		var body []byte
 		if method == http.MethodPost || method == http.MethodPut { // the others have their parameters in the query
 			if body, err = json.Marshal(params.Wire()); err != nil {
@@ -147,11 +147,11 @@ func (c *Client) Do(ctx context.Context, method, path string, params Params, out
 
 // list reads the rows at path that are complete. Callers at the same time share one request and its rows, which they must
 // not change: so a request that hangs is not repeated meanwhile.
-func list[T any](ctx context.Context, c *Client, path string, complete func(*T) bool) (all []T, err error) {
-	err = c.counted(ctx, http.MethodGet, path, func(ctx context.Context) error {
+func readSharedList[T any](ctx context.Context, c *Client, path string, complete func(*T) bool) (all []T, err error) {
+	err = c.sendAndCount(ctx, http.MethodGet, path, func(ctx context.Context) error {
 		limit := c.transport.timeout
 		if end, ok := ctx.Deadline(); ok {
-			limit = max(time.Until(end), fairTime) // other callers may have more time
+			limit = max(time.Until(end), minTimeToAnswer) // other callers may have more time
 		}
 		shared := c.lists.DoChan(path, func() (any, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), limit)

@@ -30,7 +30,7 @@ func (c *Client) Version(ctx context.Context) (Version, error) {
 
 // ClusterStatus reads /cluster/status. Beside an error of kind Type there may be the rows that could be read.
 func (c *Client) ClusterStatus(ctx context.Context) (Members, error) {
-	rows, err := list(ctx, c, "/cluster/status", (*statusRow).complete)
+	rows, err := readSharedList(ctx, c, "/cluster/status", (*statusRow).complete)
 	return membersOf(rows), err
 }
 
@@ -95,7 +95,7 @@ func ReadResources(ctx context.Context, api API) ([]Resource, error) {
 // Resources reads /cluster/resources. Rows for which the user has no privilege are missing without an error, see
 // MissingRights. Beside an error of kind Type there may be the rows that could be read.
 func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
-	return list(ctx, c, "/cluster/resources", (*Resource).check)
+	return readSharedList(ctx, c, "/cluster/resources", (*Resource).check)
 }
 
 // A Task is a row of a task list. Times are in seconds since 1970.
@@ -164,7 +164,7 @@ func (g *UncoveredGuest) UnmarshalJSON(text []byte) error { return UnmarshalStri
 
 // NotBackedUp adds the guests whose jobs are all disabled to the list of Proxmox VE. It needs Sys.Audit on /.
 func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
-	guests, err := list(ctx, c, "/cluster/backup-info/not-backed-up", func(g *UncoveredGuest) bool { return g.VMID.Known })
+	guests, err := readSharedList(ctx, c, "/cluster/backup-info/not-backed-up", func(g *UncoveredGuest) bool { return g.VMID.Known })
 	if err != nil {
 		return guests, err
 	}

@@ -97,7 +97,7 @@ func (e *Error) Unwrap() error { return e.err }
 func (e *Error) Reason() string { return string(e.Kind) }
 
 // answered returns whether the API itself works: it answered and accepted the login.
-func (e *Error) answered() bool {
+func (e *Error) isFromWorkingAPI() bool {
 	switch e.Kind {
 	case Forbidden, NoQuorum, NotImplemented, Server, Client4xx:
 		return !e.isGatewayError()
@@ -109,7 +109,7 @@ func (e *Error) answered() bool {
 
 // transient returns whether the same request may succeed a moment later. While its workers restart, pveproxy drops
 // connections, or answers 502 to 504 or "500 partial read". For 596, all workers are busy, so a repetition makes it worse.
-func (e *Error) transient() bool {
+func (e *Error) isTransient() bool {
 	isPartialRead := e.Status == 500 && strings.Contains(e.Text, "partial read")
 	closedBeforeReply := e.Kind == Truncated && e.Status == 0
 	closedWhileConnecting := e.Kind == Dial && connectionClosed(e.err)
@@ -120,12 +120,12 @@ func (e *Error) transient() bool {
 func (e *Error) isGatewayError() bool { return e.Status == 502 || e.Status == 503 || e.Status == 504 }
 
 // elsewhere returns whether another endpoint may answer the same request.
-func (e *Error) elsewhere() bool {
+func (e *Error) mayWorkElsewhere() bool {
 	switch e.Kind {
 	case Refused, Dial, TLS, Timeout, Truncated, NodeUnreachable:
 		return true
 	}
-	return e.transient()
+	return e.isTransient()
 }
 
 func IsKind(err error, k Kind) bool {

@@ -224,7 +224,7 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 			Node:        string(s.Node),
 			Target:      string(s.Target),
 			Running:     s.Running.V,
-			Confirmed:   s.confirmed(lrms[string(s.Node)]),
+			Confirmed:   s.isConfirmedBy(lrms[string(s.Node)]),
 			FailedNodes: len(s.FailedNodes),
 			Requested:   ParseHARequest(c.State),
 			MaxRestart:  c.MaxRestart,
@@ -252,20 +252,20 @@ func (m haManager) arming(at time.Time) string {
 
 // confirmed returns whether l, the LRM of the service's node, has carried out the command to start it. Each command has
 // an ID, so the result of an older one does not match.
-func (s haServiceStatus) confirmed(l haLRM) bool {
+func (s haServiceStatus) isConfirmedBy(l haLRM) bool {
 	r, ok := l.Results[string(s.UID)]
-	return ok && HAState(s.State) == HAServiceStarted && r.ok()
+	return ok && HAState(s.State) == HAServiceStarted && r.isSuccessfulStart()
 }
 
 // ok returns whether the command was a successful start.
-func (r haResult) ok() bool {
+func (r haResult) isSuccessfulStart() bool {
 	return HAState(r.State) == HAServiceStarted && r.Exit.Known && r.Exit.V == 0
 }
 
 func (l haLRM) lrm(node string) HALRM {
 	var started []string
 	for _, r := range l.Results {
-		if r.SID != "" && r.ok() {
+		if r.SID != "" && r.isSuccessfulStart() {
 			started = append(started, string(r.SID))
 		}
 	}

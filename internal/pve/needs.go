@@ -159,7 +159,7 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 
 // addVMNeeds sets the fields that only a VM has: those about its CPUs, its machine type and its balloon. g.Needs must be set.
 func (g *GuestNeeds) addVMNeeds(config Settings) {
-	g.CPUs = number(config["sockets"], 1) * number(config["cores"], 1)
+	g.CPUs = numberOr(config["sockets"], 1) * numberOr(config["cores"], 1)
 	g.FirstCPU, _ = bounds(config["affinity"])
 
 	cpu := ParseProperties(config["cpu"])
@@ -181,7 +181,7 @@ func (g *GuestNeeds) addVMNeeds(config Settings) {
 	// A PCI device pins all memory, and without shares the node does not change the balloon.
 	hasPCI := slices.ContainsFunc(g.Needs, func(n Need) bool { return strings.HasPrefix(n.Key, "hostpci") })
 	if !hasPCI && config["hugepages"] == "" && config["shares"] != "0" {
-		g.Balloon = int64(number(config["balloon"], 0)) << 20 // from MiB
+		g.Balloon = int64(numberOr(config["balloon"], 0)) << 20 // from MiB
 	}
 }
 
@@ -270,7 +270,7 @@ func numaNeeds(p Properties) []Need {
 func bounds(list string) (first, last int) {
 	var all []int
 	for _, word := range ParseList(strings.ReplaceAll(list, "-", ",")) {
-		all = append(all, number(word, 0))
+		all = append(all, numberOr(word, 0))
 	}
 	if all == nil {
 		return 0, 0

@@ -16,7 +16,7 @@ type Subscription = proxmox.Subscription
 
 func (c *Client) Subscription(ctx context.Context, node string) (Subscription, error) {
 	var found Subscription
-	err := c.counted(ctx, http.MethodGet, NodePath(node, "subscription"), func(ctx context.Context) error {
+	err := c.sendAndCount(ctx, http.MethodGet, NodePath(node, "subscription"), func(ctx context.Context) error {
 		s, err := c.library.NodeRef(url.PathEscape(node)).Subscription(ctx)
 		if err != nil {
 			return err
@@ -59,5 +59,5 @@ func (j *ReplicationJob) check() bool {
 // Replication reads /nodes/NODE/replication. Do not call it without quorum: the node waits ten seconds for a lock, and
 // one of its three workers hangs meanwhile.
 func (c *Client) Replication(ctx context.Context, node string) ([]ReplicationJob, error) {
-	return list(ctx, c, NodePath(node, "replication"), (*ReplicationJob).check)
+	return readSharedList(ctx, c, NodePath(node, "replication"), (*ReplicationJob).check)
 }

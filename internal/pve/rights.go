@@ -38,7 +38,7 @@ func Rights() []Right {
 // path (/vms/100), the privilege on the path is missing, because the API leaves out some rows.
 func (c *Client) MissingRights(ctx context.Context) (missing []Right, err error) {
 	var held proxmox.Permissions
-	err = c.counted(ctx, http.MethodGet, "/access/permissions", func(ctx context.Context) (err error) {
+	err = c.sendAndCount(ctx, http.MethodGet, "/access/permissions", func(ctx context.Context) (err error) {
 		held, err = c.library.Permissions(ctx, nil)
 		if err == nil && held == nil {
 			return errNoData
@@ -48,7 +48,7 @@ func (c *Client) MissingRights(ctx context.Context) (missing []Right, err error)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(Rights(), func(r Right) bool { return holds(held, r.Path, r.Privilege) }), nil
+	return slices.DeleteFunc(Rights(), func(r Right) bool { return hasPrivilege(held, r.Path, r.Privilege) }), nil
 }
 
 // TokenExpiry returns when the API token of the client expires. The zero time means never.
@@ -75,7 +75,7 @@ func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 
 // holds returns whether held has a privilege on a path. Proxmox VE lists the well-known paths and those with an ACL. The
 // value of a privilege says whether it is also valid below the path.
-func holds(held proxmox.Permissions, path, privilege string) bool {
+func hasPrivilege(held proxmox.Permissions, path, privilege string) bool {
 	if privileges, listed := held[path]; listed {
 		_, ok := privileges[privilege]
 		return ok

@@ -82,7 +82,7 @@ func FuzzPermissions(f *testing.F) {
 			return
 		}
 		for _, r := range Rights() {
-			if holds(held, r.Path, r.Privilege) && len(held) == 0 {
+			if hasPrivilege(held, r.Path, r.Privilege) && len(held) == 0 {
 				t.Fatal("rights out of nothing")
 			}
 		}

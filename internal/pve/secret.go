@@ -21,12 +21,12 @@ func (s Secret) Reveal() string {
 	return *s.v
 }
 
-const hidden = "***"
+const secretMask = "***"
 
-func (Secret) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, hidden) }
+func (Secret) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, secretMask) }
 
-func (Secret) String() string { return hidden }
+func (Secret) String() string { return secretMask }
 
-func (Secret) MarshalText() ([]byte, error) { return []byte(hidden), nil }
+func (Secret) MarshalText() ([]byte, error) { return []byte(secretMask), nil }
 
-func (Secret) LogValue() slog.Value { return slog.StringValue(hidden) }
+func (Secret) LogValue() slog.Value { return slog.StringValue(secretMask) }

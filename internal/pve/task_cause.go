@@ -47,8 +47,8 @@ var errorWords = lazyregexp.New(
 var abortPrefix = lazyregexp.New(`migration aborted \(duration [\d:]+\): `)
 
 const (
-	causeLines  = 10 // at most
-	linesBefore = 3  // the first error, which always belong to the cause
+	maxCauseLines    = 10 // at most
+	linesBeforeError = 3  // the first error, which always belong to the cause
 )
 
 // CauseInLog returns the lines from the log of a failed task that can have the cause, in their order.
@@ -66,7 +66,7 @@ func CauseInLog(log []string) []string {
 		seen[line] = true
 	}
 	likely := likeliestFirst(lines)
-	likely = likely[:min(len(likely), causeLines)]
+	likely = likely[:min(len(likely), maxCauseLines)]
 	return slices.DeleteFunc(lines, func(line string) bool { return !slices.Contains(likely, line) })
 }
 
@@ -80,7 +80,7 @@ func likeliestFirst(lines []string) []string {
 	var near, errs, rest []string
 	for i, line := range lines {
 		switch {
-		case first-linesBefore <= i && i <= first:
+		case first-linesBeforeError <= i && i <= first:
 			near = append(near, line)
 		case errorWords.MatchString(line) && !strings.Contains(strings.ToLower(line), "warn"):
 			errs = append(errs, line)

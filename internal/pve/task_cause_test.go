@@ -60,7 +60,7 @@ func TestCauseIsFoundInALongLog(t *testing.T) {
 	for range 50 {
 		far, near := "[pve2] kvm: cannot set up guest memory", "[pve2] the pool is frozen"
 		log := slices.Concat(noise("WARNING: cannot read "), []string{far}, noise("step "), []string{near, "ERROR: exit code 1"}, noise("ERROR: cleanup "))
-		if got := CauseInLog(log); len(got) > causeLines || !slices.Contains(got, far) || !slices.Contains(got, near) {
+		if got := CauseInLog(log); len(got) > maxCauseLines || !slices.Contains(got, far) || !slices.Contains(got, near) {
 			t.Fatalf("got %q from %q", got, log)
 		}
 	}

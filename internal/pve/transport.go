@@ -125,7 +125,7 @@ func (t *transport) postForm(ctx context.Context, form string) ([]byte, error) {
 // send tries the endpoints, and repeats a read after an error that is transient. The second pause is as long as a
 // restart of pveproxy; a scrape has no time for it.
 func (t *transport) send(r request) (res *http.Response, e *Error) {
-	transient := func(error) bool { return r.repeatable && e.transient() }
+	transient := func(error) bool { return r.repeatable && e.isTransient() }
 	policy := wait.Policy{Tries: 3, Pauses: []time.Duration{100 * time.Millisecond, 2 * time.Second}, Again: transient}
 	_ = wait.Retry(r.Context(), policy, func(context.Context) error {
 		if res, e = t.tryEndpoints(r); e != nil {
@@ -162,7 +162,7 @@ func (t *transport) tryEndpoints(r request) (res *http.Response, first *Error) {
 		if first == nil || isFirstReply {
 			first = e
 		}
-		if r.Context().Err() != nil || !r.repeatable || !e.elsewhere() {
+		if r.Context().Err() != nil || !r.repeatable || !e.mayWorkElsewhere() {
 			return nil, first
 		}
 	}
@@ -179,7 +179,7 @@ func (t *transport) attempt(r request, endpoint *url.URL, last bool) (*http.Resp
 		defer cancel()
 	}
 
-	res, err := t.http.RoundTrip(r.to(ctx, endpoint))
+	res, err := t.http.RoundTrip(r.cloneFor(ctx, endpoint))
 	if err != nil {
 		return nil, t.failure(r, endpoint, networkKind(err), err.Error(), err)
 	}
@@ -198,7 +198,7 @@ func (t *transport) attempt(r request, endpoint *url.URL, last bool) (*http.Resp
 	return res, nil
 }
 
-func (r request) to(ctx context.Context, endpoint *url.URL) *http.Request {
+func (r request) cloneFor(ctx context.Context, endpoint *url.URL) *http.Request {
 	req := r.Clone(ctx)
 	req.URL.Scheme = endpoint.Scheme
 	req.URL.Host = endpoint.Host

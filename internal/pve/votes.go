@@ -50,7 +50,7 @@ func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 	return out, nil
 }
 
-func number(s string, unset int) int {
+func numberOr(s string, unset int) int {
 	if n, err := strconv.Atoi(s); err == nil {
 		return n
 	}
