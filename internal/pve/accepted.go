@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// AcceptedFile is a file of the cluster, below /etc/pve, with the risks that users have accepted.
+// AcceptedFile is the file below /etc/pve that lists the risks that users have accepted with `quorate accept`.
 const AcceptedFile = "quorate-accepted-risks.cfg"
 
-// An Acceptance says that a risk is known and wanted. In AcceptedFile it is a line: RISK [SUBJECT] [# COMMENT].
+// An Acceptance says that a user knows a risk and tolerates it. In AcceptedFile it is a line: RISK [SUBJECT] [# COMMENT]. The subject is
+// what the risk is about, such as a guest or a pool.
 type Acceptance struct {
 	Risk    string `json:"risk"`
 	Subject string `json:"subject,omitempty"` // "" for all subjects
@@ -20,12 +21,13 @@ type Acceptance struct {
 	Line    int    `json:"-"` // in AcceptedFile
 }
 
-// Covers reports whether the acceptance is about a risk of a subject.
+// Covers reports whether the acceptance applies to a risk of a subject. An acceptance without a subject applies to all subjects.
 func (a Acceptance) Covers(risk, subject string) bool {
 	return a.Is(risk, "") || a.Is(risk, subject)
 }
 
-// Is reports whether the acceptance has exactly this risk and subject. A VMID stands for its guest.
+// Is reports whether the acceptance has exactly this risk and subject. A bare VMID in the acceptance, such as 100, matches vm:100 and
+// ct:100.
 func (a Acceptance) Is(risk, subject string) bool {
 	if !strings.EqualFold(a.Risk, risk) {
 		return false
@@ -41,15 +43,16 @@ func (all Accepted) Covers(risk, subject string) bool {
 	return slices.ContainsFunc(all, func(a Acceptance) bool { return a.Covers(risk, subject) })
 }
 
-// Without returns the acceptances other than that of exactly this risk and subject.
+// Without returns a copy that lacks the acceptance of exactly this risk and subject.
 func (all Accepted) Without(risk, subject string) Accepted {
 	return slices.DeleteFunc(slices.Clone(all), func(a Acceptance) bool { return a.Is(risk, subject) })
 }
 
-// subjectPattern matches one subject. Some have two words: pool NAME, VM 100, vm:100 (mail).
+// subjectPattern matches one subject in a list. Some subjects have two words: pool NAME, VM 100, vm:100 (mail).
 var subjectPattern = regexp.MustCompile(`(?:(?i:vm|ct|guest):? \d+|(?:(?:pool|storage|node|class) )?[^ ,;]+)(?: \([^)]*\)+)?`)
 
-// SplitSubjects returns the subjects in a text, with the IDs of guests as vm:100. An empty text has the subject "", which means all.
+// SplitSubjects returns the subjects in a text, with the IDs of guests in the form vm:100. For an empty text it returns the one subject "",
+// which stands for all subjects.
 func SplitSubjects(text string) []string {
 	text = strings.Join(strings.Fields(text), " ")
 	all := subjectPattern.FindAllString(textfile.Unquote(text), -1)
@@ -65,8 +68,8 @@ func SplitSubjects(text string) []string {
 	return all
 }
 
-// ParseAccepted reads AcceptedFile. Of several lines for one risk and subject, the first counts. A line with a mistake stays, so
-// that `quorate audit` can name it.
+// ParseAccepted reads the text of AcceptedFile. Of several lines for one risk and subject, the first counts. A line with an unknown risk or
+// subject is returned too, so that `quorate audit` can report it.
 func ParseAccepted(text string) (all Accepted) {
 	seen := map[Acceptance]bool{}
 	for i, line := range strings.Split(textfile.Clean([]byte(text)), "\n") {

@@ -15,11 +15,13 @@ import (
 	"golang.org/x/sync/singleflight"
 )
 
+// TicketPath is the path of the API at which a user logs in.
 const TicketPath = "/access/ticket"
 
-// ticketAge is the age at which a ticket is renewed. It is valid for two hours.
+// ticketRenewalAge is the age at which the client replaces its ticket. Proxmox VE accepts a ticket for two hours.
 const ticketRenewalAge = time.Hour
 
+// A credential authenticates a request: either an API token, or the ticket and the CSRF token of a login.
 type credential struct {
 	token        string // ID=SECRET
 	ticket, csrf string
@@ -30,7 +32,7 @@ func (c credential) apply(r *http.Request) {
 	case c.token != "":
 		r.Header.Set("Authorization", "PVEAPIToken="+c.token)
 	case c.ticket != "":
-		// Not by AddCookie, which quotes and drops characters that a ticket may have.
+		// The header is set directly, because AddCookie quotes the value and drops characters that a ticket may have.
 		r.Header.Set("Cookie", "PVEAuthCookie="+c.ticket)
 		if !IsRead(r.Method) {
 			r.Header.Set("CSRFPreventionToken", c.csrf)
@@ -38,20 +40,20 @@ func (c credential) apply(r *http.Request) {
 	}
 }
 
-// auth returns credentials. Requests that need a ticket at the same time share one login; go-proxmox's own login fails
-// 15 of 16 of them.
+// auth provides the credential of each request. Requests that need a ticket at the same time share one login. The login of go-proxmox is
+// not used, because with it 15 of 16 concurrent requests fail.
 type auth struct {
 	Auth
 	now     func() time.Time
-	base    context.Context                                        // ends with the Client
+	base    context.Context                                        // ends when the Client is closed
 	timeout time.Duration                                          // of a login
-	post    func(ctx context.Context, form string) ([]byte, error) // to TicketPath
+	post    func(ctx context.Context, form string) ([]byte, error) // sends a login form to TicketPath
 
 	logins singleflight.Group
 
 	mu    sync.Mutex
-	have  credential
-	since time.Time
+	have  credential // of the last login
+	since time.Time  // the time of the last login
 }
 
 // credential returns the token or a valid ticket.
@@ -76,7 +78,7 @@ func (a *auth) credential(ctx context.Context) (credential, error) {
 	}
 
 	login := a.logins.DoChan("", func() (any, error) {
-		ctx, cancel := context.WithTimeout(a.base, a.timeout) // other requests wait for the login too
+		ctx, cancel := context.WithTimeout(a.base, a.timeout) // not the context of this request: others share the login
 		defer cancel()
 		return a.logIn(ctx)
 	})
@@ -88,7 +90,8 @@ func (a *auth) credential(ctx context.Context) (credential, error) {
 	}
 }
 
-// forget drops the ticket of c. A ticket becomes invalid when the node joins a cluster, which has another key.
+// forget drops the stored ticket if it is still c, so that the next request logs in again. A ticket becomes invalid, for example, when its
+// node joins a cluster, because the cluster signs tickets with another key.
 func (a *auth) forget(c credential) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -97,10 +100,11 @@ func (a *auth) forget(c credential) {
 	}
 }
 
-// errSecondFactor means that the password is correct, but not enough.
+// errSecondFactor means that the password is correct, but the user also needs a second factor.
 var errSecondFactor = errors.New("second factor")
 
-// logIn uses the password, or a ticket from Auth.Ticket, which the API accepts as a password without a second factor.
+// logIn logs in with the password. Without a password, or if the user needs a second factor, it uses a ticket from Auth.Ticket: the API
+// accepts a ticket in place of the password, and then asks for no second factor.
 func (a *auth) logIn(ctx context.Context) (credential, error) {
 	if a.Password.Reveal() != "" {
 		c, err := a.logInWith(ctx, a.Password)
@@ -115,6 +119,7 @@ func (a *auth) logIn(ctx context.Context) (credential, error) {
 	return a.logInWith(ctx, ticket)
 }
 
+// logInWith sends one login, and stores the ticket of the reply for later requests.
 func (a *auth) logInWith(ctx context.Context, password Secret) (credential, error) {
 	body, err := a.post(ctx, url.Values{"username": {a.User}, "password": {password.Reveal()}}.Encode())
 	if err != nil {
@@ -149,7 +154,7 @@ func (a *auth) logInWith(ctx context.Context, password Secret) (credential, erro
 	return credential{}, e
 }
 
-// redact replaces secrets in a text of the server.
+// redact masks the client's own secrets in a text, because the error message of a server may quote them.
 func (a *auth) redact(s string) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()

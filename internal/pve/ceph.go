@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
-// noCeph are the refusals of a node without a configured Ceph (PVE::Ceph::Tools).
+// noCephTexts are parts of the errors with which a node answers while Ceph is not installed or not configured (PVE::Ceph::Tools).
 var noCephTexts = []string{
 	"binary not installed", "not fully installed", // check_ceph_installed
 	"configuration not initialized",          // check_ceph_inited
@@ -30,18 +30,19 @@ var noCephTexts = []string{
 // CephAbsent returns whether err means that there is no Ceph yet.
 func CephAbsent(err error) bool { return Says(err, noCephTexts...) }
 
-// CephSilent returns whether err means that no monitor with quorum answered the API.
+// CephSilent returns whether err means that Ceph is configured, but Proxmox VE got no answer from a monitor with quorum.
 func CephSilent(err error) bool {
 	return !CephAbsent(err) && Says(err, "got timeout", "rados_connect failed", "Connection timed out")
 }
 
-// Says returns whether err is a refusal with one of the texts. Proxmox VE has no error codes, only sentences.
+// Says returns whether err is an error reply of the API that contains one of the texts. Proxmox VE has no error codes, only sentences.
 func Says(err error, texts ...string) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Status != 0 && slices.ContainsFunc(texts, func(t string) bool { return strings.Contains(e.Text, t) })
 }
 
-// ReadCeph reads something of Ceph from a node, such as mon, pool or cfg/db. Without Ceph it is empty.
+// ReadCeph reads /nodes/NODE/ceph/WHAT, where what is for example mon, pool or cfg/db. Without Ceph, it returns the zero value and no
+// error.
 func ReadCeph[T any](ctx context.Context, api API, node, what string) (T, error) {
 	out, err := Read[T](ctx, api, "/nodes/"+node+"/ceph/"+what)
 	if CephAbsent(err) {
@@ -51,7 +52,7 @@ func ReadCeph[T any](ctx context.Context, api API, node, what string) (T, error)
 	return out, err
 }
 
-// CephStatus is a part of `ceph status`.
+// CephStatus has the fields of `ceph status` that this program uses.
 type CephStatus struct {
 	Health struct {
 		Status string               `json:"status"`
@@ -59,12 +60,12 @@ type CephStatus struct {
 	} `json:"health"`
 	Quorum []string `json:"quorum_names"`
 	MonMap struct {
-		Num  int        `json:"num_mons"` // of ceph status
-		Mons []struct{} `json:"mons"`     // of ceph mon dump, with which Proxmox VE replaces it
+		Num  int        `json:"num_mons"` // set if the monmap is that of `ceph status`
+		Mons []struct{} `json:"mons"`     // set if Proxmox VE has replaced the monmap by that of `ceph mon dump`
 
 		Ciphers []struct {
 			Name cephconf.KeyType `json:"name"`
-		} `json:"auth_allowed_ciphers"` // of ceph mon dump, from 19.2.6 and 20.2.4 on
+		} `json:"auth_allowed_ciphers"` // only in `ceph mon dump`, from Ceph 19.2.6 and 20.2.4 on
 	} `json:"monmap"`
 	OSDMap struct {
 		Num int `json:"num_osds"`
@@ -95,17 +96,20 @@ type CephCheck struct {
 	} `json:"detail"`
 }
 
-// ReadCephStatus reads the status from a node. Without Ceph, it fails with an error that is CephAbsent.
+// ReadCephStatus reads the status of Ceph through a node. Without Ceph, it returns an error for which CephAbsent is true.
 func ReadCephStatus(ctx context.Context, api API, node string) (CephStatus, error) {
 	return ReadStrict[CephStatus](ctx, api, "/nodes/"+node+"/ceph/status")
 }
 
+// Monitors returns the number of monitors in the monitor map, with or without quorum.
 func (s CephStatus) Monitors() int { return max(s.MonMap.Num, len(s.MonMap.Mons)) }
 
-// clean are the healthy states of placement groups.
-var cleanPGStates = []string{"active+clean", "active+clean+scrubbing", "active+clean+scrubbing+deep", "active+clean+snaptrim", "active+clean+snaptrim_wait"}
+// cleanPGStates are the healthy states of placement groups.
+var cleanPGStates = []string{
+	"active+clean", "active+clean+scrubbing", "active+clean+scrubbing+deep", "active+clean+snaptrim", "active+clean+snaptrim_wait",
+}
 
-// Dirty returns the number of placement groups that are not active and clean, and their states.
+// Dirty returns the number of placement groups that are not active and clean, and their count for each state, such as "3 active+degraded".
 func (s CephStatus) Dirty() (n int, states []string) {
 	sum := 0
 	for _, g := range s.PGMap.States {
@@ -122,7 +126,7 @@ func (s CephStatus) Dirty() (n int, states []string) {
 	return n, states
 }
 
-// DataMoves returns whether each of the states of Dirty is that of active placement groups that Ceph recovers or backfills.
+// DataMoves returns whether all placement groups in a result of Dirty are active, and are only recovering or backfilling.
 func DataMoves(states []string) bool {
 	for _, counted := range states {
 		_, state, _ := strings.Cut(counted, " ") // without the number
@@ -164,13 +168,13 @@ type CephDaemon struct {
 // UnmarshalJSON refuses wrong values.
 func (d *CephDaemon) UnmarshalJSON(text []byte) error { return UnmarshalStrict(text, d) }
 
-// Address returns the IP address of a monitor. It is invalid if it is not known.
+// Address returns the IP address of a monitor, or the zero Addr if it is not known.
 func (d CephDaemon) Address() netip.Addr {
 	text, _, _ := strings.Cut(string(d.Addr), "/")
 	if withPort, err := netip.ParseAddrPort(text); err == nil {
 		return withPort.Addr()
 	}
-	a, _ := netip.ParseAddr(text) // invalid after an error
+	a, _ := netip.ParseAddr(text) // an error gives the zero Addr
 	return a
 }
 
@@ -178,17 +182,19 @@ func (d CephDaemon) Address() netip.Addr {
 func ReadCephDaemons(ctx context.Context, api API, node, kind string) ([]CephDaemon, error) {
 	all, err := ReadCeph[[]CephDaemon](ctx, api, node, kind)
 	for i, d := range all {
-		all[i].Host = cmp.Or(d.Host, d.Name) // a daemon that is down has no host, and pveceph names it like its node
+		all[i].Host = cmp.Or(d.Host, d.Name) // a daemon that is down has no host, but pveceph names a daemon after its node
 	}
 	return all, err
 }
 
+// An OSD is an OSD of the CRUSH tree, with its node and its state.
 type OSD struct {
 	ID     int
 	Node   string
 	Up, In bool
 }
 
+// A crushNode is a bucket or an OSD in the CRUSH tree that the API returns. Buckets have negative IDs.
 type crushNode struct {
 	ID       Int         `json:"id" allow:"negative"`
 	Name     string      `json:"name" allow:"null"`
@@ -200,6 +206,7 @@ type crushNode struct {
 	Children []crushNode `json:"children"`
 }
 
+// appendOSDs appends the OSDs at or below n to all.
 func (n crushNode) appendOSDs(all []OSD) []OSD {
 	if n.Type == "osd" {
 		return append(all, OSD{ID: int(n.ID.V), Node: n.Host, Up: n.Status == "up", In: n.In.V})
@@ -210,7 +217,7 @@ func (n crushNode) appendOSDs(all []OSD) []OSD {
 	return all
 }
 
-// addRacks adds the hosts below n that are in a rack.
+// addRacks notes in byHost the rack of each host at or below n. rack is the rack that contains n, or "".
 func (n crushNode) addRacks(rack string, byHost map[string]string) {
 	if n.Type == "rack" {
 		rack = n.Name
@@ -235,6 +242,7 @@ func readCrushTree(ctx context.Context, api API, node string) (root crushNode, e
 	return root, nil
 }
 
+// appendClasses appends the device classes of the OSDs at or below n, each class once.
 func (n crushNode) appendClasses(all []string) []string {
 	if class := cmp.Or(n.Class, "none"); n.Type == "osd" && !slices.Contains(all, class) {
 		return append(all, class)
@@ -245,7 +253,7 @@ func (n crushNode) appendClasses(all []string) []string {
 	return all
 }
 
-// ReadDeviceClasses returns the classes of the OSDs. That of an OSD without one is "none".
+// ReadDeviceClasses returns the device classes that the OSDs have. An OSD without a class counts as "none".
 func ReadDeviceClasses(ctx context.Context, api API, node string) ([]string, error) {
 	root, err := readCrushTree(ctx, api, node)
 	return root.appendClasses(nil), err
@@ -270,6 +278,7 @@ func ReadOSDs(ctx context.Context, api API, node string) ([]OSD, error) {
 	return all, nil
 }
 
+// A Pool is a Ceph pool.
 type Pool struct {
 	Name         string         `json:"pool_name"`
 	Type         string         `json:"type"` // replicated, erasure
@@ -284,6 +293,7 @@ type Pool struct {
 // UnmarshalJSON refuses wrong values.
 func (p *Pool) UnmarshalJSON(text []byte) error { return UnmarshalStrict(text, p) }
 
+// Erasure reports whether the pool is erasure-coded.
 func (p Pool) Erasure() bool { return p.Type == "erasure" }
 
 // A CephSetting is an entry of the configuration database of the monitors.
@@ -297,9 +307,10 @@ type CephSetting struct {
 // UnmarshalJSON refuses wrong values.
 func (s *CephSetting) UnmarshalJSON(text []byte) error { return UnmarshalStrict(text, s) }
 
-// Who returns which daemons the setting is for: osd, osd/class:ssd.
+// Who returns the daemons to which the setting applies, as `ceph config set` takes them: osd, osd/class:ssd.
 func (s CephSetting) Who() string { return strings.TrimSuffix(s.Section+"/"+s.Mask, "/") }
 
+// A Filesystem is a CephFS.
 type Filesystem = proxmox.CephFS
 
 // ReadCephConf reads the section [global] of ceph.conf. Without the file, it is empty.
@@ -323,7 +334,7 @@ func ReadCephPackage(ctx context.Context, api API, node string) (string, error) 
 	}
 	for _, p := range packages {
 		if p["Package"] == "ceph" && p["CurrentState"] == "Installed" {
-			return cmp.Or(p["OldVersion"], p["Version"]), nil // Version can be an update that is not installed yet
+			return cmp.Or(p["OldVersion"], p["Version"]), nil // OldVersion is the installed one; Version can be a pending update
 		}
 	}
 	return "", nil

@@ -12,7 +12,7 @@ import (
 // IsError reports whether the severity of the check is more than a warning.
 func (c CephCheck) IsError() bool { return c.Severity != "HEALTH_WARN" }
 
-// Codes returns the health checks that stop operations, sorted.
+// Codes returns the sorted codes of the health checks that are not muted and that forbid operations on the cluster.
 func (s CephStatus) Codes() (codes []string) {
 	for _, code := range slices.Sorted(maps.Keys(s.Health.Checks)) {
 		if check := s.Health.Checks[code]; !check.Muted.V && cephhealth.CheckNamed(code).Blocks(check.IsError()) {
@@ -22,7 +22,7 @@ func (s CephStatus) Codes() (codes []string) {
 	return codes
 }
 
-// BlockingStatus returns the status that Ceph would have with only the checks of Codes.
+// BlockingStatus returns the health status, such as HEALTH_WARN, that Ceph would have if only the checks that Codes returns were raised.
 func (s CephStatus) BlockingStatus() string {
 	codes := s.Codes()
 	switch {
@@ -36,7 +36,8 @@ func (s CephStatus) BlockingStatus() string {
 	return "HEALTH_WARN"
 }
 
-// AllowsKeys reports whether the monitors list a type of keys as allowed. Those before 19.2.6 and 20.2.4 have no such list.
+// AllowsKeys reports whether the monitors list a type of cephx keys as allowed. Monitors before Ceph 19.2.6 and 20.2.4 have no such list,
+// so the result is false for them.
 func (s CephStatus) AllowsKeys(keyType cephconf.KeyType) bool {
 	for _, cipher := range s.MonMap.Ciphers {
 		if cipher.Name == keyType {
@@ -46,7 +47,8 @@ func (s CephStatus) AllowsKeys(keyType cephconf.KeyType) bool {
 	return false
 }
 
-// ReadCephFlags returns the OSD flags of the whole cluster. Proxmox VE lists only those that it can set, so status adds the others.
+// ReadCephFlags returns the OSD flags of the whole cluster. The API lists only the flags that Proxmox VE can set, so the others come from
+// the health check OSDMAP_FLAGS in status.
 func ReadCephFlags(ctx context.Context, api API, status CephStatus) ([]string, error) {
 	listed, err := ReadStrict[[]struct {
 		Name  string `json:"name"`
@@ -65,8 +67,8 @@ func ReadCephFlags(ctx context.Context, api API, status CephStatus) ([]string, e
 	return cephhealth.Shown(flags), nil
 }
 
-// ReadGroupFlags returns the flags of OSDs, CRUSH buckets and device classes. The API has them only in the details of a health check.
-// complete is false if these are missing or have another format.
+// ReadGroupFlags returns the flags of single OSDs, CRUSH buckets and device classes. The API has these flags only in the details of the
+// health check OSD_FLAGS. complete is false if the details are missing or have an unknown format.
 func ReadGroupFlags(ctx context.Context, api API, node string, status CephStatus) (all []cephhealth.GroupFlag, complete bool, err error) {
 	check, raised := status.Health.Checks[cephhealth.GroupFlags]
 	if !raised {
@@ -90,7 +92,8 @@ func ReadGroupFlags(ctx context.Context, api API, node string, status CephStatus
 	return all, complete, nil
 }
 
-// osdsOf returns the OSDs below n that are in a bucket or a device class, or the OSD with that name.
+// osdsOf returns the IDs of the OSDs below n that belong to a group. group is a device class if isClass is set, and else the name of a
+// bucket or of one OSD.
 func (n crushNode) osdsOf(group string, isClass bool) (ids []int) {
 	name := n.Name
 	if isClass {

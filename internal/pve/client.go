@@ -1,9 +1,3 @@
-// Package pve reads and changes Proxmox VE through its API, and reads the files of its cluster file system in /etc/pve.
-//
-// Client sends requests to the nodes of one cluster. FromFiles reads /etc/pve, which also works when the API does not. Both
-// return typed values. A value that the daemon did not send is not known, see Int, Float and Bool.
-//
-// Objects reads and changes the objects of the configuration. Properties without a field of their own are kept.
 package pve
 
 import (
@@ -24,8 +18,8 @@ import (
 
 // A Client sends requests to the API of one cluster. It is safe for concurrent use. Its errors are of type *Error.
 //
-// go-proxmox makes the requests and unpacks the replies. It logs nothing, because its log would contain passwords. The
-// transport below it logs in, checks certificates, repeats reads and limits replies.
+// The library go-proxmox builds the requests and unpacks the replies. Its log is switched off, because it would contain passwords. The
+// library sends through our transport, which logs in, checks certificates, repeats reads and limits the size of replies.
 type Client struct {
 	transport *transport
 	library   *proxmox.Client
@@ -34,7 +28,7 @@ type Client struct {
 	lists     singleflight.Group
 
 	mu      sync.Mutex
-	failing map[string]time.Time // when the API last did not answer, by path
+	failing map[string]time.Time // the paths whose last request got no answer, with the time of that failure
 }
 
 // New checks c and returns a Client. It sends nothing: a user with a password logs in with the first request.
@@ -65,16 +59,18 @@ func New(c Config) (*Client, error) {
 	}, nil
 }
 
+// Close cancels the running requests and closes the idle connections.
 func (c *Client) Close() error {
 	c.transport.cancel()
 	c.transport.http.CloseIdleConnections()
 	return nil
 }
 
-// forgetAfter is when a failure no longer counts although the path was not requested again.
+// failureExpiry is how long a failed request counts for Status if its path is not requested again.
 const failureExpiry = 5 * time.Minute
 
-// Status returns the state of the API. It is up if it answered the last request to each path. A refusal is an answer.
+// Status returns the state of the API as a source of the exporter. The API is up if it answered the last request to each path. An error
+// reply such as "permission denied" counts as an answer.
 func (c *Client) Status() source.Status {
 	s := c.stats.Status()
 	c.mu.Lock()
@@ -90,10 +86,10 @@ func (c *Client) Status() source.Status {
 	return s
 }
 
-// fairTime is the least time that the API must have had before a timeout counts as its failure.
+// minTimeToAnswer is the least time that the API must have had for a request before a timeout counts as a failure of the API.
 const minTimeToAnswer = time.Second
 
-// counted runs a request to path, counts it, and makes an *Error of its error.
+// sendAndCount calls send, which makes a request to path, and records the result for Status. It converts an error to an *Error.
 func (c *Client) sendAndCount(ctx context.Context, method, path string, send func(context.Context) error) error {
 	began := c.now()
 	err := requestError(method, path, send(ctx))
@@ -123,7 +119,7 @@ func (c *Client) Get(ctx context.Context, path string, out any) error {
 func (c *Client) Do(ctx context.Context, method, path string, params Params, out any) error {
 	return c.sendAndCount(ctx, method, path, func(ctx context.Context) (err error) {
 		var body []byte
-		if method == http.MethodPost || method == http.MethodPut { // the others have their parameters in the query
+		if method == http.MethodPost || method == http.MethodPut { // other methods have their parameters in the query of path
 			if body, err = json.Marshal(params.Wire()); err != nil {
 				return err
 			}
@@ -138,20 +134,20 @@ func (c *Client) Do(ctx context.Context, method, path string, params Params, out
 			*raw = reply
 			return nil
 		}
-		if len(reply) == 0 { // also for null
+		if len(reply) == 0 { // the library also returns an empty reply if the data is null
 			return errNoData
 		}
 		return json.Unmarshal(reply, out)
 	})
 }
 
-// list reads the rows at path that are complete. Callers at the same time share one request and its rows, which they must
-// not change: so a request that hangs is not repeated meanwhile.
+// readSharedList reads the list at path, and returns the rows for which complete is true. Concurrent callers share one request, so a
+// request that hangs is not sent a second time. They also share the rows, and must not change them.
 func readSharedList[T any](ctx context.Context, c *Client, path string, complete func(*T) bool) (all []T, err error) {
 	err = c.sendAndCount(ctx, http.MethodGet, path, func(ctx context.Context) error {
 		limit := c.transport.timeout
 		if end, ok := ctx.Deadline(); ok {
-			limit = max(time.Until(end), minTimeToAnswer) // other callers may have more time
+			limit = max(time.Until(end), minTimeToAnswer) // callers that join later may have more time than this one
 		}
 		shared := c.lists.DoChan(path, func() (any, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -169,7 +165,8 @@ func readSharedList[T any](ctx context.Context, c *Client, path string, complete
 	return all, err
 }
 
-// readList does not use go-proxmox, which copies each reply five times: every scrape reads lists with thousands of rows.
+// readList sends the request for a list. It bypasses go-proxmox, which copies each reply five times: that is too slow, because every scrape
+// reads lists with thousands of rows.
 func readList[T any](ctx context.Context, t *transport, path string, complete func(*T) bool) ([]T, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.endpoints[0].String()+apiPrefix+path, nil)
 	if err != nil {

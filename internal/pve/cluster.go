@@ -9,6 +9,7 @@ import (
 	"time"
 )
 
+// A Version is the version of Proxmox VE on a node.
 type Version struct {
 	Release Text `json:"release" allow:"wrong"` // 9.2
 	RepoID  Text `json:"repoid" allow:"wrong"`
@@ -18,23 +19,24 @@ type Version struct {
 // UnmarshalJSON refuses wrong values.
 func (v *Version) UnmarshalJSON(text []byte) error { return UnmarshalStrict(text, v) }
 
-// Numbers returns the first two numbers: 9 and 2. They are 0 if the version is not known.
+// Numbers returns the major and the minor version: 9 and 2 for 9.2.11. They are 0 if the version is not known.
 func (v Version) Numbers() (major, minor int) {
 	_, _ = fmt.Sscanf(string(v.Version), "%d.%d", &major, &minor)
 	return major, minor
 }
 
+// Version reads the version of the node that answers.
 func (c *Client) Version(ctx context.Context) (Version, error) {
 	return Read[Version](ctx, c, "/version")
 }
 
-// ClusterStatus reads /cluster/status. Beside an error of kind Type there may be the rows that could be read.
+// ClusterStatus reads /cluster/status. If some rows cannot be read, it returns the others, and an error of kind Type.
 func (c *Client) ClusterStatus(ctx context.Context) (Members, error) {
 	rows, err := readSharedList(ctx, c, "/cluster/status", (*statusRow).complete)
 	return membersOf(rows), err
 }
 
-// A Resource is a row of /cluster/resources: a node, guest or storage. The numbers of a lost node are not known.
+// A Resource is a row of /cluster/resources: a node, guest or storage. For a lost node, numbers such as CPU and memory are not known.
 type Resource struct {
 	ID     string `json:"id"` // node/NAME, qemu/VMID, lxc/VMID, storage/NODE/NAME, …
 	Type   string `json:"type"`
@@ -54,9 +56,9 @@ type Resource struct {
 	Content    Text   `json:"content"`
 	Shared     Bool   `json:"shared"`
 
-	CPU       Float  `json:"cpu"`    // 0 to 1 of MaxCPU
+	CPU       Float  `json:"cpu"`    // from 0 to 1, where 1 means that all of MaxCPU is in use
 	MaxCPU    Float  `json:"maxcpu"` // cores; may be a fraction for a container
-	Mem       Int    `json:"mem"`    // bytes, as the following ones
+	Mem       Int    `json:"mem"`    // this field and those up to DiskWrite are in bytes
 	MaxMem    Int    `json:"maxmem"`
 	Disk      Int    `json:"disk"`
 	MaxDisk   Int    `json:"maxdisk"`
@@ -72,7 +74,7 @@ func (*Resource) optionalFields() []string {
 	return []string{"cpu", "maxcpu", "mem", "maxmem", "disk", "maxdisk", "netin", "netout", "diskread", "diskwrite", "uptime", "name", "level"}
 }
 
-// check makes impossible numbers unknown, and reports whether the row is complete.
+// check marks impossible numbers, such as negative sizes, as not known. It reports whether the row has the fields that its type requires.
 func (r *Resource) check() bool {
 	forgetNegative(&r.VMID, &r.Mem, &r.MaxMem, &r.Disk, &r.MaxDisk, &r.NetIn, &r.NetOut, &r.DiskRead, &r.DiskWrite, &r.Uptime)
 	forgetImpossible(&r.CPU, &r.MaxCPU)
@@ -92,8 +94,8 @@ func ReadResources(ctx context.Context, api API) ([]Resource, error) {
 	return readAllRows(ctx, api, "/cluster/resources", (*Resource).check)
 }
 
-// Resources reads /cluster/resources. Rows for which the user has no privilege are missing without an error, see
-// MissingRights. Beside an error of kind Type there may be the rows that could be read.
+// Resources reads /cluster/resources. The API silently omits the rows for which the user has no privilege; see MissingRights. If some rows
+// cannot be read, Resources returns the others, and an error of kind Type.
 func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	return readSharedList(ctx, c, "/cluster/resources", (*Resource).check)
 }
@@ -110,7 +112,7 @@ type Task struct {
 	Status    Text     `json:"status" allow:"null"`   // "" for a running task; OK, "WARNINGS: 2" or an error
 }
 
-// UnmarshalJSON takes what is wrong or missing from the UPID.
+// UnmarshalJSON reads a task. If its node, type, ID or start time is wrong or missing, the value comes from the UPID.
 func (t *Task) UnmarshalJSON(text []byte) error {
 	if err := UnmarshalStrict(text, t); err != nil {
 		return err
@@ -138,7 +140,8 @@ func (t Task) Result() TaskResult { return ResultOf(string(t.Status)) }
 // Runs reports whether the task has neither an end nor a result.
 func (t Task) Runs() bool { return !t.EndTime.Known && t.Result() == TaskRuns }
 
-// End returns when the task has ended. If that is unreadable, it returns the start, which keeps the tasks of a guest in order.
+// End returns when the task has ended. If the end time is not known, it returns the start time, so that the tasks of a guest still sort in
+// the right order.
 func (t Task) End() time.Time { return UnixTime(cmp.Or(t.EndTime, t.StartTime)) }
 
 // Failed returns whether the task has ended with an error.
@@ -148,11 +151,13 @@ func (t Task) String() string {
 	return strings.TrimSpace(string(t.Type)+" "+string(t.ID)) + " on " + t.Node
 }
 
+// RunningTasks reads the tasks that run on a node.
 func RunningTasks(ctx context.Context, api API, node string) ([]Task, error) {
 	all, err := Read[[]Task](ctx, api, NodePath(node, "tasks?source=active"))
 	return slices.DeleteFunc(all, func(t Task) bool { return !t.Runs() }), err
 }
 
+// An UncoveredGuest is a guest that no enabled backup job includes.
 type UncoveredGuest struct {
 	VMID Int    `json:"vmid"`
 	Type string `json:"type"` // qemu or lxc
@@ -162,7 +167,8 @@ type UncoveredGuest struct {
 // UnmarshalJSON refuses wrong values.
 func (g *UncoveredGuest) UnmarshalJSON(text []byte) error { return UnmarshalStrict(text, g) }
 
-// NotBackedUp adds the guests whose jobs are all disabled to the list of Proxmox VE. It needs Sys.Audit on /.
+// NotBackedUp returns the guests that no enabled backup job includes. The list of Proxmox VE counts a disabled job as a backup, so
+// NotBackedUp adds the guests whose jobs are all disabled. It needs Sys.Audit on /.
 func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 	guests, err := readSharedList(ctx, c, "/cluster/backup-info/not-backed-up", func(g *UncoveredGuest) bool { return g.VMID.Known })
 	if err != nil {

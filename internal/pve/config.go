@@ -14,12 +14,14 @@ import (
 	"time"
 )
 
+// The defaults of a Config.
 const (
 	DefaultTimeout  = 10 * time.Second
 	DefaultMaxReply = 32 << 20 // bytes; 2,000 guests on 20 nodes are under 1 MiB
 	DefaultPort     = "8006"
 )
 
+// A Config says how a Client reaches the API of a cluster and logs in.
 type Config struct {
 	// Endpoints are nodes of one cluster, the preferred one first: https://HOST[:PORT], HOST:PORT or HOST.
 	Endpoints []string
@@ -31,7 +33,7 @@ type Config struct {
 
 	Timeout  time.Duration    // of a request whose context has no earlier deadline; 0 means DefaultTimeout
 	MaxReply int64            // bytes; 0 means DefaultMaxReply
-	Log      *slog.Logger     // nil means nowhere
+	Log      *slog.Logger     // nil means no log
 	Now      func() time.Time // nil means time.Now
 }
 
@@ -39,14 +41,15 @@ type Config struct {
 type Auth struct {
 	TokenID     string // USER@REALM!NAME
 	TokenSecret Secret
-	// ReadToken returns the token as ID=SECRET for each request, if only another process can read it.
+	// ReadToken is called for each request, and returns the token as ID=SECRET. It replaces TokenID and TokenSecret if only another process
+	// can read the token.
 	ReadToken func(context.Context) (string, error)
 
 	User     string // USER@REALM
 	Password Secret
-	// Ticket returns a ticket of User for a login without a password. With a password, it is used if User needs a second factor.
+	// Ticket returns a ticket of User, with which the client logs in if there is no password, or if User needs a second factor.
 	Ticket func(ctx context.Context) (Secret, error)
-	// SecondFactor says what to do if User needs a second factor. The default is to use an API token.
+	// SecondFactor is the advice in the error if User needs a second factor. The default advice is to use an API token.
 	SecondFactor string
 }
 
@@ -56,21 +59,21 @@ type TLSConfig struct {
 	ReadTrusted func(context.Context) (Trusted, error)
 	// Verify replaces all other checks of a certificate.
 	Verify func(tls.ConnectionState) error
-	// Insecure accepts each certificate, and http://. Then anybody between the machines can read the token.
+	// Insecure accepts any certificate, and endpoints with http://. Then anybody between the machines can read the token.
 	Insecure bool
 }
 
 // Trusted are certificates in PEM format.
 type Trusted struct {
 	CAs []byte // empty: the CAs of the system
-	// Servers are certificates that are trusted themselves, whatever names and dates they have.
+	// Servers are certificates of servers that are trusted without a CA, whatever names and dates they have.
 	Servers []byte
 }
 
-// Read returns t. It is a TLSConfig.ReadTrusted.
+// Read returns t itself, so that fixed certificates can be used as TLSConfig.ReadTrusted.
 func (t Trusted) Read(context.Context) (Trusted, error) { return t, nil }
 
-// apiPrefix stands before every path of the API.
+// apiPrefix precedes every path of the API in a URL.
 const apiPrefix = "/api2/json"
 
 // parseEndpoint returns the URL of an endpoint without apiPrefix.
@@ -84,7 +87,7 @@ func parseEndpoint(s string, insecure bool) (*url.URL, error) {
 
 	u, err := url.Parse(s)
 	if err != nil {
-		// The error of net/url contains the text, which may have a password.
+		// The error of net/url is not passed on, because it quotes the URL, which may contain a password.
 		return nil, errors.New("endpoint: not a URL: write https://HOST:PORT")
 	}
 
@@ -112,6 +115,7 @@ func ParseFingerprint(s string) (fp [32]byte, err error) {
 	return [32]byte(b), nil
 }
 
+// check returns an error if a is neither a complete token nor a complete login of a user.
 func (a Auth) check() error {
 	isFullTokenID := strings.Contains(a.TokenID, "!") && strings.Contains(a.TokenID, "@")
 	switch {

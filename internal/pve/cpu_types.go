@@ -11,14 +11,14 @@ import (
 //go:embed cpu_types.txt
 var cpuTypesText string
 
-// A CPUType is what the CPU type of a VM needs of its node. QEMU refuses to start without one of the features.
+// A CPUType has the CPU features that a VM of this type needs on its node. QEMU refuses to start the VM if one is missing.
 type CPUType struct {
-	Features []string // ordered, with the names of /proc/cpuinfo if that has them
-	Known    bool     // false if it can need more than Features
-	Lenient  bool     // it is based on the type host, which starts without features that are missing
+	Features []string // sorted; named as in /proc/cpuinfo, unless that file does not show the feature
+	Known    bool     // false if the type is not in our list, so that it may need more than Features
+	Lenient  bool     // the type is based on the type host, with which a VM starts even if features are missing
 }
 
-// With returns the type with flags such as +aes and -pcid.
+// With returns the type as changed by CPU flags such as +aes and -pcid.
 func (t CPUType) With(flags []string) CPUType {
 	if t.Lenient {
 		return t
@@ -48,10 +48,10 @@ func featureName(flag string) string {
 	return name
 }
 
-// CPUTypeNames returns the names of the CPU types whose features are known, in their order.
+// CPUTypeNames returns the sorted names of the CPU types whose features are known.
 func CPUTypeNames() []string { return slices.Sorted(maps.Keys(parseCPUTypes(""))) }
 
-// parseCPUTypes returns the usual CPU types and the models in cpu-models.conf, by name.
+// parseCPUTypes returns the built-in CPU types and the custom models by name. custom is the text of cpu-models.conf.
 func parseCPUTypes(custom string) map[string]CPUType {
 	all := map[string]CPUType{"host": {Known: true, Lenient: true}}
 
@@ -77,4 +77,5 @@ func parseCPUTypes(custom string) map[string]CPUType {
 	return all
 }
 
+// defaultCPUType is the type of a VM whose configuration names none.
 const defaultCPUType = "kvm64"

@@ -9,11 +9,12 @@ import (
 	"io"
 )
 
-// maxRows is more than the guests, nodes and storages of any cluster.
+// maxRows limits the length of a list. No cluster has that many guests, nodes and storages.
 const maxRows = 20_000
 
-// decodeRows reads the rows of {"data":[…]}. A row that is malformed or incomplete is left out, and the first one is the
-// error. json.Unmarshal would read the reply four times, and every scrape reads lists with thousands of rows.
+// decodeRows reads the rows of {"data":[…]}. It leaves out each row that is malformed or incomplete, and returns the other rows with an
+// error about the first bad one. It reads the reply as a stream, because json.Unmarshal would pass over it four times, and every scrape
+// reads lists with thousands of rows.
 func decodeRows[T any](body []byte, complete func(*T) bool) (all []T, err error) {
 	d := json.NewDecoder(bytes.NewReader(body))
 	if err := readDelim(d, '{'); err != nil {
@@ -48,7 +49,8 @@ func decodeRows[T any](body []byte, complete func(*T) bool) (all []T, err error)
 	return all, wrong
 }
 
-// readRows returns the complete rows of the next list, and what is wrong with the first other one.
+// readRows reads the list at which d stands, and returns its complete rows. wrong describes the first row that was left out, and err means
+// that the list as a whole cannot be read. body is the text that d reads.
 func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all []T, wrong, err error) {
 	if err := readDelim(d, '['); err != nil {
 		return nil, nil, err
@@ -58,7 +60,7 @@ func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all 
 	all = make([]T, 0, min(estimatedRows, maxRows/2))
 	var row T // Decode moves it to the heap, so one variable for all rows saves an allocation for each
 	for i := 0; d.More(); i++ {
-		if i == maxRows { // a short row such as null takes a hundred times its size in memory
+		if i == maxRows { // the size limit of a reply is not enough: a row such as null grows a hundredfold in memory
 			return nil, nil, &Error{Kind: TooLarge, Text: fmt.Sprintf("the reply has more than %d rows", maxRows)}
 		}
 
@@ -82,7 +84,7 @@ func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all 
 	return all, wrong, readDelim(d, ']')
 }
 
-// readDelim reads the begin or the end of a list or an object.
+// readDelim reads the opening or closing bracket of a list or an object.
 func readDelim(d *json.Decoder, want json.Delim) error {
 	switch t, err := d.Token(); {
 	case err != nil:

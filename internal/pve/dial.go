@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// dialTimeout limits a connection attempt with its handshake, because net/http lets it outlive the request.
+	// dialTimeout limits a connection attempt and its TLS handshake. net/http continues an attempt after its request has ended, so the
+	// timeout of the request is not enough.
 	dialTimeout = 5 * time.Second
-	// idleTimeout is shorter than that of pveproxy, so that no write meets a connection that is being closed.
+	// idleTimeout is shorter than the keep-alive timeout of pveproxy, so that no write is sent on a connection that pveproxy is closing.
 	idleTimeout = 4 * time.Second
 	// connsPerEndpoint is enough for one scrape, and not too many for the three workers of pvedaemon.
 	connsPerEndpoint = 4
@@ -71,11 +72,12 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 	}
 }
 
-// A handshakeError means that there was no TLS connection.
+// A handshakeError means that no TLS connection was established, so the request was not sent.
 type handshakeError struct{ error }
 
 func (e *handshakeError) Unwrap() error { return e.error }
 
+// verifier returns the function that checks the certificate of host in a handshake. The function is nil if any certificate is accepted.
 func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.ConnectionState) error, error) {
 	if c.Verify != nil || c.Insecure {
 		return c.Verify, nil
@@ -111,7 +113,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 	}, nil
 }
 
-// hasCertificate reports whether a PEM text has cert. Each handshake asks that, so it parses none of them.
+// hasCertificate reports whether a PEM text contains cert. It runs in each handshake, so it compares bytes and parses no certificate.
 func hasCertificate(text []byte, cert *x509.Certificate) bool {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if bytes.Equal(block.Bytes, cert.Raw) {
@@ -121,7 +123,7 @@ func hasCertificate(text []byte, cert *x509.Certificate) bool {
 	return false
 }
 
-// ParseCertificates returns the certificates in a PEM text, without those that Go refuses.
+// ParseCertificates returns the certificates in a PEM text. It skips those that crypto/x509 cannot parse.
 func ParseCertificates(text []byte) (all []*x509.Certificate) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {

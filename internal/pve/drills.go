@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// DrillsFile is a file of the cluster, below /etc/pve, with the results of the last drills.
+// DrillsFile is the file below /etc/pve with the results of the last runs of `quorate drill`.
 const DrillsFile = "quorate-drills.json"
 
 // Results of a drill.
 const (
 	DrillPassed     = "passed"
 	DrillFailed     = "failed"
-	DrillUnfinished = "unfinished" // it runs, was interrupted or killed, or ended with an error
+	DrillUnfinished = "unfinished" // the drill still runs, was interrupted or killed, or ended with an error
 )
 
 // Values of DrillRun.Writes.
@@ -28,15 +28,15 @@ const (
 type DrillRun struct {
 	At     time.Time `json:"at"` // its end, or its start if it is unfinished
 	Result string    `json:"result"`
-	What   string    `json:"what,omitempty"` // pve3, osd.4 of pve2
-	Way    string    `json:"way,omitempty"`
-	// Writes says whether writes to Ceph were timed and read back. It is "" for a drill of a link, for an unfinished one, and in the
-	// records of earlier releases.
+	What   string    `json:"what,omitempty"` // what the drill took down, such as "pve3" or "osd.4 of pve2"
+	Way    string    `json:"way,omitempty"`  // how the drill took a node down, such as hard or shutdown
+	// Writes says whether the drill timed writes to Ceph and read them back. It is "" for a drill of a link, for an unfinished drill, and
+	// in the records of earlier releases.
 	Writes         string `json:"writes,omitempty"`
 	WhyNotMeasured string `json:"whyNotMeasured,omitempty"`
 }
 
-// A DrillRecord has the last runs of one kind of drill.
+// A DrillRecord has the last run and the last passed run of one kind of drill.
 type DrillRecord struct {
 	Drill  string    `json:"drill"` // golden-path, node-down, osd, network, storage
 	Last   DrillRun  `json:"last"`
@@ -57,7 +57,7 @@ func (r DrillRecord) isValid() bool {
 // Drills has a record for each kind of drill that has run, sorted by name.
 type Drills []DrillRecord
 
-// With returns the records after a run.
+// With returns a copy of the records in which run is the last run of its drill.
 func (all Drills) With(drill string, run DrillRun) Drills {
 	record := DrillRecord{Drill: drill, Last: run}
 	var out Drills
@@ -76,7 +76,7 @@ func (all Drills) With(drill string, run DrillRun) Drills {
 	return out
 }
 
-// ParseDrills reads DrillsFile. A missing file is an empty text, and has no records.
+// ParseDrills reads the text of DrillsFile. Pass "" for a missing file: the result is then empty, but not nil.
 func ParseDrills(text string) (Drills, error) {
 	if text == "" {
 		return Drills{}, nil

@@ -19,6 +19,7 @@ import (
 // A Kind is the reason why a request failed, in one word. It is the value of the label reason.
 type Kind string
 
+// The kinds of errors of the API.
 const (
 	Refused         Kind = "refused"          // nothing listens at the endpoint's port
 	Dial            Kind = "dial"             // no connection: no such name, no route, …
@@ -36,7 +37,7 @@ const (
 	TooLarge        Kind = "too_large"        // the reply exceeds Config.MaxReply
 )
 
-// Kinds returns all kinds of errors of the API, for counters that start at 0.
+// Kinds returns all kinds of errors of the API, so that the counter of each kind can be exported before its first error.
 func Kinds() []string {
 	return []string{
 		string(Refused), string(Dial), string(TLS), string(Timeout), string(Unauthorized), string(Forbidden), string(NoQuorum),
@@ -56,10 +57,11 @@ type Error struct {
 
 	Repeated bool // the client has repeated this read, and each attempt failed
 
-	hint string // instead of that in hints
+	hint string // replaces the advice that hints has for Kind
 	err  error
 }
 
+// hints has the advice that the text of an Error ends with.
 var hints = map[Kind]string{
 	Refused: "check `systemctl status pveproxy` on this node",
 	TLS: "trust the cluster's CA /etc/pve/pve-root-ca.pem, or pin the SHA-256 fingerprint of the certificate; " +
@@ -94,21 +96,22 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.err }
 
+// Reason returns the Kind, for the label reason of the error counters.
 func (e *Error) Reason() string { return string(e.Kind) }
 
-// answered returns whether the API itself works: it answered and accepted the login.
+// isFromWorkingAPI returns whether the error shows that the API itself works: it has answered, and has accepted the login.
 func (e *Error) isFromWorkingAPI() bool {
 	switch e.Kind {
 	case Forbidden, NoQuorum, NotImplemented, Server, Client4xx:
 		return !e.isGatewayError()
 	case NodeUnreachable:
-		return e.Node != ""
+		return e.Node != "" // the request was for one node, so only that node may have failed
 	}
 	return false
 }
 
-// transient returns whether the same request may succeed a moment later. While its workers restart, pveproxy drops
-// connections, or answers 502 to 504 or "500 partial read". For 596, all workers are busy, so a repetition makes it worse.
+// isTransient returns whether the same request may succeed a moment later. While its workers restart, pveproxy drops connections, or
+// answers 502 to 504 or "500 partial read". The status 596 does not count: all workers are busy then, and a repetition adds to their load.
 func (e *Error) isTransient() bool {
 	isPartialRead := e.Status == 500 && strings.Contains(e.Text, "partial read")
 	closedBeforeReply := e.Kind == Truncated && e.Status == 0
@@ -119,7 +122,7 @@ func (e *Error) isTransient() bool {
 // isGatewayError reports whether the HTTP status is Bad Gateway, Service Unavailable or Gateway Timeout.
 func (e *Error) isGatewayError() bool { return e.Status == 502 || e.Status == 503 || e.Status == 504 }
 
-// elsewhere returns whether another endpoint may answer the same request.
+// mayWorkElsewhere returns whether another endpoint may answer the request that has failed with e.
 func (e *Error) mayWorkElsewhere() bool {
 	switch e.Kind {
 	case Refused, Dial, TLS, Timeout, Truncated, NodeUnreachable:
@@ -128,13 +131,14 @@ func (e *Error) mayWorkElsewhere() bool {
 	return e.isTransient()
 }
 
+// IsKind reports whether err is or wraps an *Error of kind k.
 func IsKind(err error, k Kind) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && e.Kind == k
 }
 
-// statusKind returns the kind of a refusal. The texts about quorum are those of pve-cluster: "cluster not ready - no
-// quorum?" and "cfs-lock 'file-…' error: no quorum!".
+// statusKind returns the Kind of an error reply by its HTTP status and its text. The texts about quorum are those of pve-cluster: "cluster
+// not ready - no quorum?" and "cfs-lock 'file-…' error: no quorum!".
 func statusKind(status int, text string) Kind {
 	saysNoQuorum := strings.Contains(text, "no quorum?") || strings.Contains(text, "no quorum!")
 	switch {
@@ -156,6 +160,7 @@ func statusKind(status int, text string) Kind {
 	return Client4xx
 }
 
+// networkKind returns the Kind of an error of the connection, for which there is no HTTP status.
 func networkKind(err error) Kind {
 	var (
 		handshake *handshakeError
@@ -169,7 +174,7 @@ func networkKind(err error) Kind {
 		return Refused
 	case errors.As(err, &op) && op.Op == "dial":
 		return Dial
-	case errors.As(err, &handshake) && !connectionClosed(err): // pveproxy closes connections while it restarts
+	case errors.As(err, &handshake) && !connectionClosed(err): // a closed connection means a restart of pveproxy, not a bad certificate
 		return TLS
 	case handshake == nil && connectionClosed(err):
 		return Truncated
@@ -193,7 +198,7 @@ func nodeOf(path string) string {
 
 var errNoData = errors.New("the reply contains no data")
 
-// requestError returns an error of the transport, of a context or of json as an *Error about a request.
+// requestError converts an error of the transport, of a context or of encoding/json to an *Error about a request. nil stays nil.
 func requestError(method, path string, err error) error {
 	if err == nil {
 		return nil
@@ -205,7 +210,7 @@ func requestError(method, path string, err error) error {
 		mistyped *json.UnmarshalTypeError
 	)
 	if errors.As(err, &e) && e.Path != "" {
-		return e // without what net/http adds
+		return e // the transport has made a complete Error; drop the wrapper of net/http
 	}
 
 	path, _, _ = strings.Cut(path, "?")
@@ -232,7 +237,7 @@ func requestError(method, path string, err error) error {
 
 // refusal returns the Error of a reply that is not a success.
 func (t *transport) refusal(r request, endpoint *url.URL, res *http.Response) *Error {
-	body, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // the status says enough without the body
+	body, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // if the body cannot be read, the status line is enough
 	text := refusalText(res.Status, body)
 	if res.StatusCode < 400 {
 		text = "the server redirects: check that the address is a Proxmox VE API"
@@ -240,18 +245,19 @@ func (t *transport) refusal(r request, endpoint *url.URL, res *http.Response) *E
 	return t.failure(r, endpoint, statusKind(res.StatusCode, text), text, nil)
 }
 
-// refusalText returns the reason phrase, and the message and the wrong parameters that the body has, as one line.
+// refusalText returns an error reply as one line: the reason phrase of the HTTP status, and from the body the message and the parameters
+// that the API has rejected.
 func refusalText(status string, body []byte) string {
 	_, reason, _ := strings.Cut(status, " ")
 	var reply struct {
 		Message string          `json:"message"`
 		Errors  map[string]Text `json:"errors"`
 	}
-	_ = json.Unmarshal(body, &reply) // some refusals have no JSON
+	_ = json.Unmarshal(body, &reply) // some error replies have no JSON body
 
 	text := reason
 	if strings.HasPrefix(reply.Message, reason) {
-		text = reply.Message // the reason phrase is its first line
+		text = reply.Message // the reason phrase is only the first line of the message
 	} else {
 		text += "; " + reply.Message
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 )
 
-// A Failover has all that decides whether HA guests start on other nodes, beside the current state of the cluster. Readers share
-// it, so it must not be changed.
+// A Failover has what decides whether HA guests can start on other nodes: the configuration, and what the nodes provide. It does not have
+// the current state of the cluster. Several readers share a Failover, so it must not be changed.
 type Failover struct {
 	FailoverConfig
 	Offers
@@ -20,17 +20,17 @@ type Failover struct {
 
 // A FailoverConfig is the part of a Failover that is in the configuration of the cluster.
 type FailoverConfig struct {
-	Scheduler string                // of the option crs: basic, static or dynamic; "" means basic
+	Scheduler string                // the HA scheduler in the option crs: basic, static or dynamic; "" means basic
 	Resources map[string]HAResource // by SID
-	Rules     []HARule              // with a rule for each HA group that has resources
+	Rules     []HARule              // includes each HA group that has resources, converted to a rule
 	Storages  map[string]Storage    // by ID
 	// Guests has the HA guests, and other guests that use a PCI device or ballooning, by VMID. A guest is missing if it was not read.
 	Guests map[int]GuestNeeds
-	// DisksOn has the storages with disks of each guest that was read. From the API, these are only the HA guests.
+	// DisksOn has, for each guest that was read, the storages that hold its disks. ReadFailoverConfig reads only the HA guests.
 	DisksOn map[GuestID][]string
-	// Mappings has the devices by the name of a Need and by node.
+	// Mappings has the devices of the resource mappings, by the name of the mapping as in Need.Name (pci/gpu), and then by node.
 	Mappings map[string]map[string][]MappedDevice
-	// CPUTypes has the usual and the custom CPU types by name.
+	// CPUTypes has the built-in and the custom CPU types by name.
 	CPUTypes map[string]CPUType
 	// Complete is false if the configuration is from the API. It then has no Mappings, no custom CPUTypes, and perhaps not all Storages.
 	Complete bool
@@ -58,7 +58,8 @@ func (s Storage) InOwnCeph() bool {
 	return isCeph && s.Rest["monhost"] == "" // only a storage in an external Ceph names the monitors
 }
 
-// StorageOf returns the storage of a volume or file, or the innermost one whose directory contains a path. It is empty if there is none.
+// StorageOf returns the storage of a need for a volume or a file. For a path, it returns the storage with the longest directory that
+// contains the path. The result is the zero Storage if there is none.
 func (c FailoverConfig) StorageOf(n Need) (found Storage) {
 	if n.Kind != NeedPath {
 		return c.Storages[n.Storage()]
@@ -92,8 +93,8 @@ func RulesOfGroups(groups []HAGroup, resources map[string]HAResource) (rules []H
 // parallelConfigs is the number of configurations of guests that are read at the same time.
 const parallelConfigs = 8
 
-// ReadFailoverConfig reads a FailoverConfig from the API, with one request for each HA guest. It has no mappings and no accepted
-// risks. FailoverFiles reads all of it, and much faster.
+// ReadFailoverConfig reads a FailoverConfig from the API, with one request for each HA guest. The result has no mappings and no accepted
+// risks. On a node, FailoverFiles reads the complete configuration, and is much faster.
 func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c FailoverConfig, err error) {
 	options, err := ClusterOptions().List(ctx, api)
 	if err != nil {
@@ -158,7 +159,7 @@ func ReadStartConfig(ctx context.Context, api API, guests []Guest) (c FailoverCo
 	return c, nil
 }
 
-// readGuestNeeds leaves out the guests whose configuration cannot be read.
+// readGuestNeeds reads the needs of guests from the API, by VMID. It leaves out the guests whose configuration cannot be read.
 func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestNeeds {
 	configs, _ := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) {
 		config, _ := readGuestConfig(ctx, api, g, "config")
@@ -173,7 +174,8 @@ func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestN
 	return all
 }
 
-// readGuestConfig returns the same as ParseGuestFile. The API has the raw settings of a container as a list of pairs.
+// readGuestConfig reads the configuration of a guest from the API, in the form that ParseGuestFile returns. The API has the raw LXC
+// settings of a container as a list of pairs, from which the mounts are copied to RawMountKey.
 func readGuestConfig(ctx context.Context, api API, g Guest, path string) (Settings, error) {
 	answer, err := Read[json.RawMessage](ctx, api, NodePath(g.Node, g.ID().Label()+"/"+path))
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"path"
 )
 
-// FailoverFileNames returns the files below /etc/pve that a FailoverConfig is made of, beside those of the guests. Each can be missing.
+// FailoverFileNames returns the files below /etc/pve that a FailoverConfig is made of, except the configurations of the guests. Each of the
+// files can be missing.
 func FailoverFileNames() []string {
 	return []string{
 		"datacenter.cfg", "storage.cfg", "ha/resources.cfg", "ha/groups.cfg", "ha/rules.cfg",
@@ -24,10 +25,11 @@ func GuestDir(node, kind string) string {
 	return path.Join("nodes", node, kind)
 }
 
-// ParseFailoverConfig returns the configuration in the files of FailoverFileNames. needs has those of all guests that were read.
+// ParseFailoverConfig returns the configuration in files, which has the texts of FailoverFileNames by name. needs has the needs of all
+// guests whose configuration was read.
 func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) FailoverConfig {
 	c := FailoverConfig{
-		Scheduler: ParseProperties(ParseGuestFile(files["datacenter.cfg"])["crs"])["ha"], // both files have lines KEY: VALUE
+		Scheduler: ParseProperties(ParseGuestFile(files["datacenter.cfg"])["crs"])["ha"], // datacenter.cfg has the syntax of a guest's file
 		Resources: parseHAResources(files["ha/resources.cfg"]),
 		Storages:  map[string]Storage{},
 		Guests:    map[int]GuestNeeds{},
@@ -42,10 +44,10 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) 
 	c.Rules = parseObjects[HARule](files["ha/rules.cfg"], "rule")
 	c.Rules = append(c.Rules, RulesOfGroups(parseObjects[HAGroup](files["ha/groups.cfg"], "group"), c.Resources)...)
 
-	c.Storages["local"] = Storage{ID: "local", Type: "dir", Path: "/var/lib/vz"} // exists also without an entry
+	c.Storages["local"] = Storage{ID: "local", Type: "dir", Path: "/var/lib/vz"} // Proxmox VE has this storage even if storage.cfg lacks it
 	for _, s := range parseObjects[Storage](files["storage.cfg"], "storage") {
 		if s.ID == "local" {
-			s.Nodes = nil // Proxmox VE ignores them
+			s.Nodes = nil // Proxmox VE ignores a restriction of the storage local to some nodes
 		}
 		c.Storages[s.ID] = s
 	}
@@ -76,11 +78,11 @@ func (c FailoverConfig) addMappings(prefix, text string) {
 	}
 }
 
-// FailoverFiles reads a FailoverConfig from /etc/pve again and again. It reads the configuration of a guest only if its version has
-// changed. It is not safe for concurrent use.
+// FailoverFiles reads a FailoverConfig from /etc/pve repeatedly. It reads the configuration of a guest again only if its version in .vmlist
+// has changed. It is not safe for concurrent use.
 type FailoverFiles struct {
 	guests  map[listedGuest]GuestNeeds
-	started Int // of the pmxcfs that gave these versions
+	started Int // the start time of the pmxcfs process that gave the versions in guests
 }
 
 // A listedGuest is an entry of the file .vmlist. Its version grows with each change of the configuration.
@@ -95,23 +97,24 @@ const guestList = ".vmlist"
 
 // failoverTexts are the files of FailoverFileNames, and the list of guests with the versions of their configurations.
 type failoverTexts struct {
-	started Int // of pmxcfs
+	started Int // the start time of pmxcfs
 	files   map[string][]byte
 	guests  []byte
 }
 
 func readFailoverTexts(etcPVE fs.FS) (t failoverTexts, err error) {
-	t.started = readGuestsVersion(etcPVE).Started // first, so that a restart during the read causes another one
+	t.started = readGuestsVersion(etcPVE).Started // read first, so that the next call notices a restart of pmxcfs during this one
 	t.files = map[string][]byte{}
 	for _, name := range FailoverFileNames() {
 		if t.files[name], err = ReadFileIfExists(etcPVE, name); err != nil {
 			return t, err
 		}
 	}
-	t.guests, err = ReadFile(etcPVE, guestList) // last, because without pmxcfs the other files only seem to be missing
+	t.guests, err = ReadFile(etcPVE, guestList) // read last: it fails if pmxcfs has stopped, while the other files only seem to be missing
 	return t, err
 }
 
+// stamp returns a hash of the texts and of the start time of pmxcfs.
 func (t failoverTexts) stamp() uint64 {
 	h := fnv.New64a() // its writes never fail
 	_, _ = fmt.Fprintln(h, t.started)
@@ -143,7 +146,7 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 		return FailoverConfig{}, err
 	}
 
-	if texts.started != f.started { // pmxcfs has restarted, and uses the same versions again
+	if texts.started != f.started { // after a restart, pmxcfs reuses version numbers, so the cached needs cannot be trusted
 		f.guests = nil
 	}
 	f.started = texts.started

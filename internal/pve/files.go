@@ -20,16 +20,17 @@ import (
 // DefaultFilesRoot is the mount point of pmxcfs.
 const DefaultFilesRoot = "/etc/pve"
 
-// maxFileBytes is far above pmxcfs's own limit of 1 MiB for a file.
+// maxFileBytes limits the size of a file that is read. It is far above pmxcfs's own limit of 1 MiB for a file.
 const maxFileBytes = 8 << 20
 
+// The kinds of errors that only reads of /etc/pve have.
 const (
 	NotMounted Kind = "not_mounted" // pmxcfs does not run
 	Access     Kind = "access"      // this user is neither root nor in the group www-data
-	IO         Kind = "io"          // reading failed otherwise
+	IO         Kind = "io"          // any other error of a read
 )
 
-// FileKinds returns all kinds of errors of FromFiles, for counters that start at 0.
+// FileKinds returns all kinds of errors of FromFiles, so that the counter of each kind can be exported before its first error.
 func FileKinds() []string {
 	return []string{string(NotMounted), string(Access), string(IO), string(Type), string(TooLarge)}
 }
@@ -39,9 +40,9 @@ func fileError(kind Kind, name string, err error) *Error {
 	return &Error{Kind: kind, Method: "read", Path: name, Text: err.Error(), err: err}
 }
 
-// FromFiles returns a function that calls read with the cluster file system of this node, which is mounted at root. Its errors
-// are of type *Error. It works without pveproxy and without quorum, but then the state of other nodes is as old as the quorum.
-// A read of pmxcfs can hang and cannot be interrupted.
+// FromFiles returns a function that calls read with the cluster file system of this node, which is mounted at root. The errors of the
+// function are of type *Error. It works without pveproxy and without quorum, but without quorum the files show the other nodes as they were
+// when the quorum was lost. A read of pmxcfs can hang and cannot be interrupted.
 func FromFiles[T any](root string, read func(fs.FS) (T, error)) func() (T, error) {
 	return fromFiles(root, os.DirFS(root), read)
 }
@@ -61,7 +62,7 @@ func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func
 			e = fileError(IO, at.Path, at.Err)
 		}
 
-		_, missing := fs.Stat(fsys, ".members") // without pmxcfs there is an empty directory
+		_, missing := fs.Stat(fsys, ".members") // while pmxcfs does not run, its mount point is an empty directory
 		switch {
 		case errors.Is(err, fs.ErrPermission):
 			e.Kind = Access
@@ -74,8 +75,9 @@ func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func
 	}
 }
 
-// whileMounted calls read, and fails unless pmxcfs was mounted all the time. Otherwise, read would take files for missing. A file
-// that is open cannot be read after its pmxcfs has ended, so this also notices a restart that is already complete.
+// whileMounted calls read, and fails unless pmxcfs was mounted all the time. Without this check, read would take files for missing while
+// pmxcfs restarts. The check opens .members before the call and reads it afterwards: an open file cannot be read after its pmxcfs has
+// ended, even if a new pmxcfs already runs.
 func whileMounted[T any](etcPVE fs.FS, read func(fs.FS) (T, error)) (T, error) {
 	var zero T
 	members, err := etcPVE.Open(".members")
@@ -93,7 +95,7 @@ func whileMounted[T any](etcPVE fs.FS, read func(fs.FS) (T, error)) (T, error) {
 	return v, nil
 }
 
-// ReadFile reads a file of limited size.
+// ReadFile reads a file of /etc/pve. A file larger than maxFileBytes is an error.
 func ReadFile(fsys fs.FS, name string) ([]byte, error) {
 	r, err := fsys.Open(name)
 	if err != nil {
@@ -101,7 +103,7 @@ func ReadFile(fsys fs.FS, name string) ([]byte, error) {
 	}
 	defer r.Close()
 	var text bytes.Buffer
-	if info, err := r.Stat(); err == nil { // so one read is enough: each is a request to pmxcfs
+	if info, err := r.Stat(); err == nil { // with a buffer of the right size one read is enough; each read is a request to pmxcfs
 		text.Grow(int(min(max(info.Size(), 0), maxFileBytes)) + bytes.MinRead)
 	}
 	size, err := text.ReadFrom(io.LimitReader(r, maxFileBytes+1))
@@ -120,10 +122,10 @@ func ReadFileIfExists(fsys fs.FS, name string) ([]byte, error) {
 	return b, err
 }
 
-// BackupNote is a file of the cluster, below /etc/pve, with the time of the last backup of its configuration.
+// BackupNote is the file below /etc/pve with the time of the last `quorate backup` of the cluster's configuration.
 const BackupNote = "priv/quorate-backup"
 
-// ReadLastBackup returns the time in BackupNote, zero without one.
+// ReadLastBackup returns the time in BackupNote, or the zero time if the file does not exist.
 func ReadLastBackup(etcPVE fs.FS) (time.Time, error) {
 	text, err := ReadFileIfExists(etcPVE, BackupNote)
 	if err != nil || text == nil {
@@ -136,7 +138,7 @@ func ReadLastBackup(etcPVE fs.FS) (time.Time, error) {
 	return time.Unix(seconds, 0), nil
 }
 
-// ReadGuestFiles returns the guests of this node, and whether they start when it boots.
+// ReadGuestFiles returns the guests of this node, and for each whether it starts when the node boots.
 func ReadGuestFiles(etcPVE fs.FS) (map[GuestID]bool, error) {
 	members, err := ReadMembersFile(etcPVE)
 	if err != nil {

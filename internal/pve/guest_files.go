@@ -5,8 +5,8 @@ import (
 	"io/fs"
 )
 
-// GuestFiles is ReadGuestFiles for each scrape. It reads the configurations only if one has changed, because each file costs
-// several requests to pmxcfs. It is not safe for concurrent use.
+// GuestFiles caches the result of ReadGuestFiles between scrapes. It reads the configurations again only if one has changed, because each
+// file costs several requests to pmxcfs. It is not safe for concurrent use.
 type GuestFiles struct {
 	version guestsVersion
 	guests  map[GuestID]bool
@@ -20,7 +20,7 @@ type guestsVersion struct {
 
 // Read returns the result of ReadGuestFiles. The caller must not change it.
 func (f *GuestFiles) Read(etcPVE fs.FS) (map[GuestID]bool, error) {
-	version := readGuestsVersion(etcPVE) // first, so that a change during the read causes another one
+	version := readGuestsVersion(etcPVE) // read first, so that the next call notices a change during this one
 	if version.Started.Known && version.Changes.Known && version == f.version {
 		return f.guests, nil
 	}
@@ -33,7 +33,7 @@ func (f *GuestFiles) Read(etcPVE fs.FS) (map[GuestID]bool, error) {
 	return guests, nil
 }
 
-// readGuestsVersion returns unknown numbers if the file cannot be read.
+// readGuestsVersion reads the file .version. If that fails, the numbers of the result are not known.
 func readGuestsVersion(etcPVE fs.FS) (v guestsVersion) {
 	text, err := ReadFile(etcPVE, ".version")
 	if err != nil || json.Unmarshal(text, &v) != nil {

@@ -41,7 +41,8 @@ func (id GuestID) String() string {
 	return strconv.Itoa(id.VMID)
 }
 
-// Named returns the form in which all output for people names a guest: vm:100 (mail). It is only the ID if the guest has no name.
+// Named returns the ID with the name of the guest, as all output for people shows it: vm:100 (mail). Without a name, it returns only the
+// ID.
 func (id GuestID) Named(name string) string {
 	if !id.IsName(name) {
 		return id.String()
@@ -49,7 +50,8 @@ func (id GuestID) Named(name string) string {
 	return id.String() + " (" + name + ")"
 }
 
-// IsName is false for "", and for what Proxmox VE reports as the name of a guest that has none: VM 100, CT101.
+// IsName reports whether name is a real name of the guest. It is false for "", and for the placeholders that Proxmox VE reports for a guest
+// without a name: VM 100, CT101.
 func (id GuestID) IsName(name string) bool {
 	vmid := strconv.Itoa(id.VMID)
 	return name != "" && name != "VM "+vmid && name != "CT"+vmid
@@ -93,7 +95,8 @@ func ParseGuestID(text string) (id GuestID, ok bool) {
 	return id, true
 }
 
-// SIDOfLabel returns the label id of a metric as the ID of an HA resource: vm:100 for qemu/100. A label of no guest stays as it is.
+// SIDOfLabel converts the label id of a metric to the ID of an HA resource: qemu/100 to vm:100. A label that names no guest is returned
+// unchanged.
 func SIDOfLabel(label string) string {
 	if id, ok := ParseGuestID(label); ok {
 		return id.String()
@@ -110,14 +113,14 @@ type GuestSelector struct {
 var (
 	// guestWord matches the ID in the messages of Proxmox VE: VM 100, CT 101.
 	guestWord = regexp.MustCompile(`^(?i:(vm|ct)) (\d+)`)
-	// idWithName matches one result of Named, and no list of them.
+	// idWithName matches a single guest as Named writes it, such as "vm:100 (mail)". It does not match a list of guests.
 	idWithName = regexp.MustCompile(`^(\S+) \([^)]*\)+$`)
 	guestName  = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]*$`)
 )
 
 // ParseGuestSelector reads a guest on the command line: 100, vm:100, qemu/100, "VM 100", "vm:100 (mail)", or the name mail.
 func ParseGuestSelector(text string) (GuestSelector, error) {
-	rest := strings.TrimPrefix(strings.TrimSpace(text), "guest ") // as a guest of an unknown kind is printed
+	rest := strings.TrimPrefix(strings.TrimSpace(text), "guest ") // our output writes "guest 100" if the kind is not known
 	if found := guestWord.FindStringSubmatch(rest); found != nil {
 		rest = strings.ToLower(found[1]) + ":" + found[2] + rest[len(found[0]):]
 	}
@@ -144,7 +147,8 @@ func (r GuestSelector) String() string {
 	return r.ID.String()
 }
 
-// Find returns the guest that r refers to. It is an error if there is none, if it is of the other kind, or if several have the name.
+// Find returns the guest that r refers to. It fails if there is no such guest, if r says VM for a container or the reverse, or if several
+// guests have the name.
 func (r GuestSelector) Find(guests []Guest) (Guest, error) {
 	var found []Guest
 	for _, g := range guests {

@@ -13,15 +13,15 @@ const (
 	heldByTask                 // a task that works on the guest
 	heldByCreation             // the task that creates the guest
 	heldByBackup               // the task vzdump
-	heldByMigration            // its task; after a migration to another cluster, the lock stays on the old copy
-	heldByCommand              // pct, which runs without a task
+	heldByMigration            // the migration task; after a migration to another cluster, the lock stays on the old copy
+	heldByCommand              // a command of pct that runs without a task
 	heldUntilStart             // the guest is hibernated
 )
 
 // A lockRow says what a lock means.
 type lockRow struct {
 	holder lockHolder
-	// advice says what to do if no task holds the lock. Its arguments are the program of the guest, its VMID and its node.
+	// advice is the format of a text that says what to do if no task holds the lock. Its arguments are qm or pct, the VMID and the node.
 	advice string
 }
 
@@ -32,7 +32,8 @@ const (
 )
 
 // guestLocks has the values of the option "lock" in qemu-server, src/PVE/QemuServer.pm, and in pve-container, src/PVE/LXC/Config.pm.
-// qemu-server also writes restore there, and destroyed and import in src/PVE/API2/Qemu.pm.
+// qemu-server also sets three locks that its option does not list: restore in QemuServer.pm, and destroyed and import in
+// src/PVE/API2/Qemu.pm.
 var guestLocks = map[GuestLock]lockRow{
 	"backup":          {heldByBackup, adviceUnlock},
 	"snapshot":        {heldByTask, adviceUnlock + ", and delete the unfinished snapshot"},
@@ -56,7 +57,7 @@ var guestLocks = map[GuestLock]lockRow{
 	"suspended": {heldUntilStart, "it is hibernated: start it with `%[1]s start %[2]d` on %[3]s"},
 }
 
-// GuestLocks returns the locks of the table, sorted.
+// GuestLocks returns all locks that this package knows, sorted.
 func GuestLocks() []string { return sortedWords(guestLocks) }
 
 // IsSet reports whether there is a lock.
@@ -71,10 +72,11 @@ func (l GuestLock) IsOfCreation() bool { return guestLocks[l].holder == heldByCr
 // IsOfMigration reports whether a migration has set the lock.
 func (l GuestLock) IsOfMigration() bool { return guestLocks[l].holder == heldByMigration }
 
-// IsOfHibernation reports whether the guest is off on purpose, with its memory on a disk. Without the lock, that memory is lost.
+// IsOfHibernation reports whether the guest is hibernated: it is off on purpose, with its memory on a disk. If the lock is removed, the
+// guest starts without that memory.
 func (l GuestLock) IsOfHibernation() bool { return guestLocks[l].holder == heldUntilStart }
 
-// EndsWithTask reports whether the lock is known to belong to a task, so that it is left over if no task runs.
+// EndsWithTask reports whether the lock is of a kind that a task sets and removes. Such a lock is stale if no task runs.
 func (l GuestLock) EndsWithTask() bool {
 	switch guestLocks[l].holder {
 	case heldByTask, heldByCreation, heldByBackup, heldByMigration:
@@ -97,7 +99,7 @@ func (g Guest) LockAdvice() string {
 // LockingTasks counts the running tasks of a node that can lock a guest.
 type LockingTasks struct{ Backups, Others int }
 
-// Add counts a task that runs.
+// Add counts a running task of type t, if such a task can lock a guest.
 func (l *LockingTasks) Add(t TaskType) {
 	switch {
 	case t.Effect() == BacksUp:
@@ -107,7 +109,7 @@ func (l *LockingTasks) Add(t TaskType) {
 	}
 }
 
-// Explain reports whether a lock has a reason that ends by itself or is on purpose: one of the tasks, or a hibernation.
+// Explain reports whether the lock of a guest needs no attention: one of the counted tasks can hold it, or the guest is hibernated.
 func (l LockingTasks) Explain(lock GuestLock) bool {
 	switch {
 	case !lock.IsSet():

@@ -2,16 +2,16 @@ package pve
 
 // A GuestStatus is the status of a guest in the words of Proxmox VE and QEMU. Show it to people, and decide by its Activity.
 //
-// In /cluster/resources, the status of a VM with a process is that of QEMU. The list of one node and status/current say "running"
-// for each process, and the latter has the status of QEMU in the field qmpstatus.
+// In /cluster/resources, a VM with a QEMU process has the status that QEMU reports, such as paused. The list of one node's VMs and
+// status/current say "running" for any VM with a process; status/current has QEMU's status in the field qmpstatus.
 type GuestStatus string
 
-// The statuses that this program sets itself, if it reads a guest from other data.
+// The statuses that this program sets itself when it builds a Guest from other data than the API, such as metrics.
 const (
 	StatusRunning GuestStatus = "running"
 	StatusStopped GuestStatus = "stopped"
 	StatusUnknown GuestStatus = "unknown"
-	// StatusForgotten is no word of Proxmox VE. It is for a guest without a status of which no earlier one is known either.
+	// StatusForgotten is our own status, not one of Proxmox VE: the guest has no current status, and no earlier status is known either.
 	StatusForgotten GuestStatus = "not seen running"
 )
 
@@ -19,13 +19,14 @@ const (
 type Activity int
 
 const (
-	// Unlisted is a status that is not in the table. Only QEMU adds statuses, so there is a process, but its state is unknown.
+	// Unlisted is the activity of a status that guestStatuses lacks. Only QEMU adds new statuses, so the VM has a process, but its state is
+	// unknown.
 	Unlisted Activity = iota
 	// Unreported means that Proxmox VE has no status: the guest is new, or its node has sent none for five minutes.
 	Unreported
 	// Off means that the guest has no state in memory.
 	Off
-	// Running includes short pauses that end without help.
+	// Running means that the guest runs. It includes short pauses that end by themselves, such as the last step of a migration.
 	Running
 	// Paused is a VM that was paused on request, or sleeps. `qm resume` continues it.
 	Paused
@@ -35,7 +36,7 @@ const (
 	Faulted
 	// Arriving is a VM that waits for its memory from a migration.
 	Arriving
-	// Departed is a VM whose memory a migration has copied. The migration's task ends this process.
+	// Departed is a VM whose memory a migration has copied to another node. The migration task ends the QEMU process that is left here.
 	Departed
 )
 
@@ -70,7 +71,7 @@ var guestStatuses = map[GuestStatus]Activity{
 	"postmigrate": Departed,
 }
 
-// GuestStatuses returns the statuses of the table, sorted.
+// GuestStatuses returns all statuses of Proxmox VE and QEMU that this package knows, sorted.
 func GuestStatuses() []string { return sortedWords(guestStatuses) }
 
 // Activity returns what the status means. The empty status is Unreported.
@@ -82,11 +83,11 @@ func (s GuestStatus) Activity() Activity {
 	return guestStatuses[s]
 }
 
-// WaitsForMigration reports whether a VM does not run, and only the task of a migration would change that.
+// WaitsForMigration reports whether a VM is paused at one end of a migration. Only the migration task resumes or ends it.
 func (a Activity) WaitsForMigration() bool { return a == Arriving || a == Departed }
 
-// Activity returns what the status of the guest means. To read the disks of a VM that is off, a backup starts a QEMU that does not
-// boot (PVE::VZDump::QemuServer). That VM is Off.
+// Activity returns what the status of the guest means. To back up a VM that is off, Proxmox VE starts a QEMU process that only reads the
+// disks and does not boot (PVE::VZDump::QemuServer). Such a VM counts as Off.
 func (g Guest) Activity() Activity {
 	activity := g.Status.Activity()
 	if activity == NotBooted && g.Lock.IsOfBackup() {
@@ -96,7 +97,7 @@ func (g Guest) Activity() Activity {
 	return activity
 }
 
-// IsOn reports whether the guest has a process, also a paused one. It needs memory, and loses its state with its node.
+// IsOn reports whether the guest has a process, even a paused one. Such a guest uses memory, and loses its state if its node fails.
 func (g Guest) IsOn() bool {
 	activity := g.Activity()
 	return activity != Off && activity != Unreported

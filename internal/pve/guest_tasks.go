@@ -17,7 +17,7 @@ type GuestTask struct {
 	Start, End time.Time
 }
 
-// OfGuest returns a task that has ended as one of its guest.
+// OfGuest converts a task that has ended to a GuestTask.
 func (t Task) OfGuest() GuestTask {
 	return GuestTask{Type: t.Type, Result: t.Result(), Start: UnixTime(t.StartTime), End: t.End()}
 }
@@ -25,8 +25,8 @@ func (t Task) OfGuest() GuestTask {
 // Starts reports whether the task shows that its guest should run. That includes a start that has failed.
 func (t GuestTask) Starts() bool { return t.Type.StartsGuest() }
 
-// Stops reports whether the task shows that its guest should not run on this node. If a guest is still here after its migration, it
-// has moved to another cluster, and this is the old copy.
+// Stops reports whether the task shows that its guest should not run on this node. A successful migration counts too: if the guest is still
+// on the node afterwards, it has moved to another cluster, and only its old copy is left.
 func (t GuestTask) Stops() bool {
 	if t.Type.StopsGuest() || t.Type.MigratesGuest() {
 		return t.Result.Succeeded() || t.MayStopLater()
@@ -35,18 +35,18 @@ func (t GuestTask) Stops() bool {
 	return false
 }
 
-// MayStopLater reports whether the task is a shutdown that has ended while its guest still ran.
+// MayStopLater reports whether the task is a shutdown that timed out while its guest still ran. The guest can still power off.
 func (t GuestTask) MayStopLater() bool {
 	return t.Type.Effect() == ShutsDown && t.Result == TaskGaveUpWaiting
 }
 
-// IsRefusedAfter reports whether the task is a start of the old copy that an earlier migration has left. Each boot of the node tries
-// that if the guest has "Start at boot".
+// IsRefusedAfter reports whether the task is a start that failed on the lock that the earlier task, a migration to another cluster, left on
+// the old copy of the guest. Each boot of the node makes such a task if the guest has "Start at boot".
 func (t GuestTask) IsRefusedAfter(earlier GuestTask) bool {
 	return t.Starts() && t.Result == TaskFoundMigrationLock && earlier.Type.MigratesGuest() && earlier.Result.Succeeded()
 }
 
-// isVMShutdown reports whether the task is of the type that a backup in mode "stop" makes.
+// isVMShutdown reports whether the task is the shutdown of a VM. A user makes such a task, and so does a backup in mode "stop".
 func (t GuestTask) isVMShutdown() bool {
 	return t.Type.Effect() == ShutsDown && t.Type.GuestKind() == KindVM
 }
@@ -54,7 +54,8 @@ func (t GuestTask) isVMShutdown() bool {
 // GuestTasks are the starts and stops of one guest, oldest first.
 type GuestTasks []GuestTask
 
-// StartsAndStops returns those tasks of one guest that show whether it should run. They can be in any order, and repeated.
+// StartsAndStops returns those tasks of one guest that show whether it should run. The argument can be in any order, and can have a task
+// several times.
 func StartsAndStops(tasks []GuestTask) GuestTasks {
 	var all GuestTasks
 	for _, t := range slices.SortedStableFunc(slices.Values(tasks), func(a, b GuestTask) int { return a.End.Compare(b.End) }) {
@@ -67,7 +68,7 @@ func StartsAndStops(tasks []GuestTask) GuestTasks {
 	return all
 }
 
-// hasAtEnd reports whether a task is among those that have ended last.
+// hasAtEnd reports whether the list already has t. The list is sorted and t is the newest task, so only the end of the list is searched.
 func (all GuestTasks) hasAtEnd(t GuestTask) bool {
 	for _, known := range slices.Backward(all) {
 		if known == t {
@@ -90,7 +91,7 @@ func (all GuestTasks) Newest() GuestTask {
 	return all[len(all)-1]
 }
 
-// Last returns the ends of the last start and of the last stop. A time is zero if there is no such task.
+// Last returns when the last start task and the last stop task have ended. A time is zero if there is no such task.
 func (all GuestTasks) Last() (started, stopped time.Time) {
 	for _, t := range all {
 		if t.Starts() {
@@ -102,11 +103,14 @@ func (all GuestTasks) Last() (started, stopped time.Time) {
 	return started, stopped
 }
 
-// EndsWithShutdown reports whether the last task is the shutdown of a VM, which a backup can have made.
+// EndsWithShutdown reports whether the last task is the shutdown of a VM. A backup in mode "stop" may have made that task, not a user.
 func (all GuestTasks) EndsWithShutdown() bool { return all.Newest().isVMShutdown() }
 
-// EndsWithShutdownDuring reports whether the last task can be the shutdown that a backup task has made. end is zero while
-// the backup runs. The backup makes one shutdown, and no start task follows it. So a later shutdown is that of a user.
+// EndsWithShutdownDuring reports whether the last task can be the shutdown made by a backup that ran from start to end. end is zero while
+// the backup runs.
+//
+// A backup shuts a VM down once, and starts it again without a task. So if an earlier shutdown during the backup is not followed by a start
+// task, the backup made that one, and a user made the last.
 func (all GuestTasks) EndsWithShutdownDuring(start, end time.Time) bool {
 	if !all.EndsWithShutdown() {
 		return false
@@ -128,15 +132,15 @@ func (all GuestTasks) EndsWithShutdownDuring(start, end time.Time) bool {
 	return true
 }
 
-// WithBackupRestart returns the tasks with a start one second after the last one. A backup in mode "stop" runs `qm shutdown`,
-// which is a task, and starts the VM again without a task.
+// WithBackupRestart returns the tasks with an added start, one second after the last task. It stands for the restart by a backup in mode
+// "stop", which shuts the VM down with a task, but starts it again without one.
 func (all GuestTasks) WithBackupRestart() GuestTasks {
 	at := all[len(all)-1].End.Add(time.Second)
 	return append(slices.Clip(all), GuestTask{Type: TaskStartVM, Result: TaskOK, Start: at, End: at})
 }
 
-// BackupShutsDown reports whether the log of a backup task shows that it shuts a VM down. Proxmox VE also writes the mode
-// "stop" for each guest that does not run.
+// BackupShutsDown reports whether the log of a backup task shows that the backup shuts a VM down. The line "backup mode: stop" is not
+// enough, because Proxmox VE also logs it for a guest that was already off.
 func BackupShutsDown(log, vmid string) bool {
 	const begin = "INFO: Starting Backup of VM "
 	_, part, found := strings.Cut(log, begin+vmid+" (qemu)")
@@ -144,7 +148,8 @@ func BackupShutsDown(log, vmid string) bool {
 	return found && strings.Contains(part, "INFO: backup mode: stop") && !strings.Contains(part, "INFO: status = stopped")
 }
 
-// ReadGuestTasks reads the starts and stops of a guest on its node. A start follows the shutdown of a backup.
+// ReadGuestTasks reads the starts and stops of a guest on its node. If the last one is a shutdown that a backup has made, it adds a start,
+// because the backup restarts the VM without a task.
 func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 	rows, err := Read[[]Task](ctx, api, NodePath(g.Node, fmt.Sprintf("tasks?vmid=%d", g.VMID)))
 	if err != nil {
@@ -162,7 +167,7 @@ func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 		return all, nil
 	}
 
-	// The task of a backup job with several guests has no VMID.
+	// Search all backup tasks of the node, because the task of a job with several guests has no VMID.
 	query := fmt.Sprintf("tasks?typefilter=%s&source=all&until=%d", TaskBackup, all.Newest().Start.Unix())
 	backups, err := Read[[]Task](ctx, api, NodePath(g.Node, query))
 	if err != nil {
@@ -210,7 +215,7 @@ func ReadTaskLines(ctx context.Context, api API, node, upid string, skip int) ([
 		if err != nil {
 			return log, err
 		}
-		if start == 0 && len(lines) == 1 && lines[0].Text == "no content" { // an empty log
+		if start == 0 && len(lines) == 1 && lines[0].Text == "no content" { // the API returns this line for an empty log
 			return nil, nil
 		}
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 )
 
+// A Guest is a VM or a container.
 type Guest struct {
 	VMID     int
 	Kind     string // KindVM or KindContainer
@@ -22,14 +23,15 @@ type Guest struct {
 	Balloon    int64 // bytes to which its node shrinks a VM if memory is short; 0 without ballooning, or if that is unknown
 }
 
-// MemoryNeeded returns the bytes that the guest needs on a node. The memory of a container is a limit, and is not reserved. So a
-// container counts with what it uses and a quarter more, as does a VM with ballooning above its minimum.
+// MemoryNeeded returns the bytes that the guest needs on a node. A VM without ballooning needs all its memory. The memory of a container is
+// only a limit, and a VM with ballooning can shrink. So these need what they use plus a quarter, but at least the minimum of the balloon,
+// and at most their memory.
 func (g Guest) MemoryNeeded() int64 {
 	isElastic := g.Kind == KindContainer || g.Balloon > 0
 	if !isElastic || g.MemoryUsed <= 0 {
 		return g.Memory
 	}
-	const step = 128 << 20 // so that the texts with this size change rarely
+	const step = 128 << 20 // round up to 128 MiB, so that messages with this size rarely change
 	withMargin := (g.MemoryUsed + g.MemoryUsed/4 + step - 1) / step * step
 	return min(max(withMargin, g.Balloon), g.Memory)
 }
@@ -40,7 +42,7 @@ func (g Guest) ID() GuestID { return GuestID{Kind: g.Kind, VMID: g.VMID} }
 // SID returns the ID of the guest as an HA resource: vm:100, ct:101.
 func (g Guest) SID() string { return g.ID().String() }
 
-// Program returns the program of Proxmox VE that manages the guest.
+// Program returns the command of Proxmox VE that manages the guest: qm or pct.
 func (g Guest) Program() string {
 	if g.Kind == KindContainer {
 		return "pct"
@@ -85,7 +87,7 @@ func ReadGuests(ctx context.Context, api API) ([]Guest, error) {
 	return Guests(rows), err
 }
 
-// ReadNodeGuests reads the current guests of one node. Beside an error there may be its VMs.
+// ReadNodeGuests reads the current guests of one node. If only the containers cannot be read, it returns the VMs with the error.
 func ReadNodeGuests(ctx context.Context, api API, node string) ([]Guest, error) {
 	var all []Resource
 	for _, kind := range []string{KindVM, KindContainer} {
@@ -109,14 +111,16 @@ const (
 	hostMemory = 2 << 30
 )
 
-// FreeMemory returns the bytes that a node has for more guests. Proxmox VE counts the cache of ZFS as used, although it
-// shrinks on demand. So the memory that the guests on the node need is another estimate, and the higher one is valid.
+// FreeMemory returns the bytes that a node has for more guests. promised is the memory that the guests on the node need.
+//
+// It takes the higher of two estimates: the memory that is not in use, and the memory that the guests, the OSDs and the node itself do not
+// need. The first alone would be too low with ZFS, whose cache counts as used although it shrinks on demand.
 func FreeMemory(memory, used, promised int64, osds int) int64 {
 	return max(memory-used, memory-hostMemory-promised-int64(osds)*osdMemory, 0)
 }
 
-// Place distributes guests by the memory that they need: the largest first, each to the node with the most free
-// memory. left are the guests that do not fit on any node.
+// Place distributes guests by the memory that they need: the largest first, each to the node with the most free memory. free has the bytes
+// by node. to has the chosen node by VMID, and left has the guests that do not fit on any node.
 func Place(guests []Guest, free map[string]int64) (to map[int]string, left []Guest) {
 	to = map[int]string{}
 	free = maps.Clone(free)

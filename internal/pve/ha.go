@@ -13,8 +13,8 @@ import (
 
 // An HA is the state of the HA manager at one moment.
 //
-// Without quorum it does not change: dead nodes stay "online" and their services "started". Only Quorate and the ages of
-// the timestamps show this.
+// Without quorum the state does not change: dead nodes stay "online" and their services "started". Only the field Quorate and the age of
+// the timestamps show that the state is outdated.
 type HA struct {
 	At      time.Time // when it was read, by the reader's clock
 	Quorate bool      // of the partition that answered
@@ -35,6 +35,7 @@ const (
 	HADisarmed  = "disarmed"
 )
 
+// An HANode is a node with its state in the HA manager, such as HANodeOnline.
 type HANode struct{ Name, State string }
 
 // An HALRM is the last status of the local resource manager of a node.
@@ -49,7 +50,7 @@ type HALRM struct {
 // An HAService is a resource under HA.
 type HAService struct {
 	SID         string  // vm:100, ct:101
-	Known       bool    // to the manager, unlike an ignored or just configured service
+	Known       bool    // the manager has a status for it; false for an ignored or just configured service
 	State       HAState // "" if not Known
 	Node        string  // "" if not Known
 	Target      string  // of a migration or relocation, else ""
@@ -62,7 +63,8 @@ type HAService struct {
 	MaxRelocate Int
 }
 
-// IsUnlisted reports whether the state or the request is not in our tables, so that it is unknown what HA does.
+// IsUnlisted reports whether the state or the requested state is a value that this package does not know. It is then unknown what HA does
+// with the service.
 func (s HAService) IsUnlisted() bool {
 	return s.State.Phase() == HAUnlisted || s.Requested.IsUnlisted()
 }
@@ -133,7 +135,8 @@ type haEntry struct {
 	MaxRelocate Int  `json:"max_relocate" allow:"wrong"`
 }
 
-// ReadHA reads the HA state from the API. Only the first reply has the requested states, only the second one those of nodes.
+// ReadHA reads the HA state from the API. It needs two requests: only status/current has the requested states of the services, and only
+// status/manager_status has the states of the nodes.
 func ReadHA(ctx context.Context, api API, now func() time.Time) (HA, error) {
 	current, err := Read[json.RawMessage](ctx, api, "/cluster/ha/status/current")
 	if err != nil {
@@ -146,20 +149,20 @@ func ReadHA(ctx context.Context, api API, now func() time.Time) (HA, error) {
 	return ParseHAReplies(current, manager, now())
 }
 
-// ParseHAReplies returns the HA state from the data of the two replies.
+// ParseHAReplies returns the HA state from the data of /cluster/ha/status/current and /cluster/ha/status/manager_status.
 func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 	var status struct {
 		Manager haManager        `json:"manager_status"`
 		LRMs    map[string]haLRM `json:"lrm_status" allow:"null"`
 		Quorum  struct {
-			Quorate Bool `json:"quorate" allow:"null"` // "1" or "": a string here, a number in the other reply
+			Quorate Bool `json:"quorate" allow:"null"` // the string "1" or ""; status/current has a number
 		} `json:"quorum"`
 	}
 	if err := UnmarshalStrict(manager, &status); err != nil {
 		return HA{}, fmt.Errorf("read the reply of /cluster/ha/status/manager_status: %w", err)
 	}
 	for node, l := range status.LRMs {
-		if l.State != "" && !l.Timestamp.Known { // an operation must not overlook an agent with a watchdog
+		if l.State != "" && !l.Timestamp.Known { // snapshot would drop this LRM, and an operation would overlook its watchdog
 			return HA{}, fmt.Errorf("read the reply of /cluster/ha/status/manager_status: the LRM of %s has no valid timestamp", node)
 		}
 	}
@@ -192,6 +195,7 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 	return h, nil
 }
 
+// snapshot combines the status of the manager with the configured resources, by SID, and the status of the LRMs, by node.
 func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM, at time.Time) HA {
 	h := HA{At: at, Master: string(m.Master), Updated: UnixTime(m.Timestamp)}
 	h.Arming = m.arming(at)
@@ -199,12 +203,12 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 		h.Nodes = append(h.Nodes, HANode{name, string(m.Nodes[name])})
 	}
 	for _, name := range slices.Sorted(maps.Keys(lrms)) {
-		if l := lrms[name]; l.Timestamp.Known { // a file that could not be read is {"mode":"unknown"}
+		if l := lrms[name]; l.Timestamp.Known { // for an unreadable file, the API returns only {"mode":"unknown"}
 			h.LRMs = append(h.LRMs, l.lrm(name))
 		}
 	}
 
-	// A service can be missing in the configuration.
+	// The manager can still have a service that is no longer configured, so take the IDs from both.
 	all := slices.AppendSeq(make([]string, 0, len(config)), maps.Keys(config))
 	for sid := range m.Services {
 		if _, configured := config[sid]; !configured {
@@ -237,31 +241,33 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 // HADeadAfter is the age of a status after which Proxmox VE considers a CRM or LRM dead.
 const HADeadAfter = 30 * time.Second
 
-// arming returns the state of the fencing entry in the API from the same facts. Quorum is not one of them.
+// arming calculates HA.Arming from the status of the manager, in the same way as the API calculates its entry "fencing". Like the API, it
+// does not consider quorum.
 func (m haManager) arming(at time.Time) string {
 	if m.Disarm.State != "" {
 		return string(m.Disarm.State)
 	}
 	age := at.Sub(UnixTime(m.Timestamp))
-	// Clocks may differ by two seconds. For more, Proxmox VE reports "detected time drift!".
+	// The status may be up to two seconds in the future. Beyond that, Proxmox VE reports "detected time drift!".
 	if m.Timestamp.Known && age >= -2*time.Second && age.Truncate(time.Second) <= HADeadAfter {
 		return HAArmed
 	}
 	return HAStandby
 }
 
-// confirmed returns whether l, the LRM of the service's node, has carried out the command to start it. Each command has
-// an ID, so the result of an older one does not match.
+// isConfirmedBy returns whether l, the LRM of the service's node, has carried out the current command to start the service. Each command
+// has its own UID, so the result of an older command does not match.
 func (s haServiceStatus) isConfirmedBy(l haLRM) bool {
 	r, ok := l.Results[string(s.UID)]
 	return ok && HAState(s.State) == HAServiceStarted && r.isSuccessfulStart()
 }
 
-// ok returns whether the command was a successful start.
+// isSuccessfulStart returns whether the command was a start, and has succeeded.
 func (r haResult) isSuccessfulStart() bool {
 	return HAState(r.State) == HAServiceStarted && r.Exit.Known && r.Exit.V == 0
 }
 
+// lrm converts the status of the LRM of a node to an HALRM.
 func (l haLRM) lrm(node string) HALRM {
 	var started []string
 	for _, r := range l.Results {
@@ -279,15 +285,15 @@ func (l haLRM) lrm(node string) HALRM {
 	}
 }
 
-// UnixTime returns the time n seconds after 1970, zero if n is not known.
+// UnixTime returns the time n seconds after 1970. It returns the zero time if n is not known or is no plausible time.
 func UnixTime(n Int) time.Time {
-	if !n.Known || n.V <= 0 || n.V > 1<<40 { // not a valid time
+	if !n.Known || n.V <= 0 || n.V > 1<<40 {
 		return time.Time{}
 	}
 	return time.Unix(n.V, 0)
 }
 
-// An HARule is a rule of Proxmox VE 9: on which nodes resources run, or which of them run together.
+// An HARule is an HA rule of Proxmox VE 9. It says on which nodes resources run, or which resources run together or apart.
 type HARule struct {
 	Name      string  `pve:"rule"`
 	Type      string  `pve:"type"` // node-affinity, resource-affinity
@@ -300,10 +306,11 @@ type HARule struct {
 	Rest Settings
 }
 
-// Avoids returns whether the rule says on which nodes resources do not run (since pve-ha-manager 5.2.5).
+// Avoids returns whether the rule lists the nodes on which its resources should not run. Such rules exist since pve-ha-manager 5.2.5.
 func (r HARule) Avoids() bool { return r.Type == "node-affinity" && r.Affinity == "negative" }
 
-// HARules are the HA rules of the cluster. A PUT needs the type too, and the resources with pve-ha-manager 5.1.2 and 5.1.3.
+// HARules describes the HA rules in the API. A PUT must always contain the type. With pve-ha-manager 5.1.2 and 5.1.3, it must also contain
+// the resources.
 func HARules() Objects[HARule] {
 	return Objects[HARule]{Path: "/cluster/ha/rules", Noun: "HA rule", Always: []string{"type", "resources"}, Digest: true}
 }
@@ -318,10 +325,12 @@ type HAGroup struct {
 	Rest Settings
 }
 
+// HAGroups describes the HA groups in the API.
 func HAGroups() Objects[HAGroup] {
 	return Objects[HAGroup]{Path: "/cluster/ha/groups", Noun: "HA group", Digest: true}
 }
 
+// An HAResource is the HA configuration of one guest.
 type HAResource struct {
 	SID         string `pve:"sid"`                   // vm:100
 	State       string `pve:"state" unset:"started"` // the requested state; see ParseHARequest
@@ -333,6 +342,7 @@ type HAResource struct {
 	Rest Settings
 }
 
+// HAResources describes the HA resources in the API.
 func HAResources() Objects[HAResource] {
 	return Objects[HAResource]{Path: "/cluster/ha/resources", Noun: "HA resource", Digest: true}
 }
@@ -340,10 +350,11 @@ func HAResources() Objects[HAResource] {
 // HAMasterTimeout is the age after which the status of the master is no longer trusted.
 const HAMasterTimeout = 120 * time.Second
 
-// Trusted returns whether h is current.
+// Trusted returns whether h is current: it was read with quorum, and the master wrote it within HAMasterTimeout of the read.
 func (h HA) Trusted() bool {
 	age := h.At.Sub(h.Updated)
 	return h.Quorate && h.Master != "" && !h.Updated.IsZero() && age <= HAMasterTimeout && age >= -HAMasterTimeout
 }
 
+// An HAReadFunc reads the current HA state, from the API or from /etc/pve.
 type HAReadFunc func(context.Context) (HA, error)

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// HAFromFiles returns a function that reads the HA state from the files below etcPVE, which is /etc/pve. It works without
-// the API. It ignores its context, because a read of pmxcfs cannot be interrupted. Only one call may run at a time.
+// HAFromFiles returns a function that reads the HA state from the files in etcPVE, which is /etc/pve. The function works without the API.
+// It ignores its context, because a read of pmxcfs cannot be interrupted. Only one call of it may run at a time.
 func HAFromFiles(etcPVE fs.FS, now func() time.Time) HAReadFunc {
 	var files parsedHAFiles
 	read := func(etcPVE fs.FS) (HA, error) { return files.read(etcPVE, now) }
@@ -26,7 +26,7 @@ func HAFromFiles(etcPVE fs.FS, now func() time.Time) HAReadFunc {
 	}
 }
 
-// parsedHAFiles has the files of the last read.
+// parsedHAFiles caches the HA files of the last read, so that a file is parsed again only if it has changed.
 type parsedHAFiles struct {
 	members   MembersFile
 	manager   parsedFile[haManager]
@@ -54,9 +54,9 @@ func (f *parsedHAFiles) read(etcPVE fs.FS, now func() time.Time) (HA, error) {
 	return h, nil
 }
 
-// readLRMs returns the status of each node. As in the API, a bad file costs only its own node.
+// readLRMs returns the status of the LRM of each node. As in the API, a node whose file cannot be read is left out, and is no error.
 func (f *parsedHAFiles) readLRMs(etcPVE fs.FS, members Members) map[string]haLRM {
-	nodes := members.Nodes // not the directories: those of removed nodes stay
+	nodes := members.Nodes // not from the directories below nodes/, because those of removed nodes stay
 	if len(nodes) == 0 {
 		nodes = []Member{{Name: members.Node}}
 	}
@@ -73,13 +73,14 @@ func (f *parsedHAFiles) readLRMs(etcPVE fs.FS, members Members) map[string]haLRM
 	return lrms
 }
 
-// A parsedFile is read each time, but parsed only if its text has changed. The times in pmxcfs have only whole seconds.
+// A parsedFile is read each time, but parsed only if its text has changed. The modification time cannot show a change, because pmxcfs
+// stores only whole seconds.
 type parsedFile[T any] struct {
 	text  []byte
 	value T
 }
 
-// read returns the zero value for a file that is missing or empty, as those of HA are if it was never used.
+// read returns the parsed file. A missing or empty file gives the zero value: the files of HA are so if HA was never used.
 func (f *parsedFile[T]) read(etcPVE fs.FS, name string, parse func([]byte) (T, error)) (T, error) {
 	var zero T
 	text, err := ReadFileIfExists(etcPVE, name)
@@ -96,7 +97,8 @@ func (f *parsedFile[T]) read(etcPVE fs.FS, name string, parse func([]byte) (T, e
 	return f.value, nil
 }
 
-// parseHAStatus reads a status like the same one within a reply of the API: in one pass, unless it has a wrong value.
+// parseHAStatus reads the file manager_status or lrm_status, with the same rules as for that status within a reply of the API. Unlike
+// UnmarshalStrict, it needs only one pass over a text without wrong values.
 func parseHAStatus[T any](text []byte) (status T, err error) {
 	err = decodeValue(bytes.TrimSpace(text), reflect.ValueOf(&status).Elem(), "")
 	return status, err

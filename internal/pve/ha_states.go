@@ -27,13 +27,13 @@ const (
 type HAPhase int
 
 const (
-	// HAUnlisted is a state that is not in the table.
+	// HAUnlisted is the phase of a state that this package does not know.
 	HAUnlisted HAPhase = iota
 	// HAUnmanaged means that the resource has no state: it is new, or ignored.
 	HAUnmanaged
 	// HAOff means that the manager keeps the guest off.
 	HAOff
-	// HAStopping means that the guest can still run.
+	// HAStopping means that the manager has requested a stop, and the guest may still run.
 	HAStopping
 	// HAStarting means that the guest is off, and the manager is about to start it.
 	HAStarting
@@ -81,7 +81,7 @@ type HARequest string
 const (
 	HARequestStarted  HARequest = "started"
 	HARequestStopped  HARequest = "stopped"
-	HARequestDisabled HARequest = "disabled" // stopped, and not moved from a lost node; it also ends the state error
+	HARequestDisabled HARequest = "disabled" // stopped, and not moved from a lost node; this request also ends the state error
 	HARequestIgnored  HARequest = "ignored"
 )
 
@@ -103,7 +103,7 @@ var haRequests = map[HARequest]haDuty{
 	HARequestIgnored:  leavesAlone,
 }
 
-// ParseHARequest replaces "enabled", the old word for started.
+// ParseHARequest returns the request for a value of the option "state". It translates "enabled", the old word for "started".
 func ParseHARequest(word string) HARequest {
 	if word == "enabled" {
 		return HARequestStarted
@@ -112,19 +112,20 @@ func ParseHARequest(word string) HARequest {
 	return HARequest(word)
 }
 
-// IsManaged reports whether the HA manager decides whether and where the guest runs. That includes a request that is not in the table.
+// IsManaged reports whether the HA manager decides whether and where the guest runs. A request that this package does not know counts as
+// managed.
 func (r HARequest) IsManaged() bool { return r != "" && haRequests[r] != leavesAlone }
 
 // KeepsOff reports whether the HA manager should keep the guest off.
 func (r HARequest) KeepsOff() bool { return haRequests[r] == keepsOff }
 
-// IsUnlisted reports whether the request is not in the table.
+// IsUnlisted reports whether the request is a value that this package does not know.
 func (r HARequest) IsUnlisted() bool { return r != "" && haRequests[r] == unknownDuty }
 
 // HARequestedStates returns all states that a user can request, sorted.
 func HARequestedStates() []string { return sortedWords(haRequests) }
 
-// The states of a node in the HA manager. They are strings, because the exported status has them.
+// The states of a node in the HA manager. They have no type of their own, because they are plain strings in the exported Go API.
 const (
 	HANodeOnline      = "online"
 	HANodeMaintenance = "maintenance"
@@ -133,7 +134,8 @@ const (
 	HANodeGone        = "gone"    // no longer configured; forgotten an hour later
 )
 
-// haNodeIsLost has $valid_node_states of pve-ha-manager, src/PVE/HA/NodeStatus.pm. Only an online node gets guests.
+// haNodeIsLost has the values of $valid_node_states in pve-ha-manager, src/PVE/HA/NodeStatus.pm, and for each whether the manager has lost
+// the node. A node in maintenance is not lost, but only an online node gets guests.
 var haNodeIsLost = map[string]bool{
 	HANodeOnline:      false,
 	HANodeMaintenance: false,
@@ -159,7 +161,8 @@ const (
 	LRMLostLock      LRMState = "lost_agent_lock"
 )
 
-// MayHaveWatchdog reports whether the node can reset itself if it loses quorum. That includes a state that is not listed.
+// MayHaveWatchdog reports whether an LRM in this state may have armed the watchdog, which resets the node if it loses quorum. A state that
+// this package does not know counts too.
 func (s LRMState) MayHaveWatchdog() bool { return s != LRMIdle }
 
 // An LRMMode is what the local resource manager of a node is doing.
@@ -168,13 +171,13 @@ type LRMMode string
 // The modes that pve-ha-manager, src/PVE/HA/LRM.pm, writes.
 const (
 	LRMModeActive      LRMMode = "active"
-	LRMModeRestart     LRMMode = "restart"     // it or its node restarts; the manager freezes its guests
+	LRMModeRestart     LRMMode = "restart"     // the LRM or its node restarts; the manager freezes the guests of the node
 	LRMModeShutdown    LRMMode = "shutdown"    // its node shuts down; the manager recovers its guests afterwards
 	LRMModeMaintenance LRMMode = "maintenance" // the manager moves its guests away
-	LRMModeDisarm      LRMMode = "disarm"      // it gives up its watchdog
+	LRMModeDisarm      LRMMode = "disarm"      // the LRM releases its watchdog
 )
 
-// sortedWords returns the keys of a table.
+// sortedWords returns the keys of a table as sorted strings.
 func sortedWords[Word ~string, Meaning comparable](table map[Word]Meaning) []string {
 	var words []string
 	for _, word := range slices.Sorted(maps.Keys(table)) {

@@ -20,7 +20,7 @@ type Interface struct {
 	Ports    List         `pve:"bridge_ports" sep:" "` // of a bridge
 	OVSPorts List         `pve:"ovs_ports" sep:" "`    // of an Open vSwitch bridge
 	Slaves   List         `pve:"slaves" sep:" "`       // of a bond
-	Below    string       `pve:"vlan-raw-device"`      // of a VLAN
+	Below    string       `pve:"vlan-raw-device"`      // of a VLAN: the interface that carries it
 	VLAN     int          `pve:"vlan-id"`
 	MTU      int          `pve:"mtu"` // 0: not set
 	Auto     Bool         `pve:"autostart" unset:"0"`
@@ -29,7 +29,7 @@ type Interface struct {
 	Rest Settings
 }
 
-// Interfaces are the network interfaces of a node. A PUT removes addresses, ports and slaves that it does not contain.
+// Interfaces describes the network interfaces of a node in the API. A PUT removes the addresses, ports and slaves that it does not contain.
 func Interfaces(node string) Objects[Interface] {
 	return Objects[Interface]{Path: "/nodes/" + node + "/network", Noun: "interface", Whole: []string{
 		"type", "autostart", "comments", "comments6", "mtu", "cidr", "cidr6", "gateway", "gateway6",
@@ -38,11 +38,12 @@ func Interfaces(node string) Objects[Interface] {
 	}}
 }
 
+// Addresses returns the IPv4 and the IPv6 address, as far as they are set.
 func (i Interface) Addresses() []netip.Prefix {
 	return slices.DeleteFunc([]netip.Prefix{i.Address4, i.Address6}, func(a netip.Prefix) bool { return !a.IsValid() })
 }
 
-// Family returns the address of the same family as another one.
+// Family returns the IPv4 address of the interface if the argument is an IPv4 prefix, and else its IPv6 address.
 func (i Interface) Family(of netip.Prefix) netip.Prefix {
 	if of.Addr().Is4() {
 		return i.Address4
@@ -50,9 +51,10 @@ func (i Interface) Family(of netip.Prefix) netip.Prefix {
 	return i.Address6
 }
 
-// Dropped returns what Proxmox VE removes from the file when it writes this interface, "" if nothing: a section without a
-// static address that uses DHCP or autoconfiguration, or has other lines. No parameter can keep it (update_network in
-// PVE::API2::Network).
+// Dropped describes what Proxmox VE would remove from /etc/network/interfaces when it writes this interface, or returns "".
+//
+// Proxmox VE removes a section inet or inet6 that has no static address. That is a loss if the section uses DHCP or autoconfiguration, or
+// has further lines. No parameter of the request can keep the section (update_network in PVE::API2::Network).
 func (i Interface) Dropped() string {
 	families := []struct {
 		name    string
@@ -99,11 +101,13 @@ func (i Interface) carriesMTU(mtu int) bool {
 // defaultMTU is the MTU of Ethernet.
 const defaultMTU = 1500
 
+// A Network is the network configuration of one node: its interfaces by name.
 type Network map[string]Interface
 
+// Names returns the sorted names of the interfaces.
 func (n Network) Names() []string { return slices.Sorted(maps.Keys(n)) }
 
-// Holding returns the name of the first interface that has an address, or "".
+// Holding returns the name of the first interface that has the address a, or "".
 func (n Network) Holding(a netip.Addr) string {
 	if names := n.Holders(a); len(names) > 0 {
 		return names[0]
@@ -111,7 +115,7 @@ func (n Network) Holding(a netip.Addr) string {
 	return ""
 }
 
-// Holders returns the names of the interfaces that have an address. In a routed mesh there are several.
+// Holders returns the names of the interfaces that have the address a. In a routed mesh, several interfaces have the same address.
 func (n Network) Holders(a netip.Addr) []string {
 	var names []string
 	for _, name := range n.Names() {
@@ -122,7 +126,8 @@ func (n Network) Holders(a netip.Addr) []string {
 	return names
 }
 
-// ParseNetworks reads a list of networks, as in ceph.conf. The web interface writes them with the address of a node: 10.0.0.11/24.
+// ParseNetworks reads a list of networks, as in ceph.conf. It clears the host bits, because the web interface writes a network with the
+// address of a node: 10.0.0.11/24.
 func ParseNetworks(s string) []netip.Prefix {
 	var out []netip.Prefix
 	for _, word := range ParseList(s) {
@@ -133,7 +138,8 @@ func ParseNetworks(s string) []netip.Prefix {
 	return out
 }
 
-// Missing returns whether the node does not have an interface. A removed network card can still be configured.
+// Missing returns whether the node lacks an interface: it is not configured, or it is a network card that is still configured but was
+// removed.
 func (n Network) Missing(name string) bool {
 	i, configured := n[name]
 	if !configured {
@@ -152,7 +158,7 @@ func (n Network) reportsExistence() bool {
 	return false
 }
 
-// MTU returns the MTU of an interface. The default is that of Ethernet, for a bond that of its slaves.
+// MTU returns the MTU of an interface. If none is set, a bond has the smallest MTU of its slaves, and another interface has defaultMTU.
 func (n Network) MTU(name string) int {
 	i := n[name]
 	switch {
@@ -173,10 +179,11 @@ func (n Network) MTU(name string) int {
 	return least
 }
 
-// vlanName matches a VLAN that needs no entry: eno1.50.
+// vlanName matches the name of a VLAN such as eno1.50. Such a VLAN can be used without an entry of its own.
 var vlanName = regexp.MustCompile(`^(.+)\.\d+$`)
 
-// Refused returns why Proxmox VE would refuse a configuration, by interface (PVE::Network::Interfaces; seen on 9.2).
+// Refused returns, by interface, why Proxmox VE would refuse this configuration. The checks are those of PVE::Network::Interfaces, as seen
+// on Proxmox VE 9.2.
 func (n Network) Refused() map[string]string {
 	reasons := map[string]string{}
 	owners := map[string]string{}    // the bridge or bond of each port

@@ -11,13 +11,14 @@ import (
 
 // Members are the nodes of a cluster as pmxcfs on one of them sees them, from the file .members or the API.
 type Members struct {
-	Node    string // that answered
+	Node    string // the node whose view this is
 	Name    string // of the cluster, "" outside of a cluster
 	Quorate bool
 	Version Int // of corosync.conf
 	Nodes   []Member
 }
 
+// A Member is a node of the cluster.
 type Member struct {
 	Name string
 	ID   Int
@@ -30,7 +31,7 @@ type Member struct {
 // Serves returns whether the node can write the configuration. A standalone node needs no quorum.
 func (m Members) Serves() bool { return m.Name == "" || m.Quorate }
 
-// Has returns whether a node is a member, and whether it is online.
+// Has returns whether the cluster has a node of this name, and whether that node is online.
 func (m Members) Has(name string) (listed, online bool) {
 	for _, n := range m.Nodes {
 		if n.Name == name {
@@ -40,11 +41,13 @@ func (m Members) Has(name string) (listed, online bool) {
 	return false, false
 }
 
+// ReadMembers reads the members from the API. Unlike Client.ClusterStatus, it returns no members if a row cannot be read.
 func ReadMembers(ctx context.Context, api API) (Members, error) {
 	rows, err := readAllRows(ctx, api, "/cluster/status", (*statusRow).complete)
 	return membersOf(rows), err
 }
 
+// A statusRow is a row of /cluster/status: the cluster itself, or a node.
 type statusRow struct {
 	Type    string `json:"type"`
 	Name    Text   `json:"name"`
@@ -59,6 +62,7 @@ type statusRow struct {
 
 func (*statusRow) optionalFields() []string { return []string{"version", "level"} }
 
+// complete reports whether the row has the fields that its type requires.
 func (r *statusRow) complete() bool {
 	switch {
 	case r.Type == "", r.Name == "":
@@ -91,7 +95,7 @@ func membersOf(rows []statusRow) (m Members) {
 // ReadMembersFile reads the file .members once.
 func ReadMembersFile(fsys fs.FS) (Members, error) { return new(MembersFile).Read(fsys) }
 
-// A MembersFile is read each time, but parsed only if its text has changed. It is not safe for concurrent use.
+// A MembersFile reads the file .members repeatedly, and parses it only if its text has changed. It is not safe for concurrent use.
 type MembersFile struct{ last parsedFile[Members] }
 
 // Read returns the members. The caller must not change them.
@@ -112,6 +116,7 @@ func (f *MembersFile) Read(fsys fs.FS) (Members, error) {
 	return m, nil
 }
 
+// ParseMembers reads the text of the file .members.
 func ParseMembers(b []byte) (Members, error) {
 	var file struct {
 		NodeName Text `json:"nodename"`

@@ -22,7 +22,7 @@ const (
 	NeedUSB                          // a USB device without a mapping; QEMU starts without it
 	NeedPath                         // a directory or disk of the node with data of the guest
 	NeedDevice                       // a device file of the node
-	NeedOptional                     // a path of the node without which the guest starts too; but see NeedsCDDrive
+	NeedOptional                     // an optional mount, or the node's CD drive, which only some VMs require (NeedsCDDrive)
 	NeedNUMA                         // a NUMA node, as its path in /sys
 )
 
@@ -37,22 +37,25 @@ type Need struct {
 	Exclusive   bool // of a PCI device or its mapping: only one guest can use a device
 }
 
-// IsOfNode reports whether the need is data or hardware of the guest's node, for which the configuration names no replacement.
+// IsOfNode reports whether the need ties the guest to its node: it is a local path or a device, and is neither marked as shared nor mapped
+// to other nodes.
 func (n Need) IsOfNode() bool {
 	return !n.Shared && slices.Contains([]NeedKind{NeedPath, NeedDevice, NeedOptional, NeedPCI, NeedUSB}, n.Kind)
 }
 
-// PreventsMigration reports whether HA cannot relocate a stopped guest with this need. Devices do not prevent that: HA migrates a
-// VM with the option force, and nothing checks the devices and raw mounts of a container.
+// PreventsMigration reports whether HA cannot relocate a stopped guest with this need, which is so for local paths and the node's CD drive.
+// Other devices do not prevent a relocation: HA migrates a VM with the option force, and Proxmox VE does not check the devices and raw LXC
+// mounts of a container.
 func (n Need) PreventsMigration() bool {
 	isLocalData := n.Kind == NeedPath && !n.Shared && n.Key != RawMountKey
 	return isLocalData || n.IsCDDrive()
 }
 
-// IsCDDrive reports whether the need is that of a VM for the CD drive of its node.
+// IsCDDrive reports whether the need is the physical CD drive of the node, used by a VM.
 func (n Need) IsCDDrive() bool { return n.Kind == NeedOptional && n.Key != RawMountKey }
 
-// RawMountKey is the setting of LXC for a mount. A container can have it several times: its value in Settings has a line for each.
+// RawMountKey is the key of a raw LXC mount in the configuration of a container. The key can occur several times, so its value in Settings
+// has one line for each mount.
 const RawMountKey = "lxc.mount.entry"
 
 // Storage returns the storage of a volume or file, "" for other needs.
@@ -64,32 +67,33 @@ func (n Need) Storage() string {
 	return storage
 }
 
-// content returns the content type of a file: iso or snippets.
+// content returns the content type of a need for a file, such as iso in local:iso/debian.iso, or snippets.
 func (n Need) content() string {
 	_, name, _ := strings.Cut(n.Name, ":")
 	content, _, _ := strings.Cut(name, "/")
 	return content
 }
 
-// GuestNeeds are all that a guest needs to start, beside memory.
+// GuestNeeds has everything that a guest needs on a node to start, except memory.
 type GuestNeeds struct {
-	Node     string   // that had the guest when its configuration was read
+	Node     string   // the node that had the guest when its configuration was read
 	Kind     string   // KindVM or KindContainer
 	Arch     string   // the option arch; a VM without it has the architecture of its node
 	KVM      Bool     // the option kvm of a VM
 	HostCPU  string   // the CPU type of a VM if it passes on the features of the node: host or max
 	Needs    []Need   // ordered by key
 	CPUs     int      // of a VM; 0 for a container, which starts with fewer cores too
-	CPUType  string   // of a VM that starts only if the CPU of the node has certain features, else ""
-	CPUFlags []string // that change CPUType: +aes, -pcid
+	CPUType  string   // the CPU type of a VM if that type requires certain features of the node's CPU, else ""
+	CPUFlags []string // the flags that change CPUType: +aes, -pcid
 	FirstCPU int      // the lowest CPU in the affinity of a VM
 	Machine  string   // the machine type of a VM, if it has a version: pc-q35-9.0
 	Balloon  int64    // see Guest.Balloon
-	// UnusedOn are the storages of its unused disks. A start does not need them, but a migration does.
+	// UnusedOn are the storages of the guest's unused disks. A start does not need these storages, but a migration does.
 	UnusedOn []string
 }
 
-// ParseGuestFile returns the configuration with which a guest starts next: with pending changes, and without snapshots.
+// ParseGuestFile reads the configuration file of a guest, and returns the settings with which the guest starts next: it applies the pending
+// changes, and skips the snapshots.
 func ParseGuestFile(text string) Settings {
 	config := Settings{}
 	applies := true // false in the section of a snapshot, and in other sections that are no pending changes
@@ -119,7 +123,8 @@ func ParseGuestFile(text string) Settings {
 	return config
 }
 
-// ParseMovingGuest returns the configuration with which a guest runs after a migration.
+// ParseMovingGuest reads the configuration file of a guest, and returns the settings with which the guest runs after a migration. A live
+// migration does not apply the pending changes.
 func ParseMovingGuest(g Guest, text string) Settings {
 	if g.MovesLive() {
 		text, _, _ = strings.Cut(text, "\n[")
@@ -127,8 +132,8 @@ func ParseMovingGuest(g Guest, text string) Settings {
 	return ParseGuestFile(text)
 }
 
-// MovesLive reports whether a migration keeps the guest running. Proxmox VE then applies no pending changes, and does not read the
-// snippets of cloud-init (vm_start_nolock in PVE::QemuServer).
+// MovesLive reports whether a migration keeps the guest running. On the target of such a migration, Proxmox VE applies no pending changes,
+// and does not read the snippets of cloud-init (vm_start_nolock in PVE::QemuServer).
 func (g Guest) MovesLive() bool { return g.Kind == KindVM && g.IsOn() }
 
 // IsCloudInitSnippet reports whether the need is a file from which Proxmox VE creates the cloud-init disk.
@@ -178,7 +183,7 @@ func (g *GuestNeeds) addVMNeeds(config Settings) {
 		g.Machine = machine
 	}
 
-	// A PCI device pins all memory, and without shares the node does not change the balloon.
+	// Ballooning has no effect with a PCI device or huge pages, which pin all memory. With shares=0, the node does not resize the balloon.
 	hasPCI := slices.ContainsFunc(g.Needs, func(n Need) bool { return strings.HasPrefix(n.Key, "hostpci") })
 	if !hasPCI && config["hugepages"] == "" && config["shares"] != "0" {
 		g.Balloon = int64(numberOr(config["balloon"], 0)) << 20 // from MiB
@@ -191,7 +196,7 @@ func (g GuestNeeds) AllowsKVM() bool {
 	return g.Kind == KindVM && !isSwitchedOff
 }
 
-// needsOfSetting returns the needs of one setting. name is its key without the number.
+// needsOfSetting returns the needs of one setting of a guest. name is the key without its number, such as scsi for scsi0.
 func needsOfSetting(name, value string) []Need {
 	switch name {
 	case "ide", "sata", "scsi", "virtio", "efidisk", "tpmstate", "vmstate", "rootfs", "mp":
@@ -226,7 +231,7 @@ func needsOfSetting(name, value string) []Need {
 	return nil
 }
 
-// isOnEachNode reports whether a path is one of the kernel that does not depend on hardware.
+// isOnEachNode reports whether a path belongs to the kernel and exists on every node, whatever its hardware.
 func isOnEachNode(path string) bool {
 	return slices.Contains([]string{
 		"/dev/net", "/dev/net/tun", "/dev/fuse", "/dev/kmsg", "/dev/null", "/dev/random", "/dev/urandom",
@@ -234,7 +239,7 @@ func isOnEachNode(path string) bool {
 	}, path)
 }
 
-// rawMountNeeds returns the sources of mounts in the format of fstab.
+// rawMountNeeds returns a need for the source path of each raw LXC mount. The lines have the format of fstab.
 func rawMountNeeds(lines string) (all []Need) {
 	for line := range strings.Lines(lines) {
 		fields := strings.Fields(line)
@@ -258,7 +263,8 @@ func rawMountNeeds(lines string) (all []Need) {
 	return all
 }
 
-// numaNeeds returns the highest NUMA node to which memory is bound. Each machine has node 0.
+// numaNeeds returns a need for the highest NUMA node of the host to which the memory of a VM is bound. Node 0 gives no need, because each
+// machine has it.
 func numaNeeds(p Properties) []Need {
 	if _, last := bounds(p["hostnodes"]); last > 0 {
 		return []Need{{Kind: NeedNUMA, Name: fmt.Sprint("/sys/devices/system/node/node", last)}}
@@ -278,6 +284,7 @@ func bounds(list string) (first, last int) {
 	return slices.Min(all), slices.Max(all)
 }
 
+// diskNeeds returns the need of a disk, a CD-ROM or a mount point. An empty drive has none.
 func diskNeeds(p Properties) []Need {
 	n := Need{Kind: NeedVolume, Name: cmp.Or(p["file"], p["volume"], p[""])}
 	switch {
@@ -299,6 +306,7 @@ func diskNeeds(p Properties) []Need {
 	return []Need{n}
 }
 
+// pciNeeds returns the needs of a setting hostpciN. A mediated device (mdev) is not exclusive: several guests can share it.
 func pciNeeds(p Properties) []Need {
 	if mapping := p["mapping"]; mapping != "" {
 		return []Need{{Kind: NeedMapping, Name: "pci/" + mapping, Exclusive: p["mdev"] == ""}}
@@ -310,6 +318,7 @@ func pciNeeds(p Properties) []Need {
 	return all
 }
 
+// usbNeeds returns the need of a setting usbN. A SPICE port has none, because its device is on the user's computer.
 func usbNeeds(p Properties) []Need {
 	if mapping := p["mapping"]; mapping != "" {
 		return []Need{{Kind: NeedMapping, Name: "usb/" + mapping}}

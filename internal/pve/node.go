@@ -8,12 +8,14 @@ import (
 	proxmox "github.com/luthermonson/go-proxmox"
 )
 
-// NodePath returns a path that the node itself answers. While it is down, requests fail with NodeUnreachable.
+// NodePath returns the path /nodes/NODE/REST. The API forwards a request for it to that node, so the request fails with NodeUnreachable
+// while the node is down.
 func NodePath(node, rest string) string { return "/nodes/" + url.PathEscape(node) + "/" + rest }
 
 // A Subscription is the support contract of a node.
 type Subscription = proxmox.Subscription
 
+// Subscription reads the subscription of a node.
 func (c *Client) Subscription(ctx context.Context, node string) (Subscription, error) {
 	var found Subscription
 	err := c.sendAndCount(ctx, http.MethodGet, NodePath(node, "subscription"), func(ctx context.Context) error {
@@ -49,7 +51,7 @@ func (*ReplicationJob) optionalFields() []string {
 	return []string{"duration", "last_sync", "last_try", "next_sync", "fail_count"}
 }
 
-// check makes impossible numbers unknown, and reports whether the row is complete.
+// check marks impossible numbers, such as negative times, as not known. It reports whether the job has its ID.
 func (j *ReplicationJob) check() bool {
 	forgetNegative(&j.LastSync, &j.LastTry, &j.NextSync, &j.FailCount)
 	forgetImpossible(&j.Duration)

@@ -11,11 +11,12 @@ import (
 	"strings"
 )
 
-// An object of the configuration is a struct. A field with a tag `pve:"NAME"` is a property that this program uses. The
-// field Rest has all other properties, so that a changed object keeps them. The first field is the name.
+// An object of the configuration, such as a Storage, is a struct. A field with a tag `pve:"NAME"` is a property that this program
+// uses. The field Rest has all other properties, so that a changed object keeps them. The first field is the name of the object.
 //
 // The tag `unset` is the default of a property. The tag `sep` is the separator of a list, by default a comma.
 
+// readObject fills the object to which o points from the properties in s.
 func readObject(s Settings, o any) {
 	v := reflect.ValueOf(o).Elem()
 	rest := maps.Clone(s)
@@ -26,7 +27,7 @@ func readObject(s Settings, o any) {
 			continue
 		}
 		if readField(v.Field(i), text) != nil {
-			v.Field(i).SetZero() // a value with another form stays in Rest
+			v.Field(i).SetZero() // a value that does not fit the type of its field stays in Rest
 			continue
 		}
 		delete(rest, name)
@@ -34,6 +35,7 @@ func readObject(s Settings, o any) {
 	v.FieldByName("Rest").Set(reflect.ValueOf(rest))
 }
 
+// readField sets a field of an object from the text of its property.
 func readField(f reflect.Value, text string) error {
 	var err error
 	switch p := f.Addr().Interface().(type) {
@@ -77,6 +79,7 @@ func settings(o any) Settings {
 	return out
 }
 
+// fieldText returns a field of an object as the text of its property, or "" if the field is not set. sep separates the words of a List.
 func fieldText(f reflect.Value, sep string) string {
 	switch x := f.Interface().(type) {
 	case Int:
@@ -101,10 +104,11 @@ func fieldText(f reflect.Value, sep string) string {
 	return fmt.Sprint(f.Interface())
 }
 
-// A Difference is a property with another value than the wanted one. "" means that it is not set.
+// A Difference is a property whose current value (From) is not the wanted one (To). "" means that the property is not set.
 type Difference struct{ Field, From, To string }
 
-// Differences compares two objects. The default is the same as no value, and the order of a list has no meaning.
+// Differences returns the properties in which two objects differ. A property that is not set equals its default, and the order of a list
+// does not matter.
 func Differences[T any](have, want T) []Difference {
 	from, to := settings(have), settings(want)
 	var out []Difference
@@ -116,6 +120,7 @@ func Differences[T any](have, want T) []Difference {
 	return out
 }
 
+// sameSetting reports whether a and b mean the same as values of the property name of an object of type T.
 func sameSetting[T any](name, a, b string) bool {
 	if a == b {
 		return true

@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// Objects describes one kind of objects: their path, and what a PUT must contain so that it changes nothing else.
+// Objects describes one kind of objects in the API: their path, and what a PUT must contain so that it changes only the intended
+// properties.
 type Objects[T any] struct {
 	Path string // of the list; an object is at PATH/NAME
 	Noun string // for messages: "HA rule"
@@ -20,7 +21,7 @@ type Objects[T any] struct {
 	Whole  []string // properties that a PUT removes if it does not contain them
 	Always []string // properties that a PUT must contain
 	Fixed  []string // properties that cannot be changed
-	Digest bool     // a PUT takes the digest of the object that was read, and fails if another user has changed it since
+	Digest bool     // a PUT sends the digest of the last read, and fails if another user has changed the object since
 }
 
 // List reads all objects.
@@ -45,7 +46,7 @@ func (k Objects[T]) List(ctx context.Context, api API) ([]T, error) {
 	return out, nil
 }
 
-// ByName reads all objects, by their names. An object without siblings has the name "".
+// ByName reads all objects, by their names. If k.One is set, the only object has the name "".
 func (k Objects[T]) ByName(ctx context.Context, api API) (map[string]T, error) {
 	all, err := k.List(ctx, api)
 	if err != nil {
@@ -65,7 +66,8 @@ func (k Objects[T]) name(o T) string {
 	return fmt.Sprint(reflect.ValueOf(o).Field(0).Interface())
 }
 
-// Create creates an object. secrets are other parameters. It returns the UPID of a task, or "".
+// Create creates an object. secrets are further parameters of the request that are no fields of T, such as a password. It returns the UPID
+// if the API has started a task, and else "".
 func (k Objects[T]) Create(ctx context.Context, api API, o T, secrets Params) (upid string, err error) {
 	p := Params{}
 	for name, value := range settings(o) {
@@ -75,7 +77,8 @@ func (k Objects[T]) Create(ctx context.Context, api API, o T, secrets Params) (u
 	return k.send(ctx, api, "POST", k.Path, p)
 }
 
-// Update reads an object again, and sends the changes that edit makes. It returns the UPID of a task, or "".
+// Update reads the current object, calls edit on a copy, and sends the changes, if there are any. It returns the UPID if the API has
+// started a task, and else "".
 func (k Objects[T]) Update(ctx context.Context, api API, name string, edit func(*T)) (upid string, err error) {
 	all, err := k.ByName(ctx, api)
 	if err != nil {
@@ -133,6 +136,7 @@ func (k Objects[T]) params(have, want T) Params {
 	return p
 }
 
+// send makes a request that changes an object. It returns the UPID if the API has started a task, and else "".
 func (k Objects[T]) send(ctx context.Context, api API, method, path string, p Params) (upid string, err error) {
 	var reply json.RawMessage
 	if err := api.Do(ctx, method, path, p, &reply); err != nil {
@@ -144,9 +148,9 @@ func (k Objects[T]) send(ctx context.Context, api API, method, path string, p Pa
 	return upid, nil
 }
 
-// Edit returns have after edit, and the changes.
+// Edit calls edit on a copy of have, and returns the copy and its differences from have.
 func Edit[T any](have T, edit func(*T)) (want T, changes []Difference) {
-	readObject(settings(have), &want) // a copy
+	readObject(settings(have), &want) // a deep copy, so that edit cannot change the maps and lists of have
 	edit(&want)
 	return want, Differences(have, want)
 }

@@ -12,24 +12,25 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 )
 
-// Offers are what the nodes have of that which HA guests need. What could not be read is missing.
+// Offers says which of the things that HA guests need each node has, such as bridges, files and CPU features. What could not be read is
+// missing.
 type Offers struct {
 	Version Version
 	Nodes   map[string]NodeOffer
-	Self    string // the node of an exporter, which sees paths and USB devices only there; "" for a command
-	Unread  error  // of the reads that have failed
+	Self    string // the node of the exporter, which can check paths and USB devices only on its own node; "" for a command
+	Unread  error  // the errors of the reads that have failed
 }
 
-// A NodeOffer is what one node has.
+// A NodeOffer says which of the things that guests need one node has.
 type NodeOffer struct {
-	Has      map[string]bool // bridges, files, paths and mappings, by Need.Name
+	Has      map[string]bool // bridges, files, paths and mappings, by Need.Name; no entry means unknown
 	CPU      CPU
 	PCI      PCIDevices        // nil if they were not read
 	Machine  []int             // the newest machine version of QEMU; nil if it was not read
 	Replicas map[int][]Replica // of the node's guests, by VMID; nil if they were not read
 	// NoWatchdog is true if watchdog-mux is known not to run. The HA agent of the node then starts no guest.
 	NoWatchdog bool
-	Unread     error // of the requests to this node that have failed
+	Unread     error // the errors of the failed requests to this node
 }
 
 // A Replica is a copy of a guest's ZFS volumes on another node.
@@ -40,20 +41,22 @@ type Replica struct {
 	Removal  Text   `json:"remove_job"` // not empty if the copy is about to be deleted
 }
 
-// Questions are what has to be read from the nodes for a FailoverConfig. Their number does not grow with that of the guests.
+// Questions lists what has to be read from the nodes to check the needs of guests. Guests with the same need share one entry, so the number
+// of requests does not grow with the number of guests.
 type Questions struct {
-	Nodes      []string // that are online
-	Needs      []Need   // bridges, files, paths and mappings, without keys
-	Local      []string // storages of these files that are not shared
+	Nodes      []string // the nodes to read, which are online
+	Needs      []Need   // bridges, files, paths and mappings; only Kind and Name are set
+	Local      []string // the storages that are not shared and hold a file in Needs
 	Replicated []string // NODE/VMID of the guests with local ZFS volumes
-	PCI        bool
-	Machines   bool
+	PCI        bool     // whether the PCI devices of the nodes are needed
+	Machines   bool     // whether the machine versions of QEMU are needed
 }
 
-// Questions returns what has to be read from some nodes for the HA guests.
+// Questions returns what has to be read from the given nodes to check the needs of the HA guests.
 func (c FailoverConfig) Questions(nodes []string) Questions { return c.questions(nodes, c.isUnderHA) }
 
-// StartQuestions returns what has to be read from some nodes for guests that move with their disks.
+// StartQuestions returns what has to be read from the given nodes to check whether guests can start there after a migration. A migration
+// takes the local disks along, so replicas do not matter.
 func (c FailoverConfig) StartQuestions(nodes []string, guests []Guest) Questions {
 	q := c.questions(nodes, func(vmid int) bool {
 		return slices.ContainsFunc(guests, func(g Guest) bool { return g.VMID == vmid })
@@ -62,6 +65,7 @@ func (c FailoverConfig) StartQuestions(nodes []string, guests []Guest) Questions
 	return q
 }
 
+// questions returns the Questions for the guests for which counts is true.
 func (c FailoverConfig) questions(nodes []string, counts func(vmid int) bool) Questions {
 	q := Questions{Nodes: nodes}
 	needs := map[Need]bool{}
@@ -101,7 +105,7 @@ func (c FailoverConfig) isUnderHA(vmid int) bool {
 	return isVM || isContainer
 }
 
-// Equal reports whether two Questions have the same answers.
+// Equal reports whether two Questions ask for the same, so that the Offers read for one also serve the other.
 func (q Questions) Equal(o Questions) bool {
 	return q.PCI == o.PCI && q.Machines == o.Machines && slices.Equal(q.Nodes, o.Nodes) && slices.Equal(q.Needs, o.Needs) &&
 		slices.Equal(q.Local, o.Local) && slices.Equal(q.Replicated, o.Replicated)
@@ -110,7 +114,7 @@ func (q Questions) Equal(o Questions) bool {
 // parallelNodes is the number of nodes that are asked at the same time.
 const parallelNodes = 4
 
-// ReadOffers answers the questions as far as the API can. It needs quorum, and only the privileges of the role PVEAuditor.
+// ReadOffers reads what q asks for, as far as the API shows it. It needs quorum, and only the privileges of the role PVEAuditor.
 func ReadOffers(ctx context.Context, api API, q Questions) Offers {
 	o := Offers{Nodes: map[string]NodeOffer{}}
 	version, versionErr := Read[Version](ctx, api, "/version")
@@ -144,8 +148,8 @@ func ReadOffers(ctx context.Context, api API, q Questions) Offers {
 	return o
 }
 
-// forgetIfHidden makes a need unknown that no node seems to have. The API leaves out bridges and snippets for which the user has
-// no privilege, and bridges that are not in /etc/network/interfaces.
+// forgetIfHidden marks a bridge or a snippet as unknown if no node seems to have it, because the API may only be hiding it. The API leaves
+// out bridges and snippets for which the user has no privilege, and bridges that are not in /etc/network/interfaces.
 func (o Offers) forgetIfHidden(name string) {
 	for _, n := range o.Nodes {
 		if n.Has[name] {
@@ -164,7 +168,7 @@ func (n *NodeOffer) readBridges(ctx context.Context, api API, node string, q Que
 
 	rows, err := Read[[]struct {
 		Name   string `json:"iface"`
-		Active Bool   `json:"active"` // not for a bridge that waits in interfaces.new
+		Active Bool   `json:"active"` // false for a bridge that is only in the pending file interfaces.new
 	}](ctx, api, NodePath(node, "network?type=any_bridge"))
 	if err != nil {
 		return err
@@ -200,11 +204,11 @@ func (n *NodeOffer) readReplicas(ctx context.Context, api API, node string, q Qu
 // A listing is a request for one type of files on a storage.
 type listing struct {
 	storage, content string
-	nodes            []string // for which the answer is valid; the first one is asked
+	nodes            []string // the nodes for which the answer is valid; the request goes to the first
 }
 
-// readFiles lists the ISO images and snippets. It asks only for storages that are active, because a request for one that hangs
-// would block a worker of pvedaemon.
+// readFiles notes for each node whether it has the ISO images and snippets in q. It lists only storages that are active, because a request
+// for a storage that hangs would block a worker of pvedaemon.
 func (o Offers) readFiles(ctx context.Context, api API, q Questions) error {
 	files := slices.DeleteFunc(slices.Clone(q.Needs), func(n Need) bool { return n.Kind != NeedFile })
 	if len(files) == 0 {
@@ -231,7 +235,8 @@ func (o Offers) readFiles(ctx context.Context, api API, q Questions) error {
 	return err
 }
 
-// listingsOf returns a listing for each shared storage, and for each node of the other storages. files are ordered by name.
+// listingsOf returns the requests that find files: for each content type, one for a shared storage, and one for each node of another
+// storage. files must be sorted by name.
 func listingsOf(files []Need, storages []Resource, q Questions) (all []listing) {
 	sameListing := func(a, b Need) bool { return a.Storage() == b.Storage() && a.content() == b.content() }
 	for _, file := range slices.CompactFunc(slices.Clone(files), sameListing) {
@@ -253,7 +258,7 @@ func listingsOf(files []Need, storages []Resource, q Questions) (all []listing) 
 	return all
 }
 
-// read returns the IDs of the files, nil with an error.
+// read returns the set of the volume IDs that the storage lists.
 func (l listing) read(ctx context.Context, api API) (map[string]bool, error) {
 	rows, err := Read[[]struct {
 		ID string `json:"volid"`

@@ -15,8 +15,8 @@ const (
 	ARM Architecture = "aarch64"
 )
 
-// ContainerHost returns the architecture of the nodes that run a container with this arch (PVE::LXC::Config), "" for an unlisted one.
-// always is false for 32-bit programs that only some processors of that architecture run.
+// ContainerHost returns the architecture that a node needs to run a container with the option arch (PVE::LXC::Config), or "" for an unknown
+// value. always is false for a 32-bit container that only some processors of that architecture can run.
 func ContainerHost(arch string) (host Architecture, always bool) {
 	switch arch {
 	case "amd64", "i386":
@@ -39,10 +39,10 @@ type CPU struct {
 	Model        string
 	Vendor       string
 	Flags        []string // as in /proc/cpuinfo; nil if they were not read
-	KVM          Bool     // it has VT-x or AMD-V; unknown for other architectures
+	KVM          Bool     // whether the CPU has VT-x or AMD-V; known only for x86_64
 }
 
-// CPUVendor returns the vendor of a CPU. In Proxmox VE 8, only the name of the model has it.
+// CPUVendor returns the vendor of a CPU. Proxmox VE 8 reports no vendor, so it is then derived from the name of the model.
 func CPUVendor(vendor, model string) string {
 	switch {
 	case vendor != "":
@@ -74,7 +74,7 @@ func (n *NodeOffer) readCPU(ctx context.Context, api API, node string) error {
 	}
 
 	n.CPU.Architecture = Architecture(status.Kernel.Machine)
-	if n.CPU.Architecture == "" && slices.Contains(n.CPU.Flags, "lm") { // long mode
+	if n.CPU.Architecture == "" && slices.Contains(n.CPU.Flags, "lm") { // only x86_64 has the flag for long mode
 		n.CPU.Architecture = X86
 	}
 	if n.CPU.Architecture == X86 && status.CPU.HVM != nil {
@@ -83,7 +83,8 @@ func (n *NodeOffer) readCPU(ctx context.Context, api API, node string) error {
 	return nil
 }
 
-// readArchitectures adds the architectures in the list of resources, which also has the nodes that do not answer.
+// readArchitectures sets the architecture of each node from /cluster/resources, which also lists the nodes that do not answer. asked are
+// the nodes whose CPU was requested directly.
 func (o Offers) readArchitectures(ctx context.Context, api API, asked []string) error {
 	rows, err := Read[[]struct {
 		Type string `json:"type"`
@@ -94,7 +95,8 @@ func (o Offers) readArchitectures(ctx context.Context, api API, asked []string) 
 		return err
 	}
 
-	// Since pve-manager 9.1.10, host-arch is missing only for x86_64. Before that, only unofficial ports had another architecture.
+	// A row without host-arch can be taken as x86_64 in two cases. Since pve-manager 9.1.10, the field is omitted only for x86_64. In older
+	// versions only unofficial ports have another architecture, which is unlikely if all asked nodes are x86_64.
 	major, minor := o.Version.Numbers()
 	listsOthers := slices.Compare([]int{major, minor}, []int{9, 2}) >= 0 // from 9.2 on
 	onlyX86 := !slices.ContainsFunc(asked, func(node string) bool { return o.Nodes[node].CPU.Architecture != X86 })
@@ -106,7 +108,7 @@ func (o Offers) readArchitectures(ctx context.Context, api API, asked []string) 
 			continue
 		case r.Arch != "":
 			n.CPU.Architecture = Architecture(r.Arch)
-		case n.CPU.Architecture != "":
+		case n.CPU.Architecture != "": // the node has reported its architecture itself
 		case listsOthers, onlyX86:
 			n.CPU.Architecture = X86
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/text/glob"
 )
 
-// What the API does not show is read on the node itself: by its exporter, or by a command over SSH.
+// This file checks the needs that the API does not show. They are read on the node itself: by its exporter, or by a command over SSH.
 
 // HostPath returns the path to test on a node: the node meets the need if that path exists. It returns "" for a need that cannot
 // be tested in this way, such as a volume or a PCI device.
@@ -33,11 +33,11 @@ func (c FailoverConfig) HostPath(node string, n Need) string {
 	return ""
 }
 
-// USBFiles matches the files idVendor and idProduct of each USB device. Their directory has the name of the port.
+// USBFiles is a glob pattern for the files idVendor and idProduct of each USB device. The directory of a device is named after its port.
 const USBFiles = "/sys/bus/usb/devices/*/id[VP]*"
 
-// USBMappings returns for each USB mapping among needs whether its device is plugged into a node (PVE::Mapping::USB). read returns
-// the USBFiles of the node by name, and is called only if there is such a mapping. If it fails, the result is empty.
+// USBMappings returns for each USB mapping among needs whether its device is plugged into a node (PVE::Mapping::USB). read returns the
+// content of the node's USBFiles by path, and is called only if needs has a USB mapping. If read fails, the result is empty.
 func (c FailoverConfig) USBMappings(node string, needs []Need, read func() (map[string]string, error)) map[string]bool {
 	has := map[string]bool{}
 	var usbMappings []string
@@ -71,8 +71,8 @@ func (c FailoverConfig) USBMappings(node string, needs []Need, read func() (map[
 	return has
 }
 
-// LocalNeeds returns which needs of HA guests the node of an exporter has, by their names. root is its root directory. Bind
-// mounts and snippets on shared storages are left out, because they can hang.
+// LocalNeeds returns, by Need.Name, whether the exporter's own node meets the needs of the HA guests. root is the root directory of the
+// node. Bind mounts and snippets on shared storages are not checked, because an access to them can hang.
 func (c FailoverConfig) LocalNeeds(node string, root fs.FS) map[string]bool {
 	needs := c.Questions(nil).Needs
 	has := c.USBMappings(node, needs, func() (map[string]string, error) { return readUSBFiles(root) })
@@ -97,7 +97,8 @@ func SandboxHides(name string) bool {
 	return slices.ContainsFunc(replaced, func(dir string) bool { return strings.HasPrefix(path.Clean(name)+"/", dir) })
 }
 
-// isHidden reports whether the sandbox hides a path, or the target of a link in it.
+// isHidden reports whether the sandbox of the exporter hides a path, either directly or after following its symbolic links. A loop of links
+// counts as hidden.
 func isHidden(root fs.FS, name string) bool {
 	const maxLinks = 40
 	for range maxLinks {

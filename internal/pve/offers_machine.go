@@ -21,8 +21,8 @@ func (n NodeOffer) RunsMachine(machine string) bool {
 	return slices.Compare(n.Machine, machineVersion(machine)) >= 0
 }
 
-// NeedsCDDrive reports whether a VM that uses the CD drive of its node fails to start without one. From machine version 10.0,
-// the default of Proxmox VE 9, QEMU gets a block device with an empty file name, and refuses it (PVE::QemuServer::Blockdev).
+// NeedsCDDrive reports whether a VM that uses the physical CD drive fails to start on a node without one. That is so from machine version
+// 10.0 on, the default of Proxmox VE 9: QEMU then gets a block device with an empty file name, and refuses it (PVE::QemuServer::Blockdev).
 func (g GuestNeeds) NeedsCDDrive(v Version) bool {
 	if pinned := machineVersion(g.Machine); pinned != nil {
 		return pinned[0] >= 10
@@ -31,6 +31,7 @@ func (g GuestNeeds) NeedsCDDrive(v Version) bool {
 	return major >= 9
 }
 
+// readMachine sets n.Machine to the newest machine version that the QEMU of the node supports, if q asks for it.
 func (n *NodeOffer) readMachine(ctx context.Context, api API, node string, q Questions) error {
 	if !q.Machines {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A MappedDevice is what a mapping has on one node, or a PCI device in the same form.
+// A MappedDevice is the entry of a resource mapping for one node. PCIDevices uses the same type for the real devices of a node.
 type MappedDevice struct {
 	Path       string // PCI addresses, a USB port or a directory; "" for a USB device on any port
 	ID         string // VENDOR:DEVICE
@@ -17,13 +17,13 @@ type MappedDevice struct {
 // NoIOMMUGroup is the IOMMUGroup of the PCI devices of a node whose IOMMU is off.
 const NoIOMMUGroup = "-1"
 
-// PCIDevices are those of a node, by their full addresses.
+// PCIDevices are the PCI devices of a node, by their full addresses, such as 0000:01:00.0.
 type PCIDevices map[string]MappedDevice
 
 // IsPCIMapping reports whether the need is a PCI device with a mapping.
 func (n Need) IsPCIMapping() bool { return n.Kind == NeedMapping && strings.HasPrefix(n.Name, "pci/") }
 
-// pciAddress returns an address with its domain.
+// pciAddress returns a PCI address in lower case, and adds the domain 0000 if the address has none.
 func pciAddress(address string) string {
 	if strings.Count(address, ":") == 1 {
 		address = "0000:" + address
@@ -33,14 +33,14 @@ func pciAddress(address string) string {
 
 // At returns the device at a PCI address. If the node has no device there, it returns the zero value.
 func (all PCIDevices) At(address string) MappedDevice {
-	if !strings.Contains(address, ".") { // all functions of the device
+	if !strings.Contains(address, ".") { // such an address means all functions of a device; the first stands for them
 		address += ".0"
 	}
 	return all[pciAddress(address)]
 }
 
-// Match reports whether each device of a mapping is as the mapping says. Else no VM starts with it (PVE::Mapping::PCI).
-// A mapping must name the subsystem and the IOMMU group, if the device has them.
+// Match reports whether the node's devices have the IDs and the IOMMU group that the entries of a mapping name. If not, no VM starts with
+// the mapping (PVE::Mapping::PCI). An entry also fails if it omits a subsystem or an IOMMU group that its device has.
 func (all PCIDevices) Match(mapped []MappedDevice) bool {
 	for _, want := range mapped {
 		for i, address := range ParseList(want.Path) {

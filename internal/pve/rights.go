@@ -12,10 +12,11 @@ import (
 	proxmox "github.com/luthermonson/go-proxmox"
 )
 
+// A Right is a privilege on a path that the exporter needs.
 type Right struct {
 	Privilege string
 	Path      string // of the ACL
-	Metrics   string // missing or incomplete without it
+	Metrics   string // the metrics that are missing or incomplete without the privilege
 }
 
 // String names the privilege, and what is missing without it.
@@ -34,8 +35,8 @@ func Rights() []Right {
 	}
 }
 
-// MissingRights returns those of Rights that the token or user does not have. If an ACL gives a privilege only below a
-// path (/vms/100), the privilege on the path is missing, because the API leaves out some rows.
+// MissingRights returns the entries of Rights that the token or user does not have. A privilege that an ACL gives only below the path, such
+// as on /vms/100, counts as missing, because the API then leaves out some rows.
 func (c *Client) MissingRights(ctx context.Context) (missing []Right, err error) {
 	var held proxmox.Permissions
 	err = c.sendAndCount(ctx, http.MethodGet, "/access/permissions", func(ctx context.Context) (err error) {
@@ -51,7 +52,8 @@ func (c *Client) MissingRights(ctx context.Context) (missing []Right, err error)
 	return slices.DeleteFunc(Rights(), func(r Right) bool { return hasPrivilege(held, r.Path, r.Privilege) }), nil
 }
 
-// TokenExpiry returns when the API token of the client expires. The zero time means never.
+// TokenExpiry returns when the API token of the client expires. The time is zero if the token never expires, or if the client uses no
+// token.
 func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 	login, err := c.transport.auth.credential(ctx)
 	if err != nil {
@@ -73,8 +75,8 @@ func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 	return time.Time{}, err
 }
 
-// holds returns whether held has a privilege on a path. Proxmox VE lists the well-known paths and those with an ACL. The
-// value of a privilege says whether it is also valid below the path.
+// hasPrivilege returns whether held has a privilege on a path. Proxmox VE lists only the well-known paths and those with an ACL, so another
+// path inherits from its nearest listed parent. The value of a privilege in held says whether it propagates to the paths below.
 func hasPrivilege(held proxmox.Permissions, path, privilege string) bool {
 	if privileges, listed := held[path]; listed {
 		_, ok := privileges[privilege]
@@ -89,6 +91,7 @@ func hasPrivilege(held proxmox.Permissions, path, privilege string) bool {
 	return false
 }
 
+// A User is a user of Proxmox VE, with its API tokens.
 type User struct {
 	ID      string  `json:"userid"`
 	Comment Text    `json:"comment" allow:"null"`
@@ -103,5 +106,5 @@ type Token struct {
 	ID      string `json:"tokenid"`
 	Comment Text   `json:"comment" allow:"null"`
 	Expire  Int    `json:"expire" allow:"null"`  // seconds since 1970, 0: never
-	PrivSep Bool   `json:"privsep" allow:"null"` // it has privileges of its own
+	PrivSep Bool   `json:"privsep" allow:"null"` // privilege separation: the token has only the privileges that are granted to it
 }

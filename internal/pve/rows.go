@@ -10,13 +10,14 @@ import (
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
-// A partialRow is usable without some of its fields. The others say what the row is about, and in which state it is.
+// A partialRow is a row of a list that stays usable if some of its fields are unreadable, such as sizes and rates. The fields that identify
+// the row or give its state are never optional.
 type partialRow interface {
-	// optionalFields returns the fields that are unknown if their value is unreadable.
+	// optionalFields returns the JSON names of the fields that are treated as not known if their value is unreadable.
 	optionalFields() []string
 }
 
-// decodeRow reads a row, if necessary without its optional fields that are unreadable.
+// decodeRow reads a row. If that fails for a partialRow, it drops the unreadable optional fields and reads the rest.
 func decodeRow[T any](text []byte) (row T, err error) {
 	err = json.Unmarshal(text, &row)
 	if err == nil {
@@ -44,7 +45,8 @@ func decodeRow[T any](text []byte) (row T, err error) {
 
 var errIncompleteRow = errors.New("a required field is missing")
 
-// readAllRows reads a list for a command. It fails if a row is not complete: a command must not take its subject as absent.
+// readAllRows reads a list for a command. Unlike the lists of a scrape, it fails if any row is incomplete, because a command must not
+// conclude from a dropped row that a guest or a node does not exist.
 func readAllRows[T any](ctx context.Context, api API, path string, complete func(*T) bool) ([]T, error) {
 	texts, err := Read[[]json.RawMessage](ctx, api, path)
 	if err != nil {
@@ -70,7 +72,7 @@ func rowError(index int, cause error, text []byte) error {
 	return &Error{Kind: Type, Text: fmt.Sprintf("row %d: %v in %.200s", index, cause, text)}
 }
 
-// forgetNegative makes sizes and counts unknown that cannot be right.
+// forgetNegative marks each negative size or count as not known.
 func forgetNegative(all ...*Int) {
 	for _, n := range all {
 		if n.V < 0 {
@@ -79,7 +81,7 @@ func forgetNegative(all ...*Int) {
 	}
 }
 
-// forgetImpossible is forgetNegative for rates and durations.
+// forgetImpossible marks each rate or duration as not known whose value no measurement can have, such as a negative one.
 func forgetImpossible(all ...*Float) {
 	for _, n := range all {
 		if !measured.Possible(n.V) {

@@ -8,12 +8,14 @@ import (
 
 // A Secret is a password, the secret of a token or a ticket. It is printed, logged and marshalled as ***.
 type Secret struct {
-	// Behind a pointer, because fmt prints unexported fields without asking their methods.
+	// The value is behind a pointer, so that fmt prints only an address: for a Secret in an unexported field, fmt does not call Format.
 	v *string
 }
 
+// NewSecret returns s as a Secret.
 func NewSecret(s string) Secret { return Secret{&s} }
 
+// Reveal returns the secret in plain text.
 func (s Secret) Reveal() string {
 	if s.v == nil {
 		return ""

@@ -33,7 +33,8 @@ func (s *Settings) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// settingText returns a property as text. The API returns some property strings as objects, but accepts only strings.
+// settingText returns a JSON value as the text of a property. The API returns some property strings as objects and some lists as arrays,
+// but accepts only strings in a request.
 func settingText(b json.RawMessage) (string, error) {
 	if s, ok := scalar(b); ok {
 		return s, nil
@@ -61,6 +62,7 @@ func settingText(b json.RawMessage) (string, error) {
 // Properties are a property string, such as vm-storage:vm-100-disk-0,size=8G. The part without = has the key "".
 type Properties map[string]string
 
+// ParseProperties reads a property string.
 func ParseProperties(s string) Properties {
 	out := Properties{}
 	for _, part := range strings.Split(s, ",") {

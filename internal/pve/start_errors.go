@@ -8,10 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// OtherStartError is the class of an error that fits no other one.
+// OtherStartError is the class of a start error that matches no known text.
 const OtherStartError = "other"
 
-// startErrors has the texts of qemu-server, pve-container, pve-storage and QEMU. The first class that fits counts.
+// startErrors has the classes of start errors, with the texts that qemu-server, pve-container, pve-storage and QEMU write for them. The
+// first class that matches a line counts.
 var startErrors = []struct {
 	class string
 	text  *lazyregexp.Regexp
@@ -27,10 +28,11 @@ var startErrors = []struct {
 	{"timeout", lazyregexp.New(`got timeout|timeout waiting`)},
 }
 
-// qemuCommand is in the error if QEMU fails. Its arguments name each part of the guest.
+// qemuCommand matches the command line of QEMU in the error of a failed start. It must be removed before a search for the cause, because
+// its arguments name each disk and device of the guest.
 var qemuCommand = lazyregexp.New(`command '(/usr/bin/taskset .*)?/usr/bin/(kvm|qemu-system-\w+) .*' failed`)
 
-// ClassOfStartError returns a word from a fixed set for the error of a task that did not start its guest, or for its log.
+// ClassOfStartError returns the class of a failed start of a guest, such as storage or memory. text is the error or the log of the task.
 func ClassOfStartError(text string) string {
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, "WARN") || strings.Contains(line, "warning:") || strings.Contains(line, "trying to continue") {

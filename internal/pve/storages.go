@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
+// A Storage is an entry of storage.cfg.
 type Storage struct {
 	ID       string     `pve:"storage"`
 	Type     string     `pve:"type"` // rbd, cephfs, pbs, nfs, dir, lvm, …
 	Content  List       `pve:"content"`
-	Nodes    List       `pve:"nodes"` // on which it is available; none means all
+	Nodes    List       `pve:"nodes"` // the nodes on which the storage is available; empty means all
 	Disabled Bool       `pve:"disable" unset:"0"`
 	Shared   Bool       `pve:"shared" unset:"0"`
 	Prune    Properties `pve:"prune-backups"`
@@ -33,11 +34,13 @@ type Storage struct {
 	Rest Settings
 }
 
+// Storages describes the storages in the API.
 func Storages() Objects[Storage] {
 	return Objects[Storage]{Path: "/storage", Noun: "storage", Digest: true,
 		Fixed: []string{"type", "server", "datastore", "export", "path", "pool", "data-pool", "fs-name"}}
 }
 
+// A BackupJob is a scheduled vzdump job.
 type BackupJob struct {
 	ID       string     `pve:"id"`
 	Schedule string     `pve:"schedule"` // a calendar event
@@ -57,6 +60,7 @@ type BackupJob struct {
 	Rest Settings
 }
 
+// includes reports whether the job selects a guest. It does not check whether the job is enabled.
 func (j BackupJob) includes(guest Resource) bool {
 	id := strconv.FormatInt(guest.VMID.V, 10)
 	switch {
@@ -70,10 +74,12 @@ func (j BackupJob) includes(guest Resource) bool {
 	return slices.Contains(j.VMIDs, id)
 }
 
+// BackupJobs describes the backup jobs in the API.
 func BackupJobs() Objects[BackupJob] {
 	return Objects[BackupJob]{Path: "/cluster/backup", Noun: "backup job"}
 }
 
+// Options are the options of the cluster, in datacenter.cfg.
 type Options struct {
 	Migration   Properties `pve:"migration"`
 	HA          Properties `pve:"ha"`
@@ -82,23 +88,26 @@ type Options struct {
 	Rest Settings
 }
 
-// TokenExpiry returns the latest expiry of a new API token in seconds since 1970, or 0 if it can be valid forever.
+// TokenExpiry returns the expiry to give a new API token under the token policy, in seconds since 1970. It is 0 if the token can be valid
+// forever, and a year from now if the policy requires an expiry but has no limit.
 func (o Options) TokenExpiry(now time.Time) int64 {
 	const year = 365 * 24 * 60 * 60
 	longest, err := strconv.ParseInt(o.TokenPolicy["max-lifetime"], 10, 64)
 	switch {
 	case err == nil:
-		return now.Unix() + longest - longest/100 // the clock of the node can be behind
+		return now.Unix() + longest - longest/100 // 1 % below the limit, because the clock of the node can be behind
 	case o.TokenPolicy["require-expiry"] == "1":
 		return now.Unix() + year
 	}
 	return 0
 }
 
+// ClusterOptions describes the options of the cluster in the API.
 func ClusterOptions() Objects[Options] {
 	return Objects[Options]{Path: "/cluster/options", Noun: "options of the cluster", One: true}
 }
 
+// A Disk is a disk or a partition of a node, as /nodes/NODE/disks/list returns it.
 type Disk struct {
 	Dev     string `json:"devpath"`
 	ByID    string `json:"by_id_link" allow:"null"`
@@ -117,7 +126,7 @@ type Disk struct {
 	Wearout Text   `json:"wearout" allow:"wrong"` // remaining life in percent, or N/A
 }
 
-// UnmarshalJSON refuses wrong values, also a wrong size: it selects the disks that are erased.
+// UnmarshalJSON refuses wrong values. That includes a wrong size, because provisioning selects by size which disks it erases.
 func (d *Disk) UnmarshalJSON(text []byte) error {
 	if err := UnmarshalStrict(text, d); err != nil {
 		return err
@@ -126,7 +135,7 @@ func (d *Disk) UnmarshalJSON(text []byte) error {
 		return nil
 	}
 
-	if percent, _ := strconv.ParseFloat(string(d.Wearout), 64); percent > 255 { // SMART has one byte for it
+	if percent, _ := strconv.ParseFloat(string(d.Wearout), 64); percent > 255 { // impossible: SMART stores the value in one byte
 		d.Wearout = ""
 	}
 	if d.OSD.V < -1 {
@@ -140,6 +149,7 @@ func (d *Disk) UnmarshalJSON(text []byte) error {
 	return UnmarshalStrict(text, &whole)
 }
 
+// OSDs returns the IDs of the OSDs on the disk.
 func (d Disk) OSDs() []int64 {
 	var out []int64
 	for _, o := range append(slices.Clone(d.OSDList), d.OSD) {
@@ -150,8 +160,8 @@ func (d Disk) OSDs() []int64 {
 	return out
 }
 
-// WithForeignOSD returns the disk as one that is only used, because its OSD belongs to another Ceph cluster. A disk of the system
-// stays one.
+// WithForeignOSD is for a disk whose OSD belongs to another Ceph cluster. It returns the disk without OSD IDs, and with Used naming that
+// OSD. A system disk keeps its value of Used, so that OfSystem stays true.
 func (d Disk) WithForeignOSD() Disk {
 	if !d.OfSystem() {
 		d.Used = Text(OSDID(d.OSDs()[0]).String() + " of another Ceph cluster")
@@ -161,6 +171,7 @@ func (d Disk) WithForeignOSD() Disk {
 	return d
 }
 
+// OfSystem reports whether the operating system uses the disk: it is mounted, or is an EFI or boot device.
 func (d Disk) OfSystem() bool {
 	return d.Mounted.V || d.Used == "mounted" || d.Used == "EFI" || strings.Contains(strings.ToLower(string(d.Used)), "boot")
 }

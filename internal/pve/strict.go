@@ -22,14 +22,15 @@ func ReadStrict[T any](ctx context.Context, api API, path string) (T, error) {
 	return out, requestError(http.MethodGet, path, err)
 }
 
-// UnmarshalStrict is json.Unmarshal, but null and negative numbers are errors. json.Unmarshal reads null as "none": no health
-// checks, no OSDs, a disk that is not used. A field may be missing. The tag `allow` of a field permits more:
+// UnmarshalStrict is json.Unmarshal, but null and negative numbers are errors. json.Unmarshal reads null as the zero value, which
+// would look like a real answer: no health checks, no OSDs, a disk that is not used. A missing field is no error. The tag `allow` of a
+// field permits more:
 //
-//	null      Perl writes it for a value that is not set
+//	null      the value null, which Perl writes for a value that is not set
 //	negative  a number below 0
 //	wrong     any wrong value; the field is unknown then, and the others stay valid
 //
-// The method UnmarshalJSON of a struct can call it.
+// The method UnmarshalJSON of a struct can call UnmarshalStrict on its own receiver: that causes no endless recursion.
 func UnmarshalStrict[T any](text []byte, out *T) error {
 	v := reflect.ValueOf(out).Elem()
 	switch {
@@ -41,11 +42,12 @@ func UnmarshalStrict[T any](text []byte, out *T) error {
 	return decodeValue(text, v, "")
 }
 
+// decodeValue reads text into v with the rules of UnmarshalStrict. allow is the tag `allow` of the field.
 func decodeValue(text []byte, v reflect.Value, allow string) error {
 	into := v.Addr().Interface()
 	_, decodesItself := into.(json.Unmarshaler)
 	switch {
-	case decodesItself && v.Kind() == reflect.Float64: // a measured.Number, whose zero value is not unknown
+	case decodesItself && v.Kind() == reflect.Float64: // a measured.Number must see null too, to mark itself as unknown
 		return json.Unmarshal(text, into)
 	case string(text) == "null" && strings.Contains(allow, "null"):
 		return nil
@@ -78,7 +80,8 @@ func decodeValue(text []byte, v reflect.Value, allow string) error {
 	return err
 }
 
-// mayHideWrongValue saves reading a large answer value by value.
+// mayHideWrongValue reports whether text may contain null or a negative number, which json.Unmarshal accepts silently. If not, a large
+// answer need not be read again value by value.
 func mayHideWrongValue(text []byte) bool {
 	for _, sign := range []string{"null", ":-", " -", "[-", ",-"} {
 		if bytes.Contains(text, []byte(sign)) {
@@ -88,6 +91,7 @@ func mayHideWrongValue(text []byte) bool {
 	return false
 }
 
+// decodeFields reads a JSON object into the struct v field by field, each with its own tag `allow`.
 func decodeFields(text []byte, v reflect.Value) error {
 	var values map[string]json.RawMessage
 	if err := json.Unmarshal(text, &values); err != nil {
@@ -140,7 +144,8 @@ func decodeMap(text []byte, v reflect.Value) error {
 	return nil
 }
 
-// decodeTexts reads the used fields of an object with the rules of UnmarshalStrict. The other fields can have any form.
+// decodeTexts reads those fields of a JSON object for which isUsed is true, with the rules of UnmarshalStrict. The other fields can have
+// any form.
 func decodeTexts(text []byte, isUsed func(key string) bool) (map[string]Text, error) {
 	var values map[string]json.RawMessage
 	if err := json.Unmarshal(text, &values); err != nil {

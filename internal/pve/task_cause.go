@@ -7,10 +7,10 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// logTime begins each line in the log of a migration.
+// logTime matches the timestamp at the start of each line in the log of a migration.
 var logTime = lazyregexp.New(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d `)
 
-// LogText returns a line of a task log without its time, and without the arguments of QEMU, which fill a screen.
+// LogText returns a line of a task log without its timestamp, and without the command line of QEMU, which would fill a screen.
 func LogText(line string) string {
 	return strings.TrimSpace(qemuCommand.ReplaceAllString(logTime.ReplaceAllString(line, ""), "QEMU failed"))
 }
@@ -43,18 +43,19 @@ var routineLine = lazyregexp.New(`^(` + strings.Join([]string{
 var errorWords = lazyregexp.New(
 	`(?i)error|fail|can't|cannot|could not|unable|denied|refused|timeout|timed out|no such|no space|not (found|exist|support)|insufficient|^E: `)
 
-// abortPrefix repeats an error at the end of a migration. An error of the first checks is logged only there.
+// abortPrefix matches the words before the error that ends the log of an aborted migration. Without them, a repeated error is recognized as
+// a duplicate. The line itself must stay, because an error of the first checks is logged only there.
 var abortPrefix = lazyregexp.New(`migration aborted \(duration [\d:]+\): `)
 
 const (
-	maxCauseLines    = 10 // at most
-	linesBeforeError = 3  // the first error, which always belong to the cause
+	maxCauseLines    = 10 // the most lines that CauseInLog returns
+	linesBeforeError = 3  // this many lines before the first error always count as a part of the cause
 )
 
 // CauseInLog returns the lines from the log of a failed task that can have the cause, in their order.
 //
-// The cause is often the output of another program, without a mark, and the line with "ERROR:" only says that this program has failed.
-// So a line counts unless it is known as routine.
+// The cause is often the unmarked output of another program, and the line with "ERROR:" only says that this program has failed. So each
+// line is a candidate, unless routineLine matches it.
 func CauseInLog(log []string) []string {
 	var lines []string
 	seen := map[string]bool{}
@@ -70,12 +71,13 @@ func CauseInLog(log []string) []string {
 	return slices.DeleteFunc(lines, func(line string) bool { return !slices.Contains(likely, line) })
 }
 
-// likeliestFirst orders lines: the first error with the lines before it, other errors from the first, and the rest from the last.
-// Later errors are mostly those of the cleanup.
+// likeliestFirst sorts the lines of a log by how likely they name the cause. First come the first "ERROR:" line and the lines just before
+// it. Then come the other lines that look like errors, earliest first, because later errors are mostly those of the cleanup. The remaining
+// lines follow, latest first.
 func likeliestFirst(lines []string) []string {
 	first := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, "ERROR: ") })
 	if first < 0 {
-		first = len(lines) // the error is the status of the task
+		first = len(lines) // no line has the error: it is in the status of the task, which follows the log
 	}
 	var near, errs, rest []string
 	for i, line := range lines {

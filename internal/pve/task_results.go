@@ -6,7 +6,7 @@ import "strings"
 type TaskResult int
 
 const (
-	// TaskFailed is any error that has no meaning of its own.
+	// TaskFailed is any error for which there is no more specific TaskResult.
 	TaskFailed TaskResult = iota
 	// TaskRuns means that there is no result yet.
 	TaskRuns
@@ -14,10 +14,11 @@ const (
 	TaskOK
 	// TaskWarned is a success with warnings in the log.
 	TaskWarned
-	// TaskKilled means that the log has no result, as after a power cut. The task gets its end only when Proxmox VE notices that,
-	// which can be weeks later.
+	// TaskKilled means that the log ends without a result, as after a power cut. Proxmox VE sets the end time of such a task only when it
+	// notices that the task is gone, which can be weeks later.
 	TaskKilled
-	// TaskGaveUpWaiting is a shutdown whose guest still ran. The guest has the request, and can power off later.
+	// TaskGaveUpWaiting is a shutdown that timed out while its guest still ran. The guest has received the request, and can power off
+	// later.
 	TaskGaveUpWaiting
 	// TaskFoundRunning is a start whose guest already ran.
 	TaskFoundRunning
@@ -25,21 +26,21 @@ const (
 	TaskFoundMigrationLock
 )
 
-// taskResults has a row for each form of the status in pve-common, src/PVE/UPID.pm (read_status), and for the errors that have a
-// meaning of their own. Each other status is the text of an error.
+// taskResults has a row for each form of the status in pve-common, src/PVE/UPID.pm (read_status), and for each error that has its own
+// TaskResult. Any other status is the text of an error, and means TaskFailed.
 var taskResults = []struct {
 	matches func(status, text string) bool
 	text    string
 	result  TaskResult
 }{
 	{isEqual, "", TaskRuns},
-	{strings.EqualFold, "running", TaskRuns}, // in the list of one node
+	{strings.EqualFold, "running", TaskRuns}, // the task list of a single node has this status
 	{isEqual, "OK", TaskOK},
 	{strings.HasPrefix, "WARNINGS:", TaskWarned},
 	{isEqual, "unexpected status", TaskKilled},
 	{strings.HasPrefix, "unable to get last line from task log", TaskKilled},
 
-	// qemu-server, src/PVE/QemuServer.pm (_do_vm_stop). "- got timeout" follows, unless the request went to the guest agent.
+	// qemu-server, src/PVE/QemuServer.pm (_do_vm_stop). The text goes on with "- got timeout", unless the guest agent got the request.
 	{strings.HasPrefix, "VM quit/powerdown failed", TaskGaveUpWaiting},
 	// pve-container, src/PVE/LXC.pm (vm_stop)
 	{strings.HasPrefix, "container did not stop", TaskGaveUpWaiting},

@@ -7,9 +7,9 @@ type TaskType string
 type TaskEffect int
 
 const (
-	// UnknownEffect is that of a type that is not in the table. Such a task can do anything.
+	// UnknownEffect is the effect of a type that this package does not know. Such a task can do anything.
 	UnknownEffect TaskEffect = iota
-	// Harmless tasks can be cut off at any time.
+	// Harmless is the effect of tasks that can be interrupted at any time without damage, such as consoles.
 	Harmless
 	// ChangesNode is work on a node, a storage, Ceph or the cluster, and on no guest.
 	ChangesNode
@@ -21,7 +21,7 @@ const (
 	Destroys
 	// Starts starts a guest that is off.
 	Starts
-	// Continues leaves a guest running that may have been on before.
+	// Continues resumes or reboots a guest: the guest runs afterwards, but may have been on before too.
 	Continues
 	// ShutsDown asks a guest to power off, and waits for that.
 	ShutsDown
@@ -29,7 +29,7 @@ const (
 	Stops
 	// Hibernates saves the memory of a guest, and ends it.
 	Hibernates
-	// Reverts gives a guest older disks. It leaves the guest off, or starts it without a further task.
+	// Reverts rolls a guest back to a snapshot, or restores it from a backup. It leaves the guest off, or starts it without a start task.
 	Reverts
 	// Migrates moves a guest away from the node of the task.
 	Migrates
@@ -43,7 +43,7 @@ const (
 	MovesOthers
 )
 
-// The types that this program starts, or looks for, by their names.
+// The task types that this program refers to by name.
 const (
 	TaskStartVM          TaskType = "qmstart"
 	TaskStartContainer   TaskType = "vzstart"
@@ -80,7 +80,7 @@ var taskTypes = map[TaskType]taskRow{
 	TaskMigrateVM:   {Migrates, KindVM},
 	"qmcreate":      {Creates, KindVM},
 	"qmdestroy":     {Destroys, KindVM},
-	"qmclone":       {ChangesGuest, KindVM}, // its ID is that of the original
+	"qmclone":       {ChangesGuest, KindVM}, // the task has the VMID of the original, not of the clone
 	"qmconfig":      {ChangesGuest, KindVM},
 	"qmdelsnapshot": {ChangesGuest, KindVM},
 	"qmmove":        {ChangesGuest, KindVM},
@@ -184,13 +184,14 @@ var taskTypes = map[TaskType]taskRow{
 	"zfsremove":            {ChangesNode, ""},
 }
 
-// TaskTypes returns the types of the table, sorted.
+// TaskTypes returns all task types that this package knows, sorted.
 func TaskTypes() []string { return sortedWords(taskTypes) }
 
 // Effect returns what a task of this type does.
 func (t TaskType) Effect() TaskEffect { return taskTypes[t].effect }
 
-// IsAboutGuest reports whether the ID of such a task is a VMID, if it has an ID. That of another task can be the number of an OSD.
+// IsAboutGuest reports whether the ID of a task of this type, if it has one, is a VMID. A number alone does not show that: the ID of
+// another task can be the number of an OSD.
 func (t TaskType) IsAboutGuest() bool { return taskTypes[t].subject != "" }
 
 // GuestKind returns KindVM or KindContainer if only that kind of guest has such tasks, else "".
@@ -202,7 +203,7 @@ func (t TaskType) GuestKind() string {
 	return ""
 }
 
-// StartsGuest reports whether the guest runs after such a task. HA uses the same types.
+// StartsGuest reports whether the guest runs after a successful task of this type. A start by HA makes a task of such a type too.
 func (t TaskType) StartsGuest() bool { return t.Effect() == Starts || t.Effect() == Continues }
 
 // PowersOff reports whether such a task shuts its guest down or stops it, and does nothing else.

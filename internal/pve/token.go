@@ -12,8 +12,8 @@ import (
 // ErrTokenForm means that a text does not have the parts of an API token.
 var ErrTokenForm = errors.New("expected USER@REALM!NAME=SECRET")
 
-// ParseTokenFile returns the API token in a file as USER@REALM!NAME=SECRET. The file can have comments and empty lines. Errors have
-// the name of the file and the line, but nothing of the token.
+// ParseTokenFile returns the API token in a file as USER@REALM!NAME=SECRET. The file can have comments and empty lines. An error names the
+// file and the line, but quotes no part of the token.
 func ParseTokenFile(name string, data []byte) (string, error) {
 	token := ""
 	for i, line := range textfile.Lines(data) {

@@ -16,11 +16,10 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A transport is the http.RoundTripper of a Client. It chooses the endpoint and logs in. A reply that it returns is a
-// success and completely read: go-proxmox takes 404, 502, 503 and 595 to 599 for successes, so all of them are an *Error
-// here.
+// A transport is the http.RoundTripper of a Client. It chooses the endpoint and logs in. It returns only successful replies, with their
+// body already in memory. Any other reply becomes an *Error, because go-proxmox would take 404, 502, 503 and 595 to 599 for successes.
 type transport struct {
-	base      context.Context // ends with the Client
+	base      context.Context // ends when the Client is closed
 	cancel    context.CancelFunc
 	timeout   time.Duration // of a request with all its attempts
 	endpoints []*url.URL
@@ -28,7 +27,7 @@ type transport struct {
 	auth      *auth
 	maxReply  int64
 	log       *slog.Logger
-	current   atomic.Int32 // the endpoint that answered last
+	current   atomic.Int32 // the index of the endpoint that the next request tries first
 }
 
 func newTransport(c Config) (*transport, error) {
@@ -52,17 +51,19 @@ func newTransport(c Config) (*transport, error) {
 	return t, nil
 }
 
-// A request is sent to one endpoint after the other.
+// A request is an HTTP request with its body in memory, so that it can be sent to several endpoints in turn.
 type request struct {
 	*http.Request
 	body       []byte
 	credential credential
-	repeatable bool
+	repeatable bool // it may be sent more than once: a read or a login
 }
 
 // IsRead returns whether an HTTP method only reads.
 func IsRead(method string) bool { return method == http.MethodGet || method == http.MethodHead }
 
+// RoundTrip sends a request with the current credential. If the API rejects the ticket of a read, it logs in again and repeats the read
+// once.
 func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), t.timeout)
 	defer cancel()
@@ -94,9 +95,9 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 
 		if e.Kind == Unauthorized {
-			// Only reads are sent again. The next write gets a new ticket.
+			// A write is not sent again, but the next one gets a new ticket.
 			t.auth.forget(r.credential)
-			if !IsRead(r.Method) { // after a join, an open connection keeps a worker with the old keys alive
+			if !IsRead(r.Method) { // after a cluster join, an open connection keeps a pveproxy worker with the old keys alive
 				t.http.CloseIdleConnections()
 			}
 			if r.repeatable && r.credential.ticket != "" && !isSecondTry {
@@ -122,8 +123,8 @@ func (t *transport) postForm(ctx context.Context, form string) ([]byte, error) {
 	return io.ReadAll(res.Body)
 }
 
-// send tries the endpoints, and repeats a read after an error that is transient. The second pause is as long as a
-// restart of pveproxy; a scrape has no time for it.
+// send tries the endpoints, and repeats a read up to twice after a transient error. The second pause is as long as a restart of pveproxy,
+// so only a command has time for the third attempt, not a scrape.
 func (t *transport) send(r request) (res *http.Response, e *Error) {
 	transient := func(error) bool { return r.repeatable && e.isTransient() }
 	policy := wait.Policy{Tries: 3, Pauses: []time.Duration{100 * time.Millisecond, 2 * time.Second}, Again: transient}
@@ -139,11 +140,11 @@ func (t *transport) send(r request) (res *http.Response, e *Error) {
 	return res, e
 }
 
-// maxEndpoints is how many endpoints are tried for one request. The next request starts behind them.
+// maxEndpoints is how many endpoints are tried for one request. If all of them fail, the next request starts with the following endpoint.
 const maxEndpoints = 3
 
-// tryEndpoints sends r to the current endpoint, and a read also to the next ones. If all fail, it returns an error with a reply
-// rather than one without, because it is more exact.
+// tryEndpoints sends r to the current endpoint. If that fails and r is repeatable, it tries the following endpoints. It returns the first
+// error that has an HTTP status, which says more than a failed connection, and else the first error.
 func (t *transport) tryEndpoints(r request) (res *http.Response, first *Error) {
 	start := int(t.current.Load())
 	tries := min(len(t.endpoints), maxEndpoints)
@@ -170,7 +171,8 @@ func (t *transport) tryEndpoints(r request) (res *http.Response, first *Error) {
 	return nil, first
 }
 
-// attempt sends r to one endpoint and reads the reply. Before the last endpoint, a read gets half of the time that is left.
+// attempt sends r to one endpoint and reads the reply. Unless the endpoint is the last to be tried, a repeatable request gets only half of
+// the remaining time, so that an endpoint that hangs leaves time for the next.
 func (t *transport) attempt(r request, endpoint *url.URL, last bool) (*http.Response, *Error) {
 	ctx := r.Context()
 	if end, ok := ctx.Deadline(); ok && r.repeatable && !last {
@@ -198,6 +200,7 @@ func (t *transport) attempt(r request, endpoint *url.URL, last bool) (*http.Resp
 	return res, nil
 }
 
+// cloneFor returns the HTTP request for one attempt at an endpoint.
 func (r request) cloneFor(ctx context.Context, endpoint *url.URL) *http.Request {
 	req := r.Clone(ctx)
 	req.URL.Scheme = endpoint.Scheme
@@ -239,12 +242,12 @@ func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res 
 	return nil
 }
 
-// A replyBody is the body of each reply of a transport. It can be used without a copy.
+// A replyBody is the type of the body of each reply that a transport returns. It lets readList use the bytes without a copy.
 type replyBody struct{ *bytes.Buffer }
 
 func (replyBody) Close() error { return nil }
 
-// readBody reads up to limit bytes. pveproxy sends the length, with which one buffer is enough.
+// readBody reads up to limit bytes of the body. pveproxy sends a Content-Length, so the buffer can be allocated once.
 func readBody(res *http.Response, limit int64) ([]byte, error) {
 	if res.ContentLength <= 0 || res.Body == http.NoBody {
 		return io.ReadAll(io.LimitReader(res.Body, limit))

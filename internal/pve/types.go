@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Perl has one type for numbers, strings and truth values. Its form in JSON depends on how the value was used last, so
-// each of these types reads all forms that Proxmox VE sends. null and "" mean that the value is not known.
+// Perl has one type for numbers, strings and truth values. How it writes a value in JSON depends on how the value was used last. So the
+// types Int, Float, Bool and Text each read all forms that Proxmox VE sends. For Int and Float, null and "" mean "not known".
 
 // An Int is a whole number, or not known.
 type Int struct {
@@ -35,7 +35,7 @@ type Text string
 
 // UnmarshalJSON reads 12, "12", 12.0, true, false, "" and null.
 func (i *Int) UnmarshalJSON(b []byte) error {
-	if n, err := strconv.ParseInt(string(b), 10, 64); err == nil { // the usual form, without a copy on the heap
+	if n, err := strconv.ParseInt(string(b), 10, 64); err == nil { // fast path for a plain integer, without an allocation
 		*i = Int{n, true}
 		return nil
 	}
@@ -107,7 +107,7 @@ func scalar(b []byte) (s string, ok bool) {
 		if q := b[1 : len(b)-1]; bytes.IndexByte(q, '\\') < 0 {
 			return string(q), true
 		}
-		var unescaped string // not s, which would then be on the heap in each call
+		var unescaped string // a separate variable, because passing &s would allocate s in each call
 		err := json.Unmarshal(b, &unescaped)
 		return unescaped, err == nil
 	case string(b) == "null":

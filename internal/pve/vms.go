@@ -23,10 +23,12 @@ type VM struct {
 	Rest Settings
 }
 
+// VMs describes the VMs of a node in the API.
 func VMs(node string) Objects[VM] {
 	return Objects[VM]{Path: "/nodes/" + node + "/qemu", Noun: "virtual machine"}
 }
 
+// VMConfig describes the configuration of one VM in the API.
 func VMConfig(node string, vmid int) Objects[VM] {
 	return Objects[VM]{Path: fmt.Sprintf("/nodes/%s/qemu/%d/config", node, vmid), Noun: "configuration", One: true, Digest: true}
 }
@@ -36,7 +38,7 @@ var (
 	cardKey  = regexp.MustCompile(`^net\d+$`)
 )
 
-// Drives returns the disks and CD-ROMs by their buses, without EFI variables and TPM state.
+// Drives returns the disks and CD-ROMs by their keys, such as scsi0. The disks for EFI variables and TPM state are not included.
 func (v VM) Drives() map[string]Drive {
 	out := map[string]Drive{}
 	for key, text := range v.Rest {
@@ -99,7 +101,7 @@ var cardModels = []string{
 	"e1000", "e1000-82540em", "e1000-82544gc", "e1000-82545em", "e1000e", "i82551", "i82557b", "i82559er", "ne2k_isa", "ne2k_pci", "pcnet", "rtl8139", "virtio", "vmxnet3",
 }
 
-// ParseCard also reads the longer form, model=virtio,macaddr=….
+// ParseCard reads a network card in the short form virtio=MAC, or in the long form model=virtio,macaddr=MAC.
 func ParseCard(s string) Card {
 	p := ParseProperties(s)
 	c := Card{Model: p.First("model"), MAC: p["macaddr"], Bridge: p["bridge"], Rest: p}
@@ -109,7 +111,7 @@ func ParseCard(s string) Card {
 			delete(p, m)
 		}
 	}
-	c.VLAN, _ = strconv.Atoi(p["tag"]) // a number or missing
+	c.VLAN, _ = strconv.Atoi(p["tag"]) // 0 if the card has no tag
 	for _, key := range []string{"", "model", "macaddr", "bridge", "tag"} {
 		delete(p, key)
 	}
@@ -137,7 +139,7 @@ func On(s string) bool {
 	return slices.Contains([]string{"1", "on", "yes", "true"}, strings.ToLower(s))
 }
 
-// First returns a value that may have its key or not: cputype=host or host.
+// First returns the value of the default key of a property string. Proxmox VE allows it with or without its key: cputype=host or host.
 func (p Properties) First(key string) string {
 	if v, ok := p[key]; ok {
 		return v
@@ -145,7 +147,7 @@ func (p Properties) First(key string) string {
 	return p[""]
 }
 
-// WithFirst returns p with another value of First, in the same form.
+// WithFirst returns a copy of p with a new value for the default key (see First). It writes the key only if p has it written.
 func (p Properties) WithFirst(key, value string) Properties {
 	if _, ok := p[key]; !ok {
 		key = ""

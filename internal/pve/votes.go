@@ -24,6 +24,7 @@ func (r *ringRow) UnmarshalJSON(text []byte) (err error) {
 	return err
 }
 
+// ReadRing reads the nodes of corosync.conf by name, with their IDs, votes and link addresses.
 func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 	const path = "/cluster/config/nodes"
 	rows, err := ReadStrict[[]ringRow](ctx, api, path)
@@ -50,6 +51,7 @@ func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 	return out, nil
 }
 
+// numberOr returns the integer in s, or unset if s is none.
 func numberOr(s string, unset int) int {
 	if n, err := strconv.Atoi(s); err == nil {
 		return n
@@ -59,16 +61,17 @@ func numberOr(s string, unset int) int {
 
 // Totem is the section totem of corosync.conf. A missing value means the default of corosync.
 type Totem struct {
-	Token       Int                  `json:"token"` // milliseconds, as the others
+	Token       Int                  `json:"token"` // in milliseconds, like Coefficient and Consensus
 	Coefficient Int                  `json:"token_coefficient"`
 	Consensus   Int                  `json:"consensus"`
-	Links       map[string]TotemLink `json:"interface"` // by number
+	Links       map[string]TotemLink `json:"interface"` // by link number
 }
 
 // UnmarshalJSON refuses wrong values.
 func (t *Totem) UnmarshalJSON(text []byte) error { return UnmarshalStrict(text, t) }
 
-// MembershipTime is how long corosync takes to notice that a node is lost: token and consensus timeout, see corosync.conf(5).
+// MembershipTime returns how long corosync takes to form a new membership after it has lost a node, in a cluster of this many nodes. That
+// is the token timeout plus the consensus timeout; see corosync.conf(5).
 func (t Totem) MembershipTime(nodes int) time.Duration {
 	value := func(v Int, otherwise int64) int64 {
 		if v.Known {
@@ -83,10 +86,12 @@ func (t Totem) MembershipTime(nodes int) time.Duration {
 	return time.Duration(token+consensus) * time.Millisecond
 }
 
+// A TotemLink is a section interface within the section totem of corosync.conf.
 type TotemLink struct {
 	Priority Int `json:"knet_link_priority"`
 }
 
+// ReadTotem reads the section totem of corosync.conf.
 func ReadTotem(ctx context.Context, api API) (Totem, error) {
 	return Read[Totem](ctx, api, "/cluster/config/totem")
 }
@@ -94,7 +99,7 @@ func ReadTotem(ctx context.Context, api API) (Totem, error) {
 // ReadQDevice reads the output of corosync-qdevice-tool on a member. It is empty without a quorum device.
 func ReadQDevice(ctx context.Context, api API) (Settings, error) {
 	device, err := Read[Settings](ctx, api, "/cluster/config/qdevice")
-	if cmp.Or(device["State"], device["Model"], device["Algorithm"], device["QNetd host"]) == "" { // other fields show no device
+	if cmp.Or(device["State"], device["Model"], device["Algorithm"], device["QNetd host"]) == "" { // only these fields prove a device
 		return Settings{}, err
 	}
 	return device, err
@@ -103,7 +108,8 @@ func ReadQDevice(ctx context.Context, api API) (Settings, error) {
 // Votes are the votes in corosync, with those of the quorum device.
 type Votes = votequorum.Votes
 
-// EstimateVotes counts the votes of the members m as corosync does with the settings of pvecm. The API shows no other settings.
+// EstimateVotes counts the votes of the members m as corosync would. It assumes the settings that pvecm writes, because the API does not
+// show others, such as two_node.
 func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 	ring, err := ReadRing(ctx, api)
 	if err != nil {

@@ -33,7 +33,7 @@ func (v values) has(n int) bool {
 
 func (s span) has(n int) bool { return n >= s.first && n <= s.last && (n-s.first)%s.step == 0 }
 
-// keywords are the names of common events.
+// keywords has the short names of common events, and the event that each stands for.
 var keywords = map[string]string{
 	"minutely":      "*:*",
 	"hourly":        "*:0",
@@ -121,6 +121,7 @@ func weekday(name string) int {
 	return slices.IndexFunc(weekdayNames, func(long string) bool { return name == long || name == long[:3] })
 }
 
+// parseDate reads [YEARS-]MONTHS-DAYS.
 func (e *Event) parseDate(text string) error {
 	parts := strings.Split(text, "-")
 	if len(parts) == 2 {
@@ -136,6 +137,7 @@ func (e *Event) parseDate(text string) error {
 	return errors.Join(yearErr, monthErr, dayErr)
 }
 
+// parseTime reads MINUTES, HOURS:MINUTES or HOURS:MINUTES:SECONDS.
 func (e *Event) parseTime(text string) error {
 	parts := strings.Split(text, ":")
 	if len(parts) == 1 {
@@ -154,7 +156,8 @@ func (e *Event) parseTime(text string) error {
 	return errors.Join(hourErr, minuteErr, secondErr)
 }
 
-// parseValues reads *, */STEP, or a list of N, N/STEP, N..M and N..M/STEP. The field goes from least to most.
+// parseValues reads one field of a date or a time: *, */STEP, or a list of N, N/STEP, N..M and N..M/STEP. least and most are the first and
+// the last value of the field, such as 1 and 12 for months.
 func parseValues(text string, least, most int) (all values, err error) {
 	if text == "*" {
 		return nil, nil
@@ -176,6 +179,7 @@ func parseValues(text string, least, most int) (all values, err error) {
 	return all, nil
 }
 
+// parseSpan reads N, N/STEP, N..M or N..M/STEP. N/STEP runs up to most, the last value of the field.
 func parseSpan(text string, most int) (s span, err error) {
 	numbers, step, hasStep := strings.Cut(text, "/")
 	from, to, isRange := strings.Cut(numbers, "..")
@@ -200,7 +204,7 @@ func parseSpan(text string, most int) (s span, err error) {
 	if s.last < s.first {
 		return s, fmt.Errorf("the range %.20q ends before it starts", numbers)
 	}
-	if s.step == 0 { // no repetition
+	if s.step == 0 { // the step 0 means only the first value
 		return span{s.first, s.first, 1}, nil
 	}
 	return s, nil
@@ -214,20 +218,21 @@ func parseNumber(text string, most int) (int, error) {
 	return int(n), nil
 }
 
-// searchDays is the number of days that Last and Next look at. It covers two leap days.
+// searchDays is the number of days that Last and Next search. Eight years are enough to find a 29 February.
 const searchDays = 8 * 366
 
-// Last returns the last time of the event that is not after t. The event is in the location of t, unless it has UTC.
+// Last returns the last time of the event that is not after t. The event is in the time zone of t, unless its text ends with UTC.
 func (e Event) Last(t time.Time) (at time.Time, found bool) {
 	return e.search(t, -1, func(at time.Time) bool { return !at.After(t) })
 }
 
-// Next returns the first time of the event after t. The event is in the location of t, unless it has UTC.
+// Next returns the first time of the event after t. The event is in the time zone of t, unless its text ends with UTC.
 func (e Event) Next(t time.Time) (at time.Time, found bool) {
 	return e.search(t, 1, func(at time.Time) bool { return at.After(t) })
 }
 
-// search goes through the times of the event from the day of t on, forward (1) or backward (-1), and returns the first that fits.
+// search goes through the times of the event, starting with the day of t, and returns the first time for which fits is true. direction is 1
+// for forward and -1 for backward.
 func (e Event) search(t time.Time, direction int, fits func(time.Time) bool) (time.Time, bool) {
 	if e.utc {
 		t = t.UTC()
@@ -262,7 +267,7 @@ func (e Event) occursOn(day time.Time) bool {
 	return e.years.has(day.Year()) && e.months.has(int(day.Month())) && e.days.has(day.Day()) && e.weekdays.has(weekday)
 }
 
-// list returns the allowed numbers below limit, in the order of the direction.
+// list returns the allowed numbers from 0 to limit-1: ascending if direction is 1, descending if it is -1.
 func (v values) list(limit, direction int) (all []int) {
 	for n := range limit {
 		if v.has(n) {
@@ -275,8 +280,8 @@ func (v values) list(limit, direction int) (all []int) {
 	return all
 }
 
-// wallClock returns when the clocks show this time. A time that is skipped at the start of summer time does not exist, and Proxmox VE
-// runs no job for it. Of a time that exists twice, it returns the first.
+// wallClock returns the moment of a day at which the clocks in a time zone show hour:minute. A time that is skipped at the start of summer
+// time does not exist, and Proxmox VE runs no job for it. For a time that occurs twice at the end of summer time, it returns the first.
 func wallClock(day time.Time, hour, minute int, in *time.Location) (at time.Time, exists bool) {
 	shows := func(t time.Time) bool { return t.Hour() == hour && t.Minute() == minute }
 	at = time.Date(day.Year(), day.Month(), day.Day(), hour, minute, 0, 0, in)
