@@ -32,7 +32,9 @@ func (c *ChangeLog) Report(err error) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if reason == c.reason || reason != "" && c.reason != "" && time.Since(c.at) < time.Minute {
+	stillFails := reason != "" && c.reason != ""
+	isRateLimited := stillFails && time.Since(c.at) < time.Minute
+	if reason == c.reason || isRateLimited {
 		return
 	}
 

@@ -39,7 +39,10 @@ func (m OSDMap) flagsOfGroups(flags map[string][]string, isIn func(osd *Bucket, 
 
 // isIn reports whether the bucket has a name, or is below one with that name.
 func (b *Bucket) isIn(name string) bool {
-	return b != nil && (b.Name == name || b.parent.isIn(name))
+	if b == nil {
+		return false
+	}
+	return b.Name == name || b.parent.isIn(name)
 }
 
 // keepsOSDsUp reports whether a flag can make a dead OSD count as up.

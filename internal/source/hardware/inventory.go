@@ -138,8 +138,9 @@ func (inv *inventory) find(p probe) *entry {
 		switch {
 		case identified && e.Identified: // another disk
 		case p.kernelSerial != "" && e.KernelSerial != "":
-			// Cheap USB adapters all have the same number.
-			if p.kernelSerial == e.KernelSerial && (e.state == DiskMissing || !p.usb) {
+			// Cheap USB adapters all have the same serial number. So a USB disk does not match an entry that another probe has taken.
+			isTakenByOtherUSBDisk := p.usb && e.state != DiskMissing
+			if p.kernelSerial == e.KernelSerial && !isTakenByOtherUSBDisk {
 				return e
 			}
 		case e.state == DiskMissing && e.Path == p.Path:
@@ -157,20 +158,14 @@ func (e *entry) update(p probe, now time.Time) {
 	e.Path = p.Path
 	e.KernelSerial = cmp.Or(p.kernelSerial, e.KernelSerial)
 
-	e.state = p.State
 	e.denied = p.denied != ""
-	portable := p.usb && p.Use == "" && !p.partialUse
-	switch {
-	case portable && p.State == DiskVirtual && !e.Permanent: // it was ejected, or taken out of its dock
-	case e.HadHealth && (p.State == DiskNoData || p.State == DiskVirtual):
-		e.state = DiskUnreadable
-	case portable && p.State == DiskNoData:
-		e.state = DiskVirtual
-	}
-
 	e.usb = p.usb
 	e.controller = p.controller
-	if e.state != DiskUnreadable && !p.partialUse || e.Use == "" { // the volumes of a dead disk can disappear before the disk
+	e.state = e.stateAfter(p)
+
+	// Keep the old use if the new one can be incomplete. The volumes of a dead disk can disappear before the disk does.
+	isUseReliable := e.state != DiskUnreadable && !p.partialUse
+	if isUseReliable || e.Use == "" {
 		e.Use = p.Use
 	}
 
@@ -188,9 +183,35 @@ func (e *entry) update(p probe, now time.Time) {
 		e.report = nil
 	}
 
-	// USB disks for backups come and go, and so do LUNs.
-	physical := e.HadHealth || e.state == DiskUnreadable && !e.denied || e.state == DiskAsleep && e.KernelSerial != ""
-	e.Permanent = e.state != DiskVirtual && (e.Use != "" || physical && !p.usb)
+	e.Permanent = e.shouldBePermanent()
+}
+
+// stateAfter returns the state of the disk after a probe. It can differ from the state in the probe, which ignores the disk's history.
+func (e *entry) stateAfter(p probe) DiskState {
+	isUnusedUSB := p.usb && p.Use == "" && !p.partialUse
+	hasNoHealthData := p.State == DiskNoData || p.State == DiskVirtual
+	switch {
+	case isUnusedUSB && p.State == DiskVirtual && !e.Permanent:
+		return DiskVirtual // the disk was ejected, or taken out of its dock
+	case e.HadHealth && hasNoHealthData:
+		return DiskUnreadable // a disk that has lost its health data is failing
+	case isUnusedUSB && p.State == DiskNoData:
+		return DiskVirtual // a USB stick, for example
+	}
+	return p.State
+}
+
+// shouldBePermanent reports whether the disk must be reported if it disappears. That is so for a disk in use, and for a physical disk
+// that is not on USB. Unused USB disks, such as those for backups, come and go in normal operation, and so do LUNs.
+func (e *entry) shouldBePermanent() bool {
+	if e.state == DiskVirtual {
+		return false
+	}
+	isBroken := e.state == DiskUnreadable && !e.denied
+	isSleepingDisk := e.state == DiskAsleep && e.KernelSerial != ""
+	isPhysical := e.HadHealth || isBroken || isSleepingDisk
+	isBuiltIn := isPhysical && !e.usb
+	return e.Use != "" || isBuiltIn
 }
 
 // isGoneOnPurpose returns whether a missing disk is to be forgotten.
@@ -204,10 +225,12 @@ func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
 
 	// A disk that came after the last sign of life of this one, and does the same work, has replaced it.
 	for _, other := range inv.entries {
-		works := other.state == DiskOK || other.state == DiskNoData && !e.HadHealth
+		isEqualWithoutHealth := other.state == DiskNoData && !e.HadHealth // the missing disk had no health data either
+		works := other.state == DiskOK || isEqualWithoutHealth
 		isNew := other.Added.After(e.readAt) && other.Added.After(e.Added) && other.Added.After(e.WorkedWith)
-		samePlace := other.Path == e.Path && !other.usb // a USB disk gets the first free name
-		if works && isNew && other.Use == e.Use && (e.Use != "" || samePlace) {
+		isInSamePlace := other.Path == e.Path && !other.usb // a USB disk gets the first free name, so its path proves nothing
+		hasUseOrSamePlace := e.Use != "" || isInSamePlace
+		if works && isNew && other.Use == e.Use && hasUseOrSamePlace {
 			other.Added = time.Time{}
 			return true
 		}

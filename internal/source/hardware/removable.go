@@ -15,7 +15,8 @@ import (
 func (r *DiskReader) allowRemovals() {
 	for _, e := range r.inventory.entries {
 		worked := e.state == DiskOK || e.state == DiskAsleep || e.state == DiskNoData
-		removable := e.usb && worked || r.isPassedThrough(e.controller)
+		isWorkingUSB := e.usb && worked
+		removable := isWorkingUSB || r.isPassedThrough(e.controller)
 		if removable && !r.isInUse(e.Use) {
 			e.Permanent = false
 		}

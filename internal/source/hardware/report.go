@@ -34,8 +34,9 @@ func (r Report) Get(path string) any {
 func (r Report) Number(path string) (float64, bool) {
 	const coldest = -128 // degrees Celsius in a signed byte
 	n, ok := asNumber(r.Get(path))
-	isFrost := strings.HasPrefix(path, "temperature.") && n < 0 && n >= coldest
-	if !ok || !(measured.Possible(n) || isFrost) {
+	isBelowFreezing := strings.HasPrefix(path, "temperature.") && n < 0 && n >= coldest
+	isPossible := measured.Possible(n) || isBelowFreezing
+	if !ok || !isPossible {
 		return 0, false
 	}
 	return n, true

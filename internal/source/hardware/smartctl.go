@@ -110,8 +110,12 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 	if p.usb && rejected && readText(r.root, "sys/block", p.Device, "device/state") == "running" {
 		p.State = DiskNoData
 	}
-	// Many storage servers report a health status for their LUNs.
-	if r.isRemote(p, bus) || (p.State == DiskNoData || p.State == DiskUnreadable) && r.isVirtual(p, bus, all) {
+
+	// A LUN counts as virtual even if it has health data, because many storage servers report a health status for their LUNs.
+	hasNoHealthData := p.State == DiskNoData || p.State == DiskUnreadable
+	if r.isRemote(p, bus) {
+		p.State = DiskVirtual
+	} else if hasNoHealthData && r.isVirtual(p, bus, all) {
 		p.State = DiskVirtual
 	}
 	return p
@@ -181,7 +185,8 @@ var (
 // isRemote returns whether a device is on a storage server. bus is its path in /sys.
 func (r *DiskReader) isRemote(p probe, bus string) bool {
 	transport := readText(r.root, "sys/class/nvme", p.Device, "transport")
-	return remoteBus.MatchString(bus) || transport != "" && transport != "pcie"
+	isNVMeOverFabrics := transport != "" && transport != "pcie"
+	return remoteBus.MatchString(bus) || isNVMeOverFabrics
 }
 
 // isVirtual returns whether a local device without health data is no physical disk. bus is its path in /sys.

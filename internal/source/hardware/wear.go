@@ -81,8 +81,11 @@ func lifeLeft(family string, a Report) (percent float64, known bool) {
 		ambiguous := value == 100 && raw > 1 && raw < 100 // the raw value can be the used or the remaining part
 		return value, hasValue && !ambiguous
 	case slices.Contains(usedNames, name):
-		agree := raw >= 99-value && (raw <= 101-value || value <= 1)
-		return value, hasValue && hasRaw && agree
+		// raw is the used and value is the remaining percentage, so they must add up to about 100. The sum may be higher when the
+		// endurance is used up, because value stops at 1 or 0 while raw keeps rising.
+		isAtLeast100 := raw >= 99-value
+		isAtMost100 := raw <= 101-value || value <= 1
+		return value, hasValue && hasRaw && isAtLeast100 && isAtMost100
 	case slices.Contains(defaultNames, name):
 		return value, hasValue && countsDown.MatchString(family)
 	}

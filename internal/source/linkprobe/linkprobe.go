@@ -173,12 +173,17 @@ func (p *problems) set(what, who string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	_, failed := p.now[problem{what, who}]
-	others, logged := false, false
+	_, wasFailing := p.now[problem{what, who}]
+	failsForOthers, logged := false, false
 	for other, text := range p.now {
-		if other.what == what {
-			others = others || other.who != who
-			logged = logged || err != nil && text == err.Error()
+		if other.what != what {
+			continue
+		}
+		if other.who != who {
+			failsForOthers = true
+		}
+		if err != nil && text == err.Error() {
+			logged = true
 		}
 	}
 
@@ -192,7 +197,7 @@ func (p *problems) set(what, who string, err error) {
 	}
 
 	delete(p.now, problem{what, who})
-	if failed && !others {
+	if wasFailing && !failsForOthers {
 		p.log.Info("link probe works again", "what", what)
 	}
 }

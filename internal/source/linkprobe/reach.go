@@ -171,8 +171,9 @@ func (p *ReachProber) round(ctx context.Context, path Path, icmp *connection, co
 	if path.Local.Is6() && errors.Is(err, syscall.EACCES) { // a firewall has answered "administratively prohibited"
 		return Unreachable, true
 	}
-	timeout, is := errors.AsType[net.Error](err)
-	return Unreachable, unreachable(err) || is && timeout.Timeout()
+	netErr, isNetErr := errors.AsType[net.Error](err)
+	timedOut := isNetErr && netErr.Timeout()
+	return Unreachable, unreachable(err) || timedOut
 }
 
 // A reachState changes only after several rounds with the same bad result.
@@ -210,7 +211,11 @@ func (s *reachState) update(now Reach, known bool) (counted Losses) {
 		}
 		s.missed = 0
 	case now == OnlySmall && s.rounds < roundsUntilOnlySmall, s.rounds < roundsUntilUnreachable:
-		s.known = s.known && (s.reach != Unreachable || now == Unreachable)
+		// There are too few rounds with this result to change the state. But a peer that answers in any way is not unreachable, so
+		// that state becomes unknown at once.
+		if s.reach == Unreachable && now != Unreachable {
+			s.known = false
+		}
 		return counted
 	}
 	s.reach = now

@@ -33,7 +33,9 @@ func readConfig(name string) (config, error) {
 	files := []string{name}
 	for i := 0; i < len(files) && i < maxFiles; i++ {
 		text, err := source.ReadFile(files[i])
-		if errors.Is(err, fs.ErrNotExist) || i > 0 && err != nil { // an included file can have secrets, or be a folder
+		// An included file may be unreadable: it can be a directory, or be protected because it contains secrets.
+		isUnreadableInclude := i > 0 && err != nil
+		if errors.Is(err, fs.ErrNotExist) || isUnreadableInclude {
 			continue
 		}
 		if err != nil {
@@ -113,7 +115,7 @@ var portName = regexp.MustCompile(`^[\w.-]+$`)
 // portNames leaves out the patterns in a list of ports. They need not match anything.
 func portNames(words []string) (names []string) {
 	for i, word := range words {
-		isPattern := i > 0 && (words[i-1] == "regex" || words[i-1] == "glob")
+		isPattern := i > 0 && slices.Contains([]string{"regex", "glob"}, words[i-1])
 		isKeyword := slices.Contains([]string{"none", "all", "regex", "noregex", "glob"}, word)
 		if !isPattern && !isKeyword && portName.MatchString(word) {
 			names = append(names, word)

@@ -67,6 +67,8 @@ func (w *walk) follow(device, bond string, depth int) path {
 	lower := w.lower(device)
 	isBridge := w.has(device, "bridge")
 	isBond := w.has(device, "bonding")
+	isLoopback := a.Type != nil && *a.Type == typeLoopback
+	hasNoPeer := a.Index != nil && a.Link != nil && *a.Index == *a.Link // for a veth, iflink is the index of the other end
 	switch {
 	case isBridge:
 		p = w.followBridge(device, lower, depth)
@@ -74,13 +76,13 @@ func (w *walk) follow(device, bond string, depth int) path {
 		p = w.followBond(device, lower, depth)
 	case lower != nil: // a VLAN
 		p = w.follow(lower[0], "", depth+1)
-	case w.has(device, "device"):
+	case w.has(device, "device"): // a physical port
 		return w.addPort(device, bond, a)
-	case *a.Flags&flagNoARP != 0 || a.Type != nil && *a.Type == typeLoopback:
+	case *a.Flags&flagNoARP != 0 || isLoopback:
 		p.unknown = Routed
-	case w.has("ovs-system", "") && a.Index != nil && a.Link != nil && *a.Index == *a.Link:
+	case w.has("ovs-system", "") && hasNoPeer:
 		p.unknown = OpenVSwitch
-	default: // the end of a veth pair, in a container
+	default: // one end of a veth pair, which serves as the port if the node is a container
 		return w.addPort(device, bond, a)
 	}
 

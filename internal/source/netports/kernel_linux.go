@@ -53,7 +53,8 @@ func kernelAddresses() (all []Address, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if !addr.IsValid() || addr.IsLinkLocalUnicast() && addr.Is6() {
+		isLinkLocal6 := addr.IsLinkLocalUnicast() && addr.Is6()
+		if !addr.IsValid() || isLinkLocal6 {
 			continue
 		}
 
@@ -70,7 +71,8 @@ func kernelAddresses() (all []Address, err error) {
 func localAddress(m syscall.NetlinkMessage) (addr netip.Addr, err error) {
 	all, err := syscall.ParseNetlinkRouteAttr(&m)
 	for _, a := range all {
-		if a.Attr.Type == syscall.IFA_LOCAL || a.Attr.Type == syscall.IFA_ADDRESS && !addr.IsValid() {
+		isFallback := a.Attr.Type == syscall.IFA_ADDRESS && !addr.IsValid()
+		if a.Attr.Type == syscall.IFA_LOCAL || isFallback {
 			addr, _ = netip.AddrFromSlice(a.Value)
 		}
 	}

@@ -99,8 +99,11 @@ func (m Migration) total() time.Duration {
 
 // sameResult compares replies about finished migrations. The error description can arrive after the status.
 func (m Migration) sameResult(other Migration) bool {
-	return m.Status == other.Status && m.total() == other.total() &&
-		(m.Status != statusFailed || m.ErrorDesc == other.ErrorDesc || m.ErrorDesc == "" || other.ErrorDesc == "")
+	if m.Status != other.Status || m.total() != other.total() {
+		return false
+	}
+	isSameError := m.ErrorDesc == other.ErrorDesc || m.ErrorDesc == "" || other.ErrorDesc == ""
+	return m.Status != statusFailed || isSameError
 }
 
 // restarted returns whether next is about a later migration than m: numbers of one migration never decrease.

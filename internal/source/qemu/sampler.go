@@ -147,7 +147,8 @@ func (s *Sampler) Status() source.Status {
 		failing = failing || vm.failing
 		answered = answered || vm.answered
 	}
-	st.Up = s.listErr == nil && (answered || !failing)
+	monitorsWork := answered || !failing
+	st.Up = s.listErr == nil && monitorsWork
 	return st
 }
 

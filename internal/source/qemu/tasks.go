@@ -75,9 +75,11 @@ func migrated(t watch.NodeTask) (vmid int, ok bool) {
 func newTask(vmid int, ok bool, log string) Task {
 	t := Task{VMID: vmid, OK: ok}
 	t.Live = strings.Contains(log, "starting online/live migration on ") || strings.Contains(log, "start migrate command to ")
-	// If a user stops the task before QEMU has started to migrate, the migration has failed.
-	t.Cancelled = strings.Contains(log, "migration status error: cancelled") ||
-		t.Live && strings.Contains(log, "online migrate failure - interrupted by signal")
+
+	// An interrupted task counts as cancelled only if QEMU had started to migrate. If a user stops the task earlier, it counts as failed.
+	interruptedWhileLive := t.Live && strings.Contains(log, "online migrate failure - interrupted by signal")
+	t.Cancelled = strings.Contains(log, "migration status error: cancelled") || interruptedWhileLive
+
 	if d, ok := watch.ParseTaskDowntime(log); ok {
 		t.Downtime = &d
 	}

@@ -150,7 +150,10 @@ func (t *Tracker) Advance(at time.Time) {
 // Migrating returns whether a VM migrates or prepares to.
 func (t *Tracker) Migrating(vmid int) bool {
 	p := t.processes[vmid]
-	return p != nil && (p.target.migrating() || p.last.Migration.sourcePhase() == phaseRunning)
+	if p == nil {
+		return false
+	}
+	return p.target.migrating() || p.last.Migration.sourcePhase() == phaseRunning
 }
 
 // Resting returns whether a guest ran in its last sample, and did not migrate.
@@ -162,9 +165,15 @@ func (t *Tracker) Resting(vmid int) bool {
 // SampleOften returns whether a VM should be sampled at short intervals: it migrates, or may do so.
 func (t *Tracker) SampleOften(vmid int, at time.Time) bool {
 	p := t.processes[vmid]
-	if p == nil || p.silent && at.Sub(p.last.At) > maxSilence {
+	if p == nil {
 		return false
 	}
-	// A paused guest is soon resumed, or its QEMU process ends.
-	return t.Migrating(vmid) || at.Sub(p.last.Started) < newTime || p.paused && at.Sub(p.pausedSince) < maxPaused
+	if p.silent && at.Sub(p.last.At) > maxSilence {
+		return false
+	}
+
+	isNewProcess := at.Sub(p.last.Started) < newTime
+	// A guest that a migration has just paused will soon be resumed, or its QEMU process will end.
+	isInSwitchover := p.paused && at.Sub(p.pausedSince) < maxPaused
+	return t.Migrating(vmid) || isNewProcess || isInSwitchover
 }

@@ -88,9 +88,11 @@ func (t *Tracker) sourceRunning(p *process, s Sample) {
 func (t *Tracker) sourceEnded(p *process, s Sample) {
 	reply, m := s.Migration, p.source.current
 	if m == nil {
-		snapshot := reply.Status == statusCompleted && reply.total() == 0 ||
-			reply.Status == statusFailed && reply.ErrorDesc == ""
-		if snapshot || p.first && !p.new || reply.sameResult(p.last.Migration) {
+		// QEMU also reports the result of a snapshot with memory here. Such a result has no duration, or no error description.
+		isCompletedSnapshot := reply.Status == statusCompleted && reply.total() == 0
+		isFailedSnapshot := reply.Status == statusFailed && reply.ErrorDesc == ""
+		mayPredateTracker := p.first && !p.new
+		if isCompletedSnapshot || isFailedSnapshot || mayPredateTracker || reply.sameResult(p.last.Migration) {
 			return
 		}
 		m = p.newOutgoing(s)
@@ -159,9 +161,14 @@ func (t *Tracker) TaskEnded(task Task, here bool) {
 	if m.result != Completed && task.Downtime != nil {
 		m.last.Downtime = new(task.Downtime.Milliseconds())
 	}
+
+	// A task can fail although QEMU has completed the migration. If only the cleanup failed, the migration counts as completed. But if the
+	// task could not finish the copy of local disks, it has resumed the VM on this node, and the migration has failed.
 	result := task.result()
-	// The task also fails if it cannot clean up. But if it cannot finish the copy of local disks, it resumes the VM here.
-	if p := t.processes[task.VMID]; m.result == Completed && (task.OK || !here || p == nil || p.last.VMState != stateRunning) {
+	p := t.processes[task.VMID]
+	runsHereAgain := here && p != nil && p.last.VMState == stateRunning
+	wasRolledBack := !task.OK && runsHereAgain
+	if m.result == Completed && !wasRolledBack {
 		result = Completed
 	}
 	t.count(m, result)

@@ -116,7 +116,8 @@ func (t *Tracker) View(at time.Time) View {
 		if p.source.current != nil {
 			v.Running = append(v.Running, p.source.current.view(p.last.At))
 		}
-		if p.paused && (p.last.VMState == statePaused || p.last.VMState == statePostmigrate) {
+		isStillPaused := p.last.VMState == statePaused || p.last.VMState == statePostmigrate
+		if p.paused && isStillPaused {
 			v.Stopped[id] = max(0, at.Sub(p.pausedSince))
 		}
 	}

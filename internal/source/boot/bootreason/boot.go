@@ -79,10 +79,14 @@ func (r Reason) isBesideFence(s Sign) bool {
 
 // Valid reports whether all values are known to this version.
 func (s Summary) Valid() bool {
-	if s.Journal == JournalRead {
-		return slices.Contains(Codes(), s.Reason) && (s.Before == "" || slices.Contains(Faults(), s.Before))
+	switch s.Journal {
+	case JournalRead:
+		isValidFault := s.Before == "" || slices.Contains(Faults(), s.Before)
+		return slices.Contains(Codes(), s.Reason) && isValidFault
+	case JournalMissing, JournalUnreadable:
+		return s.Reason == Unknown && s.Before == ""
 	}
-	return s.Reason == Unknown && s.Before == "" && (s.Journal == JournalMissing || s.Journal == JournalUnreadable)
+	return false
 }
 
 // Unexpected reports whether the journal shows that the node was not shut down.

@@ -73,10 +73,21 @@ func Explain(end, start []journal.Entry) Reason {
 
 // Matters reports whether Explain needs an entry. Of the others, it needs only the Uptime of the last one before the end.
 func Matters(e journal.Entry) bool {
-	return fromWatchdog(e, "") || endsShutdown(e) || isSysinit(e, "Reached target") || startsCorosync(e) || addsPort(e) ||
-		e.Root && e.Program == "systemd-pstore" && kernelPanic.MatchString(e.File) ||
-		e.Kernel && (kernelPanic.MatchString(e.Message) || strings.Contains(e.Message, firmwareRecords)) ||
-		slices.ContainsFunc(knownSigns, func(s knownSign) bool { return s.isIn(e) })
+	switch {
+	case fromWatchdog(e, ""): // any message of watchdog-mux
+		return true
+	case endsShutdown(e), isSysinit(e, "Reached target"):
+		return true
+	case startsCorosync(e), addsPort(e):
+		return true
+	case e.Root && e.Program == "systemd-pstore" && kernelPanic.MatchString(e.File):
+		return true
+	case e.Kernel && kernelPanic.MatchString(e.Message):
+		return true
+	case e.Kernel && strings.Contains(e.Message, firmwareRecords):
+		return true
+	}
+	return slices.ContainsFunc(knownSigns, func(s knownSign) bool { return s.isIn(e) })
 }
 
 func decide(end, start []journal.Entry) (Code, journal.Entry) {
@@ -141,10 +152,13 @@ func findCrash(line *lazyregexp.Regexp, last, start []journal.Entry) (journal.En
 
 // findFirmwareError finds a fatal error in the Boot Error Record Table of ACPI, which the kernel prints when it starts.
 func findFirmwareError(start []journal.Entry) (journal.Entry, bool) {
-	previous := false
+	inRecords := false // the heading of the saved records has been seen
 	for _, e := range start {
-		previous = previous || e.Kernel && strings.Contains(e.Message, firmwareRecords)
-		if previous && e.Kernel && fatalRecord.MatchString(e.Message) {
+		if !e.Kernel {
+			continue
+		}
+		inRecords = inRecords || strings.Contains(e.Message, firmwareRecords)
+		if inRecords && fatalRecord.MatchString(e.Message) {
 			return e, true
 		}
 	}
@@ -190,8 +204,8 @@ func endsShutdown(e journal.Entry) bool {
 		return false
 	}
 	targets := []string{"shutdown.target", "final.target", "reboot.target", "poweroff.target", "halt.target", "kexec.target"}
-	return e.Message == "Shutting down." || isSysinit(e, "Stopped target") ||
-		slices.Contains(targets, e.Unit) && strings.HasPrefix(e.Message, "Reached target")
+	reachedShutdownTarget := slices.Contains(targets, e.Unit) && strings.HasPrefix(e.Message, "Reached target")
+	return e.Message == "Shutting down." || isSysinit(e, "Stopped target") || reachedShutdownTarget
 }
 
 // findOpenWarning finds an announcement of a reset that was not withdrawn. watchdog-mux writes the journal to disk after it,

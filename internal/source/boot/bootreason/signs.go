@@ -67,7 +67,10 @@ func (f Fault) Sentence() string {
 }
 
 func (s knownSign) isIn(e journal.Entry) bool {
-	return sender(e) == s.program && s.line.MatchString(e.Message) && (s.except == nil || !s.except.MatchString(e.Message))
+	if sender(e) != s.program || !s.line.MatchString(e.Message) {
+		return false
+	}
+	return s.except == nil || !s.except.MatchString(e.Message)
 }
 
 // signs returns each kind of fault once.

@@ -98,7 +98,8 @@ func (w *Watch) journalDir() (string, error) {
 	}
 	dir := "var/log/journal/" + machine
 	files, err := fs.ReadDir(w.config.Root, dir)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(files) == 0 { // journalctl 257 fails for an empty directory
+	isEmpty := err == nil && len(files) == 0 // journalctl 257 fails for an empty directory
+	if errors.Is(err, fs.ErrNotExist) || isEmpty {
 		return "", errNoJournal
 	}
 	return "/" + dir, err

@@ -102,7 +102,11 @@ func (w *Watch) Update(ctx context.Context) {
 		w.last.Store(&result{view: View{Node: w.config.Node}, err: err})
 		return
 	}
-	if now := w.config.Now(); w.why.Journal == "" || w.whyErr != nil && !now.Before(w.retryAt) {
+
+	now := w.config.Now()
+	isFirstRead := w.why.Journal == ""
+	isRetryDue := w.whyErr != nil && !now.Before(w.retryAt)
+	if isFirstRead || isRetryDue {
 		w.why, w.whyErr = w.readReason(ctx, b)
 		w.pause = min(max(2*w.pause, Every), longestPause)
 		w.retryAt = now.Add(w.pause)

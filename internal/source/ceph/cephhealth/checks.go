@@ -54,7 +54,12 @@ type Check struct {
 }
 
 // Blocks reports whether operations refuse or wait while the check is raised. isError says that its severity is HEALTH_ERR.
-func (c Check) Blocks(isError bool) bool { return !c.KeyType && (isError || !c.Harmless) }
+func (c Check) Blocks(isError bool) bool {
+	if c.KeyType {
+		return false
+	}
+	return isError || !c.Harmless
+}
 
 // CheckNamed returns the row of a health check. A check without one blocks operations, and makes the forecast unknown.
 func CheckNamed(code string) Check {

@@ -60,7 +60,8 @@ type Part struct {
 
 // Takes reports whether the part can put copies on an OSD.
 func (p Part) Takes(o OSD) bool {
-	if o.Weight <= 0 || p.Class != "" && p.Class != o.Class {
+	isOtherClass := p.Class != "" && p.Class != o.Class
+	if o.Weight <= 0 || isOtherClass {
 		return false
 	}
 	for _, b := range o.Buckets {

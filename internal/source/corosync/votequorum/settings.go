@@ -55,7 +55,8 @@ func (s Settings) DeviceHost() string { return s[keyDeviceHost] }
 
 // FiftyFifty reports whether a quorum device uses ffsplit, which is the default.
 func (s Settings) FiftyFifty() bool {
-	return s.HasDevice() && (s[keyAlgorithm] == "" || s[keyAlgorithm] == "ffsplit")
+	isFFSplit := s[keyAlgorithm] == "" || s[keyAlgorithm] == "ffsplit"
+	return s.HasDevice() && isFFSplit
 }
 
 // KeepsVote reports whether corosync-qdevice keeps its vote when it loses its server, until the members change.

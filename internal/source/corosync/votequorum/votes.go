@@ -104,7 +104,8 @@ func (v Votes) Without(lost ...string) Outcome {
 	o.Tie = o.Votes == v.Expected/2 && len(v.Members)-left < o.Needed
 	_, isMember := v.Members[v.TieBreaker]
 	hasTieBreaker := isMember && !slices.Contains(lost, v.TieBreaker)
-	o.Quorate = o.Votes >= o.Needed || (o.Tie && hasTieBreaker)
+	winsTie := o.Tie && hasTieBreaker
+	o.Quorate = o.Votes >= o.Needed || winsTie
 	return o
 }
 
