@@ -78,7 +78,9 @@ func (c Config) Access() (Access, error) {
 	}
 
 	const usual = "/etc/ceph/$cluster.$name.keyring,/etc/ceph/$cluster.keyring,/etc/ceph/keyring,/etc/pve/priv/$cluster.$name.keyring"
-	paths := strings.FieldsFunc(a.option(conf, "keyring")+","+a.expand(conf, usual), func(r rune) bool { return strings.ContainsRune(",; \t", r) })
+	list := a.option(conf, "keyring") + "," + a.expand(conf, usual)
+	isSeparator := func(r rune) bool { return strings.ContainsRune(",; \t", r) }
+	paths := strings.FieldsFunc(list, isSeparator)
 	a.Key, err = findKey(a, paths)
 	return a, err
 }

@@ -55,15 +55,18 @@ func (s Snapshot) Hosts() map[string]HostAddrs {
 	if !s.HasMon || s.Mon.OSDMap == nil || s.Mon.MonMap == nil {
 		return nil
 	}
+
+	// Each step overwrites the previous one. OSDs that are down come first, because their addresses can be out of date.
+	const down, up = false, true
 	all := map[string]HostAddrs{}
-	// An OSD that is down can have an address of the past, so the others come last and replace it.
-	s.addOSDs(all, false)
+	s.addOSDs(all, down)
 	for _, m := range s.Mon.MonMap.Mons {
-		if host, addr := shortName(s.Mon.MonMap.Daemons[m.Name].Hostname), daemonAddr(m.Addr); host != "" && addr.IsValid() {
+		host := shortName(s.Mon.MonMap.Daemons[m.Name].Hostname)
+		if addr := daemonAddr(m.Addr); host != "" && addr.IsValid() {
 			all[host] = HostAddrs{Public: addr, Cluster: all[host].Cluster}
 		}
 	}
-	s.addOSDs(all, true)
+	s.addOSDs(all, up)
 	return all
 }
 

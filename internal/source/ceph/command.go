@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -103,7 +104,7 @@ type Recording struct {
 }
 
 func (r Recording) Send(c Command) ([]byte, error) {
-	words := append(strings.Fields(c.Prefix+" "+c.Detail), append(c.Dump, c.States...)...)
+	words := slices.Concat(strings.Fields(c.Prefix+" "+c.Detail), c.Dump, c.States)
 	text, err := fs.ReadFile(r.FS, strings.Join(words, "_")+".json")
 	if err == nil {
 		return text, nil

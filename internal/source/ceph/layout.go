@@ -42,44 +42,72 @@ func (s Snapshot) Layout() *crush.Layout {
 		return nil
 	}
 
-	usage := map[int]OSDUsage{}
-	for _, u := range s.Mgr.OSDUsage {
-		usage[u.ID] = u
+	osds, known := s.layoutOSDs()
+	if !known {
+		return nil
 	}
-	l := &crush.Layout{BackfillFull: float64(m.BackfillFullRatio)}
+	pools, known := s.layoutPools()
+	if !known {
+		return nil
+	}
+	return &crush.Layout{OSDs: osds, Pools: pools, BackfillFull: float64(m.BackfillFullRatio)}
+}
+
+// layoutOSDs returns the OSDs of a crush.Layout. known is false if the weight or the size of an OSD is unknown.
+func (s Snapshot) layoutOSDs() (osds []crush.OSD, known bool) {
+	m := s.Mon.OSDMap
+	usageByID := map[int]OSDUsage{}
+	for _, u := range s.Mgr.OSDUsage {
+		usageByID[u.ID] = u
+	}
+
 	for _, o := range m.OSDs {
-		b := m.Tree[o.ID]
-		if b == nil {
-			continue // it is in no bucket, so it gets no data
+		item := m.Tree[o.ID]
+		if item == nil {
+			continue // the OSD is not in the CRUSH hierarchy, so it gets no data
 		}
-		u := usage[o.ID]
-		if !(b.Weight + o.Weight + u.KB + u.KBUsed).Known() {
-			return nil
+		usage := usageByID[o.ID]
+		if !(item.Weight + o.Weight + usage.KB + usage.KBUsed).Known() { // the sum is unknown if one of its terms is
+			return nil, false
 		}
 
-		osd := crush.OSD{ID: o.ID, Class: b.DeviceClass, Up: bool(o.Up), Weight: float64(b.Weight * o.Weight), Size: float64(u.KB) * 1024, Used: float64(u.KBUsed) * 1024}
-		if osd.Up && osd.Weight > 0 && osd.Size == 0 {
-			return nil
+		osd := crush.OSD{
+			ID:     o.ID,
+			Class:  item.DeviceClass,
+			Up:     bool(o.Up),
+			Weight: float64(item.Weight * o.Weight),
+			Size:   float64(usage.KB) * 1024,
+			Used:   float64(usage.KBUsed) * 1024,
 		}
-		for above := b.parent; above != nil && len(osd.Buckets) < len(m.Tree); above = above.parent {
+		if osd.Up && osd.Weight > 0 && osd.Size == 0 { // a new OSD has not reported its size yet
+			return nil, false
+		}
+
+		// The limit on the number of buckets ends the loop if a damaged tree has a cycle.
+		for above := item.parent; above != nil && len(osd.Buckets) < len(m.Tree); above = above.parent {
 			osd.Buckets = append(osd.Buckets, crush.Bucket{Type: above.Type, Name: above.Name})
 		}
-		l.OSDs = append(l.OSDs, osd)
+		osds = append(osds, osd)
 	}
+	return osds, true
+}
 
+// layoutPools returns the pools of a crush.Layout. known is false if the usage or the rule of a pool is unknown.
+func (s Snapshot) layoutPools() (pools []crush.Pool, known bool) {
 	used := map[int64]float64{}
 	for _, p := range s.Mgr.Usage.Pools {
 		if !p.Stats["bytes_used"].Known() {
-			return nil
+			return nil, false
 		}
 		used[p.ID] = float64(p.Stats["bytes_used"])
 	}
-	for _, p := range m.Pools {
-		steps, known := m.Rules[p.Rule]
-		if !known {
-			return nil
+
+	for _, p := range s.Mon.OSDMap.Pools {
+		steps, hasRule := s.Mon.OSDMap.Rules[p.Rule]
+		if !hasRule {
+			return nil, false
 		}
-		l.Pools = append(l.Pools, crush.Pool{Name: p.Name, Used: used[p.ID], Parts: crush.Parts(steps, p.Size)})
+		pools = append(pools, crush.Pool{Name: p.Name, Used: used[p.ID], Parts: crush.Parts(steps, p.Size)})
 	}
-	return l
+	return pools, true
 }

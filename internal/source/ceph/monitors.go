@@ -248,9 +248,12 @@ func (m *monReader) cleared(h Health) map[string]string {
 	for name, check := range h.Checks {
 		m.severities[name] = check.Severity
 	}
-	all := maps.Clone(m.severities)
-	maps.DeleteFunc(all, func(name, _ string) bool { _, raised := h.Checks[name]; return raised })
-	return all
+
+	cleared := maps.Clone(m.severities)
+	for name := range h.Checks {
+		delete(cleared, name)
+	}
+	return cleared
 }
 
 func daemons(r *reading, command string) map[string]Daemon {

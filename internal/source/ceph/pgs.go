@@ -87,23 +87,25 @@ func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool)
 		return "", nil, false
 	}
 
-	all, most := 0, 0
+	total, inUsual := 0, 0
 	for _, s := range totals.States {
-		all += s.Num
-		if s.Num > most {
-			usual, most = s.Name, s.Num
+		total += s.Num
+		if s.Num > inUsual {
+			usual, inUsual = s.Name, s.Num
 		}
 	}
 
-	expected := 0
+	inOSDMap := 0
 	for _, p := range m.Pools {
-		expected += p.PGNum
-		if m.domain(p) == osdDomain { // a host may have several copies
+		inOSDMap += p.PGNum
+		if m.domain(p) == osdDomain { // a host may have several copies of a PG, and only the PG's OSDs show this
 			return "", nil, false
 		}
 	}
-	complete := hasBit(usual, "active") && hasBit(usual, "clean") && !hasBit(usual, "remapped")
-	if !complete || all != expected || (all-most)*rowRatio > all {
+
+	usualHasAllCopies := hasBit(usual, "active") && hasBit(usual, "clean") && !hasBit(usual, "remapped")
+	isFullListSmaller := (total-inUsual)*rowRatio > total
+	if !usualHasAllCopies || total != inOSDMap || isFullListSmaller {
 		return "", nil, false
 	}
 
@@ -119,7 +121,8 @@ func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool)
 
 // distinct returns the bits of states that others do not have. ok is false if a state has none.
 func distinct(states, others []string) (bits []string, ok bool) {
-	common := strings.Split(strings.Join(others, "+")+"+unknown", "+") // `pg ls` cannot select "unknown"
+	common := strings.Split(strings.Join(others, "+"), "+")
+	common = append(common, "unknown") // `pg ls` cannot select this state
 	for _, s := range states {
 		own := slices.DeleteFunc(strings.Split(s, "+"), func(bit string) bool { return slices.Contains(common, bit) })
 		if len(own) == 0 {
@@ -155,21 +158,22 @@ const maxInactive = 50
 // oldestInactive returns MgrPart.OldestInactive.
 func oldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration {
 	var active, inactive []string
-	n, oldest := 0, time.Duration(0)
+	inactivePGs := 0
 	for _, s := range totals.States {
 		if hasBit(s.Name, "active") {
 			active = append(active, s.Name)
 		} else {
 			inactive = append(inactive, s.Name)
-			n += s.Num
+			inactivePGs += s.Num
 		}
 	}
-	if n == 0 {
+	var oldest time.Duration
+	if inactivePGs == 0 {
 		return &oldest
 	}
 
 	bits, ok := distinct(inactive, active)
-	if !ok || n > maxInactive {
+	if !ok || inactivePGs > maxInactive {
 		return nil
 	}
 	list := get[pgList](r, Command{Prefix: "pg ls", States: bits})
@@ -179,9 +183,11 @@ func oldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration 
 
 	known := false
 	for _, p := range list.PGs {
-		at, err := time.Parse("2006-01-02T15:04:05.999999-0700", p.LastActive)
-		if err == nil && at.Year() > 2000 && !hasBit(p.State, "active") { // it was active once, and is not active again
-			known, oldest = true, max(oldest, now.Sub(at))
+		lastActive, err := time.Parse("2006-01-02T15:04:05.999999-0700", p.LastActive)
+		wasEverActive := err == nil && lastActive.Year() > 2000
+		if wasEverActive && !hasBit(p.State, "active") { // the PG can have become active since the totals were read
+			known = true
+			oldest = max(oldest, now.Sub(lastActive))
 		}
 	}
 	if !known {
@@ -203,58 +209,73 @@ func (s pgStates) redundancy(m *OSDMap) (survivable map[string]int, needed map[s
 		return nil, nil
 	}
 
-	survivable, needed = map[string]int{}, map[string]bool{}
-	limit := func(domain string, n int) {
+	survivable = map[string]int{}
+	lowerSurvivable := func(domain string, n int) {
 		if least, known := survivable[domain]; !known || n < least {
 			survivable[domain] = n
 		}
 	}
+	domainsOf := func(p Pool) []string { return slices.Compact([]string{osdDomain, m.domain(p), hostDomain}) }
 
-	pools, up, anyHost := map[int64]Pool{}, map[int]bool{}, false
-	domains := func(p Pool) []string { return slices.Compact([]string{osdDomain, m.domain(p), hostDomain}) }
+	// The PGs that are not listed have all their copies, so the settings of their pool are enough to judge them.
+	pools := map[int64]Pool{}
+	everyHostIsNeeded := false
 	for _, p := range m.Pools {
 		pools[p.ID] = p
 		if s.complete[p.ID] {
-			for _, d := range domains(p) {
-				limit(d, p.Size-p.MinSize)
+			for _, domain := range domainsOf(p) {
+				lowerSurvivable(domain, p.Size-p.MinSize)
 			}
-			anyHost = anyHost || p.Size <= p.MinSize
+			everyHostIsNeeded = everyHostIsNeeded || p.Size <= p.MinSize
 		}
 	}
 
+	// Each host with an OSD that is up gets an entry in needed.
+	needed = map[string]bool{}
+	up := map[int]bool{}
 	for _, o := range m.OSDs {
 		up[o.ID] = bool(o.Up)
 		if host := m.Tree.above(o.ID, hostDomain); host != nil && up[o.ID] {
-			needed[host.Name] = anyHost
+			needed[host.Name] = everyHostIsNeeded
 		}
 	}
 
+	// The listed PGs are judged by their copies on OSDs that are up.
 	for _, p := range s.listed {
-		pool, exists := pools[p.pool()]
 		if p.State == "unknown" {
 			return nil, nil
 		}
+		pool, exists := pools[p.pool()]
 		if !exists {
 			continue // the pool is being removed
 		}
 
-		for _, d := range domains(pool) {
-			live, copies := 0, map[string]int{} // by bucket
-			for _, osd := range p.Acting {
-				if up[osd] {
-					live++
-					copies[m.bucketName(osd, d)]++
-				}
+		for _, domain := range domainsOf(pool) {
+			live, byBucket := m.liveCopies(p, domain, up)
+			lowerSurvivable(domain, spare(live, slices.Collect(maps.Values(byBucket)), pool.MinSize))
+			if domain != hostDomain {
+				continue
 			}
-			limit(d, spare(live, slices.Collect(maps.Values(copies)), pool.MinSize))
-			if d == hostDomain {
-				for host := range needed {
-					needed[host] = needed[host] || copies[host] > 0 && live-copies[host] < pool.MinSize
+			for host := range needed {
+				if byBucket[host] > 0 && live-byBucket[host] < pool.MinSize {
+					needed[host] = true
 				}
 			}
 		}
 	}
 	return survivable, needed
+}
+
+// liveCopies counts the copies of a PG on OSDs that are up: in total, and by the name of each bucket of the type domain.
+func (m *OSDMap) liveCopies(p pg, domain string, up map[int]bool) (total int, byBucket map[string]int) {
+	byBucket = map[string]int{}
+	for _, osd := range p.Acting {
+		if up[osd] {
+			total++
+			byBucket[m.bucketName(osd, domain)]++
+		}
+	}
+	return total, byBucket
 }
 
 // bucketName returns the name of the bucket that contains an OSD, or of the OSD if there is none.

@@ -109,9 +109,13 @@ func (s *Snapshot) readConfig(d daemon) error {
 	if err != nil {
 		return err
 	}
-	s.SelfID, s.ConfigVersion = v[0].u32(), v[1].count()
-	s.Totem.TokenTimeout, s.Totem.ConsensusTimeout = v[2].millis(), v[3].millis()
-	s.QDevice.Configured, s.QDevice.Votes = v[4].kind == text && v[4].s != "", v[5].u32()
+
+	s.SelfID = v[0].u32()
+	s.ConfigVersion = v[1].count()
+	s.Totem.TokenTimeout = v[2].millis()
+	s.Totem.ConsensusTimeout = v[3].millis()
+	s.QDevice.Configured = v[4].kind == text && v[4].s != ""
+	s.QDevice.Votes = v[5].u32()
 	if s.SelfID == 0 {
 		return fmt.Errorf("key %s is missing: set the quorum provider corosync_votequorum in corosync.conf", selfID)
 	}
@@ -141,12 +145,17 @@ func readSettings(d daemon) (votequorum.Settings, error) {
 func readNodes(d daemon) (nodes []Member, err error) {
 	for i := range maxNodes {
 		v, err := d.get(configMap, []string{nodeKey(i, "nodeid"), nodeKey(i, "name"), nodeKey(i, "ring0_addr"), nodeKey(i, "quorum_votes")})
-		if err != nil || v[0].kind != number {
+		if err != nil {
 			return nodes, err
 		}
-		n := Member{ID: v[0].u32(), Name: cmp.Or(v[1].s, v[2].s, strconv.FormatUint(v[0].n, 10)), Votes: 1}
-		if v[3].kind == number {
-			n.Votes = v[3].u32()
+		id, name, address, votes := v[0], v[1], v[2], v[3]
+		if id.kind != number {
+			return nodes, nil
+		}
+
+		n := Member{ID: id.u32(), Name: cmp.Or(name.s, address.s, strconv.FormatUint(id.n, 10)), Votes: 1}
+		if votes.kind == number {
+			n.Votes = votes.u32()
 		}
 		nodes = append(nodes, n)
 	}
@@ -352,8 +361,8 @@ func (v value) count() Opt[uint64] { return Opt[uint64]{V: v.n, Known: v.kind ==
 func (v value) boolean() Opt[bool] { return Opt[bool]{V: v.n != 0, Known: v.kind == number} }
 
 func (v value) millis() Opt[time.Duration] {
-	const most = math.MaxInt64 / uint64(time.Millisecond)
-	if v.kind != number || v.n > most {
+	const maxMillis = math.MaxInt64 / uint64(time.Millisecond)
+	if v.kind != number || v.n > maxMillis {
 		return Opt[time.Duration]{}
 	}
 	return Some(time.Duration(v.n) * time.Millisecond)

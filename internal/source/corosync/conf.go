@@ -46,13 +46,14 @@ func ParseConfig(text []byte, file string) (c Config) {
 		c.Problems = append(c.Problems, fmt.Sprintf("%s:%d: ", file, line)+fmt.Sprintf(format, args...))
 	}
 
-	open := []section{{keys: map[string]setting{}}} // the first one is the file
+	// open is the stack of the open sections. Its first element stands for the top level of the file.
+	open := []section{{keys: map[string]setting{}}}
 	closeLast := func() {
-		last := len(open) - 1
-		if last == 2 && open[1].name == "nodelist" && open[2].name == "node" {
+		isNode := len(open) == 3 && open[1].name == "nodelist" && open[2].name == "node"
+		if isNode {
 			c.addNode(open[2], note)
 		}
-		open = open[:last]
+		open = open[:len(open)-1]
 	}
 
 	line := 0

@@ -159,7 +159,9 @@ func (c *connection) get(m keyMap, keys []string) ([]value, error) {
 	)
 
 	for i, key := range keys {
-		name, size = append(append(name[:0], key...), 0), maxValue
+		name = append(name[:0], key...)
+		name = append(name, 0) // the end of a C string
+		size = maxValue        // cmap_get replaces it with the size of the value
 		e := C.cmap_get(c.maps[m], (*C.char)(unsafe.Pointer(&name[0])), unsafe.Pointer(&raw[0]), &size, &kind)
 		if e == C.CS_ERR_NOT_EXIST || e == C.CS_ERR_INVALID_PARAM { // the key is missing, or its value is too long
 			continue

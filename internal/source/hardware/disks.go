@@ -106,6 +106,7 @@ func (r *DiskReader) Run(ctx context.Context) {
 		disks, err := r.read(ctx)
 		r.stats.Record(err)
 		r.last.Store(&result{disks: disks, err: err, at: r.now()})
+
 		for range diskEvery / changeEvery {
 			if wait.Sleep(ctx, changeEvery) != nil || !slices.Equal(before, r.disksAndOSDs()) {
 				break

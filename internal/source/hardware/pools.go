@@ -175,27 +175,28 @@ func parseThinPools(text string) ([]ThinPool, error) {
 	var pools []ThinPool
 	var errs []error
 	for line := range strings.Lines(text) {
-		f := strings.Fields(line)
-		if len(f) < 5 || f[3] != "thin-pool" {
-			continue // "No devices found"
+		const nameField, targetField, stateField, metadataField, modeField = 0, 3, 4, 5, 8
+		fields := strings.Fields(line)
+		if len(fields) <= stateField || fields[targetField] != "thin-pool" {
+			continue // for example "No devices found"
 		}
 
-		p := ThinPool{Name: volumeName(strings.TrimSuffix(f[0], ":"))}
-		if f[4] == "Fail" || f[4] == "Error" {
+		p := ThinPool{Name: volumeName(strings.TrimSuffix(fields[nameField], ":"))}
+		if fields[stateField] == "Fail" || fields[stateField] == "Error" {
 			p.Failed = true
 			pools = append(pools, p)
 			continue
 		}
 
-		if len(f) < 9 {
+		if len(fields) <= modeField {
 			errs = append(errs, fmt.Errorf("the status of thin pool %s is incomplete: %q", p.Name, line))
 			continue
 		}
-		if _, err := fmt.Sscanf(f[5], "%d/%d", &p.MetadataUsed, &p.MetadataTotal); err != nil {
+		if _, err := fmt.Sscanf(fields[metadataField], "%d/%d", &p.MetadataUsed, &p.MetadataTotal); err != nil {
 			errs = append(errs, fmt.Errorf("the status of thin pool %s has no size of the metadata: %q", p.Name, line))
 			continue
 		}
-		p.Failed = f[8] == "ro" || slices.Contains(f[9:], "needs_check")
+		p.Failed = fields[modeField] == "ro" || slices.Contains(fields[modeField+1:], "needs_check")
 		pools = append(pools, p)
 	}
 	return pools, errors.Join(errs...)

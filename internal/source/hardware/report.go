@@ -16,7 +16,8 @@ type Report map[string]any
 
 // NewReport reads the output of smartctl.
 func NewReport(text []byte) (r Report, err error) {
-	return r, json.Unmarshal(text, &r)
+	err = json.Unmarshal(text, &r)
+	return r, err
 }
 
 // Get returns the value at a path such as temperature.current, or nil.

@@ -50,23 +50,25 @@ func readChip(dir, name string) []Sensor {
 		return nil // the driver was removed
 	}
 
-	chip, byName := chipLabel(dir, name), map[string]*Sensor{}
+	chip := chipLabel(dir, name)
+	byName := map[string]*Sensor{}
 	for _, f := range files {
 		match := sensorFile.FindStringSubmatch(f.Name())
 		if match == nil {
 			continue
 		}
-		s := byName[match[1]]
+		sensorName, sensorType, item := match[1], match[2], match[3] // for temp1_input: temp1, temp, input
+		s := byName[sensorName]
 		if s == nil {
-			s = &Sensor{Chip: chip, ChipName: name, Name: match[1], Values: map[string]float64{}}
-			byName[match[1]] = s
+			s = &Sensor{Chip: chip, ChipName: name, Name: sensorName, Values: map[string]float64{}}
+			byName[sensorName] = s
 		}
 
 		text := readText(dir, f.Name())
-		if match[3] == "label" {
+		if item == "label" {
 			s.Label = strings.ToValidUTF8(text, "?")
 		} else if v, err := strconv.ParseFloat(text, 64); err == nil {
-			s.Values[match[2]+"_"+match[3]] = v
+			s.Values[sensorType+"_"+item] = v
 		}
 	}
 

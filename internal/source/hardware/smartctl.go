@@ -158,6 +158,7 @@ func (r *DiskReader) ask(ctx context.Context, d Disk, kind, name string) (smartc
 	if err != nil || answer.message(noModeMessage) == "" {
 		return answer, output, err
 	}
+
 	answer, output, err = run("never")
 	if err == nil && answer.Status.Exit == asleep {
 		err = errors.New("the disk does not report its power mode")

@@ -106,7 +106,7 @@ func (f *useFinder) follow(dir string) error {
 		return nil
 	}
 
-	known := len(f.uses)
+	usesBefore := len(f.uses)
 	holders, err := namesIn(filepath.Join(dir, "holders"), "")
 	for _, holder := range holders {
 		err = cmp.Or(err, f.follow(filepath.Join(f.reader.root, "sys/block", holder)))
@@ -114,8 +114,10 @@ func (f *useFinder) follow(dir string) error {
 
 	facts := f.reader.udev(readText(dir, "dev"))
 	switch kind := facts["ID_PART_ENTRY_TYPE"]; {
-	case facts["DM_VG_NAME"] != "": // a logical volume; what is in it can belong to a guest
-		if len(f.uses) == known {
+	case facts["DM_VG_NAME"] != "":
+		// A logical volume. Its content is ignored, because a ZFS pool or boot loader in it can belong to a guest. The group is the
+		// use, unless a device on top of the volume has already added one.
+		if len(f.uses) == usesBefore {
 			f.uses = append(f.uses, useGroup+facts["DM_VG_NAME"])
 		}
 	case kind == efiPartition || kind == biosPartition:

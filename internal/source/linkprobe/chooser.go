@@ -59,7 +59,8 @@ func (c *chooser) plan() plan {
 	case byUDP:
 		return plan{udp: true, icmp: c.missed > 0, counts: byUDP}
 	case byICMP:
-		p := plan{icmp: true, udp: c.hasKey && c.rounds%retryUDPAfter == retryUDPAfter-1}
+		isUDPRetryDue := c.rounds%retryUDPAfter == retryUDPAfter-1
+		p := plan{icmp: true, udp: c.hasKey && isUDPRetryDue}
 		if c.icmpWorks {
 			p.counts = byICMP
 		}
@@ -97,5 +98,8 @@ func (c *chooser) update(udp, icmp outcome) {
 }
 
 func (c *chooser) choose(p protocol) {
-	c.protocol, c.rounds, c.missed, c.checked = p, 0, 0, 0
+	c.protocol = p
+	c.rounds = 0
+	c.missed = 0
+	c.checked = 0
 }

@@ -50,10 +50,11 @@ type icmpCodec struct {
 }
 
 func newICMPCodec(is4 bool) icmpCodec {
+	const protocolICMP, protocolICMPv6 = 1, 58
 	if is4 {
-		return icmpCodec{newNonce(), 1, ipv4.ICMPTypeEcho, ipv4.ICMPTypeEchoReply}
+		return icmpCodec{nonce: newNonce(), protocol: protocolICMP, echo: ipv4.ICMPTypeEcho, response: ipv4.ICMPTypeEchoReply}
 	}
-	return icmpCodec{newNonce(), 58, ipv6.ICMPTypeEchoRequest, ipv6.ICMPTypeEchoReply}
+	return icmpCodec{nonce: newNonce(), protocol: protocolICMPv6, echo: ipv6.ICMPTypeEchoRequest, response: ipv6.ICMPTypeEchoReply}
 }
 
 func (c icmpCodec) request(seq uint64) []byte {

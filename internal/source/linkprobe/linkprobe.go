@@ -59,7 +59,8 @@ type Prober struct {
 }
 
 func New(cfg Config) *Prober {
-	cfg.Interval, cfg.Reread = cmp.Or(cfg.Interval, time.Second), cmp.Or(cfg.Reread, 30*time.Second)
+	cfg.Interval = cmp.Or(cfg.Interval, time.Second)
+	cfg.Reread = cmp.Or(cfg.Reread, 30*time.Second)
 	stats := source.NewStats("linkprobe", nil)
 	return &Prober{
 		Config: cfg, stats: stats, problems: newProblems(cfg.Log, stats),
@@ -138,11 +139,11 @@ func (p *Prober) announce(before, now []target) {
 func (p *Prober) start(ctx context.Context, targets []target, key Key) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
-	answered := map[int]bool{} // by link
+	hasResponder := map[int]bool{} // by link number
 	for _, t := range targets {
 		all.Go(func() { p.newPeerLink(t, key).run(ctx) })
-		if key != nil && !answered[t.link] {
-			answered[t.link] = true
+		if key != nil && !hasResponder[t.link] {
+			hasResponder[t.link] = true
 			r := newResponder(t.self, t.link, netip.AddrPortFrom(t.local, p.Port), targets, key, p.problems)
 			all.Go(func() { r.run(ctx, retryAfter) })
 		}

@@ -46,7 +46,8 @@ func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
 	if err := p.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return result{err: err}
 	}
-	defer context.AfterFunc(ctx, func() { _ = p.SetDeadline(time.Unix(1, 0)) })()
+	stopInterrupt := context.AfterFunc(ctx, func() { _ = p.SetDeadline(time.Unix(1, 0)) }) // a deadline in the past ends a read
+	defer stopInterrupt()
 
 	sent := time.Now()
 	_, err := p.Write(b)

@@ -44,9 +44,11 @@ type Reached struct {
 type Losses struct{ Sent, Lost uint64 }
 
 const (
+	// roundsUntilUnreachable is how many rounds in a row must have the result Unreachable or OnlyTCP before a path gets that state.
 	roundsUntilUnreachable = 3
-	roundsUntilOnlySmall   = 5
-	// blockedPause is the number of intervals between two connections to a daemon, if only these get an answer.
+	// roundsUntilOnlySmall is how many rounds in a row must have the result OnlySmall before a path gets that state.
+	roundsUntilOnlySmall = 5
+	// blockedPause multiplies the interval while a path has the state OnlyTCP, because each round then connects to a Ceph daemon.
 	blockedPause = 10
 )
 
@@ -135,7 +137,8 @@ func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 		if reach != Unreachable && reach != onlyReset {
 			r.answered = time.Now()
 		}
-		counted := r.update(r.refusal.interpret(reach, known, time.Now()))
+		reach, known = r.refusal.interpret(reach, known, time.Now())
+		counted := r.update(reach, known)
 		total := p.losses[r.Network]
 		p.losses[r.Network] = Losses{Sent: total.Sent + counted.Sent, Lost: total.Lost + counted.Lost}
 		pause = p.Interval

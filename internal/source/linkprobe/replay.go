@@ -60,14 +60,16 @@ func (all senders) removeOldest() {
 
 // isNew returns whether seq arrives for the first time. Packets can overtake each other by less than 64.
 func (s *sender) isNew(seq uint64) bool {
-	switch {
-	case s.seen == 0 || seq > s.last:
+	if s.seen == 0 || seq > s.last {
 		s.seen = s.seen<<(seq-s.last) | 1
 		s.last = seq
 		return true
-	case s.last-seq >= 64 || s.seen>>(s.last-seq)&1 == 1:
+	}
+
+	behind := s.last - seq
+	if behind >= 64 || s.seen&(1<<behind) != 0 {
 		return false
 	}
-	s.seen |= 1 << (s.last - seq)
+	s.seen |= 1 << behind
 	return true
 }

@@ -109,7 +109,9 @@ func (r *responder) reply(d datagram) []byte {
 		return nil
 	}
 
-	p.kind, p.sender, p.receiver, p.hold = reply, p.receiver, p.sender, 0
+	p.kind = reply
+	p.sender, p.receiver = p.receiver, p.sender
+	p.hold = 0
 	if !d.at.IsZero() {
 		p.hold = max(0, time.Since(d.at))
 	}

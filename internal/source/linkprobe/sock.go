@@ -59,18 +59,20 @@ func (s *sock) close() { _ = s.Close() }
 func (s *sock) recv(buf []byte) (d datagram, err error) {
 	var control [64]byte
 	var n, size int
-	raw, ok := s.Conn.(*net.IPConn)
-	if ok {
+	raw, isRaw := s.Conn.(*net.IPConn)
+	if isRaw {
 		n, size, _, _, err = raw.ReadMsgIP(buf, control[:])
-	} else { // also a ping socket
+	} else { // package net represents a ping socket as a UDPConn too
 		n, size, _, d.from, err = s.Conn.(*net.UDPConn).ReadMsgUDPAddrPort(buf, control[:])
 	}
 	if err != nil {
 		return datagram{}, err
 	}
+	d.data = buf[:n]
+	d.at = receiveTime(control[:size])
 
-	d.data, d.at = buf[:n], receiveTime(control[:size])
-	if ok && raw.LocalAddr().(*net.IPAddr).IP.To4() != nil {
+	// A raw IPv4 socket returns the IP header before the ICMP message.
+	if isRaw && raw.LocalAddr().(*net.IPAddr).IP.To4() != nil {
 		if h, err := ipv4.ParseHeader(d.data); err == nil {
 			d.data = d.data[h.Len:]
 		}

@@ -90,8 +90,13 @@ func Resolve(ctx context.Context, ring string, lookup func(ctx context.Context, 
 	if err != nil {
 		return netip.Addr{}, err
 	}
-	first := slices.IndexFunc(addrs, func(a netip.Addr) bool { return a.Unmap().Is4() })
-	return addrs[max(first, 0)].Unmap(), nil
+
+	for _, addr := range addrs {
+		if addr.Unmap().Is4() {
+			return addr.Unmap(), nil
+		}
+	}
+	return addrs[0].Unmap(), nil
 }
 
 type target struct {

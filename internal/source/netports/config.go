@@ -150,18 +150,24 @@ func (c config) below(name string) []string {
 // ports returns the physical ports that are configured at and below an interface.
 func (c config) ports(name string) (all []Missing) {
 	seen := map[string]bool{}
-	for next := []Missing{{Name: name}}; len(next) > 0; next = next[1:] {
-		one := next[0]
-		if seen[one.Name] {
+	queue := []Missing{{Name: name}}
+	for len(queue) > 0 {
+		current := queue[0]
+		queue = queue[1:]
+		if seen[current.Name] {
 			continue
 		}
-		seen[one.Name] = true
-		lower := c.below(one.Name)
+		seen[current.Name] = true
+
+		lower := c.below(current.Name)
 		for _, port := range lower {
-			next = append(next, Missing{Name: port, Of: one.Name})
+			queue = append(queue, Missing{Name: port, Of: current.Name})
 		}
-		if e := c[one.Name]; lower == nil && (e == nil || !e.virtual) {
-			all = append(all, one)
+
+		e := c[current.Name]
+		isVirtual := e != nil && e.virtual
+		if lower == nil && !isVirtual {
+			all = append(all, current)
 		}
 	}
 	return all

@@ -108,6 +108,7 @@ func (r Reader) Read(uses []Use) (Snapshot, error) {
 	for _, u := range uses {
 		w.addNetwork(u, addresses)
 	}
+
 	for _, name := range config.startedAtBoot() {
 		if len(config.below(name)) > 0 {
 			w.addMissing(name)

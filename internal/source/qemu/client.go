@@ -74,12 +74,13 @@ func (c *Client) Query(ctx context.Context, path string, urgent bool) (Sample, e
 	defer conn.Close()
 	m := monitor{conn: conn, answers: json.NewDecoder(io.LimitReader(conn, maxAnswers)), canceled: ctx.Err}
 
-	greeting := c.greeting
+	greetingLimit := c.greeting
 	if urgent {
-		greeting = c.urgent
+		greetingLimit = c.urgent
 	}
-	startup := min(c.startup-time.Since(socket.ModTime()), c.startup)
-	if err := m.waitForGreeting(ctx, greeting, time.Now().Add(startup)); err != nil {
+	// The modification time of the socket is the start of QEMU. It can be in the future after the clock was set back.
+	startupLeft := min(c.startup-time.Since(socket.ModTime()), c.startup)
+	if err := m.waitForGreeting(ctx, greetingLimit, time.Now().Add(startupLeft)); err != nil {
 		return Sample{}, err
 	}
 

@@ -67,12 +67,12 @@ const (
 
 // sourcePhase returns the phase of m. On the target, QEMU sends no numbers, and its status stays "completed".
 func (m Migration) sourcePhase() phase {
-	numbers := m.TotalTime != nil || m.RAM != nil
+	hasNumbers := m.TotalTime != nil || m.RAM != nil
 	switch m.Status {
 	case "", "none":
 		return phaseIdle
 	case statusCompleted:
-		if !numbers {
+		if !hasNumbers {
 			return phaseIdle
 		}
 		return phaseEnded
@@ -81,7 +81,7 @@ func (m Migration) sourcePhase() phase {
 	case statusSetup, statusWaitUnplug, "cancelling", "failing":
 		return phaseRunning
 	}
-	if !numbers {
+	if !hasNumbers {
 		return phaseUnclear
 	}
 	return phaseRunning
@@ -130,7 +130,9 @@ func (p *passes) update(m Migration) {
 	if p.count >= 2 { // the first pass sends all memory, so it shows nothing
 		before = p.left
 	}
-	p.count, p.left, p.before = m.RAM.DirtySyncCount, m.RAM.Remaining, before
+	p.count = m.RAM.DirtySyncCount
+	p.left = m.RAM.Remaining
+	p.before = before
 }
 
 // margin is the factor by which a pass must be better than the previous one, or the dirty rate lower than the throughput.
@@ -149,9 +151,11 @@ func (p *passes) converging(m Migration) pve.Bool {
 	if min(m.RAM.DirtyPagesRate, m.RAM.PageSize, p.left) == unknown || m.RAM.Mbps == unknown {
 		return pve.Bool{}
 	}
-	slower := float64(m.RAM.DirtyPagesRate*m.RAM.PageSize) < margin*m.RAM.Mbps*bytesPerMegabit
-	less := p.before >= 0 && float64(p.left) < margin*float64(p.before)
-	return pve.Bool{V: slower || less, Known: true}
+
+	dirtyRate := float64(m.RAM.DirtyPagesRate * m.RAM.PageSize)
+	sendsFasterThanDirtied := dirtyRate < margin*m.RAM.Mbps*bytesPerMegabit
+	passHasShrunk := p.before >= 0 && float64(p.left) < margin*float64(p.before)
+	return pve.Bool{V: sendsFasterThanDirtied || passHasShrunk, Known: true}
 }
 
 const bytesPerMegabit = 1e6 / 8

@@ -51,24 +51,25 @@ func (m *monitor) receive() (message, error) {
 // A client can leave without harm until then. But QEMU 7.2 can crash if this happens while it starts, so the time limit is
 // longer then.
 func (m *monitor) waitForGreeting(ctx context.Context, limit time.Duration, startupEnd time.Time) error {
-	extended := make(chan struct{})
-	tooLate := time.AfterFunc(limit, func() {
+	// After limit, the deadline is set to startupEnd. If that is in the past, the read fails at once.
+	deadlineSet := make(chan struct{})
+	limitTimer := time.AfterFunc(limit, func() {
 		_ = m.conn.SetDeadline(startupEnd)
-		close(extended)
+		close(deadlineSet)
 	})
-	stop := context.AfterFunc(ctx, func() { m.conn.Close() })
+	stopCloseOnCancel := context.AfterFunc(ctx, func() { m.conn.Close() })
 
 	for {
 		next, err := m.receive()
 		if err == nil && next.QMP == nil {
-			continue // the reply to a client that left early
+			continue // no greeting, but the reply to an earlier client that left before it arrived
 		}
 
-		if !tooLate.Stop() {
-			<-extended // so that it does not change the next deadline
+		if !limitTimer.Stop() {
+			<-deadlineSet // wait for the timer's function, which must not overwrite the deadline that the caller sets next
 		}
-		if !stop() {
-			return ctx.Err()
+		if !stopCloseOnCancel() {
+			return ctx.Err() // ctx has ended, and the connection is closed
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return ErrNoGreeting

@@ -35,10 +35,12 @@ type SamplerConfig struct {
 	// TaskDir has the lists that Tasks reads. Tasks is called when they change.
 	TaskDir string
 
-	Idle, Often time.Duration // between two samples of a VM: 1 s, and 200 ms while it migrates
-	Rest        time.Duration // replaces Idle for a running VM while TaskDir announces migrations: RestInterval
-	List        time.Duration // between two listings of Dir while inotify does not watch it: 250 ms
-	Task        time.Duration // between two calls of Tasks while inotify does not watch TaskDir: 2 s
+	// The intervals. Each has a default, which is used if it is 0.
+	Idle  time.Duration // between two samples of a VM that does not migrate; default 1 s
+	Often time.Duration // between two samples of a VM that migrates or may be about to; default 200 ms
+	Rest  time.Duration // replaces Idle for a running VM, if new tasks are noticed at once; default RestInterval
+	List  time.Duration // between two listings of Dir while inotify does not watch it; default 250 ms
+	Task  time.Duration // between two calls of Tasks while inotify does not watch TaskDir; default 2 s
 }
 
 // RestInterval is the time between two samples of a VM that runs and has no migration task. If the VM halts or hangs, that is
@@ -113,11 +115,15 @@ func (vm *vm) wake() {
 
 // NewSampler returns a Sampler that counts migrations which end from now on.
 func NewSampler(c SamplerConfig) *Sampler {
-	c.Idle, c.Often = cmp.Or(c.Idle, time.Second), cmp.Or(c.Often, 200*time.Millisecond)
-	c.List, c.Task = cmp.Or(c.List, 250*time.Millisecond), cmp.Or(c.Task, 2*time.Second)
+	c.Idle = cmp.Or(c.Idle, time.Second)
+	c.Often = cmp.Or(c.Often, 200*time.Millisecond)
 	c.Rest = cmp.Or(c.Rest, RestInterval)
+	c.List = cmp.Or(c.List, 250*time.Millisecond)
+	c.Task = cmp.Or(c.Task, 2*time.Second)
+
 	s := &Sampler{SamplerConfig: c, tracker: NewTracker(time.Now()), vms: map[int]*vm{}, stats: source.NewStats("qmp", nil, reasons...)}
-	s.tracker.ended, s.tracker.tasks = s.logEnded, c.Tasks != nil
+	s.tracker.ended = s.logEnded
+	s.tracker.tasks = c.Tasks != nil
 	s.newWatcher = fsnotify.NewWatcher
 	return s
 }
@@ -263,13 +269,16 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	begun := time.Now()
 	s.mu.Lock()
 	urgent := s.tracker.Migrating(vmid) && s.tracker.SampleOften(vmid, begun)
-	waiting := begun.Before(vm.notBefore) && !urgent
+	isBackingOff := begun.Before(vm.notBefore) && !urgent
 	endedBefore := len(vm.ended)
 	s.mu.Unlock()
 
-	result, err, counted := Sample{}, error(ErrBackingOff), false
-	if !waiting {
-		late := time.AfterFunc(maxRequest, func() {
+	var result Sample
+	var err error = ErrBackingOff
+	countedAsTimeout := false
+	if !isBackingOff {
+		// Query cannot be interrupted while it waits for a reply. So a timer reports the timeout while Query continues.
+		timeout := time.AfterFunc(maxRequest, func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if ctx.Err() == nil {
@@ -279,7 +288,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 			}
 		})
 		result, err = s.Querier.Query(ctx, path, urgent)
-		counted = !late.Stop()
+		countedAsTimeout = !timeout.Stop()
 	}
 
 	s.mu.Lock()
@@ -289,7 +298,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	}
 
 	now := time.Now()
-	if err == nil || !counted {
+	if err == nil || !countedAsTimeout {
 		s.count(vm, path, err, now.Sub(begun), urgent)
 	}
 	if errors.Is(err, ErrTimeout) {
@@ -356,26 +365,35 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 		vm.timeouts = 0
 		vm.silent = time.Time{}
 	case errors.Is(err, ErrNoGreeting), errors.Is(err, ErrTimeout):
+		s.noteTimeout(vm, path, urgent)
+	case !errors.Is(err, ErrLost): // a lost connection is no fault: QEMU closes it when it ends
 		vm.answered, vm.failing = false, true
-		if vm.silent.IsZero() {
-			vm.silent = time.Now()
-		}
-		if urgent {
-			return
-		}
+	}
+}
 
-		// One timeout is normal: when a migration ends, QEMU can hang for a moment.
-		if vm.timeouts++; vm.timeouts < 2 {
-			return
-		}
-		pause := min(backOff<<min(vm.timeouts-2, 10), maxBackOff)
-		vm.notBefore = time.Now().Add(pause)
-		if vm.timeouts == 2 {
-			s.Log.Warn("QEMU monitor does not answer: the VM hangs, or another client uses the monitor; retrying less often",
-				"socket", path, "again_in", pause)
-		}
-	case !errors.Is(err, ErrLost):
-		vm.answered, vm.failing = false, true
+// noteTimeout marks a VM as silent, and backs off after repeated timeouts. It never backs off from a migrating VM, for which urgent is
+// true. The caller holds s.mu.
+func (s *Sampler) noteTimeout(vm *vm, path string, urgent bool) {
+	vm.answered, vm.failing = false, true
+	if vm.silent.IsZero() {
+		vm.silent = time.Now()
+	}
+	if urgent {
+		return
+	}
+
+	// One timeout is normal: when a migration ends, QEMU can hang for a moment.
+	vm.timeouts++
+	if vm.timeouts < 2 {
+		return
+	}
+
+	doublings := min(vm.timeouts-2, 10) // limited, so that the shift cannot overflow
+	pause := min(backOff<<doublings, maxBackOff)
+	vm.notBefore = time.Now().Add(pause)
+	if vm.timeouts == 2 {
+		s.Log.Warn("QEMU monitor does not answer: the VM hangs, or another client uses the monitor; retrying less often",
+			"socket", path, "again_in", pause)
 	}
 }
 

@@ -93,7 +93,10 @@ func (t *Tracker) Sampled(vmid int, s Sample) {
 	case s.VMState == statePostmigrate && p.first: // only a migration from this node leads to this state
 		p.pause(s.At)
 	}
-	p.last, p.first, p.silent = s, false, false
+
+	p.last = s
+	p.first = false
+	p.silent = false
 }
 
 // pause notes that a migration has paused the guest.
@@ -130,21 +133,23 @@ func (t *Tracker) Gone(vmid int) {
 // Advance counts migrations whose time limit has passed, and removes old times.
 func (t *Tracker) Advance(at time.Time) {
 	for _, p := range t.processes {
-		complete := p.target.migrating() && p.paused && p.last.Migration.Status == statusCompleted
-		if complete && at.Sub(p.pausedSince) >= maxPaused {
-			t.countIncoming(p, Completed) // it was paused before the migration, or Proxmox VE could not resume it
+		awaitsResume := p.target.migrating() && p.paused && p.last.Migration.Status == statusCompleted
+		if awaitsResume && at.Sub(p.pausedSince) >= maxPaused {
+			t.countIncoming(p, Completed) // the guest was paused before the migration, or Proxmox VE could not resume it
 		}
 	}
-	old := func(_ int, then time.Time) bool { return at.Sub(then) > keepTimes }
-	maps.DeleteFunc(t.stopped, old)
-	maps.DeleteFunc(t.resumed, old)
-	maps.DeleteFunc(t.movedPaused, old)
+
+	isExpired := func(_ int, then time.Time) bool { return at.Sub(then) > keepTimes }
+	maps.DeleteFunc(t.stopped, isExpired)
+	maps.DeleteFunc(t.resumed, isExpired)
+	maps.DeleteFunc(t.movedPaused, isExpired)
+
 	for i, p := range t.pauses {
 		if p.at.IsZero() {
 			t.pauses[i].at = at
 		}
 	}
-	t.pauses = slices.DeleteFunc(t.pauses, func(p recentPause) bool { return old(p.vmid, p.at) })
+	t.pauses = slices.DeleteFunc(t.pauses, func(p recentPause) bool { return isExpired(p.vmid, p.at) })
 }
 
 // Migrating returns whether a VM migrates or prepares to.

@@ -55,18 +55,24 @@ func (t *Tracker) updateTarget(p *process, s Sample) {
 		if status == statusCompleted {
 			t.countIncoming(p, Completed)
 		}
-	case s.VMState != stateInmigrate:
-		switch {
-		case !m.paused.IsZero():
-		case !m.inmigrate.IsZero():
-			m.pausedFrom = middle(m.inmigrate, s.At)
-		case p.first && s.At.Sub(p.last.At) <= maxGap:
-			m.pausedFrom = middle(p.last.At, s.At)
-		}
+	case s.VMState != stateInmigrate: // the transfer has ended, and the guest waits to be resumed
+		p.estimateTransferEnd(s)
 		m.paused = s.At
 		p.pause(s.At)
 	}
 	m.cancelled = m.cancelled || s.Migration.cancelled()
+}
+
+// estimateTransferEnd sets target.pausedFrom if s is the first sample after the end of the transfer.
+func (p *process) estimateTransferEnd(s Sample) {
+	m := &p.target
+	switch {
+	case !m.paused.IsZero(): // an earlier sample has already shown the paused guest
+	case !m.inmigrate.IsZero():
+		m.pausedFrom = middle(m.inmigrate, s.At)
+	case p.first && s.At.Sub(p.last.At) <= maxGap: // the transfer ended between the start of the process and its first sample
+		m.pausedFrom = middle(p.last.At, s.At)
+	}
 }
 
 // guestRuns measures the pause when the guest first runs. Its start and its end are between two samples.
@@ -77,27 +83,30 @@ func (t *Tracker) guestRuns(p *process, s Sample) {
 	}
 	m.resumed = true
 
-	at, before := s.At, m.inmigrate
+	previousSample := m.inmigrate
 	if !m.paused.IsZero() {
-		before = m.paused
+		previousSample = m.paused
 	}
-	short := !before.IsZero() && s.At.Sub(before) <= maxGap
-	if short {
-		at = middle(before, s.At)
+	isShortGap := !previousSample.IsZero() && s.At.Sub(previousSample) <= maxGap
+	resumedAt := s.At
+	if isShortGap {
+		resumedAt = middle(previousSample, s.At)
 	}
-	t.resumed[p.vmid] = at
+	t.resumed[p.vmid] = resumedAt
 
-	// Only the time between samples with a paused guest is certain. After maxPaused, it was not the migration that resumed it.
-	if seen := m.paused.Sub(p.pausedSince); p.paused && seen < maxPaused {
-		t.pauses = append(t.pauses, recentPause{vmid: p.vmid, length: seen})
+	// View.LongestPause gets only the certain part of the pause: from the first to the last sample with a paused guest. A pause of
+	// maxPaused or more is left out, because then something other than the migration has resumed the guest.
+	if certain := m.paused.Sub(p.pausedSince); p.paused && certain < maxPaused {
+		t.pauses = append(t.pauses, recentPause{vmid: p.vmid, length: certain})
 	}
 
+	// Counts.Pauses gets the best estimate.
 	var pause time.Duration
 	switch {
 	case !m.pausedFrom.IsZero():
-		pause = at.Sub(m.pausedFrom)
-	case m.paused.IsZero() && short:
-		pause = s.At.Sub(before) / 2
+		pause = resumedAt.Sub(m.pausedFrom)
+	case m.paused.IsZero() && isShortGap: // the whole pause was between two samples
+		pause = s.At.Sub(previousSample) / 2
 	default:
 		return
 	}

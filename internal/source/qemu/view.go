@@ -86,15 +86,24 @@ const maxSampleAge = 5 * time.Second
 // View returns the state at a time. The caller must not change its slices.
 func (t *Tracker) View(at time.Time) View {
 	v := View{
-		Counts: t.counts, Halted: map[int]string{}, Silent: map[int]time.Duration{}, Stopped: map[int]time.Duration{},
-		SourceStopped: maps.Clone(t.stopped), DestinationRunning: maps.Clone(t.resumed), MovedPaused: maps.Clone(t.movedPaused),
+		Counts:             t.counts,
+		Halted:             map[int]string{},
+		Silent:             map[int]time.Duration{},
+		Stopped:            map[int]time.Duration{},
+		SourceStopped:      maps.Clone(t.stopped),
+		DestinationRunning: maps.Clone(t.resumed),
+		MovedPaused:        maps.Clone(t.movedPaused),
+		LongestPause:       map[int]time.Duration{},
 	}
-	v.LongestPause = map[int]time.Duration{}
 	for _, p := range t.pauses {
 		v.LongestPause[p.vmid] = max(v.LongestPause[p.vmid], p.length)
 	}
+
+	// The Tracker only appends to these slices, so the View can share their elements.
+	v.Durations = slices.Clip(v.Durations)
+	v.Downtimes = slices.Clip(v.Downtimes)
+	v.Pauses = slices.Clip(v.Pauses)
 	v.Results = maps.Clone(v.Results)
-	v.Durations, v.Downtimes, v.Pauses = slices.Clip(v.Durations), slices.Clip(v.Downtimes), slices.Clip(v.Pauses)
 
 	for _, id := range slices.Sorted(maps.Keys(t.processes)) {
 		p := t.processes[id]

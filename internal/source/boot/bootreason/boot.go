@@ -59,20 +59,26 @@ func (r Reason) isBesideFence(s Sign) bool {
 		return false
 	}
 
-	quorum, lost := r.sign("quorum_lost")
+	quorum, lostQuorum := r.sign("quorum_lost")
 	lostAt := quorum.Entry.Uptime
-	if !lost || r.Evidence.Uptime-lostAt > fenceWithin {
-		_, died := r.sign("ha_daemon_died")
-		return died && (s.Fault == "port_down" || s.Fault == "network_driver")
+	if !lostQuorum || r.Evidence.Uptime-lostAt > fenceWithin {
+		// No loss of quorum led to the reset. If an HA daemon died, its death explains the reset, and a network fault does not.
+		_, haDaemonDied := r.sign("ha_daemon_died")
+		isNetworkFault := s.Fault == "port_down" || s.Fault == "network_driver"
+		return haDaemonDied && isNetworkFault
 	}
 
+	// The loss of quorum led to the reset. A fault that began after the loss cannot have caused it.
+	beganAfterLoss := s.First > lostAt
 	switch s.Fault {
 	case "port_down":
-		return s.First > lostAt
-	case "out_of_memory", "disk_errors", "hung_task": // without a network, tasks hang and LUNs have errors
-		port, down := r.sign("port_down")
-		cutOff := down && port.First <= lostAt && lostAt-port.Entry.Uptime <= quorumLostWithin
-		return cutOff || s.First > lostAt
+		return beganAfterLoss
+	case "out_of_memory", "disk_errors", "hung_task":
+		// If a port lost its link shortly before the loss of quorum, the port is the cause. These faults can then be side effects:
+		// without a network, tasks hang and LUNs have I/O errors.
+		port, portWentDown := r.sign("port_down")
+		portCausedLoss := portWentDown && port.First <= lostAt && lostAt-port.Entry.Uptime <= quorumLostWithin
+		return portCausedLoss || beganAfterLoss
 	}
 	return false
 }

@@ -30,7 +30,8 @@ func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
 		}
 	}
 	// The kernel limits the rate of its summaries. systemd reports each kill in a unit.
-	if found := scopeOfVM.FindStringSubmatch(e.Unit); found != nil && fromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer") {
+	isOOMKill := fromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer")
+	if found := scopeOfVM.FindStringSubmatch(e.Unit); found != nil && isOOMKill {
 		return pve.GuestIDOfKind(pve.KindVM, found[1]), true
 	}
 	return pve.GuestID{}, false

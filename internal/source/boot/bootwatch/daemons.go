@@ -49,14 +49,16 @@ type daemonEvents struct {
 // with adds a message, which may have been read before. systemd logs "Stopping" only for a unit that runs, so not before it
 // restarts one that has failed.
 func (d daemonEvents) with(e journal.Entry) daemonEvents {
-	const stopTakes = 2 * time.Minute // a unit also fails if systemd has to kill it, by default after 90 s
-	stops := d.stopped > 0 && e.Uptime < d.stopped+stopTakes
+	// A failure during a requested stop is no crash: systemd also marks a unit as failed if it has to kill it, by default after 90 s.
+	const maxStopDuration = 2 * time.Minute
+	isStopping := d.stopped > 0 && e.Uptime < d.stopped+maxStopDuration
+
 	switch {
 	case strings.HasPrefix(e.Message, "Started "):
 		d.started = max(d.started, e.Uptime)
 	case strings.HasPrefix(e.Message, "Stopping "):
 		d.stopped = max(d.stopped, e.Uptime)
-	case strings.Contains(e.Message, "Failed with result") && !stops:
+	case strings.Contains(e.Message, "Failed with result") && !isStopping:
 		d.failed = max(d.failed, e.Uptime)
 	}
 	return d

@@ -39,8 +39,11 @@ func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) 
 	}
 
 	readErr := read(stdout)
-	_, rest := stdout.Read(make([]byte, 1))
-	if rest == nil { // the reader has enough
+
+	// If read has stopped early, kill journalctl: it would block on the full pipe. Its exit status means nothing then.
+	_, nextByteErr := stdout.Read(make([]byte, 1))
+	stoppedEarly := nextByteErr == nil
+	if stoppedEarly {
 		_ = cmd.Process.Kill()
 	}
 
@@ -48,7 +51,7 @@ func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) 
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("journalctl did not end in time: %w", ctx.Err())
-	case err != nil && rest != nil:
+	case err != nil && !stoppedEarly:
 		return fmt.Errorf("journalctl: %w: %s", err, strings.Join(strings.Fields(string(stderr.text)), " "))
 	}
 	return readErr
@@ -58,8 +61,9 @@ func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) 
 type firstBytes struct{ text []byte }
 
 func (f *firstBytes) Write(p []byte) (int, error) {
-	const most = 300
-	f.text = append(f.text, p[:min(len(p), most-len(f.text))]...)
+	const maxBytes = 300
+	room := maxBytes - len(f.text)
+	f.text = append(f.text, p[:min(len(p), room)]...)
 	return len(p), nil
 }
 

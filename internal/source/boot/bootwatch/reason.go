@@ -68,8 +68,10 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 		return why, err
 	}
 
-	// The last entry has the time of the end, whatever it says.
-	why = bootreason.Explain(slices.Concat(older.entries, end.entries, []journal.Entry{{Uptime: end.latest}}), start.entries).Summary()
+	// Explain takes the last entry as the end of the boot. The real last entry may not have been kept, so an empty one replaces it.
+	endMarker := []journal.Entry{{Uptime: end.latest}}
+	entries := slices.Concat(older.entries, end.entries, endMarker)
+	why = bootreason.Explain(entries, start.entries).Summary()
 	if why.Reason == bootreason.Unknown {
 		err = w.checkLevel(ctx, dir, previous, b.id)
 	}
@@ -125,13 +127,18 @@ func (w *Watch) previousBoot(ctx context.Context, dir string, b boot, known stat
 		return "", errNoJournal
 	}
 
-	// After a crash, journalctl can order the boots by their times. A clock that was wrong puts this boot before others.
+	// After a crash, journalctl can order the boots by their wall-clock times. If the clock was wrong, the current boot is then not the
+	// last in the list. So take the last of the other boots, wherever the current one is.
 	all = slices.Delete(all, current, current+1)
 	previous := all[len(all)-1]
-	if i := index(known.Boot); i >= 0 && known.At.After(previous.Last) {
-		previous = all[i]
-	} else if i < 0 && known.At.After(previous.First) {
-		return "", errNoJournal // a later boot has left no journal
+
+	// The state file can show that the exporter has run in a later boot than that one.
+	knownIndex := index(known.Boot)
+	switch {
+	case knownIndex >= 0 && known.At.After(previous.Last):
+		previous = all[knownIndex]
+	case knownIndex < 0 && known.At.After(previous.First):
+		return "", errNoJournal // the later boot has left no journal
 	}
 
 	if !hexID.MatchString(previous.ID) {

@@ -59,12 +59,15 @@ type Watch struct {
 	flight *source.Flight[output]
 	last   atomic.Pointer[result]
 
-	why      bootreason.Summary
-	whyErr   error
-	pause    time.Duration
-	retryAt  time.Time
+	// The reason for this boot. After an error, it is read again at retryAt.
+	why     bootreason.Summary
+	whyErr  error
+	pause   time.Duration
+	retryAt time.Time
+
+	// The incidents of this boot, up to cursor. Their times are uptimes, which stay correct when the clock is set.
 	cursor   string
-	nearMiss time.Duration // times since the boot, which stay right if the clock is set
+	nearMiss time.Duration
 	killed   map[pve.GuestID]time.Duration
 	daemons  map[daemonName]daemonEvents
 }
@@ -111,6 +114,7 @@ func (w *Watch) Update(ctx context.Context) {
 		w.pause = min(max(2*w.pause, Every), longestPause)
 		w.retryAt = now.Add(w.pause)
 	}
+
 	err = errors.Join(w.whyErr, w.readIncidents(ctx, b))
 	w.last.Store(&result{view: w.view(b), err: err})
 }

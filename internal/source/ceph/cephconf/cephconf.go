@@ -34,7 +34,8 @@ func Parse(text []byte) (File, error) {
 				conf[name] = section
 			}
 		case isOption:
-			key = strings.Join(strings.FieldsFunc(key, func(r rune) bool { return strings.ContainsRune(" \t_-", r) }), "_")
+			words := strings.FieldsFunc(key, func(r rune) bool { return strings.ContainsRune(" \t_-", r) })
+			key = strings.Join(words, "_")
 			section[key] = strings.Trim(strings.TrimSpace(value), `"'`)
 		default:
 			return nil, fmt.Errorf("%d: expected a section or key = value", n)

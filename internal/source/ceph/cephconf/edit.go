@@ -16,21 +16,27 @@ var monHostEntry = regexp.MustCompile(`\[(?:v[12]|any):(?:[^\[\]]|\[[^\]]*\])*\]
 // Without returns a ceph.conf without some sections, and without the monitors at some addresses. All other lines stay as they are.
 func Without(text string, sections []string, addresses []netip.Addr) string {
 	var out strings.Builder
-	skips := false
+	inRemovedSection := false
 	for line := range strings.Lines(text) {
 		if name, isSection := strings.CutPrefix(strings.TrimSpace(line), "["); isSection {
 			name, _, _ = strings.Cut(name, "]")
-			skips = slices.Contains(sections, strings.TrimSpace(name))
+			inRemovedSection = slices.Contains(sections, strings.TrimSpace(name))
 		}
-		if skips {
+		if inRemovedSection {
 			continue
 		}
 
 		if m := monHostLine.FindStringSubmatch(line); m != nil {
-			all := monHostEntry.FindAllString(m[2], -1)
-			left := slices.DeleteFunc(slices.Clone(all), func(entry string) bool { return slices.Contains(addresses, Address(entry)) })
-			if len(left) < len(all) {
-				line = m[1] + strings.Join(left, " ") + m[3]
+			before, value, after := m[1], m[2], m[3]
+			monitors := monHostEntry.FindAllString(value, -1)
+			var kept []string
+			for _, monitor := range monitors {
+				if !slices.Contains(addresses, Address(monitor)) {
+					kept = append(kept, monitor)
+				}
+			}
+			if len(kept) < len(monitors) {
+				line = before + strings.Join(kept, " ") + after
 			}
 		}
 		out.WriteString(line)

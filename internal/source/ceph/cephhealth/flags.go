@@ -141,7 +141,8 @@ type GroupFlag struct {
 // "device class 'ssd' has flags noup".
 func ParseGroupFlags(detail string) (group string, isClass bool, flags []string, ok bool) {
 	subject, list, ok := strings.Cut(detail, " has flags ")
-	group = strings.Trim(subject[strings.LastIndex(subject, " ")+1:], "'")
+	lastWord := subject[strings.LastIndex(subject, " ")+1:]
+	group = strings.Trim(lastWord, "'")
 	flags = strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(", {}[]", r) })
 	return group, strings.HasPrefix(subject, "device class "), flags, ok && len(flags) > 0
 }

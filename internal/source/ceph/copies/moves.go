@@ -49,12 +49,18 @@ func (c Cluster) Stranded(leaving []int) int {
 	running := c.Up()
 	n := 0
 	for _, p := range c.PGs {
-		has, placed := p.copies(nil, running), PG{Acting: p.Up}.copies(nil, running)
-		if placed < has && p.copies(leaving, running) < has {
+		current := p.copies(nil, running)
+		hasCopyOnLeaving := p.copies(leaving, running) < current
+		if hasCopyOnLeaving && p.chosenPlaces(running) < current {
 			n++
 		}
 	}
 	return n
+}
+
+// chosenPlaces counts the running OSDs that CRUSH has chosen for a placement group, whether or not they have a copy yet.
+func (p PG) chosenPlaces(running []int) int {
+	return PG{Acting: p.Up}.copies(nil, running)
 }
 
 // Growth estimates by how many bytes the use of each OSD changes through the moves that Ceph has planned already.
@@ -84,8 +90,8 @@ func (c Cluster) BytesDown(l *crush.Layout) float64 {
 	for _, pool := range c.Pools {
 		for _, p := range c.PGs {
 			if int64(p.pool()) == pool.ID {
-				placed := PG{Acting: p.Up}.copies(nil, running)
-				bytes += float64(max(pool.Size-placed, 0)) * sizes[p.pool()]
+				missing := max(pool.Size-p.chosenPlaces(running), 0)
+				bytes += float64(missing) * sizes[p.pool()]
 			}
 		}
 	}

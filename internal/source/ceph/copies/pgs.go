@@ -182,9 +182,10 @@ func (p Progress) String() string {
 // Homeless returns the pools that can use one of the OSDs in leaving, and have too few failure domains for their copies without
 // them. Unlike the estimate of a rebuild, it also works for OSDs that are out already.
 func Homeless(l *crush.Layout, leaving []int) []string {
+	lacksPlaces := func(p crush.Part) bool { return uses(l, p, leaving) && places(l, p, leaving) < p.Copies }
 	var names []string
 	for _, pool := range l.Pools {
-		if slices.ContainsFunc(pool.Parts, func(p crush.Part) bool { return uses(l, p, leaving) && places(l, p, leaving) < p.Copies }) {
+		if slices.ContainsFunc(pool.Parts, lacksPlaces) {
 			names = append(names, pool.Name)
 		}
 	}

@@ -82,29 +82,32 @@ type Step struct {
 
 // Parts returns the parts of a rule for a pool with a number of copies. Ceph ignores what a rule chooses beyond that number.
 func Parts(steps []Step, size int) (all []Part) {
-	var p Part
-	left := size
-	for _, s := range steps {
+	var part Part
+	unplaced := size
+	for _, step := range steps {
 		switch {
-		case s.Op == "take":
-			p = Part{Copies: 1, PerDomain: 1}
-			p.Root, p.Class, _ = strings.Cut(s.Item, "~")
-		case strings.HasPrefix(s.Op, "choose"):
-			n := s.Num
-			if n <= 0 {
-				n += size
+		case step.Op == "take":
+			part = Part{Copies: 1, PerDomain: 1}
+			part.Root, part.Class, _ = strings.Cut(step.Item, "~")
+
+		case strings.HasPrefix(step.Op, "choose"):
+			// The step chooses this many buckets in each bucket of the previous step, so the numbers multiply.
+			buckets := step.Num
+			if buckets <= 0 {
+				buckets += size
 			}
-			p.Copies *= max(n, 0)
-			p.Leaf = s.Type
-			if p.Domain == "" {
-				p.Domain = s.Type
+			part.Copies *= max(buckets, 0)
+			part.Leaf = step.Type
+			if part.Domain == "" {
+				part.Domain = step.Type
 			} else {
-				p.PerDomain *= max(n, 1)
+				part.PerDomain *= max(buckets, 1)
 			}
-		case s.Op == "emit" && min(p.Copies, left) > 0:
-			p.Copies = min(p.Copies, left)
-			left -= p.Copies
-			all = append(all, p)
+
+		case step.Op == "emit" && min(part.Copies, unplaced) > 0:
+			part.Copies = min(part.Copies, unplaced)
+			unplaced -= part.Copies
+			all = append(all, part)
 		}
 	}
 	return all

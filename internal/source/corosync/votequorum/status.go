@@ -57,15 +57,21 @@ func ParseStatus(text string) (Status, error) {
 		needed:   numbers["Quorum"],
 		members:  map[uint32]member{},
 	}
+
+	// Each line of the membership is "ID VOTES REST". The quorum device has the ID 0.
 	sum := 0
 	for _, m := range memberLine.FindAllStringSubmatch(text, -1) {
 		id, _ := strconv.ParseUint(m[1], 16, 32)
 		votes, _ := strconv.Atoi(m[2])
+		rest := m[3]
 		sum += votes
+
 		if id != 0 {
-			s.members[uint32(id)] = member{votes: votes, getsDevice: strings.Contains(m[3], "A,V,")}
+			// "A,V," means that the quorum device is alive and votes for this node.
+			s.members[uint32(id)] = member{votes: votes, getsDevice: strings.Contains(rest, "A,V,")}
 			s.memberVotes += votes
-		} else if withheld := withheldVotes.FindStringSubmatch(m[3]); withheld != nil {
+		} else if withheld := withheldVotes.FindStringSubmatch(rest); withheld != nil {
+			// A device that does not vote is listed with 0 votes, and with its configured votes in brackets.
 			s.deviceVotes, _ = strconv.Atoi(withheld[1])
 		} else {
 			s.deviceVotes = votes

@@ -124,8 +124,10 @@ func (v Votes) WithoutDevice() Votes {
 // UnsureWithout says why it is unknown whether quorum remains without some nodes, or returns "".
 func (v Votes) UnsureWithout(lost ...string) string {
 	switch {
-	case v.Unsure != "", v.WithoutDevice().Without(lost...).Quorate:
+	case v.Unsure != "":
 		return v.Unsure
+	case v.WithoutDevice().Without(lost...).Quorate:
+		return "" // the quorum does not depend on the device, so doubts about the device do not matter
 	case v.KeepsVote:
 		return "with the algorithm lms and wait_for_all, corosync shows the vote of the quorum device even if the device has failed"
 	}
