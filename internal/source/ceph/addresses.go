@@ -122,13 +122,13 @@ func (n Networks) Hosts(fromMaps map[string]HostAddrs) map[string]HostAddrs {
 		}
 	}
 	for name, h := range all {
-		all[name] = HostAddrs{Public: within(h.Public, n.Public), Cluster: within(h.Cluster, n.Cluster)}
+		all[name] = HostAddrs{Public: addrIfInNetworks(h.Public, n.Public), Cluster: addrIfInNetworks(h.Cluster, n.Cluster)}
 	}
 	return all
 }
 
-// within returns zero if an address is in none of the networks. These can also be in the database of the monitors, and so unknown.
-func within(addr netip.AddrPort, networks []netip.Prefix) netip.AddrPort {
+// addrIfInNetworks returns zero if an address is in none of the networks. These can also be in the database of the monitors, and so unknown.
+func addrIfInNetworks(addr netip.AddrPort, networks []netip.Prefix) netip.AddrPort {
 	if networks == nil || slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(addr.Addr()) }) {
 		return addr
 	}

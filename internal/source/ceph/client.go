@@ -18,7 +18,7 @@ const (
 	connectTimeout = 5 * time.Second // librados takes whole seconds only
 	commandTimeout = 5 * time.Second
 	retryPause     = 5 * time.Second // after a failed attempt to connect
-	hungMgrTime    = 250 * time.Millisecond
+	hungMgrTimeout = 250 * time.Millisecond
 )
 
 // A Client reads one cluster. It has a connection while Run runs.
@@ -173,7 +173,7 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 	mgrCtx := ctx
 	if c.mgrHangs.Load() { // otherwise it would delay each scrape
 		var cancel context.CancelFunc
-		mgrCtx, cancel = context.WithTimeout(ctx, hungMgrTime)
+		mgrCtx, cancel = context.WithTimeout(ctx, hungMgrTimeout)
 		defer cancel()
 	}
 	mgr, err := c.mgrCalls.Do(mgrCtx, func() (MgrPart, error) {

@@ -124,7 +124,7 @@ func TestUnchangedMapsAreReadOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		f.forget()
-		time.Sleep(idleTime)
+		time.Sleep(maxIdleAge)
 		if _, err := read(t, c); err != nil {
 			t.Fatal(err)
 		}
@@ -141,7 +141,7 @@ func TestUnchangedMapsAreReadOnce(t *testing.T) {
 			_, _ = read(t, c)
 			f.edit(t, tt.cmd, tt.old, tt.new)
 			if tt.cmd == "mgr stat" {
-				time.Sleep(shareTime)
+				time.Sleep(maxSharedAge)
 			}
 			f.forget()
 			if _, err := read(t, c); err != nil {
@@ -229,7 +229,7 @@ func TestAManagerThatHangsCostsOnlyItsPart(t *testing.T) {
 		time.Sleep(commandTimeout)
 		for range 20 {
 			start := time.Now()
-			if s, err := read(t, c); err == nil || !s.HasMon || time.Since(start) > hungMgrTime {
+			if s, err := read(t, c); err == nil || !s.HasMon || time.Since(start) > hungMgrTimeout {
 				t.Errorf("%v after %s", err, time.Since(start))
 			}
 			time.Sleep(15 * time.Second)

@@ -27,14 +27,14 @@ type Command struct {
 // A reading sends the commands for one part of a Snapshot.
 type reading struct {
 	Commander
-	failed int   // number of commands
-	errs   error // of all of them
-	silent error // the cluster did not answer a command. No more are sent, because each would take as long
+	failed   int   // number of commands
+	errs     error // of all of them
+	noAnswer error // the cluster did not answer a command. No more are sent, because each would take as long
 }
 
 // get returns the answer to a command, or nil if it failed.
 func get[T any](r *reading, c Command) *T {
-	if r.silent != nil {
+	if r.noAnswer != nil {
 		return nil
 	}
 
@@ -49,21 +49,21 @@ func get[T any](r *reading, c Command) *T {
 	}
 
 	if errors.Is(err, ErrTimeout) || errors.Is(err, ErrNotConnected) {
-		r.silent = err
+		r.noAnswer = err
 	}
 	r.failed++
 	r.errs = errors.Join(r.errs, err)
 	return nil
 }
 
-// noValue matches what Ceph writes for a floating-point number that is not finite. It also matches strings, to skip their content.
-var noValue = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|null|-?(?:inf|nan)\b`)
+// nullOrNotFinite matches what Ceph writes for a floating-point number that is not finite. It also matches strings, to skip their content.
+var nullOrNotFinite = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|null|-?(?:inf|nan)\b`)
 
 // Unmarshal reads the JSON of Ceph. Unknown fields are ignored. A wrong value makes a measured.Number unknown, and is an error in
 // any other field.
 func Unmarshal(text []byte, into any) error {
 	if bytes.Contains(text, []byte("null")) || !json.Valid(text) {
-		text = noValue.ReplaceAllFunc(text, func(match []byte) []byte {
+		text = nullOrNotFinite.ReplaceAllFunc(text, func(match []byte) []byte {
 			if match[0] == '"' {
 				return match
 			}

@@ -96,11 +96,11 @@ type poolDump struct {
 // is the same.
 type mgrReader struct {
 	state     clusterState
-	usage     recent[Usage]
-	latencies recent[osdPerf]
-	osdUsage  settling[struct{ Nodes []OSDUsage }]
-	rates     recent[[]PoolRates]
-	repairs   recent[poolDump]
+	usage     recentAnswer[Usage]
+	latencies recentAnswer[osdPerf]
+	osdUsage  settlingAnswer[struct{ Nodes []OSDUsage }]
+	rates     recentAnswer[[]PoolRates]
+	repairs   recentAnswer[poolDump]
 }
 
 // clusterState is read in each scrape. Statistics from before a change of it could contradict it.
@@ -135,31 +135,31 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 		*m = mgrReader{state: state}
 	}
 
-	p = m.statistics(r)
+	p = m.readStatistics(r)
 	p.PGs = totals.Summary
 	pgs := readPGs(r, p.PGs, mon.OSDMap)
 	p.PoolPGs = pgs.states
 	p.Survivable, p.HostsNeeded = pgs.redundancy(mon.OSDMap)
-	p.OldestInactive = oldestInactive(r, p.PGs, time.Now())
+	p.OldestInactive = readOldestInactive(r, p.PGs, time.Now())
 
-	if r.silent != nil {
-		return MgrPart{}, r.silent
+	if r.noAnswer != nil {
+		return MgrPart{}, r.noAnswer
 	}
 	p.incomplete = r.errs
 	return p, nil
 }
 
-// statistics returns the numbers of the pools and the OSDs.
-func (m *mgrReader) statistics(r *reading) (p MgrPart) {
-	p.Usage = m.usage.get(r, Command{Prefix: "df", Detail: "detail"}, shareTime)
-	if perf := m.latencies.get(r, Command{Prefix: "osd perf"}, shareTime); perf != nil {
+// readStatistics returns the numbers of the pools and the OSDs.
+func (m *mgrReader) readStatistics(r *reading) (p MgrPart) {
+	p.Usage = m.usage.get(r, Command{Prefix: "df", Detail: "detail"}, maxSharedAge)
+	if perf := m.latencies.get(r, Command{Prefix: "osd perf"}, maxSharedAge); perf != nil {
 		p.Latencies = perf.Stats.OSDs
 	}
 	if df := m.osdUsage.get(r, Command{Prefix: "osd df"}); df != nil {
 		p.OSDUsage = df.Nodes
 	}
 
-	maxAge := idleTime
+	maxAge := maxIdleAge
 	if last := m.rates.answer; last != nil && slices.ContainsFunc(*last, PoolRates.isRecovering) {
 		maxAge = 0
 	}

@@ -152,37 +152,37 @@ type MDS struct {
 	Rank       int64 // -1 for a standby
 }
 
-// A monReader reads the part of the monitors. It reads maps again if their epoch has changed, and after mapTime.
+// A monReader reads the part of the monitors. It reads maps again if their epoch has changed, and after maxMapAge.
 type monReader struct {
 	severities map[string]string // of all health checks since the start, by name
 	state      mapState
-	mgrStat    settling[mgrStat]
-	monMap     cached[MonMap]
-	mgrMap     cached[MgrMap]
-	osdMap     cached[OSDMap]
-	fsMap      cached[FSMap]
+	mgrStat    settlingAnswer[mgrStat]
+	monMap     cachedMap[MonMap]
+	mgrMap     cachedMap[MgrMap]
+	osdMap     cachedMap[OSDMap]
+	fsMap      cachedMap[FSMap]
 }
 
 // mgrStat is the answer to `mgr stat`.
 type mgrStat struct{ Epoch measured.Number }
 
-// cached is a value that is valid for mapTime while its epochs do not change. An unknown epoch is equal to none.
-type cached[T any] struct {
+// cachedMap is a value that is valid for maxMapAge while its epochs do not change. An unknown epoch is equal to none.
+type cachedMap[T any] struct {
 	epochs [2]measured.Number
 	value  *T
 	readAt time.Time
 }
 
 // get returns the value of these epochs. It keeps a new value only if all of it could be read.
-func (c *cached[T]) get(r *reading, epochs [2]measured.Number, read func() *T) *T {
-	if c.value != nil && c.epochs == epochs && time.Since(c.readAt) < mapTime {
+func (c *cachedMap[T]) get(r *reading, epochs [2]measured.Number, read func() *T) *T {
+	if c.value != nil && c.epochs == epochs && time.Since(c.readAt) < maxMapAge {
 		return c.value
 	}
 	before := r.failed
 	value := read()
-	*c = cached[T]{}
+	*c = cachedMap[T]{}
 	if r.failed == before {
-		*c = cached[T]{epochs, value, time.Now()}
+		*c = cachedMap[T]{epochs, value, time.Now()}
 	}
 	return value
 }
@@ -203,21 +203,21 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 	p.MonMap = m.monMap.get(r, [2]measured.Number{status.MonMap.Epoch, status.ElectionEpoch}, func() *MonMap {
 		v := get[MonMap](r, Command{Prefix: "mon dump"})
 		if v != nil {
-			v.Daemons = daemons(r, "mon metadata")
+			v.Daemons = readDaemons(r, "mon metadata")
 		}
 		return v
 	})
 
 	if state := status.mapState(); state != m.state {
 		m.state = state
-		m.mgrStat = settling[mgrStat]{}
+		m.mgrStat = settlingAnswer[mgrStat]{}
 	}
 	// `mgr dump` is large, because it has the options of all modules.
 	if current := m.mgrStat.get(r, Command{Prefix: "mgr stat"}); current != nil {
 		p.MgrMap = m.mgrMap.get(r, [2]measured.Number{current.Epoch}, func() *MgrMap {
 			v := get[MgrMap](r, Command{Prefix: "mgr dump"})
 			if v != nil {
-				v.Daemons = daemons(r, "mgr metadata")
+				v.Daemons = readDaemons(r, "mgr metadata")
 			}
 			return v
 		})
@@ -227,21 +227,21 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 	p.FSMap = m.fsMap.get(r, [2]measured.Number{status.FSMap.Epoch}, func() *FSMap {
 		v := get[FSMap](r, Command{Prefix: "fs dump"})
 		if v != nil && len(v.Standbys)+len(v.Filesystems) > 0 {
-			v.Daemons = daemons(r, "mds metadata")
+			v.Daemons = readDaemons(r, "mds metadata")
 		}
 		return v
 	})
 
-	if r.silent != nil {
-		return MonPart{}, r.silent
+	if r.noAnswer != nil {
+		return MonPart{}, r.noAnswer
 	}
-	p.Cleared = m.cleared(status.Health)
+	p.Cleared = m.updateCleared(status.Health)
 	p.incomplete = r.errs
 	return p, nil
 }
 
-// cleared returns the checks that were raised since the start, and are not now.
-func (m *monReader) cleared(h Health) map[string]string {
+// updateCleared returns the checks that were raised since the start, and are not now.
+func (m *monReader) updateCleared(h Health) map[string]string {
 	if m.severities == nil {
 		m.severities = map[string]string{}
 	}
@@ -256,7 +256,7 @@ func (m *monReader) cleared(h Health) map[string]string {
 	return cleared
 }
 
-func daemons(r *reading, command string) map[string]Daemon {
+func readDaemons(r *reading, command string) map[string]Daemon {
 	all := map[string]Daemon{}
 	if list := get[[]Daemon](r, Command{Prefix: command}); list != nil {
 		for _, d := range *list {

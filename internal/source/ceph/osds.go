@@ -55,8 +55,8 @@ const (
 	hostDomain = "host"
 )
 
-// above returns the bucket of a type that contains an OSD, or the OSD itself for the type "osd". It may be nil.
-func (t Tree) above(osd int, kind string) *Bucket {
+// bucketOf returns the bucket of a type that contains an OSD, or the OSD itself for the type "osd". It may be nil.
+func (t Tree) bucketOf(osd int, kind string) *Bucket {
 	b := t[osd]
 	for b != nil && b.Type != kind {
 		b = b.parent

@@ -56,7 +56,7 @@ func newPGStates(listed []pg) pgStates {
 // readPGs reads the state of each PG. In a healthy cluster, it lists only the PGs in an unusual state, for example
 // during a scrub. So the cost of a scrape does not grow with the number of PGs.
 func readPGs(r *reading, totals PGSummary, m *OSDMap) pgStates {
-	if usual, bits, ok := unusual(totals, m); ok {
+	if usual, bits, ok := selectUnusualPGs(totals, m); ok {
 		var listed []pg
 		if len(bits) > 0 {
 			list := get[pgList](r, Command{Prefix: "pg ls", States: bits})
@@ -77,12 +77,12 @@ func readPGs(r *reading, totals PGSummary, m *OSDMap) pgStates {
 	return newPGStates(list.PGs)
 }
 
-// rowRatio is the size of a PG in `pg ls` (2.2 kB) divided by its size in `pg dump pgs_brief` (95 bytes).
-const rowRatio = 23
+// pgRowSizeRatio is the size of a PG in `pg ls` (2.2 kB) divided by its size in `pg dump pgs_brief` (95 bytes).
+const pgRowSizeRatio = 23
 
-// unusual returns the state of most PGs, and the bits that select all others in `pg ls`. ok is false if it is better to
+// selectUnusualPGs returns the state of most PGs, and the bits that select all others in `pg ls`. ok is false if it is better to
 // list all PGs, or if their placement is needed.
-func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool) {
+func selectUnusualPGs(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool) {
 	if m == nil {
 		return "", nil, false
 	}
@@ -104,7 +104,7 @@ func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool)
 	}
 
 	usualHasAllCopies := hasBit(usual, "active") && hasBit(usual, "clean") && !hasBit(usual, "remapped")
-	isFullListSmaller := (total-inUsual)*rowRatio > total
+	isFullListSmaller := (total-inUsual)*pgRowSizeRatio > total
 	if !usualHasAllCopies || total != inOSDMap || isFullListSmaller {
 		return "", nil, false
 	}
@@ -115,12 +115,12 @@ func unusual(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool)
 			others = append(others, s.Name)
 		}
 	}
-	bits, ok = distinct(others, []string{usual})
+	bits, ok = distinguishingBits(others, []string{usual})
 	return usual, bits, ok
 }
 
-// distinct returns the bits of states that others do not have. ok is false if a state has none.
-func distinct(states, others []string) (bits []string, ok bool) {
+// distinguishingBits returns the bits of states that others do not have. ok is false if a state has none.
+func distinguishingBits(states, others []string) (bits []string, ok bool) {
 	common := strings.Split(strings.Join(others, "+"), "+")
 	common = append(common, "unknown") // `pg ls` cannot select this state
 	for _, s := range states {
@@ -155,8 +155,8 @@ func (s *pgStates) addUsual(usual string, m *OSDMap) bool {
 // maxInactive limits the answer to `pg ls`.
 const maxInactive = 50
 
-// oldestInactive returns MgrPart.OldestInactive.
-func oldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration {
+// readOldestInactive returns MgrPart.OldestInactive.
+func readOldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration {
 	var active, inactive []string
 	inactivePGs := 0
 	for _, s := range totals.States {
@@ -172,7 +172,7 @@ func oldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration 
 		return &oldest
 	}
 
-	bits, ok := distinct(inactive, active)
+	bits, ok := distinguishingBits(inactive, active)
 	if !ok || inactivePGs > maxInactive {
 		return nil
 	}
@@ -235,7 +235,7 @@ func (s pgStates) redundancy(m *OSDMap) (survivable map[string]int, needed map[s
 	up := map[int]bool{}
 	for _, o := range m.OSDs {
 		up[o.ID] = bool(o.Up)
-		if host := m.Tree.above(o.ID, hostDomain); host != nil && up[o.ID] {
+		if host := m.Tree.bucketOf(o.ID, hostDomain); host != nil && up[o.ID] {
 			needed[host.Name] = everyHostIsNeeded
 		}
 	}
@@ -252,7 +252,7 @@ func (s pgStates) redundancy(m *OSDMap) (survivable map[string]int, needed map[s
 
 		for _, domain := range domainsOf(pool) {
 			live, byBucket := m.liveCopies(p, domain, up)
-			lowerSurvivable(domain, spare(live, slices.Collect(maps.Values(byBucket)), pool.MinSize))
+			lowerSurvivable(domain, survivableBuckets(live, slices.Collect(maps.Values(byBucket)), pool.MinSize))
 			if domain != hostDomain {
 				continue
 			}
@@ -280,14 +280,14 @@ func (m *OSDMap) liveCopies(p pg, domain string, up map[int]bool) (total int, by
 
 // bucketName returns the name of the bucket that contains an OSD, or of the OSD if there is none.
 func (m *OSDMap) bucketName(osd int, domain string) string {
-	if b := m.Tree.above(osd, domain); b != nil {
+	if b := m.Tree.bucketOf(osd, domain); b != nil {
 		return b.Name
 	}
 	return pve.OSDID(osd).String()
 }
 
-// spare returns how many buckets can fail, those with the most copies first, before a PG has fewer copies than minSize.
-func spare(live int, copies []int, minSize int) int {
+// survivableBuckets returns how many buckets can fail, those with the most copies first, before a PG has fewer copies than minSize.
+func survivableBuckets(live int, copies []int, minSize int) int {
 	if live < minSize {
 		return live - minSize
 	}

@@ -47,7 +47,7 @@ func TestStatesByPoolAgreeWithTheListOfAllPGsInEveryRecording(t *testing.T) {
 					others = append(others, c.Name)
 				}
 			}
-			bits, ok := distinct(others, []string{usual})
+			bits, ok := distinguishingBits(others, []string{usual})
 			if !ok {
 				return
 			}
@@ -105,7 +105,7 @@ func TestOnlyPGsInUnusualStatesAreListed(t *testing.T) {
 					Num  int
 				}{state, count})
 			}
-			if _, bits, ok := unusual(totals, tt.m); ok != tt.ok || ok && strings.Join(bits, ",") != tt.bits {
+			if _, bits, ok := selectUnusualPGs(totals, tt.m); ok != tt.ok || ok && strings.Join(bits, ",") != tt.bits {
 				t.Errorf("got %v, %v", bits, ok)
 			}
 		})
@@ -123,7 +123,7 @@ func TestSpareCountsWhatMayFail(t *testing.T) {
 				copies[osd/osdsOfHost]++
 			}
 		}
-		return spare(live, slices.Collect(maps.Values(copies)), minSize)
+		return survivableBuckets(live, slices.Collect(maps.Values(copies)), minSize)
 	}
 	for _, tt := range []struct {
 		name      string
@@ -197,7 +197,7 @@ func TestOldestInactivePGIsTimed(t *testing.T) {
 	f := newFake(os.DirFS(testkit.Recordings(t, "ceph/pool_minsize4_inactive_5pgs")))
 	s, _ := Read(f)
 	now := time.Date(2026, 11, 21, 0, 1, 30, 0, time.UTC)
-	if got := oldestInactive(&reading{Commander: f}, s.Mgr.PGs, now); got == nil || *got != 90*time.Second {
+	if got := readOldestInactive(&reading{Commander: f}, s.Mgr.PGs, now); got == nil || *got != 90*time.Second {
 		t.Errorf("got %v", got)
 	}
 }

@@ -6,23 +6,23 @@ import "time"
 // command of the manager (DaemonServer::_handle_command). So scrapes share some answers. They never share `status` and
 // `pg stat`: only an answer shows that the monitors have quorum and that the manager does not hang.
 const (
-	// shareTime is below the scrape interval of 15 s, so one pager never gets an answer twice. It is above two thirds of the
+	// maxSharedAge is below the scrape interval of 15 s, so one pager never gets an answer twice. It is above two thirds of the
 	// interval, so three pagers need one answer in each interval, whatever their phases.
-	shareTime = 12 * time.Second
-	// idleTime is for answers that change seldom or slowly while `status` and `pg stat` stay the same.
-	idleTime = 57 * time.Second
-	// mapTime is for the maps. A monitor can report a new election before it has stored the new metadata of the monitors.
-	mapTime = 15 * time.Minute
+	maxSharedAge = 12 * time.Second
+	// maxIdleAge is for answers that change seldom or slowly while `status` and `pg stat` stay the same.
+	maxIdleAge = 57 * time.Second
+	// maxMapAge is for the maps. A monitor can report a new election before it has stored the new metadata of the monitors.
+	maxMapAge = 15 * time.Minute
 )
 
-// A recent is the last answer to a command. The zero value has none.
-type recent[T any] struct {
+// A recentAnswer is the last answer to a command. The zero value has none.
+type recentAnswer[T any] struct {
 	sentAt time.Time
 	answer *T
 }
 
 // get returns the last answer if it is younger than maxAge. Otherwise it sends the command, and returns nil if that fails.
-func (a *recent[T]) get(r *reading, c Command, maxAge time.Duration) *T {
+func (a *recentAnswer[T]) get(r *reading, c Command, maxAge time.Duration) *T {
 	if a.answer == nil || time.Since(a.sentAt) >= maxAge {
 		a.sentAt = time.Now()
 		a.answer = get[T](r, c)
@@ -30,20 +30,20 @@ func (a *recent[T]) get(r *reading, c Command, maxAge time.Duration) *T {
 	return a.answer
 }
 
-// A settling is the last answer to a command whose result changes quickly only after a change of the cluster: a new OSD, for
+// A settlingAnswer is the last answer to a command whose result changes quickly only after a change of the cluster: a new OSD, for
 // example, reports its size some seconds after it is up. Its owner resets it at each such change.
-type settling[T any] struct {
+type settlingAnswer[T any] struct {
 	firstAt time.Time
-	last    recent[T]
+	last    recentAnswer[T]
 }
 
-// get shares an answer for shareTime at first, and for idleTime after the cluster has not changed for that long.
-func (a *settling[T]) get(r *reading, c Command) *T {
+// get shares an answer for maxSharedAge at first, and for maxIdleAge after the cluster has not changed for that long.
+func (a *settlingAnswer[T]) get(r *reading, c Command) *T {
 	if a.firstAt.IsZero() {
 		a.firstAt = time.Now()
 	}
-	if time.Since(a.firstAt) < idleTime {
-		return a.last.get(r, c, shareTime)
+	if time.Since(a.firstAt) < maxIdleAge {
+		return a.last.get(r, c, maxSharedAge)
 	}
-	return a.last.get(r, c, idleTime)
+	return a.last.get(r, c, maxIdleAge)
 }

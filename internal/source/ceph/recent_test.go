@@ -79,7 +79,7 @@ func TestTheSizeOfANewOSDIsSeenInTheNextInterval(t *testing.T) {
 		f.text("osd df", `{"nodes":[{"id":0,"kb":0,"status":"up"}]}`)
 		mustRead(t, c)
 		f.text("osd df", `{"nodes":[{"id":0,"kb":4,"status":"up"}]}`)
-		time.Sleep(shareTime)
+		time.Sleep(maxSharedAge)
 		if size := mustRead(t, c).Mgr.OSDUsage[0].KB; size != 4 {
 			t.Errorf("the size is %v kB", size)
 		}
@@ -112,7 +112,7 @@ func TestAFailedCommandIsAbsentAndSentAgain(t *testing.T) {
 		f := healthy()
 		c := connected(t, f)
 		mustRead(t, c)
-		time.Sleep(shareTime)
+		time.Sleep(maxSharedAge)
 		f.fail("df", syscall.EACCES)
 		for range 2 {
 			if s, err := read(t, c); err == nil || s.Mgr.Usage != nil {
@@ -145,7 +145,7 @@ func TestMetadataThatChangesWithoutAnEpochIsReadAgain(t *testing.T) {
 		c := connected(t, f)
 		mustRead(t, c)
 		f.text("mon metadata", `[{"name":"a","ceph_version":"new"}]`)
-		time.Sleep(mapTime)
+		time.Sleep(maxMapAge)
 		if version := mustRead(t, c).Mon.MonMap.Daemons["a"].Version; version != "new" {
 			t.Errorf("version %q", version)
 		}

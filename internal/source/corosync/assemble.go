@@ -162,8 +162,8 @@ func readNodes(d daemon) (nodes []Member, err error) {
 	return nodes, nil
 }
 
-// ringNames returns the keys for the addresses of a node, by link.
-func ringNames(index int) []string {
+// ringAddressKeys returns the keys for the addresses of a node, by link.
+func ringAddressKeys(index int) []string {
 	names := make([]string, maxLinks)
 	for l := range names {
 		names[l] = nodeKey(index, "ring"+strconv.Itoa(l)+"_addr")
@@ -304,7 +304,7 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 		return err
 	}
 
-	links, err := s.candidates(d, nodes)
+	links, err := s.possibleLinks(d, nodes)
 	if err != nil {
 		return err
 	}
@@ -333,13 +333,13 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 	return nil
 }
 
-// candidates returns the links that can exist: each link of this node, to each other node.
-func (s *Snapshot) candidates(d daemon, nodes []Member) ([]Link, error) {
+// possibleLinks returns the links that can exist: each link of this node, to each other node.
+func (s *Snapshot) possibleLinks(d daemon, nodes []Member) ([]Link, error) {
 	self := slices.IndexFunc(nodes, func(n Member) bool { return n.ID == s.SelfID })
 	if self < 0 {
 		return nil, nil
 	}
-	rings, err := d.get(configMap, ringNames(self))
+	rings, err := d.get(configMap, ringAddressKeys(self))
 	if err != nil {
 		return nil, err
 	}

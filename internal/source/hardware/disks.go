@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	diskEvery = 5 * time.Minute
-	// changeEvery is the time between two checks for a reason to read early. A dead disk must be known before the alert about its OSD.
-	changeEvery = 15 * time.Second
-	// smartctlTime is the time limit of smartctl. A disk with bad sectors can need 10 s. If the kernel waits for the disk, it
+	diskInterval = 5 * time.Minute
+	// changeCheckInterval is the time between two checks for a reason to read early. A dead disk must be known before the alert about its OSD.
+	changeCheckInterval = 15 * time.Second
+	// smartctlTimeout is the time limit of smartctl. A disk with bad sectors can need 10 s. If the kernel waits for the disk, it
 	// cannot end the process. After twice this time, smartctl counts as hung.
-	smartctlTime = 30 * time.Second
+	smartctlTimeout = 30 * time.Second
 	// maxReadingAge is the age at which a reading of all disks is no longer shown. It allows for 30 disks that begin to hang at once.
 	maxReadingAge = 40 * time.Minute
 )
@@ -76,7 +76,7 @@ type result struct {
 // NewDiskReader returns a DiskReader that uses this smartctl on this node.
 func NewDiskReader(smartctl, node string) *DiskReader {
 	r := &DiskReader{
-		smartctl: smartctl, node: node, root: "/", limit: smartctlTime, now: time.Now,
+		smartctl: smartctl, node: node, root: "/", limit: smartctlTimeout, now: time.Now,
 		stats: source.NewStats("smartctl", nil), running: map[string]*source.Flight[[]byte]{},
 	}
 	r.last.Store(&result{at: r.now()})
@@ -107,8 +107,8 @@ func (r *DiskReader) Run(ctx context.Context) {
 		r.stats.Record(err)
 		r.last.Store(&result{disks: disks, err: err, at: r.now()})
 
-		for range diskEvery / changeEvery {
-			if wait.Sleep(ctx, changeEvery) != nil || !slices.Equal(before, r.disksAndOSDs()) {
+		for range diskInterval / changeCheckInterval {
+			if wait.Sleep(ctx, changeCheckInterval) != nil || !slices.Equal(before, r.disksAndOSDs()) {
 				break
 			}
 		}
@@ -142,12 +142,12 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 		}
 	}
 
-	osds, osdErr := r.osds()
+	osds, osdErr := r.findOSDs()
 	var probes []probe
 	var denied, useErr error
 	for _, device := range list.Devices {
 		p := r.probe(ctx, device, list.Devices)
-		p.Use, err = r.use(p.Device, osds)
+		p.Use, err = r.findUse(p.Device, osds)
 		if slices.Contains(before, p.Device) && !slices.Contains(r.kernelDisks(), p.Device) {
 			continue // it has gone during this reading, so its bus and its use are not known
 		}

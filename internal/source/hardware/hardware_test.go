@@ -69,14 +69,14 @@ func TestDisksAreNamedByTheirUse(t *testing.T) {
 		// An NVMe disk with two paths, whose controller and namespace have different numbers.
 		"sys/class/nvme/nvme1/nvme0c1n1/x": "", "sys/block/nvme0n1/dev": "259:0\n", "run/udev/data/b259:0": "E:ID_FS_TYPE=zfs_member\nE:ID_FS_LABEL=fast\n",
 	})
-	osds, err := r.osds()
+	osds, err := r.findOSDs()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for disk, want := range map[string]string{
 		"sda": "osd.4", "sdb": "ZFS pool rpool, boot loader", "sdc": "LVM group pve", "nvme1": "ZFS pool fast", "bus_0_megaraid_1": "",
 	} {
-		if got, err := r.use(disk, osds); got != want || err != nil {
+		if got, err := r.findUse(disk, osds); got != want || err != nil {
 			t.Errorf("%s is used for %q, %v; want %q", disk, got, err, want)
 		}
 	}

@@ -88,7 +88,7 @@ func (m *machine) read(answers ...string) (string, error) {
 	}
 	scan, _ := json.Marshal(list)
 	m.write("answers/--scan", string(scan))
-	m.now = m.now.Add(diskEvery)
+	m.now = m.now.Add(diskInterval)
 	disks, err := m.reader.read(m.t.Context())
 	var lines []string
 	for _, d := range disks {

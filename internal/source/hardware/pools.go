@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	poolEvery = time.Minute
-	poolTime  = 15 * time.Second // limit for each kind of pools
+	poolInterval = time.Minute
+	poolTimeout  = 15 * time.Second // limit for each kind of pools
 )
 
 // Pools are the local storage pools of a node.
@@ -65,8 +65,8 @@ func NewPoolReader(node string) *PoolReader {
 		node:    node,
 		root:    "/",
 		dmsetup: "dmsetup",
-		zfs:     source.NewFlight[[]ZFSPool](source.NewStats("ZFS", nil), poolTime),
-		thin:    source.NewFlight[[]ThinPool](source.NewStats("dmsetup", nil), poolTime),
+		zfs:     source.NewFlight[[]ZFSPool](source.NewStats("ZFS", nil), poolTimeout),
+		thin:    source.NewFlight[[]ThinPool](source.NewStats("dmsetup", nil), poolTimeout),
 	}
 	r.last.Store(&poolResult{})
 	return r
@@ -80,7 +80,7 @@ func (r *PoolReader) Pools(context.Context) (Pools, error) {
 
 // Run reads the pools until ctx ends.
 func (r *PoolReader) Run(ctx context.Context) {
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, poolEvery) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, poolInterval) {
 		pools, err := r.read(ctx)
 		r.last.Store(&poolResult{pools: pools, err: err})
 	}
@@ -154,7 +154,7 @@ func (r *PoolReader) readThin() ([]ThinPool, error) {
 	if found, err := r.hasThinPool(); !found {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), poolTime)
+	ctx, cancel := context.WithTimeout(context.Background(), poolTimeout)
 	defer cancel()
 	// Without --noflush, the pool writes its metadata to the disk first.
 	out, err := exec.CommandContext(ctx, r.dmsetup, "status", "--target", "thin-pool", "--noflush").Output()

@@ -23,8 +23,8 @@ const (
 	commandFailed = 4
 )
 
-// asleep is the exit status that smartctl is asked to use for a disk in standby.
-const asleep = 3
+// exitAsleep is the exit status that smartctl is asked to use for a disk in standby.
+const exitAsleep = 3
 
 // The messages of smartctl that say why it has read nothing.
 var (
@@ -89,12 +89,12 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 	p.Model, p.kernelSerial = r.kernelIdentity(p.Device)
 	p.Serial = p.kernelSerial
 
-	answer, output, err := r.ask(ctx, p.Disk, kind, device.Name)
+	answer, output, err := r.querySMART(ctx, p.Disk, kind, device.Name)
 	exit := answer.Status.Exit
 	switch {
 	case err != nil:
 		p.State = DiskUnreadable
-	case exit == asleep:
+	case exit == exitAsleep:
 		p.State = DiskAsleep
 	case exit&(badArguments|notOpened) == 0:
 		p.setReport(output)
@@ -139,8 +139,8 @@ func (p *probe) setReport(output []byte) {
 	p.Serial = report.Text("serial_number")
 }
 
-// ask runs smartctl for a disk, without waking it.
-func (r *DiskReader) ask(ctx context.Context, d Disk, kind, name string) (smartctlAnswer, []byte, error) {
+// querySMART runs smartctl for a disk, without waking it.
+func (r *DiskReader) querySMART(ctx context.Context, d Disk, kind, name string) (smartctlAnswer, []byte, error) {
 	args := []string{"--info", "--health", "--attributes", "--tolerance=verypermissive", "--format=brief", "--log=error"}
 	rotational := readText(r.root, "sys/block", d.Device, "queue/rotational")
 	if rotational != "1" {
@@ -154,13 +154,13 @@ func (r *DiskReader) ask(ctx context.Context, d Disk, kind, name string) (smartc
 		return run("never") // nothing starts to turn, and some SSDs always report that they sleep
 	}
 
-	answer, output, err := run(fmt.Sprintf("standby,%d", asleep))
+	answer, output, err := run(fmt.Sprintf("standby,%d", exitAsleep))
 	if err != nil || answer.message(noModeMessage) == "" {
 		return answer, output, err
 	}
 
 	answer, output, err = run("never")
-	if err == nil && answer.Status.Exit == asleep {
+	if err == nil && answer.Status.Exit == exitAsleep {
 		err = errors.New("the disk does not report its power mode")
 	}
 	return answer, output, err

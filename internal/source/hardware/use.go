@@ -45,9 +45,9 @@ func namesIn(dir, prefix string) ([]string, error) {
 // osdFolder matches the name of the directory of an OSD.
 var osdFolder = lazyregexp.New(`^ceph-(\d+)$`)
 
-// osds returns the OSDs of this node by the name of the block device that they use for data, DB or WAL. Beside an error, it returns
+// findOSDs returns the OSDs of this node by the name of the block device that they use for data, DB or WAL. Beside an error, it returns
 // those that it has found.
-func (r *DiskReader) osds() (map[string]string, error) {
+func (r *DiskReader) findOSDs() (map[string]string, error) {
 	all := map[string]string{}
 	parent := filepath.Join(r.root, "var/lib/ceph/osd")
 	folders, err := namesIn(parent, "")
@@ -83,8 +83,8 @@ type useFinder struct {
 	uses   []string
 }
 
-// use returns what a disk is for. It reads only files in memory, so it works if the disk hangs. Beside an error, a part can be missing.
-func (r *DiskReader) use(disk string, osds map[string]string) (string, error) {
+// findUse returns what a disk is for. It reads only files in memory, so it works if the disk hangs. Beside an error, a part can be missing.
+func (r *DiskReader) findUse(disk string, osds map[string]string) (string, error) {
 	f := useFinder{reader: r, osds: osds}
 	devices, err := r.blockDevices(disk)
 	errs := []error{err}

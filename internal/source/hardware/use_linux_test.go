@@ -15,11 +15,11 @@ func TestOSDsAreFoundWithTheCapabilitiesOfTheUnit(t *testing.T) {
 	if root := os.Getenv(rootVariable); root != "" {
 		r := NewDiskReader("", "")
 		r.root = root
-		osds, err := r.osds()
+		osds, err := r.findOSDs()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := r.use("sda", osds); got != "osd.4" || err != nil {
+		if got, err := r.findUse("sda", osds); got != "osd.4" || err != nil {
 			t.Errorf("sda is used for %q, %v; want osd.4", got, err)
 		}
 		return

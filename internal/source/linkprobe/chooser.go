@@ -37,7 +37,7 @@ type chooser struct {
 	hasKey    bool // UDP is possible
 	icmpWorks bool // ICMP was answered once, so that no answer means loss and not a firewall
 
-	missed, checked int // UDP packets missed in a row, and answers to ICMP since the first of them
+	missed, icmpAnswers int // UDP packets missed in a row, and answers to ICMP since the first of them
 }
 
 func newChooser(hasKey bool) *chooser {
@@ -79,7 +79,7 @@ func (c *chooser) update(udp, icmp outcome) {
 	case udp == answered && c.protocol != byUDP:
 		c.choose(byUDP)
 	case udp == answered:
-		c.missed, c.checked = 0, 0
+		c.missed, c.icmpAnswers = 0, 0
 	case udp == refused && c.protocol != byICMP:
 		c.choose(byICMP)
 	case c.protocol == byUDP:
@@ -87,9 +87,9 @@ func (c *chooser) update(udp, icmp outcome) {
 			c.missed++
 		}
 		if icmp == answered {
-			c.checked++
+			c.icmpAnswers++
 		}
-		if c.missed >= maxMissed && c.checked >= maxMissed { // the exporter hangs, or a firewall blocks UDP
+		if c.missed >= maxMissed && c.icmpAnswers >= maxMissed { // the exporter hangs, or a firewall blocks UDP
 			c.choose(byICMP)
 		}
 	case c.protocol == undecided && c.rounds >= maxUndecided:
@@ -101,5 +101,5 @@ func (c *chooser) choose(p protocol) {
 	c.protocol = p
 	c.rounds = 0
 	c.missed = 0
-	c.checked = 0
+	c.icmpAnswers = 0
 }

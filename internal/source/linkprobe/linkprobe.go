@@ -159,24 +159,24 @@ type problems struct {
 	log   *slog.Logger
 	stats *source.Stats
 
-	mu  sync.Mutex
-	now map[problem]string // error text
+	mu      sync.Mutex
+	current map[problem]string // error text
 }
 
 // A problem is something that does not work for a peer link or a responder.
 type problem struct{ what, who string }
 
 func newProblems(log *slog.Logger, stats *source.Stats) *problems {
-	return &problems{log: log, stats: stats, now: map[problem]string{}}
+	return &problems{log: log, stats: stats, current: map[problem]string{}}
 }
 
 func (p *problems) set(what, who string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	_, wasFailing := p.now[problem{what, who}]
+	_, wasFailing := p.current[problem{what, who}]
 	failsForOthers, logged := false, false
-	for other, text := range p.now {
+	for other, text := range p.current {
 		if other.what != what {
 			continue
 		}
@@ -189,7 +189,7 @@ func (p *problems) set(what, who string, err error) {
 	}
 
 	if err != nil {
-		p.now[problem{what, who}] = err.Error()
+		p.current[problem{what, who}] = err.Error()
 		if !logged {
 			p.stats.Fail(err)
 			p.log.Warn("link probe failed; retrying", "what", what, "err", err)
@@ -197,7 +197,7 @@ func (p *problems) set(what, who string, err error) {
 		return
 	}
 
-	delete(p.now, problem{what, who})
+	delete(p.current, problem{what, who})
 	if wasFailing && !failsForOthers {
 		p.log.Info("link probe works again", "what", what)
 	}
@@ -207,17 +207,17 @@ func (p *problems) set(what, who string, err error) {
 func (p *problems) remove(what, who string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.now, problem{what, who})
+	delete(p.current, problem{what, who})
 }
 
 func (p *problems) removeAll(who string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	maps.DeleteFunc(p.now, func(problem problem, _ string) bool { return problem.who == who })
+	maps.DeleteFunc(p.current, func(problem problem, _ string) bool { return problem.who == who })
 }
 
 func (p *problems) any() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.now) > 0
+	return len(p.current) > 0
 }

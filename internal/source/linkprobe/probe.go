@@ -37,8 +37,8 @@ type pinger struct {
 	buf   [512]byte
 }
 
-// bufferTime is the time for reading replies from the socket's buffer after the timeout.
-const bufferTime = 5 * time.Millisecond
+// drainTime is the time for reading replies from the socket's buffer after the timeout.
+const drainTime = 5 * time.Millisecond
 
 func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
 	p.seq++
@@ -51,7 +51,7 @@ func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
 
 	sent := time.Now()
 	_, err := p.Write(b)
-	if errors.Is(err, syscall.ECONNREFUSED) || unreachable(err) {
+	if errors.Is(err, syscall.ECONNREFUSED) || isUnreachable(err) {
 		// This is the result of an earlier packet. The kernel has not sent the new one.
 		sent = time.Now()
 		_, err = p.Write(b)
@@ -60,7 +60,7 @@ func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
 	switch {
 	case err == nil:
 		return p.wait(ctx, sent, timeout)
-	case unreachable(err):
+	case isUnreachable(err):
 		return result{outcome: missed}
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return result{outcome: refused}
@@ -84,10 +84,10 @@ func (p *pinger) wait(ctx context.Context, sent time.Time, timeout time.Duration
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			// The reply may have arrived in time, while this process did not get the CPU.
 			late = true
-			_ = p.SetDeadline(time.Now().Add(bufferTime))
+			_ = p.SetDeadline(time.Now().Add(drainTime))
 		case errors.Is(err, syscall.ECONNREFUSED):
 			return result{outcome: refused}
-		case !unreachable(err): // that can be the result of an earlier packet
+		case !isUnreachable(err): // that can be the result of an earlier packet
 			return result{err: newSocketError("receive a reply", err)}
 		}
 	}

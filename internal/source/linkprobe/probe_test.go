@@ -252,7 +252,7 @@ func TestICMPMeasuresOverRawAndPingSockets(t *testing.T) {
 					}
 				}
 			}
-			_ = s.SetReadDeadline(time.Now().Add(bufferTime))
+			_ = s.SetReadDeadline(time.Now().Add(drainTime))
 			if d, err := s.recv(make([]byte, 512)); err == nil {
 				if _, ok := p.match(d, time.Now()); ok {
 					t.Error("a second reply to one request")

@@ -48,8 +48,8 @@ const (
 	roundsUntilUnreachable = 3
 	// roundsUntilOnlySmall is how many rounds in a row must have the result OnlySmall before a path gets that state.
 	roundsUntilOnlySmall = 5
-	// blockedPause multiplies the interval while a path has the state OnlyTCP, because each round then connects to a Ceph daemon.
-	blockedPause = 10
+	// onlyTCPPauseFactor multiplies the interval while a path has the state OnlyTCP, because each round then connects to a Ceph daemon.
+	onlyTCPPauseFactor = 10
 )
 
 // A ReachProber finds out which peers answer on the networks of Ceph, and to which packets. It sends ICMP, which the kernel of a
@@ -143,7 +143,7 @@ func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 		p.losses[r.Network] = Losses{Sent: total.Sent + counted.Sent, Lost: total.Lost + counted.Lost}
 		pause = p.Interval
 		if r.known && r.reach == OnlyTCP && r.last == OnlyTCP {
-			pause *= blockedPause
+			pause *= onlyTCPPauseFactor
 		}
 		p.mu.Unlock()
 	}
@@ -176,7 +176,7 @@ func (p *ReachProber) round(ctx context.Context, path Path, icmp *connection, co
 	}
 	netErr, isNetErr := errors.AsType[net.Error](err)
 	timedOut := isNetErr && netErr.Timeout()
-	return Unreachable, unreachable(err) || timedOut
+	return Unreachable, isUnreachable(err) || timedOut
 }
 
 // A reachState changes only after several rounds with the same bad result.

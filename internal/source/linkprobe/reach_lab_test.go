@@ -27,7 +27,7 @@ func TestHelperReachInANode(t *testing.T) {
 	defer cancel()
 	p.Measure(ctx, []Path{path})
 	poll.Until(t, fmt.Sprint("state ", want), func() bool {
-		p.NoteListening(ctx, []netip.AddrPort{path.Daemon}, time.Now().Add(cephNotices))
+		p.NoteListening(ctx, []netip.AddrPort{path.Daemon}, time.Now().Add(cephDetectionTime))
 		all, _ := p.Results()
 		return len(all) == 1 && all[0].Reach == want
 	})

@@ -12,8 +12,8 @@ import (
 // this for a daemon that has ended, and so does a firewall with the action REJECT.
 const onlyReset Reach = -1
 
-// cephNotices is longer than Ceph needs to notice that a daemon has ended.
-const cephNotices = 45 * time.Second
+// cephDetectionTime is longer than Ceph needs to notice that a daemon has ended.
+const cephDetectionTime = 45 * time.Second
 
 // A refusal follows the connections that a peer refuses in a row.
 type refusal struct {
@@ -41,7 +41,7 @@ func (r *refusal) interpret(result Reach, known bool, now time.Time) (Reach, boo
 // firewall blocks it.
 func (p *ReachProber) NoteListening(ctx context.Context, daemons []netip.AddrPort, now time.Time) {
 	for _, r := range p.refusedPaths(now) {
-		if slices.Contains(daemons, r.Daemon) && p.allListenAt(ctx, r.Local, daemons) {
+		if slices.Contains(daemons, r.Daemon) && p.localDaemonsListen(ctx, r.Local, daemons) {
 			p.mu.Lock()
 			r.refusal.byFirewall = !r.refusal.since.IsZero()
 			p.mu.Unlock()
@@ -54,16 +54,16 @@ func (p *ReachProber) refusedPaths(now time.Time) (all []*reachPath) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, r := range p.running {
-		if since := r.refusal.since; !since.IsZero() && now.Sub(since) > cephNotices && !r.refusal.byFirewall {
+		if since := r.refusal.since; !since.IsZero() && now.Sub(since) > cephDetectionTime && !r.refusal.byFirewall {
 			all = append(all, r)
 		}
 	}
 	return all
 }
 
-// allListenAt checks Ceph's list on this node, where no firewall is in the way. If all OSDs end together, none reports the others,
+// localDaemonsListen checks Ceph's list on this node, where no firewall is in the way. If all OSDs end together, none reports the others,
 // and they stay up in the map for 15 minutes.
-func (p *ReachProber) allListenAt(ctx context.Context, local netip.Addr, daemons []netip.AddrPort) bool {
+func (p *ReachProber) localDaemonsListen(ctx context.Context, local netip.Addr, daemons []netip.AddrPort) bool {
 	dialer := net.Dialer{Timeout: p.Interval}
 	for _, daemon := range daemons {
 		if daemon.Addr() != local {

@@ -73,7 +73,7 @@ func (r *responder) serve(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case errors.Is(err, syscall.ECONNREFUSED) || unreachable(err):
+		case errors.Is(err, syscall.ECONNREFUSED) || isUnreachable(err):
 			continue // an earlier reply did not arrive
 		case err != nil:
 			return newSocketError("receive probes on "+r.local.String(), err)

@@ -99,8 +99,8 @@ func (e *socketError) Unwrap() error { return e.err }
 
 func (*socketError) Reason() string { return "socket" }
 
-// unreachable returns whether err means that the network does not reach the peer.
-func unreachable(err error) bool {
+// isUnreachable returns whether err means that the network does not reach the peer.
+func isUnreachable(err error) bool {
 	return errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH) ||
 		errors.Is(err, syscall.EHOSTDOWN) || errors.Is(err, syscall.ENETDOWN)
 }

@@ -53,7 +53,7 @@ func readConfig(name string) (config, error) {
 	return c, nil
 }
 
-func (c config) entry(name string) *entry {
+func (c config) findOrAddEntry(name string) *entry {
 	name, _, _ = strings.Cut(name, ":") // eno1:0 is a further address of eno1
 	if c[name] == nil {
 		c[name] = &entry{}
@@ -78,13 +78,13 @@ func (c config) parse(text string) (includes []string) {
 			includes = append(includes, values[0]+"/*")
 		case "auto", "allow-ovs":
 			for _, started := range values {
-				c.entry(started).auto = true
+				c.findOrAddEntry(started).auto = true
 			}
 		case "iface":
 			name = values[0]
-			current = c.entry(name)
+			current = c.findOrAddEntry(name)
 		case "bond-master":
-			bond := c.entry(values[0])
+			bond := c.findOrAddEntry(values[0])
 			bond.lower = append(bond.lower, portNames([]string{name})...)
 		default:
 			current.set(key, values)
@@ -173,8 +173,8 @@ func (c config) ports(name string) (all []Missing) {
 	return all
 }
 
-// holder returns the interface that gets an address of a network at boot, or "".
-func (c config) holder(u Use) (string, netip.Addr) {
+// interfaceFor returns the interface that gets an address of a network at boot, or "".
+func (c config) interfaceFor(u Use) (string, netip.Addr) {
 	for _, name := range c.startedAtBoot() {
 		if i := slices.IndexFunc(c[name].addresses, u.contains); i >= 0 {
 			return name, c[name].addresses[i]

@@ -171,7 +171,7 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 	case all.unknown != "":
 		n.Unknown = all.unknown
 	default:
-		n.Fault = sentence(all.faults)
+		n.Fault = joinFaults(all.faults)
 	}
 	if mtu := w.attributes(n.Device, "mtu").MTU; mtu != nil && all.unknown != Routed {
 		n.MTU = int(*mtu)
@@ -187,7 +187,7 @@ func (w *walk) markDirect(names []string) {
 
 // addNetworkWithoutAddress adds a network in which the node should have an address. An interface gets none if its port is missing.
 func (w *walk) addNetworkWithoutAddress(u Use) {
-	device, addr := w.config.holder(u)
+	device, addr := w.config.interfaceFor(u)
 	var p path
 	switch {
 	case device != "":
@@ -200,7 +200,7 @@ func (w *walk) addNetworkWithoutAddress(u Use) {
 	if p.faults == nil {
 		p.faults = []string{"no interface has the address " + addr.String()}
 	}
-	w.Networks = append(w.Networks, Network{Name: u.Name, Missing: p.missing, Fault: sentence(p.faults)})
+	w.Networks = append(w.Networks, Network{Name: u.Name, Missing: p.missing, Fault: joinFaults(p.faults)})
 }
 
 // addMissing adds the configured ports at and below an interface that do not exist, and returns them with a text for each.
@@ -217,7 +217,7 @@ func (w *walk) addMissing(device string) (p path) {
 	return p
 }
 
-func sentence(faults []string) string {
+func joinFaults(faults []string) string {
 	slices.Sort(faults)
 	return strings.Join(slices.Compact(faults), ", ")
 }

@@ -38,8 +38,8 @@ func (k Kind) Error() string { return "QEMU monitor: " + string(k) }
 
 func (k Kind) Reason() string { return string(k) }
 
-// maxAnswers limits the memory for the answers to one request, in bytes. They normally have 2 kB.
-const maxAnswers = 4 << 20
+// maxAnswerBytes limits the memory for the answers to one request, in bytes. They normally have 2 kB.
+const maxAnswerBytes = 4 << 20
 
 // A Client reads QEMU monitors. It is safe for concurrent use, but only for different monitors.
 //
@@ -72,7 +72,7 @@ func (c *Client) Query(ctx context.Context, path string, urgent bool) (Sample, e
 		return Sample{}, dialError(err)
 	}
 	defer conn.Close()
-	m := monitor{conn: conn, answers: json.NewDecoder(io.LimitReader(conn, maxAnswers)), canceled: ctx.Err}
+	m := monitor{conn: conn, answers: json.NewDecoder(io.LimitReader(conn, maxAnswerBytes)), canceled: ctx.Err}
 
 	greetingLimit := c.greeting
 	if urgent {

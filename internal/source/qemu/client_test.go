@@ -370,7 +370,7 @@ func TestNoLeaksWithBrokenMonitors(t *testing.T) {
 		func(c *fakeClient) { c.greet(); c.command() },
 		func(c *fakeClient) { c.greet(); c.obey(func(string, string) bool { return true }) },
 		func(c *fakeClient) { c.greet(); c.send("garbage"); c.obey(nil) },
-		func(c *fakeClient) { c.greet(); c.Write([]byte(strings.Repeat("x", 2*maxAnswers))); c.obey(nil) },
+		func(c *fakeClient) { c.greet(); c.Write([]byte(strings.Repeat("x", 2*maxAnswerBytes))); c.obey(nil) },
 		func(c *fakeClient) {
 			c.greet()
 			c.obey(func(_, id string) bool { time.Sleep(30 * time.Millisecond); c.reply(id, `{}`); return true })

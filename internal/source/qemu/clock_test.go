@@ -22,7 +22,7 @@ func TestMigrationCountsOnceIfTheClockIsSet(t *testing.T) {
 				return s
 			}
 			tr := NewTracker(begun)
-			tr.tasks = true
+			tr.countsTasks = true
 			tr.all(see(at(1), stateRunning, Migration{}), see(at(10), stateRunning, numbers("active", 0.5, 1)),
 				see(later(12), stateRunning, numbers("active", 2.5, 2)), see(later(13), statePostmigrate, numbers(statusCompleted, 3, 3)))
 			tr.TaskEnded(Task{VMID: 100, OK: true, Live: true}, true)

@@ -87,7 +87,7 @@ func (m Migration) sourcePhase() phase {
 	return phaseRunning
 }
 
-func (m Migration) postcopy() bool { return strings.HasPrefix(m.Status, "postcopy") }
+func (m Migration) isPostcopy() bool { return strings.HasPrefix(m.Status, "postcopy") }
 
 // total is the duration of the migration, or -1 ms if it is not known.
 func (m Migration) total() time.Duration {
@@ -97,8 +97,8 @@ func (m Migration) total() time.Duration {
 	return milliseconds(*m.TotalTime)
 }
 
-// sameResult compares replies about finished migrations. The error description can arrive after the status.
-func (m Migration) sameResult(other Migration) bool {
+// hasSameResult compares replies about finished migrations. The error description can arrive after the status.
+func (m Migration) hasSameResult(other Migration) bool {
 	if m.Status != other.Status || m.total() != other.total() {
 		return false
 	}
@@ -106,8 +106,8 @@ func (m Migration) sameResult(other Migration) bool {
 	return m.Status != statusFailed || isSameError
 }
 
-// restarted returns whether next is about a later migration than m: numbers of one migration never decrease.
-func (m Migration) restarted(next Migration) bool {
+// isSupersededBy returns whether next is about a later migration than m: numbers of one migration never decrease.
+func (m Migration) isSupersededBy(next Migration) bool {
 	if next.TotalTime != nil && next.total() < m.total() {
 		return true
 	}
@@ -135,14 +135,14 @@ func (p *passes) update(m Migration) {
 	p.before = before
 }
 
-// margin is the factor by which a pass must be better than the previous one, or the dirty rate lower than the throughput.
+// convergenceMargin is the factor by which a pass must be better than the previous one, or the dirty rate lower than the throughput.
 // In a migration that never ends, they are equal to a few percent.
-const margin = 0.9
+const convergenceMargin = 0.9
 
 // converging returns whether the migration will end: the guest changes its memory more slowly than QEMU sends it, or this
 // pass started with fewer bytes than the previous one. This is not known during the first pass, because QEMU has no rates.
 func (p *passes) converging(m Migration) pve.Bool {
-	if m.postcopy() { // sends each page once
+	if m.isPostcopy() { // sends each page once
 		return pve.Bool{V: true, Known: true}
 	}
 	if m.RAM == nil || m.RAM.DirtySyncCount < 2 {
@@ -153,8 +153,8 @@ func (p *passes) converging(m Migration) pve.Bool {
 	}
 
 	dirtyRate := float64(m.RAM.DirtyPagesRate * m.RAM.PageSize)
-	sendsFasterThanDirtied := dirtyRate < margin*m.RAM.Mbps*bytesPerMegabit
-	passHasShrunk := p.before >= 0 && float64(p.left) < margin*float64(p.before)
+	sendsFasterThanDirtied := dirtyRate < convergenceMargin*m.RAM.Mbps*bytesPerMegabit
+	passHasShrunk := p.before >= 0 && float64(p.left) < convergenceMargin*float64(p.before)
 	return pve.Bool{V: sendsFasterThanDirtied || passHasShrunk, Known: true}
 }
 

@@ -36,7 +36,7 @@ func TestWrongValueFromQEMU(t *testing.T) {
 				continue
 			}
 			got, converging := view(m)
-			if right.restarted(m) || m.sourcePhase() != right.sourcePhase() || converging.Known && converging != wantConverging {
+			if right.isSupersededBy(m) || m.sourcePhase() != right.sourcePhase() || converging.Known && converging != wantConverging {
 				t.Errorf("%s changes the meaning of %s", wrong, reply)
 			}
 			lost := 0

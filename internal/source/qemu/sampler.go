@@ -48,10 +48,10 @@ type SamplerConfig struct {
 const RestInterval = 15 * time.Second
 
 const (
-	// taskTime is the time for which a migration task causes short intervals. It can copy disks for hours before QEMU migrates.
-	taskTime = 10 * time.Minute
-	// maxRequest is the time after which a request counts as a timeout, although it may continue.
-	maxRequest = 6 * time.Second
+	// taskSamplingTime is the time for which a migration task causes short intervals. It can copy disks for hours before QEMU migrates.
+	taskSamplingTime = 10 * time.Minute
+	// requestTimeout is the time after which a request counts as a timeout, although it may continue.
+	requestTimeout = 6 * time.Second
 	// firstRetry is the time after which a socket without a listener is tried again: QEMU creates its socket before it
 	// listens, and a fast migration ends a tenth of a second later. The time doubles up to Idle, as QEMU may have crashed.
 	firstRetry = 20 * time.Millisecond
@@ -78,30 +78,30 @@ type Sampler struct {
 
 // A vm is a VM with a monitor socket. Its goroutine ends when the socket is removed.
 type vm struct {
-	stop      context.CancelFunc
-	woken     chan struct{} // see wake
-	ended     []Task        // count after the next sample
-	answered  bool          // the last request was successful
-	timeouts  int           // in a row
-	notBefore time.Time     // next request after timeouts
-	retry     time.Duration // the last delay while nothing listens on the socket
-	failing   bool          // the last request failed
-	silent    time.Time     // of the first timeout since its last answer
-	busy      time.Time     // since when each request has found the queue full
+	stop        context.CancelFunc
+	woken       chan struct{} // see wake
+	endedTasks  []Task        // count after the next sample
+	answered    bool          // the last request was successful
+	timeouts    int           // in a row
+	notBefore   time.Time     // next request after timeouts
+	retry       time.Duration // the last delay while nothing listens on the socket
+	failing     bool          // the last request failed
+	silentSince time.Time     // of the first timeout since its last answer
+	busySince   time.Time     // since when each request has found the queue full
 }
 
 // noteBusy treats a queue that stays full like a timeout. If QEMU hangs, the connections of Proxmox VE stay in its queue. They can
 // fill it while the VM rests, and then no request gets far enough to time out.
 func (vm *vm) noteBusy() {
-	if vm.busy.IsZero() {
-		vm.busy = time.Now()
+	if vm.busySince.IsZero() {
+		vm.busySince = time.Now()
 	}
-	if time.Since(vm.busy) < maxRequest {
+	if time.Since(vm.busySince) < requestTimeout {
 		return
 	}
 	vm.answered, vm.failing = false, true
-	if vm.silent.IsZero() {
-		vm.silent = vm.busy
+	if vm.silentSince.IsZero() {
+		vm.silentSince = vm.busySince
 	}
 }
 
@@ -123,7 +123,7 @@ func NewSampler(c SamplerConfig) *Sampler {
 
 	s := &Sampler{SamplerConfig: c, tracker: NewTracker(time.Now()), vms: map[int]*vm{}, stats: source.NewStats("qmp", nil, reasons...)}
 	s.tracker.ended = s.logEnded
-	s.tracker.tasks = c.Tasks != nil
+	s.tracker.countsTasks = c.Tasks != nil
 	s.newWatcher = fsnotify.NewWatcher
 	return s
 }
@@ -136,8 +136,8 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	s.tracker.Advance(now)
 	v := s.tracker.View(now)
 	for vmid, vm := range s.vms { // the Tracker does not know those that have never answered
-		if !vm.silent.IsZero() {
-			v.Silent[vmid] = now.Sub(vm.silent)
+		if !vm.silentSince.IsZero() {
+			v.Silent[vmid] = now.Sub(vm.silentSince)
 		}
 	}
 	return v, s.listErr
@@ -198,7 +198,7 @@ func (s *Sampler) socketChanged(ctx context.Context, all *sync.WaitGroup, e fsno
 
 // list adds VMs that are new and removes those that have gone.
 func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) error {
-	vmids, err := sockets(s.Dir)
+	vmids, err := listVMIDs(s.Dir)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil && s.listErr == nil {
@@ -270,7 +270,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	s.mu.Lock()
 	urgent := s.tracker.Migrating(vmid) && s.tracker.SampleOften(vmid, begun)
 	isBackingOff := begun.Before(vm.notBefore) && !urgent
-	endedBefore := len(vm.ended)
+	endedBefore := len(vm.endedTasks)
 	s.mu.Unlock()
 
 	var result Sample
@@ -278,11 +278,11 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	countedAsTimeout := false
 	if !isBackingOff {
 		// Query cannot be interrupted while it waits for a reply. So a timer reports the timeout while Query continues.
-		timeout := time.AfterFunc(maxRequest, func() {
+		timeout := time.AfterFunc(requestTimeout, func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if ctx.Err() == nil {
-				s.count(vm, path, ErrTimeout, 0, urgent)
+				s.recordRequest(vm, path, ErrTimeout, 0, urgent)
 				s.tracker.Silent(vmid)
 				s.countTasks(vm)
 			}
@@ -299,7 +299,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 
 	now := time.Now()
 	if err == nil || !countedAsTimeout {
-		s.count(vm, path, err, now.Sub(begun), urgent)
+		s.recordRequest(vm, path, err, now.Sub(begun), urgent)
 	}
 	if errors.Is(err, ErrTimeout) {
 		s.Log.Warn("QEMU has not sent an overdue reply; the next client of this monitor may receive it", "socket", path)
@@ -316,7 +316,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 		s.tracker.Silent(vmid)
 	}
 
-	if len(vm.ended) == endedBefore { // else a task has ended during this sample, and has woken the VM again
+	if len(vm.endedTasks) == endedBefore { // else a task has ended during this sample, and has woken the VM again
 		s.countTasks(vm)
 	}
 	return s.untilNext(vmid, vm, err, now)
@@ -331,15 +331,15 @@ func (s *Sampler) untilNext(vmid int, vm *vm, err error, now time.Time) time.Dur
 	vm.retry = 0
 	taskStart, hasTask := s.tasks[vmid]
 	switch {
-	case s.tracker.SampleOften(vmid, now), hasTask && now.Sub(taskStart) < taskTime:
+	case s.tracker.SampleOften(vmid, now), hasTask && now.Sub(taskStart) < taskSamplingTime:
 		return jitter(s.Often)
 	case err == nil && s.announced && !hasTask && s.tracker.Resting(vmid):
-		return untilTurn(vmid, now.Sub(s.tracker.began), s.Rest)
+		return untilRestSample(vmid, now.Sub(s.tracker.began), s.Rest)
 	}
-	return untilIdle(now, s.Idle)
+	return untilIdleSample(now, s.Idle)
 }
 
-func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urgent bool) {
+func (s *Sampler) recordRequest(vm *vm, path string, err error, took time.Duration, urgent bool) {
 	if errors.Is(err, ErrBackingOff) {
 		s.stats.Fail(err)
 		return
@@ -347,7 +347,7 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 
 	s.stats.Record(err)
 	if !errors.Is(err, ErrBusy) {
-		vm.busy = time.Time{}
+		vm.busySince = time.Time{}
 	}
 	switch {
 	case err == nil:
@@ -357,13 +357,13 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 			s.Log.Info("QEMU monitor answers again", "socket", path)
 		}
 		vm.timeouts, vm.notBefore = 0, time.Time{}
-		vm.silent = time.Time{}
+		vm.silentSince = time.Time{}
 	case errors.Is(err, ErrBusy):
 		vm.noteBusy()
 	case errors.Is(err, ErrGone):
 		vm.answered, vm.failing = false, false
 		vm.timeouts = 0
-		vm.silent = time.Time{}
+		vm.silentSince = time.Time{}
 	case errors.Is(err, ErrNoGreeting), errors.Is(err, ErrTimeout):
 		s.noteTimeout(vm, path, urgent)
 	case !errors.Is(err, ErrLost): // a lost connection is no fault: QEMU closes it when it ends
@@ -375,8 +375,8 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 // true. The caller holds s.mu.
 func (s *Sampler) noteTimeout(vm *vm, path string, urgent bool) {
 	vm.answered, vm.failing = false, true
-	if vm.silent.IsZero() {
-		vm.silent = time.Now()
+	if vm.silentSince.IsZero() {
+		vm.silentSince = time.Now()
 	}
 	if urgent {
 		return
@@ -402,9 +402,9 @@ func jitter(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * (0.9 + 0.2*rand.Float64()))
 }
 
-// untilIdle returns the time until the next sample of a VM that does not migrate. The samples are in groups, a tenth of the
+// untilIdleSample returns the time until the next sample of a VM that does not migrate. The samples are in groups, a tenth of the
 // interval apart, because waking up needs more CPU time than a sample.
-func untilIdle(now time.Time, interval time.Duration) time.Duration {
+func untilIdleSample(now time.Time, interval time.Duration) time.Duration {
 	now = now.Round(0)
 	return now.Add(jitter(interval)).Round(interval / 10).Sub(now)
 }
@@ -412,8 +412,8 @@ func untilIdle(now time.Time, interval time.Duration) time.Duration {
 // restGroups is the number of groups in which resting VMs are sampled. It is prime, because VMIDs often have steps of 10.
 const restGroups = 7
 
-// untilTurn returns the time until the group of a resting VM is sampled again. It is at most the interval.
-func untilTurn(vmid int, elapsed, interval time.Duration) time.Duration {
+// untilRestSample returns the time until the group of a resting VM is sampled again. It is at most the interval.
+func untilRestSample(vmid int, elapsed, interval time.Duration) time.Duration {
 	offset := interval / restGroups * time.Duration(vmid%restGroups)
 	return interval - (elapsed+offset)%interval
 }

@@ -50,7 +50,7 @@ func (s *Sampler) readTasks(watched bool) error {
 	if err == nil {
 		s.tasks = running
 	}
-	s.tracker.tasks = s.tasks != nil // if the tasks could never be read, the results of QEMU count
+	s.tracker.countsTasks = s.tasks != nil // if the tasks could never be read, the results of QEMU count
 	return err
 }
 
@@ -72,7 +72,7 @@ func (s *Sampler) taskEnded(t Task) {
 		s.tracker.TaskEnded(t, false)
 		return
 	}
-	vm.ended = append(vm.ended, t)
+	vm.endedTasks = append(vm.endedTasks, t)
 	if vm.failing { // its next sample can take minutes
 		s.countTasks(vm)
 	}
@@ -81,8 +81,8 @@ func (s *Sampler) taskEnded(t Task) {
 
 // countTasks counts the ended tasks of a VM. The caller holds s.mu.
 func (s *Sampler) countTasks(vm *vm) {
-	for _, t := range vm.ended {
+	for _, t := range vm.endedTasks {
 		s.tracker.TaskEnded(t, s.vms[t.VMID] != nil)
 	}
-	vm.ended = nil
+	vm.endedTasks = nil
 }

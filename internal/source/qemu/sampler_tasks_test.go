@@ -18,7 +18,7 @@ import (
 func steppedSampler(t *testing.T) (*Sampler, *fakeQEMUs) {
 	f := newFakeQEMUs(t)
 	s := NewSampler(SamplerConfig{Took: ignore, Log: slog.New(slog.DiscardHandler), Querier: f})
-	s.tracker.tasks = true
+	s.tracker.countsTasks = true
 	s.vms[100] = &vm{stop: func() {}}
 	return s, f
 }
@@ -115,7 +115,7 @@ func TestTasksCountIfTheirVMHangs(t *testing.T) {
 		s.Tasks = func() (map[int]time.Time, []Task, error) { return map[int]time.Time{}, []Task{{VMID: 100}}, nil }
 		for i := range uint64(2) {
 			_ = s.readTasks(true)
-			time.Sleep(maxRequest + time.Second)
+			time.Sleep(requestTimeout + time.Second)
 			if got := viewOf(s).Results[Outcome{Outgoing, Failed}]; got != i+1 {
 				t.Errorf("counted %d of %d", got, i+1)
 			}

@@ -203,7 +203,7 @@ func TestIdleVMsAreSampledInGroups(t *testing.T) {
 	const draws = 1000
 	var sum time.Duration
 	for range draws {
-		wait := untilIdle(now, time.Second)
+		wait := untilIdleSample(now, time.Second)
 		sum += wait
 		if at := now.Add(wait); !at.Equal(at.Truncate(100 * time.Millisecond)) {
 			t.Fatalf("a sample at %s: not in a group", at)
@@ -442,7 +442,7 @@ func TestLongRequestCountsAsATimeout(t *testing.T) {
 		})})
 		s.vms[100] = &vm{}
 		go s.sample(t.Context(), 100, s.vms[100], "")
-		time.Sleep(maxRequest + time.Second)
+		time.Sleep(requestTimeout + time.Second)
 		if st := s.Status(); st.Errors["timeout"] != 1 || st.Up {
 			t.Errorf("status %+v", st)
 		}

@@ -20,8 +20,8 @@ func vmidOf(name string) (vmid int, ok bool) {
 	return int(n), ok && err == nil && strconv.FormatUint(n, 10) == digits
 }
 
-// sockets returns the VMs that have a monitor socket in dir. Proxmox VE creates dir when the first VM starts.
-func sockets(dir string) ([]int, error) {
+// listVMIDs returns the VMs that have a monitor socket in dir. Proxmox VE creates dir when the first VM starts.
+func listVMIDs(dir string) ([]int, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the QEMU monitor sockets (run the exporter as root, or set --qmp.dir): %w", err)

@@ -53,12 +53,12 @@ func (l *TaskLog) Read() (running map[int]time.Time, ended []Task, err error) {
 	}
 	running = map[int]time.Time{}
 	for _, t := range all {
-		if vmid, ok := migrated(t); ok && t.End.IsZero() {
+		if vmid, ok := migratedVM(t); ok && t.End.IsZero() {
 			running[vmid] = t.Start
 		}
 	}
 	for _, t := range l.ended.Next(all, l.now()) {
-		if vmid, ok := migrated(t); ok {
+		if vmid, ok := migratedVM(t); ok {
 			log, _ := l.files.Log(t) // Proxmox VE removes old logs
 			ended = append(ended, newTask(vmid, t.OK(), log))
 		}
@@ -66,8 +66,8 @@ func (l *TaskLog) Read() (running map[int]time.Time, ended []Task, err error) {
 	return running, ended, nil
 }
 
-// migrated returns the VM that a task migrates.
-func migrated(t watch.NodeTask) (vmid int, ok bool) {
+// migratedVM returns the VM that a task migrates.
+func migratedVM(t watch.NodeTask) (vmid int, ok bool) {
 	vmid, err := strconv.Atoi(t.ID)
 	return vmid, err == nil && t.Type == pve.TaskMigrateVM
 }

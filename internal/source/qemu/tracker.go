@@ -9,14 +9,14 @@ import (
 const (
 	// maxPaused is the time after which a guest that is still paused on the target counts as migrated.
 	maxPaused = time.Minute
-	// keepTimes is the time for which the times of a switchover are shown.
-	keepTimes = 10 * time.Minute
+	// switchoverRetention is the time for which the times of a switchover are shown.
+	switchoverRetention = 10 * time.Minute
 	// maxSilence is the time for which a migrating VM that does not answer is sampled as often as one that does.
 	maxSilence = 10 * time.Second
-	// newTime is the time for which a new process is sampled often, because a guest may migrate to it.
-	newTime = 3 * time.Second
-	// maxGap is the longest time between two samples in which the time of a change is estimated.
-	maxGap = time.Second
+	// newProcessTime is the time for which a new process is sampled often, because a guest may migrate to it.
+	newProcessTime = 3 * time.Second
+	// maxSampleGap is the longest time between two samples in which the time of a change is estimated.
+	maxSampleGap = time.Second
 )
 
 // A Tracker counts migrations and their results. Its input are the samples of the QEMU monitors and the tasks of Proxmox
@@ -26,7 +26,7 @@ const (
 // numbers. Elsewhere, the result that QEMU reports counts, unless it is in the first sample of a process that may be older
 // than the Tracker.
 type Tracker struct {
-	tasks       bool // the tasks of Proxmox VE count, see TaskEnded
+	countsTasks bool // the tasks of Proxmox VE count, see TaskEnded
 	began       time.Time
 	processes   map[int]*process  // that have answered
 	finished    map[int]*outgoing // the last migration of each VM from this node, until its task counts
@@ -47,13 +47,13 @@ type recentPause struct {
 }
 
 type process struct {
-	vmid   int
-	new    bool   // it started after the Tracker
-	first  bool   // no sample was read before; last contains only the start time
-	last   Sample // the previous one
-	silent bool   // it has not answered since
-	target targetState
-	source sourceState
+	vmid          int
+	isNew         bool   // it started after the Tracker
+	isFirstSample bool   // no sample was read before; last contains only the start time
+	last          Sample // the previous one
+	silent        bool   // it has not answered since
+	target        targetState
+	source        sourceState
 
 	paused      bool // by a migration
 	pausedSince time.Time
@@ -78,7 +78,7 @@ func (t *Tracker) Sampled(vmid int, s Sample) {
 	p := t.processes[vmid]
 	if p == nil || !s.Started.Equal(p.last.Started) {
 		t.Gone(vmid)
-		p = &process{vmid: vmid, new: s.Started.After(t.began), first: true, last: Sample{At: s.Started}}
+		p = &process{vmid: vmid, isNew: s.Started.After(t.began), isFirstSample: true, last: Sample{At: s.Started}}
 		t.processes[vmid] = p
 	}
 
@@ -90,12 +90,12 @@ func (t *Tracker) Sampled(vmid int, s Sample) {
 	switch {
 	case s.VMState == stateRunning:
 		p.paused = false
-	case s.VMState == statePostmigrate && p.first: // only a migration from this node leads to this state
+	case s.VMState == statePostmigrate && p.isFirstSample: // only a migration from this node leads to this state
 		p.pause(s.At)
 	}
 
 	p.last = s
-	p.first = false
+	p.isFirstSample = false
 	p.silent = false
 }
 
@@ -126,7 +126,7 @@ func (t *Tracker) Gone(vmid int) {
 		}
 		t.countIncoming(p, result)
 	}
-	t.sourceLost(p)
+	t.endMigrationWithoutResult(p)
 	delete(t.processes, vmid)
 }
 
@@ -139,7 +139,7 @@ func (t *Tracker) Advance(at time.Time) {
 		}
 	}
 
-	isExpired := func(_ int, then time.Time) bool { return at.Sub(then) > keepTimes }
+	isExpired := func(_ int, then time.Time) bool { return at.Sub(then) > switchoverRetention }
 	maps.DeleteFunc(t.stopped, isExpired)
 	maps.DeleteFunc(t.resumed, isExpired)
 	maps.DeleteFunc(t.movedPaused, isExpired)
@@ -177,7 +177,7 @@ func (t *Tracker) SampleOften(vmid int, at time.Time) bool {
 		return false
 	}
 
-	isNewProcess := at.Sub(p.last.Started) < newTime
+	isNewProcess := at.Sub(p.last.Started) < newProcessTime
 	// A guest that a migration has just paused will soon be resumed, or its QEMU process will end.
 	isInSwitchover := p.paused && at.Sub(p.pausedSince) < maxPaused
 	return t.Migrating(vmid) || isNewProcess || isInSwitchover

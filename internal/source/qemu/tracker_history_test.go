@@ -240,7 +240,7 @@ func (h *history) runs(at float64) bool {
 // watch returns the Tracker of an exporter that runs during a part of the history. It gets the tasks that end in this time.
 func (h *history) watch(from, to float64) *Tracker {
 	tr := NewTracker(moment(from))
-	tr.tasks = true
+	tr.countsTasks = true
 	tasks := slices.DeleteFunc(slices.Clone(h.tasks), func(e logEntry) bool { return math.Floor(e.end) <= math.Floor(from) })
 	for at := from + h.Float64(); at < to; {
 		h.sample(tr, at)

@@ -204,7 +204,7 @@ func TestTrackerCountsProxmoxMigrationsOnceWithTheirResult(t *testing.T) {
 		for step := range 20 {
 			for _, taskAt := range []string{"after", "between", "before"} {
 				tr := NewTracker(r.t0)
-				tr.tasks = true
+				tr.countsTasks = true
 				early, late := r.src, []poll(nil)
 				if taskAt != "after" { // the monitor does not answer until then
 					i := slices.IndexFunc(r.src, func(p poll) bool { return p.at > 12 && taskAt == "between" || p.at > r.locked[0] })

@@ -7,9 +7,9 @@ import (
 
 // sourceState is the state of migrations from this node by one QEMU process.
 type sourceState struct {
-	current *outgoing // nil if there is none
-	running time.Time // last sample with a running guest
-	stopped time.Time // first sample after that; zero while the guest runs
+	current      *outgoing // nil if there is none
+	lastRunning  time.Time // last sample with a running guest
+	firstStopped time.Time // first sample after that; zero while the guest runs
 }
 
 // An outgoing is a migration from this node to another.
@@ -28,9 +28,9 @@ type outgoing struct {
 func (t *Tracker) updateSource(p *process, s Sample) {
 	switch {
 	case s.VMState == stateRunning:
-		p.source.running, p.source.stopped = s.At, time.Time{}
-	case p.source.stopped.IsZero():
-		p.source.stopped = s.At
+		p.source.lastRunning, p.source.firstStopped = s.At, time.Time{}
+	case p.source.firstStopped.IsZero():
+		p.source.firstStopped = s.At
 	}
 
 	phase := s.Migration.sourcePhase()
@@ -38,25 +38,25 @@ func (t *Tracker) updateSource(p *process, s Sample) {
 		if phase == phaseEnded && s.Migration.total() == 0 && s.VMState == stateFinishMigrate {
 			return // QEMU 7.2 reports "completed" before it has the numbers
 		}
-		if phase == phaseIdle || m.last.restarted(s.Migration) {
-			t.sourceLost(p)
+		if phase == phaseIdle || m.last.isSupersededBy(s.Migration) {
+			t.endMigrationWithoutResult(p)
 		}
 	}
 
 	switch phase {
 	case phaseRunning:
-		t.sourceRunning(p, s)
+		t.updateRunningMigration(p, s)
 	case phaseEnded:
-		t.sourceEnded(p, s)
+		t.endMigration(p, s)
 	}
 }
 
 // newOutgoing returns a migration that started after the last sample.
 func (p *process) newOutgoing(s Sample) *outgoing {
-	return &outgoing{vmid: p.vmid, guestRan: p.first || p.last.VMState == stateRunning || s.VMState == stateRunning}
+	return &outgoing{vmid: p.vmid, guestRan: p.isFirstSample || p.last.VMState == stateRunning || s.VMState == stateRunning}
 }
 
-func (t *Tracker) sourceRunning(p *process, s Sample) {
+func (t *Tracker) updateRunningMigration(p *process, s Sample) {
 	m := p.source.current
 	if m == nil {
 		if s.Migration.TotalTime == nil {
@@ -67,7 +67,7 @@ func (t *Tracker) sourceRunning(p *process, s Sample) {
 	}
 
 	m.passes.update(s.Migration)
-	m.postcopy = m.postcopy || s.Migration.postcopy()
+	m.postcopy = m.postcopy || s.Migration.isPostcopy()
 	if s.Migration.TotalTime != nil {
 		start := s.At.Add(-s.Migration.total())
 		if m.start.IsZero() || start.Before(m.start) { // the earliest is the best, because replies can only be late
@@ -85,14 +85,14 @@ func (t *Tracker) sourceRunning(p *process, s Sample) {
 	}
 }
 
-func (t *Tracker) sourceEnded(p *process, s Sample) {
+func (t *Tracker) endMigration(p *process, s Sample) {
 	reply, m := s.Migration, p.source.current
 	if m == nil {
 		// QEMU also reports the result of a snapshot with memory here. Such a result has no duration, or no error description.
 		isCompletedSnapshot := reply.Status == statusCompleted && reply.total() == 0
 		isFailedSnapshot := reply.Status == statusFailed && reply.ErrorDesc == ""
-		mayPredateTracker := p.first && !p.new
-		if isCompletedSnapshot || isFailedSnapshot || mayPredateTracker || reply.sameResult(p.last.Migration) {
+		mayPredateTracker := p.isFirstSample && !p.isNew
+		if isCompletedSnapshot || isFailedSnapshot || mayPredateTracker || reply.hasSameResult(p.last.Migration) {
 			return
 		}
 		m = p.newOutgoing(s)
@@ -104,36 +104,36 @@ func (t *Tracker) sourceEnded(p *process, s Sample) {
 	}
 	if reply.Status == statusCompleted {
 		m.last = reply
-		t.sourceStopped(p, m)
+		t.noteSourceStop(p, m)
 	}
 	t.finish(m, reply.Status)
 }
 
-// sourceLost ends the current migration without a result, because its QEMU process has ended or does another one.
-func (t *Tracker) sourceLost(p *process) {
+// endMigrationWithoutResult ends the current migration without a result, because its QEMU process has ended or does another one.
+func (t *Tracker) endMigrationWithoutResult(p *process) {
 	if m := p.source.current; m != nil {
 		p.source.current = nil
 		if p.last.VMState != stateRunning {
-			t.sourceStopped(p, m)
+			t.noteSourceStop(p, m)
 		}
 		t.finish(m, "")
 	}
 }
 
-// sourceStopped notes when the guest stopped running on the source. QEMU reports it indirectly: the guest was paused for the
+// noteSourceStop notes when the guest stopped running on the source. QEMU reports it indirectly: the guest was paused for the
 // downtime, at the end of the migration. With postcopy, it was paused earlier.
-func (t *Tracker) sourceStopped(p *process, m *outgoing) {
+func (t *Tracker) noteSourceStop(p *process, m *outgoing) {
 	if !m.guestRan {
 		t.movedPaused[p.vmid] = p.last.At
 	}
-	at := p.source.running
+	at := p.source.lastRunning
 	switch {
 	case !m.postcopy && !m.start.IsZero() && m.last.Status == statusCompleted && m.last.Downtime != nil:
 		at = m.start.Add(m.last.total() - milliseconds(*m.last.Downtime))
 	case at.IsZero():
 		return
-	case !p.source.stopped.IsZero():
-		at = middle(at, p.source.stopped)
+	case !p.source.firstStopped.IsZero():
+		at = middle(at, p.source.firstStopped)
 	}
 	t.stopped[p.vmid] = at
 }
@@ -141,10 +141,10 @@ func (t *Tracker) sourceStopped(p *process, m *outgoing) {
 // finish notes the end of a migration. On a node of Proxmox VE, its task counts.
 func (t *Tracker) finish(m *outgoing, result string) {
 	m.result = result
-	if t.tasks {
+	if t.countsTasks {
 		t.finished[m.vmid] = m
 	} else {
-		t.count(m, cmp.Or(result, Unknown))
+		t.countOutgoing(m, cmp.Or(result, Unknown))
 	}
 }
 
@@ -171,10 +171,10 @@ func (t *Tracker) TaskEnded(task Task, here bool) {
 	if m.result == Completed && !wasRolledBack {
 		result = Completed
 	}
-	t.count(m, result)
+	t.countOutgoing(m, result)
 }
 
-func (t *Tracker) count(m *outgoing, result string) {
+func (t *Tracker) countOutgoing(m *outgoing, result string) {
 	t.counts.Results[Outcome{Outgoing, result}]++
 	var numbers []any
 	if m.last.TotalTime != nil {

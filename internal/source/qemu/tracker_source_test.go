@@ -25,7 +25,7 @@ func TestMigrationThatSendsNothingMakesNoProgress(t *testing.T) {
 func TestMigrationHasFailedIfTheVMRunsHereAgain(t *testing.T) {
 	done := numbers(statusCompleted, 3, 3)
 	tr := trackerAt0()
-	tr.tasks = true
+	tr.countsTasks = true
 	tr.all(sampleAt(0, stateRunning, Migration{}), sampleAt(1, stateRunning, numbers("active", 0.5, 1)),
 		sampleAt(4, statePostmigrate, done), sampleAt(5, stateRunning, done))
 	tr.TaskEnded(Task{VMID: 100, Live: true}, true)

@@ -12,18 +12,18 @@ type targetState struct {
 	result    string // "" until it has counted
 	cancelled bool   // QEMU reported it before its process ended
 
-	inmigrate  time.Time      // last sample in this state
-	pausedFrom time.Time      // estimated end of the transfer; zero if not known
-	paused     time.Time      // last sample with a paused guest
-	resumed    bool           // the guest has run
-	pause      *time.Duration // from the end of the transfer until then
+	lastInmigrate time.Time      // last sample in this state
+	pausedFrom    time.Time      // estimated end of the transfer; zero if not known
+	lastPaused    time.Time      // last sample with a paused guest
+	resumed       bool           // the guest has run
+	pause         *time.Duration // from the end of the transfer until then
 }
 
 // migrating returns whether there is a migration without a result.
 func (m *targetState) migrating() bool { return m.begun && m.result == "" }
 
-// cancelled returns whether the source cancelled the migration. Only new versions of QEMU tell the target.
-func (m Migration) cancelled() bool {
+// isCancelled returns whether the source cancelled the migration. Only new versions of QEMU tell the target.
+func (m Migration) isCancelled() bool {
 	return strings.HasPrefix(m.Status, "cancel") || strings.Contains(strings.ToLower(m.ErrorDesc), "cancel")
 }
 
@@ -31,63 +31,63 @@ func (m Migration) cancelled() bool {
 func (t *Tracker) updateTarget(p *process, s Sample) {
 	m, status := &p.target, s.Migration.Status
 	if s.VMState == stateInmigrate {
-		m.begun, m.inmigrate = true, s.At
+		m.begun, m.lastInmigrate = true, s.At
 	}
-	if p.new && status == statusCompleted && s.Migration.sourcePhase() == phaseIdle {
+	if p.isNew && status == statusCompleted && s.Migration.sourcePhase() == phaseIdle {
 		m.begun = true // the transfer ended before the first sample, or between its two replies
 	}
 
 	switch {
 	case m.result == Completed && !m.resumed: // it counted while the guest was paused
 		if s.VMState == stateRunning {
-			t.guestRuns(p, s)
+			t.noteResume(p, s)
 		}
-		m.paused = s.At
+		m.lastPaused = s.At
 	case !m.migrating():
 	case status == statusFailed, status == statusCancelled:
 		result := Failed
-		if s.Migration.cancelled() {
+		if s.Migration.isCancelled() {
 			result = Cancelled
 		}
 		t.countIncoming(p, result)
 	case s.VMState == stateRunning:
-		t.guestRuns(p, s)
+		t.noteResume(p, s)
 		if status == statusCompleted {
 			t.countIncoming(p, Completed)
 		}
 	case s.VMState != stateInmigrate: // the transfer has ended, and the guest waits to be resumed
 		p.estimateTransferEnd(s)
-		m.paused = s.At
+		m.lastPaused = s.At
 		p.pause(s.At)
 	}
-	m.cancelled = m.cancelled || s.Migration.cancelled()
+	m.cancelled = m.cancelled || s.Migration.isCancelled()
 }
 
 // estimateTransferEnd sets target.pausedFrom if s is the first sample after the end of the transfer.
 func (p *process) estimateTransferEnd(s Sample) {
 	m := &p.target
 	switch {
-	case !m.paused.IsZero(): // an earlier sample has already shown the paused guest
-	case !m.inmigrate.IsZero():
-		m.pausedFrom = middle(m.inmigrate, s.At)
-	case p.first && s.At.Sub(p.last.At) <= maxGap: // the transfer ended between the start of the process and its first sample
+	case !m.lastPaused.IsZero(): // an earlier sample has already shown the paused guest
+	case !m.lastInmigrate.IsZero():
+		m.pausedFrom = middle(m.lastInmigrate, s.At)
+	case p.isFirstSample && s.At.Sub(p.last.At) <= maxSampleGap: // the transfer ended between the start of the process and its first sample
 		m.pausedFrom = middle(p.last.At, s.At)
 	}
 }
 
-// guestRuns measures the pause when the guest first runs. Its start and its end are between two samples.
-func (t *Tracker) guestRuns(p *process, s Sample) {
+// noteResume measures the pause when the guest first runs. Its start and its end are between two samples.
+func (t *Tracker) noteResume(p *process, s Sample) {
 	m := &p.target
 	if m.resumed {
 		return
 	}
 	m.resumed = true
 
-	previousSample := m.inmigrate
-	if !m.paused.IsZero() {
-		previousSample = m.paused
+	previousSample := m.lastInmigrate
+	if !m.lastPaused.IsZero() {
+		previousSample = m.lastPaused
 	}
-	isShortGap := !previousSample.IsZero() && s.At.Sub(previousSample) <= maxGap
+	isShortGap := !previousSample.IsZero() && s.At.Sub(previousSample) <= maxSampleGap
 	resumedAt := s.At
 	if isShortGap {
 		resumedAt = middle(previousSample, s.At)
@@ -96,7 +96,7 @@ func (t *Tracker) guestRuns(p *process, s Sample) {
 
 	// View.LongestPause gets only the certain part of the pause: from the first to the last sample with a paused guest. A pause of
 	// maxPaused or more is left out, because then something other than the migration has resumed the guest.
-	if certain := m.paused.Sub(p.pausedSince); p.paused && certain < maxPaused {
+	if certain := m.lastPaused.Sub(p.pausedSince); p.paused && certain < maxPaused {
 		t.pauses = append(t.pauses, recentPause{vmid: p.vmid, length: certain})
 	}
 
@@ -105,7 +105,7 @@ func (t *Tracker) guestRuns(p *process, s Sample) {
 	switch {
 	case !m.pausedFrom.IsZero():
 		pause = resumedAt.Sub(m.pausedFrom)
-	case m.paused.IsZero() && isShortGap: // the whole pause was between two samples
+	case m.lastPaused.IsZero() && isShortGap: // the whole pause was between two samples
 		pause = s.At.Sub(previousSample) / 2
 	default:
 		return

@@ -116,7 +116,7 @@ func TestMigrationWhoseProcessEndedBeforeItsResult(t *testing.T) {
 		after  string
 	}{{true, "", "outgoing completed:1 "}, {false, "outgoing unknown:1 ", "outgoing unknown:1 "}} {
 		tr := trackerAt0()
-		tr.tasks = c.tasks
+		tr.countsTasks = c.tasks
 		tr.all(sampleAt(0, stateRunning, Migration{}), sampleAt(10, stateRunning, numbers("active", 0.5, 1)))
 		tr.Gone(100)
 		if got := tr.results(); got != c.before {
@@ -158,7 +158,7 @@ func TestMigrationCountsWhenItsTaskHasEnded(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tr := trackerAt0()
-			tr.tasks = true
+			tr.countsTasks = true
 			tr.all(c.say...)
 			if c.gone {
 				tr.Gone(100)

@@ -29,7 +29,7 @@ type Summary struct {
 func (r Reason) Summary() Summary {
 	s := Summary{Reason: r.Code, Journal: JournalRead}
 	for _, f := range Faults() {
-		if sign, found := r.sign(f); found && !r.isBesideFence(sign) {
+		if sign, found := r.findSign(f); found && !r.isRuledOutAsCause(sign) {
 			s.Before = f
 			break
 		}
@@ -37,7 +37,7 @@ func (r Reason) Summary() Summary {
 	return s
 }
 
-func (r Reason) sign(f Fault) (Sign, bool) {
+func (r Reason) findSign(f Fault) (Sign, bool) {
 	for _, s := range r.Before {
 		if s.Fault == f {
 			return s, true
@@ -47,23 +47,23 @@ func (r Reason) sign(f Fault) (Sign, bool) {
 }
 
 const (
-	// fenceWithin is the time from a loss of quorum to the line of the watchdog: its 60 s, and two rounds of an HA daemon.
-	fenceWithin = 80 * time.Second
-	// quorumLostWithin is the time from the loss of a link to that of quorum. The timeouts of corosync have 33 s with 20 nodes.
-	quorumLostWithin = 40 * time.Second
+	// maxQuorumLossToFence is the time from a loss of quorum to the line of the watchdog: its 60 s, and two rounds of an HA daemon.
+	maxQuorumLossToFence = 80 * time.Second
+	// maxLinkLossToQuorumLoss is the time from the loss of a link to that of quorum. The timeouts of corosync have 33 s with 20 nodes.
+	maxLinkLossToQuorumLoss = 40 * time.Second
 )
 
-// isBesideFence reports whether the HA watchdog reset the node for a reason that a fault has not caused.
-func (r Reason) isBesideFence(s Sign) bool {
+// isRuledOutAsCause reports whether the HA watchdog reset the node for a reason that a fault has not caused.
+func (r Reason) isRuledOutAsCause(s Sign) bool {
 	if r.Code != Watchdog {
 		return false
 	}
 
-	quorum, lostQuorum := r.sign("quorum_lost")
+	quorum, lostQuorum := r.findSign("quorum_lost")
 	lostAt := quorum.Entry.Uptime
-	if !lostQuorum || r.Evidence.Uptime-lostAt > fenceWithin {
+	if !lostQuorum || r.Evidence.Uptime-lostAt > maxQuorumLossToFence {
 		// No loss of quorum led to the reset. If an HA daemon died, its death explains the reset, and a network fault does not.
-		_, haDaemonDied := r.sign("ha_daemon_died")
+		_, haDaemonDied := r.findSign("ha_daemon_died")
 		isNetworkFault := s.Fault == "port_down" || s.Fault == "network_driver"
 		return haDaemonDied && isNetworkFault
 	}
@@ -76,8 +76,8 @@ func (r Reason) isBesideFence(s Sign) bool {
 	case "out_of_memory", "disk_errors", "hung_task":
 		// If a port lost its link shortly before the loss of quorum, the port is the cause. These faults can then be side effects:
 		// without a network, tasks hang and LUNs have I/O errors.
-		port, portWentDown := r.sign("port_down")
-		portCausedLoss := portWentDown && port.First <= lostAt && lostAt-port.Entry.Uptime <= quorumLostWithin
+		port, portWentDown := r.findSign("port_down")
+		portCausedLoss := portWentDown && port.First <= lostAt && lostAt-port.Entry.Uptime <= maxLinkLossToQuorumLoss
 		return portCausedLoss || beganAfterLoss
 	}
 	return false

@@ -48,9 +48,9 @@ type Reason struct {
 // EndEntries is how many entries of the previous boot Explain should get.
 const EndEntries = 3000
 
-// resetWithin is how long a journal can continue after the line that announces a reset. watchdog-mux warns 10 s before it
+// resetWindow is how long a journal can continue after the line that announces a reset. watchdog-mux warns 10 s before it
 // stops its updates, and the watchdog resets the node 10 s after that.
-const resetWithin = 30 * time.Second
+const resetWindow = 30 * time.Second
 
 const firmwareRecords = "Error records from previous boot"
 
@@ -64,17 +64,17 @@ var (
 // Explain returns why a boot ended. end has its last entries, and start the entries of journal.StartOfBoot for the boot after it.
 // Both are oldest first.
 func Explain(end, start []journal.Entry) Reason {
-	code, evidence := decide(end, start)
+	code, evidence := findReason(end, start)
 	if code == Orderly {
 		return Reason{Code: code, Evidence: evidence}
 	}
-	return Reason{Code: code, Evidence: evidence, Before: signs(end)}
+	return Reason{Code: code, Evidence: evidence, Before: findSigns(end)}
 }
 
 // Matters reports whether Explain needs an entry. Of the others, it needs only the Uptime of the last one before the end.
 func Matters(e journal.Entry) bool {
 	switch {
-	case fromWatchdog(e, ""): // any message of watchdog-mux
+	case isFromWatchdog(e, ""): // any message of watchdog-mux
 		return true
 	case endsShutdown(e), isSysinit(e, "Reached target"):
 		return true
@@ -87,11 +87,11 @@ func Matters(e journal.Entry) bool {
 	case e.Kernel && strings.Contains(e.Message, firmwareRecords):
 		return true
 	}
-	return slices.ContainsFunc(knownSigns, func(s knownSign) bool { return s.isIn(e) })
+	return slices.ContainsFunc(knownSigns, func(s knownSign) bool { return s.matches(e) })
 }
 
-func decide(end, start []journal.Entry) (Code, journal.Entry) {
-	last := within(end, resetWithin)
+func findReason(end, start []journal.Entry) (Code, journal.Entry) {
+	last := lastEntries(end, resetWindow)
 	shutdown, wasShutDown := findShutdown(end)
 	if wasShutDown {
 		start = nil // some firmware reports the same old error at each boot
@@ -125,8 +125,8 @@ func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	return Unknown, journal.Entry{}
 }
 
-// within returns the entries of the last time of a boot.
-func within(end []journal.Entry, d time.Duration) []journal.Entry {
+// lastEntries returns the entries of the last time of a boot.
+func lastEntries(end []journal.Entry, d time.Duration) []journal.Entry {
 	i := len(end)
 	for i > 0 && end[len(end)-1].Uptime-end[i-1].Uptime <= d {
 		i--
@@ -165,20 +165,20 @@ func findFirmwareError(start []journal.Entry) (journal.Entry, bool) {
 	return journal.Entry{}, false
 }
 
-func fromWatchdog(e journal.Entry, texts ...string) bool {
+func isFromWatchdog(e journal.Entry, texts ...string) bool {
 	return e.Root && e.Program == "watchdog-mux" && slices.ContainsFunc(texts, func(t string) bool { return strings.Contains(e.Message, t) })
 }
 
 func stopsWatchdogUpdates(e journal.Entry) bool {
-	return fromWatchdog(e, "watchdog expired", "did not stop watchdog")
+	return isFromWatchdog(e, "watchdog expired", "did not stop watchdog")
 }
 
 func announcesReset(e journal.Entry) bool {
-	return stopsWatchdogUpdates(e) || fromWatchdog(e, "about to expire")
+	return stopsWatchdogUpdates(e) || isFromWatchdog(e, "about to expire")
 }
 
-// fromSystemd reports whether an entry is from the first process. The systemd of a user has targets too.
-func fromSystemd(e journal.Entry) bool { return e.Root && e.PID == 1 }
+// isFromSystemd reports whether an entry is from the first process. The systemd of a user has targets too.
+func isFromSystemd(e journal.Entry) bool { return e.Root && e.PID == 1 }
 
 // findShutdown finds the end of a shutdown. After a soft reboot, the same boot goes on.
 func findShutdown(end []journal.Entry) (shutdown journal.Entry, found bool) {
@@ -194,13 +194,13 @@ func findShutdown(end []journal.Entry) (shutdown journal.Entry, found bool) {
 }
 
 func isSysinit(e journal.Entry, change string) bool {
-	return fromSystemd(e) && e.Unit == "sysinit.target" && strings.HasPrefix(e.Message, change)
+	return isFromSystemd(e) && e.Unit == "sysinit.target" && strings.HasPrefix(e.Message, change)
 }
 
 // endsShutdown reports whether systemd has stopped all services. If /var/log is a file system of its own, the journal ends before
 // the shutdown target. sysinit.target stops after all normal services.
 func endsShutdown(e journal.Entry) bool {
-	if !fromSystemd(e) {
+	if !isFromSystemd(e) {
 		return false
 	}
 	targets := []string{"shutdown.target", "final.target", "reboot.target", "poweroff.target", "halt.target", "kexec.target"}
@@ -214,14 +214,14 @@ func findOpenWarning(last []journal.Entry) (journal.Entry, bool) {
 	var open []journal.Entry
 	for _, e := range last {
 		switch {
-		case fromWatchdog(e, "about to expire", "with active connections"):
+		case isFromWatchdog(e, "about to expire", "with active connections"):
 			open = append(open, e)
-		case fromWatchdog(e, "updated before expiring"):
+		case isFromWatchdog(e, "updated before expiring"):
 			client, _, _ := strings.Cut(e.Message, "watchdog")
 			if i := slices.IndexFunc(open, func(w journal.Entry) bool { return strings.HasPrefix(w.Message, client) }); i >= 0 {
 				open = slices.Delete(open, i, i+1)
 			}
-		case fromWatchdog(e, "clean exit"):
+		case isFromWatchdog(e, "clean exit"):
 			open = nil
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // IsNearMiss reports whether an HA daemon has updated the watchdog in the last 10 s before it expired.
-func IsNearMiss(e journal.Entry) bool { return fromWatchdog(e, "updated before expiring") }
+func IsNearMiss(e journal.Entry) bool { return isFromWatchdog(e, "updated before expiring") }
 
 // The summary of a kill by the kernel has the cgroup and the name of the process. A VM is in /qemu.slice/VMID.scope. A container
 // ends only with its first process.
@@ -30,7 +30,7 @@ func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
 		}
 	}
 	// The kernel limits the rate of its summaries. systemd reports each kill in a unit.
-	isOOMKill := fromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer")
+	isOOMKill := isFromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer")
 	if found := scopeOfVM.FindStringSubmatch(e.Unit); found != nil && isOOMKill {
 		return pve.GuestIDOfKind(pve.KindVM, found[1]), true
 	}

@@ -17,8 +17,8 @@ type Sign struct {
 	First time.Duration // the uptime at the first one
 }
 
-// signsWithin covers the 60 s of the HA watchdog, and the timeouts of corosync and pmxcfs before them.
-const signsWithin = 3 * time.Minute
+// signWindow covers the 60 s of the HA watchdog, and the timeouts of corosync and pmxcfs before them.
+const signWindow = 3 * time.Minute
 
 // A Fault is a kind of Sign, as a label of a metric.
 type Fault string
@@ -66,19 +66,19 @@ func (f Fault) Sentence() string {
 	return ""
 }
 
-func (s knownSign) isIn(e journal.Entry) bool {
+func (s knownSign) matches(e journal.Entry) bool {
 	if sender(e) != s.program || !s.line.MatchString(e.Message) {
 		return false
 	}
 	return s.except == nil || !s.except.MatchString(e.Message)
 }
 
-// signs returns each kind of fault once.
-func signs(end []journal.Entry) []Sign {
+// findSigns returns each kind of fault once.
+func findSigns(end []journal.Entry) []Sign {
 	var found []Sign
-	for _, e := range within(end, signsWithin) {
+	for _, e := range lastEntries(end, signWindow) {
 		for _, s := range knownSigns {
-			if !s.isIn(e) || isLinkSetup(e, end) || isPortSetup(e, end) {
+			if !s.matches(e) || isLinkSetup(e, end) || isPortSetup(e, end) {
 				continue
 			}
 			sign := Sign{Fault: s.fault, What: s.what, Entry: e, First: e.Uptime}

@@ -46,9 +46,9 @@ type daemonEvents struct {
 	started, failed, stopped time.Duration
 }
 
-// with adds a message, which may have been read before. systemd logs "Stopping" only for a unit that runs, so not before it
+// withEntry adds a message, which may have been read before. systemd logs "Stopping" only for a unit that runs, so not before it
 // restarts one that has failed.
-func (d daemonEvents) with(e journal.Entry) daemonEvents {
+func (d daemonEvents) withEntry(e journal.Entry) daemonEvents {
 	// A failure during a requested stop is no crash: systemd also marks a unit as failed if it has to kill it, by default after 90 s.
 	const maxStopDuration = 2 * time.Minute
 	isStopping := d.stopped > 0 && e.Uptime < d.stopped+maxStopDuration

@@ -15,10 +15,10 @@ import (
 
 // The limits of one run of journalctl. The output is read line by line, and only the entries that matter are kept.
 const (
-	commandLimit = 30 * time.Second
-	outputLimit  = 4 << 20
-	lineLimit    = 512 << 10 // a record of pstore is one line
-	keptLimit    = 1000      // entries
+	commandTimeout = 30 * time.Second
+	outputLimit    = 4 << 20
+	lineLimit      = 512 << 10 // a record of pstore is one line
+	keptLimit      = 1000      // entries
 )
 
 // A Runner runs journalctl, and calls read with its output. read may return before the end.
@@ -80,7 +80,7 @@ func (w *Watch) run(ctx context.Context, argv []string, read func(io.Reader, *ou
 	started := false
 	out, err := w.flight.Do(ctx, func() (out output, err error) {
 		started = true
-		limited, cancel := context.WithTimeout(ctx, commandLimit)
+		limited, cancel := context.WithTimeout(ctx, commandTimeout)
 		defer cancel()
 		err = w.config.Journalctl(limited, argv, func(r io.Reader) error { return read(r, &out) })
 		return out, err

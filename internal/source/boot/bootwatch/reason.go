@@ -73,13 +73,13 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 	entries := slices.Concat(older.entries, end.entries, endMarker)
 	why = bootreason.Explain(entries, start.entries).Summary()
 	if why.Reason == bootreason.Unknown {
-		err = w.checkLevel(ctx, dir, previous, b.id)
+		err = w.checkInfoIsStored(ctx, dir, previous, b.id)
 	}
 	return why, err
 }
 
-// checkLevel returns errNoJournal if journald drops the priority info, as with MaxLevelStore=warning. A shutdown then leaves no line.
-func (w *Watch) checkLevel(ctx context.Context, dir string, boots ...string) error {
+// checkInfoIsStored returns errNoJournal if journald drops the priority info, as with MaxLevelStore=warning. A shutdown then leaves no line.
+func (w *Watch) checkInfoIsStored(ctx context.Context, dir string, boots ...string) error {
 	for _, id := range boots {
 		out, err := w.readEntries(ctx, journal.In(dir, journal.InfoOfBoot(id)), func(journal.Entry) bool { return false })
 		if err != nil {

@@ -23,12 +23,12 @@ import (
 const (
 	// Every is the time between two reads of the current boot's journal.
 	Every = 30 * time.Second
-	// longestPause limits the pause between two attempts to read the previous boot's journal. It doubles after each failure.
-	longestPause = 15 * time.Minute
-	// firstEntries is how far a new exporter looks back in the current boot.
-	firstEntries = 3000
-	// killLasts is the time for which a kill stays in the View.
-	killLasts = 24 * time.Hour
+	// maxRetryPause limits the pause between two attempts to read the previous boot's journal. It doubles after each failure.
+	maxRetryPause = 15 * time.Minute
+	// initialEntries is how far a new exporter looks back in the current boot.
+	initialEntries = 3000
+	// killRetention is the time for which a kill stays in the View.
+	killRetention = 24 * time.Hour
 )
 
 // A View is what the journal shows about the current boot.
@@ -80,7 +80,7 @@ type result struct {
 // New returns a Watch that has read nothing yet.
 func New(c Config) *Watch {
 	w := &Watch{config: c, killed: map[pve.GuestID]time.Duration{}, daemons: map[daemonName]daemonEvents{}}
-	w.flight = source.NewFlight[output](source.NewStats("journalctl", nil), commandLimit+commandLimit/2)
+	w.flight = source.NewFlight[output](source.NewStats("journalctl", nil), commandTimeout+commandTimeout/2)
 	w.last.Store(&result{view: View{Node: c.Node}})
 	return w
 }
@@ -111,7 +111,7 @@ func (w *Watch) Update(ctx context.Context) {
 	isRetryDue := w.whyErr != nil && !now.Before(w.retryAt)
 	if isFirstRead || isRetryDue {
 		w.why, w.whyErr = w.readReason(ctx, b)
-		w.pause = min(max(2*w.pause, Every), longestPause)
+		w.pause = min(max(2*w.pause, Every), maxRetryPause)
 		w.retryAt = now.Add(w.pause)
 	}
 
@@ -124,7 +124,7 @@ func (w *Watch) view(b boot) View {
 	if w.nearMiss > 0 {
 		v.NearMiss = b.at.Add(w.nearMiss)
 	}
-	maps.DeleteFunc(w.killed, func(_ pve.GuestID, at time.Duration) bool { return w.config.Now().Sub(b.at.Add(at)) > killLasts })
+	maps.DeleteFunc(w.killed, func(_ pve.GuestID, at time.Duration) bool { return w.config.Now().Sub(b.at.Add(at)) > killRetention })
 	for id, at := range w.killed {
 		v.Killed[id.Label()] = b.at.Add(at)
 	}
@@ -138,7 +138,7 @@ func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 		_, ofDaemon := daemonOf(e)
 		return killed || ofDaemon || bootreason.IsNearMiss(e)
 	}
-	out, err := w.readEntries(ctx, journal.Incidents(b.id, w.cursor, firstEntries), isIncident)
+	out, err := w.readEntries(ctx, journal.Incidents(b.id, w.cursor, initialEntries), isIncident)
 	if err != nil {
 		w.cursor = "" // it may be the cause
 		return fmt.Errorf("read the journal of this boot: %w", err)
@@ -148,7 +148,7 @@ func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 		if id, killed := bootreason.KilledGuest(e); killed {
 			w.killed[id] = max(w.killed[id], e.Uptime)
 		} else if name, ofDaemon := daemonOf(e); ofDaemon {
-			w.daemons[name] = w.daemons[name].with(e)
+			w.daemons[name] = w.daemons[name].withEntry(e)
 		} else {
 			w.nearMiss = max(w.nearMiss, e.Uptime)
 		}

@@ -192,7 +192,7 @@ func TestAJournalThatCannotBeReadIsUnknownUntilItCan(t *testing.T) {
 			n.now = n.now.Add(Every)
 		}
 		failing = "nothing"
-		n.now = n.now.Add(longestPause)
+		n.now = n.now.Add(maxRetryPause)
 		if v, err := update(t, w); err != nil || v.Why.Sentence() != orderly || failures > 10 {
 			t.Errorf("after %d failures in an hour: %+v, %v", failures, v, err)
 		}
@@ -237,7 +237,7 @@ func TestIncidentsOfTheCurrentBoot(t *testing.T) {
 			t.Errorf("%+v, %v", v, err)
 		}
 	}
-	n.now = n.now.Add(killLasts + time.Second)
+	n.now = n.now.Add(killRetention + time.Second)
 	if v, _ := update(t, w); len(v.Killed) > 0 {
 		t.Errorf("a day later: %+v", v)
 	}

@@ -9,9 +9,9 @@ import (
 // noOSD stands for a missing chunk among the OSDs of a placement group with an erasure code.
 const noOSD = 1<<31 - 1
 
-// arrived reports whether each OSD that CRUSH has chosen has a complete copy.
-func (p PG) arrived() bool {
-	if !p.settled() || p.damaged() || p.is("backfilling", "backfill_wait", "backfill_toofull") || len(p.Up) == 0 {
+// isInPlace reports whether each OSD that CRUSH has chosen has a complete copy.
+func (p PG) isInPlace() bool {
+	if !p.isSettled() || p.isDamaged() || p.hasState("backfilling", "backfill_wait", "backfill_toofull") || len(p.Up) == 0 {
 		return false
 	}
 	return !slices.ContainsFunc(p.Up, func(id int) bool { return id != noOSD && !slices.Contains(p.Acting, id) })
@@ -23,7 +23,7 @@ func (p PG) arrived() bool {
 // others. Such a placement group stays undersized, or stays clean and remapped with a copy on an OSD that is out.
 func (c Cluster) AtRest(leaving []int) bool {
 	for _, p := range c.PGs {
-		if !p.arrived() || slices.ContainsFunc(p.Up, func(id int) bool { return slices.Contains(leaving, id) }) {
+		if !p.isInPlace() || slices.ContainsFunc(p.Up, func(id int) bool { return slices.Contains(leaving, id) }) {
 			return false
 		}
 	}
@@ -36,7 +36,7 @@ func (c Cluster) Undersized(leaving []int) int {
 	n := 0
 	for _, pool := range c.Pools {
 		for _, p := range c.PGs {
-			if int64(p.pool()) == pool.ID && p.copies(leaving, running) < pool.Size {
+			if int64(p.pool()) == pool.ID && p.countCopies(leaving, running) < pool.Size {
 				n++
 			}
 		}
@@ -49,8 +49,8 @@ func (c Cluster) Stranded(leaving []int) int {
 	running := c.Up()
 	n := 0
 	for _, p := range c.PGs {
-		current := p.copies(nil, running)
-		hasCopyOnLeaving := p.copies(leaving, running) < current
+		current := p.countCopies(nil, running)
+		hasCopyOnLeaving := p.countCopies(leaving, running) < current
 		if hasCopyOnLeaving && p.chosenPlaces(running) < current {
 			n++
 		}
@@ -60,7 +60,7 @@ func (c Cluster) Stranded(leaving []int) int {
 
 // chosenPlaces counts the running OSDs that CRUSH has chosen for a placement group, whether or not they have a copy yet.
 func (p PG) chosenPlaces(running []int) int {
-	return PG{Acting: p.Up}.copies(nil, running)
+	return PG{Acting: p.Up}.countCopies(nil, running)
 }
 
 // Growth estimates by how many bytes the use of each OSD changes through the moves that Ceph has planned already.

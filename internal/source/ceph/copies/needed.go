@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
-// needed returns how many copies a pool needs to accept writes and to survive the loss of one more.
-func (c Cluster) needed(p ceph.Pool) (int, error) {
+// neededCopies returns how many copies a pool needs to accept writes and to survive the loss of one more.
+func (c Cluster) neededCopies(p ceph.Pool) (int, error) {
 	if p.Type != ceph.ErasureCoded {
 		return max(p.MinSize, 2), nil
 	}

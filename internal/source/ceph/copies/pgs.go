@@ -39,7 +39,7 @@ func ParsePGs(text []byte) ([]PG, error) {
 // ErrNoReports means that the manager has just started, or that OSDs have not reported to it.
 var ErrNoReports = errors.New("the manager of Ceph has no reports of all OSDs yet")
 
-func (p PG) is(states ...string) bool {
+func (p PG) hasState(states ...string) bool {
 	return slices.ContainsFunc(strings.Split(p.State, "+"), func(s string) bool { return slices.Contains(states, s) })
 }
 
@@ -52,16 +52,16 @@ func (p PG) pool() int {
 	return id
 }
 
-func (p PG) damaged() bool {
-	return p.is("down", "incomplete", "inconsistent", "failed_repair", "recovery_unfound", "backfill_unfound", "snaptrim_error")
+func (p PG) isDamaged() bool {
+	return p.hasState("down", "incomplete", "inconsistent", "failed_repair", "recovery_unfound", "backfill_unfound", "snaptrim_error")
 }
 
-// settled reports whether each OSD in Acting has all objects.
-func (p PG) settled() bool {
-	return p.is("active") && !p.is("stale", "repair", "recovering", "recovery_wait", "recovery_toofull", "laggy", "wait")
+// isSettled reports whether each OSD in Acting has all objects.
+func (p PG) isSettled() bool {
+	return p.hasState("active") && !p.hasState("stale", "repair", "recovering", "recovery_wait", "recovery_toofull", "laggy", "wait")
 }
 
-func (p PG) clean() bool { return p.settled() && p.is("clean") }
+func (p PG) isClean() bool { return p.isSettled() && p.hasState("clean") }
 
 // A Cluster is what Ceph reports at one moment.
 type Cluster struct {
@@ -93,7 +93,7 @@ func (v Verdict) Reason() string {
 func (c Cluster) Without(leaving, running []int) Verdict {
 	var v Verdict
 	for _, pool := range c.Pools {
-		needed, err := c.needed(pool)
+		needed, err := c.neededCopies(pool)
 		if err != nil {
 			return Verdict{Damaged: err.Error()}
 		}
@@ -102,7 +102,7 @@ func (c Cluster) Without(leaving, running []int) Verdict {
 		for _, p := range c.PGs {
 			if int64(p.pool()) == pool.ID {
 				listed = true
-				v.add(p, pool.Name, needed, p.copies(leaving, running))
+				v.add(p, pool.Name, needed, p.countCopies(leaving, running))
 			}
 		}
 		if !listed && v.Unsettled == "" {
@@ -112,8 +112,8 @@ func (c Cluster) Without(leaving, running []int) Verdict {
 	return v
 }
 
-// copies counts the OSDs of a placement group that run and stay.
-func (p PG) copies(leaving, running []int) int {
+// countCopies counts the OSDs of a placement group that run and stay.
+func (p PG) countCopies(leaving, running []int) int {
 	n := 0
 	for _, id := range p.Acting {
 		if slices.Contains(running, id) && !slices.Contains(leaving, id) {
@@ -127,23 +127,23 @@ func (p PG) copies(leaving, running []int) int {
 func (v *Verdict) add(p PG, pool string, needed, copies int) {
 	name := "placement group " + p.ID + " of pool " + pool
 	switch {
-	case p.damaged():
+	case p.isDamaged():
 		if v.Damaged == "" {
 			v.Damaged = name + " is " + p.State
 		}
-	case p.clean() && copies == len(p.Acting) && copies > 0:
-	case p.is("active", "peered") && copies < needed:
+	case p.isClean() && copies == len(p.Acting) && copies > 0:
+	case p.hasState("active", "peered") && copies < needed:
 		if v.Lacking == "" {
 			v.Lacking = fmt.Sprintf("%s has %d of the %d complete copies that it needs on other OSDs", name, copies, needed)
 		}
-	case !p.settled() && v.Unsettled == "":
+	case !p.isSettled() && v.Unsettled == "":
 		v.Unsettled = name + " is " + p.State
 	}
 }
 
 // Serves reports whether an OSD has a complete copy of a placement group.
 func (c Cluster) Serves(id int) bool {
-	return slices.ContainsFunc(c.PGs, func(p PG) bool { return p.settled() && slices.Contains(p.Acting, id) })
+	return slices.ContainsFunc(c.PGs, func(p PG) bool { return p.isSettled() && slices.Contains(p.Acting, id) })
 }
 
 // A Progress counts placement groups while data moves.
@@ -158,13 +158,13 @@ type Progress struct {
 func (c Cluster) Progress() Progress {
 	out := Progress{All: len(c.PGs)}
 	for _, p := range c.PGs {
-		if p.clean() {
+		if p.isClean() {
 			continue
 		}
 		out.Unclean++
-		if p.is("backfill_toofull", "recovery_toofull") {
+		if p.hasState("backfill_toofull", "recovery_toofull") {
 			out.TooFull++
-		} else if p.is("backfilling", "backfill_wait", "recovering", "recovery_wait") {
+		} else if p.hasState("backfilling", "backfill_wait", "recovering", "recovery_wait") {
 			out.Moving++
 		}
 	}
@@ -182,7 +182,7 @@ func (p Progress) String() string {
 // Homeless returns the pools that can use one of the OSDs in leaving, and have too few failure domains for their copies without
 // them. Unlike the estimate of a rebuild, it also works for OSDs that are out already.
 func Homeless(l *crush.Layout, leaving []int) []string {
-	lacksPlaces := func(p crush.Part) bool { return uses(l, p, leaving) && places(l, p, leaving) < p.Copies }
+	lacksPlaces := func(p crush.Part) bool { return canUseAny(l, p, leaving) && countPlaces(l, p, leaving) < p.Copies }
 	var names []string
 	for _, pool := range l.Pools {
 		if slices.ContainsFunc(pool.Parts, lacksPlaces) {
@@ -192,15 +192,15 @@ func Homeless(l *crush.Layout, leaving []int) []string {
 	return names
 }
 
-func uses(l *crush.Layout, p crush.Part, ids []int) bool {
+func canUseAny(l *crush.Layout, p crush.Part, ids []int) bool {
 	return slices.ContainsFunc(l.OSDs, func(o crush.OSD) bool {
 		o.Weight = 1 // as before it was out
 		return slices.Contains(ids, o.ID) && p.Takes(o)
 	})
 }
 
-// places returns how many copies a part of a rule can put on OSDs that are up and stay.
-func places(l *crush.Layout, p crush.Part, leaving []int) int {
+// countPlaces returns how many copies a part of a rule can put on OSDs that are up and stay.
+func countPlaces(l *crush.Layout, p crush.Part, leaving []int) int {
 	bucket := func(o crush.OSD, kind string) string {
 		if kind == crush.OSDDomain {
 			return strconv.Itoa(o.ID)
