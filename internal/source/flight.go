@@ -15,13 +15,15 @@ import (
 	"time"
 )
 
-// StuckAfter is shorter than the time limit of a collector, so that the collector can report it.
+// StuckAfter is the default age at which a running call counts as stuck. It is shorter than the time limit of a collector, so that the
+// collector still has time to report the stuck source.
 const StuckAfter = 2500 * time.Millisecond
 
-// A Flight runs one call at a time for all callers. While a call is stuck, new callers get a StuckError at once.
+// A Flight runs one call at a time, and gives its result to all callers that arrive while it runs. Once the call is stuck, new callers
+// get a StuckError at once.
 type Flight[T any] struct {
 	stats *Stats
-	limit time.Duration
+	limit time.Duration // the age at which a call is stuck
 
 	mu  sync.Mutex
 	cur *call[T] // nil if no call runs
@@ -39,8 +41,11 @@ func NewFlight[T any](stats *Stats, limit time.Duration) *Flight[T] {
 	return &Flight[T]{stats: stats, limit: cmp.Or(limit, StuckAfter)}
 }
 
-// Do returns the result of fn, or of the call that already runs. If ctx ends before, it returns an error, and fn
-// continues: others may wait for it, so fn must not use ctx. A panic in fn is returned as an error.
+// Do runs fn and returns its result. If a call already runs, Do returns the result of that call instead. A panic in fn is returned as an
+// error.
+//
+// If ctx ends or the call becomes stuck, Do returns an error while fn continues. fn should not depend on ctx, because other callers may
+// still wait for its result.
 func (f *Flight[T]) Do(ctx context.Context, fn func() (T, error)) (T, error) {
 	var zero T
 	c, err := f.join(fn)
@@ -60,7 +65,7 @@ func (f *Flight[T]) Do(ctx context.Context, fn func() (T, error)) (T, error) {
 	}
 
 	select {
-	case <-c.done: // it returned at the same moment
+	case <-c.done: // the call has returned at the same moment, so prefer its result
 		return c.val, c.err
 	default:
 		return zero, fmt.Errorf("%s does not answer: %w", f.stats.name, reason)
@@ -97,7 +102,7 @@ func (f *Flight[T]) join(fn func() (T, error)) (*call[T], error) {
 	return c, nil
 }
 
-// Protect returns a panic in fn as an error.
+// Protect calls fn. If fn panics, Protect returns the panic as an error.
 func Protect[T any](fn func() (T, error)) (v T, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -107,11 +112,11 @@ func Protect[T any](fn func() (T, error)) (v T, err error) {
 	return fn()
 }
 
-// StepDown returns d or a little less: one of four values between each duration and its double. So callers with about
-// the same time limit can share a call.
+// StepDown rounds a time limit down by less than a fifth, so that callers with similar limits get the same value and can share a call.
+// There are four possible results between any duration and its double. A limit below 100 ms is treated as 100 ms.
 func StepDown(d time.Duration) time.Duration {
 	d = max(d, 100*time.Millisecond)
-	step := time.Duration(1) << (bits.Len64(uint64(d)) - 3)
+	step := time.Duration(1) << (bits.Len64(uint64(d)) - 3) // a quarter of the highest power of two in d
 	return d - d%step
 }
 
@@ -125,9 +130,11 @@ func (e *StuckError) Error() string {
 	return fmt.Sprintf("%s: an earlier call has been running for %s", e.Source, e.For.Round(time.Millisecond))
 }
 
+// Reason returns the value for the label reason of the error metrics.
 func (*StuckError) Reason() string { return "stuck" }
 
-// Reason returns the result of the error's method Reason, "timeout" if a context has ended, or "other".
+// Reason classifies an error for the label reason of the error metrics. If the error has a method Reason, it returns that method's
+// result. Otherwise it returns "timeout" for an ended context, and "other" for the rest.
 func Reason(err error) string {
 	var r interface{ Reason() string }
 	switch {

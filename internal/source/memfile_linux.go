@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// NewMemFile returns a file in memory, for code that needs a file name. The name is valid in this process only.
+// NewMemFile returns a file in memory that contains text, for libraries that accept only a file name. The name of the file is a path in
+// /proc/self/fd, so it is valid only in this process.
 func NewMemFile(text []byte) (*os.File, error) {
 	fd, err := unix.MemfdCreate("quorate", unix.MFD_CLOEXEC)
 	if err != nil {
@@ -21,7 +22,7 @@ func NewMemFile(text []byte) (*os.File, error) {
 	return f, nil
 }
 
-// ReplaceMemFile replaces the text atomically: a reader gets either the old or the new one.
+// ReplaceMemFile atomically replaces the content behind the name of a file from NewMemFile. A reader gets either the old or the new text.
 func ReplaceMemFile(f *os.File, text []byte) error {
 	next, err := NewMemFile(text)
 	if err != nil {

@@ -8,14 +8,15 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
+// A Status is the state of a source, and the counters of the calls to it.
 type Status struct {
 	Name       string            // corosync, ceph, ceph_mgr, …
-	Configured bool              // this machine has the daemon. If not, the source is not exported
+	Configured bool              // this machine has the daemon; if not, the source has no metrics
 	Up         bool              // the last call succeeded, and none is stuck
-	Stuck      time.Duration     // age of a call that does not return, else 0
+	Stuck      time.Duration     // the age of the running call if it is stuck, otherwise 0
 	Requests   uint64            // calls since the start
-	Errors     map[string]uint64 // failed calls since the start by Reason
-	LastReason string            // of the last call that failed
+	Errors     map[string]uint64 // failed calls since the start, by the Reason of their errors
+	LastReason string            // the Reason of the last call that failed
 }
 
 // Stats counts the calls to one source. It is safe for concurrent use.
@@ -24,14 +25,16 @@ type Stats struct {
 	now  func() time.Time
 
 	mu      sync.Mutex
-	status  Status        // without Stuck
-	began   time.Time     // start of the call that runs, zero if none does
-	limit   time.Duration // age at which this call is stuck
-	counted bool          // this call was counted as a timeout
+	status  Status        // its field Stuck is not set here, but calculated in the method Status
+	began   time.Time     // the start of the running call; zero if none runs
+	limit   time.Duration // the age at which the running call is stuck
+	counted bool          // the running call is stuck, and was already counted as a timeout
 }
 
-// NewStats returns the counters of a source that is configured and not yet up. now may be nil. The counters of these
-// reasons start at 0, because increase() does not see the first value of a new series.
+// NewStats returns the counters of a source that is configured and not yet up. now may be nil.
+//
+// The error counters for timeout, stuck, other and the given reasons exist from the start with the value 0. Otherwise Prometheus would
+// miss the first error: increase() does not count the first value of a new series.
 func NewStats(name string, now func() time.Time, reasons ...string) *Stats {
 	if now == nil {
 		now = time.Now
@@ -43,18 +46,20 @@ func NewStats(name string, now func() time.Time, reasons ...string) *Stats {
 	return &Stats{name: name, now: now, status: Status{Name: name, Configured: true, Errors: errors}}
 }
 
+// SetConfigured sets whether this machine has the daemon.
 func (s *Stats) SetConfigured(yes bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.status.Configured = yes
 }
 
+// Record counts a call that has already ended with err. It is for calls that do not run in a Flight.
 func (s *Stats) Record(err error) {
 	s.begin(s.now(), StuckAfter)
 	s.end(err)
 }
 
-// Fail counts an error without a call, because the daemon is known to be down.
+// Fail counts an error, but no request. It is for a call that was not made, for example because there is no connection.
 func (s *Stats) Fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,6 +74,7 @@ func (s *Stats) fail(reason string) {
 	s.status.LastReason = reason
 }
 
+// Status returns a copy of the current state.
 func (s *Stats) Status() Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,7 +97,8 @@ func (s *Stats) begin(now time.Time, limit time.Duration) {
 func (s *Stats) end(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	stuck := s.checkStuck() // then it was counted as a timeout, and only the next call shows whether the source is up
+	// A stuck call was already counted as a timeout. Its late result is ignored: only the next call shows whether the source is up.
+	stuck := s.checkStuck()
 	s.began = time.Time{}
 	s.status.Up = err == nil && !stuck
 	if err != nil && !stuck {
@@ -99,7 +106,7 @@ func (s *Stats) end(err error) {
 	}
 }
 
-// checkStuck returns whether the call that runs is stuck, and counts this once. s.mu must be locked.
+// checkStuck reports whether the running call is stuck. The first time that it is, the call is counted as a timeout. s.mu must be locked.
 func (s *Stats) checkStuck() bool {
 	if s.began.IsZero() || s.now().Sub(s.began) < s.limit {
 		return false
@@ -111,5 +118,5 @@ func (s *Stats) checkStuck() bool {
 	return true
 }
 
-// ReadFile is os.ReadFile with a limit of the size. It also reads pipes, and can hang.
+// ReadFile is like os.ReadFile, but limits the size to that of a configuration file. It also accepts a pipe, so it can block.
 func ReadFile(name string) ([]byte, error) { return textfile.Read(name, textfile.MaxConfig) }

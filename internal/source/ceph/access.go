@@ -22,23 +22,23 @@ const DefaultConf = "/etc/ceph/ceph.conf"
 type Config struct {
 	ConfFile string
 	User     string // such as "client.quorate"
-	Keyring  string // default: the keyring in ceph.conf, else the usual paths of Ceph and Proxmox VE
+	Keyring  string // if "", the keyring set in ceph.conf and the usual paths of Ceph and Proxmox VE are searched
 }
 
-// Access is what a connection needs. It is printed as ***.
+// Access has the configuration and the key that are needed to connect to the cluster. Package fmt prints it as ***.
 type Access struct {
 	ConfFile string
-	Conf     []byte // its content
-	Cluster  string // its name in paths
+	Conf     []byte // the content of ConfFile
+	Cluster  string // the name of the cluster, as in /etc/ceph/$cluster.keyring
 	FSID     string // "" if ceph.conf has none
 	User     string // without "client."
-	Key      string // "" if ceph.conf has it
+	Key      string // "" if the key is set in ceph.conf itself
 }
 
 // Format implements fmt.Formatter. It hides the key.
 func (Access) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("***")) }
 
-// Access reads ceph.conf and the keyring. It can hang with the cluster file system. Its errors contain no keys.
+// Access reads ceph.conf and the key of the user. It can hang, because these files can be in pmxcfs. Its errors contain no keys.
 func (c Config) Access() (Access, error) {
 	a := Access{ConfFile: c.ConfFile, Cluster: "ceph", User: strings.TrimPrefix(c.User, "client.")}
 	if name, ok := strings.CutSuffix(filepath.Base(c.ConfFile), ".conf"); ok {
@@ -61,6 +61,7 @@ func (c Config) Access() (Access, error) {
 	a.Conf = text
 	a.FSID = a.option(conf, "fsid")
 
+	// Look for the key in this order: the keyring of the Config, the options key and keyfile of ceph.conf, all other keyrings.
 	if c.Keyring != "" {
 		a.Key, err = findKey(a, []string{c.Keyring})
 		return a, err
@@ -87,7 +88,7 @@ func (c Config) Access() (Access, error) {
 
 // findKey returns the key of the user in the first keyring that has it.
 func findKey(a Access, paths []string) (string, error) {
-	newFile := "/etc/ceph/" + a.Cluster + ".client." + a.User + ".keyring"
+	newFile := "/etc/ceph/" + a.Cluster + ".client." + a.User + ".keyring" // the keyring that the error suggests to create
 	var unreadable, temporary error
 	for _, path := range paths {
 		text, err := source.ReadFile(path)
@@ -95,7 +96,7 @@ func findKey(a Access, paths []string) (string, error) {
 		case isTemporary(err), isUnmounted(path):
 			temporary = errors.Join(temporary, err)
 		case errors.Is(err, fs.ErrNotExist):
-			if len(paths) == 1 { // set by the user
+			if len(paths) == 1 { // the user has chosen this keyring, so suggest to create this one
 				newFile = path
 			}
 		case err != nil:
@@ -109,7 +110,7 @@ func findKey(a Access, paths []string) (string, error) {
 	}
 
 	switch {
-	case temporary != nil: // this keyring may have the key
+	case temporary != nil: // the key may be in a keyring that will be readable again soon
 		return "", newError(ErrNotConnected, temporary, "cannot read a keyring with the key of client.%s at the moment", a.User)
 	case unreadable != nil:
 		return "", newError(ErrKeyring, unreadable, "cannot read a keyring with the key of client.%s: give the user of this program read access", a.User)
@@ -119,24 +120,24 @@ func findKey(a Access, paths []string) (string, error) {
 		a.User, strings.Join(slices.Compact(paths), ", "), a.User, newFile)
 }
 
-// isTemporary returns whether err is from a file system whose daemon does not run at the moment, as pmxcfs.
+// isTemporary reports whether err comes from a file system whose daemon does not run at the moment, such as a stopped pmxcfs.
 func isTemporary(err error) bool {
 	return slices.ContainsFunc([]error{syscall.ENOTCONN, syscall.ECONNABORTED, syscall.EIO, syscall.ESTALE, syscall.ETIMEDOUT},
 		func(e error) bool { return errors.Is(err, e) })
 }
 
-// isUnmounted returns whether path is in the cluster file system of Proxmox VE, and this is not mounted.
+// isUnmounted reports whether path is below /etc/pve while pmxcfs is not mounted there.
 func isUnmounted(path string) bool {
 	const mount = "/etc/pve"
 	if !strings.HasPrefix(path, mount+"/") {
 		return false
 	}
 	_, err := os.Stat(mount)
-	_, missing := os.Stat(mount + "/.members")
+	_, missing := os.Stat(mount + "/.members") // a mounted pmxcfs always has this file
 	return err == nil && errors.Is(missing, fs.ErrNotExist)
 }
 
-// option returns an option of the user, "" if it is not set.
+// option returns the value that ceph.conf gives to an option for this user, or "". The most specific section wins.
 func (a Access) option(c cephconf.File, key string) string {
 	for _, section := range []string{"client." + a.User, "client", "global"} {
 		if value, ok := c[section][key]; ok {
@@ -146,7 +147,7 @@ func (a Access) option(c cephconf.File, key string) string {
 	return ""
 }
 
-// expand replaces variables such as $name and ${name}, as librados does. Other options are variables too.
+// expand replaces variables such as $name and ${name} in a value, as librados does. A variable can also name another option.
 func (a Access) expand(c cephconf.File, value string) string {
 	return os.Expand(value, func(name string) string {
 		switch name {

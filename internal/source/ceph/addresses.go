@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
 )
 
-// HostAddrs are the addresses of one daemon of a host. Cluster is zero if it has no OSD on a separate cluster network.
+// HostAddrs are the addresses of one monitor or OSD on a host. Cluster is zero unless the host has an OSD on a separate cluster network.
 type HostAddrs struct{ Public, Cluster netip.AddrPort }
 
-// Networks is what ceph.conf says about the networks.
+// Networks has the networks and the addresses of the monitors from ceph.conf.
 type Networks struct {
 	Public, Cluster []netip.Prefix
-	Monitors        map[string]netip.AddrPort // by name, which in Proxmox VE is that of the node
+	Monitors        map[string]netip.AddrPort // by the name of the monitor, which in Proxmox VE is the name of its node
 }
 
 // monitorPort is the port of the protocol msgr2.
@@ -50,7 +50,8 @@ func ParseNetworks(text []byte) (Networks, error) {
 	return n, nil
 }
 
-// Hosts returns the addresses of each host with a monitor or an OSD, by its short name. It is nil if the maps were not read.
+// Hosts returns the addresses of each host that has a monitor or an OSD, by the host's short name. It returns nil if the monitor map or
+// the OSD map was not read.
 func (s Snapshot) Hosts() map[string]HostAddrs {
 	if !s.HasMon || s.Mon.OSDMap == nil || s.Mon.MonMap == nil {
 		return nil
@@ -88,7 +89,8 @@ func (s Snapshot) Listening() (all []netip.AddrPort) {
 			up = append(up, o)
 		}
 	}
-	// The last OSDs stay up in the map when they end (mon_osd_min_up_ratio), and with nodown all do.
+	// In two cases the map shows dead OSDs as up, so no OSD is known to run. If many OSDs are down, Ceph does not mark the last ones down
+	// (mon_osd_min_up_ratio). With the flag nodown, it marks none down.
 	if 2*len(up) <= len(s.Mon.OSDMap.OSDs) || s.Mon.OSDMap.keepsOSDsUp() {
 		return all
 	}
@@ -98,6 +100,7 @@ func (s Snapshot) Listening() (all []netip.AddrPort) {
 	return all
 }
 
+// addOSDs stores in all the addresses of the OSDs that are up, or of those that are down. For each host, the first OSD in the map wins.
 func (s Snapshot) addOSDs(all map[string]HostAddrs, up Flag) {
 	for _, o := range slices.Backward(s.Mon.OSDMap.OSDs) {
 		host := shortName(s.Mon.OSDMap.Metadata[o.ID].Hostname)
@@ -111,8 +114,8 @@ func (s Snapshot) addOSDs(all map[string]HostAddrs, up Flag) {
 	}
 }
 
-// Hosts returns the addresses of the hosts that are in the networks. fromMaps is the result of Snapshot.Hosts. Without it, the
-// monitors in ceph.conf are used.
+// Hosts returns the addresses of each host, with zero for an address that is outside the configured networks. fromMaps is the result of
+// Snapshot.Hosts. If it is nil, the addresses of the monitors in ceph.conf are used instead.
 func (n Networks) Hosts(fromMaps map[string]HostAddrs) map[string]HostAddrs {
 	all := maps.Clone(fromMaps)
 	if all == nil {
@@ -127,7 +130,8 @@ func (n Networks) Hosts(fromMaps map[string]HostAddrs) map[string]HostAddrs {
 	return all
 }
 
-// addrIfInNetworks returns zero if an address is in none of the networks. These can also be in the database of the monitors, and so unknown.
+// addrIfInNetworks returns addr if it is in one of the networks, and zero if not. If networks is nil, it accepts any address: the
+// networks may be set in the configuration database of the monitors instead of in ceph.conf.
 func addrIfInNetworks(addr netip.AddrPort, networks []netip.Prefix) netip.AddrPort {
 	if networks == nil || slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(addr.Addr()) }) {
 		return addr
@@ -135,7 +139,7 @@ func addrIfInNetworks(addr netip.AddrPort, networks []netip.Prefix) netip.AddrPo
 	return netip.AddrPort{}
 }
 
-// daemonAddr reads an address such as 10.0.0.1:6801/4711. It is zero for an OSD that has never started.
+// daemonAddr parses an address such as 10.0.0.1:6801/4711. It returns zero for the empty address of an OSD that has never started.
 func daemonAddr(text string) netip.AddrPort {
 	text, _, _ = strings.Cut(strings.TrimPrefix(strings.TrimPrefix(text, "v1:"), "v2:"), "/")
 	addr, err := netip.ParseAddrPort(text)

@@ -17,11 +17,11 @@ import (
 const (
 	connectTimeout = 5 * time.Second // librados takes whole seconds only
 	commandTimeout = 5 * time.Second
-	retryPause     = 5 * time.Second // after a failed attempt to connect
-	hungMgrTimeout = 250 * time.Millisecond
+	retryPause     = 5 * time.Second        // after a failed attempt to connect
+	hungMgrTimeout = 250 * time.Millisecond // how long a scrape waits for a manager whose last read timed out
 )
 
-// A Client reads one cluster. It has a connection while Run runs.
+// A Client reads the state of one cluster. It is connected only while Run runs.
 type Client struct {
 	access func(context.Context) (Access, error)
 	dial   func(Access) (conn, error) // replaced in tests
@@ -32,14 +32,14 @@ type Client struct {
 	mgrCalls *source.Flight[MgrPart]
 	monitors monReader
 	manager  mgrReader
-	mgrHangs atomic.Bool
+	mgrHangs atomic.Bool // the last read of the manager timed out
 
 	tried   chan struct{} // closed after the first attempt to connect
 	dropped chan struct{} // receives a value when the connection cannot be used any more
 
 	mu   sync.Mutex
 	conn conn  // nil if there is none
-	err  error // the reason
+	err  error // why there is no connection
 }
 
 type conn interface {
@@ -64,9 +64,10 @@ func New(access func(context.Context) (Access, error), log *slog.Logger) *Client
 // Stats returns the counters of the sources "ceph" (monitors) and "ceph_mgr" (manager).
 func (c *Client) Stats() []*source.Stats { return []*source.Stats{c.mon, c.mgr} }
 
-// Run keeps a connection until ctx ends. It connects again if the monitors do not answer: a connection of librados
-// never uses a new key or new addresses of monitors. If the first attempt fails with one of the fatal kinds, Run
-// returns the error. After all other errors, it tries again.
+// Run keeps a connection to the monitors until ctx ends. If the monitors stop answering, Run replaces the connection, because an existing
+// connection of librados never picks up a new key or new monitor addresses.
+//
+// If the first attempt to connect fails with one of the kinds in fatal, Run returns the error. After any other error, it tries again.
 func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
 	logged := ""
 	for first := true; ctx.Err() == nil; first = false {
@@ -81,6 +82,7 @@ func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
 			}
 		}
 
+		// Log only changes. A machine without Ceph is normal, and gets no line.
 		if text := fmt.Sprint(err); text != logged && !errors.Is(err, ErrNotConfigured) {
 			logged = text
 			if err != nil {
@@ -95,7 +97,7 @@ func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
 			continue
 		}
 		select {
-		case <-ctx.Done(): // the end of the process closes the connection
+		case <-ctx.Done(): // the process is ending, which closes the connection
 		case <-c.dropped:
 			conn.Close()
 		}
@@ -103,6 +105,7 @@ func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
 	return nil
 }
 
+// connect reads the configuration, connects, and checks that the monitors belong to the cluster that ceph.conf names.
 func (c *Client) connect(ctx context.Context) (conn, error) {
 	a, err := c.access(ctx)
 	for _, s := range c.Stats() {
@@ -128,7 +131,7 @@ func (c *Client) connect(ctx context.Context) (conn, error) {
 	return conn, nil
 }
 
-// drop makes Run replace a connection. Until then, the Client returns err.
+// drop makes Run replace conn, unless it is already replaced. Until there is a new connection, the method Ceph returns err.
 func (c *Client) drop(conn conn, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,8 +141,10 @@ func (c *Client) drop(conn conn, err error) {
 	}
 }
 
-// Ceph returns the state of the cluster. With an error, the Snapshot has what could be read. The error is
-// ErrNotConfigured if this machine does not use Ceph. Without a connection, Ceph only waits for the first attempt.
+// Ceph returns the state of the cluster. If it returns an error, the Snapshot still has the parts that could be read. The error is
+// ErrNotConfigured if this machine does not use Ceph.
+//
+// Right after the start, Ceph waits for the first attempt to connect. Later it fails at once while there is no connection.
 func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 	select {
 	case <-c.tried:
@@ -171,7 +176,8 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 	}
 
 	mgrCtx := ctx
-	if c.mgrHangs.Load() { // otherwise it would delay each scrape
+	// If the manager hung last time, wait only briefly for it. Otherwise it would delay each scrape.
+	if c.mgrHangs.Load() {
 		var cancel context.CancelFunc
 		mgrCtx, cancel = context.WithTimeout(ctx, hungMgrTimeout)
 		defer cancel()

@@ -19,20 +19,21 @@ type Commander interface {
 type Command struct {
 	Prefix string   `json:"prefix"`
 	Format string   `json:"format"`
-	Detail string   `json:"detail,omitempty"`       // of `df`
-	Dump   []string `json:"dumpcontents,omitempty"` // of `pg dump`
-	States []string `json:"states,omitempty"`       // of `pg ls`
+	Detail string   `json:"detail,omitempty"`       // the argument of `df`
+	Dump   []string `json:"dumpcontents,omitempty"` // the argument of `pg dump`
+	States []string `json:"states,omitempty"`       // the argument of `pg ls`
 }
 
-// A reading sends the commands for one part of a Snapshot.
+// A reading sends the commands for one part of a Snapshot, and collects their errors.
 type reading struct {
 	Commander
-	failed   int   // number of commands
-	errs     error // of all of them
-	noAnswer error // the cluster did not answer a command. No more are sent, because each would take as long
+	failed int   // the number of commands that have failed
+	errs   error // the joined errors of these commands
+	// noAnswer is set after a timeout or a lost connection. No further commands are sent then, because each would wait just as long.
+	noAnswer error
 }
 
-// get returns the answer to a command, or nil if it failed.
+// get sends a command and returns its decoded answer. If the command fails, get records the error in r and returns nil.
 func get[T any](r *reading, c Command) *T {
 	if r.noAnswer != nil {
 		return nil
@@ -56,18 +57,20 @@ func get[T any](r *reading, c Command) *T {
 	return nil
 }
 
-// nullOrNotFinite matches what Ceph writes for a floating-point number that is not finite. It also matches strings, to skip their content.
+// nullOrNotFinite matches null, inf and nan, which Ceph writes for a floating-point number that is not finite. It also matches whole JSON
+// strings, so that these words are not found inside a string.
 var nullOrNotFinite = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|null|-?(?:inf|nan)\b`)
 
-// Unmarshal reads the JSON of Ceph. Unknown fields are ignored. A wrong value makes a measured.Number unknown, and is an error in
-// any other field.
+// Unmarshal decodes JSON that Ceph has written, and ignores unknown fields. A value that is null, not finite or of the wrong type makes a
+// field of type measured.Number unknown. In a field of any other type, such a value is an error.
 func Unmarshal(text []byte, into any) error {
 	if bytes.Contains(text, []byte("null")) || !json.Valid(text) {
 		text = nullOrNotFinite.ReplaceAllFunc(text, func(match []byte) []byte {
 			if match[0] == '"' {
 				return match
 			}
-			return []byte("1e999") // fits into no type, whereas null would be read as 0 or ""
+			// No Go number can hold 1e999, so decoding it fails. null would be decoded silently as 0 or "".
+			return []byte("1e999")
 		})
 	}
 	if err := json.Unmarshal(text, into); err != nil {
@@ -90,19 +93,21 @@ func decode(command string, text []byte, into any) error {
 	return nil
 }
 
-// pgReady is in all answers with statistics of PGs. After its start, the manager answers zeros for a while.
+// pgReady is the field pg_ready, which all answers with PG statistics have. It is false for a while after the manager has started, and
+// the statistics are then only zeros.
 type pgReady struct {
 	Ready bool `json:"pg_ready"`
 }
 
 func (r pgReady) ready() bool { return r.Ready }
 
-// A Recording answers commands from files with their names, such as status.json and df_detail.json.
+// A Recording is a Commander that reads its answers from files. A file is named after its command: status.json, df_detail.json.
 type Recording struct {
 	FS      fs.FS
-	Missing func(command string) // is called for each file that does not exist. It may be nil
+	Missing func(command string) // called for each command that has no file; may be nil
 }
 
+// Send implements Commander.
 func (r Recording) Send(c Command) ([]byte, error) {
 	words := slices.Concat(strings.Fields(c.Prefix+" "+c.Detail), c.Dump, c.States)
 	text, err := fs.ReadFile(r.FS, strings.Join(words, "_")+".json")

@@ -8,9 +8,10 @@ import (
 	"syscall"
 )
 
-// A Kind is a kind of error, for errors.Is. It is also the label reason of quorate_source_request_errors_total.
+// A Kind classifies an error, for errors.Is. Its text is the label reason of quorate_source_request_errors_total.
 type Kind string
 
+// The kinds of errors.
 const (
 	ErrNotConfigured Kind = "not_configured" // there is no ceph.conf, so this machine does not use Ceph
 	ErrNotBuilt      Kind = "not_built"      // the program was built without cgo
@@ -29,9 +30,11 @@ const (
 
 func (k Kind) Error() string { return string(k) }
 
+// Reason returns the value for the label reason of the error metrics.
 func (k Kind) Reason() string { return string(k) }
 
-// IsLogin returns whether the cause is the client's own key, ceph.conf or librados. That is no evidence that the monitors are down.
+// IsLogin reports whether the error lies with this client: its key, its ceph.conf or its librados. Such an error does not show that the
+// monitors are down.
 func (k Kind) IsLogin() bool {
 	return slices.Contains([]Kind{ErrConf, ErrKeyring, ErrNoLibrary, ErrRefused, ErrWrongCluster}, k)
 }
@@ -67,7 +70,7 @@ func isAny(err error, kinds []Kind) bool {
 	return slices.ContainsFunc(kinds, func(k Kind) bool { return errors.Is(err, k) })
 }
 
-// commandError is the error of a command that the cluster did not execute. info is its message.
+// commandError converts the error number of a failed command into an *Error. info is Ceph's message about the failure.
 func commandError(command string, number syscall.Errno, info string) error {
 	switch number {
 	case syscall.ETIMEDOUT:

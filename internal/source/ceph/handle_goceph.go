@@ -41,14 +41,15 @@ func (h *goCephHandle) fsid() (string, error) {
 	return fsid, goCephError(err)
 }
 
-// free also collects garbage: without a connection, Shutdown does nothing, and only the finalizer ends the threads.
+// free shuts the handle down and runs the garbage collector. If the handle never connected, Shutdown of go-ceph does nothing, and only
+// the finalizer of the connection ends its threads.
 func (h *goCephHandle) free() {
 	h.conn.Shutdown()
 	h.conn = nil
 	runtime.GC()
 }
 
-// goCephError replaces an error of go-ceph that has a number with that number.
+// goCephError converts an error of go-ceph into a syscall.Errno if it has an error code. It returns other errors unchanged.
 func goCephError(err error) error {
 	var coded interface{ ErrorCode() int }
 	if errors.As(err, &coded) && coded.ErrorCode() != 0 {

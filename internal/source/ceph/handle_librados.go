@@ -10,7 +10,7 @@ package ceph
 #include <stdlib.h>
 #include <rados/librados.h>
 
-// The functions of librados, with the types that its header gives them.
+// qr_rados has pointers to the functions of librados, with the types from librados.h.
 typedef struct {
 	__typeof__(rados_create2) *create;
 	__typeof__(rados_conf_read_file) *read_conf;
@@ -20,7 +20,7 @@ typedef struct {
 	__typeof__(rados_cluster_fsid) *fsid;
 	__typeof__(rados_shutdown) *shutdown;
 	__typeof__(rados_buffer_free) *free_buffer;
-	char error[512]; // empty if all were found
+	char error[512]; // the message of dlerror; empty if the library and all functions were found
 } qr_rados;
 
 static void *qr_check(qr_rados *r, void *found) {
@@ -43,20 +43,21 @@ static void *qr_find_functions(void *result) {
 	return NULL;
 }
 
-// qr_load uses a thread of its own: the initializers of Ceph fill 1 MiB of stack, which is freed when the thread ends.
+// qr_load loads librados in a temporary thread. The initializers of the library touch 1 MiB of stack, and this memory is freed only when
+// the thread ends.
 static int qr_load(qr_rados *r) {
 	pthread_attr_t attributes;
 	pthread_t thread;
 	int e = pthread_attr_init(&attributes);
 	if (e != 0) return e;
-	e = pthread_attr_setstacksize(&attributes, 8 << 20); // as that of a main thread
+	e = pthread_attr_setstacksize(&attributes, 8 << 20); // the usual stack size of a main thread
 	if (e == 0) e = pthread_create(&thread, &attributes, qr_find_functions, r);
 	if (e == 0) e = pthread_join(thread, NULL);
 	pthread_attr_destroy(&attributes);
 	return e;
 }
 
-// Go cannot call a pointer to a C function.
+// These wrappers exist because Go cannot call a pointer to a C function.
 static int qr_create(qr_rados *r, rados_t *c, char *cluster, char *user) { return r->create(c, cluster, user, 0); }
 static int qr_read_conf(qr_rados *r, rados_t c, char *path) { return r->read_conf(c, path); }
 static int qr_set_option(qr_rados *r, rados_t c, char *name, char *value) { return r->set_option(c, name, value); }
@@ -81,8 +82,10 @@ type libradosHandle struct {
 	cluster C.rados_t
 }
 
-// loadLibrados loads the library, unless the process has it already. It is never unloaded. The program is not linked with it,
-// because that takes 3 MiB in each process, also in one that never connects to Ceph.
+// loadLibrados loads librados with dlopen, unless the process has already loaded it. The library is never unloaded.
+//
+// The program is not linked against librados, because that would cost 3 MiB of memory in each process, even in one that never connects to
+// Ceph.
 func loadLibrados() (*C.qr_rados, error) {
 	library := new(C.qr_rados)
 	if err := resultError(int(C.qr_load(library))); err != nil {
@@ -133,7 +136,7 @@ func (h libradosHandle) monCommand(command []byte) ([]byte, string, error) {
 	var answer, status *C.char
 	var answerLength, statusLength C.size_t
 	result := C.qr_mon_command(h.library, h.cluster, cCommand, &answer, &answerLength, &status, &statusLength)
-	// The library fills both buffers also after an error.
+	// librados can allocate both buffers even if the command fails, so they are always taken and freed.
 	return h.takeBuffer(answer, answerLength), string(h.takeBuffer(status, statusLength)), resultError(int(result))
 }
 

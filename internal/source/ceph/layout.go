@@ -35,7 +35,8 @@ func ReadLayout(c Commander) (*crush.Layout, error) {
 	return layout, nil
 }
 
-// Layout returns the OSDs and the rules of the pools, or nil if something is not known.
+// Layout returns the OSDs with their place in the CRUSH hierarchy, and the pools with their rules. It returns nil if a map or a number
+// that is needed for this is unknown.
 func (s Snapshot) Layout() *crush.Layout {
 	m := s.Mon.OSDMap
 	if m == nil || m.Tree == nil || m.Rules == nil || s.Mgr.Usage == nil || !m.BackfillFullRatio.Known() {

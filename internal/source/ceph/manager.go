@@ -26,7 +26,7 @@ type Usage struct {
 	ByClass map[string]Space `json:"stats_by_class"`
 	Pools   []struct {
 		ID    int64
-		Stats map[string]measured.Number // fields differ between releases
+		Stats map[string]measured.Number // a map, because the fields differ between Ceph releases
 	}
 }
 
@@ -37,7 +37,7 @@ type Space struct {
 	UsedRaw measured.Number `json:"total_used_raw_bytes"`
 }
 
-// An OSDLatency is from `osd perf`.
+// An OSDLatency is the entry of one OSD in the answer to `osd perf`.
 type OSDLatency struct {
 	ID    int
 	Stats struct {
@@ -46,16 +46,16 @@ type OSDLatency struct {
 	} `json:"perf_stats"`
 }
 
-// An OSDUsage is from `osd df`.
+// An OSDUsage is the entry of one OSD in the answer to `osd df`.
 type OSDUsage struct {
 	ID     int
 	KB     measured.Number
 	KBUsed measured.Number `json:"kb_used"`
 	PGs    measured.Number
-	Status string // "up" or "down". The numbers of an OSD that is down are old
+	Status string // "up" or "down"; if the OSD is down, the numbers above are out of date
 }
 
-// PoolRates is the recovery of a pool, from `osd pool stats`. Ceph omits numbers that are 0.
+// PoolRates has the recovery rates of one pool, from `osd pool stats`. Ceph omits numbers that are 0.
 type PoolRates struct {
 	ID       int64 `json:"pool_id"`
 	Recovery struct {
@@ -67,7 +67,7 @@ type PoolRates struct {
 	} `json:"recovery_rate"`
 }
 
-// PoolRepairs is from `pg dump pools`.
+// PoolRepairs has the number of repaired objects of one pool, from `pg dump pools`.
 type PoolRepairs struct {
 	ID  int64 `json:"poolid"`
 	Sum struct {
@@ -75,7 +75,7 @@ type PoolRepairs struct {
 	} `json:"stat_sum"`
 }
 
-// isRecovering returns whether a number is not 0.
+// isRecovering reports whether any recovery number of the pool is not 0.
 func (p PoolRates) isRecovering() bool { return p != PoolRates{ID: p.ID} }
 
 // osdPerf is the answer to `osd perf`.
@@ -92,8 +92,8 @@ type poolDump struct {
 	Pools []PoolRepairs `json:"pool_stats"`
 }
 
-// A mgrReader reads the part of the manager. It uses recent statistics again while the manager answers and the clusterState
-// is the same.
+// A mgrReader reads the MgrPart of a Snapshot. It reuses recent statistics, as long as the manager answers and the clusterState does not
+// change.
 type mgrReader struct {
 	state     clusterState
 	usage     recentAnswer[Usage]
@@ -103,14 +103,15 @@ type mgrReader struct {
 	repairs   recentAnswer[poolDump]
 }
 
-// clusterState is read in each scrape. Statistics from before a change of it could contradict it.
+// A clusterState has the values that are read anew in each scrape. When they change, the mgrReader discards its saved statistics, because
+// old statistics could contradict the new state.
 type clusterState struct {
 	health Health
 	maps   mapState
 	pgs    PGSummary
 }
 
-// read returns the part of the manager. If the manager does not answer, it returns only an error.
+// read returns the MgrPart. If the manager does not answer, read returns only an error, and discards the saved statistics.
 func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 	defer func() {
 		if err != nil {
@@ -149,7 +150,7 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 	return p, nil
 }
 
-// readStatistics returns the numbers of the pools and the OSDs.
+// readStatistics returns a MgrPart with the usage, the latencies and the recovery numbers of the pools and the OSDs.
 func (m *mgrReader) readStatistics(r *reading) (p MgrPart) {
 	p.Usage = m.usage.get(r, Command{Prefix: "df", Detail: "detail"}, maxSharedAge)
 	if perf := m.latencies.get(r, Command{Prefix: "osd perf"}, maxSharedAge); perf != nil {
@@ -159,6 +160,7 @@ func (m *mgrReader) readStatistics(r *reading) (p MgrPart) {
 		p.OSDUsage = df.Nodes
 	}
 
+	// While a pool recovers, its rates change quickly, so no earlier answer is reused.
 	maxAge := maxIdleAge
 	if last := m.rates.answer; last != nil && slices.ContainsFunc(*last, PoolRates.isRecovering) {
 		maxAge = 0

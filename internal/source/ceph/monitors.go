@@ -28,14 +28,14 @@ type Status struct {
 	}
 }
 
-// MgrSummary is what `status` has of the MgrMap. It has no epoch.
+// MgrSummary is the short form of the manager map in the answer to `status`. Unlike the other maps there, it has no epoch.
 type MgrSummary struct {
 	Available bool
 	Standbys  measured.Number `json:"num_standbys"`
 }
 
-// A mapState changes if a daemon starts or fails. A failover of the manager changes the OSD map, whose blocklist gets the
-// old manager.
+// A mapState has values from `status` that change when a monitor, manager or OSD starts or fails. A failover of the manager shows in the
+// epoch of the OSD map, because the old manager is added to the blocklist in that map.
 type mapState struct {
 	election, osdMap measured.Number // epochs
 	managers         MgrSummary
@@ -45,11 +45,13 @@ func (s Status) mapState() mapState {
 	return mapState{election: s.ElectionEpoch, osdMap: s.OSDMap.Epoch, managers: s.MgrMap}
 }
 
+// Health is the health of the cluster, from `status`.
 type Health struct {
 	Status string                 // HEALTH_OK, HEALTH_WARN or HEALTH_ERR
-	Checks map[string]HealthCheck // that are raised, by name
+	Checks map[string]HealthCheck // the checks that are raised, by their code
 }
 
+// A HealthCheck is a health check that is raised.
 type HealthCheck struct {
 	Severity string
 	Muted    bool
@@ -61,7 +63,7 @@ func (s Status) Services(kind string) map[string]map[string]string {
 	all := map[string]map[string]string{}
 	for id, text := range s.ServiceMap.Services[kind].Daemons {
 		var daemon struct{ Metadata map[string]string }
-		if json.Unmarshal(text, &daemon) == nil && daemon.Metadata != nil { // the entry "summary" is a string
+		if json.Unmarshal(text, &daemon) == nil && daemon.Metadata != nil { // skips the entry "summary", which is a string
 			all[id] = daemon.Metadata
 		}
 	}
@@ -72,13 +74,13 @@ func (s Status) Services(kind string) map[string]map[string]string {
 type SlowOps struct {
 	Ops      int
 	Daemons  map[string]bool // such as "osd.0"
-	Complete bool            // Daemons has all daemons: Ceph lists at most ten
+	Complete bool            // Daemons has all affected daemons; Ceph lists at most ten
 }
 
 var daemonName = regexp.MustCompile(`\b(osd|mon|mds|mgr)\.[^] ,]+`)
 
-// SlowOps reads the message of the health check, such as "5 slow ops, oldest one blocked for 6 sec, daemons
-// [osd.0,osd.1] have slow ops." Monitors report the numbers nowhere else. ok is false if the message has another format.
+// SlowOps parses the message of the health check SLOW_OPS, such as "5 slow ops, oldest one blocked for 6 sec, daemons [osd.0,osd.1] have
+// slow ops." The monitors report these numbers nowhere else. ok is false if the message has another format.
 func (h Health) SlowOps() (s SlowOps, ok bool) {
 	s = SlowOps{Daemons: map[string]bool{}, Complete: true}
 	check, raised := h.Checks[cephhealth.SlowOps]
@@ -112,6 +114,7 @@ type MonMap struct {
 	Daemons     map[string]Daemon `json:"-"` // by name
 }
 
+// A Mon is a monitor in the MonMap.
 type Mon struct {
 	Rank int
 	Name string
@@ -123,7 +126,7 @@ type MgrMap struct {
 	Available        bool
 	Active           string `json:"active_name"` // "" if there is none
 	Standbys         []struct{ Name string }
-	Modules          []string // that are enabled
+	Modules          []string // the modules that are enabled
 	AvailableModules []struct {
 		Name   string
 		CanRun bool `json:"can_run"`
@@ -147,14 +150,15 @@ type FSMap struct {
 	Daemons map[string]Daemon `json:"-"` // by name
 }
 
+// An MDS is a metadata server in the FSMap.
 type MDS struct {
 	Name, Addr string
 	Rank       int64 // -1 for a standby
 }
 
-// A monReader reads the part of the monitors. It reads maps again if their epoch has changed, and after maxMapAge.
+// A monReader reads the MonPart of a Snapshot. It keeps each map, and reads it again when its epoch changes or after maxMapAge.
 type monReader struct {
-	severities map[string]string // of all health checks since the start, by name
+	severities map[string]string // the last severity of each health check that was ever seen raised, by its code
 	state      mapState
 	mgrStat    settlingAnswer[mgrStat]
 	monMap     cachedMap[MonMap]
@@ -166,14 +170,16 @@ type monReader struct {
 // mgrStat is the answer to `mgr stat`.
 type mgrStat struct{ Epoch measured.Number }
 
-// cachedMap is a value that is valid for maxMapAge while its epochs do not change. An unknown epoch is equal to none.
+// A cachedMap is a Ceph map that is reused for up to maxMapAge while its epochs do not change. An unknown epoch is NaN and never equals
+// another epoch, so the map is then read each time.
 type cachedMap[T any] struct {
 	epochs [2]measured.Number
 	value  *T
 	readAt time.Time
 }
 
-// get returns the value of these epochs. It keeps a new value only if all of it could be read.
+// get returns the cached map if it is still valid for these epochs, and otherwise calls read. The new map is cached only if no command
+// failed during read.
 func (c *cachedMap[T]) get(r *reading, epochs [2]measured.Number, read func() *T) *T {
 	if c.value != nil && c.epochs == epochs && time.Since(c.readAt) < maxMapAge {
 		return c.value
@@ -187,7 +193,7 @@ func (c *cachedMap[T]) get(r *reading, epochs [2]measured.Number, read func() *T
 	return value
 }
 
-// read returns the part of the monitors. If they have no quorum, or lose it while it reads, it returns only an error.
+// read returns the MonPart. If the monitors have no quorum, or stop answering during the read, it returns only an error.
 func (m *monReader) read(c Commander) (MonPart, error) {
 	r := &reading{Commander: c}
 	status := get[Status](r, Command{Prefix: "status"})
@@ -199,7 +205,8 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 	}
 
 	p := MonPart{Status: *status}
-	// Monitors that restart are elected again, so the epoch of the election shows whether their metadata is current.
+	// The metadata of a monitor, such as its version, changes when it restarts. A restart does not change the monitor map, but it causes
+	// an election. So the election epoch is the second key of this cache.
 	p.MonMap = m.monMap.get(r, [2]measured.Number{status.MonMap.Epoch, status.ElectionEpoch}, func() *MonMap {
 		v := get[MonMap](r, Command{Prefix: "mon dump"})
 		if v != nil {
@@ -208,11 +215,12 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 		return v
 	})
 
+	// When a daemon has started or failed, ask for the epoch of the manager map again at once.
 	if state := status.mapState(); state != m.state {
 		m.state = state
 		m.mgrStat = settlingAnswer[mgrStat]{}
 	}
-	// `mgr dump` is large, because it has the options of all modules.
+	// `mgr dump` is large, because it has the options of all modules. So it is sent only if the small `mgr stat` shows a new epoch.
 	if current := m.mgrStat.get(r, Command{Prefix: "mgr stat"}); current != nil {
 		p.MgrMap = m.mgrMap.get(r, [2]measured.Number{current.Epoch}, func() *MgrMap {
 			v := get[MgrMap](r, Command{Prefix: "mgr dump"})
@@ -240,7 +248,8 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 	return p, nil
 }
 
-// updateCleared returns the checks that were raised since the start, and are not now.
+// updateCleared remembers the raised checks of h. It returns the checks that were raised earlier and are not raised in h, each with its
+// last severity.
 func (m *monReader) updateCleared(h Health) map[string]string {
 	if m.severities == nil {
 		m.severities = map[string]string{}
@@ -256,6 +265,7 @@ func (m *monReader) updateCleared(h Health) map[string]string {
 	return cleared
 }
 
+// readDaemons sends a command such as `mon metadata`, and returns the daemons by name. The result is empty if the command fails.
 func readDaemons(r *reading, command string) map[string]Daemon {
 	all := map[string]Daemon{}
 	if list := get[[]Daemon](r, Command{Prefix: command}); list != nil {
@@ -272,7 +282,8 @@ type Release struct {
 	Name                string // such as "pacific"
 }
 
-// Release returns the version of the active manager, on which the metrics of its module depend, or that of the monitors.
+// Release returns the Ceph version of the active manager. The manager comes first, because the metrics of Ceph's Prometheus module depend
+// on its version. If that version is unknown, Release returns the oldest major release of the monitors.
 func (p MonPart) Release() (r Release) {
 	var commit string
 	if p.MgrMap != nil {
@@ -282,7 +293,7 @@ func (p MonPart) Release() (r Release) {
 		}
 	}
 	if p.MonMap != nil {
-		const latest = 99
+		const latest = 99 // the monitor map has no minor version, so assume the latest one
 		return Release{Major: p.MonMap.Release, Minor: latest, Name: p.MonMap.ReleaseName}
 	}
 	return Release{}

@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
-// GroupFlags returns the flags of OSDs, CRUSH buckets and device classes. Without the Tree, a bucket or a class may have any OSD.
+// GroupFlags returns the flags that are set for single OSDs, CRUSH buckets and device classes. An OSD that is not in m.Tree counts as a
+// member of every bucket and class, because its place is unknown.
 func (m OSDMap) GroupFlags() (all []cephhealth.GroupFlag) {
 	for _, o := range m.OSDs {
 		for _, state := range o.State {
@@ -22,6 +23,7 @@ func (m OSDMap) GroupFlags() (all []cephhealth.GroupFlag) {
 	return slices.Concat(all, m.flagsOfGroups(m.HostFlags, (*Bucket).isIn), m.flagsOfGroups(m.ClassFlags, inClass))
 }
 
+// flagsOfGroups converts flags, which has the flag names of each group, into GroupFlags with the OSDs of the group.
 func (m OSDMap) flagsOfGroups(flags map[string][]string, isIn func(osd *Bucket, group string) bool) (all []cephhealth.GroupFlag) {
 	for _, group := range slices.Sorted(maps.Keys(flags)) {
 		var ids []int
@@ -37,7 +39,7 @@ func (m OSDMap) flagsOfGroups(flags map[string][]string, isIn func(osd *Bucket, 
 	return all
 }
 
-// isIn reports whether the bucket has a name, or is below one with that name.
+// isIn reports whether b, or a bucket above b, has this name.
 func (b *Bucket) isIn(name string) bool {
 	if b == nil {
 		return false
@@ -54,13 +56,14 @@ func (m OSDMap) keepsOSDsUp() bool {
 	return cephhealth.WithEffect(flags, cephhealth.KeepsOSDsUp) != ""
 }
 
-// A Hindrance is a flag with which Ceph moves no data, or with which the map does not show which OSDs run.
+// A Hindrance is an OSD flag that stops Ceph from moving data, or that makes the OSD map show dead OSDs as up.
 type Hindrance struct {
-	Flag  string // for people: nodown, or nodown for pve3
-	Unset string // the command that removes it
+	Flag  string // the flag as shown in messages: "nodown", or "nodown for pve3"
+	Unset string // the command that removes the flag
 }
 
-// Hindrances returns those that are set. Of the flags for groups only nodown is one: the others leave running OSDs as they are.
+// Hindrances returns the flags that hinder a move of data. Of the flags for single OSDs, buckets and classes, only nodown counts: noup,
+// noin and noout do not affect OSDs that are already up and in.
 func (m OSDMap) Hindrances() (all []Hindrance) {
 	for _, name := range m.Flags {
 		if cephhealth.FlagNamed(name).Effect.HindersMove() {

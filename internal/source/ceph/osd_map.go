@@ -22,7 +22,7 @@ type OSDMap struct {
 	OSDs              []OSD
 	Pools             []Pool
 
-	// The answers to other commands. ParseOSDMap leaves them nil.
+	// These fields come from other commands than `osd dump`. ParseOSDMap leaves them nil.
 	Metadata map[int]OSDMetadata  `json:"-"` // by ID of the OSD
 	Tree     Tree                 `json:"-"` // nil if it could not be read
 	Domains  map[int]string       `json:"-"` // failure domain of each CRUSH rule, nil if it could not be read
@@ -38,20 +38,21 @@ type OSD struct {
 	Weight measured.Number // reweight, from 0 to 1
 	UpFrom measured.Number `json:"up_from"` // epoch of the map in which it last came up
 
-	// Where it listens, or did before it went down: 10.0.0.1:6801/1234.
+	// The addresses on which the OSD listens, such as 10.0.0.1:6801/1234. An OSD that is down keeps its last addresses.
 	PublicAddr  string `json:"public_addr"`
 	ClusterAddr string `json:"cluster_addr"`
 }
 
-// Destroyed reports whether only the ID and the place in the CRUSH map are left of the OSD.
+// Destroyed reports whether the OSD was destroyed with `ceph osd destroy`, which keeps only its ID and its place in the CRUSH map.
 func (o OSD) Destroyed() bool { return slices.Contains(o.State, "destroyed") }
 
 // Serves reports whether the OSD is up and in.
 func (o OSD) Serves() bool { return bool(o.Up && o.In) }
 
-// A Flag is 0 or 1 in JSON.
+// A Flag is a boolean that Ceph writes as 0 or 1 in JSON.
 type Flag bool
 
+// UnmarshalJSON accepts only 0 and 1.
 func (f *Flag) UnmarshalJSON(text []byte) error {
 	if string(text) != "0" && string(text) != "1" {
 		return fmt.Errorf("%.40s is neither 0 nor 1", text)
@@ -82,7 +83,7 @@ type Pool struct {
 	Applications map[string]any `json:"application_metadata"`
 }
 
-// ParseOSDMap reads the output of `ceph osd dump --format json`, as the Client reads the answer of librados.
+// ParseOSDMap reads the output of `ceph osd dump --format json`. It decodes and validates it as the Client does with answers of librados.
 func ParseOSDMap(text []byte) (OSDMap, error) {
 	var m OSDMap
 	if err := Unmarshal(text, &m); err != nil {
@@ -103,7 +104,7 @@ func (m OSDMap) OSD(id int) (OSD, bool) {
 	return m.OSDs[i], true
 }
 
-// WithUUID returns the OSD with a UUID.
+// WithUUID returns the OSD with a UUID. It never returns a destroyed OSD.
 func (m OSDMap) WithUUID(uuid string) (OSD, bool) {
 	i := slices.IndexFunc(m.OSDs, func(o OSD) bool { return o.UUID == uuid && !o.Destroyed() })
 	if i < 0 {

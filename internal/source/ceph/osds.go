@@ -24,7 +24,7 @@ type OSDMetadata struct {
 	Journal    string `json:"osd_journal"`
 }
 
-// BlockDevices returns the devices of the data, of the database and of the journal. data is "" if it is unknown.
+// BlockDevices returns the devices for the OSD's data, its database, and its WAL or FileStore journal. data is "" if it is unknown.
 func (m OSDMetadata) BlockDevices() (data, db, wal string) {
 	data, db, wal = m.Data, m.DB, m.WAL
 	if m.Store == "filestore" {
@@ -55,7 +55,8 @@ const (
 	hostDomain = "host"
 )
 
-// bucketOf returns the bucket of a type that contains an OSD, or the OSD itself for the type "osd". It may be nil.
+// bucketOf returns the bucket of a type, such as "host", that contains an OSD. For the type "osd", it returns the OSD itself. It returns
+// nil if there is no such bucket.
 func (t Tree) bucketOf(osd int, kind string) *Bucket {
 	b := t[osd]
 	for b != nil && b.Type != kind {
@@ -79,7 +80,7 @@ func readOSDMap(r *reading) *OSDMap {
 	return m
 }
 
-// readCrush reads the hierarchy and the rules.
+// readCrush reads the CRUSH hierarchy into m.Tree, and the CRUSH rules into m.Domains and m.Rules.
 func (m *OSDMap) readCrush(r *reading) {
 	if tree := get[bucketList](r, Command{Prefix: "osd tree"}); tree != nil {
 		m.Tree = Tree{}
@@ -115,9 +116,13 @@ type rule struct {
 	Steps []crush.Step
 }
 
-// domain returns the type of bucket that has at most one copy of each PG. The last choice decides: "choose 2 datacenter,
-// chooseleaf 2 host" separates hosts, "choose 3 host, choose 2 osd" puts two copies on each host. A rule that takes twice,
-// such as once for each device class, chooses each time without regard to the other copies.
+// domain returns the failure domain of the rule: the type of bucket that holds at most one copy of each PG.
+//
+// The last choose step decides. "choose 2 datacenter, chooseleaf 2 host" gives host. "choose 3 host, choose 2 osd" gives osd, because it
+// puts two copies on each host.
+//
+// A rule with several take steps, such as one for each device class, also gives osd. Each take chooses without regard to the copies of
+// the others, so two copies can be on the same host.
 func (r rule) domain() string {
 	domain := osdDomain
 	takes := 0

@@ -13,7 +13,7 @@ import (
 type pg struct {
 	ID         string `json:"pgid"` // POOL.NUMBER
 	State      string // such as "active+clean"
-	Acting     []int  // IDs of the OSDs. The ID of a missing copy does not exist
+	Acting     []int  // the IDs of the OSDs; for a missing copy, Ceph lists an ID that no OSD has
 	LastActive string `json:"last_active"` // only from `pg ls`
 }
 
@@ -31,10 +31,12 @@ type pgList struct {
 // hasBit returns whether a state such as "active+clean" contains a bit such as "clean".
 func hasBit(state, bit string) bool { return slices.Contains(strings.Split(state, "+"), bit) }
 
+// pgStates is what is known about the PGs of all pools. The zero value means that they could not be read.
 type pgStates struct {
 	states map[int64]map[string]int // number of PGs by pool and state
-	listed []pg
-	// complete has the pools with PGs that are not listed. These PGs have all copies, each in another failure domain.
+	listed []pg                     // the PGs that Ceph was asked to list one by one
+	// complete has the pools with PGs that are not in listed. Such PGs are active and clean, so they have all their copies, each in a
+	// different failure domain.
 	complete map[int64]bool
 }
 
@@ -53,8 +55,8 @@ func newPGStates(listed []pg) pgStates {
 	return s
 }
 
-// readPGs reads the state of each PG. In a healthy cluster, it lists only the PGs in an unusual state, for example
-// during a scrub. So the cost of a scrape does not grow with the number of PGs.
+// readPGs reads the state of each PG. In a healthy cluster, it lists only the few PGs in an unusual state, such as those in a scrub, and
+// infers the others from the totals. So the cost of a scrape does not grow with the number of PGs. In all other cases, it lists all PGs.
 func readPGs(r *reading, totals PGSummary, m *OSDMap) pgStates {
 	if usual, bits, ok := selectUnusualPGs(totals, m); ok {
 		var listed []pg
@@ -77,11 +79,11 @@ func readPGs(r *reading, totals PGSummary, m *OSDMap) pgStates {
 	return newPGStates(list.PGs)
 }
 
-// pgRowSizeRatio is the size of a PG in `pg ls` (2.2 kB) divided by its size in `pg dump pgs_brief` (95 bytes).
+// pgRowSizeRatio is how many times larger one PG is in the answer to `pg ls` (2.2 kB) than in `pg dump pgs_brief` (95 bytes).
 const pgRowSizeRatio = 23
 
-// selectUnusualPGs returns the state of most PGs, and the bits that select all others in `pg ls`. ok is false if it is better to
-// list all PGs, or if their placement is needed.
+// selectUnusualPGs returns the state that most PGs have, and the state bits with which `pg ls` lists all other PGs. ok is false if all
+// PGs must be listed instead: because that is cheaper, or because the OSDs of each PG are needed to judge the redundancy.
 func selectUnusualPGs(totals PGSummary, m *OSDMap) (usual string, bits []string, ok bool) {
 	if m == nil {
 		return "", nil, false
@@ -119,7 +121,8 @@ func selectUnusualPGs(totals PGSummary, m *OSDMap) (usual string, bits []string,
 	return usual, bits, ok
 }
 
-// distinguishingBits returns the bits of states that others do not have. ok is false if a state has none.
+// distinguishingBits returns the state bits with which `pg ls` lists the PGs in states, and no PG in others. These are the bits that
+// occur in states but not in others. ok is false if one of the states has no such bit.
 func distinguishingBits(states, others []string) (bits []string, ok bool) {
 	common := strings.Split(strings.Join(others, "+"), "+")
 	common = append(common, "unknown") // `pg ls` cannot select this state
@@ -134,7 +137,8 @@ func distinguishingBits(states, others []string) (bits []string, ok bool) {
 	return slices.Compact(bits), true
 }
 
-// addUsual adds the PGs that are not listed. It returns false if the OSD map has just changed.
+// addUsual counts all PGs that are not listed as being in the state usual. It returns false if the listed PGs do not fit the pools of m,
+// which happens when the OSD map has just changed.
 func (s *pgStates) addUsual(usual string, m *OSDMap) bool {
 	for _, p := range m.Pools {
 		rest := p.PGNum
@@ -152,10 +156,11 @@ func (s *pgStates) addUsual(usual string, m *OSDMap) bool {
 	return len(s.states) == len(m.Pools)
 }
 
-// maxInactive limits the answer to `pg ls`.
+// maxInactive is the most inactive PGs that are listed with `pg ls`. With more, the answer would be too large.
 const maxInactive = 50
 
-// readOldestInactive returns MgrPart.OldestInactive.
+// readOldestInactive returns how long the longest inactive PG has been inactive. It returns 0 if all PGs are active, and nil if the time
+// cannot be read.
 func readOldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration {
 	var active, inactive []string
 	inactivePGs := 0
@@ -196,6 +201,7 @@ func readOldestInactive(r *reading, totals PGSummary, now time.Time) *time.Durat
 	return &oldest
 }
 
+// domain returns the failure domain of a pool. If its rule is unknown, it assumes the weakest one, which is the OSD.
 func (m *OSDMap) domain(p Pool) string {
 	if domain, known := m.Domains[p.Rule]; known {
 		return domain
@@ -203,7 +209,8 @@ func (m *OSDMap) domain(p Pool) string {
 	return osdDomain
 }
 
-// redundancy returns MgrPart.Survivable and MgrPart.HostsNeeded, or nil if something is not known.
+// redundancy calculates how many failures the PGs survive, and which hosts they cannot do without. See MgrPart.Survivable and
+// MgrPart.HostsNeeded. Both results are nil if the CRUSH map or the state of a PG is unknown.
 func (s pgStates) redundancy(m *OSDMap) (survivable map[string]int, needed map[string]bool) {
 	if m == nil || m.Tree == nil || m.Domains == nil || s.states == nil {
 		return nil, nil
@@ -286,7 +293,9 @@ func (m *OSDMap) bucketName(osd int, domain string) string {
 	return pve.OSDID(osd).String()
 }
 
-// survivableBuckets returns how many buckets can fail, those with the most copies first, before a PG has fewer copies than minSize.
+// survivableBuckets returns how many buckets can fail while a PG keeps at least minSize copies. live is the number of copies of the PG,
+// and copies has their number in each bucket. It assumes the worst case: the buckets with the most copies fail first. The result is
+// negative if the PG already has too few copies.
 func survivableBuckets(live int, copies []int, minSize int) int {
 	if live < minSize {
 		return live - minSize

@@ -14,7 +14,7 @@ import (
 
 // radosConn is a connection of librados.
 type radosConn struct {
-	mu     sync.RWMutex // Close must wait for commands, which use the memory that it frees
+	mu     sync.RWMutex // Close waits for running commands, because it frees memory that they use
 	handle handle       // nil after Close
 }
 
@@ -41,9 +41,9 @@ func connectHandle(h handle, a Access) error {
 	}
 
 	for _, option := range [][2]string{
-		{"client_mount_timeout", fmt.Sprint(connectTimeout.Seconds())}, // limits connect only
-		{"rados_mon_op_timeout", fmt.Sprint(commandTimeout.Seconds())}, // limits all commands, also those for the manager
-		// Find a monitor that hangs, and change to another one.
+		{"client_mount_timeout", fmt.Sprint(connectTimeout.Seconds())}, // the time limit for connecting, not for commands
+		{"rados_mon_op_timeout", fmt.Sprint(commandTimeout.Seconds())}, // the time limit for all commands, including those for the manager
+		// These four options make librados notice a hung monitor within seconds, and switch to another monitor.
 		{"mon_client_ping_interval", "1"},
 		{"mon_client_ping_timeout", "2"},
 		{"mon_client_hunt_interval", "1"},
@@ -52,7 +52,7 @@ func connectHandle(h handle, a Access) error {
 		{"err_to_stderr", "false"},
 		{"admin_socket", ""},
 		{"log_file", ""},
-		{"keyring", ""}, // this process may not read it
+		{"keyring", ""}, // this process may have no permission to read the keyring, so the key is set below
 	} {
 		if err := h.setOption(option[0], option[1]); err != nil {
 			return newError(ErrConf, err, "librados: set %s to %s", option[0], option[1])
@@ -78,16 +78,17 @@ func connectHandle(h handle, a Access) error {
 	return nil
 }
 
-// saveMemory sets options that only save memory, so a librados that lacks one of them is no error.
+// saveMemory sets options that reduce the memory use of librados. They are not essential, so errors are ignored.
 func saveMemory(h handle) {
-	_ = h.setOption("ms_async_op_threads", "1") // instead of three, each with its own buffers
-	// librados keeps the last debug lines in memory, also without a log file.
+	_ = h.setOption("ms_async_op_threads", "1") // the default is three threads, each with its own buffers
+	// librados keeps its last debug lines in memory even without a log file. The level 0/0 turns this off.
 	for _, option := range []string{"debug_auth", "debug_monc", "debug_rados"} {
 		_ = h.setOption(option, "0/0")
 	}
 }
 
-// readConf passes ceph.conf to librados as a file in memory, because this process may not be able to read the file.
+// readConf passes the text of ceph.conf to librados through a file in memory, because this process may have no permission to read the
+// real file.
 func readConf(h handle, text []byte) error {
 	f, err := source.NewMemFile(text)
 	if err != nil {
@@ -105,9 +106,9 @@ func errorNumber(err error) syscall.Errno {
 
 // Send implements Commander.
 //
-// Commands for the manager go through the monitors too. rados_mgr_command crashes the process if the manager answers
-// after the timeout (seen with librados 16.2.15), because the answer is written to memory that is no longer valid. The
-// detour takes less than 1 ms.
+// Commands for the manager are also sent to a monitor, which forwards them. That takes less than 1 ms longer. The direct way,
+// rados_mgr_command, crashes the process if the manager answers after the timeout: librados then writes the answer to memory that is no
+// longer valid (seen with librados 16.2.15).
 func (r *radosConn) Send(c Command) ([]byte, error) {
 	text, err := json.Marshal(c)
 	if err != nil {

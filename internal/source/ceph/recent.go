@@ -2,20 +2,24 @@ package ceph
 
 import "time"
 
-// Ceph writes a line into the audit log of each monitor for each command (Monitor::handle_command), and a second line for a
-// command of the manager (DaemonServer::_handle_command). So scrapes share some answers. They never share `status` and
-// `pg stat`: only an answer shows that the monitors have quorum and that the manager does not hang.
+// The maximum ages of answers that are reused.
+//
+// Each command adds a line to the audit log of each monitor (Monitor::handle_command), and a command for the manager adds a second one
+// (DaemonServer::_handle_command). To keep these logs small, scrapes reuse some answers. `status` and `pg stat` are never reused: only a
+// new answer shows that the monitors have quorum and that the manager does not hang.
 const (
-	// maxSharedAge is below the scrape interval of 15 s, so one pager never gets an answer twice. It is above two thirds of the
-	// interval, so three pagers need one answer in each interval, whatever their phases.
+	// maxSharedAge lets the Prometheus servers of several pagers share an answer. It is below their scrape interval of 15 s, so no server
+	// gets the same answer twice. It is above two thirds of the interval, so three servers cause only one command in each interval,
+	// however their scrapes are spread.
 	maxSharedAge = 12 * time.Second
 	// maxIdleAge is for answers that change seldom or slowly while `status` and `pg stat` stay the same.
 	maxIdleAge = 57 * time.Second
-	// maxMapAge is for the maps. A monitor can report a new election before it has stored the new metadata of the monitors.
+	// maxMapAge is for the maps, which are otherwise read only when an epoch changes. The epochs are not always enough: a monitor can
+	// report a new election before it has stored the new metadata of the monitors.
 	maxMapAge = 15 * time.Minute
 )
 
-// A recentAnswer is the last answer to a command. The zero value has none.
+// A recentAnswer is the last answer to a command, kept for reuse. The zero value has no answer.
 type recentAnswer[T any] struct {
 	sentAt time.Time
 	answer *T
@@ -30,14 +34,16 @@ func (a *recentAnswer[T]) get(r *reading, c Command, maxAge time.Duration) *T {
 	return a.answer
 }
 
-// A settlingAnswer is the last answer to a command whose result changes quickly only after a change of the cluster: a new OSD, for
-// example, reports its size some seconds after it is up. Its owner resets it at each such change.
+// A settlingAnswer is a recentAnswer for a command whose result changes quickly only in the first minute after a change of the cluster.
+// For example, a new OSD reports its size some seconds after it is up. The owner must reset the settlingAnswer to its zero value at each
+// change of the cluster.
 type settlingAnswer[T any] struct {
-	firstAt time.Time
+	firstAt time.Time // the first call of get since the last reset
 	last    recentAnswer[T]
 }
 
-// get shares an answer for maxSharedAge at first, and for maxIdleAge after the cluster has not changed for that long.
+// get returns the answer to the command. For maxIdleAge after a reset, it reuses an answer only for maxSharedAge. After that, the cluster
+// counts as settled, and get reuses an answer for maxIdleAge.
 func (a *settlingAnswer[T]) get(r *reading, c Command) *T {
 	if a.firstAt.IsZero() {
 		a.firstAt = time.Now()

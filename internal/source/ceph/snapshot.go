@@ -17,25 +17,25 @@ import (
 
 // A Snapshot is the state of the cluster. Callers share it, so it must not be changed.
 type Snapshot struct {
-	HasMon bool // a monitor in quorum answered. If not, the rest is empty
+	HasMon bool // a monitor in quorum answered; if not, all other fields are empty
 	Mon    MonPart
 	HasMgr bool // the active manager answered
 	Mgr    MgrPart
 }
 
-// MonPart is what the monitors know.
+// MonPart is the part of a Snapshot that is read from the monitors. A map that could not be read is nil.
 type MonPart struct {
 	Status  Status
-	Cleared map[string]string // health checks that were raised since the start and are not now, with their severity
+	Cleared map[string]string // the health checks that this Client has seen raised and that have ended, with their severity
 	MonMap  *MonMap
 	MgrMap  *MgrMap
 	OSDMap  *OSDMap
 	FSMap   *FSMap
 
-	incomplete error // why a part is nil
+	incomplete error // the errors of the commands that failed; nil if all fields were read
 }
 
-// MgrPart is what the manager knows.
+// MgrPart is the part of a Snapshot that is read from the active manager. A field that could not be read is nil.
 type MgrPart struct {
 	PGs         PGSummary
 	Usage       *Usage
@@ -45,16 +45,17 @@ type MgrPart struct {
 	PoolRepairs []PoolRepairs
 	PoolPGs     map[int64]map[string]int // number of PGs by pool and by state, such as "active+clean"
 
-	// Survivable is how many more OSDs, hosts or other failure domains can fail before a PG has fewer copies than
-	// min_size. It is negative if a PG has fewer already.
+	// Survivable has, for each type of failure domain such as "osd" or "host", how many more of them can fail while each PG keeps
+	// min_size copies. The number is negative if a PG already has fewer.
 	Survivable map[string]int
-	// HostsNeeded has the hosts with OSDs that are up. It is true if a PG would have fewer copies than min_size without
-	// the host.
+	// HostsNeeded has an entry for each host with an OSD that is up. The entry is true if a PG would have fewer copies than min_size
+	// without this host.
 	HostsNeeded map[string]bool
-	// OldestInactive is the longest time that a PG has been inactive, 0 if none is. It is nil if too many are inactive.
+	// OldestInactive is how long the longest inactive PG has been inactive, or 0 if all are active. It is nil if the time is unknown, for
+	// example because too many PGs are inactive to list them.
 	OldestInactive *time.Duration
 
-	incomplete error // why a part is nil
+	incomplete error // the errors of the commands that failed; nil if all fields were read
 }
 
 // Read reads a cluster once, without a Client.

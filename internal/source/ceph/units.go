@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// ManagerEnabled reports whether systemd starts a manager on this machine. units is /etc/systemd/system.
+// ManagerEnabled reports whether a systemd unit of a Ceph manager is enabled on this machine. units is the path of /etc/systemd/system.
 //
-// Ceph forgets a manager that is down, so only its unit shows that it should run. `pveceph mgr create` enables the unit, and
-// `pveceph mgr destroy` disables it (PVE::Ceph::Services).
+// Ceph removes a manager that is down from its map, so only the unit shows that a manager should run here. `pveceph mgr create` enables
+// the unit, and `pveceph mgr destroy` disables it (PVE::Ceph::Services).
 func ManagerEnabled(units string) (bool, error) {
 	links, err := os.ReadDir(filepath.Join(units, "ceph-mgr.target.wants"))
 	if errors.Is(err, fs.ErrNotExist) {

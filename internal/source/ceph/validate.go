@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A validator is an answer that can have the right types, and still be impossible. Its IDs and states decide what the other
-// values mean, so it is unknown as a whole then.
+// A validator is an answer that Unmarshal checks for impossible values, such as a negative ID. One such value makes the whole answer an
+// error, because the other values cannot be interpreted without correct IDs.
 type validator interface{ validate() error }
 
 func (s *Status) validate() error {
@@ -74,7 +74,7 @@ func (l *bucketList) validate() error {
 }
 
 func (l *ruleList) validate() error {
-	const mostCopies = 255 // a negative number in a step is subtracted from the size of the pool
+	const mostCopies = 255 // Num may be negative, and then means the size of the pool minus that many copies
 	for _, r := range *l {
 		for _, s := range r.Steps {
 			if r.ID < 0 || s.Num < -mostCopies {

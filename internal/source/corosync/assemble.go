@@ -16,7 +16,7 @@ type daemon interface {
 	quorum() (quorumView, error)
 	// votes returns a voteInfo for each node.
 	votes(nodeIDs []uint32) ([]voteInfo, error)
-	// get returns a value for each key. If a key does not exist, its value is missing.
+	// get returns a value for each key. The value of a key that does not exist has the kind missing.
 	get(m keyMap, keys []string) ([]value, error)
 	close()
 }
@@ -26,7 +26,8 @@ type quorumView struct {
 	ring    Opt[Ring]
 }
 
-// voteInfo is the answer of votequorum about a node. The total, the quorum and the flags of the options are those of the local node.
+// voteInfo is the answer of votequorum about one node. Whichever node was asked for, total, quorum and the flags for options such as
+// wait_for_all are those of the local node.
 type voteInfo struct {
 	known           bool // votequorum has seen the node since corosync started
 	member          bool
@@ -39,6 +40,7 @@ type voteInfo struct {
 	qdeviceVotes    uint32
 }
 
+// The bits of voteInfo.flags (VOTEQUORUM_INFO_* in votequorum.h).
 const (
 	flagWaitForAll        = 4
 	flagLastManStanding   = 8
@@ -48,6 +50,7 @@ const (
 	flagQDeviceCastVote   = 256
 )
 
+// A keyMap is one of corosync's two cmap databases: the configuration or the statistics.
 type keyMap int
 
 const (
@@ -55,6 +58,7 @@ const (
 	statsMap
 )
 
+// A value is the value of a cmap key. kind says which of n, f and s is set.
 type value struct {
 	kind valueKind
 	n    uint64
@@ -76,7 +80,8 @@ const (
 	maxLinks = 8
 )
 
-// readSnapshot requires only the data about the quorum. If another key is missing, its field is not known.
+// readSnapshot reads the whole state of corosync. The data about quorum and votes must be there. If another cmap key is missing, that is
+// no error: its field in the Snapshot stays unknown.
 func readSnapshot(d daemon) (Snapshot, error) {
 	view, err := d.quorum()
 	if err != nil {
@@ -101,6 +106,7 @@ func readSnapshot(d daemon) (Snapshot, error) {
 	return s, nil
 }
 
+// readConfig reads the node ID, the timeouts and the settings of the quorum from the running configuration.
 func (s *Snapshot) readConfig(d daemon) error {
 	const selfID = "runtime.votequorum.this_node_id"
 	v, err := d.get(configMap, []string{
@@ -162,7 +168,7 @@ func readNodes(d daemon) (nodes []Member, err error) {
 	return nodes, nil
 }
 
-// ringAddressKeys returns the keys for the addresses of a node, by link.
+// ringAddressKeys returns the cmap keys ringX_addr of the node at an index of the nodelist, by link number.
 func ringAddressKeys(index int) []string {
 	names := make([]string, maxLinks)
 	for l := range names {
@@ -177,6 +183,7 @@ func nodeKey(index int, field string) string {
 
 // readVotes reads the votes of the cluster, and which nodes are members.
 func (s *Snapshot) readVotes(d daemon, nodes []Member) error {
+	// Ask for this node first, and then for each configured node.
 	ids := make([]uint32, 0, len(nodes)+1)
 	ids = append(ids, s.SelfID)
 	for _, n := range nodes {
@@ -216,8 +223,8 @@ func (s *Snapshot) readVotes(d daemon, nodes []Member) error {
 	return nil
 }
 
-// countQDevice sets the votes of the quorum device: from the configuration, or from votequorum, or the default of
-// corosync-qdevice(8), which is one less than the votes of all nodes.
+// countQDevice sets the votes of the quorum device, and adds them to ConfiguredVotes. It takes the first number that is not 0: the one in
+// the configuration, the one that votequorum reports, or the default of corosync-qdevice(8), which is the votes of all nodes minus one.
 func (s *Snapshot) countQDevice(self voteInfo) {
 	q := &s.QDevice
 	if !q.Configured {
@@ -231,7 +238,7 @@ func (s *Snapshot) countQDevice(self voteInfo) {
 	s.ConfiguredVotes += q.Votes
 }
 
-// totemKeys are keys of the statistics map, with their fields.
+// totemKeys are the keys of the statistics map about the ring. Each has the function that stores its value in a Totem.
 var totemKeys = []struct {
 	key string
 	set func(*Totem, value)
@@ -243,12 +250,12 @@ var totemKeys = []struct {
 	{"stats.srp.consensus_timeouts", func(t *Totem, v value) { t.ConsensusTimeouts = v.count() }},
 	{"stats.srp.operational_entered", func(t *Totem, v value) { t.MembershipChanges = v.count() }},
 	{"stats.srp.mcast_retx", func(t *Totem, v value) { t.Retransmits = v.count() }},
-	// Before corosync 3.1.9, it is 2^32 ms too high for each 49.7 days of uptime.
+	// Before corosync 3.1.9, this value is 2^32 ms too high for each 49.7 days of uptime. So only its low 32 bits are used.
 	{"stats.srp.time_since_token_last_received", func(t *Totem, v value) {
 		v.n &= math.MaxUint32
 		t.SinceToken = v.millis()
 	}},
-	// 0 is the newest.
+	// corosync keeps a list of the times when it was not scheduled. Entry 0 is the newest.
 	{"stats.schedmiss.0.timestamp", func(t *Totem, v value) {
 		if v.kind == number && v.n <= math.MaxInt64 {
 			t.ScheduleMiss = Some(ScheduleMiss{At: time.UnixMilli(int64(v.n))})
@@ -269,7 +276,8 @@ func addTokenLost(t *Totem, v value) {
 	}
 }
 
-// linkKeys are the keys below stats.knet.nodeN.linkL, with their fields.
+// linkKeys are the keys below stats.knet.nodeN.linkL. Each has the function that stores its value in a Link. The order matters, because
+// later functions read the fields that earlier ones have set.
 var linkKeys = []struct {
 	key string
 	set func(*Link, value)
@@ -290,7 +298,7 @@ var linkKeys = []struct {
 		l.LatencyAverage = time.Duration(v.n) * time.Microsecond
 		l.HasLatency = v.kind == number && l.Connected.V
 	}},
-	// Before the first heartbeat, the minimum is the largest number.
+	// Until the first heartbeat is answered, latency_min is the largest uint32. The average is no measurement then, and is discarded.
 	{"latency_min", func(l *Link, v value) {
 		if !l.HasLatency || v.kind != number || v.n == math.MaxUint32 {
 			l.LatencyAverage, l.HasLatency = 0, false
@@ -325,7 +333,7 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 			k.set(&l, vals[i])
 		}
 		vals = vals[len(linkKeys):]
-		// If both are missing, the peer does not have this link.
+		// If corosync has neither of these two keys, the peer is not configured with this link.
 		if l.Connected.Known || l.Enabled.Known {
 			s.Links = append(s.Links, l)
 		}
@@ -333,7 +341,7 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 	return nil
 }
 
-// possibleLinks returns the links that can exist: each link of this node, to each other node.
+// possibleLinks returns a Link without statistics for each other node and each link number that this node has an address for.
 func (s *Snapshot) possibleLinks(d daemon, nodes []Member) ([]Link, error) {
 	self := slices.IndexFunc(nodes, func(n Member) bool { return n.ID == s.SelfID })
 	if self < 0 {
@@ -360,6 +368,7 @@ func (v value) count() Opt[uint64] { return Opt[uint64]{V: v.n, Known: v.kind ==
 
 func (v value) boolean() Opt[bool] { return Opt[bool]{V: v.n != 0, Known: v.kind == number} }
 
+// millis returns a number of milliseconds as a duration. It is unknown if it does not fit into one.
 func (v value) millis() Opt[time.Duration] {
 	const maxMillis = math.MaxInt64 / uint64(time.Millisecond)
 	if v.kind != number || v.n > maxMillis {

@@ -14,22 +14,22 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// DefaultConfFile is a copy of /etc/pve/corosync.conf that also exists when pmxcfs is not mounted.
+// DefaultConfFile is the node's local copy of /etc/pve/corosync.conf. Unlike the original, it also exists while pmxcfs is not mounted.
 const DefaultConfFile = "/etc/corosync/corosync.conf"
 
-// A Client reads the state of the local corosync. It keeps its connections until the process ends, because each new one needs
-// 5 ms of corosync's real-time CPU. It is safe for concurrent use.
+// A Client reads the state of the local corosync. It keeps its connections open until the process ends, because each new connection costs
+// corosync 5 ms of CPU time at real-time priority. It is safe for concurrent use.
 type Client struct {
 	confFile   string
 	log        *slog.Logger
 	stats      *source.Stats
-	flight     *source.Flight[Snapshot]
-	ringFlight *source.Flight[Snapshot]
+	flight     *source.Flight[Snapshot] // for Quorum
+	ringFlight *source.Flight[Snapshot] // for Ring
 	connect    func() (daemon, error)
 
-	mu     sync.Mutex // only calls in flight take it
+	mu     sync.Mutex // locked only inside the two Flights, so that no caller waits for it while corosync hangs
 	daemon daemon     // nil without a connection
-	last   Snapshot   // zero after an error
+	last   Snapshot   // the result of the last full read; zero after an error
 }
 
 // New returns a Client. It connects when it is first used. If confFile does not exist, the node is standalone.
@@ -51,9 +51,10 @@ func (c *Client) Quorum(ctx context.Context) (Snapshot, error) {
 	return s, nil
 }
 
+// Status returns the state and the counters of the calls of Quorum.
 func (c *Client) Status() source.Status { return c.stats.Status() }
 
-// read reads the state. It runs in flight.
+// read reads the whole state, and retries briefly while corosync starts. It can hang, so it must be called through a Flight.
 func (c *Client) read() (s Snapshot, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

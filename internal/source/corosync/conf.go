@@ -11,15 +11,16 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/nodelist"
 )
 
+// A Config has the nodes of a corosync.conf.
 type Config struct {
 	Nodes    []ConfNode // in the order of the file
-	Problems []string   // lines that are ignored, because they are not valid
+	Problems []string   // a message for each part of the file that is not valid
 }
 
 // A ConfNode is a node in corosync.conf.
 type ConfNode = nodelist.Node
 
-// ReadConfig reads a corosync.conf. If it does not exist (fs.ErrNotExist), the node is in no cluster.
+// ReadConfig reads a corosync.conf. An error that matches fs.ErrNotExist means that the node is in no cluster.
 func ReadConfig(path string) (Config, error) {
 	text, err := source.ReadFile(path)
 	if err != nil {
@@ -39,8 +40,8 @@ type setting struct {
 	line  int
 }
 
-// ParseConfig parses a corosync.conf as corosync does: each line opens a section, closes one, or sets a key. If a key is
-// set twice, the last value is used. file is the name for Problems.
+// ParseConfig parses a corosync.conf as corosync does: each line opens a section, closes one, or sets a key. If a key is set twice, the
+// last value is used. file is only used as the file name in Config.Problems.
 func ParseConfig(text []byte, file string) (c Config) {
 	note := func(line int, format string, args ...any) {
 		c.Problems = append(c.Problems, fmt.Sprintf("%s:%d: ", file, line)+fmt.Sprintf(format, args...))
@@ -62,7 +63,7 @@ func ParseConfig(text []byte, file string) (c Config) {
 		t = strings.TrimSpace(t)
 		switch {
 		case t == "" || t[0] == '#':
-		case strings.Contains(t, "{"): // corosync looks for the brace before the colon
+		case strings.Contains(t, "{"): // as in corosync, a line with both a brace and a colon opens a section
 			name, rest, _ := strings.Cut(t, "{")
 			if name = strings.TrimRight(name, ": \t"); name == "" {
 				note(line, "a section has no name before {")
@@ -92,6 +93,7 @@ func ParseConfig(text []byte, file string) (c Config) {
 	return c
 }
 
+// addNode adds the node of a section "node", unless its ID is missing or used twice. It reports wrong values with note.
 func (c *Config) addNode(s section, note func(line int, format string, args ...any)) {
 	number := func(key string, byDefault uint32) uint32 {
 		set, ok := s.keys[key]

@@ -5,12 +5,15 @@ import (
 	"fmt"
 )
 
+// An Error is a kind of failure of corosync or its libraries.
 type Error struct{ reason, text string }
 
 func (e *Error) Error() string { return e.text }
 
+// Reason returns the value for the label reason of the error metrics.
 func (e *Error) Reason() string { return e.reason }
 
+// The errors that a Client can return, for errors.Is.
 var (
 	ErrStopped        = &Error{"stopped", "the daemon does not answer: check `systemctl status corosync`"}
 	ErrNoSharedMemory = &Error{"shared_memory", "no access to the buffers in /dev/shm: the exporter needs the /dev/shm of the host"}
@@ -24,7 +27,8 @@ var (
 // csOK is the value of cs_error_t for success (corotypes.h).
 const csOK = 1
 
-// csErrors has the other values that have a meaning here. If the daemon does not run, all calls return CS_ERR_LIBRARY.
+// csErrors translates the error values of cs_error_t. All others become errLibrary. If corosync does not run, each call of the libraries
+// returns CS_ERR_LIBRARY.
 var csErrors = map[int]struct {
 	name string
 	err  *Error
@@ -33,9 +37,10 @@ var csErrors = map[int]struct {
 	6:  {"CS_ERR_TRY_AGAIN", errStarting},
 	9:  {"CS_ERR_BAD_HANDLE", ErrStopped},
 	11: {"CS_ERR_ACCESS", ErrAccess},
-	12: {"CS_ERR_NOT_EXIST", ErrNoSharedMemory}, // for a missing key, it is not an error
+	12: {"CS_ERR_NOT_EXIST", ErrNoSharedMemory}, // a missing key or node is no error: get and votes check for it first
 }
 
+// csCheck converts the result of a call of a corosync library into an error, or nil for success.
 func csCheck(call string, code int) error {
 	if code == csOK {
 		return nil
@@ -46,7 +51,7 @@ func csCheck(call string, code int) error {
 	return fmt.Errorf("%w (%s: cs_error_t %d)", errLibrary, call, code)
 }
 
-// isBroken returns whether err, from a library call, means that the connection has to be opened again.
+// isBroken reports whether err requires a new connection. That is so for each error of a library call, except "try again".
 func isBroken(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && e != errStarting

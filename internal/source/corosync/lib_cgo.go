@@ -10,7 +10,7 @@ package corosync
 #include <corosync/quorum.h>
 #include <corosync/votequorum.h>
 
-// The last quorum notification. It is C memory, because the library keeps a pointer to it.
+// qr_view has the last quorum notification. It must be in C memory, because the library keeps a pointer to it.
 typedef struct {
 	uint32_t seen, quorate, leader;
 	uint64_t seq;
@@ -27,7 +27,7 @@ static void qr_on_quorum(quorum_handle_t h, uint32_t quorate, struct quorum_ring
 	v->seq = ring.seq;
 }
 
-// Not used. But if it is missing, the library ignores the other notifications.
+// This callback does nothing, but it must be set: without it, the library does not deliver the quorum notifications either.
 static void qr_on_nodelist(quorum_handle_t h, struct quorum_ring_id ring, uint32_t n, const uint32_t *l,
 		uint32_t jn, const uint32_t *j, uint32_t ln, const uint32_t *lf) {
 	(void)h; (void)ring; (void)n; (void)l; (void)jn; (void)j; (void)ln; (void)lf;
@@ -43,7 +43,8 @@ static int qr_open_quorum(quorum_handle_t *h, qr_view *v) {
 	return quorum_model_initialize(h, QUORUM_MODEL_V1, (quorum_model_data_t *)&d, &type, v);
 }
 
-// qr_read_quorum requests a notification and waits for it. If there is none, it only reads whether there is quorum.
+// qr_read_quorum requests a quorum notification and stores it in v. If none is delivered, it asks only whether the node has quorum, and
+// leaves v->seen at 0.
 static int qr_read_quorum(quorum_handle_t h, qr_view *v) {
 	v->seen = 0;
 	int e = quorum_trackstart(h, CS_TRACK_CURRENT);
@@ -66,13 +67,13 @@ import (
 	"unsafe"
 )
 
-// A connection is a daemon that uses the C libraries. It has four IPC connections, which stay open.
+// A connection implements daemon with the C libraries of corosync. It has four IPC connections, which stay open.
 type connection struct {
 	view       *C.qr_view
 	quorumH    C.quorum_handle_t
 	votequorum C.votequorum_handle_t
 	maps       [2]C.cmap_handle_t // by keyMap
-	closers    []func()           // for what is open
+	closers    []func()           // one for each resource that is open, in the order of opening
 }
 
 func openDaemon() (daemon, error) {
@@ -174,7 +175,8 @@ func (c *connection) get(m keyMap, keys []string) ([]value, error) {
 	return out, nil
 }
 
-// toValue reads a value in the byte order of the machine, which is that of amd64 and arm64. No key that is read has a sign.
+// toValue decodes a raw cmap value. cmap uses the byte order of the machine, which is little-endian on amd64 and arm64. Integers are
+// decoded as unsigned, because this package reads no key with a signed type.
 func toValue(kind C.cmap_value_types_t, raw []byte) value {
 	switch kind {
 	case C.CMAP_VALUETYPE_FLOAT:

@@ -2,5 +2,5 @@
 
 package corosync
 
-// openDaemon needs the C libraries.
+// openDaemon always fails in a build without cgo, because it needs the C libraries of corosync.
 func openDaemon() (daemon, error) { return nil, ErrNotBuilt }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Ring returns a Snapshot of which only the members, the quorum and Totem are current. It can be called each second: while the ring is
-// the same, it does not read each node and link. It does not count in Status.
+// Ring is a cheap form of Quorum that can be called each second. In its Snapshot, only the members, the quorum and Totem are current:
+// while the ring does not change, Ring does not read the nodes and links again. Its calls do not count in Status.
 func (c *Client) Ring(ctx context.Context) (Snapshot, error) {
 	return c.ringFlight.Do(ctx, func() (Snapshot, error) {
 		if s, same := c.readSameRing(); same {
@@ -16,7 +16,8 @@ func (c *Client) Ring(ctx context.Context) (Snapshot, error) {
 	})
 }
 
-// readSameRing returns the last Snapshot with new statistics of the token, if it is still right otherwise.
+// readSameRing returns the last full Snapshot, without Links and with a new Totem. same is false if the ring or the quorum has changed
+// since that Snapshot, or could not be read. The caller must then read everything.
 func (c *Client) readSameRing() (s Snapshot, same bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -24,7 +25,7 @@ func (c *Client) readSameRing() (s Snapshot, same bool) {
 		return s, false
 	}
 	s = c.last
-	s.Links = nil // they are not current, and the largest part
+	s.Links = nil // the links would be out of date, and they are the largest part of a Snapshot
 	view, err := c.daemon.quorum()
 	if err != nil || !view.ring.Known || view.ring != s.Ring || view.quorate != s.Quorate {
 		return s, false
@@ -33,7 +34,7 @@ func (c *Client) readSameRing() (s Snapshot, same bool) {
 	return s, err == nil && s.Totem.MembershipChanges == c.last.Totem.MembershipChanges
 }
 
-// read reads the statistics. The timeouts are settings, and stay.
+// read replaces the statistics in t. It keeps the two timeouts, which come from the configuration.
 func (t *Totem) read(d daemon) error {
 	keys := make([]string, len(totemKeys))
 	for i, k := range totemKeys {

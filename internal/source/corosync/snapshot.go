@@ -10,29 +10,29 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 )
 
-// A Snapshot is the state of the local corosync. If the cluster is split, other nodes have another state.
+// A Snapshot is the state of the local corosync. If the cluster is split, the nodes in other partitions have a different state.
 type Snapshot struct {
 	// Standalone means that this node is in no cluster. The other fields are not set then.
 	Standalone bool
 
-	Quorate              bool   // as reported by votequorum: with wait_for_all, enough votes are not sufficient
-	ExpectedVotes        uint32 // the quorum is calculated from it; `pvecm expected` changes it
+	Quorate              bool   // as reported by votequorum; with wait_for_all, it can be false although there are enough votes
+	ExpectedVotes        uint32 // corosync calculates QuorumVotes from this number; `pvecm expected` changes it
 	HighestExpectedVotes uint32
-	TotalVotes           uint32 // present, with the quorum device
-	QuorumVotes          uint32 // needed for quorum
-	ConfiguredVotes      uint32 // of all nodes in the configuration, with the quorum device
-	LastManStanding      bool   // configured, or allow_downscale: corosync lowers the expected votes when nodes leave
-	WaitForAll           bool   // configured: no quorum before all nodes have been online at the same time
+	TotalVotes           uint32 // the votes that are present, including those of the quorum device
+	QuorumVotes          uint32 // the votes that are needed for quorum
+	ConfiguredVotes      uint32 // the votes of all configured nodes and of the quorum device
+	LastManStanding      bool   // last_man_standing or allow_downscale is set: the expected votes drop when nodes leave
+	WaitForAll           bool   // wait_for_all is set: no quorum before all nodes have been online at the same time
 
 	Settings votequorum.Settings
 
 	SelfID        uint32
 	Ring          Opt[Ring]
-	ConfigVersion Opt[uint64] // of the configuration that corosync has loaded
+	ConfigVersion Opt[uint64] // config_version of the configuration that corosync has loaded
 
-	Members []Member // all configured nodes, by ID
+	Members []Member // all configured nodes, sorted by ID
 	QDevice QDevice
-	Links   []Link // to other nodes, by ID and link number
+	Links   []Link // the links to other nodes, sorted by node ID and link number
 	Totem   Totem
 }
 
@@ -45,19 +45,20 @@ type Opt[T any] struct {
 // Some returns a known value.
 func Some[T any](v T) Opt[T] { return Opt[T]{V: v, Known: true} }
 
-// Ring identifies the ring. All its members have the same one.
+// Ring identifies the current membership of the totem ring. All nodes in a partition report the same value.
 type Ring struct {
 	LeaderID uint32 // the lowest node ID
 	Sequence uint64 // increases with each change of membership
 }
 
+// A Member is a configured node. It need not be up.
 type Member struct {
 	ID    uint32
-	Name  string // without a name, the address of link 0 or the ID
-	Up    bool   // it is a member of this node's partition
+	Name  string // if the node has no name, the address of its link 0 or its ID
+	Up    bool   // the node is in the same partition as this node
 	Votes uint32
 
-	GetsDeviceVote bool // it is up, and the quorum device votes for it
+	GetsDeviceVote bool // the node is up, and the quorum device votes for it
 }
 
 // QDevice is the state of the quorum device.
@@ -65,8 +66,8 @@ type QDevice struct {
 	Configured bool
 	Votes      uint32
 	Registered bool // corosync-qdevice runs here and is registered with votequorum
-	Alive      bool // it polls votequorum in time
-	CastVote   bool // corosync-qnetd lets it vote for this partition
+	Alive      bool // corosync-qdevice polls votequorum in time
+	CastVote   bool // corosync-qnetd lets the device vote for this partition
 }
 
 // A Link is a knet link from this node to a peer. Its counters start at 0 when corosync starts.
@@ -76,13 +77,13 @@ type Link struct {
 	Link   int
 
 	Enabled, Connected Opt[bool]
-	UpCount, DownCount Opt[uint64] // DownCount is 1 before the link was up for the first time
+	UpCount, DownCount Opt[uint64] // DownCount is already 1 before the link first comes up
 	MTU                Opt[uint64] // bytes; only known while the link is connected
 	PingPackets        Opt[uint64] // heartbeats sent
 	PongPackets        Opt[uint64] // heartbeats answered
 	SendErrors         Opt[uint64]
 	LatencyAverage     time.Duration // mean over up to 2048 heartbeats
-	HasLatency         bool          // the link is connected and has a latency
+	HasLatency         bool          // the link is connected, and LatencyAverage is a measurement
 }
 
 // Totem is the state of the ring protocol. Its counters start at 0 when corosync starts.
@@ -92,14 +93,14 @@ type Totem struct {
 	MembershipChanges Opt[uint64]
 	Retransmits       Opt[uint64] // messages sent again
 
-	SinceToken       Opt[time.Duration] // since the last token
+	SinceToken       Opt[time.Duration] // the time since this node last received the token
 	TokenTimeout     Opt[time.Duration] // increases with the number of nodes
 	ConsensusTimeout Opt[time.Duration]
 
 	ScheduleMiss Opt[ScheduleMiss] // the last one since corosync started
 }
 
-// A ScheduleMiss is a time when corosync did not get the CPU.
+// A ScheduleMiss is an event in which corosync did not get the CPU for too long.
 type ScheduleMiss struct {
 	At    time.Time
 	Delay time.Duration

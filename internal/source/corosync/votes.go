@@ -2,7 +2,8 @@ package corosync
 
 import "github.com/quorate/quorate/internal/source/corosync/votequorum"
 
-// TieBreaker returns the ID of the member that decides the next tie, or 0 if none does.
+// TieBreaker returns the ID of the node whose half keeps quorum if this partition splits into equal halves (auto_tie_breaker). It returns
+// 0 if no node breaks the tie.
 func (s Snapshot) TieBreaker() uint32 {
 	if !s.Quorate {
 		return 0

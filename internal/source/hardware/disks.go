@@ -15,13 +15,16 @@ import (
 )
 
 const (
+	// diskInterval is the time between two readings of all disks.
 	diskInterval = 5 * time.Minute
-	// changeCheckInterval is the time between two checks for a reason to read early. A dead disk must be known before the alert about its OSD.
+	// changeCheckInterval is the time between two checks whether a disk or an OSD has appeared or disappeared. Such a change starts a
+	// reading at once, so that a dead disk is known before the alert about its OSD fires.
 	changeCheckInterval = 15 * time.Second
-	// smartctlTimeout is the time limit of smartctl. A disk with bad sectors can need 10 s. If the kernel waits for the disk, it
-	// cannot end the process. After twice this time, smartctl counts as hung.
+	// smartctlTimeout is the time after which smartctl is killed. A disk with bad sectors can need 10 s. The kill has no effect while the
+	// kernel waits for the disk, so a smartctl that still runs after twice this time counts as hung.
 	smartctlTimeout = 30 * time.Second
-	// maxReadingAge is the age at which a reading of all disks is no longer shown. It allows for 30 disks that begin to hang at once.
+	// maxReadingAge is the age at which the last reading of all disks is no longer shown. It is long enough for a reading in which 30
+	// disks begin to hang, each for a minute.
 	maxReadingAge = 40 * time.Minute
 )
 
@@ -30,38 +33,38 @@ type DiskState string
 
 // The states of a disk.
 const (
-	DiskOK         DiskState = "ok"         // it has answered with health data, which can be bad
-	DiskAsleep     DiskState = "asleep"     // it is in standby, and was not woken
-	DiskNoData     DiskState = "no_data"    // it has never had health data, for example because of its controller
-	DiskVirtual    DiskState = "virtual"    // it needs none: a LUN, a USB stick, or a RAID volume whose disks are read
-	DiskUnreadable DiskState = "unreadable" // the kernel lists it, but it does not answer, or no longer has health data
-	DiskMissing    DiskState = "missing"    // the kernel no longer lists it
-	DiskDenied     DiskState = "denied"     // it has answered before, but the exporter may no longer open it
+	DiskOK         DiskState = "ok"         // the disk has answered with health data, good or bad
+	DiskAsleep     DiskState = "asleep"     // the disk is in standby, and was not woken
+	DiskNoData     DiskState = "no_data"    // the disk has never had health data, for example because of its controller
+	DiskVirtual    DiskState = "virtual"    // needs no health data: a LUN, a USB stick, or a RAID volume whose disks are read
+	DiskUnreadable DiskState = "unreadable" // the kernel lists the disk, but it does not answer, or has lost its health data
+	DiskMissing    DiskState = "missing"    // the kernel no longer lists the disk
+	DiskDenied     DiskState = "denied"     // the disk has answered before, but the exporter may no longer open it
 )
 
-// A Disk is a disk with the last output of smartctl. A missing disk has the names that it had last.
+// A Disk is a disk with the last output of smartctl. A missing disk keeps the Device and Path that it had when it was last seen.
 type Disk struct {
 	Node   string // name of this node
-	Device string // the label device of smartctl_exporter: sda, nvme0, bus_0_megaraid_1
-	Path   string // the arguments that select it in smartctl: /dev/sda, /dev/bus/0 -d megaraid,1
-	Use    string // osd.4, ZFS pool rpool, …
+	Device string // the value of the label "device", as in smartctl_exporter: sda, nvme0, bus_0_megaraid_1
+	Path   string // the arguments that select the disk in smartctl: /dev/sda, /dev/bus/0 -d megaraid,1
+	Use    string // what the disk is used for: osd.4, ZFS pool rpool, …
 	Model  string
 	Serial string
 	State  DiskState
-	ReadAt time.Time // of the last report; zero if there never was one
-	Asleep bool      // Report is from before it fell asleep
-	Report []byte    // JSON; nil if there is no current one
+	ReadAt time.Time // when smartctl last returned a report; zero if it never did
+	Asleep bool      // the disk is in standby, and Report is from before that
+	Report []byte    // the JSON output of smartctl; nil if there is no current report
 }
 
 // A DiskReader reads all disks regularly.
 type DiskReader struct {
 	smartctl  string
 	node      string
-	root      string // "/"
-	limit     time.Duration
+	root      string        // the root of the file system: "/", except in tests
+	limit     time.Duration // the time limit of one run of smartctl
 	now       func() time.Time
 	stats     *source.Stats
-	running   map[string]*source.Flight[[]byte] // by Path of the disk, "" for the list
+	running   map[string]*source.Flight[[]byte] // one Flight for each disk, by its Path; the key "" is for smartctl --scan
 	inventory inventory
 	last      atomic.Pointer[result]
 }
@@ -90,7 +93,7 @@ func (r *DiskReader) RememberIn(dir string) { r.inventory.dir = dir }
 // Status returns the state of the last reading.
 func (r *DiskReader) Status() source.Status { return r.stats.Status() }
 
-// Disks returns the disks as they were read last. Beside an error, some can be left out.
+// Disks returns the disks of the last reading. If it also returns an error, the list can be incomplete.
 func (r *DiskReader) Disks(context.Context) ([]Disk, error) {
 	last := r.last.Load()
 	if age := r.now().Sub(last.at); age > maxReadingAge {
@@ -107,6 +110,7 @@ func (r *DiskReader) Run(ctx context.Context) {
 		r.stats.Record(err)
 		r.last.Store(&result{disks: disks, err: err, at: r.now()})
 
+		// Wait for the next regular reading, but stop waiting when a disk or an OSD has appeared or disappeared.
 		for range diskInterval / changeCheckInterval {
 			if wait.Sleep(ctx, changeCheckInterval) != nil || !slices.Equal(before, r.disksAndOSDs()) {
 				break
@@ -115,14 +119,15 @@ func (r *DiskReader) Run(ctx context.Context) {
 	}
 }
 
-// disksAndOSDs returns the disks of the kernel and the units of the OSDs that run. An error only delays the next reading.
+// disksAndOSDs returns the names of the kernel's disks and of the units of the running OSDs, so that Run can notice a change. It ignores
+// errors, because a missed change only delays the next reading.
 func (r *DiskReader) disksAndOSDs() []string {
 	namespaces, _ := namesIn(filepath.Join(r.root, "sys/block"), "nvme")
 	osds, _ := namesIn(filepath.Join(r.root, `sys/fs/cgroup/system.slice/system-ceph\x2dosd.slice`), "ceph-osd@")
 	return slices.Concat(r.kernelDisks(), namespaces, osds)
 }
 
-// kernelDisks returns the devices that the kernel has now, as far as they can be read.
+// kernelDisks returns the SCSI and SATA disks and the NVMe controllers that the kernel lists now. It ignores errors.
 func (r *DiskReader) kernelDisks() []string {
 	scsi, _ := namesIn(filepath.Join(r.root, "sys/block"), "sd")
 	nvme, _ := namesIn(filepath.Join(r.root, "sys/class/nvme"), "nvme")
@@ -149,10 +154,12 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 		p := r.probe(ctx, device, list.Devices)
 		p.Use, err = r.findUse(p.Device, osds)
 		if slices.Contains(before, p.Device) && !slices.Contains(r.kernelDisks(), p.Device) {
-			continue // it has gone during this reading, so its bus and its use are not known
+			continue // the disk has disappeared during this reading, so its bus and its use could not be read
 		}
 
-		if p.usb && !r.isInUse(p.Use) { // an installer has a boot loader, and a disk for backups can have an exported pool
+		// A USB disk counts as used only while something on it is active. An installer stick has a boot loader, and a backup disk can
+		// have an exported ZFS pool, but the node does not depend on either.
+		if p.usb && !r.isInUse(p.Use) {
 			p.Use = ""
 		}
 		if err := cmp.Or(osdErr, err); err != nil {
@@ -166,7 +173,7 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 	}
 
 	if err := ctx.Err(); err != nil {
-		return nil, err // the disks that were not asked are not unreadable
+		return nil, err // the remaining probes were cancelled, and would wrongly mark their disks as unreadable
 	}
 	r.allowRemovals()
 	disks, err := r.inventory.update(probes, r.now())
@@ -176,7 +183,8 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 	return disks, errors.Join(denied, useErr, err)
 }
 
-// checkNoDisks returns an error unless the kernel has no disks that smartctl supports.
+// checkNoDisks is called when smartctl has found no disks. It returns an error if the kernel has some, because the exporter then lacks
+// access to them.
 func (r *DiskReader) checkNoDisks() error {
 	scsi, scsiErr := namesIn(filepath.Join(r.root, "sys/block"), "sd")
 	nvme, nvmeErr := namesIn(filepath.Join(r.root, "sys/class/nvme"), "nvme")

@@ -10,29 +10,31 @@ import (
 // maxSleepingAge is the time for which the last report of a sleeping disk is shown.
 const maxSleepingAge = 24 * time.Hour
 
-// An inventory has the disks that the node has had. A disk stays in it until it is replaced, or until the user removes its file.
+// An inventory remembers the disks that the node has had, so that a missing disk can be reported. A permanent disk stays in it until
+// another disk replaces it, or until the user removes its file.
 type inventory struct {
-	dir     string // "" if it is only in memory
+	dir     string // the directory with a file for each permanent disk; "" if the inventory is only in memory
 	loaded  bool
 	entries []*entry
 }
 
-// An entry is a disk in the inventory. The exported fields are in its file.
+// An entry is a disk in the inventory. The exported fields are stored in the disk's file.
 type entry struct {
 	Model        string    `json:"model"`
 	Serial       string    `json:"serial"`
-	KernelSerial string    `json:"kernel_serial"` // behind an adapter, it can differ from Serial
+	KernelSerial string    `json:"kernel_serial"` // as the kernel reports it; behind an adapter, it can differ from Serial
 	Device       string    `json:"device"`
 	Path         string    `json:"path"`
 	Use          string    `json:"use"`
-	Identified   bool      `json:"identified"` // Model and Serial are from the disk itself
-	HadHealth    bool      `json:"had_health"`
-	Permanent    bool      `json:"permanent"`      // it is reported if it is missing
-	Added        time.Time `json:"added,omitzero"` // zero once it has replaced another disk
-	// WorkedWith is Added of the newest disk beside which this one has answered without a report, for example asleep.
+	Identified   bool      `json:"identified"`     // Model and Serial were read from the disk by smartctl
+	HadHealth    bool      `json:"had_health"`     // the last report had health data
+	Permanent    bool      `json:"permanent"`      // the disk is reported if it is missing, and not forgotten
+	Added        time.Time `json:"added,omitzero"` // when the disk was first seen; zero once it has replaced another disk
+	// WorkedWith is the latest Added time of the disks that were present while this disk was asleep or had no health data. Those disks
+	// have run beside this one, so none of them is its replacement. For a disk with reports, readAt shows the same.
 	WorkedWith time.Time `json:"worked_with,omitzero"`
 
-	readAt     time.Time // the modification time of the file
+	readAt     time.Time // the time of the last report; stored as the modification time of the file
 	state      DiskState
 	report     []byte
 	denied     bool
@@ -41,7 +43,8 @@ type entry struct {
 	file       savedFile
 }
 
-// update notes the result of a reading, and returns all disks. An error is about the files: the disks are valid.
+// update takes the probes of a reading, and returns all disks, including the missing ones. An error is only about the files of the
+// inventory: the returned disks are valid anyway.
 func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 	loadErr := inv.load()
 	for _, e := range inv.entries {
@@ -50,7 +53,7 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 		e.dropFutureTimes(now)
 	}
 
-	// Disks that have given their serial number come first. The others can then be only those that are left.
+	// Match the best identified probes first. A probe without a serial number can then match only an entry that is still left.
 	slices.SortStableFunc(probes, func(a, b probe) int { return cmp.Compare(a.certainty(), b.certainty()) })
 	for _, p := range probes {
 		e := inv.find(p)
@@ -72,7 +75,9 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 			continue
 		}
 		kept = append(kept, e)
-		if !e.denied || !e.readAt.IsZero() { // a disk that leaves the list ends its alerts
+		// A denied disk that was never read is left out. One that was read before stays in the list, because its alerts would end if it
+		// disappeared.
+		if !e.denied || !e.readAt.IsZero() {
 			disks = append(disks, e.disk())
 		}
 	}
@@ -80,13 +85,13 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 	return disks, errors.Join(loadErr, inv.save(forgotten))
 }
 
-// dropFutureTimes corrects the times of a clock that was ahead. Until then, the disk would count as the replacement of each other one
-// that fails, and could not be replaced itself.
+// dropFutureTimes corrects times that lie in the future, because they were stored while the clock was ahead. With such times, the disk
+// would count as the replacement of any other disk that fails, and no new disk could replace it.
 func (e *entry) dropFutureTimes(now time.Time) {
 	isAhead := func(at time.Time) bool { return at.Round(0).Sub(now) > time.Minute }
 	if isAhead(e.Added) {
 		e.Added = time.Time{}
-		e.WorkedWith = now // an older disk has not replaced it
+		e.WorkedWith = now // so that no disk which is already present counts as the replacement of this one
 	}
 	if isAhead(e.WorkedWith) {
 		e.WorkedWith = now
@@ -96,7 +101,8 @@ func (e *entry) dropFutureTimes(now time.Time) {
 	}
 }
 
-// noteSignsOfLife sets WorkedWith. A disk can sleep for months, and a disk that was added meanwhile has not replaced it.
+// noteSignsOfLife updates WorkedWith of the disks that are asleep or have no health data. A disk can sleep for months without a new
+// report. Without WorkedWith, a disk that was added in those months would later count as its replacement.
 func (inv *inventory) noteSignsOfLife() {
 	for _, e := range inv.entries {
 		if e.state != DiskAsleep && e.state != DiskNoData {
@@ -110,7 +116,7 @@ func (inv *inventory) noteSignsOfLife() {
 	}
 }
 
-// certainty orders probes by how well they identify their disk, the best first.
+// certainty ranks a probe by how well it identifies its disk. 0 is the best.
 func (p probe) certainty() int {
 	switch {
 	case p.State == DiskOK:
@@ -123,8 +129,10 @@ func (p probe) certainty() int {
 	return 3
 }
 
-// find returns the entry of the disk that was probed, or nil. Names such as sda count only if there is no serial number, because they
-// can change at each boot.
+// find returns the entry of the probed disk, or nil for a new disk. It matches by the serial number from smartctl, then by that from the
+// kernel, and last by the path. The path is the last resort, because names such as sda can change at each boot.
+//
+// During inventory.update, the state DiskMissing means that no probe has matched the entry yet.
 func (inv *inventory) find(p probe) *entry {
 	identified := p.Report != nil && p.Serial != ""
 	for _, e := range inv.entries {
@@ -136,7 +144,7 @@ func (inv *inventory) find(p probe) *entry {
 	var byPath *entry
 	for _, e := range inv.entries {
 		switch {
-		case identified && e.Identified: // another disk
+		case identified && e.Identified: // both have a serial number from smartctl, and the first loop found no match
 		case p.kernelSerial != "" && e.KernelSerial != "":
 			// Cheap USB adapters all have the same serial number. So a USB disk does not match an entry that another probe has taken.
 			isTakenByOtherUSBDisk := p.usb && e.state != DiskMissing
@@ -152,7 +160,7 @@ func (inv *inventory) find(p probe) *entry {
 	return byPath
 }
 
-// update notes a probe of the disk.
+// update stores the result of a probe in the entry of its disk.
 func (e *entry) update(p probe, now time.Time) {
 	e.Device = p.Device
 	e.Path = p.Path
@@ -214,16 +222,18 @@ func (e *entry) shouldBePermanent() bool {
 	return e.Use != "" || isBuiltIn
 }
 
-// isGoneOnPurpose returns whether a missing disk is to be forgotten.
+// isGoneOnPurpose reports whether a missing disk can be forgotten: it is not permanent, the user has removed its file, or another disk
+// has replaced it. In the last case it clears Added of the new disk, so that one new disk replaces only one missing disk.
 func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
 	if !e.Permanent || inv.fileWasRemoved(e) {
 		return true
 	}
 	if e.Serial == "" && slices.ContainsFunc(probes, func(p probe) bool { return p.Path == e.Path && p.Report != nil }) {
-		return true // it was known only by its path
+		return true // the disk was known only by its path, and a disk at that path now gives a report
 	}
 
-	// A disk that came after the last sign of life of this one, and does the same work, has replaced it.
+	// A replacement is a working disk that was added after the last sign of life of the missing one, and has the same use. A disk without
+	// a use must be replaced at the same path.
 	for _, other := range inv.entries {
 		isEqualWithoutHealth := other.state == DiskNoData && !e.HadHealth // the missing disk had no health data either
 		works := other.state == DiskOK || isEqualWithoutHealth

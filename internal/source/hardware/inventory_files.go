@@ -25,12 +25,14 @@ type savedFile struct {
 
 var notInFileName = lazyregexp.New(`[^A-Za-z0-9-]+`)
 
-// fileName returns MODEL_SERIAL, as in /dev/disk/by-id.
+// fileName returns the name of the entry's file: MODEL_SERIAL, as in /dev/disk/by-id. Without a serial number, the device name is used.
 func (e *entry) fileName() string {
 	return notInFileName.ReplaceAllLiteralString(e.Model+"_"+cmp.Or(e.Serial, e.Device), "_")
 }
 
-// load reads the files, once. A damaged file is an error until it is written again or removed: its disk could be missing.
+// load adds the entries from the files in the directory. After a call without errors, further calls do nothing.
+//
+// A damaged file is reported in each call until it is rewritten or removed, because it could describe a disk that is missing.
 func (inv *inventory) load() error {
 	if inv.dir == "" || inv.loaded {
 		return nil
@@ -73,7 +75,7 @@ func readEntry(name string) (*entry, error) {
 		return nil, err
 	}
 	e := &entry{file: savedFile{name: filepath.Base(name), text: text}}
-	if info.ModTime().Unix() > 0 {
+	if info.ModTime().Unix() > 0 { // writeFile uses the time 0 for a disk that never gave a report
 		e.readAt = info.ModTime()
 	}
 	return e, jsonfile.Unmarshal(text, e, "permanent")
@@ -88,7 +90,7 @@ func (inv *inventory) fileWasRemoved(e *entry) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// save brings the files up to date.
+// save writes a file for each permanent entry, and removes the files of the other entries and of the forgotten ones.
 func (inv *inventory) save(forgotten []*entry) error {
 	if inv.dir == "" {
 		return nil
@@ -124,8 +126,8 @@ func (inv *inventory) removeFile(e *entry) error {
 	return nil
 }
 
-// writeFile writes the file of an entry if it has changed. The time of the last report changes at each reading, so it is the
-// modification time.
+// writeFile writes the file of an entry if its content has changed. The time of the last report is stored as the file's modification time
+// and not in its content, so that the file is not rewritten at each reading.
 func (inv *inventory) writeFile(e *entry) error {
 	text, err := json.Marshal(e)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 
 const (
 	poolInterval = time.Minute
-	poolTimeout  = 15 * time.Second // limit for each kind of pools
+	poolTimeout  = 15 * time.Second // the time limit for reading the ZFS pools, and that for reading the thin pools
 )
 
 // Pools are the local storage pools of a node.
@@ -41,13 +41,14 @@ type ZFSPool struct {
 type ThinPool struct {
 	Name                        string // pve/data
 	MetadataUsed, MetadataTotal uint64 // in blocks; both are 0 if the pool no longer reports them
-	Failed                      bool   // it has failed, its metadata needs a repair, or its metadata is read-only
+	Failed                      bool   // the pool has failed, or its metadata needs a repair or is read-only
 }
 
-// A PoolReader reads the pools regularly. It asks only the kernel: zpool and lvs wait for disks that hang.
+// A PoolReader reads the pools regularly. It asks only the kernel and does not run zpool or lvs, because these programs block while a
+// disk hangs.
 type PoolReader struct {
 	node    string
-	root    string // "/"
+	root    string // the root of the file system: "/", except in tests
 	dmsetup string
 	zfs     *source.Flight[[]ZFSPool]
 	thin    *source.Flight[[]ThinPool]
@@ -72,7 +73,7 @@ func NewPoolReader(node string) *PoolReader {
 	return r
 }
 
-// Pools returns the pools as they were read last. Beside an error, it returns those that could be read.
+// Pools returns the pools of the last reading. If it also returns an error, the result has only the pools that could be read.
 func (r *PoolReader) Pools(context.Context) (Pools, error) {
 	last := r.last.Load()
 	return last.pools, last.err
@@ -97,7 +98,8 @@ func (r *PoolReader) read(ctx context.Context) (Pools, error) {
 	return pools, nil
 }
 
-// readZFS reads the states that the kernel module has for each pool. It needs no lock for them, so a suspended pool answers too.
+// readZFS reads the state of each pool from /proc/spl/kstat/zfs. The ZFS module takes no lock for these files, so they can be read even
+// for a suspended pool.
 func (r *PoolReader) readZFS() ([]ZFSPool, error) {
 	dir := filepath.Join(r.root, "proc/spl/kstat/zfs")
 	entries, err := os.ReadDir(dir)
@@ -114,7 +116,7 @@ func (r *PoolReader) readZFS() ([]ZFSPool, error) {
 		text, err := os.ReadFile(filepath.Join(dir, e.Name(), "state"))
 		state := strings.ToLower(strings.TrimSpace(string(text)))
 		switch {
-		case errors.Is(err, fs.ErrNotExist): // it has just been exported
+		case errors.Is(err, fs.ErrNotExist): // the pool has just been exported
 		case err != nil:
 			errs = append(errs, err)
 		case state == "":
@@ -130,7 +132,7 @@ func (r *PoolReader) readZFS() ([]ZFSPool, error) {
 	return pools, nil
 }
 
-// hasThinPool returns whether a thin pool is active. Each has a volume for its metadata.
+// hasThinPool reports whether a thin pool is active. It looks for the metadata volume, NAME_tmeta, that each active thin pool has.
 func (r *PoolReader) hasThinPool() (bool, error) {
 	dir := filepath.Join(r.root, "sys/block")
 	devices, err := namesIn(dir, "dm-")
@@ -139,7 +141,7 @@ func (r *PoolReader) hasThinPool() (bool, error) {
 		if strings.HasSuffix(strings.TrimSpace(string(name)), "_tmeta") {
 			return true, nil
 		}
-		if !errors.Is(nameErr, fs.ErrNotExist) { // else it has just been removed
+		if !errors.Is(nameErr, fs.ErrNotExist) { // a device that has just been removed is no error
 			err = cmp.Or(err, nameErr)
 		}
 	}
@@ -156,7 +158,7 @@ func (r *PoolReader) readThin() ([]ThinPool, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), poolTimeout)
 	defer cancel()
-	// Without --noflush, the pool writes its metadata to the disk first.
+	// Without --noflush, the kernel would first write the pool's metadata to the disk, and block if the disk hangs.
 	out, err := exec.CommandContext(ctx, r.dmsetup, "status", "--target", "thin-pool", "--noflush").Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%w: %s", err, strings.Join(strings.Fields(string(exit.Stderr)), " "))
@@ -202,9 +204,10 @@ func parseThinPools(text string) ([]ThinPool, error) {
 	return pools, errors.Join(errs...)
 }
 
-// volumeName returns GROUP/VOLUME for a name of the device mapper, in which LVM has doubled the hyphens of both.
+// volumeName converts a device-mapper name such as my--vg-data-tpool into GROUP/VOLUME, here my-vg/data. LVM joins the parts of such a
+// name with a hyphen, and doubles each hyphen inside a part.
 func volumeName(mapped string) string {
-	parts := strings.Split(strings.ReplaceAll(mapped, "--", "/"), "-")
+	parts := strings.Split(strings.ReplaceAll(mapped, "--", "/"), "-") // "/" stands in for a doubled hyphen during the split
 	if len(parts) < 2 {
 		return mapped
 	}

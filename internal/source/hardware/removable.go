@@ -9,9 +9,14 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// allowRemovals lets the inventory forget disks that were released since the last reading: a USB disk, or one whose controller a VM
-// has now. A USB disk must have worked then, so a lost one stays lost if its pool is exported later, or after a reboot. The disks of a
-// controller go some seconds before the VM has it, so a reading can have missed them.
+// allowRemovals lets the inventory forget two kinds of disks when they disappear, if nothing on the node uses them any more. It runs
+// before the inventory is updated, so the entries still have the states of the previous reading.
+//
+// The first kind is a USB disk that worked in the previous reading. A USB disk that was already lost stays reported, even if its pool is
+// exported later or the node reboots.
+//
+// The second kind is a disk whose controller is passed through to a VM. Its previous state does not matter: the disks disappear some
+// seconds before the VM gets the controller, so a reading may already have found them missing.
 func (r *DiskReader) allowRemovals() {
 	for _, e := range r.inventory.entries {
 		worked := e.state == DiskOK || e.state == DiskAsleep || e.state == DiskNoData
@@ -23,7 +28,8 @@ func (r *DiskReader) allowRemovals() {
 	}
 }
 
-// isInUse reports whether the uses of a disk include an OSD, an imported ZFS pool or an active LVM group. In doubt, they do.
+// isInUse reports whether uses, the value of Disk.Use, names an OSD, an imported ZFS pool or an active LVM group. If the state of a pool
+// or group cannot be read, it counts as in use.
 func (r *DiskReader) isInUse(uses string) bool {
 	return slices.ContainsFunc(strings.Split(uses, ", "), func(use string) bool {
 		if pool, is := strings.CutPrefix(use, usePool); is {
@@ -37,6 +43,7 @@ func (r *DiskReader) isInUse(uses string) bool {
 	})
 }
 
+// isActiveGroup reports whether an LVM group has an active logical volume, or whether that cannot be read.
 func (r *DiskReader) isActiveGroup(group string) bool {
 	volumes, err := namesIn(filepath.Join(r.root, "sys/block"), "dm-")
 	return err != nil || slices.ContainsFunc(volumes, func(volume string) bool {
@@ -57,7 +64,8 @@ func (r *DiskReader) controllerOf(device string) string {
 	return ""
 }
 
-// isPassedThrough reports whether a controller was given to a VM. The node has its disks from each boot until the VM starts.
+// isPassedThrough reports whether the controller with this PCI address is passed through to a VM. After each boot, the node sees the
+// disks of such a controller only until the VM starts.
 func (r *DiskReader) isPassedThrough(controller string) bool {
 	_, err := os.Lstat(filepath.Join(r.root, "sys/bus/pci/drivers/vfio-pci", controller))
 	return controller != "" && err == nil

@@ -30,10 +30,10 @@ func (r Report) Get(path string) any {
 	return v
 }
 
-// Number returns a number, 0 or 1 for a boolean, or the number at the start of a text: "35 (Min/Max 20/50)". An impossible number is
-// unknown.
+// Number returns the value at a path as a number. A boolean gives 0 or 1, and a text such as "35 (Min/Max 20/50)" gives the number at its
+// start. The second result is false if the value is missing or impossible, such as a negative count.
 func (r Report) Number(path string) (float64, bool) {
-	const coldest = -128 // degrees Celsius in a signed byte
+	const coldest = -128 // the lowest temperature in degrees Celsius that fits into a signed byte
 	n, ok := asNumber(r.Get(path))
 	isBelowFreezing := strings.HasPrefix(path, "temperature.") && n < 0 && n >= coldest
 	isPossible := measured.Possible(n) || isBelowFreezing
@@ -43,7 +43,8 @@ func (r Report) Number(path string) (float64, bool) {
 	return n, true
 }
 
-// Unreadable reports whether the report has a wrong value in the place of a number. A number that the disk lacks is not unreadable.
+// Unreadable reports whether the report has something at a path that is no valid number. If the report has nothing there, the result is
+// false: the disk just lacks that value.
 func (r Report) Unreadable(path string) bool {
 	var v any = map[string]any(r)
 	for key := range strings.SplitSeq(path, ".") {
@@ -78,7 +79,7 @@ func asNumber(value any) (float64, bool) {
 	return 0, false
 }
 
-// Text returns the first text that is not empty.
+// Text returns the text at the first of the paths that has one, or "".
 func (r Report) Text(paths ...string) string {
 	for _, path := range paths {
 		if v, _ := r.Get(path).(string); strings.TrimSpace(v) != "" {
@@ -88,7 +89,7 @@ func (r Report) Text(paths ...string) string {
 	return ""
 }
 
-// objects returns a list of objects.
+// objects returns the JSON objects in the array at a path.
 func (r Report) objects(path string) (all []Report) {
 	list, _ := r.Get(path).([]any)
 	for _, one := range list {
@@ -106,10 +107,11 @@ func (r Report) Model() string {
 // Attributes returns the attributes of a SATA disk.
 func (r Report) Attributes() []Report { return r.objects("ata_smart_attributes.table") }
 
-// errorName matches the names that smartctl gives to counters of errors. Some SSDs use the same IDs to count reads and writes.
+// errorName matches the names that smartctl gives to attributes which count errors, and an empty name. The ID of an attribute is not
+// enough, because some SSDs use the same IDs to count reads and writes.
 var errorName = lazyregexp.New(`(?i)^$|unc|_UE_|err|fail|pending|realloc|retired|bad|crc`)
 
-// severalCounts matches a raw value in the format of a vendor, such as 0/200.
+// severalCounts matches a raw value in which a vendor combines several numbers, such as 0/200.
 var severalCounts = lazyregexp.New(`^\d+[^\d ]`)
 
 // The IDs of attributes that count errors.
@@ -121,8 +123,10 @@ const (
 	crcErrors            = 199
 )
 
-// errorCount returns the sum of those attributes that the disk has and that count errors. A part of the sum would make the rest
-// look new at the next reading, so it is unknown if an attribute is unreadable.
+// errorCount returns the sum of the attributes with these IDs, as far as the disk has them and they count errors.
+//
+// If one of them is unreadable, the whole sum is unknown. A partial sum would rise again at the next complete reading, and that would
+// look like new errors.
 func (r Report) errorCount(ids ...int) (sum float64, known bool) {
 	for _, a := range r.Attributes() {
 		id, hasID := a.Number("id")
@@ -132,7 +136,7 @@ func (r Report) errorCount(ids ...int) (sum float64, known bool) {
 		if !slices.Contains(ids, int(id)) || !errorName.MatchString(a.Text("name")) {
 			continue
 		}
-		if n, ok := a.Number("raw.string"); ok { // raw.value can contain other numbers too
+		if n, ok := a.Number("raw.string"); ok { // not raw.value, which can have further numbers packed into it
 			sum += n
 			known = true
 		} else if !severalCounts.MatchString(a.Text("raw.string")) {
@@ -161,12 +165,12 @@ func (r Report) Type() string {
 	return HardDisk
 }
 
-// Failing returns whether the disk reports that it fails. Two warnings of an NVMe disk do not count: its temperature, and
-// its reliability if the only reason is that the rated endurance is used up.
+// Failing reports whether the disk says that it is failing. Two critical warnings of an NVMe disk do not count: the one about
+// temperature, and the one about reliability if the rated endurance is used up, because that alone raises it.
 func (r Report) Failing() (failing, known bool) {
 	passed, known := r.Number("smart_status.passed")
 	if warnings, is := r.Number("nvme_smart_health_information_log.critical_warning"); is {
-		const temperature, reliability = 2, 4
+		const temperature, reliability = 2, 4 // bits of critical_warning
 		ignored := temperature
 		if wear, _ := r.Wear(); wear >= 1 {
 			ignored |= reliability
@@ -176,7 +180,7 @@ func (r Report) Failing() (failing, known bool) {
 	return passed == 0, known
 }
 
-// hasHealth returns whether the report has anything by which the disk can be judged.
+// hasHealth reports whether the report has a health status or an error counter.
 func (r Report) hasHealth() bool {
 	_, status := r.Failing()
 	_, counters := r.MediaErrors()
@@ -197,11 +201,14 @@ func (r Report) MediaErrors() (sum float64, known bool) {
 	if r.Type() == HardDisk {
 		return r.errorCount(uncorrectableErrors, offlineUncorrectable, reallocatedSectors, pendingSectors)
 	}
-	return r.errorCount(uncorrectableErrors, offlineUncorrectable) // an SSD replaces blocks in normal operation
+	// Reallocated blocks do not count on an SSD, because it replaces blocks in normal operation.
+	return r.errorCount(uncorrectableErrors, offlineUncorrectable)
 }
 
-// scsiErrors returns the defects and uncorrected errors of a SAS disk. If a command has failed and one of the two is missing, the
-// sum is unknown: a part of it would make the rest look new at the next reading.
+// scsiErrors returns the sum of the grown defects and the uncorrected errors of a SAS disk.
+//
+// If one of the two is missing because a command of smartctl has failed, the whole sum is unknown. A partial sum would rise again at the
+// next complete reading, and that would look like new errors.
 func (r Report) scsiErrors() (sum float64, known bool) {
 	sum, hasDefects := r.Number("scsi_grown_defect_list")
 	if r.Unreadable("scsi_grown_defect_list") {
@@ -226,7 +233,8 @@ func (r Report) scsiErrors() (sum float64, known bool) {
 	return sum, hasDefects || hasLog
 }
 
-// PendingSectors returns the number of sectors that a hard disk cannot read now. Some SSDs count corrected errors in this attribute.
+// PendingSectors returns the number of sectors that a hard disk cannot read now. It is unknown for SSDs, because some of them count
+// corrected errors in this attribute.
 func (r Report) PendingSectors() (n float64, known bool) {
 	if r.Type() != HardDisk || r.Unreadable("rotation_rate") {
 		return 0, false

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// A Sensor is a sensor of a hardware monitoring chip. Chip and Name are the labels of node_exporter.
+// A Sensor is a sensor of a hardware monitoring chip. Chip and Name have the values that node_exporter uses in its labels.
 type Sensor struct {
 	Chip, ChipName string             // platform_coretemp_0, coretemp
 	Name, Label    string             // temp1, Package id 0
@@ -24,15 +24,15 @@ var (
 	invalidChar = lazyregexp.New(`[^a-z0-9:_]`)
 )
 
-// diskChips are sensors in disks. They are left out, because a disk that hangs would block the others, and reading them
-// can keep a disk awake.
+// diskChips are the drivers of sensors inside disks. These sensors are not read, because a disk that hangs would block the reading of all
+// sensors, and because reading them can keep a disk awake.
 var diskChips = []string{"drivetemp", "nvme"}
 
 // ReadSensors reads the sensors in dir, which is /sys/class/hwmon. Sensors without a value are left out.
 func ReadSensors(dir string) ([]Sensor, error) {
 	chips, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil // a virtual machine
+		return nil, nil // the machine has no sensors, as in a virtual machine
 	}
 	var all []Sensor
 	for _, c := range chips {
@@ -81,7 +81,8 @@ func readChip(dir, name string) []Sensor {
 	return all
 }
 
-// chipLabel returns the bus and the name of the chip's device, which stay the same after a reboot.
+// chipLabel returns the value for Sensor.Chip. It is built from the bus and the name of the chip's device, because these stay the same
+// after a reboot, unlike the number in hwmonN.
 func chipLabel(dir, name string) string {
 	device, err := filepath.EvalSymlinks(filepath.Join(dir, "device"))
 	if err == nil {

@@ -18,12 +18,12 @@ import (
 
 // The exit status of smartctl is a sum of these bits, and of others about the health of the disk.
 const (
-	badArguments  = 1 // also if it does not know the type of the device
-	notOpened     = 2 // or not identified
+	badArguments  = 1 // also set if smartctl does not know the type of the device
+	notOpened     = 2 // the device could not be opened or identified
 	commandFailed = 4
 )
 
-// exitAsleep is the exit status that smartctl is asked to use for a disk in standby.
+// exitAsleep is the exit status that smartctl is told to use for a disk in standby, with --nocheck=standby,3.
 const exitAsleep = 3
 
 // The messages of smartctl that say why it has read nothing.
@@ -56,17 +56,17 @@ func (a smartctlAnswer) message(pattern *lazyregexp.Regexp) string {
 	return ""
 }
 
-// A probe is the result of asking one device. Model and Serial are the kernel's if there is no Report.
+// A probe is the result of asking one device with smartctl. If there is no Report, Model and Serial come from the kernel.
 type probe struct {
 	Disk
 	kernelSerial string
 	usb          bool
-	controller   string // its PCI address
+	controller   string // the PCI address of the disk's controller
 	partialUse   bool   // a directory could not be read, so Use can be wrong
-	denied       string // the message, if the exporter may not open the device
+	denied       string // the message of smartctl if the exporter may not open the device, otherwise ""
 }
 
-// probe asks a device, which is one of all.
+// probe runs smartctl for one device, and derives the state of the disk. all is the whole result of smartctl --scan.
 func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scannedDevice) probe {
 	var p probe
 	p.Device = strings.ReplaceAll(strings.TrimPrefix(device.Name, "/dev/"), "/", "_")
@@ -77,9 +77,9 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 		p.Device += "_" + strings.ReplaceAll(kind, ",", "_")
 		p.Path += " -d " + kind
 	case readText(r.root, "sys/block", p.Device, "device/vendor") == "ATA":
-		kind = "sat" // smartctl could wake the disk to find this out
+		kind = "sat" // name the type, because smartctl's own detection could wake the disk
 	case kind == "scsi":
-		kind = "auto" // a USB bridge, for example
+		kind = "auto" // let smartctl detect the type: the device can be behind a USB bridge, for example
 	}
 
 	bus, _ := filepath.EvalSymlinks(filepath.Join(r.root, "sys/block", p.Device))
@@ -105,7 +105,8 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 		p.denied = answer.message(deniedMessage)
 	}
 
-	// USB adapters reject the commands of smartctl in many ways, while the kernel can use the disk.
+	// USB adapters reject the commands of smartctl with many different errors. If the kernel can still use the disk, it only lacks health
+	// data.
 	rejected := err == nil && p.State == DiskUnreadable && p.denied == ""
 	if p.usb && rejected && readText(r.root, "sys/block", p.Device, "device/state") == "running" {
 		p.State = DiskNoData
@@ -130,7 +131,7 @@ func (p *probe) setReport(output []byte) {
 		p.State = DiskOK
 	case err == nil && identified:
 		p.State = DiskNoData
-	default: // smartctl is told to continue after errors
+	default: // with --tolerance=verypermissive, smartctl also continues if the disk answers nothing
 		p.State = DiskUnreadable
 		return
 	}
@@ -139,19 +140,20 @@ func (p *probe) setReport(output []byte) {
 	p.Serial = report.Text("serial_number")
 }
 
-// querySMART runs smartctl for a disk, without waking it.
+// querySMART runs smartctl for one disk, without waking a disk that is in standby. kind and name are the device type and the device file
+// for smartctl.
 func (r *DiskReader) querySMART(ctx context.Context, d Disk, kind, name string) (smartctlAnswer, []byte, error) {
 	args := []string{"--info", "--health", "--attributes", "--tolerance=verypermissive", "--format=brief", "--log=error"}
 	rotational := readText(r.root, "sys/block", d.Device, "queue/rotational")
 	if rotational != "1" {
-		args = append(args, "--log=devstat,7") // the page with the wear
+		args = append(args, "--log=devstat,7") // page 7 of the device statistics has the wear of an SSD
 	}
 
 	run := func(nocheck string) (smartctlAnswer, []byte, error) {
 		return r.run(ctx, d.Path, slices.Concat(args, []string{"--nocheck=" + nocheck, "--device=" + kind, name})...)
 	}
 	if rotational == "0" {
-		return run("never") // nothing starts to turn, and some SSDs always report that they sleep
+		return run("never") // skip the standby check: an SSD has no motor to start, and some always report standby
 	}
 
 	answer, output, err := run(fmt.Sprintf("standby,%d", exitAsleep))
@@ -159,6 +161,7 @@ func (r *DiskReader) querySMART(ctx context.Context, d Disk, kind, name string) 
 		return answer, output, err
 	}
 
+	// The disk has not answered the request for its power mode, so it may be broken instead of asleep. Ask again without the check.
 	answer, output, err = run("never")
 	if err == nil && answer.Status.Exit == exitAsleep {
 		err = errors.New("the disk does not report its power mode")
@@ -190,7 +193,8 @@ func (r *DiskReader) isRemote(p probe, bus string) bool {
 	return remoteBus.MatchString(bus) || isNVMeOverFabrics
 }
 
-// isVirtual returns whether a local device without health data is no physical disk. bus is its path in /sys.
+// isVirtual reports whether a local device without health data is something other than a physical disk: the disk of a VM, an empty USB
+// drive, or a RAID volume. bus is the device's path in /sys.
 func (r *DiskReader) isVirtual(p probe, bus string, all []scannedDevice) bool {
 	dir := filepath.Join(r.root, "sys/block", p.Device)
 	if virtualVendor.MatchString(readText(dir, "device/vendor")) {
@@ -199,13 +203,15 @@ func (r *DiskReader) isVirtual(p probe, bus string, all []scannedDevice) bool {
 	if p.usb && readText(dir, "size") == "0" {
 		return true // a card reader, or the virtual drive of a BMC, without a medium
 	}
-	// The disks of a MegaRAID controller are /dev/bus/HOST. Its volumes answer, but have no health data.
+	// A volume of a MegaRAID controller answers, but has no health data. It needs none if smartctl lists the controller's physical disks,
+	// which appear as /dev/bus/N for the SCSI host N.
 	host := scsiHost.FindStringSubmatch(bus)
 	return host != nil && p.State == DiskNoData &&
 		slices.ContainsFunc(all, func(d scannedDevice) bool { return d.Name == "/dev/bus/"+host[1] })
 }
 
-// run returns the output of smartctl. If smartctl hangs for a disk, it is not started again for this disk.
+// run runs smartctl with args, and returns its parsed and its raw output. disk is the Path of the disk, or "" for a scan. While an
+// earlier smartctl for the same disk hangs, run starts no new one and returns an error.
 func (r *DiskReader) run(ctx context.Context, disk string, args ...string) (a smartctlAnswer, output []byte, err error) {
 	flight := r.running[disk]
 	if flight == nil {
@@ -218,7 +224,7 @@ func (r *DiskReader) run(ctx context.Context, disk string, args ...string) (a sm
 		defer cancel()
 		out, err := exec.CommandContext(limited, r.smartctl, append([]string{"--json=c"}, args...)...).Output()
 		var exit *exec.ExitError
-		if errors.As(err, &exit) && exit.Exited() { // the output has the exit status
+		if errors.As(err, &exit) && exit.Exited() { // an exit status other than 0 is no error here: the caller reads it from the JSON
 			err = nil
 		}
 		return out, err

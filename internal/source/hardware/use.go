@@ -19,7 +19,7 @@ const (
 	biosPartition = "21686148-6449-6e6f-744e-656564454649"
 )
 
-// The uses of a disk other than OSDs. The name of the pool or group follows.
+// The texts for the uses of a disk other than OSDs. usePool and useGroup are followed by the name of the pool or group.
 const (
 	useBoot  = "boot loader"
 	usePool  = "ZFS pool "
@@ -45,8 +45,8 @@ func namesIn(dir, prefix string) ([]string, error) {
 // osdFolder matches the name of the directory of an OSD.
 var osdFolder = lazyregexp.New(`^ceph-(\d+)$`)
 
-// findOSDs returns the OSDs of this node by the name of the block device that they use for data, DB or WAL. Beside an error, it returns
-// those that it has found.
+// findOSDs returns the OSDs of this node, such as osd.4, by the name of each block device that they use for data, DB or WAL. If it also
+// returns an error, the result can be incomplete.
 func (r *DiskReader) findOSDs() (map[string]string, error) {
 	all := map[string]string{}
 	parent := filepath.Join(r.root, "var/lib/ceph/osd")
@@ -68,7 +68,7 @@ func (r *DiskReader) findOSDs() (map[string]string, error) {
 			device, err := filepath.EvalSymlinks(filepath.Join(parent, folder, link))
 			if err == nil {
 				all[filepath.Base(device)] = osd.String()
-			} else if !errors.Is(err, fs.ErrNotExist) { // the volume of a dead disk can be gone
+			} else if !errors.Is(err, fs.ErrNotExist) { // a dangling link is no error: the volume of a dead disk can be gone
 				errs = append(errs, err)
 			}
 		}
@@ -76,14 +76,15 @@ func (r *DiskReader) findOSDs() (map[string]string, error) {
 	return all, cmp.Or(errs...)
 }
 
-// A useFinder collects what one disk is for.
+// A useFinder collects the uses of one disk.
 type useFinder struct {
 	reader *DiskReader
 	osds   map[string]string
 	uses   []string
 }
 
-// findUse returns what a disk is for. It reads only files in memory, so it works if the disk hangs. Beside an error, a part can be missing.
+// findUse returns what a disk is used for, such as "ZFS pool rpool, boot loader". It reads only sysfs and the database of udev, so it
+// works even if the disk hangs. If it also returns an error, the result can be incomplete.
 func (r *DiskReader) findUse(disk string, osds map[string]string) (string, error) {
 	f := useFinder{reader: r, osds: osds}
 	devices, err := r.blockDevices(disk)
@@ -128,7 +129,7 @@ func (f *useFinder) follow(dir string) error {
 	return err
 }
 
-// nvmePath is the part of a namespace's name that says on which path the controller is.
+// nvmePath matches the controller in the name of a multipath NVMe namespace: "c1n" in nvme0c1n1. The block device is called nvme0n1.
 var nvmePath = lazyregexp.New(`c\d+n`)
 
 // blockDevices returns the folders of a disk in /sys/block: one, or one for each namespace of an NVMe controller.
@@ -143,7 +144,7 @@ func (r *DiskReader) blockDevices(disk string) (names []string, err error) {
 	return names, err
 }
 
-// udev returns what udev knows of a block device.
+// udev returns the properties of a block device from the database of udev. number is its device number, as MAJOR:MINOR.
 func (r *DiskReader) udev(number string) map[string]string {
 	facts := map[string]string{}
 	for line := range strings.Lines(readText(r.root, "run/udev/data", "b"+number)) {

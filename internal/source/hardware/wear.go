@@ -6,8 +6,10 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// Wear returns the used part of the rated endurance. A hard disk has none. The values that a standard defines come first: those of
-// NVMe, of SCSI, and the device statistics of ATA. Attributes count only if their meaning is known.
+// Wear returns the used fraction of an SSD's rated endurance. It is unknown for a hard disk.
+//
+// Wear prefers the values that a standard defines: those of NVMe and SCSI, and the device statistics of ATA. Without them, it uses those
+// SMART attributes whose meaning is known for the disk's family.
 func (r Report) Wear() (ratio float64, known bool) {
 	for _, path := range []string{"nvme_smart_health_information_log.percentage_used", "scsi_percentage_used_endurance_indicator"} {
 		if percent, known := r.Number(path); known {
@@ -22,7 +24,7 @@ func (r Report) Wear() (ratio float64, known bool) {
 		return percent / 100, true
 	}
 
-	// Of several attributes the worst counts, because some stay at 100 for the whole life of the disk.
+	// If several attributes give the remaining life, the worst one counts, because some stay at 100 for the whole life of the disk.
 	family := r.Text("model_family") + " " + r.Model()
 	for _, a := range r.Attributes() {
 		if left, ok := lifeLeft(family, a); ok {
@@ -50,24 +52,26 @@ func (r Report) enduranceStatistic() (percent float64, known bool) {
 }
 
 var (
-	// remainingNames are given by smartctl only to models in its database.
+	// remainingNames are attributes with the remaining percentage. They can be trusted, because smartctl uses these names only for the
+	// models in its database.
 	remainingNames = []string{
 		"SSD_Life_Left", "Perc_Rated_Life_Remain", "Remaining_Lifetime_Perc", "Percent_Lifetime_Remain", "Lifetime_Left",
 		"PCT_Life_Remaining", "Lifetime_Remaining", "Percent_Life_Remaining",
 	}
-	// usedNames have the used percentage in the raw value.
+	// usedNames are attributes that have the used percentage in the raw value.
 	usedNames = []string{"Percent_Lifetime_Used", "Perc_Rated_Life_Used"}
-	// defaultNames are given to the attributes 177 and 233 of any SSD, whatever they count. On SSDs of WD, Media_Wearout_Indicator
-	// counts up or down, depending on the firmware.
+	// defaultNames are the names that smartctl gives to the attributes 177 and 233 of any SSD, whatever these count. So they can be
+	// trusted only for some families. For example, Media_Wearout_Indicator counts up or down on SSDs of WD, depending on the firmware.
 	defaultNames = []string{"Wear_Leveling_Count", "Media_Wearout_Indicator"}
 
-	// countsDown matches the families in which the attributes with default names go from 100 to 0.
+	// countsDown matches the families in which the attributes of defaultNames go from 100 down to 0.
 	countsDown = lazyregexp.New(`(?i)samsung|\bMZ7|intel|solidigm|\bSSDSC|plextor|RealSSD`)
 	// countsInRaw matches the families that have the remaining percentage in the raw value. Their normalized value can stay at 100.
 	countsInRaw = lazyregexp.New(`Phison|Silicon Motion`)
 )
 
-// lifeLeft returns the remaining percentage of the endurance, if the attribute is known to have it in this family of disks.
+// lifeLeft returns the remaining percentage of the endurance from the SMART attribute a. known is false unless the attribute is known to
+// hold this percentage in this family of disks.
 func lifeLeft(family string, a Report) (percent float64, known bool) {
 	name := a.Text("name")
 	value, hasValue := a.Number("value")
@@ -75,10 +79,10 @@ func lifeLeft(family string, a Report) (percent float64, known bool) {
 	raw, hasRaw := a.Number("raw.string")
 	switch {
 	case slices.Contains(remainingNames, name) && countsInRaw.MatchString(family):
-		unused := raw == 0 && value == 100
+		unused := raw == 0 && value == 100 // the disk does not maintain this attribute
 		return raw, hasRaw && raw <= 100 && !unused
 	case slices.Contains(remainingNames, name):
-		ambiguous := value == 100 && raw > 1 && raw < 100 // the raw value can be the used or the remaining part
+		ambiguous := value == 100 && raw > 1 && raw < 100 // the value is stuck at 100, and raw could be the used or the remaining part
 		return value, hasValue && !ambiguous
 	case slices.Contains(usedNames, name):
 		// raw is the used and value is the remaining percentage, so they must add up to about 100. The sum may be higher when the

@@ -11,33 +11,34 @@ const (
 
 func (p protocol) String() string { return [...]string{"none", "udp", "icmp"}[p] }
 
+// An outcome is the result of one probe.
 type outcome int
 
 const (
-	unsent   outcome = iota // this machine did not send it, or could not
+	unsent   outcome = iota // the probe was not sent, or this machine had an error
 	answered                // a valid reply arrived in time
 	missed                  // no valid reply arrived in time
 	refused                 // the peer is alive, but its port is closed
 )
 
 const (
-	maxUndecided  = 3  // rounds with both protocols before ICMP is chosen
-	retryUDPAfter = 10 // rounds with ICMP before the next UDP packet
-	maxMissed     = 3  // UDP packets that were missed in a row, while ICMP was answered as often, before ICMP is chosen
+	maxUndecided  = 3  // rounds that try both protocols at the start, before ICMP is chosen
+	retryUDPAfter = 10 // while ICMP is used, UDP is tried again once in this many rounds
+	maxMissed     = 3  // the chooser changes from UDP to ICMP after this many UDP losses in a row and as many ICMP answers
 )
 
-// A chooser chooses the protocol for a peer link.
+// A chooser chooses whether a peer link is measured with UDP or with ICMP.
 //
-// It chooses before each round, and only the packet of this protocol counts. If it chose afterwards, the protocol that was
-// answered, this would hide loss. Packets of the other protocol only influence later rounds.
+// The protocol is chosen before each round, and only the packet of that protocol counts as answered or lost. Choosing after the round
+// whichever protocol was answered would hide packet loss. A packet of the other protocol only influences the choice for later rounds.
 type chooser struct {
 	protocol protocol
-	rounds   int // with this protocol
+	rounds   int // the number of rounds since this protocol was chosen
 
-	hasKey    bool // UDP is possible
-	icmpWorks bool // ICMP was answered once, so that no answer means loss and not a firewall
+	hasKey    bool // there is a key for UDP probes; without it, only ICMP is possible
+	icmpWorks bool // ICMP was answered at least once, so a missing answer means loss and not a firewall
 
-	missed, icmpAnswers int // UDP packets missed in a row, and answers to ICMP since the first of them
+	missed, icmpAnswers int // UDP packets missed in a row, and ICMP answers since the first of these losses
 }
 
 func newChooser(hasKey bool) *chooser {
@@ -54,10 +55,11 @@ type plan struct {
 	counts    protocol
 }
 
+// plan returns the plan for the next round.
 func (c *chooser) plan() plan {
 	switch c.protocol {
 	case byUDP:
-		return plan{udp: true, icmp: c.missed > 0, counts: byUDP}
+		return plan{udp: true, icmp: c.missed > 0, counts: byUDP} // after a UDP loss, ICMP shows whether only UDP is affected
 	case byICMP:
 		isUDPRetryDue := c.rounds%retryUDPAfter == retryUDPAfter-1
 		p := plan{icmp: true, udp: c.hasKey && isUDPRetryDue}
@@ -69,6 +71,7 @@ func (c *chooser) plan() plan {
 	return plan{udp: true, icmp: true}
 }
 
+// update takes the outcomes of a round, and changes the protocol if necessary. It prefers UDP whenever UDP is answered.
 func (c *chooser) update(udp, icmp outcome) {
 	c.rounds++
 	if icmp == answered {
@@ -89,7 +92,8 @@ func (c *chooser) update(udp, icmp outcome) {
 		if icmp == answered {
 			c.icmpAnswers++
 		}
-		if c.missed >= maxMissed && c.icmpAnswers >= maxMissed { // the exporter hangs, or a firewall blocks UDP
+		// If ICMP works but UDP does not, the peer's exporter hangs, or a firewall blocks UDP.
+		if c.missed >= maxMissed && c.icmpAnswers >= maxMissed {
 			c.choose(byICMP)
 		}
 	case c.protocol == undecided && c.rounds >= maxUndecided:

@@ -16,7 +16,7 @@ import (
 
 var errNoICMP = errors.New("no permission to send ICMP echo requests: give the service CAP_NET_RAW, or add its group to the sysctl net.ipv4.ping_group_range")
 
-// openICMP returns the transport to the peer's kernel.
+// openICMP opens a transport that sends ICMP echo requests, which the peer's kernel answers.
 func openICMP(t target, rawICMP func(is4 bool) (*os.File, error)) (transport, error) {
 	s, err := openICMPSock(t, rawICMP)
 	if err != nil {
@@ -41,11 +41,11 @@ func openICMPSock(t target, rawICMP func(is4 bool) (*os.File, error)) (*sock, er
 	return s, err
 }
 
-// icmpCodec is the codec of ICMP echo. It recognizes replies by a nonce in their data: raw sockets get the replies to all
-// processes, and the kernel chooses the identifiers of ping sockets.
+// icmpCodec is the codec for ICMP echo. It recognizes its replies by a nonce in their data. The identifier in the ICMP header is not
+// enough: a raw socket receives the replies for all processes, and on a ping socket the kernel overwrites the identifier.
 type icmpCodec struct {
 	nonce          uint64
-	protocol       int // for parsing
+	protocol       int // the IP protocol number, which icmp.ParseMessage needs
 	echo, response icmp.Type
 }
 
@@ -69,10 +69,10 @@ func (c icmpCodec) reply(seq uint64, b []byte) (time.Duration, bool) {
 		return 0, false
 	}
 	e, ok := m.Body.(*icmp.Echo)
-	return 0, ok && bytes.HasPrefix(e.Data, c.data(seq)) // a full-size reply is longer
+	return 0, ok && bytes.HasPrefix(e.Data, c.data(seq)) // only the prefix, because a full-size probe has padding after it
 }
 
-// data has the size of a UDP probe, so that the packets of both protocols have about the same size.
+// data returns the payload of an echo request. It is as long as a UDP probe, so that both protocols send packets of about the same size.
 func (c icmpCodec) data(seq uint64) []byte {
 	b := make([]byte, packetSize)
 	binary.BigEndian.PutUint64(b, c.nonce)

@@ -21,7 +21,8 @@ import (
 
 // An Observer gets the measurements. Its methods are called concurrently.
 type Observer interface {
-	// Known is called when a peer link appears in the nodelist, and Forget when it disappears, or at the end.
+	// Known is called when a peer link appears in the nodelist. Forget is called when it disappears, and for each peer link when Run
+	// ends.
 	Known(peer string, link int)
 	Forget(peer string, link int)
 	// RTT or Lost is called after each probe that was sent.
@@ -29,14 +30,16 @@ type Observer interface {
 	Lost(peer string, link int)
 }
 
+// A Config has the settings of a Prober.
 type Config struct {
 	Interval time.Duration // between two probes of a peer link, and the time limit for the reply; default 1 s
-	Port     uint16        // UDP, the same on all nodes
+	Port     uint16        // the UDP port of the probes; it must be the same on all nodes
 	Reread   time.Duration // between two calls of Peers; default 30 s
 
-	// Peers returns the nodes of the cluster. After an error, the last ones are used.
+	// Peers returns the nodes of the cluster. If it fails, the Prober keeps measuring the nodes of the last successful call.
 	Peers func(ctx context.Context) (Topology, error)
-	// RawICMP is the function RawICMP, or calls it in a process with more rights.
+	// RawICMP opens a raw ICMP socket. It is this package's function RawICMP, or a wrapper that calls that function in a privileged
+	// process.
 	RawICMP  func(is4 bool) (*os.File, error)
 	Observer Observer
 	Log      *slog.Logger
@@ -46,18 +49,20 @@ type Config struct {
 const DefaultPort = 9921
 
 const (
-	readTimeout = 10 * time.Second // for Peers
-	retryAfter  = 5 * time.Second  // after an error of Peers or of a responder
+	readTimeout = 10 * time.Second // the time limit of Config.Peers
+	retryAfter  = 5 * time.Second  // the pause after an error of Config.Peers or of a responder
 )
 
+// A Prober measures all corosync links from this node to its peers, and answers the probes of the peers.
 type Prober struct {
 	Config
 	stats    *source.Stats
 	problems *problems
 	peers    *source.Flight[Topology]
-	active   atomic.Bool // Run has read the nodelist
+	active   atomic.Bool // Run is running, and its last read of the nodelist succeeded
 }
 
+// New returns a Prober. It measures nothing until Run is called.
 func New(cfg Config) *Prober {
 	cfg.Interval = cmp.Or(cfg.Interval, time.Second)
 	cfg.Reread = cmp.Or(cfg.Reread, 30*time.Second)
@@ -75,7 +80,8 @@ func (p *Prober) Status() source.Status {
 	return st
 }
 
-// Run measures until ctx ends, and returns nil.
+// Run measures until ctx ends, and returns nil. It reads the nodelist regularly, and restarts all measurements when the peer links or the
+// key have changed.
 func (p *Prober) Run(ctx context.Context) error {
 	var targets []target
 	var key Key
@@ -118,7 +124,8 @@ func (p *Prober) Run(ctx context.Context) error {
 	return nil
 }
 
-// announce tells the Observer which peer links have appeared and disappeared. The address of a peer link can change.
+// announce reports to the Observer which peer links have appeared and disappeared. It compares them by peer name and link number, so a
+// peer link whose address has changed stays the same one.
 func (p *Prober) announce(before, now []target) {
 	missing := func(all []target, t target) bool {
 		return !slices.ContainsFunc(all, func(o target) bool { return o.name == t.name && o.link == t.link })
@@ -154,22 +161,26 @@ func (p *Prober) start(ctx context.Context, targets []target, key Key) (stop fun
 	}
 }
 
-// problems has what does not work at the moment. It logs a problem once, and not for each probe and peer link.
+// problems has the current socket errors of all peer links and responders. It logs an error once, and not again for each probe and each
+// peer link that has the same error.
 type problems struct {
 	log   *slog.Logger
 	stats *source.Stats
 
 	mu      sync.Mutex
-	current map[problem]string // error text
+	current map[problem]string // the text of the error of each current problem
 }
 
-// A problem is something that does not work for a peer link or a responder.
+// A problem identifies an operation that fails. what is the operation, such as "send UDP probes from 10.0.0.1". who is the peer link or
+// the responder that does it.
 type problem struct{ what, who string }
 
 func newProblems(log *slog.Logger, stats *source.Stats) *problems {
 	return &problems{log: log, stats: stats, current: map[problem]string{}}
 }
 
+// set records the latest result of an operation: an error, or nil if it works. It logs an error unless the same operation already fails
+// with the same text, and it logs the recovery once the operation works for everyone.
 func (p *problems) set(what, who string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -203,7 +214,7 @@ func (p *problems) set(what, who string, err error) {
 	}
 }
 
-// remove removes a problem that does not matter any more.
+// remove forgets a problem without logging a recovery. It is for an operation that is no longer needed.
 func (p *problems) remove(what, who string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

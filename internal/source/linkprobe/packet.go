@@ -25,9 +25,11 @@ func DeriveKey(authkey []byte) Key {
 // Format hides the key from every verb of package fmt.
 func (Key) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("***")) }
 
+// MarshalText hides the key from encoders such as those of JSON and slog.
 func (Key) MarshalText() ([]byte, error) { return []byte("***"), nil }
 
-// The format of a packet, big endian. A reply is as long as its request, so it amplifies nothing.
+// The format of a packet, by byte offset. Numbers are big-endian. A reply is as long as its request, so the responder cannot be used to
+// amplify traffic.
 //
 //	0 magic "QLP"   8 sender node id    16 nonce of the requester   32 hold, ns (0 in a request)
 //	3 version 1    12 receiver node id  24 sequence                 40 HMAC-SHA256, first 24 bytes
@@ -58,6 +60,7 @@ type packet struct {
 	hold     time.Duration // in a reply: for how long the peer's process had the request
 }
 
+// seal encodes the packet and signs it with key.
 func (p packet) seal(key Key) []byte {
 	b := make([]byte, packetSize)
 	copy(b, magic[:])
@@ -71,7 +74,7 @@ func (p packet) seal(key Key) []byte {
 	return b
 }
 
-// open decodes b. It returns false if b is not valid, or was made with another key.
+// open checks the signature of b and decodes it. It returns false if b is no valid packet, or was signed with another key.
 func open(key Key, b []byte) (packet, bool) {
 	if len(key) == 0 || len(b) != packetSize || [4]byte(b) != magic {
 		return packet{}, false

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
+// A peerLink measures one corosync link to one peer.
 type peerLink struct {
 	target
 	interval time.Duration
@@ -20,7 +21,7 @@ type peerLink struct {
 
 	chooser   *chooser
 	udp, icmp connection
-	noAnswer  bool // it was logged that the peer does not answer
+	noAnswer  bool // the peer answers neither protocol, and this has been logged
 }
 
 func (p *Prober) newPeerLink(t target, key Key) *peerLink {
@@ -44,7 +45,7 @@ func (l *peerLink) run(ctx context.Context) {
 	defer l.problems.removeAll(l.String())
 	defer l.udp.close()
 	defer l.icmp.close()
-	// The peers are spread over the interval, so that their packets do not delay each other.
+	// Start after a random delay, so that the probes to different peers are spread over the interval and do not delay each other.
 	_ = wait.Sleep(ctx, rand.N(l.interval))
 	tick := time.NewTicker(l.interval)
 	defer tick.Stop()
@@ -93,14 +94,15 @@ func (l *peerLink) count(r result) {
 	}
 }
 
-// report logs changes and updates the problems of this machine.
+// report logs the changes that a round has brought, and records its socket errors in l.problems. before is the protocol that was chosen
+// before the round.
 func (l *peerLink) report(plan plan, before protocol, udp, icmp result) {
 	now := l.chooser.protocol
 	if plan.udp {
 		l.problems.set(l.udp.what, l.String(), udp.err)
 	}
 	switch {
-	case now != byICMP: // UDP works, so ICMP does not matter
+	case now != byICMP: // ICMP is not used for measuring, so its errors do not matter
 		l.problems.remove(l.icmp.what, l.String())
 	case plan.icmp:
 		l.problems.set(l.icmp.what, l.String(), icmp.err)
@@ -119,7 +121,7 @@ func (l *peerLink) report(plan plan, before protocol, udp, icmp result) {
 
 // A connection opens its transport for the first probe, and again after an error.
 type connection struct {
-	what      string // it does, for problems
+	what      string // names the operation in problems, such as "send UDP probes from 10.0.0.1"
 	open      func() (transport, error)
 	transport transport
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 )
 
+// A transport is an open socket that sends probes to one peer.
 type transport interface {
 	// probe sends a packet and waits up to timeout for the reply.
 	probe(ctx context.Context, timeout time.Duration) result
@@ -19,8 +20,8 @@ type transport interface {
 
 type result struct {
 	outcome outcome
-	rtt     time.Duration // if answered
-	err     error         // if unsent
+	rtt     time.Duration // set if the outcome is answered
+	err     error         // why the outcome is unsent; nil if no probe was planned
 }
 
 // A codec makes requests and recognizes their replies.
@@ -30,6 +31,7 @@ type codec interface {
 	reply(seq uint64, b []byte) (hold time.Duration, ok bool)
 }
 
+// A pinger is the transport for both protocols. It sends one request at a time, in the format of its codec.
 type pinger struct {
 	*sock
 	codec codec
@@ -37,7 +39,7 @@ type pinger struct {
 	buf   [512]byte
 }
 
-// drainTime is the time for reading replies from the socket's buffer after the timeout.
+// drainTime is the extra time after a timeout in which replies that are already in the socket's buffer are still read.
 const drainTime = 5 * time.Millisecond
 
 func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
@@ -52,7 +54,7 @@ func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
 	sent := time.Now()
 	_, err := p.Write(b)
 	if errors.Is(err, syscall.ECONNREFUSED) || isUnreachable(err) {
-		// This is the result of an earlier packet. The kernel has not sent the new one.
+		// The kernel reports the ICMP error for an earlier packet in the next write, and does not send the new packet. So write again.
 		sent = time.Now()
 		_, err = p.Write(b)
 	}
@@ -68,8 +70,9 @@ func (p *pinger) probe(ctx context.Context, timeout time.Duration) result {
 	return result{err: newSocketError("send a probe", err)}
 }
 
+// wait reads from the socket until the reply to the last request arrives, or until the timeout.
 func (p *pinger) wait(ctx context.Context, sent time.Time, timeout time.Duration) result {
-	late := false
+	late := false // the timeout has passed, and only the socket's buffer is still read
 	for {
 		d, err := p.recv(p.buf[:])
 		switch {
@@ -82,12 +85,12 @@ func (p *pinger) wait(ctx context.Context, sent time.Time, timeout time.Duration
 		case errors.Is(err, os.ErrDeadlineExceeded) && late:
 			return result{outcome: missed}
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			// The reply may have arrived in time, while this process did not get the CPU.
+			// The reply may have arrived in time, while this process did not get the CPU. So read what is in the buffer before giving up.
 			late = true
 			_ = p.SetDeadline(time.Now().Add(drainTime))
 		case errors.Is(err, syscall.ECONNREFUSED):
 			return result{outcome: refused}
-		case !isUnreachable(err): // that can be the result of an earlier packet
+		case !isUnreachable(err): // "unreachable" can be about an earlier packet, so that error does not end the wait
 			return result{err: newSocketError("receive a reply", err)}
 		}
 	}
@@ -102,9 +105,10 @@ func (p *pinger) match(d datagram, sent time.Time) (time.Duration, bool) {
 	return roundTrip(sent, time.Now(), d.at, hold), true
 }
 
-// roundTrip returns the round-trip time without the time that processes waited for the CPU. read is when this process read
-// the reply, received is the kernel's timestamp, and hold is the time that the peer's process had the request. received is
-// from the wall clock, so it is only used if it is between sent and read.
+// roundTrip returns the round-trip time without the time that the two processes waited for the CPU. read is when this process read the
+// reply, received is the kernel's timestamp of the reply, and hold is how long the peer's process had the request.
+//
+// received comes from the wall clock, which can jump. So it is used only if it lies between sent and read.
 func roundTrip(sent, read, received time.Time, hold time.Duration) time.Duration {
 	rtt := read.Sub(sent)
 	if kernel := received.Sub(sent); !received.IsZero() && kernel > 0 && kernel < rtt {
@@ -131,6 +135,7 @@ func openUDP(t target, port uint16, key Key) (transport, error) {
 	return &pinger{sock: s, codec: udpCodec{key: key, self: t.self, peer: t.id, link: uint8(t.link), nonce: newNonce()}}, nil
 }
 
+// udpCodec is the codec for the signed UDP probes that the peer's exporter answers.
 type udpCodec struct {
 	key        Key
 	self, peer uint32

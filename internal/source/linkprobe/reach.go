@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A Reach says which packets get to a peer and back. The values are those of a metric.
+// A Reach says which kinds of packets get to a peer and back. The numbers are exported as the value of a metric, so they must not change.
 type Reach int
 
 // The states of a peer.
@@ -26,11 +26,11 @@ const (
 	OnlySmall   Reach = 3 // small packets are answered, and full-size ones are lost
 )
 
-// A Path leads to a peer on a network of Ceph.
+// A Path is the route from this node to one peer on one network of Ceph.
 type Path struct {
 	Network, Peer string
 	Local         netip.Addr
-	Daemon        netip.AddrPort // of a daemon on the peer; it need not run
+	Daemon        netip.AddrPort // the address of a Ceph daemon on the peer; the daemon need not run
 }
 
 // A Reached is the state of a Path.
@@ -40,7 +40,8 @@ type Reached struct {
 	Answered      time.Time // when the peer last answered, or zero
 }
 
-// Losses count the full-size probes on a network. A peer that stops answering for longer is in neither number.
+// Losses count the full-size probes on a network, and those of them that were lost. They measure sporadic loss: the probes during a
+// longer outage of a peer are in neither number.
 type Losses struct{ Sent, Lost uint64 }
 
 const (
@@ -52,12 +53,13 @@ const (
 	onlyTCPPauseFactor = 10
 )
 
-// A ReachProber finds out which peers answer on the networks of Ceph, and to which packets. It sends ICMP, which the kernel of a
-// peer answers in full size, and also while no exporter runs there. If ICMP gets no answer, it connects to the port of a daemon: a
-// firewall that blocks that port also blocks Ceph. It is safe for concurrent use.
+// A ReachProber finds out which peers answer on the networks of Ceph, and to which packets. It is safe for concurrent use.
+//
+// It uses ICMP, because the kernel of a peer answers ICMP in full size, and even while no exporter runs there. If ICMP gets no answer, it
+// connects to the TCP port of a Ceph daemon. That separates a firewall which blocks only ICMP from one which blocks Ceph too.
 type ReachProber struct {
 	Interval time.Duration // between two probes of a path, and the time limit of each
-	// RawICMP is as in Config.
+	// RawICMP opens a raw ICMP socket, like Config.RawICMP.
 	RawICMP func(is4 bool) (*os.File, error)
 
 	mu      sync.Mutex
@@ -66,7 +68,8 @@ type ReachProber struct {
 	all     sync.WaitGroup
 }
 
-// Measure begins to measure these paths until ctx ends, and stops measuring all others.
+// Measure sets the paths that are measured. It starts to measure the new ones, until ctx ends, and stops measuring those that are not in
+// paths.
 func (p *ReachProber) Measure(ctx context.Context, paths []Path) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,7 +99,7 @@ func (p *ReachProber) Measure(ctx context.Context, paths []Path) {
 	}
 }
 
-// Wait returns when the measurements have ended. Their context must have ended.
+// Wait waits until all measurements have ended. The caller must first cancel the context that it has passed to Measure.
 func (p *ReachProber) Wait() { p.all.Wait() }
 
 // Results returns the paths whose state is known, and the losses of each network.
@@ -113,6 +116,7 @@ func (p *ReachProber) Results() (all []Reached, losses map[string]Losses) {
 	return all, losses
 }
 
+// A reachPath is a Path that is being measured. Its state is guarded by ReachProber.mu.
 type reachPath struct {
 	Path
 	stop     context.CancelFunc
@@ -121,6 +125,7 @@ type reachPath struct {
 	reachState
 }
 
+// run measures one path until ctx ends.
 func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 	t := target{local: r.Local, remote: r.Daemon.Addr()}
 	codec := &paddedCodec{icmpCodec: newICMPCodec(r.Local.Is4())}
@@ -149,7 +154,8 @@ func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 	}
 }
 
-// round sends a full-size packet, then a small one, then it connects. It ends with the first answer.
+// round tries three probes in turn, and stops at the first that is answered: a full-size ICMP packet, a small one, and a TCP connection.
+// known is false if an error of this machine leaves the result open.
 func (p *ReachProber) round(ctx context.Context, path Path, icmp *connection, codec *paddedCodec) (reach Reach, known bool) {
 	codec.full = true
 	large := icmp.probe(ctx, p.Interval)
@@ -159,7 +165,7 @@ func (p *ReachProber) round(ctx context.Context, path Path, icmp *connection, co
 
 	codec.full = false
 	if icmp.probe(ctx, p.Interval).outcome == answered {
-		return OnlySmall, large.outcome == missed
+		return OnlySmall, large.outcome == missed // known only if the full-size packet was really sent and lost
 	}
 
 	dialer := net.Dialer{Timeout: p.Interval, LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(path.Local, 0))}
@@ -179,17 +185,19 @@ func (p *ReachProber) round(ctx context.Context, path Path, icmp *connection, co
 	return Unreachable, isUnreachable(err) || timedOut
 }
 
-// A reachState changes only after several rounds with the same bad result.
+// A reachState is the reported state of a path. It becomes FullSize after one good round, but takes any other value only after several
+// rounds in a row with that result.
 type reachState struct {
 	reach Reach
 	known bool
 
-	last   Reach // result of the last round
-	rounds int   // with this result
-	missed int   // rounds since a full-size packet was answered
+	last   Reach // the result of the last round
+	rounds int   // the number of rounds in a row with the result last
+	missed int   // the number of rounds since a full-size packet was answered
 }
 
-// update takes the result of a round, and returns the probes that now count.
+// update takes the result of a round, and returns what to add to the Losses of the network. Lost probes are added only when a full-size
+// probe is answered again, because only then is it clear that the gap was short.
 func (s *reachState) update(now Reach, known bool) (counted Losses) {
 	if !known {
 		*s = reachState{}
@@ -229,11 +237,12 @@ func (s *reachState) update(now Reach, known bool) (counted Losses) {
 // A paddedCodec makes small ICMP requests, or ones of the size of the MTU.
 type paddedCodec struct {
 	icmpCodec
-	full bool
-	size int // of a full-size request without the IP header
+	full bool // the next request is a full-size one
+	size int  // the size of a full-size request, without the IP header
 }
 
-// request appends zeros, which do not change the checksum.
+// request returns an echo request, padded with zeros to c.size if c.full is set. Zeros do not change the ICMP checksum, so the checksum
+// of the small request stays valid.
 func (c *paddedCodec) request(seq uint64) []byte {
 	b := c.icmpCodec.request(seq)
 	if !c.full || c.size <= len(b) {
@@ -244,7 +253,7 @@ func (c *paddedCodec) request(seq uint64) []byte {
 	return padded
 }
 
-// A paddedPinger reads the MTU of its route before each probe, because that can change at any time.
+// A paddedPinger is a pinger for a paddedCodec. It reads the MTU of its route before each probe, because the MTU can change at any time.
 type paddedPinger struct {
 	pinger
 	codec *paddedCodec
@@ -260,9 +269,9 @@ func openPadded(t target, codec *paddedCodec, rawICMP func(is4 bool) (*os.File, 
 }
 
 func (p *paddedPinger) probe(ctx context.Context, timeout time.Duration) result {
-	const largestMTU = 16384 // only loopback interfaces have more
-	const deadRouteMTU = 68  // that of the kernel's blackhole device
-	header := 40
+	const largestMTU = 16384 // only loopback interfaces have a larger MTU
+	const deadRouteMTU = 68  // the MTU of the kernel's blackhole device, to which a removed route points
+	header := 40             // bytes in the IPv6 header
 	if p.is4 {
 		header = 20
 	}
@@ -270,7 +279,8 @@ func (p *paddedPinger) probe(ctx context.Context, timeout time.Duration) result 
 	if err != nil {
 		return result{err: err}
 	}
-	if mtu <= deadRouteMTU { // an IPv6 socket keeps its route after the interface was down; the error makes the caller open a new one
+	// An IPv6 socket keeps its removed route after the interface was down. The error makes the caller open a new socket.
+	if mtu <= deadRouteMTU {
 		return result{err: errors.New("the route of the socket was removed")}
 	}
 	p.codec.size = min(mtu, largestMTU) - header

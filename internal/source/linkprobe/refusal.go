@@ -8,20 +8,21 @@ import (
 	"time"
 )
 
-// onlyReset is the result of a round in which only a TCP reset came back. It is never the state of a path: the kernel answers like
-// this for a daemon that has ended, and so does a firewall with the action REJECT.
+// onlyReset is the result of a round in which the only answer was a TCP reset. It is never the state of a path, because a reset is
+// ambiguous: the peer's kernel sends one if the daemon has ended, and a firewall with the action REJECT sends one too.
 const onlyReset Reach = -1
 
-// cephDetectionTime is longer than Ceph needs to notice that a daemon has ended.
+// cephDetectionTime is an upper bound for the time that Ceph needs to notice that a daemon has ended.
 const cephDetectionTime = 45 * time.Second
 
-// A refusal follows the connections that a peer refuses in a row.
+// A refusal tracks a series of rounds in which the daemon's port answered only with a TCP reset.
 type refusal struct {
-	since      time.Time // zero if the last round had another result
-	byFirewall bool      // it stays if Ceph marks the daemon as down because of the firewall
+	since      time.Time // the start of the series; zero if the last round had another result
+	byFirewall bool      // a firewall sends the resets; this stays set when Ceph then marks the daemon down
 }
 
-// interpret returns what the result of a round says about the path.
+// interpret translates the result of a round for reachState.update. onlyReset becomes Unreachable if a firewall is known to send the
+// resets, and unknown otherwise. Other results are returned unchanged, and end the series.
 func (r *refusal) interpret(result Reach, known bool, now time.Time) (Reach, bool) {
 	switch result {
 	case onlyReset:
@@ -37,8 +38,8 @@ func (r *refusal) interpret(result Reach, known bool, now time.Time) (Reach, boo
 	return result, known
 }
 
-// NoteListening takes the addresses of the daemons that run now, as Ceph reports. If such a port keeps refusing connections, a
-// firewall blocks it.
+// NoteListening takes the addresses of the daemons that Ceph reports as running. If the port of such a daemon has refused connections for
+// longer than Ceph needs to notice a dead daemon, a firewall must be blocking it. Its path then counts as unreachable.
 func (p *ReachProber) NoteListening(ctx context.Context, daemons []netip.AddrPort, now time.Time) {
 	for _, r := range p.refusedPaths(now) {
 		if slices.Contains(daemons, r.Daemon) && p.localDaemonsListen(ctx, r.Local, daemons) {
@@ -49,7 +50,7 @@ func (p *ReachProber) NoteListening(ctx context.Context, daemons []netip.AddrPor
 	}
 }
 
-// refusedPaths returns the paths that have been refused for long, without a known cause.
+// refusedPaths returns the paths that have been refused for longer than cephDetectionTime, and not yet attributed to a firewall.
 func (p *ReachProber) refusedPaths(now time.Time) (all []*reachPath) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,8 +62,9 @@ func (p *ReachProber) refusedPaths(now time.Time) (all []*reachPath) {
 	return all
 }
 
-// localDaemonsListen checks Ceph's list on this node, where no firewall is in the way. If all OSDs end together, none reports the others,
-// and they stay up in the map for 15 minutes.
+// localDaemonsListen reports whether each of the daemons at this node's address local accepts a connection. No firewall is in the way
+// there, so this tests whether Ceph's list of running daemons can be trusted. The list can be wrong: if all OSDs end together, none is
+// left to report the others, and they stay up in the OSD map for 15 minutes.
 func (p *ReachProber) localDaemonsListen(ctx context.Context, local netip.Addr, daemons []netip.AddrPort) bool {
 	dialer := net.Dialer{Timeout: p.Interval}
 	for _, daemon := range daemons {
@@ -78,7 +80,8 @@ func (p *ReachProber) localDaemonsListen(ctx context.Context, local netip.Addr, 
 	return true
 }
 
-// inherit keeps the state of a path if only the port has changed. An OSD takes a new one when it is marked as down.
+// inherit copies the state from an earlier path to the same peer address on the same network. So the state survives a change of the
+// daemon's port: an OSD binds to a new port after Ceph has marked it down.
 func (r *reachPath) inherit(earlier []*reachPath) {
 	for _, old := range earlier {
 		if old.Network == r.Network && old.Daemon.Addr() == r.Daemon.Addr() {

@@ -7,23 +7,23 @@ import (
 )
 
 const (
-	// The limit of the replies to one socket of a peer. It sends one probe per interval. After a restart, or with a shorter
-	// interval, it needs more for a moment.
+	// The rate limit for the replies to one socket of a peer. A peer normally sends one probe a second. The limit leaves room for a
+	// restart of the peer, and for a peer with a shorter interval.
 	repliesPerSecond = 20
-	maxReplies       = 40 // at once
+	maxReplies       = 40 // the size of a burst
 
-	// maxSenders is the number of sockets of a peer that are remembered. A peer uses one at a time. The others are old, or
-	// their packets were recorded and are replayed.
+	// maxSenders is how many sockets of one peer are remembered. A peer uses only one socket at a time. The other entries are its earlier
+	// sockets, or come from recorded packets that someone replays.
 	maxSenders = 16
 )
 
-// senders are the sockets of one peer, by nonce. Each has its own rate limit, and a packet is answered only once. So
-// replayed packets do not use up the limit of the real ones, which would look like packet loss.
+// senders has the sockets of one peer, by their nonce. Each socket has its own rate limit, and each packet is answered only once. This
+// keeps replayed packets from using up the limit for the real ones, which would look like packet loss to the peer.
 type senders map[uint64]*sender
 
 type sender struct {
-	last     uint64 // highest sequence number
-	seen     uint64 // bit n: last-n has arrived
+	last     uint64 // the highest sequence number that has arrived
+	seen     uint64 // bit n is set if the sequence number last-n has arrived
 	limit    *rate.Limiter
 	lastUsed time.Time
 }
@@ -58,7 +58,8 @@ func (all senders) removeOldest() {
 	delete(all, oldestNonce)
 }
 
-// isNew returns whether seq arrives for the first time. Packets can overtake each other by less than 64.
+// isNew records seq, and reports whether it arrives for the first time. Packets may arrive out of order, but one that is 64 or more
+// behind the newest counts as already seen.
 func (s *sender) isNew(seq uint64) bool {
 	if s.seen == 0 || seq > s.last {
 		s.seen = s.seen<<(seq-s.last) | 1

@@ -27,7 +27,7 @@ type client struct {
 	id      uint32
 	name    string
 	senders senders
-	warned  bool // that its packets have another key
+	warned  bool // a warning about invalid packets from this peer has been logged
 }
 
 func newResponder(self uint32, link int, local netip.AddrPort, targets []target, key Key, problems *problems) *responder {
@@ -67,14 +67,14 @@ func (r *responder) serve(ctx context.Context) error {
 	defer context.AfterFunc(ctx, s.close)()
 	r.report(nil)
 
-	var buf [packetSize + 1]byte // a packet that is too long fills it
+	var buf [packetSize + 1]byte // one byte more than a packet, so that a longer datagram is not cut to a valid size
 	for {
 		d, err := s.recv(buf[:])
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case errors.Is(err, syscall.ECONNREFUSED) || isUnreachable(err):
-			continue // an earlier reply did not arrive
+			continue // this ICMP error is about an earlier reply, and the socket still works
 		case err != nil:
 			return newSocketError("receive probes on "+r.local.String(), err)
 		}
@@ -85,7 +85,8 @@ func (r *responder) serve(ctx context.Context) error {
 	}
 }
 
-// reply returns the reply to a probe, or nil if it is not valid.
+// reply returns the reply to a probe. It returns nil if the probe is not from a known peer, is not valid, was already answered, or
+// exceeds the rate limit.
 func (r *responder) reply(d datagram) []byte {
 	from := r.clients[d.from.Addr().Unmap()]
 	if from == nil {

@@ -20,11 +20,11 @@ const (
 	pingSock sockKind = "ping ICMP" // needs a group in the sysctl net.ipv4.ping_group_range
 )
 
-// A sock is a socket that also returns when the kernel received a packet.
+// A sock is a socket whose method recv also returns the time at which the kernel received each packet.
 type sock struct{ net.Conn }
 
 type datagram struct {
-	data []byte // in the buffer of recv
+	data []byte // points into the buffer that was passed to recv
 	from netip.AddrPort
 	at   time.Time // when the kernel received it; zero if not known
 }
@@ -41,7 +41,7 @@ func openSock(kind sockKind, local, remote netip.AddrPort) (*sock, error) {
 	return useSock(file, kind, local, remote)
 }
 
-// useSock is openSock for a socket that is open. It closes file.
+// useSock is like openSock, but uses the existing socket in file. It closes file, and the result has its own descriptor.
 func useSock(file *os.File, kind sockKind, local, remote netip.AddrPort) (*sock, error) {
 	defer file.Close()
 	if err := setUp(file, kind, local, remote); err != nil {
@@ -85,7 +85,8 @@ type socketError struct {
 	err       error
 }
 
-// newSocketError removes the addresses that package net adds, so that the same problem of all peers is logged once.
+// newSocketError returns the error of a socket operation, without the addresses that package net adds. The same error then has the same
+// text for all peers, and is logged only once.
 func newSocketError(operation string, err error) error {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		err = errno

@@ -30,7 +30,8 @@ func newSocket(kind sockKind, is4 bool) (*os.File, error) {
 	return os.NewFile(uintptr(fd), string(kind)), nil
 }
 
-// setUp sets the options and addresses of a socket. Package net cannot do this for ping sockets.
+// setUp sets the options of a socket, binds it, and connects it if remote is valid. It uses system calls, because package net cannot do
+// this for ping sockets.
 func setUp(file *os.File, kind sockKind, local, remote netip.AddrPort) error {
 	raw, err := file.SyscallConn()
 	if err != nil {
@@ -56,7 +57,7 @@ func setUpFD(fd int, kind sockKind, local, remote netip.AddrPort) error {
 	}
 	if remote.IsValid() {
 		if err := unix.Connect(fd, sockaddr(remote)); err != nil {
-			// Without the remote address, so that the same problem of all peers is logged once.
+			// The text leaves out the remote address, so that it is the same for all peers and is logged only once.
 			return newSocketError(fmt.Sprintf("connect a %s socket of %v", kind, local.Addr()), err)
 		}
 	}
@@ -66,8 +67,8 @@ func setUpFD(fd int, kind sockKind, local, remote netip.AddrPort) error {
 // onlyEchoReplies sets a filter, so that other ICMP packets of the peer do not wake this process.
 func onlyEchoReplies(fd int, is4 bool) error {
 	if is4 {
-		const icmpFilter, echoReply = 1, 0 // linux/icmp.h: ICMP_FILTER, ICMP_ECHOREPLY; a bit that is set blocks
-		return unix.SetsockoptInt(fd, unix.SOL_RAW, icmpFilter, ^(1 << echoReply))
+		const icmpFilter, echoReply = 1, 0                                         // ICMP_FILTER and ICMP_ECHOREPLY in linux/icmp.h
+		return unix.SetsockoptInt(fd, unix.SOL_RAW, icmpFilter, ^(1 << echoReply)) // each set bit blocks one ICMP type
 	}
 	const echoReply = 129 // ICMPV6_ECHO_REPLY
 	var f unix.ICMPv6Filter
@@ -78,13 +79,14 @@ func onlyEchoReplies(fd int, is4 bool) error {
 	return unix.SetsockoptICMPv6Filter(fd, unix.IPPROTO_ICMPV6, unix.ICMPV6_FILTER, &f)
 }
 
+// receiveTime returns the kernel's receive timestamp from the control messages of a packet, or zero if there is none.
 func receiveTime(control []byte) time.Time {
 	messages, err := unix.ParseSocketControlMessage(control)
 	if err != nil {
 		return time.Time{}
 	}
 	for _, m := range messages {
-		// A struct timespec. It is shorter on 32-bit machines, which are not supported.
+		// The data is a struct timespec with two 64-bit fields. On 32-bit machines it is shorter, but these are not supported.
 		if m.Header.Level == unix.SOL_SOCKET && m.Header.Type == unix.SCM_TIMESTAMPNS && len(m.Data) == 16 {
 			return time.Unix(int64(binary.NativeEndian.Uint64(m.Data)), int64(binary.NativeEndian.Uint64(m.Data[8:])))
 		}
@@ -110,7 +112,7 @@ func (s *sock) unfragmentedMTU(is4 bool) (mtu int, err error) {
 		return 0, err
 	}
 	controlErr := raw.Control(func(fd uintptr) {
-		if err = unix.SetsockoptInt(int(fd), level, discover, unix.IP_PMTUDISC_DO); err == nil { // the same number for IPv6
+		if err = unix.SetsockoptInt(int(fd), level, discover, unix.IP_PMTUDISC_DO); err == nil { // IPV6_PMTUDISC_DO has the same value
 			mtu, err = unix.GetsockoptInt(int(fd), level, option)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Nodes run Linux. On other systems, the program only operates clusters.
+// These stubs let the program build on other systems than Linux. There it only operates remote clusters, and never probes links.
 
 func newSocket(sockKind, bool) (*os.File, error) { return nil, errors.ErrUnsupported }
 

@@ -13,23 +13,26 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
+// A Peer is another node of the cluster, with its ring addresses.
 type Peer struct {
 	ID    uint32
 	Name  string
 	Links map[int]netip.Addr // by link number
 }
 
+// A Topology has the ring addresses of this node and of its peers.
 type Topology struct {
-	Self      uint32
+	Self      uint32 // the node ID of this node
 	SelfLinks map[int]netip.Addr
 	Peers     []Peer // without this node
-	Key       Key    // nil: only ICMP is used
+	Key       Key    // signs the UDP probes; if nil, only ICMP is used
 
-	// Unresolved has the ring addresses that are host names without an address.
+	// Unresolved has a message for each ring address that is a host name and could not be resolved.
 	Unresolved []string
 }
 
-// BuildTopology returns the Topology for the nodes of corosync.conf. local shows which node this is.
+// BuildTopology returns the Topology for the nodes of corosync.conf. local has the addresses of this machine: the node with one of these
+// as a ring address is this node.
 func BuildTopology(ctx context.Context, nodes []corosync.ConfNode, local []netip.Addr, lookup func(ctx context.Context, host string) ([]netip.Addr, error)) (Topology, error) {
 	var t Topology
 	self := ""
@@ -64,6 +67,7 @@ func BuildTopology(ctx context.Context, nodes []corosync.ConfNode, local []netip
 	return t, nil
 }
 
+// LocalAddrs returns the addresses of all interfaces of this machine.
 func LocalAddrs() ([]netip.Addr, error) {
 	nets, err := net.InterfaceAddrs()
 	if err != nil {
@@ -78,7 +82,7 @@ func LocalAddrs() ([]netip.Addr, error) {
 	return out, nil
 }
 
-// Resolve returns the address of a ring address, which can be a host name. It prefers IPv4, like corosync on Proxmox VE.
+// Resolve returns the IP address for a ringX_addr, which can be a host name. It prefers IPv4, like corosync on Proxmox VE.
 func Resolve(ctx context.Context, ring string, lookup func(ctx context.Context, host string) ([]netip.Addr, error)) (netip.Addr, error) {
 	if a, err := netip.ParseAddr(ring); err == nil {
 		return a.Unmap(), nil
@@ -99,6 +103,7 @@ func Resolve(ctx context.Context, ring string, lookup func(ctx context.Context, 
 	return addrs[0].Unmap(), nil
 }
 
+// A target is one corosync link to one peer. id and name are those of the peer, and self is the ID of this node.
 type target struct {
 	id            uint32
 	name          string

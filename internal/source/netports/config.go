@@ -14,20 +14,21 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
-// A config has the entries of /etc/network/interfaces and of the files that it includes, by name.
+// A config has the interfaces in /etc/network/interfaces and in the files that it includes, by name.
 type config map[string]*entry
 
+// An entry is the configuration of one interface.
 type entry struct {
-	auto      bool // it is started at boot
-	virtual   bool // it is created when it is started
-	lower     []string
+	auto      bool     // the interface is started at boot
+	virtual   bool     // the interface is no physical port: it is created when it is started
+	lower     []string // the interfaces directly below this one, such as the ports of a bridge
 	addresses []netip.Addr
 }
 
-// maxFiles ends a loop of files that include each other.
+// maxFiles limits the number of files that are read, so that files which include each other cause no endless loop.
 const maxFiles = 100
 
-// readConfig returns no entries if the file does not exist.
+// readConfig reads an interfaces file and the files that it includes. If the file does not exist, the config is empty.
 func readConfig(name string) (config, error) {
 	c := config{}
 	files := []string{name}
@@ -53,8 +54,9 @@ func readConfig(name string) (config, error) {
 	return c, nil
 }
 
+// findOrAddEntry returns the entry of an interface, and creates it if there is none.
 func (c config) findOrAddEntry(name string) *entry {
-	name, _, _ = strings.Cut(name, ":") // eno1:0 is a further address of eno1
+	name, _, _ = strings.Cut(name, ":") // an alias such as eno1:0 only adds an address to eno1
 	if c[name] == nil {
 		c[name] = &entry{}
 	}
@@ -63,7 +65,7 @@ func (c config) findOrAddEntry(name string) *entry {
 
 // parse adds the entries of a file, and returns the patterns of the files that it includes.
 func (c config) parse(text string) (includes []string) {
-	current, name := &entry{}, ""
+	current, name := &entry{}, "" // the last "iface" stanza; options before the first one are discarded
 	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
 		line, _, _ = strings.Cut(line, "#")
 		words := strings.Fields(line)
@@ -93,6 +95,7 @@ func (c config) parse(text string) (includes []string) {
 	return includes
 }
 
+// set applies one option of an "iface" stanza.
 func (e *entry) set(key string, values []string) {
 	switch key {
 	case "address":
@@ -112,7 +115,8 @@ func (e *entry) set(key string, values []string) {
 
 var portName = regexp.MustCompile(`^[\w.-]+$`)
 
-// portNames leaves out the patterns in a list of ports. They need not match anything.
+// portNames returns the plain interface names in a list of ports. It leaves out keywords and patterns, because a pattern that matches no
+// interface is no missing port.
 func portNames(words []string) (names []string) {
 	for i, word := range words {
 		isPattern := i > 0 && slices.Contains([]string{"regex", "glob"}, words[i-1])
@@ -133,10 +137,10 @@ func (c config) startedAtBoot() (names []string) {
 	return names
 }
 
-// vlanName matches a VLAN that needs no entry: eno1.50.
+// vlanName matches a name such as eno1.50, which defines a VLAN on eno1 without any option.
 var vlanName = regexp.MustCompile(`^(.+)\.\d+$`)
 
-// below returns the interfaces that are configured right below one.
+// below returns the interfaces that are configured directly below an interface: the ports of a bridge or bond, or the parent of a VLAN.
 func (c config) below(name string) []string {
 	if e := c[name]; e != nil && e.lower != nil {
 		return e.lower
@@ -147,7 +151,8 @@ func (c config) below(name string) []string {
 	return nil
 }
 
-// ports returns the physical ports that are configured at and below an interface.
+// ports returns the physical ports that are configured below an interface, at any depth, or the interface itself if it is a physical
+// port. It does not check whether they exist.
 func (c config) ports(name string) (all []Missing) {
 	seen := map[string]bool{}
 	queue := []Missing{{Name: name}}
@@ -173,7 +178,8 @@ func (c config) ports(name string) (all []Missing) {
 	return all
 }
 
-// interfaceFor returns the interface that gets an address of a network at boot, or "".
+// interfaceFor returns the interface that is configured to get an address in a network at boot, and that address. The name is "" if there
+// is no such interface.
 func (c config) interfaceFor(u Use) (string, netip.Addr) {
 	for _, name := range c.startedAtBoot() {
 		if i := slices.IndexFunc(c[name].addresses, u.contains); i >= 0 {

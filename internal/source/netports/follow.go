@@ -24,15 +24,16 @@ const maxDepth = 8
 // guestPort matches the names that Proxmox VE gives to the ports of guests and their firewalls.
 var guestPort = regexp.MustCompile(`^(tap|veth|fwpr|fwln)\d+[ip]\d+$`)
 
-// A path is what is below an interface.
+// A path is the result of following an interface down to its physical ports.
 type path struct {
 	ports   []string
-	missing []string // ports that do not exist
-	works   bool     // at least one port
-	unknown Unknown
-	faults  []string
+	missing []string // ports that are configured, but do not exist
+	works   bool     // at least one port can carry traffic
+	unknown Unknown  // why some ports could not be found or read; "" if all could
+	faults  []string // a text for each port or interface that carries no traffic
 }
 
+// join adds a parallel path to p, such as another port of the same bond.
 func (p *path) join(other path) {
 	for _, name := range other.ports {
 		if !slices.Contains(p.ports, name) {
@@ -51,12 +52,13 @@ func (p *path) join(other path) {
 	}
 }
 
-// attributes are the values of /sys/class/net/NAME that were asked for. Those that cannot be read are nil.
+// attributes are values from the files in /sys/class/net/NAME. A field is nil if it was not requested or could not be read.
 type attributes struct {
 	Flags, Type, Index, Link, MTU, Carrier, CarrierChanges, Speed *int64
 }
 
-// follow returns the ports at and below an interface. bond is the bond that it is a port of, or "".
+// follow follows an interface down to its physical ports, and adds the ports and bonds on the way to the Snapshot. bond is the bond that
+// device is a port of, or "".
 func (w *walk) follow(device, bond string, depth int) path {
 	a := w.attributes(device, "flags", "type", "ifindex", "iflink")
 	if a.Flags == nil || depth > maxDepth {
@@ -92,6 +94,7 @@ func (w *walk) follow(device, bond string, depth int) path {
 	return p
 }
 
+// followBridge follows the ports of a bridge that can lead to a physical port. It skips the ports of guests and other virtual ports.
 func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 	hasVirtual := false
 	for _, name := range lower {
@@ -115,6 +118,7 @@ func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 	return p
 }
 
+// followBond follows all ports of a bond, and adds the bond to the Snapshot.
 func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 	b := Bond{Name: bond, Ports: len(lower)}
 	for _, name := range lower {
@@ -125,6 +129,7 @@ func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 		p.join(port)
 	}
 
+	// A bond in broadcast mode is a mesh: the cable of each port ends at another node.
 	if strings.HasPrefix(w.text(bond, "bonding/mode"), "broadcast") {
 		w.markDirect(lower)
 	}
@@ -139,6 +144,7 @@ func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 	return p
 }
 
+// addPort adds a physical port to the Snapshot, unless it is already there, and returns the path that consists of this port.
 func (w *walk) addPort(name, bond string, a attributes) path {
 	i := slices.IndexFunc(w.Ports, func(p Port) bool { return p.Name == name })
 	if i < 0 {
@@ -168,7 +174,7 @@ func (w *walk) readPort(name, bond string, isOn bool) Port {
 	}
 
 	switch {
-	case !isOn: // the kernel refuses to read the carrier then
+	case !isOn: // the kernel does not report the carrier of a port that is switched off
 		p.Fault = name + " is switched off"
 		return p
 	case p.Carrier != nil && *p.Carrier == 0:
@@ -178,7 +184,7 @@ func (w *walk) readPort(name, bond string, isOn bool) Port {
 		p.Fault = w.bondFault(name, bond)
 	}
 
-	if speed := w.attributes(name, "speed").Speed; speed != nil && *speed > 0 { // -1 is unknown
+	if speed := w.attributes(name, "speed").Speed; speed != nil && *speed > 0 { // the kernel reports -1 if the speed is unknown
 		p.Speed = speed
 	}
 	return p
@@ -189,7 +195,7 @@ func (w *walk) bondFault(name, bond string) string {
 	if status := w.text(name, "bonding_slave/mii_status"); status != "" && status != "up" {
 		return name + " does not work in " + bond
 	}
-	// With LACP, a bond uses only the ports of one aggregator. Other modes have no such numbers.
+	// An LACP bond uses only the ports of its active aggregator. In other bond modes, these two files have no numbers.
 	own, active := w.number(name, "bonding_slave/ad_aggregator_id"), w.number(bond, "bonding/ad_aggregator")
 	if own != nil && active != nil && *own != *active && !w.hasLACPPartner(name) {
 		return name + " gets no LACP answer from the switch"
@@ -197,7 +203,8 @@ func (w *walk) bondFault(name, bond string) string {
 	return ""
 }
 
-// hasLACPPartner reports whether a switch answers LACP on a port. If that is a second switch, the port is a standby on purpose.
+// hasLACPPartner reports whether a switch answers LACP on a port, or whether that is unknown. A port that has a partner but is outside
+// the active aggregator is no fault: it leads to a second switch, and is a standby on purpose.
 func (w *walk) hasLACPPartner(name string) bool {
 	const defaulted = 0x40 // LACP_STATE_DEFAULTED: the port has received nothing
 	state := w.number(name, "bonding_slave/ad_actor_oper_port_state")
@@ -208,16 +215,17 @@ func (w *walk) file(device, name string) string {
 	return filepath.Join(w.Sys, "class/net", device, name)
 }
 
-// has reports whether an interface has a file or folder. With "", it reports whether the interface exists.
+// has reports whether the sysfs directory of an interface has a file or directory. If name is "", it reports whether the interface
+// exists.
 func (w *walk) has(device, name string) bool {
 	_, err := os.Lstat(w.file(device, name))
 	return err == nil
 }
 
-// lower returns the interfaces right below one: the ports of a bridge or bond, or the interface of a VLAN.
+// lower returns the interfaces that the kernel has directly below an interface: the ports of a bridge or bond, or the parent of a VLAN.
 func (w *walk) lower(device string) (names []string) {
 	entries, err := os.ReadDir(w.file(device, ""))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // it can be removed at any time
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a missing directory is no error: an interface can be removed at any time
 		w.fail(err)
 	}
 	for _, e := range entries {
@@ -228,7 +236,8 @@ func (w *walk) lower(device string) (names []string) {
 	return names
 }
 
-// text returns a value that package procfs does not read, or "" if the driver does not have it.
+// text returns the content of a sysfs file of an interface, or "" if the driver does not provide it. It is for the files that the library
+// procfs does not read.
 func (w *walk) text(device, name string) string {
 	text, err := os.ReadFile(w.file(device, name))
 	if err != nil {

@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// attributes reads only some files of an interface, because others ask its driver and take long.
+// attributes reads only the named sysfs files of an interface. Reading all of them would be slow, because some query the driver.
 func (w *walk) attributes(device string, names ...string) attributes {
 	var i sysfs.NetClassIface
 	for _, name := range names {
-		// Drivers answer with many different errors while a port is reset. The value is unknown then.
+		// Errors are ignored, and leave the value nil: while a port is reset, drivers fail with many different errors.
 		_ = sysfs.ParseNetClassAttribute(w.file(device, ""), name, &i)
 	}
 	return attributes{
@@ -28,7 +28,8 @@ func (w *walk) attributes(device string, names ...string) attributes {
 	}
 }
 
-// kernelAddresses needs one request. Package net would list all addresses again for each interface, and each guest has one.
+// kernelAddresses returns the addresses of all interfaces with one netlink request. Package net would repeat the full list for each
+// interface, which is slow on a node with an interface for each guest.
 func kernelAddresses() (all []Address, err error) {
 	answer, err := syscall.NetlinkRIB(syscall.RTM_GETADDR, syscall.AF_UNSPEC)
 	if err != nil {
@@ -39,6 +40,7 @@ func kernelAddresses() (all []Address, err error) {
 		return nil, err
 	}
 
+	// This socket is only used for the ioctl that returns the name of an interface.
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
@@ -59,15 +61,16 @@ func kernelAddresses() (all []Address, err error) {
 		}
 
 		var request unix.Ifreq
-		request.SetUint32(binary.NativeEndian.Uint32(m.Data[4:]))   // ifa_index
-		if unix.IoctlIfreq(fd, unix.SIOCGIFNAME, &request) == nil { // else the interface has just been removed
+		request.SetUint32(binary.NativeEndian.Uint32(m.Data[4:]))   // the field ifa_index of struct ifaddrmsg
+		if unix.IoctlIfreq(fd, unix.SIOCGIFNAME, &request) == nil { // fails if the interface has just been removed
 			all = append(all, Address{Device: request.Name(), Addr: addr})
 		}
 	}
 	return all, nil
 }
 
-// localAddress prefers IFA_LOCAL, because IFA_ADDRESS is the other end of a point-to-point link.
+// localAddress returns the address of this machine in a netlink message. It prefers the attribute IFA_LOCAL, because on a point-to-point
+// link IFA_ADDRESS is the address of the other end.
 func localAddress(m syscall.NetlinkMessage) (addr netip.Addr, err error) {
 	all, err := syscall.ParseNetlinkRouteAttr(&m)
 	for _, a := range all {
@@ -79,10 +82,11 @@ func localAddress(m syscall.NetlinkMessage) (addr netip.Addr, err error) {
 	return addr, err
 }
 
-// kernelHasName is false only if the kernel answers that no interface has the name.
+// kernelHasName reports whether an interface has this name or alternative name. In doubt it returns true, so that no port is wrongly
+// reported as missing.
 func kernelHasName(name string) bool {
 	request, err := unix.NewIfreq(name)
-	if err != nil { // only an alternative name can be that long, and this request cannot find it
+	if err != nil { // the name is too long for the ioctl, but it can still be an alternative name
 		return true
 	}
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)

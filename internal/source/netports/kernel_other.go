@@ -4,7 +4,7 @@ package netports
 
 import "errors"
 
-// Nodes run Linux. On other systems, the program only operates clusters.
+// These stubs let the program build on other systems than Linux. There it only operates remote clusters, and never reads its own ports.
 
 func (w *walk) attributes(string, ...string) attributes { return attributes{} }
 

@@ -9,12 +9,13 @@ import (
 	"strings"
 )
 
-// A Use is a network that the node uses.
+// A Use is a network that the node uses, such as a corosync link or a network of Ceph.
 type Use struct {
 	Name string
-	// Prefixes contain the address of the node, if it has one.
+	// Prefixes are the subnets of the network. Any address of the node in one of them is its address in this network.
 	Prefixes []netip.Prefix
-	// Address is the one that the node must have if it has none in Prefixes. It can be zero.
+	// Address is the exact address that the node should have in the network, or zero. If it is set, and the node has neither this address
+	// nor one in Prefixes, the network is reported with a fault.
 	Address netip.Addr
 }
 
@@ -46,19 +47,19 @@ const (
 // A Network is the connection of the node to one network.
 type Network struct {
 	Name    string
-	Device  string // that has the address; "" if none has it
-	MTU     int    // of Device; 0 if it is unknown, or is not that of the ports
+	Device  string // the interface that has the node's address; "" if none has it
+	MTU     int    // the MTU of Device; 0 if it is unknown, or if Device is a loopback, dummy or tunnel interface
 	Ports   []string
-	Missing []string // ports that are configured for it, and do not exist
-	Unknown Unknown  // "" if Ports are known
+	Missing []string // ports that are configured for the network, but do not exist
+	Unknown Unknown  // why the state of the ports is unknown; "" if it is known
 	Fault   string   // why no port works, such as "eno2 has no carrier"; "" if one works, or if that is unknown
 }
 
 // A Port is a physical port. Values that its driver does not report are nil.
 type Port struct {
 	Name  string
-	Bond  string // "" if it is in none
-	Fault string // why it carries no traffic; "" if it does
+	Bond  string // the bond that the port is in; "" if there is none
+	Fault string // why the port carries no traffic; "" if no fault is known
 	// Direct is true for a port of a mesh, whose cable ends at another node.
 	Direct bool
 
@@ -70,7 +71,7 @@ type Port struct {
 	CRCErrors               *int64
 }
 
-// A Bond has the numbers of its ports.
+// A Bond is a bond, with the number of its ports and the number of those that work.
 type Bond struct {
 	Name          string
 	Ports, Active int
@@ -79,7 +80,7 @@ type Bond struct {
 // A Missing is a port that /etc/network/interfaces names, and that does not exist.
 type Missing struct {
 	Name string
-	Of   string // the bridge, bond or VLAN that names it; "" if it has an address itself
+	Of   string // the bridge, bond or VLAN that names the port; "" if the port itself has the node's address
 }
 
 // A Reader reads the ports of a machine.
@@ -96,8 +97,8 @@ func NewReader() Reader {
 	return Reader{Sys: "/sys", Interfaces: "/etc/network/interfaces", Addresses: kernelAddresses, HasAltName: kernelHasName}
 }
 
-// Read returns the state of the networks in which the node has an address, or should have one. With an error, the Snapshot has what
-// could be read.
+// Read returns the state of the networks in which the node has an address, or should have one. If it returns an error, the Snapshot still
+// has the parts that could be read.
 func (r Reader) Read(uses []Use) (Snapshot, error) {
 	addresses, err := r.Addresses()
 	if err != nil {
@@ -109,6 +110,7 @@ func (r Reader) Read(uses []Use) (Snapshot, error) {
 		w.addNetwork(u, addresses)
 	}
 
+	// Also report the missing ports of the bridges, bonds and VLANs that are in none of these networks.
 	for _, name := range config.startedAtBoot() {
 		if len(config.below(name)) > 0 {
 			w.addMissing(name)
@@ -118,7 +120,8 @@ func (r Reader) Read(uses []Use) (Snapshot, error) {
 	return w.Snapshot, w.err
 }
 
-// Find returns the address of the node in a network, and the interfaces that have it. In a routed mesh there are several.
+// Find returns the address of the node in a network, and the interfaces that have this address. In a routed mesh, several interfaces have
+// the same address.
 func (u Use) Find(all []Address) (addr netip.Addr, devices []string) {
 	i := slices.IndexFunc(all, func(a Address) bool { return a.Addr == u.Address })
 	if i < 0 {
@@ -140,7 +143,7 @@ func (u Use) contains(a netip.Addr) bool {
 	return a == u.Address || slices.ContainsFunc(u.Prefixes, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
-// A walk collects a Snapshot.
+// A walk is one run of Reader.Read. Its methods follow the interfaces, and add what they find to the Snapshot.
 type walk struct {
 	Reader
 	Snapshot
@@ -150,6 +153,7 @@ type walk struct {
 
 func (w *walk) fail(err error) { w.err = errors.Join(w.err, err) }
 
+// addNetwork adds a network to the Snapshot, with the ports below the interfaces that have the node's address in it.
 func (w *walk) addNetwork(u Use, addresses []Address) {
 	_, devices := u.Find(addresses)
 	if devices == nil {
@@ -161,7 +165,7 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 	for _, device := range devices {
 		all.join(w.follow(device, "", 0))
 	}
-	if len(devices) > 1 {
+	if len(devices) > 1 { // a routed mesh
 		w.markDirect(devices)
 	}
 
@@ -179,13 +183,15 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 	w.Networks = append(w.Networks, n)
 }
 
+// markDirect sets Port.Direct for the named ports.
 func (w *walk) markDirect(names []string) {
 	for i, p := range w.Ports {
 		w.Ports[i].Direct = p.Direct || slices.Contains(names, p.Name)
 	}
 }
 
-// addNetworkWithoutAddress adds a network in which the node should have an address. An interface gets none if its port is missing.
+// addNetworkWithoutAddress reports a fault for a network in which the node should have an address, but has none. If a configured port
+// does not exist, that is given as the cause: an interface gets no address while its port is missing.
 func (w *walk) addNetworkWithoutAddress(u Use) {
 	device, addr := w.config.interfaceFor(u)
 	var p path
@@ -203,7 +209,8 @@ func (w *walk) addNetworkWithoutAddress(u Use) {
 	w.Networks = append(w.Networks, Network{Name: u.Name, Missing: p.missing, Fault: joinFaults(p.faults)})
 }
 
-// addMissing adds the configured ports at and below an interface that do not exist, and returns them with a text for each.
+// addMissing finds the ports that are configured at or below an interface but do not exist, and adds them to Snapshot.Missing. It returns
+// a path with these ports, and with a fault for each.
 func (w *walk) addMissing(device string) (p path) {
 	for _, port := range w.config.ports(device) {
 		if w.has(port.Name, "") || w.HasAltName(port.Name) {

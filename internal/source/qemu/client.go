@@ -16,9 +16,10 @@ import (
 // A Kind is the reason why a request to a QEMU monitor failed, and the value of the label reason.
 type Kind string
 
+// The kinds of errors.
 const (
-	ErrBusy       Kind = "busy"        // the queue of the monitor is full
-	ErrBackingOff Kind = "backing_off" // not asked, because the last requests timed out
+	ErrBusy       Kind = "busy"        // the listen queue of the monitor's socket is full
+	ErrBackingOff Kind = "backing_off" // no request was sent, because the last requests timed out
 	ErrGone       Kind = "gone"        // no QEMU listens on the socket
 	ErrDenied     Kind = "denied"      // no permission to connect
 	ErrConnect    Kind = "connect"     // another error while connecting
@@ -36,22 +37,24 @@ var reasons = []string{
 
 func (k Kind) Error() string { return "QEMU monitor: " + string(k) }
 
+// Reason returns the value for the label reason of the error metrics.
 func (k Kind) Reason() string { return string(k) }
 
-// maxAnswerBytes limits the memory for the answers to one request, in bytes. They normally have 2 kB.
+// maxAnswerBytes limits how much one call of Query reads from a monitor. The normal amount is 2 kB.
 const maxAnswerBytes = 4 << 20
 
-// A Client reads QEMU monitors. It is safe for concurrent use, but only for different monitors.
+// A Client reads the state of VMs from their QEMU monitors (QMP sockets). It is safe for concurrent use, but only for different monitors.
 //
-// A monitor serves one client at a time, and Proxmox VE needs it too: while the Client is connected, Proxmox VE cannot
-// resume the guest. So each request has its own connection, which takes about a millisecond.
+// A monitor serves one client at a time, and Proxmox VE needs it too: while the Client is connected, Proxmox VE cannot resume the guest.
+// So the Client opens a new connection for each request, and holds it for about a millisecond.
 type Client struct {
 	greeting time.Duration // time limit for QEMU's greeting
-	urgent   time.Duration // the same if the VM migrates, and its main loop can hang; Proxmox VE also waits 5 s
+	urgent   time.Duration // replaces greeting while the VM migrates, when QEMU's main loop can hang; Proxmox VE also waits 5 s
 	replies  time.Duration // time limit for all replies
-	startup  time.Duration // QEMU can be starting for this time after it created its socket
+	startup  time.Duration // how long QEMU may still be starting after it has created its socket
 }
 
+// NewClient returns a Client with the default time limits.
 func NewClient() *Client {
 	return &Client{greeting: 500 * time.Millisecond, urgent: 5 * time.Second, replies: 10 * time.Second, startup: 5 * time.Minute}
 }
@@ -59,14 +62,14 @@ func NewClient() *Client {
 // Query reads the state of the VM whose monitor is at path. urgent means that the VM migrates: then Query waits longer
 // for the greeting.
 //
-// Query waits for a reply even if ctx has ended. QEMU would send the reply to the next client, and the commands of Proxmox
-// VE fail then.
+// Once Query has sent a command, it waits for the reply even if ctx has ended. If it left early, QEMU would send the reply to the next
+// client, and that would make a command of Proxmox VE fail.
 func (c *Client) Query(ctx context.Context, path string, urgent bool) (Sample, error) {
 	socket, err := os.Stat(path)
 	if err != nil {
 		return Sample{}, dialError(err)
 	}
-	// This does not wait: if the queue of the monitor is full, the kernel returns EAGAIN.
+	// The dial never blocks: if the listen queue of the socket is full, the kernel returns EAGAIN.
 	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
 		return Sample{}, dialError(err)

@@ -17,14 +17,16 @@ type Sample struct {
 	Started   time.Time // when QEMU created its socket
 }
 
-// Migration is the reply to query-migrate. Its numbers are those of the current or the last migration from this node;
-// the next migration starts them again. A field that QEMU did not send is nil. An unreadable one is nil too, and unknown in RAM.
+// Migration is the reply to query-migrate. Its numbers are those of the current or the last migration from this node, and start again
+// with the next one.
 //
-// Status replaces the field of go-qemu, which cannot decode the statuses of newer versions.
+// A field that QEMU did not send, or sent with an unreadable value, is nil. Inside RAM, an unreadable number is -1.
+//
+// Status hides the field of the same name in go-qemu, whose type cannot decode the statuses of newer QEMU versions.
 type Migration struct {
 	raw.MigrationInfo
 	Status    string `json:"status"`
-	ErrorDesc string `json:"error-desc"` // not only after a failure: an interrupted postcopy has it too
+	ErrorDesc string `json:"error-desc"` // set after a failure, and also while a postcopy migration is interrupted
 }
 
 // Statuses of query-migrate on the source, from QEMU 7.2 to 11.
@@ -47,6 +49,7 @@ func Statuses() []string {
 	}
 }
 
+// States of a VM, from query-status.
 const (
 	stateRunning       = "running"
 	statePaused        = "paused"
@@ -55,17 +58,18 @@ const (
 	statePostmigrate   = "postmigrate"
 )
 
-// A phase says what a Migration means for the source.
+// A phase classifies a reply to query-migrate by what it says about migrations away from this node.
 type phase int
 
 const (
 	phaseIdle    phase = iota // no migration from this node
 	phaseRunning              // a migration from this node is running
 	phaseEnded                // the last migration from this node has ended
-	phaseUnclear              // the VM can be the source or the target
+	phaseUnclear              // a migration runs, but the reply does not show whether this node is its source or its target
 )
 
-// sourcePhase returns the phase of m. On the target, QEMU sends no numbers, and its status stays "completed".
+// sourcePhase returns the phase of m. The status alone is not enough, because QEMU also reports one on the target, where it stays
+// "completed" after the migration. But only the source reports numbers.
 func (m Migration) sourcePhase() phase {
 	hasNumbers := m.TotalTime != nil || m.RAM != nil
 	switch m.Status {
@@ -97,7 +101,8 @@ func (m Migration) total() time.Duration {
 	return milliseconds(*m.TotalTime)
 }
 
-// hasSameResult compares replies about finished migrations. The error description can arrive after the status.
+// hasSameResult reports whether two replies are about the same finished migration. An empty error description matches any other, because
+// QEMU can report the status "failed" before it has the description.
 func (m Migration) hasSameResult(other Migration) bool {
 	if m.Status != other.Status || m.total() != other.total() {
 		return false
@@ -106,7 +111,8 @@ func (m Migration) hasSameResult(other Migration) bool {
 	return m.Status != statusFailed || isSameError
 }
 
-// isSupersededBy returns whether next is about a later migration than m: numbers of one migration never decrease.
+// isSupersededBy reports whether next is about a later migration than m. Within one migration, the elapsed time and the number of passes
+// over the memory never decrease.
 func (m Migration) isSupersededBy(next Migration) bool {
 	if next.TotalTime != nil && next.total() < m.total() {
 		return true
@@ -116,18 +122,20 @@ func (m Migration) isSupersededBy(next Migration) bool {
 
 func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// passes has the number of bytes that were left at the start of each pass over the memory.
+// passes tracks the passes of a migration over the guest's memory. Each pass sends the pages that the guest has changed since the
+// previous pass.
 type passes struct {
 	count        int64 // passes that have started
-	left, before int64 // at the start of this pass and of the previous one; -1 if not known
+	left, before int64 // the bytes left to send at the start of this pass and of the previous one; -1 if not known
 }
 
+// update notes the remaining bytes if m is the first reply of a new pass.
 func (p *passes) update(m Migration) {
 	if m.RAM == nil || m.RAM.DirtySyncCount <= p.count {
 		return
 	}
 	before := int64(-1)
-	if p.count >= 2 { // the first pass sends all memory, so it shows nothing
+	if p.count >= 2 { // the first pass sends all memory, so a comparison with it says nothing about progress
 		before = p.left
 	}
 	p.count = m.RAM.DirtySyncCount
@@ -135,14 +143,14 @@ func (p *passes) update(m Migration) {
 	p.before = before
 }
 
-// convergenceMargin is the factor by which a pass must be better than the previous one, or the dirty rate lower than the throughput.
-// In a migration that never ends, they are equal to a few percent.
+// convergenceMargin makes a migration count as converging only if it gains at least 10 %: a pass over the previous pass, or the
+// throughput over the dirty rate. In a migration that never ends, these values are equal to within a few percent.
 const convergenceMargin = 0.9
 
-// converging returns whether the migration will end: the guest changes its memory more slowly than QEMU sends it, or this
-// pass started with fewer bytes than the previous one. This is not known during the first pass, because QEMU has no rates.
+// converging reports whether the migration will end: the guest changes its memory more slowly than QEMU sends it, or this pass started
+// with fewer bytes than the previous one. The result is unknown during the first pass, because QEMU has no dirty rate yet.
 func (p *passes) converging(m Migration) pve.Bool {
-	if m.isPostcopy() { // sends each page once
+	if m.isPostcopy() { // postcopy sends each page only once, so it always ends
 		return pve.Bool{V: true, Known: true}
 	}
 	if m.RAM == nil || m.RAM.DirtySyncCount < 2 {

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
-// unknown is a number of Migration.RAM that was unreadable.
+// unknown is the value of a field in Migration.RAM whose number could not be read.
 const unknown = -1
 
-// UnmarshalJSON reads a reply to query-migrate. Only its status must be readable.
+// UnmarshalJSON reads a reply to query-migrate. An unreadable status is an error. Any other unreadable field only becomes unknown.
 func (m *Migration) UnmarshalJSON(text []byte) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {

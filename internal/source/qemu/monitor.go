@@ -16,15 +16,15 @@ import (
 type monitor struct {
 	conn     *net.UnixConn
 	answers  *json.Decoder
-	canceled func() error // not nil if no further command may be sent
-	id       []byte       // of its commands, as JSON; a command is sent only after the reply to the last one
-	sent     bytes.Buffer // the last command
-	received message      // the last one
+	canceled func() error // returns an error once no further command may be sent
+	id       []byte       // the ID of all commands on this connection, as JSON; one is enough, as they never overlap
+	sent     bytes.Buffer // the buffer for a command, reused for each one
+	received message      // the last message; its buffers are reused for the next one
 }
 
 // A message is what QEMU sends: its greeting, an event or a reply.
 type message struct {
-	QMP    *struct{} // of a greeting
+	QMP    *struct{} // set only in the greeting
 	ID     json.RawMessage
 	Return json.RawMessage
 	Error  *struct{ Desc string }
@@ -45,11 +45,11 @@ func (m *monitor) receive() (message, error) {
 	return message{}, fmt.Errorf("%w: %w", ErrLost, err)
 }
 
-// waitForGreeting waits until QEMU greets. Nothing may be sent before, because QEMU would execute it even if the client has
-// left.
+// waitForGreeting waits for QEMU's greeting, which shows that the monitor now serves this connection. Nothing may be sent earlier,
+// because QEMU would execute it later even if this client has left by then.
 //
-// A client can leave without harm until then. But QEMU 7.2 can crash if this happens while it starts, so the time limit is
-// longer then.
+// Normally the wait ends after limit: leaving before the greeting does no harm. But QEMU 7.2 can crash if a client leaves while QEMU is
+// starting. So if startupEnd is later than limit, the wait lasts until startupEnd.
 func (m *monitor) waitForGreeting(ctx context.Context, limit time.Duration, startupEnd time.Time) error {
 	// After limit, the deadline is set to startupEnd. If that is in the past, the read fails at once.
 	deadlineSet := make(chan struct{})
@@ -78,7 +78,7 @@ func (m *monitor) waitForGreeting(ctx context.Context, limit time.Duration, star
 	}
 }
 
-// sample reads the state of a VM whose QEMU has greeted.
+// sample reads the state of the VM. QEMU must have sent its greeting before. started is when QEMU created its socket.
 func (m *monitor) sample(started time.Time) (Sample, error) {
 	m.id = []byte(`"` + rand.Text() + `"`)
 	if _, err := m.execute([]byte(`{"execute":"qmp_capabilities"}`)); err != nil {
@@ -96,7 +96,8 @@ func (m *monitor) sample(started time.Time) (Sample, error) {
 	return Sample{At: at, VMState: status, Migration: migration, Started: started}, nil
 }
 
-// queryStatus replaces the call of go-qemu, which fails for a new state and for a wrong value in any field.
+// queryStatus sends query-status and returns the state of the VM. It does not use go-qemu, which fails for a state that it does not know,
+// and for a wrong value in any other field.
 func (m *monitor) queryStatus() (string, error) {
 	result, err := m.execute([]byte(`{"execute":"query-status"}`))
 	if err != nil {
@@ -109,7 +110,8 @@ func (m *monitor) queryStatus() (string, error) {
 	return reply.Status, nil
 }
 
-// queryMigrate replaces the call of go-qemu, which fails for the statuses of newer versions, such as postcopy-paused.
+// queryMigrate sends query-migrate. It does not use go-qemu, which fails for the statuses of newer QEMU versions, such as
+// postcopy-paused.
 func (m *monitor) queryMigrate() (Migration, error) {
 	result, err := m.execute([]byte(`{"execute":"query-migrate"}`))
 	if err != nil {
@@ -120,7 +122,8 @@ func (m *monitor) queryMigrate() (Migration, error) {
 	return migration, err
 }
 
-// commandError names the command. An error without a Kind comes from decoding the reply.
+// commandError adds the name of the command to err. An error that has no Kind and is not from the context comes from decoding the reply,
+// so it gets the Kind ErrAnswer.
 func commandError(name string, err error) error {
 	_, hasKind := errors.AsType[Kind](err)
 	if hasKind || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
@@ -138,7 +141,7 @@ func (m *monitor) execute(command []byte) (json.RawMessage, error) {
 	m.sent.WriteString(`{"id":`)
 	m.sent.Write(m.id)
 	m.sent.WriteByte(',')
-	m.sent.Write(command[1:])
+	m.sent.Write(command[1:]) // without its opening brace
 	m.sent.WriteByte('\n')
 	if _, err := m.sent.WriteTo(m.conn); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrLost, err)

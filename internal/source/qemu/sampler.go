@@ -24,15 +24,15 @@ type Querier interface {
 
 // SamplerConfig has the sources of a Sampler, and intervals that have defaults.
 type SamplerConfig struct {
-	Dir     string // with the monitor sockets
+	Dir     string // the directory with the monitor sockets
 	Querier Querier
 	Took    func(time.Duration) // is called with the duration of each successful request
 	Log     *slog.Logger
 
-	// Tasks returns the start of the running migration task of each VM, and the migration tasks that have ended since its
-	// last call. It is nil without Proxmox VE.
+	// Tasks returns the start time of the running migration task of each VM, and the migration tasks that have ended since the last call.
+	// Tasks is nil on a machine without Proxmox VE.
 	Tasks func() (running map[int]time.Time, ended []Task, err error)
-	// TaskDir has the lists that Tasks reads. Tasks is called when they change.
+	// TaskDir is the directory with the task lists that Tasks reads. The Sampler calls Tasks whenever these lists change.
 	TaskDir string
 
 	// The intervals. Each has a default, which is used if it is 0.
@@ -48,19 +48,22 @@ type SamplerConfig struct {
 const RestInterval = 15 * time.Second
 
 const (
-	// taskSamplingTime is the time for which a migration task causes short intervals. It can copy disks for hours before QEMU migrates.
+	// taskSamplingTime is how long a VM is sampled often only because it has a migration task. The time is limited, because a task can
+	// copy local disks for hours before QEMU begins to migrate.
 	taskSamplingTime = 10 * time.Minute
-	// requestTimeout is the time after which a request counts as a timeout, although it may continue.
+	// requestTimeout is the time after which a request is counted as a timeout. The request itself continues, because the Client must
+	// wait for the reply.
 	requestTimeout = 6 * time.Second
-	// firstRetry is the time after which a socket without a listener is tried again: QEMU creates its socket before it
-	// listens, and a fast migration ends a tenth of a second later. The time doubles up to Idle, as QEMU may have crashed.
+	// firstRetry is the first delay before another attempt on a socket that nothing listens on. It is short, because a starting QEMU
+	// creates its socket before it listens, and a fast migration to it ends a tenth of a second later. The delay doubles up to Idle,
+	// because the socket can also be left over from a crash.
 	firstRetry = 20 * time.Millisecond
-	// A VM that timed out twice is not asked for backOff. Each further timeout doubles the time, up to maxBackOff.
+	// After two timeouts in a row, a VM gets no request for backOff. Each further timeout doubles this time, up to maxBackOff.
 	backOff    = 30 * time.Second
 	maxBackOff = 5 * time.Minute
 )
 
-// A Sampler follows the migrations of this node. Each VM has its own goroutine, so that it does not delay others.
+// A Sampler follows the migrations of this node. Each VM has its own goroutine, so that a VM that hangs does not delay the others.
 type Sampler struct {
 	SamplerConfig
 	stats      *source.Stats
@@ -72,26 +75,29 @@ type Sampler struct {
 	tasks     map[int]time.Time // start of the running migration task of each VM
 	listed    bool              // Dir was listed at least once
 	listErr   error
-	announced bool // a new task is noticed at once: the tasks are readable, and inotify watches them
+	announced bool // a new task is noticed at once: the task lists are readable, and inotify watches them
 	tasksErr  error
 }
 
 // A vm is a VM with a monitor socket. Its goroutine ends when the socket is removed.
 type vm struct {
 	stop        context.CancelFunc
-	woken       chan struct{} // see wake
-	endedTasks  []Task        // count after the next sample
+	woken       chan struct{} // a value in it makes the next sample due at once
+	endedTasks  []Task        // tasks that have ended, and are counted after the next sample
 	answered    bool          // the last request was successful
-	timeouts    int           // in a row
-	notBefore   time.Time     // next request after timeouts
+	timeouts    int           // the number of timeouts in a row
+	notBefore   time.Time     // the end of the back-off after timeouts
 	retry       time.Duration // the last delay while nothing listens on the socket
 	failing     bool          // the last request failed
-	silentSince time.Time     // of the first timeout since its last answer
-	busySince   time.Time     // since when each request has found the queue full
+	silentSince time.Time     // when the first timeout since the last answer occurred; zero if there was none
+	busySince   time.Time     // since when each request has found the listen queue full; zero if the last one did not
 }
 
-// noteBusy treats a queue that stays full like a timeout. If QEMU hangs, the connections of Proxmox VE stay in its queue. They can
-// fill it while the VM rests, and then no request gets far enough to time out.
+// noteBusy notes that the listen queue of the monitor was full. If the queue stays full for requestTimeout, the VM counts as silent, as
+// after a timeout.
+//
+// This detects a hung QEMU that no request times out on: the connections of Proxmox VE stay in the queue of a hung QEMU, and can fill it
+// between two samples. Each request then fails at once.
 func (vm *vm) noteBusy() {
 	if vm.busySince.IsZero() {
 		vm.busySince = time.Now()
@@ -105,7 +111,7 @@ func (vm *vm) noteBusy() {
 	}
 }
 
-// wake makes the next sample due now, or when the current one has ended.
+// wake makes the next sample of the VM due at once. If a sample is in progress, the next one follows right after it.
 func (vm *vm) wake() {
 	select {
 	case vm.woken <- struct{}{}:
@@ -135,7 +141,8 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	now := time.Now()
 	s.tracker.Advance(now)
 	v := s.tracker.View(now)
-	for vmid, vm := range s.vms { // the Tracker does not know those that have never answered
+	// Add how long each VM has been silent. This also adds the VMs that have never answered, which the Tracker does not have.
+	for vmid, vm := range s.vms {
 		if !vm.silentSince.IsZero() {
 			v.Silent[vmid] = now.Sub(vm.silentSince)
 		}
@@ -143,7 +150,8 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	return v, s.listErr
 }
 
-// Status returns the state of the monitors. It is up if no VM fails, or if another one has answered its last request.
+// Status returns the state of the source "qmp". It is down if the sockets cannot be listed, or if some VM fails and no VM has answered
+// its last request. So one hung VM among working ones does not make the source down.
 func (s *Sampler) Status() source.Status {
 	st := s.stats.Status()
 	s.mu.Lock()
@@ -179,8 +187,8 @@ func (s *Sampler) Run(ctx context.Context) {
 	watcher.run(ctx)
 }
 
-// socketChanged adds or removes a VM. The target of a small guest exists for only 100 ms before the guest is paused, and a
-// listing would often miss this time.
+// socketChanged adds or removes a VM as soon as inotify reports its socket. Listings alone would be too slow: when a small guest migrates
+// here, its new QEMU process exists for only 100 ms before the transfer ends.
 func (s *Sampler) socketChanged(ctx context.Context, all *sync.WaitGroup, e fsnotify.Event) {
 	vmid, isSocket := vmidOf(e.Name)
 	if !isSocket {
@@ -216,7 +224,7 @@ func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) error {
 	for _, id := range vmids {
 		var delay time.Duration
 		if !s.listed {
-			delay = rand.N(s.Often) // at the start, many VMs are added at the same time
+			delay = rand.N(s.Often) // the first listing adds all VMs at once, so spread their first samples
 		}
 		s.add(ctx, all, id, delay)
 	}
@@ -294,7 +302,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if ctx.Err() != nil {
-		return 0 // the answer is from a QEMU that has ended
+		return 0 // the VM was removed or the Sampler stops, so the result is discarded
 	}
 
 	now := time.Now()
@@ -311,12 +319,14 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	case errors.Is(err, ErrGone):
 		s.tracker.Gone(vmid)
 	case errors.Is(err, ErrBusy) && !vm.failing:
-		return s.untilNext(vmid, vm, err, now) // ended tasks wait for the next sample
+		return s.untilNext(vmid, vm, err, now) // the queue is full only briefly so far, so ended tasks wait for a real sample
 	default:
 		s.tracker.Silent(vmid)
 	}
 
-	if len(vm.endedTasks) == endedBefore { // else a task has ended during this sample, and has woken the VM again
+	// If a task has ended during this sample, the sample is too old to judge it. The task has woken the VM, so the next sample follows at
+	// once and counts it.
+	if len(vm.endedTasks) == endedBefore {
 		s.countTasks(vm)
 	}
 	return s.untilNext(vmid, vm, err, now)
@@ -339,6 +349,7 @@ func (s *Sampler) untilNext(vmid int, vm *vm, err error, now time.Time) time.Dur
 	return untilIdleSample(now, s.Idle)
 }
 
+// recordRequest records the result of a request in the statistics and in the state of the VM. The caller holds s.mu.
 func (s *Sampler) recordRequest(vm *vm, path string, err error, took time.Duration, urgent bool) {
 	if errors.Is(err, ErrBackingOff) {
 		s.stats.Fail(err)
@@ -402,17 +413,19 @@ func jitter(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * (0.9 + 0.2*rand.Float64()))
 }
 
-// untilIdleSample returns the time until the next sample of a VM that does not migrate. The samples are in groups, a tenth of the
-// interval apart, because waking up needs more CPU time than a sample.
+// untilIdleSample returns the time until the next sample of a VM that does not migrate. The due time is rounded to a tenth of the
+// interval, so that several VMs are sampled in one wake-up of the process. A wake-up costs more CPU time than a sample.
 func untilIdleSample(now time.Time, interval time.Duration) time.Duration {
-	now = now.Round(0)
+	now = now.Round(0) // removes the monotonic reading, so that Sub compares wall-clock times
 	return now.Add(jitter(interval)).Round(interval / 10).Sub(now)
 }
 
-// restGroups is the number of groups in which resting VMs are sampled. It is prime, because VMIDs often have steps of 10.
+// restGroups is the number of groups in which resting VMs are sampled. The group of a VM is its VMID modulo this number. The number is a
+// prime, so that VMIDs in steps of 10 are spread evenly too.
 const restGroups = 7
 
-// untilRestSample returns the time until the group of a resting VM is sampled again. It is at most the interval.
+// untilRestSample returns the time until the next sample of a resting VM, which is at most interval. The groups of resting VMs take turns
+// at even offsets within the interval. elapsed is the time since the start of the Tracker.
 func untilRestSample(vmid int, elapsed, interval time.Duration) time.Duration {
 	offset := interval / restGroups * time.Duration(vmid%restGroups)
 	return interval - (elapsed+offset)%interval

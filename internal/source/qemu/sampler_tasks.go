@@ -7,11 +7,12 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// followTasks reads the migration tasks whenever their lists change, until ctx ends.
+// followTasks reads the migration tasks whenever the task lists of Proxmox VE change, until ctx ends.
 //
-// Each migration of a VM is a task qmigrate, also one by HA, in bulk or to another cluster. Proxmox VE replaces the list active
-// when it has forked the task, which still has to start QEMU on the target. It lists the end only after the process of the task
-// has exited, so the log is complete then (active_workers in PVE::RESTEnvironment).
+// The lists show the start of a migration early enough, and its end late enough. Each migration of a VM is a task qmigrate, even if it is
+// started by HA, in bulk or to another cluster. Proxmox VE rewrites the list "active" right after it has forked the task, before the task
+// starts QEMU on the target. It lists the end only after the process of the task has exited, so the task's log is complete by then
+// (active_workers in PVE::RESTEnvironment).
 func (s *Sampler) followTasks(ctx context.Context) {
 	watcher := dirWatcher{
 		dir:        s.TaskDir,
@@ -27,7 +28,8 @@ func (s *Sampler) followTasks(ctx context.Context) {
 	watcher.run(ctx)
 }
 
-// readTasks reads the tasks once, and wakes the VMs that must not rest any longer.
+// readTasks reads the tasks once, and wakes each VM whose migration task has just started or ended. watched says whether inotify watches
+// the task lists.
 func (s *Sampler) readTasks(watched bool) error {
 	running, ended, err := s.Tasks()
 	s.mu.Lock()
@@ -50,11 +52,12 @@ func (s *Sampler) readTasks(watched bool) error {
 	if err == nil {
 		s.tasks = running
 	}
-	s.tracker.countsTasks = s.tasks != nil // if the tasks could never be read, the results of QEMU count
+	s.tracker.countsTasks = s.tasks != nil // until the tasks have been read once, migrations are counted from the results of QEMU
 	return err
 }
 
-// setAnnounced wakes all VMs when tasks no longer announce their migrations. The caller holds s.mu.
+// setAnnounced sets whether new migration tasks are noticed at once. When that ends, it wakes all VMs: a resting VM could otherwise
+// migrate unnoticed before its next sample. The caller holds s.mu.
 func (s *Sampler) setAnnounced(announced bool) {
 	if s.announced && !announced {
 		for _, vm := range s.vms {
@@ -64,8 +67,8 @@ func (s *Sampler) setAnnounced(announced bool) {
 	s.announced = announced
 }
 
-// taskEnded counts a task after the next sample of its VM. The last sample is older than the end of the task: it can lack the
-// result of the migration, or that the guest runs here again. The caller holds s.mu.
+// taskEnded queues an ended task, so that it is counted after the next sample of its VM. The last sample is older than the end of the
+// task, so it may not yet show the result of the migration, or that the guest runs here again. The caller holds s.mu.
 func (s *Sampler) taskEnded(t Task) {
 	vm := s.vms[t.VMID]
 	if vm == nil {
@@ -73,7 +76,7 @@ func (s *Sampler) taskEnded(t Task) {
 		return
 	}
 	vm.endedTasks = append(vm.endedTasks, t)
-	if vm.failing { // its next sample can take minutes
+	if vm.failing { // the next sample of a failing VM can be minutes away, so count the task now
 		s.countTasks(vm)
 	}
 	vm.wake()

@@ -9,56 +9,62 @@ import (
 const (
 	// maxPaused is the time after which a guest that is still paused on the target counts as migrated.
 	maxPaused = time.Minute
-	// switchoverRetention is the time for which the times of a switchover are shown.
+	// switchoverRetention is how long the View shows when a migrated guest stopped and resumed, and how long it was paused.
 	switchoverRetention = 10 * time.Minute
-	// maxSilence is the time for which a migrating VM that does not answer is sampled as often as one that does.
+	// maxSilence is how long a migrating VM is still sampled often after its last answer.
 	maxSilence = 10 * time.Second
-	// newProcessTime is the time for which a new process is sampled often, because a guest may migrate to it.
+	// newProcessTime is how long a new QEMU process is sampled often, because it may be the target of a migration.
 	newProcessTime = 3 * time.Second
-	// maxSampleGap is the longest time between two samples in which the time of a change is estimated.
+	// maxSampleGap limits estimates. If the state changes between two samples at most this far apart, the change is assumed to be in the
+	// middle between them.
 	maxSampleGap = time.Second
 )
 
-// A Tracker counts migrations and their results. Its input are the samples of the QEMU monitors and the tasks of Proxmox
-// VE. It does no I/O, takes the time from its caller and is not safe for concurrent use.
+// A Tracker counts migrations and their results. Its input is the samples of the QEMU monitors and the tasks of Proxmox VE. It does no
+// I/O, takes the time from its caller and is not safe for concurrent use.
 //
-// On a node of Proxmox VE, each migration to another node has one task, which counts when it has ended. The monitor adds the
-// numbers. Elsewhere, the result that QEMU reports counts, unless it is in the first sample of a process that may be older
-// than the Tracker.
+// On a node of Proxmox VE, each outgoing migration has one task. The migration is counted when this task has ended, and the samples only
+// add numbers such as the duration.
+//
+// Without tasks, the migration is counted when QEMU reports its result. But the result in the first sample of a QEMU process that is
+// older than the Tracker is ignored, because that migration may have ended long ago.
 type Tracker struct {
-	countsTasks bool // the tasks of Proxmox VE count, see TaskEnded
+	countsTasks bool // outgoing migrations are counted in TaskEnded, and not from the results of QEMU
 	began       time.Time
-	processes   map[int]*process  // that have answered
-	finished    map[int]*outgoing // the last migration of each VM from this node, until its task counts
+	processes   map[int]*process  // the QEMU processes that have answered at least once, by VMID
+	finished    map[int]*outgoing // the last outgoing migration of each VM, kept until its task has ended
 	stopped     map[int]time.Time // when a guest stopped running here, because it migrated
 	resumed     map[int]time.Time // when a guest started to run here after its migration
-	movedPaused map[int]time.Time // when a guest left that was paused before its migration
+	movedPaused map[int]time.Time // when a guest left this node that was already paused before its migration
 	pauses      []recentPause
 	counts      Counts
-	// ended is called for each counted migration, with what is known about it as names and values.
+	// ended is called for each counted migration. numbers are key-value pairs for the log, such as the duration.
 	ended func(vmid int, o Outcome, numbers ...any)
 }
 
-// A recentPause is the part of the pause of a migration that this node has measured.
+// A recentPause is how long a migration has paused a guest, as far as this node could measure: the downtime on the source, or the wait
+// for the resume on the target.
 type recentPause struct {
 	vmid   int
 	length time.Duration
-	at     time.Time // of the first Advance after it
+	at     time.Time // the time of the first call of Advance after the pause; the entry expires from then
 }
 
+// A process is the state of one QEMU process. A VM gets a new process when it starts or migrates to this node.
 type process struct {
 	vmid          int
-	isNew         bool   // it started after the Tracker
-	isFirstSample bool   // no sample was read before; last contains only the start time
-	last          Sample // the previous one
-	silent        bool   // it has not answered since
+	isNew         bool   // the process started after the Tracker
+	isFirstSample bool   // the current sample is the first; last then has only the start of the process, in At
+	last          Sample // the previous sample
+	silent        bool   // a request has failed since the last sample
 	target        targetState
 	source        sourceState
 
-	paused      bool // by a migration
+	paused      bool // a migration has paused the guest
 	pausedSince time.Time
 }
 
+// NewTracker returns a Tracker that counts the migrations which end after now.
 func NewTracker(now time.Time) *Tracker {
 	results := map[Outcome]uint64{}
 	for _, o := range Outcomes() {
@@ -70,11 +76,13 @@ func NewTracker(now time.Time) *Tracker {
 	}
 }
 
+// Sampled takes a new sample of a VM.
 func (t *Tracker) Sampled(vmid int, s Sample) {
 	if m := &s.Migration; m.Downtime != nil && m.TotalTime != nil && *m.Downtime > max(*m.TotalTime, 1) {
-		m.Downtime = nil // after postcopy, QEMU sometimes reports the uptime of the machine
+		m.Downtime = nil // impossible value: after postcopy, QEMU sometimes reports the machine's uptime as the downtime
 	}
 
+	// A different start time means that the VM has a new QEMU process.
 	p := t.processes[vmid]
 	if p == nil || !s.Started.Equal(p.last.Started) {
 		t.Gone(vmid)
@@ -83,7 +91,9 @@ func (t *Tracker) Sampled(vmid int, s Sample) {
 	}
 
 	t.updateTarget(p, s)
-	if !p.target.begun || p.target.result == Completed { // after a failure, QEMU still reports about the same migration
+	// A process that began as a target can be a source only after the incoming migration has completed. Until then, and after a failure,
+	// query-migrate is about the incoming migration.
+	if !p.target.begun || p.target.result == Completed {
 		t.updateSource(p, s)
 	}
 
@@ -106,14 +116,14 @@ func (p *process) pause(at time.Time) {
 	}
 }
 
-// Silent says that a VM runs but does not answer.
+// Silent notes that the QEMU process of a VM exists, but does not answer.
 func (t *Tracker) Silent(vmid int) {
 	if p := t.processes[vmid]; p != nil {
 		p.silent = true
 	}
 }
 
-// Gone says that the QEMU process of a VM has ended.
+// Gone notes that the QEMU process of a VM has ended. An incoming migration that has no result yet counts as failed or cancelled.
 func (t *Tracker) Gone(vmid int) {
 	p := t.processes[vmid]
 	if p == nil {
@@ -130,7 +140,8 @@ func (t *Tracker) Gone(vmid int) {
 	delete(t.processes, vmid)
 }
 
-// Advance counts migrations whose time limit has passed, and removes old times.
+// Advance does the work that depends only on the time. It counts an incoming migration as completed if the guest has stayed paused for
+// maxPaused after the transfer, and it forgets the switchovers that are older than switchoverRetention.
 func (t *Tracker) Advance(at time.Time) {
 	for _, p := range t.processes {
 		awaitsResume := p.target.migrating() && p.paused && p.last.Migration.Status == statusCompleted

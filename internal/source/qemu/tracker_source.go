@@ -5,26 +5,26 @@ import (
 	"time"
 )
 
-// sourceState is the state of migrations from this node by one QEMU process.
+// sourceState is the state of one QEMU process as the source of migrations.
 type sourceState struct {
-	current      *outgoing // nil if there is none
-	lastRunning  time.Time // last sample with a running guest
-	firstStopped time.Time // first sample after that; zero while the guest runs
+	current      *outgoing // the running migration; nil if there is none
+	lastRunning  time.Time // the time of the last sample in which the guest ran
+	firstStopped time.Time // the time of the first sample in which the guest had stopped; zero while it runs
 }
 
 // An outgoing is a migration from this node to another.
 type outgoing struct {
 	vmid     int
-	start    time.Time // from the duration that QEMU reported; zero if it was never seen running
-	guestRan bool      // before the migration
+	start    time.Time // calculated from the elapsed time that QEMU reports; zero if no sample saw the migration run
+	guestRan bool      // the guest was running, not paused, before the migration
 	postcopy bool
 	passes   passes
-	last     Migration // last reply with numbers
+	last     Migration // the last reply that had numbers
 	sentAt   time.Time // last sample in which more bytes had been sent than before
-	result   string    // as QEMU reported it, "" if its process ended before
+	result   string    // the final status from QEMU; "" if no sample has shown one
 }
 
-// updateSource gets what a sample says about migrations from this node.
+// updateSource updates the state of the outgoing migration from a sample.
 func (t *Tracker) updateSource(p *process, s Sample) {
 	switch {
 	case s.VMState == stateRunning:
@@ -51,16 +51,17 @@ func (t *Tracker) updateSource(p *process, s Sample) {
 	}
 }
 
-// newOutgoing returns a migration that started after the last sample.
+// newOutgoing returns the state for a migration that s shows for the first time.
 func (p *process) newOutgoing(s Sample) *outgoing {
 	return &outgoing{vmid: p.vmid, guestRan: p.isFirstSample || p.last.VMState == stateRunning || s.VMState == stateRunning}
 }
 
+// updateRunningMigration takes a sample that shows a running outgoing migration.
 func (t *Tracker) updateRunningMigration(p *process, s Sample) {
 	m := p.source.current
 	if m == nil {
 		if s.Migration.TotalTime == nil {
-			return // it is being prepared, or this is a snapshot with memory
+			return // the migration is still being prepared, or QEMU saves a snapshot with memory
 		}
 		m = p.newOutgoing(s)
 		p.source.current = m
@@ -70,7 +71,7 @@ func (t *Tracker) updateRunningMigration(p *process, s Sample) {
 	m.postcopy = m.postcopy || s.Migration.isPostcopy()
 	if s.Migration.TotalTime != nil {
 		start := s.At.Add(-s.Migration.total())
-		if m.start.IsZero() || start.Before(m.start) { // the earliest is the best, because replies can only be late
+		if m.start.IsZero() || start.Before(m.start) { // a late reply shifts the estimate later, so the earliest one is the best
 			m.start = start
 		}
 	}
@@ -85,6 +86,8 @@ func (t *Tracker) updateRunningMigration(p *process, s Sample) {
 	}
 }
 
+// endMigration takes a sample that shows the result of an outgoing migration. QEMU repeats the last result in each reply, so a result
+// counts only if a running migration was seen before, or if the result is new.
 func (t *Tracker) endMigration(p *process, s Sample) {
 	reply, m := s.Migration, p.source.current
 	if m == nil {
@@ -109,7 +112,8 @@ func (t *Tracker) endMigration(p *process, s Sample) {
 	t.finish(m, reply.Status)
 }
 
-// endMigrationWithoutResult ends the current migration without a result, because its QEMU process has ended or does another one.
+// endMigrationWithoutResult ends the current outgoing migration, if there is one, when QEMU can no longer report its result: the process
+// has ended, or it already reports another migration or none.
 func (t *Tracker) endMigrationWithoutResult(p *process) {
 	if m := p.source.current; m != nil {
 		p.source.current = nil
@@ -120,8 +124,11 @@ func (t *Tracker) endMigrationWithoutResult(p *process) {
 	}
 }
 
-// noteSourceStop notes when the guest stopped running on the source. QEMU reports it indirectly: the guest was paused for the
-// downtime, at the end of the migration. With postcopy, it was paused earlier.
+// noteSourceStop notes when the guest stopped running on this node. QEMU does not report that time, but the guest is paused for the
+// downtime at the end of the migration. So the time is the end of the migration minus the downtime.
+//
+// That is wrong for postcopy, which pauses the guest earlier. In this case, or if the numbers are missing, the time is estimated from the
+// samples.
 func (t *Tracker) noteSourceStop(p *process, m *outgoing) {
 	if !m.guestRan {
 		t.movedPaused[p.vmid] = p.last.At
@@ -138,7 +145,8 @@ func (t *Tracker) noteSourceStop(p *process, m *outgoing) {
 	t.stopped[p.vmid] = at
 }
 
-// finish notes the end of a migration. On a node of Proxmox VE, its task counts.
+// finish notes the result that QEMU has reported for an outgoing migration, or "" for none. If the tasks of Proxmox VE are read, the
+// migration is counted later in TaskEnded. Otherwise it is counted now.
 func (t *Tracker) finish(m *outgoing, result string) {
 	m.result = result
 	if t.countsTasks {
@@ -148,13 +156,13 @@ func (t *Tracker) finish(m *outgoing, result string) {
 	}
 }
 
-// TaskEnded counts a migration task of this node, which has ended. here says whether the VM runs here.
+// TaskEnded counts the outgoing migration of a task that has ended. here says whether the VM still has a QEMU process on this node.
 func (t *Tracker) TaskEnded(task Task, here bool) {
 	m := t.finished[task.VMID]
 	delete(t.finished, task.VMID)
-	if m == nil { // QEMU ended before its last sample, or Proxmox VE refused the migration
+	if m == nil { // no sample has shown a migration: QEMU ended too quickly, or Proxmox VE refused to migrate
 		if !task.Live && !here {
-			return // the guest was off
+			return // an offline migration, which is not counted
 		}
 		m = &outgoing{vmid: task.VMID}
 	}
@@ -174,12 +182,13 @@ func (t *Tracker) TaskEnded(task Task, here bool) {
 	t.countOutgoing(m, result)
 }
 
+// countOutgoing adds an outgoing migration with its result and its numbers to the totals.
 func (t *Tracker) countOutgoing(m *outgoing, result string) {
 	t.counts.Results[Outcome{Outgoing, result}]++
 	var numbers []any
 	if m.last.TotalTime != nil {
 		numbers = append(numbers, "duration", m.last.total())
-		if m.result == Completed && result == Completed { // if QEMU ended before, its numbers are not final
+		if m.result == Completed && result == Completed { // the duration is final only if QEMU itself has reported the completion
 			t.counts.Durations = append(t.counts.Durations, m.last.total())
 		}
 	}

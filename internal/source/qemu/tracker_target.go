@@ -8,42 +8,43 @@ import (
 // targetState is the state of a migration to this node. The VM passes the states inmigrate, paused and running. With
 // postcopy, the guest runs before all of its memory has arrived.
 type targetState struct {
-	begun     bool
-	result    string // "" until it has counted
-	cancelled bool   // QEMU reported it before its process ended
+	begun     bool   // the process is, or was, the target of a migration
+	result    string // "" until the migration has been counted
+	cancelled bool   // QEMU has reported that the source cancelled the migration
 
-	lastInmigrate time.Time      // last sample in this state
-	pausedFrom    time.Time      // estimated end of the transfer; zero if not known
-	lastPaused    time.Time      // last sample with a paused guest
-	resumed       bool           // the guest has run
-	pause         *time.Duration // from the end of the transfer until then
+	lastInmigrate time.Time      // the time of the last sample in the state inmigrate
+	pausedFrom    time.Time      // the estimated end of the transfer; zero if not known
+	lastPaused    time.Time      // the time of the last sample with a paused guest
+	resumed       bool           // the guest has run on this node
+	pause         *time.Duration // the time from the end of the transfer until the guest ran; nil if not known
 }
 
 // migrating returns whether there is a migration without a result.
 func (m *targetState) migrating() bool { return m.begun && m.result == "" }
 
-// isCancelled returns whether the source cancelled the migration. Only new versions of QEMU tell the target.
+// isCancelled reports whether a reply on the target shows that the source cancelled the migration. Only new versions of QEMU pass this on
+// to the target.
 func (m Migration) isCancelled() bool {
 	return strings.HasPrefix(m.Status, "cancel") || strings.Contains(strings.ToLower(m.ErrorDesc), "cancel")
 }
 
-// updateTarget gets what a sample says about a migration to this node.
+// updateTarget updates the state of the incoming migration from a sample, and counts the migration when it ends.
 func (t *Tracker) updateTarget(p *process, s Sample) {
 	m, status := &p.target, s.Migration.Status
 	if s.VMState == stateInmigrate {
 		m.begun, m.lastInmigrate = true, s.At
 	}
 	if p.isNew && status == statusCompleted && s.Migration.sourcePhase() == phaseIdle {
-		m.begun = true // the transfer ended before the first sample, or between its two replies
+		m.begun = true // no sample saw the state inmigrate: the transfer ended before the first sample, or during it
 	}
 
 	switch {
-	case m.result == Completed && !m.resumed: // it counted while the guest was paused
+	case m.result == Completed && !m.resumed: // Advance counted the migration while the guest was still paused
 		if s.VMState == stateRunning {
 			t.noteResume(p, s)
 		}
 		m.lastPaused = s.At
-	case !m.migrating():
+	case !m.migrating(): // there is no incoming migration, or it was already counted
 	case status == statusFailed, status == statusCancelled:
 		result := Failed
 		if s.Migration.isCancelled() {
@@ -75,7 +76,8 @@ func (p *process) estimateTransferEnd(s Sample) {
 	}
 }
 
-// noteResume measures the pause when the guest first runs. Its start and its end are between two samples.
+// noteResume takes a sample in which the guest runs on the target. For the first such sample, it notes when the guest was resumed and how
+// long it was paused. Both values are estimates, because the pause begins and ends between samples.
 func (t *Tracker) noteResume(p *process, s Sample) {
 	m := &p.target
 	if m.resumed {

@@ -8,12 +8,13 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
+// The directions of a migration, as seen from this node.
 const (
 	Outgoing = "outgoing"
 	Incoming = "incoming"
 )
 
-// Results of a migration. The target often does not know that a migration was cancelled, and counts it as failed.
+// The results of a migration. The target often cannot see that a migration was cancelled, and then counts it as failed.
 const (
 	Completed = "completed"
 	Failed    = "failed" // includes migrations that Proxmox VE refused
@@ -21,8 +22,10 @@ const (
 	Unknown   = "unknown" // neither QEMU nor the task log had a result
 )
 
+// An Outcome is the direction and the result of a migration.
 type Outcome struct{ Direction, Result string }
 
+// Outcomes returns all outcomes that a Tracker can count.
 func Outcomes() []Outcome {
 	return []Outcome{
 		{Outgoing, Completed}, {Outgoing, Failed}, {Outgoing, Cancelled}, {Outgoing, Unknown},
@@ -32,12 +35,12 @@ func Outcomes() []Outcome {
 
 // Counts are the totals since the start of a Tracker.
 type Counts struct {
-	Results          map[Outcome]uint64 // has all Outcomes
-	TransferredBytes float64            // by migrations from this node, up to their last sample
+	Results          map[Outcome]uint64 // the number of migrations, with an entry for each of Outcomes
+	TransferredBytes float64            // sent by outgoing migrations, up to their last sample
 
-	Durations []time.Duration // of completed migrations from this node, as reported by QEMU
-	Downtimes []time.Duration // of the same, as reported by QEMU or the task log
-	Pauses    []time.Duration // of guests that migrated to this node, from the end of the transfer until they ran
+	Durations []time.Duration // one for each completed outgoing migration, as reported by QEMU
+	Downtimes []time.Duration // one for each completed outgoing migration, as reported by QEMU or the task log
+	Pauses    []time.Duration // one for each incoming migration: from the end of the transfer until the guest ran
 }
 
 // A Running is a running migration from this node. Fields that QEMU did not report are not known.
@@ -53,34 +56,38 @@ type Running struct {
 	Converging                             pve.Bool  // the migration will end
 }
 
+// A View is the state of the migrations of this node at one moment. The keys of its maps are VMIDs.
 type View struct {
 	Counts
-	Running []Running // by VMID
+	Running []Running // sorted by VMID
 	// Arriving has the VMs that migrate to this node, and whose memory is not here yet.
 	Arriving []int
-	// Halted has the status of VMs that do not run, although their QEMU process does.
+	// Halted has the QEMU state of each VM whose guest is paused or has faulted, while its QEMU process still runs.
 	Halted map[int]string
-	// Silent has the VMs whose status is unknown. A Sampler adds the time for which their monitors have not answered.
+	// Silent has the VMs whose state is unknown, because there is no recent sample. The value is how long the monitor has not answered.
+	// Only a Sampler measures that time: in the View of a Tracker, it is 0.
 	Silent map[int]time.Duration
-	// Stopped is the time for which guests have been paused since their migration.
+	// Stopped has the guests that a migration has paused and that are still paused, with the time since the pause began.
 	Stopped map[int]time.Duration
-	// SourceStopped is the time when a guest stopped running here because of its migration. DestinationRunning is the time
-	// when a guest started to run here after its migration. If the time is between two samples, it is the middle.
+	// SourceStopped has the time when a guest stopped running here because of its migration. DestinationRunning has the time when a guest
+	// started to run here after its migration. A time between two samples is estimated as their middle.
 	SourceStopped, DestinationRunning map[int]time.Time
-	// MovedPaused is the time when a guest left this node that was paused before its migration. It stays paused on purpose.
+	// MovedPaused has the time when a guest left this node, if the guest was already paused before its migration. Such a guest stays
+	// paused on the target on purpose.
 	MovedPaused map[int]time.Time
-	// LongestPause is the longest pause of each guest in the migrations of the last 10 minutes, as far as this node has measured it:
-	// the downtime on the source, the wait for the resume on the target.
+	// LongestPause has the longest pause of each guest in the migrations of the last 10 minutes. It is only the part that this node has
+	// measured: the downtime on the source, or the wait for the resume on the target.
 	LongestPause map[int]time.Duration
 }
 
-// isHalted reports whether a guest that has run stays stopped in this status of QEMU until it is resumed or restarted.
+// isHalted reports whether a QEMU state means that the guest is paused or has faulted, and stays so until it is resumed or restarted.
 func isHalted(status string) bool {
 	activity := pve.GuestStatus(status).Activity()
 	return activity == pve.Paused || activity == pve.Faulted
 }
 
-// maxSampleAge is the age up to which the numbers of a sample are shown.
+// maxSampleAge is the age up to which the View shows a sample. A VM with an older sample counts as silent. For a resting VM, RestInterval
+// is added.
 const maxSampleAge = 5 * time.Second
 
 // View returns the state at a time. The caller must not change its slices.
@@ -133,11 +140,11 @@ func (t *Tracker) View(at time.Time) View {
 	return v
 }
 
-// maxStall is the time without a sent byte after which a migration makes no progress. If its target has died, QEMU keeps
-// reporting the last rates for minutes.
+// maxStall is the time without a sent byte after which a migration is shown with no throughput and as not converging. QEMU's own rates
+// cannot be used for this: if the target has died, QEMU keeps reporting the last rates for minutes.
 const maxStall = 30 * time.Second
 
-// view returns the migration as it was in the sample at a time.
+// view returns the numbers of the migration. at is the time of the last sample.
 func (m *outgoing) view(at time.Time) Running {
 	status := m.last.Status
 	if !slices.Contains(Statuses(), status) {

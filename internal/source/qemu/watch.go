@@ -11,18 +11,18 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// watchedFactor is by how much the time between two listings is longer while inotify reports the changes.
+// watchedFactor multiplies the time between two listings while inotify watches the directory. Listings are only a fallback then.
 const watchedFactor = 8
 
-// A dirWatcher reports the changes in a directory at once.
+// A dirWatcher reports the changes in a directory: at once through inotify, and by regular listings in case inotify misses them.
 type dirWatcher struct {
 	dir        string
 	interval   time.Duration // between two listings while dir is not watched
 	log        *slog.Logger
 	newWatcher func() (*fsnotify.Watcher, error)
 
-	// list reads the whole directory, and so finds the changes that inotify has not reported. watched says whether it
-	// reports the next ones.
+	// list reads the whole directory, and so finds the changes that inotify has not reported. watched says whether inotify watches the
+	// directory at the moment.
 	list func(watched bool) error
 	// changed gets an event about a file, and returns whether list must be called now.
 	changed func(fsnotify.Event) bool
@@ -36,7 +36,7 @@ func (w *dirWatcher) run(ctx context.Context) {
 	if err != nil {
 		w.warn(err)
 		for ctx.Err() == nil {
-			_ = w.list(false) // the interval is already short
+			_ = w.list(false) // list logs its errors itself, and the next attempt already comes after the short interval
 			w.follow(ctx, nil, nil, w.interval)
 		}
 		return
@@ -44,7 +44,7 @@ func (w *dirWatcher) run(ctx context.Context) {
 	defer inotify.Close()
 
 	for ctx.Err() == nil {
-		err := inotify.Add(w.dir) // each time, because the directory can be new
+		err := inotify.Add(w.dir) // repeated in each round, because the directory may have been created or replaced
 		watched := err == nil
 		if !watched && !errors.Is(err, fs.ErrNotExist) {
 			w.warn(err)
@@ -58,7 +58,8 @@ func (w *dirWatcher) run(ctx context.Context) {
 	}
 }
 
-// follow reports events until the next listing is due, or until events may have been lost.
+// follow passes events to w.changed. It returns when a new listing is needed: interval has passed, events may have been lost, the
+// directory itself has changed, or w.changed asks for it.
 func (w *dirWatcher) follow(ctx context.Context, events <-chan fsnotify.Event, failures <-chan error, interval time.Duration) {
 	due := time.NewTimer(interval)
 	defer due.Stop()
@@ -68,7 +69,7 @@ func (w *dirWatcher) follow(ctx context.Context, events <-chan fsnotify.Event, f
 			return
 		case <-due.C:
 			return
-		case <-failures: // the queue of the kernel was full
+		case <-failures: // for example, the kernel's event queue has overflowed
 			return
 		case e := <-events:
 			if e.Name == filepath.Clean(w.dir) || w.changed(e) {

@@ -8,24 +8,26 @@ import (
 // Codes returns all reasons.
 func Codes() []Code { return []Code{Orderly, Watchdog, Panic, HardwareError, Unknown} }
 
-// A JournalState says whether the journal of the previous boot was read.
+// A JournalState says whether the journal of the previous boot could be read.
 type JournalState string
 
-// The states.
+// The values of JournalState.
 const (
 	JournalRead       JournalState = "read"
-	JournalMissing    JournalState = "missing" // it is not persistent, or this is the first boot
+	JournalMissing    JournalState = "missing" // the journal is not persistent, or this is the first boot
 	JournalUnreadable JournalState = "unreadable"
 )
 
-// A Summary is why a node booted. It has only values of fixed sets, so metrics and pages may show it.
+// A Summary says why a node booted. It contains no text from the journal, only values from fixed sets, so metrics and pages can show it
+// without leaking secrets.
 type Summary struct {
 	Reason  Code         `json:"reason"`
-	Before  Fault        `json:"before,omitempty"` // "" if the journal shows none
+	Before  Fault        `json:"before,omitempty"` // the main fault before the previous boot ended; "" if the journal shows none
 	Journal JournalState `json:"journal"`
 }
 
-// Summary returns the reason without its log lines. Of the faults before it, it has the one that can cause most others.
+// Summary returns the reason without its log lines. If the journal shows several faults, Summary reports the first one in the order of
+// Faults, which lists causes before their effects.
 func (r Reason) Summary() Summary {
 	s := Summary{Reason: r.Code, Journal: JournalRead}
 	for _, f := range Faults() {
@@ -47,13 +49,16 @@ func (r Reason) findSign(f Fault) (Sign, bool) {
 }
 
 const (
-	// maxQuorumLossToFence is the time from a loss of quorum to the line of the watchdog: its 60 s, and two rounds of an HA daemon.
+	// maxQuorumLossToFence is the longest time from a loss of quorum until watchdog-mux logs the resulting fence: the 60 s of the
+	// watchdog, plus two rounds of an HA daemon.
 	maxQuorumLossToFence = 80 * time.Second
-	// maxLinkLossToQuorumLoss is the time from the loss of a link to that of quorum. The timeouts of corosync have 33 s with 20 nodes.
+	// maxLinkLossToQuorumLoss is the longest time from the loss of a network link until the resulting loss of quorum. With 20 nodes, the
+	// timeouts of corosync add up to 33 s.
 	maxLinkLossToQuorumLoss = 40 * time.Second
 )
 
-// isRuledOutAsCause reports whether the HA watchdog reset the node for a reason that a fault has not caused.
+// isRuledOutAsCause reports whether the HA watchdog reset the node, and the journal shows that something other than the fault s led to
+// this reset.
 func (r Reason) isRuledOutAsCause(s Sign) bool {
 	if r.Code != Watchdog {
 		return false
@@ -83,7 +88,7 @@ func (r Reason) isRuledOutAsCause(s Sign) bool {
 	return false
 }
 
-// Valid reports whether all values are known to this version.
+// Valid reports whether this version of Quorate knows all values of s, and whether they fit together.
 func (s Summary) Valid() bool {
 	switch s.Journal {
 	case JournalRead:
@@ -95,10 +100,10 @@ func (s Summary) Valid() bool {
 	return false
 }
 
-// Unexpected reports whether the journal shows that the node was not shut down.
+// Unexpected reports whether the journal was read and shows no orderly shutdown.
 func (s Summary) Unexpected() bool { return s.Journal == JournalRead && s.Reason != Orderly }
 
-// Sentence returns the reason for people.
+// Sentence returns the reason, and the fault before it, as a text for messages.
 func (s Summary) Sentence() string {
 	switch {
 	case s.Journal == JournalMissing:
@@ -111,7 +116,7 @@ func (s Summary) Sentence() string {
 	return s.Reason.Sentence()
 }
 
-// SummaryOf returns the Summary with the labels of a metric.
+// SummaryOf builds a Summary from the labels reason, before and journal of a metric.
 func SummaryOf(reason, before, journal string) Summary {
 	return Summary{Reason: Code(reason), Before: Fault(before), Journal: JournalState(journal)}
 }

@@ -23,7 +23,7 @@ const (
 	Unknown       Code = "unknown"
 )
 
-// Sentence returns the reason for people.
+// Sentence returns the reason as a text for messages.
 func (c Code) Sentence() string {
 	switch c {
 	case Orderly:
@@ -38,20 +38,22 @@ func (c Code) Sentence() string {
 	return "unknown: the journal shows no reason (power loss, reset or freeze)"
 }
 
-// A Reason is why a boot ended. Its entries are as the journal has them, and can contain secrets.
+// A Reason says why a boot ended. Its journal entries are not scrubbed, so they can contain secrets.
 type Reason struct {
 	Code     Code
-	Evidence journal.Entry // shows the reason; zero for Unknown
-	Before   []Sign        // oldest first; none for Orderly
+	Evidence journal.Entry // the entry that shows the reason; zero if Code is Unknown
+	Before   []Sign        // the faults shortly before the end, oldest first; empty if Code is Orderly
 }
 
-// EndEntries is how many entries of the previous boot Explain should get.
+// EndEntries is how many of the last entries of the previous boot a caller should read for Explain.
 const EndEntries = 3000
 
-// resetWindow is how long a journal can continue after the line that announces a reset. watchdog-mux warns 10 s before it
-// stops its updates, and the watchdog resets the node 10 s after that.
+// resetWindow is the time at the end of a journal that is searched for a panic or for a warning of watchdog-mux. The journal can continue
+// for about 20 s after the warning: watchdog-mux warns 10 s before it stops updating the watchdog, and the watchdog resets the node 10 s
+// after that.
 const resetWindow = 30 * time.Second
 
+// firmwareRecords is in the kernel's line that precedes the hardware errors which the firmware has saved in the previous boot.
 const firmwareRecords = "Error records from previous boot"
 
 var (
@@ -61,8 +63,8 @@ var (
 	fatalRecord   = lazyregexp.New(`\[Hardware Error\]: event severity: fatal`)
 )
 
-// Explain returns why a boot ended. end has its last entries, and start the entries of journal.StartOfBoot for the boot after it.
-// Both are oldest first.
+// Explain returns why a boot ended. end has the last entries of that boot. start has the entries that journal.StartOfBoot selects from
+// the next boot. Both lists are oldest first.
 func Explain(end, start []journal.Entry) Reason {
 	code, evidence := findReason(end, start)
 	if code == Orderly {
@@ -71,7 +73,8 @@ func Explain(end, start []journal.Entry) Reason {
 	return Reason{Code: code, Evidence: evidence, Before: findSigns(end)}
 }
 
-// Matters reports whether Explain needs an entry. Of the others, it needs only the Uptime of the last one before the end.
+// Matters reports whether an entry can influence the result of Explain. A caller may drop all other entries, but must keep the Uptime of
+// the boot's very last entry: Explain takes it as the time at which the boot ended.
 func Matters(e journal.Entry) bool {
 	switch {
 	case isFromWatchdog(e, ""): // any message of watchdog-mux
@@ -90,16 +93,20 @@ func Matters(e journal.Entry) bool {
 	return slices.ContainsFunc(knownSigns, func(s knownSign) bool { return s.matches(e) })
 }
 
+// findReason returns why a boot ended, and the entry that shows it. It tries the strongest evidence first. end and start are the
+// arguments of Explain.
 func findReason(end, start []journal.Entry) (Code, journal.Entry) {
 	last := lastEntries(end, resetWindow)
 	shutdown, wasShutDown := findShutdown(end)
 	if wasShutDown {
-		start = nil // some firmware reports the same old error at each boot
+		// After an orderly shutdown, ignore the saved errors of the next boot: some firmware reports the same old error at each boot.
+		start = nil
 	}
 
 	if e, ok := findCrash(fatalHardware, last, start); ok {
 		return HardwareError, e
 	}
+	// The software watchdog can be set to end with a panic instead of a reset.
 	if e, ok := findCrash(softdogPanic, last, start); ok && slices.ContainsFunc(last, announcesReset) {
 		return Watchdog, e
 	}
@@ -107,7 +114,7 @@ func findReason(end, start []journal.Entry) (Code, journal.Entry) {
 		return Panic, e
 	}
 
-	// The watchdog can also end a shutdown that hangs.
+	// Check the watchdog before the shutdown, because the watchdog also resets a node whose shutdown hangs.
 	if i := slices.IndexFunc(last, stopsWatchdogUpdates); i >= 0 {
 		return Watchdog, last[i]
 	}
@@ -118,14 +125,14 @@ func findReason(end, start []journal.Entry) (Code, journal.Entry) {
 	if e, ok := findOpenWarning(last); ok {
 		return Watchdog, e
 	}
-	// This record can be old, so all other evidence comes first.
+	// An error that the firmware has saved can be from an earlier boot, so it counts only if there is no other evidence.
 	if e, ok := findFirmwareError(start); ok {
 		return HardwareError, e
 	}
 	return Unknown, journal.Entry{}
 }
 
-// lastEntries returns the entries of the last time of a boot.
+// lastEntries returns the entries that were logged at most d before the last entry of end.
 func lastEntries(end []journal.Entry, d time.Duration) []journal.Entry {
 	i := len(end)
 	for i > 0 && end[len(end)-1].Uptime-end[i-1].Uptime <= d {
@@ -134,10 +141,12 @@ func lastEntries(end []journal.Entry, d time.Duration) []journal.Entry {
 	return end[i:]
 }
 
-// findCrash finds a line of the kernel. A panic seldom reaches the journal, but pstore keeps it until the next boot.
+// findCrash finds a kernel panic that matches line. It searches the last entries of the ended boot, and then the start of the next boot:
+// a panic seldom reaches the journal, but pstore keeps it, and systemd-pstore logs it after the reboot.
 func findCrash(line *lazyregexp.Regexp, last, start []journal.Entry) (journal.Entry, bool) {
 	for _, e := range last {
-		if e.Kernel && strings.HasPrefix(e.Message, "Kernel panic") && line.MatchString(e.Message) { // other lines quote names of files
+		// The line must begin with these words. Other kernel lines quote file names, and a file name can contain any text.
+		if e.Kernel && strings.HasPrefix(e.Message, "Kernel panic") && line.MatchString(e.Message) {
 			return e, true
 		}
 	}
@@ -165,6 +174,7 @@ func findFirmwareError(start []journal.Entry) (journal.Entry, bool) {
 	return journal.Entry{}, false
 }
 
+// isFromWatchdog reports whether e is a message of watchdog-mux that contains one of the texts.
 func isFromWatchdog(e journal.Entry, texts ...string) bool {
 	return e.Root && e.Program == "watchdog-mux" && slices.ContainsFunc(texts, func(t string) bool { return strings.Contains(e.Message, t) })
 }
@@ -177,10 +187,12 @@ func announcesReset(e journal.Entry) bool {
 	return stopsWatchdogUpdates(e) || isFromWatchdog(e, "about to expire")
 }
 
-// isFromSystemd reports whether an entry is from the first process. The systemd of a user has targets too.
+// isFromSystemd reports whether an entry is from the system's systemd, which is process 1. The systemd instance of a user logs similar
+// messages about its own targets, and must not count.
 func isFromSystemd(e journal.Entry) bool { return e.Root && e.PID == 1 }
 
-// findShutdown finds the end of a shutdown. After a soft reboot, the same boot goes on.
+// findShutdown finds the entry that shows that a shutdown has stopped all services. If systemd reaches sysinit.target again afterwards,
+// the shutdown does not count: that was a soft reboot, which continues the same boot.
 func findShutdown(end []journal.Entry) (shutdown journal.Entry, found bool) {
 	for _, e := range end {
 		switch {
@@ -193,12 +205,15 @@ func findShutdown(end []journal.Entry) (shutdown journal.Entry, found bool) {
 	return shutdown, found
 }
 
+// isSysinit reports whether e is a message of systemd about sysinit.target that begins with change, such as "Stopped target".
 func isSysinit(e journal.Entry, change string) bool {
 	return isFromSystemd(e) && e.Unit == "sysinit.target" && strings.HasPrefix(e.Message, change)
 }
 
-// endsShutdown reports whether systemd has stopped all services. If /var/log is a file system of its own, the journal ends before
-// the shutdown target. sysinit.target stops after all normal services.
+// endsShutdown reports whether an entry shows that systemd has stopped all services.
+//
+// If /var/log is a separate file system, the journal ends before systemd reaches a shutdown target. So the stop of sysinit.target counts
+// too: systemd stops it after all normal services.
 func endsShutdown(e journal.Entry) bool {
 	if !isFromSystemd(e) {
 		return false
@@ -208,8 +223,9 @@ func endsShutdown(e journal.Entry) bool {
 	return e.Message == "Shutting down." || isSysinit(e, "Stopped target") || reachedShutdownTarget
 }
 
-// findOpenWarning finds an announcement of a reset that was not withdrawn. watchdog-mux writes the journal to disk after it,
-// because later lines are often lost. Each HA daemon has its own warning.
+// findOpenWarning finds a warning of watchdog-mux about a coming reset that no later line has withdrawn. Such a warning is often the only
+// evidence of a fence: watchdog-mux syncs the journal to disk after the warning, but later lines are often lost in the reset. Each HA
+// daemon has its own warning, which is withdrawn separately.
 func findOpenWarning(last []journal.Entry) (journal.Entry, bool) {
 	var open []journal.Entry
 	for _, e := range last {
@@ -217,7 +233,7 @@ func findOpenWarning(last []journal.Entry) (journal.Entry, bool) {
 		case isFromWatchdog(e, "about to expire", "with active connections"):
 			open = append(open, e)
 		case isFromWatchdog(e, "updated before expiring"):
-			client, _, _ := strings.Cut(e.Message, "watchdog")
+			client, _, _ := strings.Cut(e.Message, "watchdog") // the start of the message identifies the HA daemon
 			if i := slices.IndexFunc(open, func(w journal.Entry) bool { return strings.HasPrefix(w.Message, client) }); i >= 0 {
 				open = slices.Delete(open, i, i+1)
 			}

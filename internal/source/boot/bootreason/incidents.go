@@ -8,20 +8,21 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// IsNearMiss reports whether an HA daemon has updated the watchdog in the last 10 s before it expired.
+// IsNearMiss reports whether an entry says that an HA daemon updated the watchdog less than 10 s before it would have expired.
 func IsNearMiss(e journal.Entry) bool { return isFromWatchdog(e, "updated before expiring") }
 
-// The summary of a kill by the kernel has the cgroup and the name of the process. A VM is in /qemu.slice/VMID.scope. A container
-// ends only with its first process.
+// When the OOM killer ends a process, the kernel logs a line "oom-kill:" with the cgroup and the name of the process. The cgroup of a VM
+// is /qemu.slice/VMID.scope. For a container, only the kill of its init process counts, because the container survives any other.
 var (
 	killedVM        = lazyregexp.New(`^oom-kill:.*?,task_memcg=/qemu\.slice/(\d{1,9})\.scope(?:/[^,]*)?,task=kvm,`)
 	killedContainer = lazyregexp.New(`^oom-kill:.*?,task_memcg=/lxc/(\d{1,9})/ns(?:/init\.scope)?,task=(?:systemd|init),`)
 	scopeOfVM       = lazyregexp.New(`^(\d{1,9})\.scope$`)
 )
 
-// KilledGuest returns the guest that the kernel has killed for lack of memory.
+// KilledGuest returns the guest that an entry reports as killed by the OOM killer.
 func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
-	if e.Kernel && strings.Count(e.Message, ",task_memcg=") == 1 { // a container chooses the names of its cgroups
+	// A container can name its own cgroups. A name that contains a second task_memcg could imitate the kill of another guest.
+	if e.Kernel && strings.Count(e.Message, ",task_memcg=") == 1 {
 		if found := killedVM.FindStringSubmatch(e.Message); found != nil {
 			return pve.GuestIDOfKind(pve.KindVM, found[1]), true
 		}
@@ -29,7 +30,7 @@ func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
 			return pve.GuestIDOfKind(pve.KindContainer, found[1]), true
 		}
 	}
-	// The kernel limits the rate of its summaries. systemd reports each kill in a unit.
+	// The kernel rate-limits its "oom-kill:" lines, so one can be missing. systemd reports each kill, with the scope of the VM as unit.
 	isOOMKill := isFromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer")
 	if found := scopeOfVM.FindStringSubmatch(e.Unit); found != nil && isOOMKill {
 		return pve.GuestIDOfKind(pve.KindVM, found[1]), true

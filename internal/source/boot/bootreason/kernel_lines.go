@@ -6,13 +6,14 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// The patterns list the lines that show a fault, because the harmless lines with similar words have no end.
+// These patterns list the kernel lines that show a fault. Matching keywords and excluding the harmless lines would not work, because too
+// many harmless lines have similar words.
 var (
-	// A corrected error has many lines with "[Hardware Error]" too.
+	// The prefix "[Hardware Error]" alone is not enough to match, because the kernel also uses it for corrected errors.
 	uncorrectedError = anyOf(
 		`\[Hardware Error\]: +(event severity: (fatal|recoverable)|[Uu]ncorrected|System Fatal)`,
 		`Machine Check Exception`,
-		`Machine Check: \w+ Bank \d+: [abef][0-9a-f]{15}`, // bit 61 of the status means uncorrected
+		`Machine Check: \w+ Bank \d+: [abef][0-9a-f]{15}`, // bit 61 of the bank's status is set: the error is uncorrected
 		`Uncorrected hardware memory error`,
 		`^EDAC \w+: \d+ UE `,
 		`PCIe Bus Error: severity=Uncorrect\w+ \(Fatal\)`,
@@ -20,19 +21,20 @@ var (
 
 	driverHang = anyOf(`Detected (Hardware|Tx) Unit Hang`, `NETDEV WATCHDOG`, `PCIe link lost`, `: tx_timeout: VSI`, portName+`: (?i:tx|transmit)[ _]timeout`)
 
-	// CD drives and the volumes of guests have I/O errors without a bad disk. Below a volume, a bad disk has its own line.
+	// diskError matches only the device names of physical and virtual disks. CD drives and the volumes of guests can have I/O errors
+	// although no disk is bad. If the disk below a volume is bad, the kernel logs a separate line for that disk.
 	diskError = anyOf(
 		`(I/O|critical \w+|timeout|device offline) error(, dev| on dev(ice)?) (sd[a-z]|x?vd[a-z]|nvme\d|mmcblk\d+(p|\b))`,
 		`^nvme nvme\d+: (controller is down|Device not ready|Disabling device after|.*timeout, reset controller)`,
 		`^sd \S+ (rejecting I/O to offline device|Device offlined)`,
 		`^ata[\d.]+: failed command: ((READ|WRITE) (FP)?DMA|FLUSH CACHE)`,
-		`^zio pool=.* error=5 type=[12] `,              // a read or write of ZFS
-		`has encountered an uncorrectable I/O failure`, // ZFS
+		`^zio pool=.* error=5 type=[12] `,              // a failed read or write of ZFS
+		`has encountered an uncorrectable I/O failure`, // ZFS has suspended a pool
 	)
-	// Many good disks reject these commands.
+	// optionalCommand matches I/O errors that do not count, because many good disks reject these commands.
 	optionalCommand = anyOf(`:\((DISCARD|WRITE_ZEROES|WRITE_SAME)\)`)
 
-	// "USB disconnect" alone can be a keyboard.
+	// linkLoss matches "USB disconnect" only with the name of a network driver, because the device could also be a keyboard.
 	linkLoss = anyOf(
 		`NIC (\w+ )?Link is Down`,
 		`(^| )[a-z][\w.-]*: (?i:link (is )?down|carrier off)`,
@@ -41,9 +43,9 @@ var (
 		portName+`: .*(Link status is: 0|link change old \d+ new 0|Stop submitting intr)`,
 		`^r8152\S* \S+ USB disconnect`,
 		`: unregister '\w+' usb-`,
-		`\(`+portName+`\) `+portDisabled, // a bridge logs this for each driver
+		`\(`+portName+`\) `+portDisabled, // the message of a bridge about its port, whatever the port's driver
 	)
-	// The cluster does not use the links to disks, to guests or to the BMC, or Wi-Fi.
+	// otherLink matches the links that the cluster network does not use: those to disks, PCIe devices, guests and the BMC, and Wi-Fi.
 	otherLink = anyOf(`^ata\d`, `^(scsi )?host\d`, `pcie`, `\b(tap|veth|fwpr|fwln)\d`, `\bidrac\b`, `\bwl(an|[opsx])\w+`)
 
 	portAdded = anyOf(`\(` + portName + `\) ` + portBlocking)

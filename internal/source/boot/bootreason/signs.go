@@ -13,25 +13,27 @@ import (
 type Sign struct {
 	Fault Fault
 	What  string        // a fixed text, such as "a corosync link went down"
-	Entry journal.Entry // the last line that shows it
-	First time.Duration // the uptime at the first one
+	Entry journal.Entry // the last line that shows the fault
+	First time.Duration // the uptime at the first line that shows the fault
 }
 
-// signWindow covers the 60 s of the HA watchdog, and the timeouts of corosync and pmxcfs before them.
+// signWindow is the time at the end of a boot that is searched for faults. It covers the 60 s of the HA watchdog, and the timeouts of
+// corosync and pmxcfs that run before those 60 s begin.
 const signWindow = 3 * time.Minute
 
-// A Fault is a kind of Sign, as a label of a metric.
+// A Fault is the kind of a Sign, such as "port_down". It is used as a label value in metrics.
 type Fault string
 
+// A knownSign says how to recognize one kind of fault in the journal.
 type knownSign struct {
 	fault   Fault
 	what    string
-	program string
+	program string // the sender of the line
 	line    *lazyregexp.Regexp
-	except  *lazyregexp.Regexp
+	except  *lazyregexp.Regexp // lines that do not count although they match line; may be nil
 }
 
-// knownSigns has causes before their effects.
+// knownSigns lists causes before their effects. The order matters: Reason.Summary reports the first fault that the journal shows.
 var knownSigns = []knownSign{
 	{"hardware_error", "the kernel logged a hardware error", "kernel", uncorrectedError, nil},
 	{"network_driver", "a network driver hung", "kernel", driverHang, otherLink},
@@ -56,7 +58,7 @@ func Faults() (all []Fault) {
 	return all
 }
 
-// Sentence returns the fault for people, or "" if it is not one of Faults.
+// Sentence returns the fault as a text for messages, or "" if f is not one of Faults.
 func (f Fault) Sentence() string {
 	for _, s := range knownSigns {
 		if s.fault == f {
@@ -73,7 +75,7 @@ func (s knownSign) matches(e journal.Entry) bool {
 	return s.except == nil || !s.except.MatchString(e.Message)
 }
 
-// findSigns returns each kind of fault once.
+// findSigns returns the faults in the last minutes of a boot, with one Sign for each kind of fault, ordered by their last lines.
 func findSigns(end []journal.Entry) []Sign {
 	var found []Sign
 	for _, e := range lastEntries(end, signWindow) {
@@ -92,7 +94,7 @@ func findSigns(end []journal.Entry) []Sign {
 	return found
 }
 
-// linkSetupTime is the time after its start in which corosync has configured its links.
+// linkSetupTime is the time that corosync may need after its start to configure its links.
 const linkSetupTime = 5 * time.Second
 
 var (
@@ -104,16 +106,19 @@ func startsCorosync(e journal.Entry) bool {
 	return sender(e) == "corosync" && corosyncStart.MatchString(e.Message)
 }
 
-// isLinkSetup reports whether an entry is part of a normal start: corosync logs for each node that it has no link yet.
+// isLinkSetup reports whether e is a line "has no active links" right after a start of corosync. That is no fault: corosync logs the line
+// for each node while it sets up its links.
 func isLinkSetup(e journal.Entry, all []journal.Entry) bool {
 	return noLink.MatchString(e.Message) && slices.ContainsFunc(all, func(start journal.Entry) bool {
 		return start.Uptime <= e.Uptime && e.Uptime-start.Uptime <= linkSetupTime && startsCorosync(start)
 	})
 }
 
+// addsPort reports whether e is the message of a bridge that has just got a network port.
 func addsPort(e journal.Entry) bool { return e.Kernel && portAdded.MatchString(e.Message) }
 
-// isPortSetup reports whether a bridge logs a port as disabled because the port has just been added.
+// isPortSetup reports whether e is a line "entered disabled state" right after the port was added to its bridge. That is no fault: the
+// bridge logs the line for a new port.
 func isPortSetup(e journal.Entry, all []journal.Entry) bool {
 	port, disabled := strings.CutSuffix(e.Message, portDisabled)
 	return disabled && slices.ContainsFunc(all, func(added journal.Entry) bool {
@@ -121,7 +126,8 @@ func isPortSetup(e journal.Entry, all []journal.Entry) bool {
 	})
 }
 
-// sender returns the name of the program, or "" if any user could have written the entry.
+// sender returns "kernel" or the name of the program that wrote an entry. It returns "" for programs that do not run as root, because any
+// user can write to the journal under any name.
 func sender(e journal.Entry) string {
 	switch {
 	case e.Kernel:

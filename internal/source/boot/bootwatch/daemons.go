@@ -8,13 +8,13 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// A Daemon is a service of the cluster that has started, failed or was stopped in this boot.
+// A Daemon is a service of Proxmox VE or Ceph that has started, failed or was stopped in this boot.
 type Daemon struct {
 	Name    string // such as osd.3 or corosync
 	OfCeph  bool
 	Crashed time.Time // the last failure; zero if there was none
 	Stopped time.Time // the last stop or restart that was requested from systemd; zero if there was none
-	Dead    bool      // it has not started since the last failure
+	Dead    bool      // the daemon has failed and has not started since
 }
 
 var (
@@ -41,13 +41,14 @@ func daemonOf(e journal.Entry) (daemonName, bool) {
 	return daemonName{}, false
 }
 
-// daemonEvents has times since the boot.
+// daemonEvents has the uptime of the node at the last start, failure and requested stop of a daemon. 0 means that there was none.
 type daemonEvents struct {
 	started, failed, stopped time.Duration
 }
 
-// withEntry adds a message, which may have been read before. systemd logs "Stopping" only for a unit that runs, so not before it
-// restarts one that has failed.
+// withEntry returns d updated with a message of systemd about the daemon. Passing the same message again does no harm.
+//
+// An automatic restart after a failure does not count as a requested stop, because systemd logs "Stopping" only for a running unit.
 func (d daemonEvents) withEntry(e journal.Entry) daemonEvents {
 	// A failure during a requested stop is no crash: systemd also marks a unit as failed if it has to kill it, by default after 90 s.
 	const maxStopDuration = 2 * time.Minute
@@ -64,6 +65,7 @@ func (d daemonEvents) withEntry(e journal.Entry) daemonEvents {
 	return d
 }
 
+// viewDaemons returns View.Daemons. It converts the uptimes of the events to wall-clock times.
 func (w *Watch) viewDaemons(b boot) (all []Daemon) {
 	for name, events := range w.daemons {
 		d := Daemon{Name: name.name, OfCeph: name.ofCeph, Dead: events.failed > events.started}

@@ -16,15 +16,15 @@ import (
 // The limits of one run of journalctl. The output is read line by line, and only the entries that matter are kept.
 const (
 	commandTimeout = 30 * time.Second
-	outputLimit    = 4 << 20
-	lineLimit      = 512 << 10 // a record of pstore is one line
+	outputLimit    = 4 << 20   // bytes
+	lineLimit      = 512 << 10 // bytes; large, because a whole record of pstore is one line
 	keptLimit      = 1000      // entries
 )
 
-// A Runner runs journalctl, and calls read with its output. read may return before the end.
+// A Runner runs journalctl, and calls read with its output. read may return before it has read all of the output.
 type Runner func(ctx context.Context, argv []string, read func(io.Reader) error) error
 
-// Journalctl is the Runner for the program of this machine.
+// Journalctl is the Runner that executes journalctl on this machine.
 func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) error {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.WaitDelay = time.Second
@@ -57,7 +57,7 @@ func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) 
 	return readErr
 }
 
-// firstBytes keeps the start of an error message.
+// firstBytes is an io.Writer that keeps the first 300 bytes and discards the rest.
 type firstBytes struct{ text []byte }
 
 func (f *firstBytes) Write(p []byte) (int, error) {
@@ -69,13 +69,14 @@ func (f *firstBytes) Write(p []byte) (int, error) {
 
 // An output is what one run of journalctl has written.
 type output struct {
-	text    string
-	entries []journal.Entry // those that were kept
-	cursor  string          // of the last entry that was read, kept or not; "" if there was none
-	latest  time.Duration   // the highest uptime
+	text    string          // set by readText; the other fields are set by readEntries
+	entries []journal.Entry // only the entries that the caller has asked to keep
+	cursor  string          // the cursor of the last entry that was read, kept or not; "" if there was no entry
+	latest  time.Duration   // the highest uptime of all entries that were read
 }
 
-// run runs journalctl. It starts no second one while one hangs on a disk.
+// run runs journalctl, and lets read fill the result. While an earlier journalctl still hangs, for example on a disk, run starts no
+// second one and returns an error.
 func (w *Watch) run(ctx context.Context, argv []string, read func(io.Reader, *output) error) (output, error) {
 	started := false
 	out, err := w.flight.Do(ctx, func() (out output, err error) {
@@ -85,7 +86,7 @@ func (w *Watch) run(ctx context.Context, argv []string, read func(io.Reader, *ou
 		err = w.config.Journalctl(limited, argv, func(r io.Reader) error { return read(r, &out) })
 		return out, err
 	})
-	if err == nil && !started {
+	if err == nil && !started { // the Flight has returned the result of the earlier call, which had other arguments
 		return output{}, errors.New("an earlier journalctl has just ended")
 	}
 	return out, err
@@ -100,7 +101,7 @@ func (w *Watch) readText(ctx context.Context, argv []string) (string, error) {
 	return out.text, err
 }
 
-// readEntries returns the entries for which keep is true, as far as the limits allow.
+// readEntries runs journalctl and returns the entries for which keep is true. It stops without an error at outputLimit or keptLimit.
 func (w *Watch) readEntries(ctx context.Context, argv []string, keep func(journal.Entry) bool) (output, error) {
 	return w.run(ctx, argv, func(r io.Reader, out *output) error {
 		lines := bufio.NewReader(io.LimitReader(r, outputLimit))
@@ -127,7 +128,7 @@ func (w *Watch) readEntries(ctx context.Context, argv []string, keep func(journa
 	})
 }
 
-// readLine returns the next whole line. It is empty if it is too long, and valid until the next call.
+// readLine returns the next line, which is valid only until the next call. For a line longer than lineLimit, it returns an empty line.
 func readLine(r *bufio.Reader) ([]byte, error) {
 	var long []byte
 	for {
@@ -139,7 +140,7 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 			long = append(long, part...)
 		}
 		switch {
-		case errors.Is(err, bufio.ErrBufferFull):
+		case errors.Is(err, bufio.ErrBufferFull): // the line continues
 		case len(long) > lineLimit:
 			return nil, err
 		default:

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/journal"
 )
 
-// readReason returns why the node has booted. Beside an error, the reason is unknown.
+// readReason returns why the node has booted: from the state file if that is about this boot, otherwise from the journal. If it returns
+// an error, the Summary says that the reason is unknown.
 func (w *Watch) readReason(ctx context.Context, b boot) (bootreason.Summary, error) {
 	known := w.loadState()
 	if known.Boot == b.id {
@@ -35,7 +36,10 @@ func (w *Watch) readReason(ctx context.Context, b boot) (bootreason.Summary, err
 
 var errNoJournal = errors.New("there is no journal of the previous boot")
 
-// explain reads only the persistent journal. If this boot is not in it, its last boot can be from long ago.
+// explain finds out from the journal why the boot before b has ended. known is the content of the state file.
+//
+// It reads only the persistent journal, and returns errNoJournal if b is not in it. In that case journald does not write to the disk, and
+// the last boot on the disk can be from long ago.
 func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreason.Summary, err error) {
 	dir, err := w.journalDir()
 	if err != nil {
@@ -55,7 +59,7 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 	}
 	slices.Reverse(end.entries)
 
-	// A flood of other entries can push those of the watchdog out of the limits.
+	// Read the entries of watchdog-mux separately, because a flood of other entries can push them out of the last entries read above.
 	older, err := w.readEntries(ctx, journal.In(dir, journal.WatchdogOfBoot(previous)), func(e journal.Entry) bool {
 		return e.Uptime <= end.latest && !slices.ContainsFunc(end.entries, func(o journal.Entry) bool { return o.Cursor == e.Cursor })
 	})
@@ -78,7 +82,8 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 	return why, err
 }
 
-// checkInfoIsStored returns errNoJournal if journald drops the priority info, as with MaxLevelStore=warning. A shutdown then leaves no line.
+// checkInfoIsStored returns errNoJournal if one of the boots has no entry with the priority info, as with MaxLevelStore=warning. An
+// orderly shutdown leaves no line in such a journal, so it would look like a power loss.
 func (w *Watch) checkInfoIsStored(ctx context.Context, dir string, boots ...string) error {
 	for _, id := range boots {
 		out, err := w.readEntries(ctx, journal.In(dir, journal.InfoOfBoot(id)), func(journal.Entry) bool { return false })

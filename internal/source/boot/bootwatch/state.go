@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/text/atomicfile"
 )
 
-// A state is the last boot in which the exporter has run. journald removes old entries, so the reason must be kept.
+// A state is the content of the state file: the last boot in which the exporter has run, and the reason for that boot. The reason is
+// saved because journald can remove the entries of the previous boot before the exporter restarts.
 type state struct {
-	Boot string             `json:"boot"`
-	At   time.Time          `json:"at"` // a moment in it
+	Boot string             `json:"boot"` // the ID of the boot
+	At   time.Time          `json:"at"`   // when the file was written, which was during that boot
 	Why  bootreason.Summary `json:"why"`
 }
 

@@ -23,23 +23,23 @@ import (
 const (
 	// Every is the time between two reads of the current boot's journal.
 	Every = 30 * time.Second
-	// maxRetryPause limits the pause between two attempts to read the previous boot's journal. It doubles after each failure.
+	// maxRetryPause limits the pause between two attempts to read the previous boot's journal. The pause doubles after each failure.
 	maxRetryPause = 15 * time.Minute
-	// initialEntries is how far a new exporter looks back in the current boot.
+	// initialEntries is how many past entries of the current boot are read when there is no cursor to continue from.
 	initialEntries = 3000
-	// killRetention is the time for which a kill stays in the View.
+	// killRetention is how long a guest that the OOM killer has killed stays in View.Killed.
 	killRetention = 24 * time.Hour
 )
 
 // A View is what the journal shows about the current boot.
 type View struct {
 	Node   string
-	Number uint32    // from the ID of the boot
+	Number uint32    // the first 32 bits of the kernel's boot ID
 	Booted time.Time // zero before the first read
 	Why    bootreason.Summary
 
-	NearMiss time.Time            // the last one; zero if there was none
-	Killed   map[string]time.Time // the last kill for lack of memory, by guest such as qemu/100
+	NearMiss time.Time            // when the HA watchdog last came close to expiring; zero if it never did
+	Killed   map[string]time.Time // when the OOM killer last killed each guest, by a label such as qemu/100
 	Daemons  []Daemon             // in no order
 }
 
@@ -48,12 +48,12 @@ type Config struct {
 	Node       string
 	Root       fs.FS // the file system, from "/"
 	Journalctl Runner
-	StateFile  string // keeps the reason for later processes; may be ""
+	StateFile  string // saves the reason for the boot across restarts of the exporter; "" for none
 	Now        func() time.Time
 	Log        *slog.Logger
 }
 
-// A Watch reads the journal. View is safe for concurrent use, and Update is not.
+// A Watch reads the journal of this node. Its method View is safe for concurrent use, but Update is not.
 type Watch struct {
 	config Config
 	flight *source.Flight[output]
@@ -85,7 +85,7 @@ func New(c Config) *Watch {
 	return w
 }
 
-// View returns the result of the last Update. Beside an error, it has what could be read.
+// View returns the result of the last Update. If it returns an error, the View still has the parts that could be read.
 func (w *Watch) View(context.Context) (View, error) {
 	last := w.last.Load()
 	return last.view, last.err
@@ -119,6 +119,7 @@ func (w *Watch) Update(ctx context.Context) {
 	w.last.Store(&result{view: w.view(b), err: err})
 }
 
+// view builds a View from what has been read. It also forgets the kills that are older than killRetention.
 func (w *Watch) view(b boot) View {
 	v := View{Node: w.config.Node, Number: b.number, Booted: b.at, Why: w.why, Killed: map[string]time.Time{}, Daemons: w.viewDaemons(b)}
 	if w.nearMiss > 0 {
@@ -131,7 +132,8 @@ func (w *Watch) view(b boot) View {
 	return v
 }
 
-// readIncidents continues where the last call has ended, also if that was at the limit of the size.
+// readIncidents reads the new kills of guests, events of daemons and near misses of the watchdog. It continues after the last entry that
+// the previous call has read, so nothing is skipped if that call stopped at a size limit.
 func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 	isIncident := func(e journal.Entry) bool {
 		_, killed := bootreason.KilledGuest(e)
@@ -140,7 +142,7 @@ func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 	}
 	out, err := w.readEntries(ctx, journal.Incidents(b.id, w.cursor, initialEntries), isIncident)
 	if err != nil {
-		w.cursor = "" // it may be the cause
+		w.cursor = "" // an invalid cursor may have caused the error, so the next call starts without one
 		return fmt.Errorf("read the journal of this boot: %w", err)
 	}
 
@@ -160,11 +162,11 @@ func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 	return nil
 }
 
-// A boot is the current boot, as the kernel has it.
+// A boot is the current boot, as read from /proc.
 type boot struct {
 	id     string
-	number uint32
-	at     time.Time // follows the clock if that is set
+	number uint32    // the first 32 bits of id
+	at     time.Time // when the node booted; the kernel shifts this time when the clock is set
 }
 
 var (
@@ -177,7 +179,7 @@ func readCurrentBoot(root fs.FS) (boot, error) {
 	if err != nil {
 		return boot{}, err
 	}
-	number, _ := strconv.ParseUint(id[:8], 16, 32) // readID has checked it
+	number, _ := strconv.ParseUint(id[:8], 16, 32) // cannot fail: readID returns 32 hexadecimal digits
 	stat, err := fs.ReadFile(root, "proc/stat")
 	if err != nil {
 		return boot{}, err
@@ -190,7 +192,7 @@ func readCurrentBoot(root fs.FS) (boot, error) {
 	return boot{id: id, number: uint32(number), at: time.Unix(seconds, 0)}, err
 }
 
-// readID reads the ID of a boot or a machine, in the form of the journal.
+// readID reads the ID of a boot or a machine from a file. It returns 32 hexadecimal digits without dashes, as the journal writes IDs.
 func readID(root fs.FS, name string) (string, error) {
 	text, err := fs.ReadFile(root, name)
 	if err != nil {

@@ -2,7 +2,7 @@ package journal
 
 import "strconv"
 
-// In returns a command that reads only the journal files of one directory.
+// In returns a copy of a journalctl command that reads only the journal files in one directory.
 func In(directory string, command []string) []string {
 	return append([]string{command[0], "--directory=" + directory}, command[1:]...)
 }
@@ -12,12 +12,14 @@ func WatchdogOfBoot(id string) []string {
 	return command("--lines=20", "_BOOT_ID="+id, "_UID=0", "SYSLOG_IDENTIFIER=watchdog-mux")
 }
 
-// InfoOfBoot returns the command for one entry of a boot with the priority info.
+// InfoOfBoot returns the command for one entry of a boot with the priority info. An empty result shows that journald does not store this
+// priority.
 func InfoOfBoot(id string) []string { return command("--lines=1", "_BOOT_ID="+id, "PRIORITY=6") }
 
-// Incidents returns the command for the entries of a boot that can show a near reset or a kill for lack of memory, oldest first:
-// those of the kernel, of watchdog-mux, and the message of systemd about such a kill. It also reads which units have started, failed or were
-// stopped. It continues after a cursor. Without one, it reads the last entries.
+// Incidents returns the command for these entries of a boot, oldest first: all of the kernel, all of watchdog-mux, and the messages of
+// systemd that a unit has started, is stopping, has failed, or was hit by the OOM killer.
+//
+// The command continues after cursor. If cursor is "", it reads the last entries, and entries is their number.
 func Incidents(id, cursor string, entries int) []string {
 	from := "--after-cursor=" + cursor
 	if cursor == "" {
@@ -33,7 +35,7 @@ func Incidents(id, cursor string, entries int) []string {
 		boot, "_PID=1", "MESSAGE_ID="+unitStopping)
 }
 
-// The IDs SD_MESSAGE_UNIT_* of systemd.
+// The values of MESSAGE_ID for messages about units (SD_MESSAGE_UNIT_* in systemd).
 const (
 	unitOutOfMemory   = "fe6faa94e7774663a0da52717891d8ef"
 	unitFailureResult = "d9b373ed55a64feb8242e02dbe79a49c"

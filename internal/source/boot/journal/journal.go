@@ -17,25 +17,26 @@ import (
 // An Entry is one message of the journal.
 type Entry struct {
 	Time    time.Time     // by the clock of the node
-	Uptime  time.Duration // does not jump when the clock is set
+	Uptime  time.Duration // the time since the boot, which does not jump when the clock is set
 	Boot    string        // ID of the boot
-	Cursor  string        // its place in the journal
-	Program string        // the name that the sender gave
+	Cursor  string        // the position of the entry in the journal
+	Program string        // the name that the sender gave itself
 	PID     int           // 0 if unknown
-	Kernel  bool          // journald read it from the kernel; a program cannot claim this
-	Root    bool          // the sender ran as root; a program cannot claim this
-	Unit    string        // that a message of systemd is about
+	Kernel  bool          // the entry is from the kernel; journald sets this, so a program cannot forge it
+	Root    bool          // the sender ran as root; journald sets this, so a program cannot forge it
+	Unit    string        // for a message of systemd, the unit that it is about
 	Message string
-	File    string // the record that systemd-pstore has saved
+	File    string // for a message of systemd-pstore, the content of the saved record
 }
 
-// command returns journalctl with the output that Parse reads. Without --all, a field of more than 4096 bytes is null.
+// command returns a journalctl command with args, and with the output format that Parse reads. It needs --all, because journalctl
+// otherwise prints null for a field of more than 4096 bytes.
 func command(args ...string) []string {
 	return append([]string{"journalctl", "--quiet", "--no-pager", "--all", "--output=json",
 		"--output-fields=MESSAGE,SYSLOG_IDENTIFIER,_COMM,_PID,_UID,_TRANSPORT,UNIT,FILE"}, args...)
 }
 
-// A Priority is the least important level of syslog that is read.
+// A Priority is a syslog level. As a filter, it selects the entries of this level and of all more important levels.
 type Priority string
 
 // The priorities.
@@ -47,7 +48,8 @@ const (
 // Period returns the command for the entries of a period, newest first. The period is widened to whole seconds.
 func Period(from, to time.Time, least Priority) []string {
 	args := []string{"--reverse", "--since=@" + strconv.FormatInt(max(from.Unix(), 0), 10), "--until=@" + strconv.FormatInt(to.Unix()+1, 10)}
-	if least != Debug { // a filter also drops the entries without a priority
+	// Debug means all entries. --priority=debug would drop the entries that have no priority.
+	if least != Debug {
 		args = append(args, "--priority="+string(least))
 	}
 	return command(args...)
@@ -58,21 +60,21 @@ func EndOfBoot(id string, entries int) []string {
 	return command("--reverse", "--lines="+strconv.Itoa(entries), "_BOOT_ID="+id)
 }
 
-// StartOfBoot returns the command for the entries of the kernel and of systemd-pstore in a boot, oldest first. They show what
-// the firmware has kept of the boot before.
+// StartOfBoot returns the command for the entries of the kernel and of systemd-pstore in a boot, oldest first. These entries show the
+// panics and hardware errors that the firmware has saved from the previous boot.
 func StartOfBoot(id string) []string {
 	return command("_BOOT_ID="+id, "_TRANSPORT=kernel", "+", "_BOOT_ID="+id, "SYSLOG_IDENTIFIER=systemd-pstore")
 }
 
-// A field is a value in the JSON of journalctl: a string, an array of bytes if it is not printable, an array of these if the entry
-// has the field several times, or null.
+// A field is the value of a journal field as text. In its JSON, journalctl writes a string, or null, or an array of bytes if the value is
+// not printable. If an entry has the field several times, journalctl writes an array of values, which are joined with newlines here.
 type field string
 
 func (f *field) UnmarshalJSON(data []byte) error {
 	if data[0] != '[' {
 		return json.Unmarshal(data, (*string)(f))
 	}
-	if first := bytes.TrimSpace(data[1:])[0]; first >= '0' && first <= '9' {
+	if first := bytes.TrimSpace(data[1:])[0]; first >= '0' && first <= '9' { // an array of bytes
 		var raw []byte
 		err := json.Unmarshal(data, &raw)
 		*f = field(raw)
@@ -106,7 +108,8 @@ type record struct {
 	File       field `json:"FILE"`
 }
 
-// Parse reads the entries in the order of the output, and counts the lines that are no entry.
+// Parse reads the output of journalctl. It returns the entries in the order of the output, and the number of lines that are no valid
+// entry.
 func Parse(output string) (entries []Entry, damaged int) {
 	for line := range strings.Lines(output) {
 		if e, ok := ParseLine([]byte(line)); ok {
@@ -125,7 +128,7 @@ func ParseLine(line []byte) (Entry, bool) {
 		return Entry{}, false
 	}
 
-	pid, _ := strconv.Atoi(string(r.PID)) // the kernel has none
+	pid, _ := strconv.Atoi(string(r.PID)) // entries of the kernel have no PID, and get 0
 	return Entry{
 		Time:    time.UnixMicro(r.Realtime).UTC(),
 		Uptime:  time.Duration(r.Monotonic) * time.Microsecond,
@@ -144,15 +147,15 @@ func ParseLine(line []byte) (Entry, bool) {
 // A Boot is the part of the journal between two starts of a machine.
 type Boot struct {
 	ID          string
-	First, Last time.Time // of its entries
+	First, Last time.Time // the times of the first and the last entry
 }
 
-// ListBoots returns the command whose output ParseBoots reads. It needs systemd 251.
+// ListBoots returns the command whose output ParseBoots reads. It needs systemd 251 or later.
 func ListBoots() []string {
 	return []string{"journalctl", "--quiet", "--no-pager", "--list-boots", "--output=json"}
 }
 
-// ParseBoots returns the boots, oldest first. There is at least one.
+// ParseBoots returns the boots, oldest first. An output without any boot is an error.
 func ParseBoots(output string) ([]Boot, error) {
 	var rows []struct {
 		ID    string `json:"boot_id"`

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// A File has the options in a file with the format of ceph.conf(5), by section.
+// A File has the options of a file in the format of ceph.conf(5), by section and then by option name.
 type File map[string]map[string]string
 
-// Parse reads a ceph.conf or a keyring. In keys, spaces and dashes are the same as underscores.
+// Parse reads a ceph.conf or a keyring. Ceph treats spaces, dashes and underscores in option names alike, so Parse returns all names with
+// underscores. An error begins with the line number.
 func Parse(text []byte) (File, error) {
 	section := map[string]string{}
 	conf := File{"global": section}

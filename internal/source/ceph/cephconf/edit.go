@@ -7,13 +7,15 @@ import (
 	"strings"
 )
 
-// monHostLine matches the option mon_host up to its value, the value, and a comment.
+// monHostLine matches the line of the option mon_host. Its three groups are the text before the value, the value, and the rest of the
+// line.
 var monHostLine = regexp.MustCompile(`^(\s*mon[ _-]host\s*=\s*)([^#\n]*?)(\s*(?:#.*)?\n?)$`)
 
 // monHostEntry matches one monitor: a list such as [v2:10.0.0.1:3300,v1:10.0.0.1:6789], or one address.
 var monHostEntry = regexp.MustCompile(`\[(?:v[12]|any):(?:[^\[\]]|\[[^\]]*\])*\]|[^\s,;]+`)
 
-// Without returns a ceph.conf without some sections, and without the monitors at some addresses. All other lines stay as they are.
+// Without returns the text of a ceph.conf without the given sections, and without the monitors at the given addresses in mon_host. All
+// other lines are not changed.
 func Without(text string, sections []string, addresses []netip.Addr) string {
 	var out strings.Builder
 	inRemovedSection := false
@@ -44,8 +46,8 @@ func Without(text string, sections []string, addresses []netip.Addr) string {
 	return out.String()
 }
 
-// Address returns the first IP address in a text with which Ceph names a daemon: 10.0.0.1, 10.0.0.1:6789/0 or
-// [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0]. It is invalid for a host name.
+// Address returns the first IP address in the address of a Ceph daemon, such as 10.0.0.1, 10.0.0.1:6789/0 or
+// [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0]. The result is invalid if the text is a host name.
 func Address(text string) netip.Addr {
 	for _, prefix := range []string{"v1:", "v2:", "any:"} {
 		text = strings.TrimPrefix(strings.TrimPrefix(text, "["+prefix), prefix)
@@ -55,6 +57,6 @@ func Address(text string) netip.Addr {
 	if withPort, err := netip.ParseAddrPort(strings.TrimSuffix(text, "]")); err == nil {
 		return withPort.Addr()
 	}
-	address, _ := netip.ParseAddr(strings.Trim(text, "[]")) // invalid after an error
+	address, _ := netip.ParseAddr(strings.Trim(text, "[]")) // after an error, the address is the invalid zero value
 	return address
 }

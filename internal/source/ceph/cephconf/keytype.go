@@ -16,7 +16,8 @@ const (
 	AES256K KeyType = "aes256k"
 )
 
-// keyHeaderSize is that of the type, the time of creation and the length of the secret (CryptoKey::encode in Ceph).
+// keyHeaderSize is the number of bytes before the secret in an encoded key. They hold the key's type, its time of creation and the length
+// of the secret (CryptoKey::encode in Ceph).
 const keyHeaderSize = 12
 
 // TypeOf returns the type of a key as it is written in a keyring, or "" if the type is unknown.
@@ -37,7 +38,8 @@ func TypeOf(key string) KeyType {
 // AES256KReleases names the first releases for which HasAES256K is true.
 const AES256KReleases = "19.2.6 or 20.2.4"
 
-// HasAES256K reports whether a version of Ceph, such as 19.2.6-pve1, can use keys of the type AES256K. It is false for an unknown one.
+// HasAES256K reports whether a version of Ceph, such as 19.2.6-pve1, can use keys of the type AES256K. It returns false if the version
+// cannot be parsed.
 func HasAES256K(version string) bool {
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil {

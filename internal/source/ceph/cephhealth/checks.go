@@ -2,7 +2,7 @@ package cephhealth
 
 import "strings"
 
-// The health checks that other packages ask for by their codes.
+// The codes of the health checks that other packages refer to.
 const (
 	MonDown           = "MON_DOWN"
 	InsecureClientKey = "AUTH_INSECURE_CLIENT_KEY_TYPE"
@@ -23,34 +23,35 @@ const (
 	PoolNearFull      = "POOL_NEARFULL"
 )
 
-// osdRootDown is the row of all checks OSD_<type of a CRUSH bucket>_DOWN that have no own one.
+// osdRootDown is the check whose row is also used for each check OSD_<bucket type>_DOWN that has no row of its own.
 const osdRootDown = "OSD_ROOT_DOWN"
 
-// A LossEffect is what a health check means for the forecast.
+// A LossEffect is what a raised health check means for the forecast of whether the cluster survives the loss of a node.
 type LossEffect int
 
 // The effects of health checks.
 const (
-	LossAsCounted LossEffect = iota // the monitors, OSDs and placement groups show whether a node can fail
-	LossUnknown                     // they do not show it
+	LossAsCounted LossEffect = iota // the states of the monitors, OSDs and placement groups are enough for the forecast
+	LossUnknown                     // these states are not enough, so the result of the forecast is unknown
 	LossUnsafe                      // guests with disks in Ceph cannot start on another node
 )
 
 // A Check is a row of the table of health checks.
 type Check struct {
 	Code string
-	Text string // for people; metrics have only the code
+	Text string // the description for messages; the metrics of Ceph have only the code
 
-	// Harmless is a warning that lasts for hours or days, and that says nothing about the copies of the data or about a daemon that
-	// is needed now. It is reported, but no operation waits for it.
+	// Harmless marks a warning that can last for hours or days, and that affects neither the copies of the data nor a daemon that is
+	// needed now. The warning is reported, but operations do not wait for it to end.
 	Harmless bool
-	// KeyType only says that keys of the type aes are used or allowed. It is harmless also as an error.
+	// KeyType marks a check that only says that keys of the type aes are used or allowed. Such a check does not block operations, even
+	// with the severity HEALTH_ERR.
 	KeyType bool
 	Loss    LossEffect
 
-	Alert    string // that reports it; "" for CephHealthWarning and CephHealthError
-	Critical bool   // also if it is only a warning for Ceph
-	CephFS   bool   // Ceph's own summary does not say that it is about CephFS
+	Alert    string // the alert that reports the check; "" for the general CephHealthWarning and CephHealthError
+	Critical bool   // Quorate treats the check as critical, even if Ceph gives it the severity HEALTH_WARN
+	CephFS   bool   // the check is about CephFS; Ceph's own summary does not say so, so Text is shown with it
 }
 
 // Blocks reports whether operations refuse or wait while the check is raised. isError says that its severity is HEALTH_ERR.
@@ -61,7 +62,8 @@ func (c Check) Blocks(isError bool) bool {
 	return isError || !c.Harmless
 }
 
-// CheckNamed returns the row of a health check. A check without one blocks operations, and makes the forecast unknown.
+// CheckNamed returns the row of a health check. For a code that is not in the table, it returns a row that blocks operations and makes
+// the forecast of a node's loss unknown.
 func CheckNamed(code string) Check {
 	for _, c := range Checks() {
 		if c.Code == code {
@@ -69,7 +71,7 @@ func CheckNamed(code string) Check {
 		}
 	}
 
-	if strings.HasPrefix(code, "OSD_") && strings.HasSuffix(code, "_DOWN") { // users can define types of buckets
+	if strings.HasPrefix(code, "OSD_") && strings.HasSuffix(code, "_DOWN") { // users can define their own bucket types
 		c := CheckNamed(osdRootDown)
 		c.Code = code
 		return c
@@ -77,17 +79,18 @@ func CheckNamed(code string) Check {
 	return Check{Code: code, Loss: LossUnknown, Text: "see `ceph health detail`"}
 }
 
-// keyTypeCheck is a check that Ceph raises from 19.2.6 and 20.2.4 on, until an administrator has changed the keys.
+// keyTypeCheck returns the row for a check about insecure key types. Ceph raises these checks from 19.2.6 and 20.2.4 on, until an
+// administrator has changed the keys.
 func keyTypeCheck(code string) Check {
 	return Check{Code: code, Harmless: true, KeyType: true, Alert: "CephKeysInsecure", Text: "keys of an insecure type are used or allowed"}
 }
 
-// Checks is the table of health checks. The codes are those of doc/rados/operations/health-checks.rst, src/osd/OSDMap.cc,
-// src/mds/FSMap.cc, src/mds/MDSMap.cc, src/messages/MMDSBeacon.h and the modules in src/pybind/mgr. Those of cephadm and the
-// orchestrator are left out: Proxmox VE does not use them.
+// Checks returns the table of health checks. The codes come from these files of Ceph: doc/rados/operations/health-checks.rst,
+// src/osd/OSDMap.cc, src/mds/FSMap.cc, src/mds/MDSMap.cc, src/messages/MMDSBeacon.h and the modules in src/pybind/mgr. The checks of
+// cephadm and the orchestrator are left out, because Proxmox VE does not use them.
 //
-// The checks that Proxmox VE ignores when it restarts daemons (PVE/Ceph/Services.pm of pve-manager) are harmless, except for
-// MON_CLOCK_SKEW: it ends by itself after a boot, and the remaining monitors can lose quorum while it lasts.
+// The checks that Proxmox VE ignores when it restarts daemons (PVE/Ceph/Services.pm of pve-manager) are marked Harmless. The exception is
+// MON_CLOCK_SKEW, for which operations wait: it ends by itself after a boot, and while it lasts, the remaining monitors can lose quorum.
 func Checks() []Check {
 	return []Check{
 		// Monitors.

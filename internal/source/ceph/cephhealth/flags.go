@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// The flags that Quorate sets or names itself.
+// The flags that other packages set or refer to.
 const (
 	NoOut = "noout"
-	Pause = "pause" // Ceph's commands and Proxmox VE use it for pauserd and pausewr together
+	Pause = "pause" // the name that Ceph's commands and Proxmox VE use for pauserd and pausewr together
 )
 
 // A FlagEffect is what an OSD flag does.
@@ -16,12 +16,12 @@ type FlagEffect int
 
 // The effects of flags.
 const (
-	UnknownFlag    FlagEffect = iota // it has no row
-	NoEffect                         // it only records a format or a release
-	PostponesWork                    // that neither guests nor copies depend on
+	UnknownFlag    FlagEffect = iota // the flag is not in the table
+	NoEffect                         // the flag only records a format or a release
+	PostponesWork                    // Ceph postpones work, such as scrubs, that neither guests nor copies depend on
 	KeepsOSDsIn                      // the copies of an OSD that is down are not replaced
 	KeepsOSDsOut                     // an OSD that was marked out gets no data when it starts
-	StopsRebalance                   // data with all its copies is not moved
+	StopsRebalance                   // data that has all its copies is not moved
 	StopsBackfill                    // no placement group is copied to another OSD
 	StopsRecovery                    // no missing copy is restored
 	KeepsOSDsDown                    // an OSD that starts is not used
@@ -29,15 +29,16 @@ const (
 	StopsIO                          // Ceph does not serve guests
 )
 
-// PreventsRecovery reports whether Ceph stays degraded after OSDs have stopped and started again.
+// PreventsRecovery reports whether a flag with this effect keeps Ceph degraded after OSDs have stopped and started again.
 func (e FlagEffect) PreventsRecovery() bool {
 	return e == StopsBackfill || e == StopsRecovery || e == KeepsOSDsDown
 }
 
-// BlocksGuests reports whether guests hang after the loss of an OSD, or do so already.
+// BlocksGuests reports whether a flag with this effect makes the I/O of guests hang: at once, or as soon as an OSD fails.
 func (e FlagEffect) BlocksGuests() bool { return e == KeepsOSDsUp || e == StopsIO }
 
-// HindersMove reports whether Ceph does not move data to other OSDs, or whether the OSD map does not show which OSDs run.
+// HindersMove reports whether a flag with this effect stops Ceph from moving data to other OSDs, or makes the OSD map show dead OSDs as
+// up. An unknown flag is assumed to do so.
 func (e FlagEffect) HindersMove() bool {
 	return e.PreventsRecovery() || e == StopsRebalance || e == KeepsOSDsOut || e == KeepsOSDsUp || e == UnknownFlag
 }
@@ -46,12 +47,12 @@ func (e FlagEffect) HindersMove() bool {
 type Flag struct {
 	Name      string
 	Effect    FlagEffect
-	ForGroups bool // it can also be set for an OSD, a CRUSH bucket or a device class
-	HasMetric bool // the Prometheus module of Ceph exports it
+	ForGroups bool // the flag can also be set for a single OSD, a CRUSH bucket or a device class
+	HasMetric bool // the Prometheus module of Ceph has a metric for the flag
 }
 
-// Flags is the table of OSD flags. The names are those of OSDMap::get_flag_string in src/osd/OSDMap.cc, and noautoscale of
-// src/include/rados.h. OSDMap::check_health has those for groups, and PVE/Ceph/Tools.pm of pve-manager has pause.
+// Flags returns the table of OSD flags. The names come from OSDMap::get_flag_string in src/osd/OSDMap.cc of Ceph, except noautoscale
+// (src/include/rados.h) and pause (PVE/Ceph/Tools.pm of pve-manager). ForGroups follows OSDMap::check_health.
 func Flags() []Flag {
 	return []Flag{
 		{Name: "noup", Effect: KeepsOSDsDown, ForGroups: true, HasMetric: true},
@@ -86,7 +87,7 @@ func Flags() []Flag {
 	}
 }
 
-// FlagNamed returns the row of a flag. Without one, its Effect is UnknownFlag.
+// FlagNamed returns the row of a flag. For a flag that is not in the table, the Effect is UnknownFlag.
 func FlagNamed(name string) Flag {
 	for _, f := range Flags() {
 		if f.Name == name {
@@ -96,7 +97,7 @@ func FlagNamed(name string) Flag {
 	return Flag{Name: name}
 }
 
-// WithEffect returns the first of some flags that has an effect, or "".
+// WithEffect returns the first name in flags that has the given effect, or "".
 func WithEffect(flags []string, effect FlagEffect) string {
 	for _, name := range flags {
 		if FlagNamed(name).Effect == effect {
@@ -106,7 +107,8 @@ func WithEffect(flags []string, effect FlagEffect) string {
 	return ""
 }
 
-// Shown returns flags as people know them: sorted, with pause for its two parts, and without those that have no effect.
+// Shown returns flags in the form for messages: sorted, with pause in place of pauserd and pausewr, and without the flags that have no
+// effect.
 func Shown(flags []string) (shown []string) {
 	for _, name := range flags {
 		switch {
@@ -120,8 +122,8 @@ func Shown(flags []string) (shown []string) {
 	return slices.Compact(shown)
 }
 
-// FlagsInSummary returns the flags in the summary of the health check OSDMAP_FLAGS: "noout,nosnaptrim flag(s) set". It has all flags
-// that Ceph warns about, also those that neither Proxmox VE nor the metrics of Ceph list.
+// FlagsInSummary returns the flags in the summary of the health check OSDMAP_FLAGS, such as "noout,nosnaptrim flag(s) set". The summary
+// names all flags that Ceph warns about, including those that neither Proxmox VE nor the metrics of Ceph list.
 func FlagsInSummary(summary string) []string {
 	list, found := strings.CutSuffix(summary, " flag(s) set")
 	if !found {
@@ -134,7 +136,7 @@ func FlagsInSummary(summary string) []string {
 type GroupFlag struct {
 	Name  string
 	Group string // as `ceph osd unset-group` takes it: osd.3, pve1, ssd
-	OSDs  []int  // in the group
+	OSDs  []int  // the IDs of the OSDs in the group
 }
 
 // ParseGroupFlags reads a detail of the health check OSD_FLAGS: "osd.3 has flags noin,noout", "host pve1 has flags nodown" or

@@ -6,10 +6,10 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
-// noOSD stands for a missing chunk among the OSDs of a placement group with an erasure code.
+// noOSD is the ID that Ceph lists for a missing chunk among the OSDs of an erasure-coded placement group.
 const noOSD = 1<<31 - 1
 
-// isInPlace reports whether each OSD that CRUSH has chosen has a complete copy.
+// isInPlace reports whether each OSD that CRUSH has chosen for the placement group has a complete copy of it.
 func (p PG) isInPlace() bool {
 	if !p.isSettled() || p.isDamaged() || p.hasState("backfilling", "backfill_wait", "backfill_toofull") || len(p.Up) == 0 {
 		return false
@@ -17,10 +17,11 @@ func (p PG) isInPlace() bool {
 	return !slices.ContainsFunc(p.Up, func(id int) bool { return id != noOSD && !slices.Contains(p.Acting, id) })
 }
 
-// AtRest reports whether Ceph has made all copies that it has a place for, and none of these places is an OSD in leaving.
+// AtRest reports whether Ceph has finished moving data: each OSD that CRUSH has chosen has its copy, and CRUSH has chosen no OSD in
+// leaving.
 //
-// Copies can still be missing then. CRUSH gives up after 50 tries, so it misses a host whose usable weight is small beside that of the
-// others. Such a placement group stays undersized, or stays clean and remapped with a copy on an OSD that is out.
+// Copies can be missing even then. CRUSH gives up after 50 tries, so it can fail to find a host whose usable weight is much smaller than
+// that of the other hosts. The placement group then stays undersized, or it stays clean and remapped with a copy on an OSD that is out.
 func (c Cluster) AtRest(leaving []int) bool {
 	for _, p := range c.PGs {
 		if !p.isInPlace() || slices.ContainsFunc(p.Up, func(id int) bool { return slices.Contains(leaving, id) }) {
@@ -30,7 +31,8 @@ func (c Cluster) AtRest(leaving []int) bool {
 	return len(c.PGs) > 0
 }
 
-// Undersized counts the placement groups that have fewer copies than the size of their pool, without the OSDs in leaving.
+// Undersized counts the placement groups that have fewer copies than the size of their pool. Copies on OSDs that are down or in leaving
+// do not count.
 func (c Cluster) Undersized(leaving []int) int {
 	running := c.Up()
 	n := 0
@@ -63,7 +65,8 @@ func (p PG) chosenPlaces(running []int) int {
 	return PG{Acting: p.Up}.countCopies(nil, running)
 }
 
-// Growth estimates by how many bytes the use of each OSD changes through the moves that Ceph has planned already.
+// Growth estimates how many bytes each OSD will gain through the moves that Ceph has already planned, by the ID of the OSD. The number is
+// negative for an OSD that loses data.
 func (c Cluster) Growth(l *crush.Layout) map[int]float64 {
 	sizes := c.copySizes(l)
 	growth := map[int]float64{}
@@ -82,7 +85,7 @@ func (c Cluster) Growth(l *crush.Layout) map[int]float64 {
 	return growth
 }
 
-// BytesDown estimates the bytes of the copies that have no place on a running OSD.
+// BytesDown estimates the total size of the copies for which CRUSH has chosen no running OSD.
 func (c Cluster) BytesDown(l *crush.Layout) float64 {
 	sizes := c.copySizes(l)
 	running := c.Up()
@@ -98,8 +101,10 @@ func (c Cluster) BytesDown(l *crush.Layout) float64 {
 	return bytes
 }
 
-// copySizes returns the bytes of one copy of a placement group, by the ID of its pool. The pools give only the proportions, because
-// their use can lack the OSDs that are down or out.
+// copySizes estimates the bytes of one copy of a placement group, by the ID of its pool.
+//
+// The usage that Ceph reports for a pool can be too low, because it can omit OSDs that are down or out. So the pools give only the
+// proportions, and the sizes are scaled until they add up to the used bytes of the OSDs that are up and in.
 func (c Cluster) copySizes(l *crush.Layout) map[int]float64 {
 	sizes := c.reportedCopySizes(l)
 	onOSD := map[int]float64{}
@@ -123,6 +128,8 @@ func (c Cluster) copySizes(l *crush.Layout) map[int]float64 {
 	return sizes
 }
 
+// reportedCopySizes divides the reported usage of each pool by the number of copies of all its placement groups. The key is the pool's
+// ID.
 func (c Cluster) reportedCopySizes(l *crush.Layout) map[int]float64 {
 	groups := map[int]int{}
 	for _, p := range c.PGs {

@@ -15,9 +15,10 @@ import (
 type PG struct {
 	ID    string `json:"pgid"` // POOL.NUMBER
 	State string `json:"state"`
-	// Acting are the OSDs that serve it. An OSD that a backfill still fills is not among them, but one in log-based recovery is.
+	// Acting are the OSDs that serve the placement group. An OSD that is still being backfilled is not among them, but an OSD in
+	// log-based recovery is.
 	Acting []int `json:"acting"`
-	// Up are the running OSDs that CRUSH has chosen for it.
+	// Up are the running OSDs that CRUSH has chosen for the placement group.
 	Up []int `json:"up"`
 }
 
@@ -39,10 +40,12 @@ func ParsePGs(text []byte) ([]PG, error) {
 // ErrNoReports means that the manager has just started, or that OSDs have not reported to it.
 var ErrNoReports = errors.New("the manager of Ceph has no reports of all OSDs yet")
 
+// hasState reports whether the state of the placement group, such as "active+clean", contains at least one of states.
 func (p PG) hasState(states ...string) bool {
 	return slices.ContainsFunc(strings.Split(p.State, "+"), func(s string) bool { return slices.Contains(states, s) })
 }
 
+// pool returns the ID of the placement group's pool, or -1 if p.ID is malformed.
 func (p PG) pool() int {
 	pool, _, _ := strings.Cut(p.ID, ".")
 	id, err := strconv.Atoi(pool)
@@ -56,20 +59,20 @@ func (p PG) isDamaged() bool {
 	return p.hasState("down", "incomplete", "inconsistent", "failed_repair", "recovery_unfound", "backfill_unfound", "snaptrim_error")
 }
 
-// isSettled reports whether each OSD in Acting has all objects.
+// isSettled reports whether the placement group is active, and each OSD in Acting has all its objects.
 func (p PG) isSettled() bool {
 	return p.hasState("active") && !p.hasState("stale", "repair", "recovering", "recovery_wait", "recovery_toofull", "laggy", "wait")
 }
 
 func (p PG) isClean() bool { return p.isSettled() && p.hasState("clean") }
 
-// A Cluster is what Ceph reports at one moment.
+// A Cluster is the OSD map and the placement groups of Ceph at one moment.
 type Cluster struct {
 	ceph.OSDMap
 	PGs []PG
 }
 
-// A Verdict says whether OSDs can be destroyed. Its fields are sentences, or "" if there is no such reason.
+// A Verdict has the reasons against destroying some OSDs. Each field is a sentence, or "" if there is no reason of that kind.
 type Verdict struct {
 	Damaged   string // data is damaged or unavailable
 	Lacking   string // data would have too few copies
@@ -86,10 +89,11 @@ func (v Verdict) Reason() string {
 	return v.Unsettled
 }
 
-// Without judges the data as it is if only the copies on the OSDs in running count, and none on those in leaving.
+// Without judges whether the data has enough copies if the OSDs in leaving are destroyed. Only copies on the OSDs in running count.
+// running is needed because the states of the placement groups can be some seconds out of date.
 //
-// The states of placement groups can be seconds older than running. A clean placement group on other OSDs needs no spare copy, so a
-// pool with a single copy elsewhere is no reason.
+// A clean placement group that loses no copy is never a reason against the destruction. So a pool with a single copy does not block the
+// removal of OSDs that hold none of its data.
 func (c Cluster) Without(leaving, running []int) Verdict {
 	var v Verdict
 	for _, pool := range c.Pools {
@@ -112,7 +116,7 @@ func (c Cluster) Without(leaving, running []int) Verdict {
 	return v
 }
 
-// countCopies counts the OSDs of a placement group that run and stay.
+// countCopies counts the acting OSDs of a placement group that are in running and not in leaving.
 func (p PG) countCopies(leaving, running []int) int {
 	n := 0
 	for _, id := range p.Acting {
@@ -123,7 +127,8 @@ func (p PG) countCopies(leaving, running []int) int {
 	return n
 }
 
-// add keeps the first reason of each kind.
+// add judges one placement group, which needs a number of copies and would keep copies of them. v keeps only the first reason of each
+// kind.
 func (v *Verdict) add(p PG, pool string, needed, copies int) {
 	name := "placement group " + p.ID + " of pool " + pool
 	switch {
@@ -131,7 +136,7 @@ func (v *Verdict) add(p PG, pool string, needed, copies int) {
 		if v.Damaged == "" {
 			v.Damaged = name + " is " + p.State
 		}
-	case p.isClean() && copies == len(p.Acting) && copies > 0:
+	case p.isClean() && copies == len(p.Acting) && copies > 0: // the placement group is clean and loses no copy
 	case p.hasState("active", "peered") && copies < needed:
 		if v.Lacking == "" {
 			v.Lacking = fmt.Sprintf("%s has %d of the %d complete copies that it needs on other OSDs", name, copies, needed)
@@ -141,7 +146,7 @@ func (v *Verdict) add(p PG, pool string, needed, copies int) {
 	}
 }
 
-// Serves reports whether an OSD has a complete copy of a placement group.
+// Serves reports whether an OSD has a complete copy of at least one placement group.
 func (c Cluster) Serves(id int) bool {
 	return slices.ContainsFunc(c.PGs, func(p PG) bool { return p.isSettled() && slices.Contains(p.Acting, id) })
 }
@@ -150,8 +155,8 @@ func (c Cluster) Serves(id int) bool {
 type Progress struct {
 	All     int
 	Unclean int
-	Moving  int // Ceph works on them, or will do so
-	TooFull int // their new OSD has no room
+	Moving  int // placement groups in backfill or recovery, or waiting for it
+	TooFull int // placement groups that wait because their new OSD is too full
 }
 
 // Progress returns how far Ceph is from clean placement groups.
@@ -179,8 +184,8 @@ func (p Progress) String() string {
 	return text
 }
 
-// Homeless returns the pools that can use one of the OSDs in leaving, and have too few failure domains for their copies without
-// them. Unlike the estimate of a rebuild, it also works for OSDs that are out already.
+// Homeless returns the names of the pools that would have too few failure domains for their copies without the OSDs in leaving. Pools
+// whose rule cannot use any of these OSDs are ignored. The result is also right if the OSDs in leaving are already out.
 func Homeless(l *crush.Layout, leaving []int) []string {
 	lacksPlaces := func(p crush.Part) bool { return canUseAny(l, p, leaving) && countPlaces(l, p, leaving) < p.Copies }
 	var names []string
@@ -192,14 +197,15 @@ func Homeless(l *crush.Layout, leaving []int) []string {
 	return names
 }
 
+// canUseAny reports whether a part of a rule can put copies on one of the OSDs with these IDs, or could before they were marked out.
 func canUseAny(l *crush.Layout, p crush.Part, ids []int) bool {
 	return slices.ContainsFunc(l.OSDs, func(o crush.OSD) bool {
-		o.Weight = 1 // as before it was out
+		o.Weight = 1 // an OSD that is out has the weight 0, which Takes would reject
 		return slices.Contains(ids, o.ID) && p.Takes(o)
 	})
 }
 
-// countPlaces returns how many copies a part of a rule can put on OSDs that are up and stay.
+// countPlaces returns how many copies a part of a rule can put on the OSDs that are up and not in leaving.
 func countPlaces(l *crush.Layout, p crush.Part, leaving []int) int {
 	bucket := func(o crush.OSD, kind string) string {
 		if kind == crush.OSDDomain {
@@ -208,7 +214,7 @@ func countPlaces(l *crush.Layout, p crush.Part, leaving []int) int {
 		return o.In(kind)
 	}
 
-	leaves := map[string][]string{} // by failure domain
+	leaves := map[string][]string{} // by failure domain: the buckets in it that can each take one copy
 	for _, o := range l.OSDs {
 		domain, leaf := bucket(o, p.Domain), bucket(o, p.Leaf)
 		if o.Up && p.Takes(o) && !slices.Contains(leaving, o.ID) && domain != "" && !slices.Contains(leaves[domain], leaf) {

@@ -14,18 +14,18 @@ const (
 type Layout struct {
 	OSDs         []OSD
 	Pools        []Pool
-	BackfillFull float64 // used share of an OSD above which Ceph moves no data to it
+	BackfillFull float64 // the used fraction of an OSD above which Ceph moves no data to it
 }
 
 // An OSD is a disk with its place in the hierarchy.
 type OSD struct {
 	ID      int
 	Class   string
-	Buckets []Bucket // that contain it, from its host to its root
+	Buckets []Bucket // the buckets that contain the OSD, from its host up to its root
 	Up      bool
 	Weight  float64 // its CRUSH weight, multiplied by its reweight; 0 if it is out
-	Size    float64 // bytes, as Used
-	Used    float64
+	Size    float64 // bytes
+	Used    float64 // bytes
 }
 
 // A Bucket is a host, a rack, a root or another part of the hierarchy.
@@ -48,14 +48,14 @@ type Pool struct {
 	Parts []Part
 }
 
-// A Part is what a rule does from a step "take" to the next step "emit". Most rules have one.
+// A Part is the section of a CRUSH rule from a step "take" to the next step "emit". Most rules have only one part.
 type Part struct {
-	Root      string // the bucket below which it chooses
-	Class     string // "" for all
-	Copies    int
-	Domain    string // type of the buckets that it chooses first
-	PerDomain int    // copies in each of them
-	Leaf      string // type of the buckets that it chooses last; each gets one copy
+	Root      string // the bucket below which the part chooses OSDs
+	Class     string // the device class of these OSDs; "" for any class
+	Copies    int    // the number of copies that the part places
+	Domain    string // the bucket type of the first choose step
+	PerDomain int    // the number of copies in each bucket of the type Domain
+	Leaf      string // the bucket type of the last choose step; each such bucket gets one copy
 }
 
 // Takes reports whether the part can put copies on an OSD.
@@ -75,12 +75,13 @@ func (p Part) Takes(o OSD) bool {
 // A Step is a step of a rule, as `ceph osd crush rule dump` shows it.
 type Step struct {
 	Op   string
-	Item string `json:"item_name"` // of take: ROOT or ROOT~CLASS
-	Num  int    // of choose: 0 means as many as the pool has copies, and a negative number so many less
+	Item string `json:"item_name"` // in a step take: ROOT or ROOT~CLASS
+	Num  int    // in a step choose: the number of buckets; 0 or less is added to the size of the pool
 	Type string
 }
 
-// Parts returns the parts of a rule for a pool with a number of copies. Ceph ignores what a rule chooses beyond that number.
+// Parts splits a rule into its parts, for a pool with size copies. If the rule chooses more OSDs than size, Ceph ignores the rest, and so
+// does Parts.
 func Parts(steps []Step, size int) (all []Part) {
 	var part Part
 	unplaced := size

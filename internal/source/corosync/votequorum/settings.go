@@ -20,7 +20,7 @@ const (
 	keyAlgorithm      = "quorum.device.net.algorithm"
 )
 
-// The values of keyTieBreakerType. It is 0 if corosync has switched auto_tie_breaker off, as it does for an odd number of votes
+// The values of keyTieBreakerType. The key is 0 if corosync has switched auto_tie_breaker off, which it does for an odd number of votes
 // without wait_for_all.
 const (
 	lowestID  = "1"
@@ -28,7 +28,7 @@ const (
 	listOfIDs = "3"
 )
 
-// Keys returns the keys that a forecast needs.
+// Keys returns the cmap keys that Settings must have for a forecast of the quorum.
 func Keys() []string {
 	return []string{keyTwoNode, keyTieBreakerType, keyTieBreakerList, keyWaitForAll, keyDeviceModel, keyAlgorithm}
 }
@@ -53,13 +53,14 @@ func (s Settings) HasDevice() bool { return s[keyDeviceModel] != "" }
 // DeviceHost returns the name or address of the server of the quorum device.
 func (s Settings) DeviceHost() string { return s[keyDeviceHost] }
 
-// FiftyFifty reports whether a quorum device uses ffsplit, which is the default.
+// FiftyFifty reports whether a quorum device is configured with the algorithm ffsplit, which is the default.
 func (s Settings) FiftyFifty() bool {
 	isFFSplit := s[keyAlgorithm] == "" || s[keyAlgorithm] == "ffsplit"
 	return s.HasDevice() && isFFSplit
 }
 
-// KeepsVote reports whether corosync-qdevice keeps its vote when it loses its server, until the members change.
+// KeepsVote reports whether corosync-qdevice keeps voting after it has lost its server, until the membership changes. It does so with the
+// algorithm lms and wait_for_all.
 func (s Settings) KeepsVote() bool {
 	return s.HasDevice() && s[keyAlgorithm] == "lms" && s[keyWaitForAll] == "1"
 }
@@ -69,7 +70,8 @@ func (s Settings) BreaksTies() bool {
 	return slices.Contains([]string{lowestID, highestID, listOfIDs}, s[keyTieBreakerType])
 }
 
-// TieBreaker returns the member of a partition with quorum that decides its next tie, or 0 if none does.
+// TieBreaker returns the ID of the node whose half keeps quorum if a partition with quorum splits into equal halves (auto_tie_breaker).
+// members are the node IDs in that partition. It returns 0 if no node breaks the tie.
 func (s Settings) TieBreaker(members []uint32) uint32 {
 	if len(members) == 0 {
 		return 0
@@ -81,6 +83,7 @@ func (s Settings) TieBreaker(members []uint32) uint32 {
 	case highestID:
 		return slices.Max(members)
 	case listOfIDs:
+		// The first ID in the list that is a member breaks the tie.
 		for word := range strings.FieldsSeq(s[keyTieBreakerList]) {
 			rest := strings.TrimLeft(word, "0123456789")
 			id, err := strconv.ParseUint(strings.TrimSuffix(word, rest), 10, 32)
@@ -88,7 +91,7 @@ func (s Settings) TieBreaker(members []uint32) uint32 {
 				return uint32(id)
 			}
 			if id == 0 || rest != "" {
-				break // corosync stops at anything else, also at a comma
+				break // corosync ends the list at a 0 and at any character that is no digit, even a comma
 			}
 		}
 	}

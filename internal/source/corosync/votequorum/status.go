@@ -17,8 +17,8 @@ type Status struct {
 	quorate                 bool
 	expected, total, needed int
 	members                 map[uint32]member
-	memberVotes             int
-	deviceVotes             int // also if this node does not get them
+	memberVotes             int // the sum of the votes of the members, without the quorum device
+	deviceVotes             int // the votes of the quorum device, even if it does not cast them for this node
 }
 
 type member struct {
@@ -33,13 +33,13 @@ var (
 	withheldVotes = regexp.MustCompile(`\(votes (\d{1,9})\)`)
 )
 
-// ParseQuorate reads only whether the node has quorum.
+// ParseQuorate reads from the output of `pvecm status` only whether the node has quorum.
 func ParseQuorate(text string) (quorate, known bool) {
 	m := quorateLine.FindStringSubmatch(text)
 	return m != nil && m[1] == "Yes", m != nil
 }
 
-// ParseStatus fails if a value is missing or unreadable.
+// ParseStatus reads the output of `pvecm status`. It fails if a value is missing or unreadable, or if the votes do not add up.
 func ParseStatus(text string) (Status, error) {
 	numbers := map[string]int{}
 	for _, m := range numberLine.FindAllStringSubmatch(text, -1) {
@@ -84,7 +84,8 @@ func ParseStatus(text string) (Status, error) {
 	return s, nil
 }
 
-// Votes returns the votes of a cluster with these nodes. A member of corosync counts only if it is online for Proxmox VE too.
+// Votes returns the input of a forecast. ring has the nodes of corosync.conf by name. A node counts as online only if it is a member for
+// corosync, and online reports that Proxmox VE sees it too.
 func (s Status) Votes(settings Settings, ring map[string]nodelist.Node, online func(node string) bool) Votes {
 	v := Votes{
 		Expected:   s.expected,

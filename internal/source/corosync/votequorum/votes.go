@@ -7,39 +7,42 @@ package votequorum
 
 import "slices"
 
-// Votes are the votes in corosync, with those of the quorum device.
+// Votes are the votes of the nodes and of the quorum device, and the settings that decide whether they are enough for quorum.
 type Votes struct {
-	Present  int            `json:"present"` // of the online nodes and of the quorum device
+	Present  int            `json:"present"` // the votes of the online nodes and of the quorum device
 	Expected int            `json:"expected"`
-	Majority int            `json:"majority"` // needed for quorum
+	Majority int            `json:"majority"` // the votes that are needed for quorum
 	QDevice  bool           `json:"qdevice"`  // a quorum device is configured
-	Device   int            `json:"-"`        // votes that the node that was read gets from the quorum device
-	Of       map[string]int `json:"-"`        // by node, also if it is offline
+	Device   int            `json:"-"`        // the votes that the quorum device casts for the node on which corosync was read
+	Of       map[string]int `json:"-"`        // the votes of each configured node, online or not
 
-	// Members has the online nodes, and the votes that each gets from the quorum device over its own connection.
+	// Members has an entry for each online node: the votes that the quorum device casts for this node. The numbers can differ, because
+	// each node has its own connection to the server of the device.
 	Members map[string]int `json:"-"`
-	// FiftyFifty is the algorithm ffsplit: the device votes only for at least half of the nodes. With lms, one is enough.
+	// FiftyFifty means that the quorum device uses ffsplit: it votes only for a partition with at least half of the nodes. With the other
+	// algorithm, lms, one node is enough.
 	FiftyFifty bool `json:"-"`
-	// KeepsVote is lms with wait_for_all: the vote of the device does not show that its server runs.
+	// KeepsVote means lms with wait_for_all. The device then keeps voting after its server has failed, so its vote does not show that the
+	// server runs.
 	KeepsVote bool `json:"-"`
-	// Server is that of the quorum device.
+	// Server is the machine that runs corosync-qnetd for the quorum device.
 	Server Server `json:"-"`
-	// TwoNode is two_node: one or two members need only one vote.
+	// TwoNode means that two_node is in effect: a partition of one or two nodes needs only one vote.
 	TwoNode bool `json:"-"`
-	// TieBreaker is the member with which half of the votes are enough. It is "" without auto_tie_breaker.
+	// TieBreaker is the node whose partition keeps quorum with exactly half of the votes. It is "" without auto_tie_breaker.
 	TieBreaker string `json:"-"`
-	// Estimated means that corosync was not read. The numbers are those of its default settings.
+	// Estimated means that corosync was not read. The numbers are those that corosync would have with its default settings.
 	Estimated bool `json:"-"`
-	// Unsure says why corosync gave no usable answer. A forecast that quorum remains is unknown then.
+	// Unsure says why corosync gave no usable answer, or is "". If it is set, a forecast that quorum remains must count as unknown.
 	Unsure string `json:"-"`
 }
 
 // A Server is the machine that runs corosync-qnetd.
 type Server struct {
 	Host   string // its name or address; "" if that was not read
-	Node   string // the node with which it fails; "" if none was found
-	VMID   int    // the guest on Node; 0 if it is the node itself
-	Unsure string // why it is unknown where it runs
+	Node   string // the cluster node that the server runs on, and so fails with; "" if none was found
+	VMID   int    // the guest on Node that runs the server; 0 if it runs on the node itself
+	Unsure string // why the location of the server could not be read; "" if it could
 }
 
 // A Node is a configured node.
@@ -50,7 +53,7 @@ type Node struct {
 	Device int // votes that it gets from the quorum device
 }
 
-// SetNodes sets the nodes and counts the votes that are present. Device must be set before.
+// SetNodes sets Of, Members and Present from the configured nodes. Device must be set first, because Present includes it.
 func (v *Votes) SetNodes(nodes []Node) {
 	v.Of = map[string]int{}
 	v.Members = map[string]int{}
@@ -66,16 +69,16 @@ func (v *Votes) SetNodes(nodes []Node) {
 
 // An Outcome is the state of the remaining nodes after a loss.
 type Outcome struct {
-	Quorate       bool     // all of them have quorum
-	Votes, Needed int      // on the node that has the fewest votes
+	Quorate       bool     // all remaining nodes have quorum
+	Votes, Needed int      // the votes of the remaining node that has the fewest, and the votes needed for quorum
 	Tie           bool     // half of the expected votes remain, so a tie breaker would decide
-	NoDevice      []string // those that do not get the vote of the quorum device now
+	NoDevice      []string // the remaining nodes that already get no vote from the quorum device
 }
 
-// Without forecasts that nodes fail at the same time. Nodes that are offline already change nothing.
+// Without forecasts the quorum after the lost nodes fail at the same time. Naming a node that is already offline changes nothing.
 func (v Votes) Without(lost ...string) Outcome {
 	o := Outcome{Needed: v.Majority}
-	var fromDevice []int // for each remaining node
+	var fromDevice []int // the votes that each remaining node gets from the quorum device
 	for name, device := range v.Members {
 		if slices.Contains(lost, name) {
 			continue
@@ -92,6 +95,7 @@ func (v Votes) Without(lost ...string) Outcome {
 		return o
 	}
 
+	// The device keeps voting if its algorithm accepts the remaining nodes, and its server does not fail with a lost node.
 	enoughNodes := !v.FiftyFifty || 2*left >= len(v.Of)
 	if enoughNodes && !slices.Contains(lost, v.Server.Node) {
 		o.Votes += slices.Min(fromDevice)
@@ -100,7 +104,7 @@ func (v Votes) Without(lost ...string) Outcome {
 		o.Needed = 1
 	}
 
-	// Corosync breaks no tie if the lost nodes could have quorum. It counts them, not their votes.
+	// corosync does not break a tie if the lost nodes could have quorum among themselves. For this test it counts nodes, not votes.
 	o.Tie = o.Votes == v.Expected/2 && len(v.Members)-left < o.Needed
 	_, isMember := v.Members[v.TieBreaker]
 	hasTieBreaker := isMember && !slices.Contains(lost, v.TieBreaker)
@@ -121,7 +125,7 @@ func (v Votes) WithoutDevice() Votes {
 	return v
 }
 
-// UnsureWithout says why it is unknown whether quorum remains without some nodes, or returns "".
+// UnsureWithout returns why a forecast that quorum survives the loss of some nodes cannot be trusted, or "" if it can.
 func (v Votes) UnsureWithout(lost ...string) string {
 	switch {
 	case v.Unsure != "":
@@ -134,7 +138,7 @@ func (v Votes) UnsureWithout(lost ...string) string {
 	return v.Server.Unsure
 }
 
-// AtRisk reports whether one failure can end the quorum: that of a member or of the quorum device.
+// AtRisk reports whether the cluster would lose quorum through the failure of one node, or of the quorum device.
 func (v Votes) AtRisk() bool {
 	for name := range v.Members {
 		if !v.Without(name).Quorate {
