@@ -1,8 +1,3 @@
-// Package source has what all sources share. A source is a package that talks to one daemon: corosync, ceph, pve, qemu
-// or linkprobe.
-//
-// C libraries such as librados cannot cancel a call. A Flight runs such a call in a goroutine: callers leave when their
-// context ends, and no second call starts until the first one has returned. Stats counts the calls.
 package source
 
 import (

@@ -1,13 +1,3 @@
-// Package ceph reads the state of a Ceph cluster from its monitors and its active manager.
-//
-// A Client keeps one connection of librados. It sends commands and turns the JSON answers into a Snapshot. What could
-// not be read is nil in the Snapshot.
-//
-// Ceph repeats old values in two cases, so the Client leaves them out:
-//   - A monitor without quorum answers `status` with the last health that it knew. Its list of monitors in quorum is
-//     then empty.
-//   - If there is no manager or it hangs, the monitors repeat its last statistics: states of PGs, usage, rates and
-//     latencies.
 package ceph
 
 import (

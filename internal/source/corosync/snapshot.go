@@ -1,7 +1,3 @@
-// Package corosync reads the state of the local corosync daemon (a Snapshot) and corosync.conf (a Config).
-//
-// The C libraries of corosync have no time limits, and a call cannot be canceled. So all calls run in a source.Flight: if
-// corosync hangs, one call hangs, and no further call is started. A build without cgo can only read corosync.conf.
 package corosync
 
 import (

@@ -1,7 +1,12 @@
 // Package hardware reads the temperature sensors, the disks and the local storage pools of this machine.
 //
-// ReadSensors reads the files of the kernel. A DiskReader runs smartctl for each disk every few minutes, because disks
-// take seconds to answer, and some never do. It keeps an inventory by serial number, so that it can report a disk that
-// is gone. A PoolReader reads the states of ZFS pools and of LVM thin pools. Both return their last result at once; the
-// caller owns the goroutine of Run.
+// ReadSensors reads the sensor files of the kernel. A PoolReader reads the states of ZFS pools and of LVM thin pools. A DiskReader runs
+// smartctl for each disk every few minutes and not in a scrape, because disks take seconds to answer, and some never do.
+//
+// A reading is one pass over all disks. A probe is the result of asking one device in a reading, and a report is the JSON that smartctl
+// has returned for it. The inventory has the disks that the node has had, by serial number, so that a disk that is gone can be reported.
+// The use of a disk is the OSD, ZFS pool, LVM group or boot loader on it.
+//
+// DiskReader.Disks and PoolReader.Pools return the last result at once. The caller owns the goroutine of each Run. Each call of smartctl
+// or dmsetup, and each read of the ZFS states, has one more goroutine, which stays while the call hangs.
 package hardware

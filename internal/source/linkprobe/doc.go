@@ -6,10 +6,13 @@
 //	nodelist ─ Prober.Run ─┬─ peerLink for each peer and link ─ Observer
 //	                       └─ responder for each own ring address
 //
-// Loss is only counted with a protocol that was chosen before the probe, and that the peer has answered before. So a
-// firewall does not look like packet loss.
+// A peer is another node of the cluster. A peer link is the connection to one peer on one corosync link. A round is the probes of one
+// interval on a peer link. Loss is only counted with a protocol that was chosen before the round, and that the peer has answered
+// before. So a firewall does not look like packet loss.
 //
-// A ReachProber watches the networks of Ceph, with small and full-size packets.
+// A ReachProber is independent of the Prober. It takes the paths to the peers on the networks of Ceph, and reports for each path
+// whether small packets and full-size packets, which have the size of the MTU, are answered.
 //
-// Run owns all goroutines and waits for them.
+// Prober.Run owns its goroutines and waits for them. ReachProber.Measure starts a goroutine for each path, and ReachProber.Wait waits
+// for them.
 package linkprobe

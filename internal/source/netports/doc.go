@@ -5,6 +5,10 @@
 //	/sys/class/net ──────────────┤
 //	/etc/network/interfaces ─────┘
 //
-// Only the ports below the given networks are read, so the cost does not grow with the number of guests. The package needs no
-// rights and starts no goroutines. A read of sysfs can hang with the driver of a port.
+// Only the ports below the given networks are read, so the cost does not grow with the number of guests.
+//
+// An interface is below another one if the other one sends through it: a port is below its bond, and the bond is below its bridge. A port
+// is a physical interface. It is missing if /etc/network/interfaces names it, but the kernel does not have it.
+//
+// The package needs no privileges and starts no goroutines. A read of sysfs can hang if the driver of a port hangs.
 package netports

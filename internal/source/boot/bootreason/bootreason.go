@@ -1,5 +1,3 @@
-// Package bootreason says why a node booted, from the end of the journal of its previous boot and from what the firmware has
-// kept. It does no I/O, and it does not guess: without a line that shows the reason, the reason is Unknown.
 package bootreason
 
 import (

@@ -1,4 +1,4 @@
-// Package cephconf parses ceph.conf and keyrings. It is apart from package ceph, so that its users do not need librados.
+// Package cephconf parses ceph.conf and keyrings. It is separate from package ceph, so that its users do not need librados.
 package cephconf
 
 import (

@@ -1,5 +1,3 @@
-// Package copies judges whether the data of a Ceph cluster has enough complete copies without some of its OSDs. It does no I/O:
-// commands that remove OSDs read its input over SSH.
 package copies
 
 import (

@@ -1,5 +1,5 @@
-// Package nodelist has the type of a node in corosync.conf. It is apart from package corosync, so that its users do not
-// need the libraries of corosync.
+// Package nodelist has the type of a node in corosync.conf. It is separate from package corosync, so that its users do not need the C
+// libraries of corosync.
 package nodelist
 
 import (

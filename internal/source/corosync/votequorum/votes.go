@@ -1,8 +1,3 @@
-// Package votequorum forecasts whether corosync keeps quorum when nodes fail. It follows are_we_quorate and calculate_quorum
-// of corosync, and the algorithms of corosync-qnetd. It needs no library of corosync.
-//
-// A forecast starts from the numbers of the running corosync, not from corosync.conf. So it needs no code for the settings that
-// only change these numbers: last_man_standing, allow_downscale, expected_votes and `pvecm expected`.
 package votequorum
 
 import "slices"
