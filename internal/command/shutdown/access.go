@@ -146,7 +146,8 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 	// With a time limit, an API that hangs must not use up the time of the guests. A slow one gets its time after the other ways.
 	if limit := a.s.firstTryTimeout(); limit < answerTimeout && a.s.firstWay(a.node) == direct {
 		late, err := tryWithin(ctx, limit, a.s.Nodes.API(a.node), do)
-		if ctx.Err() != nil || !late && !unanswered(err) {
+		answered := !late && !unanswered(err)
+		if ctx.Err() != nil || answered {
 			return err
 		}
 		a.s.avoidAPI(a.node)
@@ -270,7 +271,8 @@ func (n nodeState) task(vmid int, types ...pve.TaskType) (pve.Task, bool) {
 // findTask is task with a function that selects the types.
 func (n nodeState) findTask(vmid int, selects func(pve.TaskType) bool) (pve.Task, bool) {
 	for _, t := range n.tasks {
-		if selects(t.Type) && (vmid == 0 || string(t.ID) == strconv.Itoa(vmid)) {
+		matchesGuest := vmid == 0 || string(t.ID) == strconv.Itoa(vmid)
+		if selects(t.Type) && matchesGuest {
 			return t, true
 		}
 	}

@@ -63,7 +63,8 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 		}
 
 		idle, err := v.startedByBackup(ctx, g)
-		mayStillBeIdle := v.idle[g.VMID] && (err != nil || g.Lock.IsSet())
+		unreadOrLocked := err != nil || g.Lock.IsSet()
+		mayStillBeIdle := v.idle[g.VMID] && unreadOrLocked
 		if idle || mayStillBeIdle {
 			return found{Guest: s, idle: true}, nil
 		}

@@ -114,7 +114,10 @@ func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) err
 	isNew := func(g Guest) bool { return v.stops[g.VMID] == nil }
 	if i := slices.IndexFunc(due, func(g Guest) bool { return isNew(g) && v.mayBeManaged(g) }); i >= 0 && haRestarts {
 		order := due[i].Order
-		due = slices.DeleteFunc(due, func(g Guest) bool { return isNew(g) && (v.mayBeManaged(g) || g.Order < order) })
+		due = slices.DeleteFunc(due, func(g Guest) bool {
+			waitsForHA := v.mayBeManaged(g) || g.Order < order
+			return isNew(g) && waitsForHA
+		})
 	}
 
 	v.carryOut(ctx, due, v.planStops(ctx, due))
@@ -268,7 +271,8 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 	waited := now.Sub(s.began)
 	task, hasTask := node.stopTask(g.VMID)
 	overdue := s.overdue(now, g.timeout(), v.timeLeft())
-	if (overdue || waited >= g.timeout()) && node.err == nil && !v.idle[g.VMID] {
+	outOfTime := overdue || waited >= g.timeout()
+	if outOfTime && node.err == nil && !v.idle[g.VMID] {
 		v.reportForced(g, "does not react")
 	}
 

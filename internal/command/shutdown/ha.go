@@ -348,8 +348,13 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 }
 
 func (v *startRun) hasNewHAError(s pve.HAService) bool {
+	if s.State != pve.HAServiceError {
+		return false
+	}
+
+	failedToStop := s.Requested == pve.HARequestStopped
 	failedToStart := s.Requested == pve.HARequestStarted && v.waitsForHA(s.SID)
-	return s.State == pve.HAServiceError && (s.Requested == pve.HARequestStopped || failedToStart)
+	return failedToStop || failedToStart
 }
 
 // continueHAReset makes the next request of the reset of one resource.

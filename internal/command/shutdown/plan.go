@@ -169,7 +169,10 @@ func (s *session) ranSinceBoot(state savedState, g Guest) bool {
 // It is not started a second time.
 func (s *session) ranAtUnknownBoot(state savedState, g Guest) bool {
 	boot, ran := state.Started[g.VMID]
-	return ran && (boot == noBootID || s.bootOf(g.Node) == noBootID)
+	if !ran {
+		return false
+	}
+	return boot == noBootID || s.bootOf(g.Node) == noBootID
 }
 
 const whyUnsure = "it has run since the last shutdown, and it is unknown whether a person or a boot has stopped it; start it if it should run"

@@ -16,7 +16,8 @@ import (
 // Without quorum, each node keeps its part of the state.
 func (v *shutdownRun) save(ctx context.Context) error {
 	unmounted := errors.Is(v.stateErr, nodes.ErrNotMounted)
-	if v.mayBeOld && (v.quorate() || unmounted) {
+	worthRereading := v.quorate() || unmounted
+	if v.mayBeOld && worthRereading {
 		v.addClusterState(ctx)
 	}
 	names := v.addNodeStates(ctx)

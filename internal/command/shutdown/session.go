@@ -240,7 +240,10 @@ func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.C
 	if s.wanted().Off { // a battery can be running down
 		p.Every = pollInterval
 	}
-	p.Again = func(err error) bool { return !mustEnd(ctx, err) && (operation.Passing(err) || nodes.Unreachable(err)) }
+	p.Again = func(err error) bool {
+		isTemporary := operation.Passing(err) || nodes.Unreachable(err)
+		return isTemporary && !mustEnd(ctx, err)
+	}
 	defer s.waitFor(progress.Wait{})
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		if err := s.confirmWorker(ctx); err != nil {

@@ -107,7 +107,8 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 	s.local = d.Local
 	defer s.close()
 
-	needsReader := d.Within == 0 || (d.StayOn && s.here == "")
+	readerStaysOn := d.StayOn && s.here == ""
+	needsReader := d.Within == 0 || readerStaysOn
 	if needsReader {
 		s.exchangeWithAll(ctx)
 		s.findReader(ctx)
@@ -208,7 +209,8 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 		r := s.wanted()
 		w, works := s.otherWorks()
 
-		final := w.PoweringOff && w.Stop != nil && (!before.PoweringOff || !w.Since.Equal(before.Since))
+		ofEarlierShutdown := before.PoweringOff && w.Since.Equal(before.Since)
+		final := w.PoweringOff && w.Stop != nil && !ofEarlierShutdown
 		switch {
 		case final || r.Phase == done:
 			v := s.newShutdownRun(asked)

@@ -68,10 +68,11 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 	wake := s.waker()
 	for {
 		w, works := s.otherWorks()
+		ofEarlierStart := before.Ended && w.Since.Equal(before.Since)
 		switch {
 		case s.wanted().Off:
 			return report, operation.Unfinished(errStopped, "the cluster goes off", "nothing; run this command again to start it")
-		case w.Ended && w.Start != nil && !(before.Ended && w.Since.Equal(before.Since)):
+		case w.Ended && w.Start != nil && !ofEarlierStart:
 			return w.Start, nil
 		case !works:
 			s.findReader(ctx)

@@ -227,7 +227,8 @@ func inactivePGs(ceph *cluster.Ceph) []string {
 func downOSDs(ceph *cluster.Ceph, nodes []string) []string {
 	var out []string
 	for _, o := range ceph.OSDs {
-		if o.In && !o.Up && (nodes == nil || slices.Contains(nodes, o.Node)) {
+		selected := nodes == nil || slices.Contains(nodes, o.Node)
+		if o.In && !o.Up && selected {
 			out = append(out, fmt.Sprintf("%s on %s is down", pve.OSDID(o.ID), o.Node))
 		}
 	}

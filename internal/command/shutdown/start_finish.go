@@ -94,7 +94,8 @@ func (v *startRun) awaitRemaining(ctx context.Context) error {
 		}
 		_, busy := v.firstGuestIn(guestReady, guestStarting, guestRetry)
 		missing := v.remaining(ready)
-		settled := busy == nil && (v.skipsMissing() || len(missing) == 0)
+		nothingToAwait := v.skipsMissing() || len(missing) == 0
+		settled := busy == nil && nothingToAwait
 		return len(ready) == 0 || settled, strings.Join(missing, ", "), nil
 	})
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {

@@ -433,12 +433,16 @@ func (v *startRun) nextWait() progress.Wait {
 
 	guest, blocked := v.firstGuestIn(guestBlocked)
 	lastTry := blocked != nil && blocked.needsCeph() && v.mayUseCeph(blocked)
+	awaitsStorage := blocked != nil && !v.waited(storageTimeout)
+	needsAwayNodes := !v.state.OnlyLateNodesLeft || slices.Contains(away, v.here)
+	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
+	needsCeph := !v.state.OnlyLateNodesLeft || len(v.state.Flags) > 0
 	switch {
-	case blocked != nil && (lastTry || !v.waited(storageTimeout)):
+	case lastTry || awaitsStorage:
 		return progress.Wait{For: blocked.why + "; this delays " + guest.String(), Until: v.began.Add(storageTimeout), End: endBySkip}
-	case len(away) > 0 && !v.waited(nodeTimeout) && (!v.state.OnlyLateNodesLeft || slices.Contains(away, v.here)):
+	case len(away) > 0 && !v.waited(nodeTimeout) && needsAwayNodes:
 		return progress.Wait{For: strings.Join(away, ", ") + " to start", Until: v.began.Add(nodeTimeout), End: endBySkip}
-	case v.state.hasCeph() && v.ceph.ceph == nil && !v.waited(storageTimeout) && (!v.state.OnlyLateNodesLeft || len(v.state.Flags) > 0):
+	case cephIsSilent && !v.waited(storageTimeout) && needsCeph:
 		return progress.Wait{For: "Ceph: " + v.ceph.waits, Until: v.began.Add(storageTimeout), End: endBySkip}
 	}
 

@@ -77,7 +77,8 @@ func (s *session) setPhase(ctx context.Context, to phase, applies func(request) 
 func (s *session) mergeOwnRequest(ctx context.Context, asked request) {
 	lacksSomething := func(r request) bool {
 		both := r.with(asked)
-		return r.isStopping() && (!both.End.Equal(r.End) || len(both.Stay) != len(r.Stay))
+		differs := !both.End.Equal(r.End) || len(both.Stay) != len(r.Stay)
+		return r.isStopping() && differs
 	}
 	s.updateRequest(ctx, lacksSomething, func(r request) request { return r.with(asked) })
 }

@@ -48,7 +48,8 @@ func (r request) isStopping() bool { return r.Off && r.Phase == "" }
 
 // with returns the request with the time limit of another one if that is earlier, and with the nodes that stay on for both.
 func (r request) with(o request) request {
-	if !o.End.IsZero() && (r.End.IsZero() || o.End.Before(r.End)) {
+	otherEndsFirst := r.End.IsZero() || o.End.Before(r.End)
+	if !o.End.IsZero() && otherEndsFirst {
 		r.End = o.End
 		r.Within = o.Within
 	}
@@ -151,7 +152,9 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 		if known.Worker.ID == s.id && known.Worker.newer(c.Worker) && !known.Worker.sameAs(c.Worker) {
 			s.writeCopy(ctx, node, workerFile, nodeCopy{Worker: known.Worker})
 		}
-		if known.Request.At.After(c.Request.At) && (known.Request.Phase != done || announceDone || c.Request.ID == known.Request.ID) {
+		hasSameRequest := c.Request.ID == known.Request.ID
+		mayWrite := known.Request.Phase != done || announceDone || hasSameRequest
+		if known.Request.At.After(c.Request.At) && mayWrite {
 			s.writeCopy(ctx, node, requestFile, nodeCopy{Request: known.Request})
 			c.Request = known.Request
 		}
