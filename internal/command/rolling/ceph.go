@@ -32,12 +32,19 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 // releases have not: then it does if they have left the node in maintenance mode.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 	set := s.Ceph.HasNoout()
-	v.noout = set && (v.noout || v.Resumed && v.earlier == nil)
+	v.noout = set && v.claimsNoout()
 	const note = "the OSD flag noout was already set before the update, and stays set"
 	if set && !v.noout && !slices.Contains(v.Notes, note) {
 		v.Notes = append(v.Notes, note)
 	}
 	return nil
+}
+
+// claimsNoout reports whether the flag noout, if it is set, belongs to this update. An interrupted run has saved whether it set
+// the flag. Early releases saved no record of the node, so the flag counts as theirs if they left the node in maintenance mode.
+func (v *nodeRun) claimsNoout() bool {
+	resumedWithoutRecord := v.Resumed && v.earlier == nil
+	return v.noout || resumedWithoutRecord
 }
 
 // unsetNoout removes the flag if it belongs to this update.

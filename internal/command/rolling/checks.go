@@ -31,19 +31,21 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 	var refused operation.RefusedError
 	var blocked []string
 	for i, err := range failures {
-		if err != nil && (ctx.Err() != nil || !isRepositoryError(err)) {
+		if err == nil {
+			continue
+		}
+		if ctx.Err() != nil || !isRepositoryError(err) {
 			return err
 		}
-		if err != nil {
-			blocked = append(blocked, r.left[i])
-			refused.Reasons = append(refused.Reasons, err.Error())
-		}
+		blocked = append(blocked, r.left[i])
+		refused.Reasons = append(refused.Reasons, err.Error())
 	}
 
 	// After a change by this update, the first node waits until the cluster has calmed down.
 	check := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, r.saved)
-		return err == nil && (r.plan.OK() || !r.changed()), strings.Join(r.plan.obstacles(), "; "), err
+		mustWait := !r.plan.OK() && r.changed()
+		return err == nil && !mustWait, strings.Join(r.plan.obstacles(), "; "), err
 	}
 	limit := steadyLimit
 	if r.changed() {

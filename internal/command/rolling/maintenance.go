@@ -91,7 +91,8 @@ func (v *nodeRun) leaveMaintenance(ctx context.Context, s cluster.State) error {
 	}
 
 	guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node)
-	if err != nil && (v.evacuated || v.Resumed) {
+	guestsMayHaveLeft := v.evacuated || v.Resumed
+	if err != nil && guestsMayHaveLeft {
 		return err
 	}
 	if err != nil { // the guests have stayed, so the list is not of this update; the last check reads it again and warns

@@ -51,7 +51,8 @@ func (v *nodeRun) run(ctx context.Context) error {
 		return v.failed(ctx, err)
 	}
 
-	work := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || v.started != "" && !v.Resumed
+	hasUnfinishedUpgrade := v.started != "" && !v.Resumed
+	work := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || hasUnfinishedUpgrade
 	work = work && !v.rebooted
 	if !work && !v.Resumed {
 		v.log.Progress(v.Node, "nothing to do")
@@ -185,9 +186,14 @@ func (v *nodeRun) hasRebooted(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	h, err := readHost(ctx, v.c, v.Node)
-	if err != nil || h.started == h.bootID || !v.sameJob && (h.hasUpdates() || h.Kernel != h.Boots) {
+	if err != nil || h.started == h.bootID {
 		return false, err
 	}
+	isOutdated := h.hasUpdates() || h.Kernel != h.Boots
+	if isOutdated && !v.sameJob {
+		return false, nil
+	}
+
 	v.noteKernel(h)
 	v.Host = Host{Kernel: h.Kernel, Boots: h.Boots, bootID: h.bootID}
 	v.rebooted = true
@@ -457,7 +463,7 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 		}
 		if s.Ceph.HasNoout() {
 			state = append(state, "the OSD flag noout is set")
-			if v.noout || v.Resumed && v.earlier == nil {
+			if v.claimsNoout() {
 				undo = slices.Insert(undo, 0, "`ceph osd unset noout`") // first, so that the maintenance command sees it
 			}
 		}

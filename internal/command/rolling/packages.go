@@ -75,7 +75,9 @@ func (h Host) hasUpdates() bool { return len(h.Updates)+len(h.Removes) > 0 }
 // newKernel reports whether the update installs a kernel that the next boot starts.
 func (h Host) newKernel() bool {
 	return !h.pinned && slices.ContainsFunc(h.Updates, func(p Package) bool {
-		return strings.HasSuffix(p.Name, "-pve-signed") || strings.HasSuffix(p.Name, "-pve") && p.From == ""
+		isSignedKernel := strings.HasSuffix(p.Name, "-pve-signed")
+		isNewUnsignedKernel := strings.HasSuffix(p.Name, "-pve") && p.From == ""
+		return isSignedKernel || isNewUnsignedKernel
 	})
 }
 

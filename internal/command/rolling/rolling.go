@@ -63,7 +63,8 @@ func (u Update) reboots(node string, h Host, resumed bool) bool {
 
 // willReboot reports whether a node probably reboots. Only the installation shows it for certain.
 func (u Update) willReboot(node string, h Host, resumed bool) bool {
-	return u.reboots(node, h, resumed) || u.mayReboot(node) && h.newKernel()
+	rebootsIntoNewKernel := u.mayReboot(node) && h.newKernel()
+	return u.reboots(node, h, resumed) || rebootsIntoNewKernel
 }
 
 // nextNode is the next node to update. The first one is a node that an interrupted run has left unfinished or in maintenance mode. The

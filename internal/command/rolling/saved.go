@@ -70,12 +70,21 @@ func (s *savedUpdate) node(name string) *savedNode {
 // ownsMaintenance reports whether the update has requested the maintenance mode of a node.
 func (s *savedUpdate) ownsMaintenance(node string) bool {
 	n := s.node(node)
-	return n != nil && (n.Maintenance == nil || *n.Maintenance)
+	if n == nil {
+		return false
+	}
+	return n.Maintenance == nil || *n.Maintenance
 }
 
 // unfinishedNode returns the node that an earlier run has begun to reboot, or for which it has set noout.
 func (s *savedUpdate) unfinishedNode(now time.Time) string {
-	if n := s.Current; n != nil && (n.Reboot || n.Noout) && now.Sub(n.Began) < savedLife {
+	n := s.Current
+	if n == nil {
+		return ""
+	}
+
+	needsFinishing := n.Reboot || n.Noout
+	if needsFinishing && now.Sub(n.Began) < savedLife {
 		return n.Node
 	}
 	return ""
