@@ -63,7 +63,8 @@ func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchR
 	}
 
 	var unfinishedMove *operation.UnfinishedError
-	if (len(r.Runs) > 0 && err != nil) || errors.As(err, &unfinishedMove) {
+	failedAfterMoves := err != nil && len(r.Runs) > 0
+	if failedAfterMoves || errors.As(err, &unfinishedMove) {
 		all := 2 * b.Rounds * len(b.Rates)
 		state := fmt.Sprintf("%d of %d migrations are done; %s was on %s before the first one", len(r.Runs), all, g, g.Node)
 		err = operation.Unfinished(err, state, fmt.Sprintf("move the guest back with `quorate migrate %d %s`", g.VMID, g.Node))

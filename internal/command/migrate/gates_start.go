@@ -77,9 +77,11 @@ func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (r
 	}
 
 	for _, i := range start.Obstacles {
-		isDevice := i.Code == cluster.DeviceMissing || i.Code == cluster.LocalPath && g.Kind == pve.KindVM // a serial or parallel port
-		isAccepted := i.Accepted || isDevice && slices.Contains(m.Accept, operation.AcceptDevices)
-		if !isAccepted && (runs || i.IsOfArchitecture()) {
+		isHostPort := i.Code == cluster.LocalPath && g.Kind == pve.KindVM // a serial or parallel port
+		isDevice := i.Code == cluster.DeviceMissing || isHostPort
+		isAcceptedDevice := isDevice && slices.Contains(m.Accept, operation.AcceptDevices)
+		applies := runs || i.IsOfArchitecture()
+		if applies && !i.Accepted && !isAcceptedDevice {
 			text := fmt.Sprintf("%s cannot run on %s: %s", g, m.Target, i.Text)
 			if i.Code == cluster.FailoverUnknown {
 				text = fmt.Sprintf("%s may not run on %s: %s", g, m.Target, i.Text)

@@ -101,10 +101,11 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 // reason follows PVE::QemuMigrate, scan_local_volumes. The HA manager requests the copy of local disks.
 func (d localDisk) reason(running, replicated, ha bool, accept []string) operation.Reasons {
 	cloudInit := d.CloudInit.V || strings.Contains(d.VolID, "-cloudinit")
+	isDetached := d.Attached.Known && !d.Attached.V && d.Snapshots == nil
 	switch {
 	case d.CDROM.V && !cloudInit:
 		return operation.Because(operation.LocalVolume, "the CD image %s is on a local storage; remove it from the drive first", d.VolID)
-	case !running || replicated || cloudInit || d.TPM.V || d.Unused.V || d.Attached.Known && !d.Attached.V && d.Snapshots == nil:
+	case !running || replicated || cloudInit || d.TPM.V || d.Unused.V || isDetached:
 		return nil // Proxmox VE copies it, or creates it again
 	case d.Snapshots != nil:
 		return operation.Because(operation.LocalVolume,

@@ -263,6 +263,7 @@ func (v *runningMove) waitHA(ctx context.Context) error {
 		arrived = arrived || s.Node == v.report.Target
 
 		runs := s.State == pve.HAServiceStarted && s.Running
+		isSettled := runs || s.State == pve.HAServiceStopped
 		switch {
 		case s.SID == "":
 			return false, "", fmt.Errorf("%s is no longer under HA", v.guest)
@@ -270,7 +271,7 @@ func (v *runningMove) waitHA(ctx context.Context) error {
 			why := c.WhyNotStarted(ctx, v.guest.VMID, s.Node)
 			return false, "", fmt.Errorf("the HA state of %s is \"error\" on %s%s; "+
 				"reset it with `ha-manager set %s --state disabled`, then set the state to started", v.guest, s.Node, why, s.SID)
-		case s.Node == v.report.Target && (s.State == pve.HAServiceStopped || runs):
+		case s.Node == v.report.Target && isSettled:
 			return true, "", nil
 		case runs && s.Node != v.guest.Node:
 			return false, "", fmt.Errorf("the HA manager moved %s to %s instead", v.guest, s.Node)
