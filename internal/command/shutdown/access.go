@@ -44,6 +44,7 @@ func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members
 		return m, nil
 	}
 
+	// Ask one node first: the current reader, or else the node of this process, or else any node.
 	var best pve.Members
 	others := s.answering()
 	first := s.reader()
@@ -57,8 +58,10 @@ func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members
 		best, _ = read(first)
 	}
 
+	// If that node has no quorum or does not answer, ask all others.
 	if !best.Quorate {
-		views, _ := parallel.Map(slices.DeleteFunc(others, func(n string) bool { return n == first }), read)
+		others = slices.DeleteFunc(others, func(n string) bool { return n == first })
+		views, _ := parallel.Map(others, read)
 		for _, m := range views {
 			firstWithQuorum := m.Quorate && !best.Quorate
 			if best.Node == "" || firstWithQuorum {
@@ -106,7 +109,8 @@ const routeTime = time.Minute
 func (s *session) avoidAPI(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.routes[node] = route{max(s.routes[node].index, overSSH), s.Clock.Now().Add(routeTime)}
+	index := max(s.routes[node].index, overSSH)
+	s.routes[node] = route{index: index, until: s.Clock.Now().Add(routeTime)}
 }
 
 // routedNodes is a nodes.Set whose API calls use the routes of a session.
@@ -145,8 +149,8 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 
 	// With a time limit, an API that hangs must not use up the time of the guests. A slow one gets its time after the other ways.
 	if limit := a.s.firstTryTimeout(); limit < answerTimeout && a.s.firstWay(a.node) == direct {
-		late, err := tryWithin(ctx, limit, a.s.Nodes.API(a.node), do)
-		answered := !late && !unanswered(err)
+		timedOut, err := tryWithin(ctx, limit, a.s.Nodes.API(a.node), do)
+		answered := !timedOut && !unanswered(err)
 		if ctx.Err() != nil || answered {
 			return err
 		}
@@ -183,17 +187,17 @@ func (s *session) firstWay(node string) int {
 }
 
 // tryWithin calls do with one way. late is true if it has used up limit.
-func tryWithin(ctx context.Context, limit time.Duration, way pve.API, do func(context.Context, pve.API) error) (late bool, err error) {
+func tryWithin(ctx context.Context, limit time.Duration, way pve.API, do func(context.Context, pve.API) error) (timedOut bool, err error) {
 	err = operation.Within(ctx, limit, func(ctx context.Context) error {
-		defer func() { late = ctx.Err() != nil }()
+		defer func() { timedOut = ctx.Err() != nil }()
 		return do(ctx, way)
 	})
 
-	return late && err != nil, err
+	return timedOut && err != nil, err
 }
 
 // tryWays calls do with one way to the node after the other, until one gets an answer.
-func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(context.Context, pve.API) error) (err error) {
+func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(context.Context, pve.API) error) error {
 	s := a.s
 	ways := []pve.API{s.Nodes.API(a.node), nodes.DetachedAPI(s.Nodes.Shell(a.node))}
 	if reader := s.reader(); reader != "" && reader != a.node {
@@ -201,27 +205,28 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 	}
 
 	first := s.firstWay(a.node)
+	var firstErr error
 	for i := range ways {
 		index := (first + i) % len(ways)
-		late, failed := tryWithin(ctx, limit, ways[index], do)
-		if failed == nil && i > 0 {
+		timedOut, err := tryWithin(ctx, limit, ways[index], do)
+		if err == nil && i > 0 { // later calls begin with the way that has worked
 			s.mu.Lock()
-			s.routes[a.node] = route{index, s.Clock.Now().Add(routeTime)}
+			s.routes[a.node] = route{index: index, until: s.Clock.Now().Add(routeTime)}
 			s.mu.Unlock()
 		}
 
-		answered := !late && !unanswered(failed)
-		if failed == nil || ctx.Err() != nil || answered {
-			return failed
+		answered := !timedOut && !unanswered(err)
+		if err == nil || ctx.Err() != nil || answered {
+			return err
 		}
-		if err == nil {
-			err = failed
+		if firstErr == nil {
+			firstErr = err
 		}
 		if s.hasLeft(ctx, a.node) {
 			break
 		}
 	}
-	return err
+	return firstErr
 }
 
 // unanswered reports whether a call has failed on its way to Proxmox VE, or on the way back.
@@ -263,6 +268,9 @@ func (s *session) readNodes(ctx context.Context, names []string) map[string]node
 	return all
 }
 
+// anyGuest, in place of a VMID, selects a task whichever guest it is about, and also a task without a guest.
+const anyGuest = 0
+
 // task returns a running task of one of the types. With the VMID 0, it can be about any guest or none.
 func (n nodeState) task(vmid int, types ...pve.TaskType) (pve.Task, bool) {
 	return n.findTask(vmid, func(t pve.TaskType) bool { return slices.Contains(types, t) })
@@ -271,7 +279,7 @@ func (n nodeState) task(vmid int, types ...pve.TaskType) (pve.Task, bool) {
 // findTask is task with a function that selects the types.
 func (n nodeState) findTask(vmid int, selects func(pve.TaskType) bool) (pve.Task, bool) {
 	for _, t := range n.tasks {
-		matchesGuest := vmid == 0 || string(t.ID) == strconv.Itoa(vmid)
+		matchesGuest := vmid == anyGuest || string(t.ID) == strconv.Itoa(vmid)
 		if selects(t.Type) && matchesGuest {
 			return t, true
 		}

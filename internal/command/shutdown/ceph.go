@@ -51,9 +51,10 @@ func (v *shutdownRun) setNoout(ctx context.Context) error {
 // setOSDFlags sets or removes flags. It continues after an error.
 func setOSDFlags(ctx context.Context, api pve.API, flags []string, on bool) (err error) {
 	for _, f := range flags {
-		err = errors.Join(err, operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+		flagErr := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
 			return api.Do(ctx, "PUT", "/cluster/ceph/flags/"+f, pve.Params{"value": on}, nil)
-		}))
+		})
+		err = errors.Join(err, flagErr)
 	}
 	return err
 }

@@ -22,12 +22,40 @@ func (v *shutdownRun) refresh(ctx context.Context) error {
 }
 
 // readGuests reads the guests that run, and adds them to the state. A node that does not answer keeps those that were seen last.
-func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
-	unknown := v.noticeBoots(ctx)
+func (v *shutdownRun) readGuests(ctx context.Context) error {
+	unknownBoots := v.noticeBoots(ctx)
+	running, listErr := v.listRunningGuests(ctx)
+	all, readErr := parallel.MapLimit(running, maxParallelReads, func(g pve.Guest) (runningGuest, error) {
+		return v.readRunningGuest(ctx, g)
+	})
+
+	v.running = nil
+	v.idle = map[int]bool{}
+	v.unread = map[int]bool{}
+	for _, g := range all {
+		v.running = append(v.running, g.Guest)
+		v.idle[g.VMID] = g.idle
+		v.unread[g.VMID] = g.unread
+		if !g.idle {
+			v.state.put(g.Guest)
+		}
+	}
+
+	v.decideBoots(ctx, unknownBoots)
+	v.tryBootGuests(ctx)
+	slices.SortFunc(v.running, func(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) }) // the highest order first
+	return errors.Join(listErr, readErr)
+}
+
+// maxParallelReads is the number of guests whose configurations are read at the same time.
+const maxParallelReads = 8
+
+// listRunningGuests reads the tasks and guests of all nodes that are up into v.nodes, and returns the guests that run. For a node
+// that does not answer, it uses the guests of the last read, or else those that the plan has seen.
+func (v *shutdownRun) listRunningGuests(ctx context.Context) (running []pve.Guest, err error) {
 	before := v.nodes
 	v.nodes = v.readNodes(ctx, v.up)
 
-	var running []pve.Guest
 	for _, name := range v.up {
 		n := v.nodes[name]
 		if n.err != nil {
@@ -45,49 +73,39 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			}
 		}
 	}
+	return running, err
+}
 
-	type found struct {
-		Guest
-		idle, unread bool
-	}
-	all, readErr := parallel.MapLimit(running, 8, func(g pve.Guest) (found, error) {
-		if i := v.state.index(g.VMID); i >= 0 && !v.unread[g.VMID] {
-			known := v.state.Guests[i]
-			known.Node = g.Node
-			return found{Guest: known}, nil
-		}
+// A runningGuest is a guest that its node lists as running.
+type runningGuest struct {
+	Guest
+	idle   bool // the VM is off, and has a QEMU process only for a backup
+	unread bool // the startup order could not be read
+}
 
-		s := newGuest(g)
-		if v.nodes[g.Node].err != nil {
-			return found{Guest: s, unread: true}, nil
-		}
-
-		idle, err := v.startedByBackup(ctx, g)
-		unreadOrLocked := err != nil || g.Lock.IsSet()
-		mayStillBeIdle := v.idle[g.VMID] && unreadOrLocked
-		if idle || mayStillBeIdle {
-			return found{Guest: s, idle: true}, nil
-		}
-		err = errors.Join(err, v.readStartup(ctx, &s))
-		return found{Guest: s, unread: err != nil}, err
-	})
-
-	v.running = nil
-	v.idle = map[int]bool{}
-	v.unread = map[int]bool{}
-	for _, g := range all {
-		v.running = append(v.running, g.Guest)
-		v.idle[g.VMID] = g.idle
-		v.unread[g.VMID] = g.unread
-		if !g.idle {
-			v.state.put(g.Guest)
-		}
+// readRunningGuest finds the startup order of a guest, and whether the guest runs only for a backup. A guest whose order is in the
+// saved state is not read again.
+func (v *shutdownRun) readRunningGuest(ctx context.Context, g pve.Guest) (runningGuest, error) {
+	if i := v.state.index(g.VMID); i >= 0 && !v.unread[g.VMID] {
+		known := v.state.Guests[i]
+		known.Node = g.Node
+		return runningGuest{Guest: known}, nil
 	}
 
-	v.decideBoots(ctx, unknown)
-	v.tryBootGuests(ctx)
-	slices.SortFunc(v.running, func(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) })
-	return errors.Join(err, readErr)
+	guest := newGuest(g)
+	if v.nodes[g.Node].err != nil {
+		return runningGuest{Guest: guest, unread: true}, nil
+	}
+
+	idle, err := v.startedByBackup(ctx, g)
+	unreadOrLocked := err != nil || g.Lock.IsSet()
+	mayStillBeIdle := v.idle[g.VMID] && unreadOrLocked
+	if idle || mayStillBeIdle {
+		return runningGuest{Guest: guest, idle: true}, nil
+	}
+
+	err = errors.Join(err, v.readStartup(ctx, &guest))
+	return runningGuest{Guest: guest, unread: err != nil}, err
 }
 
 // addMovingHAGuests adds the guests to the state that are off only because HA is moving or starting them.
@@ -99,7 +117,8 @@ func (v *shutdownRun) addMovingHAGuests(ctx context.Context) {
 	for _, node := range v.up {
 		for _, g := range v.nodes[node].guests {
 			s, _ := v.seen.HA.Service(g.SID())
-			if s.Requested != pve.HARequestStarted || !slices.Contains(phases, s.State.Phase()) || v.state.index(g.VMID) >= 0 {
+			isAboutToRun := s.Requested == pve.HARequestStarted && slices.Contains(phases, s.State.Phase())
+			if !isAboutToRun || v.state.hasGuest(g.VMID) {
 				continue
 			}
 			guest := newGuest(g)

@@ -44,7 +44,7 @@ func (s *savedState) keepBoots(from savedState, names ...string) {
 // noticeBoots notes the nodes that are new to the shutdown, and that may not have started their guests since their boot. A node of
 // an earlier shutdown is not new: the state has its guests. It returns the nodes that did not answer.
 func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
-	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return slices.Contains(v.state.Nodes, n) })
+	names := exclude(v.up, v.state.Nodes)
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
 		if !v.peer(n).answers {
 			return bootUnknown, nil
@@ -77,7 +77,7 @@ func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
 	defer cancel()
 
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
-		if _, starts := v.nodes[n].task(0, pve.TaskStartAll); starts {
+		if _, starts := v.nodes[n].task(anyGuest, pve.TaskStartAll); starts {
 			return bootInterrupted, nil
 		}
 		switch booted, known := v.bootedAt(ctx, n); {
@@ -106,7 +106,8 @@ func (v *shutdownRun) bootedAt(ctx context.Context, node string) (at time.Time, 
 	status, err := pve.Read[struct {
 		Uptime pve.Int `json:"uptime"`
 	}](ctx, v.api(node), pve.NodePath(node, "status"))
-	return v.Clock.Now().Add(-time.Duration(status.Uptime.V) * time.Second), err == nil && status.Uptime.Known
+	uptime := time.Duration(status.Uptime.V) * time.Second
+	return v.Clock.Now().Add(-uptime), err == nil && status.Uptime.Known
 }
 
 // interruptedBoots returns the nodes whose boot was interrupted, as far as their guests were read.
@@ -122,8 +123,9 @@ func (v *shutdownRun) tryBootGuests(ctx context.Context) {
 	if v.seen.HA == nil || v.timeLeft() == 0 {
 		return
 	}
-	names := slices.DeleteFunc(v.interruptedBoots(v.state, v.nodes), func(n string) bool { return slices.Contains(v.triedBoots, n) })
+	names := exclude(v.interruptedBoots(v.state, v.nodes), v.triedBoots)
 	v.triedBoots = append(v.triedBoots, names...)
+
 	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
 	defer cancel()
 	v.addBootGuests(ctx, &v.state, *v.seen.HA, names, v.nodes)
@@ -148,11 +150,11 @@ func (v *startRun) noticeOwnBoots(ctx context.Context) {
 		return
 	}
 	for _, n := range v.Names {
-		isNew := v.ready[n] != "" && v.uptime[n] > 0 && v.uptime[n] < v.Clock.Now().Sub(v.state.Began)
-		if !isNew || slices.Contains(v.state.Nodes, n) || slices.Contains(v.ownBoots, n) {
+		bootedSinceShutdown := v.ready[n] != "" && v.uptime[n] > 0 && v.uptime[n] < v.Clock.Now().Sub(v.state.Began)
+		if !bootedSinceShutdown || slices.Contains(v.state.Nodes, n) || slices.Contains(v.ownBoots, n) {
 			continue
 		}
-		if unit, known := v.guestsUnitState(ctx, n); known && unit == "" {
+		if unit, known := v.guestsUnitState(ctx, n); known && unit == "" { // the boot has ended
 			v.ownBoots = append(v.ownBoots, n)
 			v.state.setBoot(n, bootInterrupted)
 		}
@@ -162,14 +164,16 @@ func (v *startRun) noticeOwnBoots(ctx context.Context) {
 // awaitOwnBoots waits for the nodes that have missed the shutdown, and are starting their guests now. While HA is disarmed, Proxmox VE
 // also lists the HA guests with "Start at boot". If HA were armed before their turn, their requested state would become started.
 func (v *startRun) awaitOwnBoots(ctx context.Context) error {
-	booting := func(ctx context.Context) []string {
-		return slices.DeleteFunc(v.answering(), func(n string) bool {
+	booting := func(ctx context.Context) (names []string) {
+		for _, n := range v.answering() {
 			if len(v.state.HA) == 0 || v.skipsMissing() || slices.Contains(v.state.Nodes, n) || !v.online(n) {
-				return true
+				continue
 			}
-			unit, _ := v.guestsUnitState(ctx, n)
-			return unit != "inactive" && unit != "activating"
-		})
+			if unit, _ := v.guestsUnitState(ctx, n); unit == "inactive" || unit == "activating" {
+				names = append(names, n)
+			}
+		}
+		return names
 	}
 	if len(booting(ctx)) == 0 {
 		return nil
@@ -217,7 +221,7 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 		service, _ := ha.Service(g.SID())
 		managed := service.Requested.IsManaged()
 		ofHA := state.HA[g.SID()] != "" || managed
-		if g.Template || ofHA || state.index(g.VMID) >= 0 {
+		if g.Template || ofHA || state.hasGuest(g.VMID) {
 			continue
 		}
 
@@ -229,16 +233,12 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 			continue
 		}
 
-		if !slices.Contains(state.Nodes, node) { // the node has missed the shutdown, so a later stop was not part of it
-			last, _, err := pve.ReadFailedStart(ctx, s.api(node), g)
+		if missedShutdown := !slices.Contains(state.Nodes, node); missedShutdown {
+			staysOff, err := s.staysOffAfterBoot(ctx, state, node, g)
 			if err != nil {
 				return nil, err
 			}
-			isNew := last.End().After(state.Began)
-			stopped := isNew && last.OfGuest().Stops()
-			// A start only repeats what the boot has tried. The node can have booted after a shutdown that this state does not know.
-			leftOff := !s.wanted().Off && !isNew && !g.IsOn()
-			if stopped || leftOff {
+			if staysOff {
 				continue
 			}
 		}
@@ -248,4 +248,21 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 		guests = append(guests, guest)
 	}
 	return guests, nil
+}
+
+// staysOffAfterBoot reports whether a guest with "Start at boot" must not be started, on a node that has missed the shutdown.
+func (s *session) staysOffAfterBoot(ctx context.Context, state savedState, node string, g pve.Guest) (bool, error) {
+	last, _, err := pve.ReadFailedStart(ctx, s.api(node), g) // the last task that started or stopped the guest
+	if err != nil {
+		return false, err
+	}
+	sinceShutdown := last.End().After(state.Began)
+
+	// The shutdown has not reached this node, so a stop since its beginning came from somebody else.
+	stoppedOnPurpose := sinceShutdown && last.OfGuest().Stops()
+
+	// A start only repeats what the boot has tried. The boot may have tried nothing, after another shutdown that state lacks.
+	notTriedByBoot := !s.wanted().Off && !sinceShutdown && !g.IsOn()
+
+	return stoppedOnPurpose || notTriedByBoot, nil
 }

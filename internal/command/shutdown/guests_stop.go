@@ -55,18 +55,20 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 
 		now := v.Clock.Now()
 		silent := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return v.nodes[n].err == nil })
-		patience := min(guestTimeout-now.Sub(began), v.timeLeft())
+		timeForSilent := min(guestTimeout-now.Sub(began), v.timeLeft())
 		booting := v.mayBeBooting()
 		switch {
 		case len(left) > 0:
 			v.stopNext(ctx, left)
 		case len(v.endingTasks()) > 0 && now.Sub(began) < killTime && v.timeLeft() > 0: // a backup can start its guest again
 			v.waitFor(progress.Wait{For: "the cancelled tasks to end", Until: began.Add(killTime), End: endByUndo})
-		case len(silent) > 0 && patience > 0:
-			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: now.Add(patience).Truncate(time.Minute), End: endByUndo})
+		case len(silent) > 0 && timeForSilent > 0:
+			until := now.Add(timeForSilent).Truncate(time.Minute)
+			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: until, End: endByUndo})
 		case len(booting) > 0 && v.timeLeft() > 0:
-			v.waitFor(progress.Wait{For: strings.Join(booting, ", ") + " to boot, so that no guest starts there", Until: v.wanted().Since.Add(bootPatience), End: endByUndo})
-			v.exchange(ctx, booting, false)
+			until := v.wanted().Since.Add(bootPatience)
+			v.waitFor(progress.Wait{For: strings.Join(booting, ", ") + " to boot, so that no guest starts there", Until: until, End: endByUndo})
+			v.exchange(ctx, booting, withholdDone)
 		default:
 			return v.reportRunning(silent)
 		}
@@ -95,6 +97,7 @@ func (v *shutdownRun) readLeft(ctx context.Context) ([]Guest, error) {
 		}
 	}
 
+	// The shutdown gives up on a guest that still runs long after it was stopped by force.
 	now := v.Clock.Now()
 	return slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool {
 		s := v.stops[g.VMID]
@@ -112,8 +115,9 @@ func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) err
 
 	due := v.due(left)
 	isNew := func(g Guest) bool { return v.stops[g.VMID] == nil }
-	if i := slices.IndexFunc(due, func(g Guest) bool { return isNew(g) && v.mayBeManaged(g) }); i >= 0 && haRestarts {
-		order := due[i].Order
+	firstOfHA := slices.IndexFunc(due, func(g Guest) bool { return isNew(g) && v.mayBeManaged(g) })
+	if firstOfHA >= 0 && haRestarts {
+		order := due[firstOfHA].Order
 		due = slices.DeleteFunc(due, func(g Guest) bool {
 			waitsForHA := v.mayBeManaged(g) || g.Order < order
 			return isNew(g) && waitsForHA
@@ -135,7 +139,7 @@ func (v *shutdownRun) mayBeBooting() []string {
 	if !v.state.Began.Before(since) || v.Clock.Now().Sub(since) >= bootPatience {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return slices.Contains(v.up, n) })
+	return exclude(v.state.Nodes, v.up)
 }
 
 // reportRunning returns an error if guests can still run.
@@ -175,6 +179,7 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest) {
 	due := v.due(left)
 	calls := v.planStops(ctx, due)
 
+	// Show the wait. It ends with the last timeout of a guest, or when the nodes have to begin their power-off.
 	var until time.Time
 	var names []string
 	for _, g := range due {
@@ -276,20 +281,20 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 		v.reportForced(g, "does not react")
 	}
 
-	switch action := s.next(now, g.timeout(), overdue, hasTask); {
-	case action == stopKill:
+	action := s.next(now, g.timeout(), overdue, hasTask)
+	if action == stopKill {
 		s.killed = now
-		if node.err != nil {
-			return nil
-		}
+	}
+	if action == stopWait || node.err != nil {
+		return nil
+	}
+	if action == stopKill {
 		return func() error {
-			if hasTask { // it holds the lock of the guest
-				_ = v.cancel(ctx, task) // it may have ended
+			if hasTask { // the shutdown task holds the lock of the guest
+				_ = v.cancel(ctx, task) // the task may have ended by now
 			}
 			return v.run(ctx, g.Node, nodes.Detach(nodes.StopGuest(g.Kind, g.VMID)))
 		}
-	case action == stopWait, node.err != nil:
-		return nil
 	}
 
 	s.asked = now
@@ -297,23 +302,31 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 		return func() error { return v.pressAgain(ctx, g) }
 	}
 
-	return func() error {
-		if v.resumeFirst(ctx, node.guest(g.VMID), s) {
-			s.asked = time.Time{}
-			return nil
-		}
-		err := v.askGuest(ctx, g, max(g.timeout()-waited, time.Second))
-		if v.mayBeManaged(g) { // that request has only gone to the HA master, and there may be none
-			v.pressButton(ctx, g)
-		}
+	return func() error { return v.requestShutdown(ctx, g, s, now) }
+}
 
-		pastLock := g.Kind == "qemu" && node.guest(g.VMID).Lock.IsSet()
-		unconfirmed := pastLock || v.firstWay(g.Node) == overSSH // these requests have no reply
-		if nodes.Passing(err) || unconfirmed {
-			s.asked = now.Add(2*pollInterval - askAgain)
-		}
-		return err
+// requestShutdown asks a guest that has no shutdown task to shut down. It moves s.asked back if the next request has to come
+// earlier than usual.
+func (v *shutdownRun) requestShutdown(ctx context.Context, g Guest, s *guestStop, now time.Time) error {
+	current := v.nodes[g.Node].guest(g.VMID)
+	if v.resumeFirst(ctx, current, s) {
+		s.asked = time.Time{} // ask in the next round
+		return nil
 	}
+
+	waited := now.Sub(s.began)
+	err := v.askGuest(ctx, g, max(g.timeout()-waited, time.Second))
+	if v.mayBeManaged(g) { // for an HA guest, Proxmox VE only queues the request for the HA master, and there may be no master
+		v.pressButton(ctx, g)
+	}
+
+	// A request that skips the lock of a VM, or that goes over SSH, has no reply. It is repeated soon, like one that has failed.
+	skipsLock := g.Kind == "qemu" && current.Lock.IsSet()
+	unconfirmed := skipsLock || v.firstWay(g.Node) == overSSH
+	if nodes.Passing(err) || unconfirmed {
+		s.asked = now.Add(2*pollInterval - askAgain) // ask again after two rounds
+	}
+	return err
 }
 
 // askGuest asks a guest to shut down. Proxmox VE gets the timeout of the guest, and not the time limit: the power can return.

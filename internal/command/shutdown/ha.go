@@ -59,7 +59,8 @@ func (s *session) commandHA(ctx context.Context, mode string) error {
 // meanwhile, and none waits for HA for more than half of the time.
 func (v *shutdownRun) disarm(ctx context.Context) error {
 	began := v.Clock.Now()
-	return v.disarmUntil(ctx, v.timeLeft()/2, func() bool { return v.Clock.Now().Sub(began) > v.timeLeft() })
+	halfIsOver := func() bool { return v.Clock.Now().Sub(began) > v.timeLeft() }
+	return v.disarmUntil(ctx, v.timeLeft()/2, halfIsOver)
 }
 
 // finishDisarm gives HA the time that the guests have left over, and then stops the guests that have started meanwhile. If an
@@ -105,8 +106,10 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	}
 
 	v.log.Change("", "disarm HA")
-	asked, old := false, false
-	err := v.poll(ctx, v.until("HA to be disarmed", min(haTimeout, limit)), func(ctx context.Context) (_ bool, _ string, err error) {
+	asked := false
+	legacy := false // see askToDisarm
+	w := v.until("HA to be disarmed", min(haTimeout, limit))
+	err := v.poll(ctx, w, func(ctx context.Context) (_ bool, _ string, err error) {
 		v.findReader(ctx)
 		if !v.quorate() || isOver() {
 			return false, "", errors.New("the quorum is lost, or the time is over")
@@ -116,28 +119,33 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 			if err = v.rememberHA(ctx); err != nil {
 				return false, "", err
 			}
-			if old, err = v.askToDisarm(ctx); err != nil {
+			if legacy, err = v.askToDisarm(ctx); err != nil {
 				return false, "", err
 			}
 			asked = true
 		}
 
-		h, busy, err := v.readDisarm(ctx, old)
+		h, busy, err := v.readDisarm(ctx, legacy)
 		if err == nil && busy == "" {
 			return true, "", nil
 		}
-		if v.hasTimeLimit() { // else an error of HA ends the shutdown before any guest is off
-			err = errors.Join(err, v.stopDuringDisarm(ctx, err != nil || v.mayRestartGuests(h)))
+
+		// With a time limit, the guests begin to shut down meanwhile. Without one they wait, so that an error of HA ends the shutdown
+		// before any guest is off.
+		if v.hasTimeLimit() {
+			haRestarts := err != nil || v.mayRestartGuests(h)
+			err = errors.Join(err, v.stopDuringDisarm(ctx, haRestarts))
 		}
 		return false, busy, err
 	})
 
 	v.disarmed = err == nil
-	if !old || err != nil { // only a running HA can stop the guests that it still manages
+	if !legacy || err != nil { // after an error, HA must keep running: only HA can stop the guests that it still manages
 		return err
 	}
 
-	v.warn(parallel.Each(v.answering(), func(n string) error { // else their watchdogs stay active for 10 minutes
+	// Without the command disarm-ha, the HA services would keep their watchdogs active for 10 more minutes.
+	v.warn(parallel.Each(v.answering(), func(n string) error {
 		return v.run(ctx, n, stopHAServices())
 	}))
 	v.haRunsHere = v.here != "" && !v.peer(v.here).answers
@@ -149,13 +157,13 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 // recoveries, and the last call has no time for these.
 func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
 	hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
-	letsGo := h.Arming == pve.HADisarming && v.inLastCall()
+	willNotRestart := h.Arming == pve.HADisarming && v.inLastCall()
 
-	return hasMaster && !letsGo
+	return hasMaster && !willNotRestart
 }
 
 // readDisarm returns the state of HA, and why it is not disarmed yet.
-func (v *shutdownRun) readDisarm(ctx context.Context, old bool) (h pve.HA, busy string, err error) {
+func (v *shutdownRun) readDisarm(ctx context.Context, legacy bool) (h pve.HA, busy string, err error) {
 	h, err = v.readHA(ctx)
 	if err == nil && v.state.Disarm == "freeze" {
 		if mode, err := v.disarmMode(ctx); mode != "ignore" {
@@ -163,7 +171,7 @@ func (v *shutdownRun) readDisarm(ctx context.Context, old bool) (h pve.HA, busy 
 		}
 	}
 
-	return h, v.stillManaged(h, old), err
+	return h, v.stillManaged(h, legacy), err
 }
 
 // mayBeManaged reports whether HA can still manage a guest.
@@ -192,16 +200,18 @@ func (v *shutdownRun) rememberHA(ctx context.Context) error {
 }
 
 // askToDisarm sends the command. Proxmox VE before 9.2 does not have it, and each resource gets the state ignored instead.
-func (v *shutdownRun) askToDisarm(ctx context.Context) (old bool, err error) {
+func (v *shutdownRun) askToDisarm(ctx context.Context) (legacy bool, err error) {
 	if v.state.Disarm == "freeze" { // in this mode, guests cannot be stopped
 		if err := v.commandHA(ctx, ""); err != nil {
 			return false, err
 		}
 	}
+
 	v.warn(v.releaseMaintenanceLRMs(ctx))
 	if err = v.commandHA(ctx, "ignore"); !pve.IsKind(err, pve.NotImplemented) {
 		return false, err
 	}
+
 	ignored := map[string]pve.HARequest{}
 	for sid := range v.state.HA {
 		ignored[sid] = pve.HARequestIgnored
@@ -217,10 +227,13 @@ func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
 	if err != nil { // HA must be disarmed in any case
 		h = *v.seen.HA
 	}
+
 	ignored := map[string]pve.HARequest{}
 	for _, s := range h.Services {
-		held := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.Node == s.Node && l.State == pve.LRMInMaintenance })
-		if held && s.State == pve.HAServiceStarted && v.online(s.Node) && v.state.HA[s.SID] != "" && v.state.Disarm == "" {
+		inMaintenance := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.Node == s.Node && l.State == pve.LRMInMaintenance })
+		keepsWatchdog := inMaintenance && s.State == pve.HAServiceStarted && v.online(s.Node)
+		isSaved := v.state.HA[s.SID] != "" // so the start restores its requested state
+		if keepsWatchdog && isSaved && v.state.Disarm == "" {
 			ignored[s.SID] = pve.HARequestIgnored
 		}
 	}
@@ -228,13 +241,15 @@ func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
 }
 
 // stillManaged returns why HA could start a guest again or reset a node, or "".
-func (v *shutdownRun) stillManaged(h pve.HA, old bool) string {
+func (v *shutdownRun) stillManaged(h pve.HA, legacy bool) string {
 	for _, s := range h.Services {
-		if old && s.Known && v.state.HA[s.SID] != "" { // one in the state error cannot be changed, and HA does not start it
+		// v.state.HA has no resource in the state error: such a resource cannot be changed, and HA does not start it.
+		if legacy && s.Known && v.state.HA[s.SID] != "" {
 			return "HA still manages " + s.SID
 		}
 	}
-	if old || h.Arming == pve.HADisarmed {
+
+	if legacy || h.Arming == pve.HADisarmed {
 		return ""
 	}
 	if h.Arming != pve.HADisarming {
@@ -299,9 +314,10 @@ func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 // setHAStates changes the requested states of HA resources.
 func (s *session) setHAStates(ctx context.Context, want map[string]pve.HARequest) (err error) {
 	for _, sid := range slices.Sorted(maps.Keys(want)) {
-		err = errors.Join(err, operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+		requestErr := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
 			return operation.RequestHAState(ctx, s.api(s.reader()), sid, want[sid])
-		}))
+		})
+		err = errors.Join(err, requestErr)
 	}
 	return err
 }
@@ -408,7 +424,8 @@ func (v *startRun) armHA(ctx context.Context) error {
 			asked = true
 		}
 		mode, err := v.disarmMode(ctx)
-		return mode == v.state.Disarm || mode == "", "it is disarmed", err
+		isRestored := mode == v.state.Disarm || mode == ""
+		return isRestored, "it is disarmed", err
 	})
 }
 
@@ -422,21 +439,8 @@ func (v *startRun) askToArm(ctx context.Context, except []string) error {
 		return err
 	}
 
-	v.state.adoptHARequests(ha)
-	changed := map[string]pve.HARequest{}
-	for _, s := range ha.Services {
-		if slices.Contains(except, s.SID) {
-			continue
-		}
-		if want := v.state.HA[s.SID]; want != "" && want != s.Requested && s.State != pve.HAServiceError {
-			changed[s.SID] = want
-		}
-	}
-	if len(changed) > 0 {
-		v.log.Change("", "return "+human.Count(len(changed), "guest")+" to HA")
-		if err := v.setHAStates(ctx, changed); err != nil {
-			return err
-		}
+	if err := v.restoreHAStates(ctx, ha, except); err != nil {
+		return err
 	}
 
 	disarmed := ha.Arming == pve.HADisarmed || ha.Arming == pve.HADisarming
@@ -456,4 +460,25 @@ func (v *startRun) askToArm(ctx context.Context, except []string) error {
 		return err
 	}
 	return v.commandHA(ctx, v.state.Disarm)
+}
+
+// restoreHAStates gives each resource that is not in except its saved requested state. It skips a resource in the state error,
+// which clearHAErrors handles.
+func (v *startRun) restoreHAStates(ctx context.Context, ha pve.HA, except []string) error {
+	v.state.adoptHARequests(ha)
+	changed := map[string]pve.HARequest{}
+	for _, s := range ha.Services {
+		if slices.Contains(except, s.SID) {
+			continue
+		}
+		if want := v.state.HA[s.SID]; want != "" && want != s.Requested && s.State != pve.HAServiceError {
+			changed[s.SID] = want
+		}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+
+	v.log.Change("", "return "+human.Count(len(changed), "guest")+" to HA")
+	return v.setHAStates(ctx, changed)
 }

@@ -56,30 +56,12 @@ var scriptTemplate string
 
 // script returns the content of scriptFile for a node.
 func script(state savedState, node string) ([]byte, error) {
-	var ids, retry, restore []string
+	var ids, retry []string
 	for _, g := range state.on(node) {
 		ids = append(ids, strconv.Itoa(g.VMID))
 		if state.shouldRunInHA(g.sid()) {
 			retry = append(retry, g.sid())
 		}
-	}
-
-	for _, other := range state.Nodes {
-		if other != node && len(state.HA) > 0 {
-			restore = append(restore, nodes.Change("unfreeze", other).String())
-		}
-	}
-	for _, sid := range slices.Sorted(maps.Keys(state.HA)) {
-		restore = append(restore, nodes.Change("ha-manager", "set", sid, "--state", string(state.HA[sid])).String())
-	}
-	if len(state.HA) > 0 && state.Disarm != "ignore" {
-		restore = append(restore, "pvesh create /cluster/ha/status/arm-ha")
-	}
-	if len(state.HA) > 0 && state.Disarm == "freeze" {
-		restore = append(restore, "pvesh create /cluster/ha/status/disarm-ha --resource-mode freeze")
-	}
-	for _, f := range state.Flags {
-		restore = append(restore, nodes.Change("timeout", "300", "ceph", "osd", "unset", f).String())
 	}
 
 	t, err := template.New("").Parse(scriptTemplate)
@@ -107,9 +89,34 @@ func script(state savedState, node string) ([]byte, error) {
 		Metrics:   MetricsFile,
 		Ceph:      state.hasCeph(),
 		RetryHA:   retry,
-		Restore:   restore,
+		Restore:   restoreCommands(state, node),
 	})
 	return b.Bytes(), err
+}
+
+// restoreCommands returns the lines with which the script of a node restores HA and removes the OSD flags.
+func restoreCommands(state savedState, node string) (lines []string) {
+	for _, other := range state.Nodes {
+		if other != node && len(state.HA) > 0 {
+			lines = append(lines, nodes.Change("unfreeze", other).String()) // a function of the script
+		}
+	}
+	for _, sid := range slices.Sorted(maps.Keys(state.HA)) {
+		lines = append(lines, nodes.Change("ha-manager", "set", sid, "--state", string(state.HA[sid])).String())
+	}
+
+	// The shutdown has disarmed HA in the mode ignore. HA gets back the mode that it had before.
+	if len(state.HA) > 0 && state.Disarm != "ignore" {
+		lines = append(lines, "pvesh create /cluster/ha/status/arm-ha")
+	}
+	if len(state.HA) > 0 && state.Disarm == "freeze" {
+		lines = append(lines, "pvesh create /cluster/ha/status/disarm-ha --resource-mode freeze")
+	}
+
+	for _, f := range state.Flags {
+		lines = append(lines, nodes.Change("timeout", "300", "ceph", "osd", "unset", f).String())
+	}
+	return lines
 }
 
 // nodeFiles are the files to remove. The drop-in is the first: with it, a node needs the others.
@@ -136,5 +143,6 @@ func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {
 
 // labelValue quotes a text for Prometheus, which knows fewer escapes than Go.
 func labelValue(text string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ").Replace(strings.ToValidUTF8(text, "?")) + `"`
+	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ")
+	return `"` + escape.Replace(strings.ToValidUTF8(text, "?")) + `"`
 }

@@ -19,7 +19,7 @@ import (
 // Plan returns what Run would do. It changes nothing.
 func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport, error) {
 	s := newSession(c, "shutdown", d.Here)
-	s.exchange(ctx, s.Names, false) // a new session has nothing to write
+	s.exchange(ctx, s.Names, withholdDone) // a new session has nothing to write
 	if len(s.answering()) == 0 {
 		return nil, s.whyNoAnswer(ctx)
 	}
@@ -38,7 +38,8 @@ func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownRepor
 // plan reads the state of the cluster. After an error, the plan has what could be read.
 func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.report.Planned = true
-	var readerErr error
+
+	// Read what an earlier shutdown has saved.
 	asked := v.answering()
 	v.state, _, v.stateErr = v.loadState(ctx)
 	if v.stateErr == nil {
@@ -48,6 +49,8 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 		v.mayBeOld = errors.Is(v.stateErr, nodes.ErrNotMounted)
 	}
 
+	// Read HA, Ceph and the problems of the cluster.
+	var readerErr error
 	if m := v.view(); m.Node != "" {
 		reader := v.StateReader()
 		reader.Nodes = routedNodes{reader.Nodes, v.session}
@@ -55,9 +58,10 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 		v.seen = reader.Read(ctx, m)
 		v.warnOfProblems()
 	} else {
-		_, readerErr = v.Members(ctx)
+		_, readerErr = v.Members(ctx) // for the reason why no API answers
 	}
 
+	// Build the state to save, and the report.
 	v.findNodes()
 	old := v.state
 	v.renewState(ctx)
@@ -66,6 +70,12 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.warnOfDropped(old)
 	v.report.fill(v, r)
 
+	v.warnOfMissingProgram(ctx)
+	return errors.Join(v.stateErr, readerErr, guestErr)
+}
+
+// warnOfMissingProgram adds a warning for each node on which quorate is not installed.
+func (v *shutdownRun) warnOfMissingProgram(ctx context.Context) {
 	missing := parallel.Each(v.answering(), func(n string) error {
 		if nodes.ExitedWith(v.run(ctx, n, nodes.FindProgram()), 1) {
 			return fmt.Errorf("quorate is not installed on %s, which therefore cannot continue the shutdown or lead the start; "+
@@ -76,7 +86,6 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	if missing != nil {
 		v.report.Warnings = append(v.report.Warnings, strings.Split(missing.Error(), "\n")...)
 	}
-	return errors.Join(v.stateErr, readerErr, guestErr)
 }
 
 // readLimit is the time for a read without which the shutdown can continue.
@@ -90,7 +99,8 @@ func readLimit(r request) time.Duration {
 // warnOfDropped names the guests of an earlier state that the next start leaves off, although a boot can have stopped them.
 func (v *shutdownRun) warnOfDropped(old savedState) {
 	for _, g := range old.Guests {
-		if v.ranAtUnknownBoot(old, g) && slices.Contains(old.Nodes, g.Node) && v.state.index(g.VMID) < 0 {
+		isDropped := slices.Contains(old.Nodes, g.Node) && !v.state.hasGuest(g.VMID)
+		if v.ranAtUnknownBoot(old, g) && isDropped {
 			v.report.Warnings = append(v.report.Warnings, g.String()+" stays off: "+whyUnsure)
 		}
 	}
@@ -121,6 +131,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 		v.state.adoptHARequests(*v.seen.HA)
 	}
 
+	// If the last start has not reached its end, its state continues. Otherwise a new one begins, with what is left of the old one.
 	v.state.HARestored = false
 	old := v.state
 	if old.Began.IsZero() || old.OnlyLateNodesLeft {
@@ -134,7 +145,8 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 		}
 	}
 
-	v.state.Guests = slices.DeleteFunc(slices.Clone(old.Guests), func(g Guest) bool { // those that run are added again
+	// Keep only the guests that the last start still had to start. readGuests adds those that run now.
+	v.state.Guests = slices.DeleteFunc(slices.Clone(old.Guests), func(g Guest) bool {
 		mayBeOffOnPurpose := v.ranAtUnknownBoot(old, g) && slices.Contains(v.up, g.Node)
 		nodeIsFinished := old.OnlyLateNodesLeft && !slices.Contains(old.Nodes, g.Node)
 		return v.ranSinceBoot(old, g) || mayBeOffOnPurpose || nodeIsFinished

@@ -21,7 +21,7 @@ func (v *shutdownRun) last() string { return cmp.Or(v.here, v.reader()) }
 
 // offOrder are the nodes in the order in which they go off: those without a monitor first, the one that runs the command last.
 func (v *shutdownRun) offOrder(stay []string) []string {
-	place := func(n string) int {
+	rank := func(n string) int { // nodes with a lower rank go off earlier
 		switch {
 		case slices.Contains(stay, n):
 			return 3
@@ -32,7 +32,7 @@ func (v *shutdownRun) offOrder(stay []string) []string {
 		}
 		return 0
 	}
-	return slices.SortedStableFunc(slices.Values(v.up), func(a, b string) int { return place(a) - place(b) })
+	return slices.SortedStableFunc(slices.Values(v.up), func(a, b string) int { return rank(a) - rank(b) })
 }
 
 // flushMounts writes the cached data of network mounts, before their servers stop.
@@ -45,7 +45,9 @@ func (v *shutdownRun) flushMounts(ctx context.Context) {
 // releaseMounts keeps the nodes from waiting for the servers of their network mounts when they go off. A node that stays on keeps
 // its mounts.
 func (v *shutdownRun) releaseMounts(ctx context.Context) {
-	unmount := nodes.UnmountAtPowerOff(len(v.report.Unstopped) == 0, nodes.Query("grep", "-qs", `"off":false`, requestFile))
+	force := len(v.report.Unstopped) == 0 // no guest can still use a mount
+	isUndone := nodes.Query("grep", "-qs", `"off":false`, requestFile)
+	unmount := nodes.UnmountAtPowerOff(force, isUndone)
 	err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, unmount, nodes.FlushNetworkMounts()) })
 	if ctx.Err() == nil {
 		v.warn(err)
@@ -79,7 +81,7 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	v.markDone(ctx)
 	v.stopHAHere(ctx)
 
-	others := slices.DeleteFunc(slices.Clone(v.report.Nodes), func(n string) bool { return n == v.last() || slices.Contains(stay, n) })
+	others := slices.DeleteFunc(exclude(v.report.Nodes, stay), func(n string) bool { return n == v.last() })
 	for _, n := range others {
 		v.log.Change(n, "power off")
 	}
@@ -124,22 +126,22 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	limit := min(max(w.Until.Sub(v.Clock.Now()), 0), guestTimeout)
 	poll := wait.Poll{Clock: v.Clock, What: w.For, Every: pollInterval, Limit: limit, Show: v.log.ShowWait("")}
 	boots := map[string]string{}
-	answered := map[string]time.Time{}
+	lastAnswer := map[string]time.Time{}
 	for _, n := range names {
 		boots[n] = v.peer(n).boot
-		answered[n] = v.Clock.Now()
+		lastAnswer[n] = v.Clock.Now()
 	}
 
 	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		v.exchange(ctx, union(v.answering(), names), false)
+		v.exchange(ctx, union(v.answering(), names), withholdDone)
 		for _, n := range names {
 			if v.peer(n).answers {
-				answered[n] = v.Clock.Now()
+				lastAnswer[n] = v.Clock.Now()
 			}
 		}
 		names = slices.DeleteFunc(names, func(n string) bool {
 			rebooted := boots[n] != "" && v.peer(n).boot != boots[n]
-			return rebooted || v.Clock.Now().Sub(answered[n]) >= offSilence
+			return rebooted || v.Clock.Now().Sub(lastAnswer[n]) >= offSilence
 		})
 		return len(names) == 0, strings.Join(names, ", ") + " on", nil
 	})
@@ -176,6 +178,8 @@ func (v *shutdownRun) followPowerOff(ctx context.Context) error {
 	if !slices.Contains(stay, v.here) {
 		return v.powerOffLast(ctx)
 	}
+
 	v.exchangeWithAll(ctx)
-	return v.awaitOff(ctx, slices.DeleteFunc(union(v.answering(), v.report.Nodes), func(n string) bool { return slices.Contains(stay, n) }))
+	goingOff := exclude(union(v.answering(), v.report.Nodes), stay)
+	return v.awaitOff(ctx, goingOff)
 }

@@ -62,6 +62,7 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	}
 	r.Within = operation.SecondsOf(wanted.Within)
 
+	// The guests get what the time limit leaves after the nodes and HA.
 	left := wanted.Within - nodeTime(wanted.Within)
 	if r.usesHA {
 		left -= min(usualDisarmTime, left/2)
@@ -69,7 +70,8 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	if len(r.Guests) > 0 {
 		r.Share = min(1, float64(left)/float64(guestTime(r.Guests)))
 	}
-	r.AtOnce = firstGroup(r.Guests) < len(r.Guests) && left <= killTime+lastCall(wanted.Within)
+	hasSeveralGroups := firstGroup(r.Guests) < len(r.Guests)
+	r.AtOnce = hasSeveralGroups && left <= killTime+lastCall(wanted.Within)
 }
 
 // shortestLimit is the shortest time that a plan promises. Guests get shortestTime and killTime even after the time limit.
@@ -90,94 +92,115 @@ func (r *ShutdownReport) OK() bool { return true }
 
 // Text returns the report for people.
 func (r *ShutdownReport) Text() string {
-	var b strings.Builder
-	line := func(format string, args ...any) { fmt.Fprintln(&b, plaintext.Line(fmt.Sprintf(format, args...))) }
-	list := func(head string, all []string) {
-		if len(all) > 0 {
-			line("%s", head)
-		}
-		for _, t := range all {
-			line("  %s", t)
-		}
+	var w reportWriter
+	if r.Planned {
+		r.writePlan(&w)
+	} else {
+		r.writeResult(&w)
 	}
+	w.list("Warnings:", r.Warnings)
+	return w.text.String()
+}
 
-	if !r.Planned {
-		switch {
-		case r.Duration == nil:
-			line("%s: the shutdown has ended before all nodes were off", r.Cluster)
-		case len(r.Unstopped) > 0:
-			line("%s: the nodes that answer are off or going off, but not all guests are stopped (%s)", r.Cluster, r.Duration)
-		default:
-			line("%s: all guests are stopped, and the nodes are off or going off (%s)", r.Cluster, r.Duration)
-		}
-		list("Cancelled tasks:", r.Cancelled)
-		list("Guests that did not react and were stopped:", r.Forced)
-		list("Guests that can still run:", r.Unstopped)
-		list("Warnings:", r.Warnings)
-		return b.String()
+// A reportWriter collects the lines of a ShutdownReport.
+type reportWriter struct {
+	text  strings.Builder
+	steps int // numbered lines so far
+}
+
+func (w *reportWriter) line(format string, args ...any) {
+	fmt.Fprintln(&w.text, plaintext.Line(fmt.Sprintf(format, args...)))
+}
+
+// step writes a line with the next number.
+func (w *reportWriter) step(format string, args ...any) {
+	w.steps++
+	w.line("%d. %s", w.steps, fmt.Sprintf(format, args...))
+}
+
+// list writes a heading and its items, or nothing if there are no items.
+func (w *reportWriter) list(heading string, items []string) {
+	if len(items) > 0 {
+		w.line("%s", heading)
 	}
+	for _, item := range items {
+		w.line("  %s", item)
+	}
+}
 
+func (r *ShutdownReport) writeResult(w *reportWriter) {
+	switch {
+	case r.Duration == nil:
+		w.line("%s: the shutdown has ended before all nodes were off", r.Cluster)
+	case len(r.Unstopped) > 0:
+		w.line("%s: the nodes that answer are off or going off, but not all guests are stopped (%s)", r.Cluster, r.Duration)
+	default:
+		w.line("%s: all guests are stopped, and the nodes are off or going off (%s)", r.Cluster, r.Duration)
+	}
+	w.list("Cancelled tasks:", r.Cancelled)
+	w.list("Guests that did not react and were stopped:", r.Forced)
+	w.list("Guests that can still run:", r.Unstopped)
+}
+
+func (r *ShutdownReport) writePlan(w *reportWriter) {
 	atMost := r.AtMost
 	if r.Within != nil && atMost != nil && r.Within.Duration() < atMost.Duration() {
 		atMost = operation.SecondsOf(max(r.Within.Duration(), shortestLimit))
 	}
-	line("Shutdown of %s, which takes at most %s:", r.Cluster, atMost)
-	step := 0
-	next := func(format string, args ...any) {
-		step++
-		line("%d. "+format, append([]any{step}, args...)...)
-	}
+	w.line("Shutdown of %s, which takes at most %s:", r.Cluster, atMost)
 
 	switch tasks := strings.Join(r.Tasks, "; "); {
 	case tasks == "":
 	case r.taskTime == 0:
-		next("cancel running tasks: %s", tasks)
+		w.step("cancel running tasks: %s", tasks)
 	default:
-		next("wait up to %s for running tasks, then cancel them: %s", r.taskTime, tasks)
+		w.step("wait up to %s for running tasks, then cancel them: %s", r.taskTime, tasks)
 	}
 	if r.usesHA {
-		next("disarm HA")
+		w.step("disarm HA")
 	}
 	if len(r.Guests) > 0 {
-		next("shut down %s:", human.Count(len(r.Guests), "guest"))
+		w.step("shut down %s:", human.Count(len(r.Guests), "guest"))
+		r.writeGuestGroups(w)
 	}
-
-	for rest := r.Guests; len(rest) > 0; {
-		n := firstGroup(rest)
-		order := fmt.Sprintf("order %d", rest[0].Order)
-		longest := 0
-		if rest[0].Order == noOrder {
-			order = "without order"
-		}
-		if r.AtOnce {
-			n = len(rest)
-			order = "at the same time"
-		}
-
-		var names []string
-		for _, g := range rest[:n] {
-			names = append(names, g.String()+" on "+g.Node)
-			longest = max(longest, g.Down)
-		}
-		line("     %s, up to %s: %s", order, r.limit(longest), strings.Join(names, ", "))
-		rest = rest[n:]
-	}
-
 	if len(r.Flags) > 0 {
-		next("set the OSD flag %s", strings.Join(r.Flags, ", "))
+		w.step("set the OSD flag %s", strings.Join(r.Flags, ", "))
 	}
-	if off := slices.DeleteFunc(slices.Clone(r.Nodes), func(n string) bool { return slices.Contains(r.StayOn, n) }); len(off) > 0 {
-		next("switch off %s", strings.Join(off, ", "))
+	if off := exclude(r.Nodes, r.StayOn); len(off) > 0 {
+		w.step("switch off %s", strings.Join(off, ", "))
 	}
 
 	if r.Within != nil && r.Share < 1 {
 		within := r.Within.Duration()
-		force := max(within-nodeTime(within)-killTime, 0)
-		line("%s is too short if all guests need their whole timeout: after %s, all that still run shut down at the same time, "+
-			"and after %s they are stopped like by a power failure", r.Within, (force - lastCall(within)).Round(time.Second), force.Round(time.Second))
+		forceAfter := max(within-nodeTime(within)-killTime, 0)
+		togetherAfter := forceAfter - lastCall(within)
+		w.line("%s is too short if all guests need their whole timeout: after %s, all that still run shut down at the same time, "+
+			"and after %s they are stopped like by a power failure", r.Within, togetherAfter.Round(time.Second), forceAfter.Round(time.Second))
 	}
-	list("Warnings:", r.Warnings)
-	return b.String()
+}
+
+// writeGuestGroups writes one line for each group of guests that shut down together.
+func (r *ShutdownReport) writeGuestGroups(w *reportWriter) {
+	for rest := r.Guests; len(rest) > 0; {
+		size := firstGroup(rest)
+		order := fmt.Sprintf("order %d", rest[0].Order)
+		if rest[0].Order == noOrder {
+			order = "without order"
+		}
+		if r.AtOnce {
+			size = len(rest)
+			order = "at the same time"
+		}
+
+		var names []string
+		longest := 0
+		for _, g := range rest[:size] {
+			names = append(names, g.String()+" on "+g.Node)
+			longest = max(longest, g.Down)
+		}
+		w.line("     %s, up to %s: %s", order, r.limit(longest), strings.Join(names, ", "))
+		rest = rest[size:]
+	}
 }
 
 // limit is the longest time that a guest with this timeout in seconds can get.

@@ -25,6 +25,9 @@ const (
 	apiPatience  = 10 * time.Minute // until the script of the node takes over
 )
 
+// maxStartFailures is the number of failed starts after which Resume returns the error.
+const maxStartFailures = 3
+
 // Resume makes no request, and carries out the wanted state if no other process does. The unit of a node calls it during a
 // shutdown, and after the next boot. It returns when the node has nothing left to do.
 func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartReport, error) {
@@ -107,7 +110,7 @@ func (v offView) next() offAction {
 		return offStayOn
 	case isDone:
 		return offPowerOff
-	case v.worker.Off || v.now.Sub(v.request.At) >= commandFirst:
+	case v.worker.Off || v.now.Sub(v.request.At) >= commandFirst: // the worker has gone, or the command has not become one in time
 		return offWork
 	}
 	return offFollow
@@ -115,7 +118,13 @@ func (v offView) next() offAction {
 
 // serveOff does one round while the cluster is wanted off. over is true if the node goes off.
 func (u *unit) serveOff(ctx context.Context) (over bool, err error) {
-	view := offView{now: u.Clock.Now(), here: u.here, request: u.wanted(), booted: u.seesBoot(), hasRequest: u.peer(u.here).off}
+	view := offView{
+		now:        u.Clock.Now(),
+		here:       u.here,
+		request:    u.wanted(),
+		booted:     u.seesBoot(),
+		hasRequest: u.peer(u.here).off,
+	}
 	view.worker, view.otherWorks = u.otherWorks()
 	u.answered = view.now
 	if view.request.Phase != done {
@@ -174,17 +183,20 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 	}
 
 	u.exchangeWithAll(ctx)
-	on := slices.IndexFunc(u.Names, func(n string) bool { return u.peer(n).off })
+	stillOn := slices.IndexFunc(u.Names, func(n string) bool { return u.peer(n).off })
 	if slices.ContainsFunc(r.Stay, func(n string) bool { return n != u.here && u.peer(n).off }) {
 		u.sawOn = u.Clock.Now()
 	}
-	if until := u.sawDone.Add(stayOnTime); on >= 0 && u.Clock.Now().Before(until) {
-		u.waitFor(progress.Wait{For: u.Names[on] + " to go off, or `quorate shutdown --undo`", Until: until})
+
+	// Wait for the nodes that still have the request to go off.
+	if until := u.sawDone.Add(stayOnTime); stillOn >= 0 && u.Clock.Now().Before(until) {
+		u.waitFor(progress.Wait{For: u.Names[stillOn] + " to go off, or `quorate shutdown --undo`", Until: until})
 		return
 	}
 
-	stayed := slices.ContainsFunc(r.Stay, func(n string) bool { return u.peer(n).answers })
-	if until := u.sawOn.Add(powerCutTime); !stayed && u.Clock.Now().Before(until) {
+	// If the node that had to stay on has just gone off, it has probably told the UPS to cut the power.
+	stayNodeAnswers := slices.ContainsFunc(r.Stay, func(n string) bool { return u.peer(n).answers })
+	if until := u.sawOn.Add(powerCutTime); !stayNodeAnswers && u.Clock.Now().Before(until) {
 		u.waitFor(progress.Wait{For: "the UPS to cut the power, or `quorate shutdown --undo`", Until: until})
 		return
 	}
@@ -295,12 +307,12 @@ func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
 		return false, ctx.Err()
 	case err == nil:
 		u.report = report
-		if again, err := u.clusterState(ctx); err == nil && !slices.Contains(again.Nodes, u.here) {
+		if state, err := u.clusterState(ctx); err == nil && !slices.Contains(state.Nodes, u.here) {
 			return true, nil
 		}
 	case !errors.Is(err, errPending):
 		u.failures++
-		if u.failures == 3 {
+		if u.failures == maxStartFailures {
 			return false, err
 		}
 	}
@@ -348,6 +360,6 @@ func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
 // runsStartAll reports whether a task startall runs on this node.
 func (u *unit) runsStartAll(ctx context.Context) (bool, error) {
 	tasks, err := pve.RunningTasks(ctx, u.api(u.here), u.here)
-	_, runs := nodeState{tasks: tasks}.task(0, pve.TaskStartAll)
+	_, runs := nodeState{tasks: tasks}.task(anyGuest, pve.TaskStartAll)
 	return runs, err
 }

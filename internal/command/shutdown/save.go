@@ -27,6 +27,8 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// A state file that could not be read must not be replaced, unless it is damaged.
 	if v.stateErr != nil && !errors.Is(v.stateErr, errDamaged) {
 		err = v.stateErr
 	} else if string(text) != v.saved {
@@ -35,16 +37,16 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	switch {
 	case err == nil:
 		v.saved = string(text)
-	case len(v.prepared) == 0 && v.quorate() && !v.hasTimeLimit():
+	case len(v.prepared) == 0 && v.quorate() && !v.hasTimeLimit(): // this worker has changed no node yet, and can still give up
 		return err
 	case v.quorate():
 		v.warn(fmt.Errorf("each node keeps its part of the state: %w", err))
 	}
 
 	storeOnNode := err != nil
-	prepared, err := parallel.Map(names, func(n string) (string, error) { return v.prepare(ctx, n, storeOnNode) })
+	fingerprints, err := parallel.Map(names, func(n string) (string, error) { return v.prepare(ctx, n, storeOnNode) })
 	for i, n := range names {
-		v.prepared[n] = prepared[i]
+		v.prepared[n] = fingerprints[i]
 	}
 
 	if ctx.Err() != nil {
@@ -58,8 +60,8 @@ func (v *shutdownRun) save(ctx context.Context) error {
 // be prepared, which replaces their own state.
 func (v *shutdownRun) addNodeStates(ctx context.Context) []string {
 	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return !v.peer(n).answers })
-	fresh := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return slices.Contains(v.merged, n) })
-	_, unread := v.mergeNodeStates(ctx, &v.state, fresh)
+	unmerged := exclude(names, v.merged)
+	_, unread := v.mergeNodeStates(ctx, &v.state, unmerged)
 	names = slices.DeleteFunc(names, func(n string) bool { return nodes.Unreachable(unread[n]) })
 	v.merged = union(v.merged, names)
 	return names
@@ -77,6 +79,7 @@ func (v *shutdownRun) addClusterState(ctx context.Context) {
 	if saved.Began.IsZero() {
 		return
 	}
+
 	for _, n := range v.up {
 		saved.merge(n, v.state)
 	}
@@ -92,15 +95,16 @@ func (v *shutdownRun) prepare(ctx context.Context, node string, storeOnNode bool
 	if err != nil {
 		return "", err
 	}
-	has := fmt.Sprint(v.bootOf(node), storeOnNode, v.state.Boots[node], string(text))
-	if v.prepared[node] == has {
-		return has, nil
+	fingerprint := fmt.Sprint(v.bootOf(node), storeOnNode, v.state.Boots[node], string(text))
+	if v.prepared[node] == fingerprint {
+		return fingerprint, nil
 	}
+
 	written, err := prepareNode(ctx, v.Cluster, v.state, node, storeOnNode)
 	if !written {
 		return "", err
 	}
-	return has, err
+	return fingerprint, err
 }
 
 // prepareNode writes the files of a node, and starts its unit. With storeOnNode, the node also gets its part of the state.

@@ -145,10 +145,22 @@ func (s *session) editWorker(change func(*worker)) {
 	}
 }
 
+// The values of the argument off of session.work.
+const (
+	workOff = true  // the worker switches the cluster off
+	workOn  = false // the worker starts the cluster
+)
+
 // work calls do as the worker. The context of do ends when it has to stop, and the reason is then the error.
 func (s *session) work(ctx context.Context, off bool, do func(context.Context) error) error {
 	s.mu.Lock()
-	s.known.Worker = worker{ID: s.id, Node: s.here, PID: s.processes.Own(), Off: off, Since: laterThan(s.known.Worker.Since, s.Clock.Now())}
+	s.known.Worker = worker{
+		ID:    s.id,
+		Node:  s.here,
+		PID:   s.processes.Own(),
+		Off:   off,
+		Since: laterThan(s.known.Worker.Since, s.Clock.Now()),
+	}
 	s.mu.Unlock()
 
 	working, stop := context.WithCancelCause(ctx)
@@ -158,7 +170,8 @@ func (s *session) work(ctx context.Context, off bool, do func(context.Context) e
 	if err == nil {
 		err = do(working)
 	}
-	if err != nil && working.Err() != nil && ctx.Err() == nil {
+	stoppedByKeepAlive := working.Err() != nil && ctx.Err() == nil
+	if err != nil && stoppedByKeepAlive {
 		err = context.Cause(working)
 	}
 
@@ -166,11 +179,12 @@ func (s *session) work(ctx context.Context, off bool, do func(context.Context) e
 	beats.Wait()
 	s.close()
 
+	// Publish the end of the work, so that the other processes do not wait for this worker to time out.
 	if w, _ := s.worker(); w.ID == s.id {
 		ctx, cancel := operation.AfterEnd(ctx)
 		defer cancel()
 		s.editWorker(func(w *worker) { w.Ended = true })
-		s.exchange(ctx, s.answering(), false)
+		s.exchange(ctx, s.answering(), withholdDone)
 	}
 	return err
 }
@@ -236,7 +250,8 @@ func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.C
 		s.publishWait(w)
 		s.log.Progress("", line)
 	}
-	p := wait.Poll{Clock: s.Clock, What: w.For, Every: heartbeat, Limit: max(w.Until.Sub(s.Clock.Now()), 0).Round(time.Second), Show: show}
+	timeLeft := max(w.Until.Sub(s.Clock.Now()), 0).Round(time.Second)
+	p := wait.Poll{Clock: s.Clock, What: w.For, Every: heartbeat, Limit: timeLeft, Show: show}
 	if s.wanted().Off { // a battery can be running down
 		p.Every = pollInterval
 	}
@@ -244,6 +259,7 @@ func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.C
 		isTemporary := operation.Passing(err) || nodes.Unreachable(err)
 		return isTemporary && !mustEnd(ctx, err)
 	}
+
 	defer s.waitFor(progress.Wait{})
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		if err := s.confirmWorker(ctx); err != nil {
@@ -297,11 +313,15 @@ func (s *session) follow(ctx context.Context) error {
 		}
 		s.waitFor(progress.Wait{For: text})
 	}
+
 	if err := s.Clock.Sleep(ctx, pollInterval); err != nil {
 		return s.whileWaiting(ctx, err)
 	}
-	if _, silent := s.worker(); works && s.peer(s.here).answers && silent < workerSilence/2 { // the worker writes to all nodes
-		s.exchange(ctx, []string{s.here}, false)
+
+	// The worker writes its record to all nodes. As long as the record on this node is fresh, the others need not be read.
+	_, silent := s.worker()
+	if works && s.peer(s.here).answers && silent < workerSilence/2 {
+		s.exchange(ctx, []string{s.here}, withholdDone)
 	} else {
 		s.exchangeWithAll(ctx)
 	}
@@ -313,7 +333,9 @@ func (s *session) follow(ctx context.Context) error {
 // a time limit needs that.
 func (s *session) noticeLostWorker(ctx context.Context) {
 	w, silent := s.worker()
-	if _, works := s.otherWorks(); !works || !s.hurries() || w.Node == "" || silent <= heartbeat+pollInterval {
+	_, works := s.otherWorks()
+	missedHeartbeat := silent > heartbeat+pollInterval
+	if !works || !s.hurries() || w.Node == "" || !missedHeartbeat {
 		return
 	}
 
@@ -347,6 +369,7 @@ func (s *session) takeLock(ctx context.Context, command string) {
 		}
 		s.unlock = unlock
 	}
+
 	if s.quorate() {
 		_ = operation.Within(ctx, s.firstTryTimeout(), s.Announce) // it is only for `quorate status`
 	}

@@ -144,16 +144,23 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 	if errors.Is(ctx.Err(), context.Canceled) {
 		s.holdAfterInterrupt(ctx, s.id)
 	}
-	switch r := s.wanted(); {
-	case errors.Is(err, errNotBegun):
+	wanted := s.wanted()
+	if errors.Is(err, errNotBegun) {
 		return nil, err
-	case !r.Off:
-		return report, operation.Unfinished(err, "the cluster starts again", "wait until that command has finished, then run `quorate status`")
-	case r.Phase == held:
-		return report, operation.Unfinished(err, "the cluster is partly switched off",
+	}
+	return report, unfinishedShutdown(err, wanted)
+}
+
+// unfinishedShutdown adds the state of the cluster and the next step to the error of a shutdown that has begun.
+func unfinishedShutdown(err error, wanted request) error {
+	switch {
+	case !wanted.Off:
+		return operation.Unfinished(err, "the cluster starts again", "wait until that command has finished, then run `quorate status`")
+	case wanted.Phase == held:
+		return operation.Unfinished(err, "the cluster is partly switched off",
 			"run this command again to continue, or `quorate shutdown --undo` to start everything again")
 	}
-	return report, operation.Unfinished(err, "the nodes continue the shutdown without this command",
+	return operation.Unfinished(err, "the nodes continue the shutdown without this command",
 		"nothing, or run `quorate shutdown --undo` on a node to start everything again")
 }
 
@@ -164,10 +171,12 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 		return nil
 	}
 
-	s.exchange(ctx, []string{s.here}, false)
+	s.exchange(ctx, []string{s.here}, withholdDone)
 	r := s.wanted()
 	w, _ := s.worker()
-	if r.Phase != done || !slices.Contains(r.Stay, s.here) || w.Stop == nil || s.Clock.Now().Sub(w.Alive) > time.Minute {
+	stayedOn := r.Phase == done && slices.Contains(r.Stay, s.here)
+	hasRecentReport := w.Stop != nil && s.Clock.Now().Sub(w.Alive) <= time.Minute
+	if !stayedOn || !hasRecentReport {
 		return nil
 	}
 
@@ -193,6 +202,7 @@ func (s *session) waitForOthers(ctx context.Context) error {
 	if _, works := s.otherWorks(); works || inProgress {
 		return nil
 	}
+
 	c := *s.Cluster
 	c.Job = operation.Job{}
 	var err error
@@ -202,19 +212,20 @@ func (s *session) waitForOthers(ctx context.Context) error {
 
 // serveShutdown does the work, or waits while another process does it.
 func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownReport, error) {
-	before, _ := s.worker()
+	firstWorker, _ := s.worker()
 	report := &ShutdownReport{Cluster: s.Name}
 	for {
 		s.mergeOwnRequest(ctx, asked)
 		r := s.wanted()
 		w, works := s.otherWorks()
 
-		ofEarlierShutdown := before.PoweringOff && w.Since.Equal(before.Since)
-		final := w.PoweringOff && w.Stop != nil && !ofEarlierShutdown
+		// The nodes can still have the last record of the worker of an earlier shutdown.
+		ofEarlierShutdown := firstWorker.PoweringOff && w.Since.Equal(firstWorker.Since)
+		nodesGoOff := w.PoweringOff && w.Stop != nil && !ofEarlierShutdown
 		switch {
-		case final || r.Phase == done:
+		case nodesGoOff || r.Phase == done:
 			v := s.newShutdownRun(asked)
-			if final {
+			if nodesGoOff {
 				v.report = w.Stop
 			}
 			v.prepareHere(ctx)
@@ -223,7 +234,7 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 			return report, errUndone
 		case r.Phase == held:
 			return report, errHeld
-		case !works || !w.Off:
+		case !works || !w.Off: // no other process works on a shutdown
 			v := s.newShutdownRun(asked)
 			report = v.report
 			if err := v.work(ctx); !errors.Is(err, errReplaced) {
@@ -262,31 +273,36 @@ var errNotBegun = errors.New("the shutdown has not begun")
 
 // work switches the cluster off as the worker. Without a time limit, an error stops the shutdown until the next request.
 func (v *shutdownRun) work(ctx context.Context) error {
-	err := v.session.work(ctx, true, func(ctx context.Context) error {
-		for _, step := range []func(context.Context) error{v.begin, v.endTasks, v.disarm, v.stopGuests, v.finishDisarm, v.setNoout, v.powerOff} {
-			v.waitFor(progress.Wait{})
-			err := v.confirmWorker(ctx)
-			if err == nil {
-				err = step(ctx)
-			}
-			switch {
-			case mustEnd(ctx, err):
-				return err
-			case v.hasTimeLimit():
-				v.warn(err)
-			case err != nil:
-				v.holdAfterError(ctx)
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
+	if err := v.session.work(ctx, workOff, v.runSteps); err != nil {
 		return err
 	}
 
 	v.prepareHere(ctx)
 	return v.powerOffLast(ctx)
+}
+
+// runSteps carries out the shutdown until only the last node is on. With a time limit, the error of a step is only a warning.
+// Without one, the error puts the shutdown on hold until the next request.
+func (v *shutdownRun) runSteps(ctx context.Context) error {
+	steps := []func(context.Context) error{v.begin, v.endTasks, v.disarm, v.stopGuests, v.finishDisarm, v.setNoout, v.powerOff}
+	for _, step := range steps {
+		v.waitFor(progress.Wait{})
+		err := v.confirmWorker(ctx)
+		if err == nil {
+			err = step(ctx)
+		}
+
+		switch {
+		case mustEnd(ctx, err):
+			return err
+		case v.hasTimeLimit():
+			v.warn(err)
+		case err != nil:
+			v.holdAfterError(ctx)
+			return err
+		}
+	}
+	return nil
 }
 
 // confirmWorker is that of the session. Two requests that were made at the same time both count.
@@ -304,6 +320,8 @@ func (v *shutdownRun) begin(ctx context.Context) error {
 	v.takeLock(ctx, "shutdown")
 	err := v.plan(ctx, v.wanted())
 	v.report.Planned = false
+
+	// With a time limit, the shutdown continues after an error, so it saves the part of the plan that could be read.
 	if err == nil || v.hasTimeLimit() {
 		err = errors.Join(err, v.confirmWorker(ctx))
 	}
@@ -311,6 +329,7 @@ func (v *shutdownRun) begin(ctx context.Context) error {
 	if err == nil || continuesAnyway {
 		err = errors.Join(err, v.save(ctx))
 	}
+
 	if err != nil && !v.hasTimeLimit() && !mustEnd(ctx, err) {
 		return fmt.Errorf("%w: %w", errNotBegun, err)
 	}

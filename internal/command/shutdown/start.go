@@ -53,22 +53,16 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 	report = &StartReport{Cluster: c.Name}
 	defer func() { report.unfinished = err != nil }()
 
-	for {
-		err := s.publishRequest(ctx, request{At: began, SkipMissing: o.SkipMissing})
-		if err == nil {
-			break
-		}
-		s.waitFor(progress.Wait{For: "a node to answer"})
-		if sleepErr := s.Clock.Sleep(ctx, operation.PollEvery); sleepErr != nil {
-			return report, errors.Join(s.whileWaiting(ctx, sleepErr), err)
-		}
+	if err := s.publishWhenReachable(ctx, request{At: began, SkipMissing: o.SkipMissing}); err != nil {
+		return report, err
 	}
 
-	before, _ := s.worker()
+	firstWorker, _ := s.worker()
 	wake := s.waker()
 	for {
 		w, works := s.otherWorks()
-		ofEarlierStart := before.Ended && w.Since.Equal(before.Since)
+		// The nodes can still have the last record of the worker of an earlier start.
+		ofEarlierStart := firstWorker.Ended && w.Since.Equal(firstWorker.Since)
 		switch {
 		case s.wanted().Off:
 			return report, operation.Unfinished(errStopped, "the cluster goes off", "nothing; run this command again to start it")
@@ -84,7 +78,8 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 			if r != nil {
 				report = r
 			}
-			if !errors.Is(err, errReplaced) && !errors.Is(err, errStopped) && !errors.Is(err, errQuorumLost) {
+			wasInterrupted := errors.Is(err, errReplaced) || errors.Is(err, errStopped) || errors.Is(err, errQuorumLost)
+			if !wasInterrupted {
 				if report.Started {
 					report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
 				}
@@ -98,6 +93,22 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 	}
 }
 
+// publishWhenReachable publishes a request. As long as no node answers, it waits and tries again.
+func (s *session) publishWhenReachable(ctx context.Context, r request) error {
+	for {
+		err := s.publishRequest(ctx, r)
+		if err == nil {
+			return nil
+		}
+
+		s.waitFor(progress.Wait{For: "a node to answer"})
+		if sleepErr := s.Clock.Sleep(ctx, operation.PollEvery); sleepErr != nil {
+			return errors.Join(s.whileWaiting(ctx, sleepErr), err)
+		}
+	}
+}
+
+// partlyStarted adds the state of the cluster and the next step to the error of a start. It returns nil for nil.
 func partlyStarted(err error) error {
 	if err == nil {
 		return nil
@@ -114,8 +125,11 @@ func (s *session) wakeForQuorum(ctx context.Context, wake func(context.Context, 
 		what += ": switch on " + strings.Join(off, ", ")
 	}
 	s.waitFor(progress.Wait{For: what})
+
+	// Only the nodes that the shutdown has switched off are woken, and only until the cluster has run again.
 	if state, _, _ := s.loadState(ctx); !state.OnlyLateNodesLeft {
-		wake(ctx, slices.DeleteFunc(off, func(n string) bool { return !slices.Contains(state.Nodes, n) }))
+		switchedOff := slices.DeleteFunc(off, func(n string) bool { return !slices.Contains(state.Nodes, n) })
+		wake(ctx, switchedOff)
 	}
 }
 
@@ -127,7 +141,8 @@ func (s *session) waker() func(context.Context, []string) {
 		if last.IsZero() { // a unit has made this function at the beginning of the shutdown
 			last = now
 		}
-		if len(names) == 0 || s.fileNode() == "" || now.Sub(last) < wakeEvery || now.Sub(s.wanted().At) < wakeEvery {
+		tooEarly := now.Sub(last) < wakeEvery || now.Sub(s.wanted().At) < wakeEvery
+		if len(names) == 0 || s.fileNode() == "" || tooEarly {
 			return
 		}
 		last = now
@@ -169,36 +184,40 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 		guests:  map[int]*guestStart{},
 	}
 
-	return v.report, s.work(ctx, false, func(ctx context.Context) (err error) {
-		var withState []string
-		v.state, withState, err = s.loadState(ctx)
-		if err != nil {
-			return err
-		}
-		if v.state.Began.IsZero() {
-			return nil
-		}
+	return v.report, s.work(ctx, workOn, v.runSteps)
+}
 
-		if err := v.moveNodeStates(ctx, withState); err != nil {
-			return err
-		}
-		if !v.state.OnlyLateNodesLeft {
-			s.takeLock(ctx, "shutdown --undo")
-			_, _ = v.cancelHAStops(ctx) // before a master comes; armHA repeats it, and reports the error
-		}
-
-		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitFailover, v.awaitRemaining, v.retryHAGuests, v.finish} {
-			if err := step(ctx); err != nil {
-				return err
-			}
-		}
-
-		v.report.Started = true
-		v.report.Duration = operation.SecondsOf(s.Clock.Now().Sub(v.began))
-		report := *v.report
-		s.editWorker(func(w *worker) { w.Start = &report })
+// runSteps carries out the start. Without a saved state, there is nothing to do.
+func (v *startRun) runSteps(ctx context.Context) (err error) {
+	var withState []string
+	v.state, withState, err = v.loadState(ctx)
+	if err != nil {
+		return err
+	}
+	if v.state.Began.IsZero() {
 		return nil
-	})
+	}
+
+	if err := v.moveNodeStates(ctx, withState); err != nil {
+		return err
+	}
+	if !v.state.OnlyLateNodesLeft {
+		v.takeLock(ctx, "shutdown --undo")
+		_, _ = v.cancelHAStops(ctx) // before a master comes; armHA repeats it, and reports the error
+	}
+
+	steps := []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitFailover, v.awaitRemaining, v.retryHAGuests, v.finish}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+
+	v.report.Started = true
+	v.report.Duration = operation.SecondsOf(v.Clock.Now().Sub(v.began))
+	report := *v.report
+	v.editWorker(func(w *worker) { w.Start = &report })
+	return nil
 }
 
 // moveNodeStates saves the state, which now has those that nodes have kept without quorum, and removes them there.
@@ -241,6 +260,8 @@ func (v *startRun) readyNodes() []string {
 // findNodes notes the nodes that are back. One that has not gone off gets the services that the shutdown has stopped.
 func (v *startRun) findNodes(ctx context.Context) error {
 	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool { return !slices.Contains(v.Names, n) })
+
+	// Find the online nodes that are not ready yet, or that have booted again.
 	var fresh []string
 	for _, n := range v.Names {
 		switch {
@@ -252,18 +273,7 @@ func (v *startRun) findNodes(ctx context.Context) error {
 		}
 	}
 
-	back, _ := parallel.Map(fresh, func(n string) (bool, error) {
-		if !v.peer(n).answers { // the API can still work
-			return true, nil
-		}
-		if state, _ := v.systemState(ctx, n); state == "stopping" {
-			return false, nil
-		}
-		if slices.Contains(v.state.Nodes, n) { // finish tries it again, and reports the error
-			_ = v.run(ctx, n, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd"))
-		}
-		return true, nil
-	})
+	back, _ := parallel.Map(fresh, func(n string) (bool, error) { return v.reviveNode(ctx, n), nil })
 
 	var asked []string
 	for i, n := range fresh {
@@ -275,11 +285,28 @@ func (v *startRun) findNodes(ctx context.Context) error {
 		}
 	}
 
+	// Such a node can have saved its own state without quorum.
 	withState, unread := v.mergeNodeStates(ctx, &v.state, asked)
 	for n := range unread { // its guests are unknown, so the next round reads it again
 		delete(v.ready, n)
 	}
 	return v.moveNodeStates(ctx, withState)
+}
+
+// reviveNode reports whether an online node can start guests, which it cannot while it shuts down. It also starts the services of
+// HA there: after `--undo`, the node has not booted, and the shutdown may have stopped them.
+func (v *startRun) reviveNode(ctx context.Context, node string) (isBack bool) {
+	if !v.peer(node).answers { // without SSH, the guests can still be started through the API
+		return true
+	}
+	if state, _ := v.systemState(ctx, node); state == "stopping" {
+		return false
+	}
+
+	if slices.Contains(v.state.Nodes, node) {
+		_ = v.run(ctx, node, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd")) // cleanUp tries again, and reports the error
+	}
+	return true
 }
 
 // startServices does not wait: at a boot, pvescheduler starts only after the unit that runs this command.

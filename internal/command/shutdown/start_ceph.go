@@ -46,7 +46,7 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	}
 
 	// The state of an earlier release has more flags. With nodown, Ceph would not notice the OSDs that have not started.
-	if err := v.removeFlags(ctx, slices.DeleteFunc(slices.Clone(v.state.Flags), func(f string) bool { return f == noout })); err != nil {
+	if err := v.removeFlags(ctx, exclude(v.state.Flags, []string{noout})); err != nil {
 		c.waits = err.Error()
 		return
 	}
@@ -60,6 +60,7 @@ func (v *startRun) watchCeph(ctx context.Context) {
 		return
 	}
 
+	// Ceph has no report from before the shutdown if an earlier start has already restored it, or if its monitors were never off.
 	restored := v.state.OnlyLateNodesLeft && len(v.state.Flags) == 0
 	if restored || v.keptRunning(c.ceph.MonNodes) {
 		c.pgs.sawInactive = true
@@ -77,7 +78,8 @@ func (v *startRun) markLostOSDs(ctx context.Context) {
 	var ids, names []string
 	for _, o := range v.ceph.ceph.OSDs {
 		off := slices.Contains(v.state.Nodes, o.Node) && !v.online(o.Node) && !v.peer(o.Node).answers
-		if id := strconv.Itoa(o.ID); o.Up && off && !v.state.OnlyLateNodesLeft && !slices.Contains(v.markedDown, id) {
+		id := strconv.Itoa(o.ID)
+		if o.Up && off && !v.state.OnlyLateNodesLeft && !slices.Contains(v.markedDown, id) {
 			ids = append(ids, id)
 			names = append(names, pve.OSDID(o.ID).String())
 		}
@@ -85,9 +87,11 @@ func (v *startRun) markLostOSDs(ctx context.Context) {
 	if len(ids) == 0 {
 		return
 	}
+
 	v.markedDown = append(v.markedDown, ids...)
 	v.log.Change("", "mark "+strings.Join(names, ", ")+" as down, because their nodes are off")
-	if err := v.run(ctx, v.ceph.ceph.Node, nodes.Change(append([]string{"ceph", "osd", "down"}, ids...)...)); err != nil && ctx.Err() == nil {
+	markDown := nodes.Change(append([]string{"ceph", "osd", "down"}, ids...)...)
+	if err := v.run(ctx, v.ceph.ceph.Node, markDown); err != nil && ctx.Err() == nil {
 		v.log.Warning("", "", err.Error(), nil)
 	}
 }

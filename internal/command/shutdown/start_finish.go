@@ -25,8 +25,12 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 
 	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
 	for _, g := range v.state.Guests {
-		switch s := v.guests[g.VMID]; {
-		case v.state.HA[g.sid()] == "" || s.byHA || v.state.HARestored || v.skipsMissing():
+		s := v.guests[g.VMID]
+		if v.state.HA[g.sid()] == "" || s.byHA || v.state.HARestored || v.skipsMissing() {
+			continue
+		}
+
+		switch {
 		case s.needsCeph(), s.state == guestAway && cephIsSilent: // the storages of a guest on a missing node are not read
 			return v.reportPending(ctx, errors.New("HA stays disarmed until Ceph works"))
 		case s.state == guestBlocked && s.locked:
@@ -63,14 +67,18 @@ func (v *startRun) quorumLeavesWith(ctx context.Context) []string {
 	}
 
 	online := slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) })
-	leaving := slices.DeleteFunc(slices.Clone(online), func(n string) bool {
+	var leaving []string
+	for _, n := range online {
 		if v.ready[n] != "" {
-			return true
+			continue
 		}
-		state, _ := v.systemState(ctx, n)
-		return state != "stopping"
-	})
-	if 2*(len(online)-len(leaving)) > len(v.Names) {
+		if state, _ := v.systemState(ctx, n); state == "stopping" {
+			leaving = append(leaving, n)
+		}
+	}
+
+	staying := len(online) - len(leaving)
+	if 2*staying > len(v.Names) {
 		return nil
 	}
 
@@ -126,7 +134,9 @@ func (v *startRun) remaining(ready []string) (missing []string) {
 			missing = append(missing, n+" does not answer")
 		}
 	}
-	return slices.Concat(missing, v.stillLocked, v.cephProblems(append([]string{}, ready...)))
+
+	osdNodes := append([]string{}, ready...) // never nil, which would select all nodes
+	return slices.Concat(missing, v.stillLocked, v.cephProblems(osdNodes))
 }
 
 // warnOfFailedStarts shows the causes from the task logs. They are not in the report, whose text becomes a label of a metric.
@@ -146,45 +156,15 @@ func (v *startRun) warnOfFailedStarts(ctx context.Context) {
 
 // fillReport puts what runs and what is missing into the report.
 func (v *startRun) fillReport(more ...string) {
-	var missing []string
-	for _, n := range v.awayNodes() {
-		if v.online(n) {
-			missing = append(missing, n+" does not answer")
-		} else {
-			missing = append(missing, n+" is off")
-		}
-	}
-
-	for _, n := range v.readyNodes() {
-		switch v.state.Boots[n] {
-		case bootInterrupted:
-			missing = append(missing, `the guests with "Start at boot" of `+n+" cannot be read")
-		case bootUnknown:
-			missing = append(missing, n+` may have been booting during the shutdown: check its guests with "Start at boot"`)
-		}
-		if !v.peer(n).answers {
-			missing = append(missing, n+" does not answer over SSH: until it does, it keeps the files of the shutdown, "+
-				"and a reboot can leave its guests off")
-		}
-	}
+	missing := v.describeMissingNodes()
 
 	v.report.Guests = 0
 	for _, g := range v.state.Guests {
-		text := fmt.Sprintf("%s does not run on %s", g, g.Node)
-		switch s := v.guests[g.VMID]; {
-		case s.state == guestDone:
+		if v.guests[g.VMID].state == guestDone {
 			v.report.Guests++
-			continue
-		case s.state == guestBlocked && !s.needsCeph():
-			text += ", and waits for " + s.why
-		case s.state == guestOfHA:
-			text += ", and HA has to start it"
-		case s.state == guestFailed && v.ranAtUnknownBoot(v.state, g):
-			text += ": " + whyUnsure
-		case s.state == guestFailed && s.tries > 0:
-			text += ": its start fails"
+		} else {
+			missing = append(missing, v.describeMissingGuest(g))
 		}
-		missing = append(missing, text)
 	}
 
 	v.report.Notes = nil
@@ -206,14 +186,57 @@ func (v *startRun) fillReport(more ...string) {
 	}
 }
 
+// describeMissingNodes returns a sentence for each node that is not back, and for each problem of a node that is back.
+func (v *startRun) describeMissingNodes() (missing []string) {
+	for _, n := range v.awayNodes() {
+		if v.online(n) {
+			missing = append(missing, n+" does not answer")
+		} else {
+			missing = append(missing, n+" is off")
+		}
+	}
+
+	for _, n := range v.readyNodes() {
+		switch v.state.Boots[n] {
+		case bootInterrupted:
+			missing = append(missing, `the guests with "Start at boot" of `+n+" cannot be read")
+		case bootUnknown:
+			missing = append(missing, n+` may have been booting during the shutdown: check its guests with "Start at boot"`)
+		}
+		if !v.peer(n).answers {
+			missing = append(missing, n+" does not answer over SSH: until it does, it keeps the files of the shutdown, "+
+				"and a reboot can leave its guests off")
+		}
+	}
+	return missing
+}
+
+// describeMissingGuest returns the sentence of the report for a guest that does not run.
+func (v *startRun) describeMissingGuest(g Guest) string {
+	text := fmt.Sprintf("%s does not run on %s", g, g.Node)
+	switch s := v.guests[g.VMID]; {
+	case s.state == guestBlocked && !s.needsCeph():
+		text += ", and waits for " + s.why
+	case s.state == guestOfHA:
+		text += ", and HA has to start it"
+	case s.state == guestFailed && v.ranAtUnknownBoot(v.state, g):
+		text += ": " + whyUnsure
+	case s.state == guestFailed && s.tries > 0:
+		text += ": its start fails"
+	}
+	return text
+}
+
 // writeResultMetric writes the metric for the message of the pager. The same result keeps its time, so that it makes one message.
 func (v *startRun) writeResultMetric(ctx context.Context) {
 	if missing := strings.Join(v.report.Missing, "; "); v.state.Reported.IsZero() || missing != v.state.Missing {
 		v.state.Missing = missing
 		v.state.Reported = v.Clock.Now()
 	}
+
 	metric := stateMetric("back", v.state.Missing, v.state.Reported)
-	if err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, nodes.WriteFile(MetricsFile, "0644", metric)) }); err != nil {
+	write := func(n string) error { return v.run(ctx, n, nodes.WriteFile(MetricsFile, "0644", metric)) }
+	if err := parallel.Each(v.answering(), write); err != nil {
 		v.log.Warning("", "", err.Error(), nil)
 	}
 }
@@ -236,21 +259,12 @@ func (v *startRun) finish(ctx context.Context) error {
 		return err
 	}
 	ready := v.readyNodes()
-	clean, err := parallel.Map(ready, func(n string) (bool, error) {
-		// Without its files, a node that still boots could start guests that were off, or would not start the unit that its
-		// waiting guests need. That unit cleans up later.
-		unit, _ := v.guestsUnitState(ctx, n)
-		bootsWithWaitingGuests := unit != "" && v.guestsWait(n)
-		if unit == "inactive" || bootsWithWaitingGuests {
-			return false, nil
-		}
-		err := v.cleanUp(ctx, n)
-		return err == nil, err
-	})
+	clean, err := parallel.Map(ready, func(n string) (bool, error) { return v.cleanUpIfSafe(ctx, n) })
 	if err != nil {
 		v.log.Warning("", "", err.Error(), nil)
 	}
 
+	// A node leaves the state when its files are removed, none of its guests waits, and no OSD flag is left to remove.
 	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool {
 		i := slices.Index(ready, n)
 		return i >= 0 && clean[i] && !v.guestsWait(n) && len(v.state.Flags) == 0
@@ -262,11 +276,27 @@ func (v *startRun) finish(ctx context.Context) error {
 	return v.removeState(ctx)
 }
 
+// cleanUpIfSafe calls cleanUp, unless the node still boots and needs its files. Without them, the boot could start guests that
+// were off, or would not start the unit that has to start the waiting guests. That unit cleans up later.
+func (v *startRun) cleanUpIfSafe(ctx context.Context, node string) (cleaned bool, err error) {
+	unit, _ := v.guestsUnitState(ctx, node)
+	bootsWithWaitingGuests := unit != "" && v.guestsWait(node)
+	if unit == "inactive" || bootsWithWaitingGuests {
+		return false, nil
+	}
+
+	err = v.cleanUp(ctx, node)
+	return err == nil, err
+}
+
 // guestsWait reports whether a later start still has to start guests of a node.
 func (v *startRun) guestsWait(node string) bool {
-	return v.state.Boots[node] == bootInterrupted || slices.ContainsFunc(v.state.on(node), func(g Guest) bool {
-		return !slices.Contains([]guestState{guestDone, guestFailed, guestOfHA}, v.guests[g.VMID].state)
-	})
+	if v.state.Boots[node] == bootInterrupted {
+		return true
+	}
+
+	finalStates := []guestState{guestDone, guestFailed, guestOfHA}
+	return slices.ContainsFunc(v.state.on(node), func(g Guest) bool { return !slices.Contains(finalStates, v.guests[g.VMID].state) })
 }
 
 // guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and if it is not known.
@@ -274,9 +304,11 @@ func (s *session) guestsUnitState(ctx context.Context, node string) (unit string
 	if state, _ := s.systemState(ctx, node); state != "initializing" && state != "starting" {
 		return "", state != ""
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	out, _ := nodes.Run(ctx, s.Nodes.Shell(node), nodes.Query("systemctl", "is-active", "pve-guests.service")) // it fails unless that is active
+	query := nodes.Query("systemctl", "is-active", "pve-guests.service")
+	out, _ := nodes.Run(ctx, s.Nodes.Shell(node), query) // the exit status is 0 only for the state active
 	unit = strings.TrimSpace(out)
 	return unit, unit != ""
 }

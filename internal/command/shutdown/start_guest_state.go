@@ -21,7 +21,7 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 	node := now.nodes[g.Node]
 	current := node.guest(g.VMID)
 	if !current.IsOn() {
-		_, backsUp := node.task(0, pve.TaskBackup)
+		_, backsUp := node.task(anyGuest, pve.TaskBackup)
 		s.locked = backsUp && current.Lock.IsOfBackup()
 		s.state, s.why = v.stateOfStopped(g, *s, now)
 		return
@@ -37,7 +37,9 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 		s.state = guestStarting
 	default:
 		s.state = guestDone
-		if requested, managed := now.managed[g.sid()]; !managed || v.state.OnlyLateNodesLeft || requested == pve.HARequestStarted {
+		// If HA manages the guest and does not request it as started, HA can still stop it. The start is then not over for it.
+		requested, managed := now.managed[g.sid()]
+		if !managed || v.state.OnlyLateNodesLeft || requested == pve.HARequestStarted {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
 		}
 	}
@@ -50,7 +52,7 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterNow) (sta
 	listed := slices.Contains(v.state.Nodes, g.Node)
 	requested, managed := now.managed[g.sid()]
 	_, stopping := node.stopTask(g.VMID)
-	_, startsAll := node.task(0, pve.TaskStartAll)
+	_, startsAll := node.task(anyGuest, pve.TaskStartAll)
 	requestedStart := s.state == guestStarting && s.tries > 0 && v.Clock.Now().Sub(s.tried) < guestStartTimeout
 
 	switch {
@@ -92,12 +94,14 @@ func (v *startRun) stateOfStopped(g Guest, s guestStart, now clusterNow) (state 
 
 // stateAfterTries returns the state of a guest that may be started, some time after its last try.
 func (g guestStart) stateAfterTries(since time.Duration) (state guestState, why string) {
+	failedTries := g.tries - g.refused
+	pause := time.Duration(min(g.tries, startTries-1)) * startPause // 0 before the first try
 	switch {
-	case g.tries-g.refused >= startTries && since >= startPause:
+	case failedTries >= startTries && since >= startPause:
 		return guestFailed, ""
-	case g.tries > 0 && since < 2*pollInterval: // the task may not be listed yet
+	case g.tries > 0 && since < 2*pollInterval: // the node may not list the start task yet
 		return guestStarting, ""
-	case since >= time.Duration(min(g.tries, startTries-1))*startPause:
+	case since >= pause:
 		return guestReady, ""
 	case g.refused >= startTries:
 		return guestBlocked, "a request to start it that succeeds: " + g.refusal.Error()

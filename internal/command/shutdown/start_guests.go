@@ -66,18 +66,18 @@ func (g *guestStart) needsCeph() bool {
 // startGuests starts each guest as soon as its node and its storages work. It ends when the others have had their time.
 func (v *startRun) startGuests(ctx context.Context) (err error) {
 	defer func() { err = v.whileWaiting(ctx, err) }()
-	read := v.Clock.Now()
+	lastRead := v.Clock.Now()
 	for {
 		err := v.startReadyGuests(ctx)
 		switch {
 		case mustEnd(ctx, err), err == errQuorumLost:
 			return err
-		case err != nil && v.Clock.Now().Sub(read) > readPatience:
+		case err != nil && v.Clock.Now().Sub(lastRead) > readPatience:
 			return err
 		case err != nil:
 			v.log.Progress("", wait.Line("the cluster to answer", err.Error()))
 		default:
-			read = v.Clock.Now()
+			lastRead = v.Clock.Now()
 			w := v.nextWait()
 			v.waitFor(w)
 			if w.For == "" {
@@ -230,10 +230,10 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 		v.state.Started = map[int]string{}
 	}
 
-	var waiting []Guest
+	var waiting []Guest // guests that are about to be started, by this start or by HA
 	for i := range v.state.Guests {
 		g := &v.state.Guests[i]
-		from := g.Node
+		oldNode := g.Node
 		g.Node = now.guests[g.VMID].Node
 		s := v.guests[g.VMID]
 		if s == nil || s.boot != v.bootOf(g.Node) {
@@ -241,7 +241,7 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 			v.guests[g.VMID] = s
 		}
 
-		if _, ran := v.state.Started[g.VMID]; ran && from != g.Node {
+		if _, ran := v.state.Started[g.VMID]; ran && oldNode != g.Node { // the guest has moved since it ran again
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
 		}
 		if v.stoppedByHA(*g, now) {
@@ -266,28 +266,13 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 
 // checkStorages holds back the guests whose storages do not work yet. Local storages are not checked.
 func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages map[string]pve.Storage) {
-	_, _ = parallel.MapLimit(guests, 8, func(g Guest) (struct{}, error) {
-		s := v.guests[g.VMID]
-		if s.read {
-			return struct{}{}, nil
-		}
-		config, err := pve.Read[pve.Settings](ctx, v.api(g.Node), guestPath(g.Node, g.Kind, g.VMID, "config"))
-		if err != nil {
-			s.state = guestBlocked
-			s.why = "its configuration: " + err.Error()
-			return struct{}{}, nil
-		}
-		s.read = true
-		for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
-			if storage := (pve.FailoverConfig{Storages: storages}).StorageOf(need); storage.IsShared() {
-				s.storages = append(s.storages, storage)
-			}
-		}
+	_, _ = parallel.MapLimit(guests, maxParallelReads, func(g Guest) (struct{}, error) {
+		v.readGuestStorages(ctx, g, storages)
 		return struct{}{}, nil
 	})
 
-	type place struct{ node, storage string }
-	var places []place
+	// Block the guests that wait for Ceph. For the others, collect the storages whose status has to be read.
+	var toCheck []nodeStorage
 	for _, g := range guests {
 		s := v.guests[g.VMID]
 		if slices.ContainsFunc(s.storages, pve.Storage.InOwnCeph) && !v.mayUseCeph(s) {
@@ -296,30 +281,62 @@ func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages m
 			continue
 		}
 		for _, storage := range s.storages {
-			if p := (place{g.Node, storage.ID}); !(storage.InOwnCeph() && storage.Type == "rbd") && !slices.Contains(places, p) {
-				places = append(places, p)
+			isOwnRBD := storage.InOwnCeph() && storage.Type == "rbd" // the check of Ceph above covers it
+			if p := (nodeStorage{g.Node, storage.ID}); !isOwnRBD && !slices.Contains(toCheck, p) {
+				toCheck = append(toCheck, p)
 			}
 		}
 	}
 
-	active, _ := parallel.Map(places, func(p place) (bool, error) { // the call also mounts the storage
-		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-		defer cancel()
-		status, err := pve.Read[struct {
-			Active pve.Bool `json:"active"`
-		}](ctx, v.api(p.node), pve.NodePath(p.node, "storage/"+p.storage+"/status"))
-		return err == nil && status.Active.V, err
-	})
+	active, _ := parallel.Map(toCheck, func(p nodeStorage) (bool, error) { return v.isStorageActive(ctx, p) })
 
 	for _, g := range guests {
 		s := v.guests[g.VMID]
 		for _, storage := range s.storages {
-			if i := slices.Index(places, place{g.Node, storage.ID}); i >= 0 && !active[i] && s.state != guestBlocked {
+			i := slices.Index(toCheck, nodeStorage{g.Node, storage.ID})
+			isInactive := i >= 0 && !active[i]
+			if isInactive && s.state != guestBlocked {
 				s.state = guestBlocked
 				s.why = "the storage " + storage.ID + " on " + g.Node
 			}
 		}
 	}
+}
+
+// readGuestStorages reads, once, which shared storages a guest uses. If its configuration cannot be read, the guest is blocked.
+func (v *startRun) readGuestStorages(ctx context.Context, g Guest, storages map[string]pve.Storage) {
+	s := v.guests[g.VMID]
+	if s.read {
+		return
+	}
+
+	config, err := pve.Read[pve.Settings](ctx, v.api(g.Node), guestPath(g.Node, g.Kind, g.VMID, "config"))
+	if err != nil {
+		s.state = guestBlocked
+		s.why = "its configuration: " + err.Error()
+		return
+	}
+
+	s.read = true
+	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+		if storage := (pve.FailoverConfig{Storages: storages}).StorageOf(need); storage.IsShared() {
+			s.storages = append(s.storages, storage)
+		}
+	}
+}
+
+// A nodeStorage is a storage as one node sees it.
+type nodeStorage struct{ node, storage string }
+
+// isStorageActive reads the status of a storage on a node. The request also makes Proxmox VE mount the storage.
+func (v *startRun) isStorageActive(ctx context.Context, p nodeStorage) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+
+	status, err := pve.Read[struct {
+		Active pve.Bool `json:"active"`
+	}](ctx, v.api(p.node), pve.NodePath(p.node, "storage/"+p.storage+"/status"))
+	return err == nil && status.Active.V, err
 }
 
 // mayUseCeph reports whether a guest in Ceph can be started. At the end of the wait, it gets one try if the monitors answer: the
@@ -362,53 +379,66 @@ func (v *startRun) delaysLaterGuests(s *guestStart) bool {
 // requestStarts starts the guests that are ready, unless an earlier one of the startup order is about to start. Proxmox VE does it for
 // each node, with the pauses of the order.
 func (v *startRun) requestStarts(ctx context.Context) error {
-	order := noOrder
+	maxOrder := noOrder // guests with a higher order have to wait
 	for _, g := range v.state.Guests {
 		if v.delaysLaterGuests(v.guests[g.VMID]) {
-			order = min(order, g.Order)
+			maxOrder = min(maxOrder, g.Order)
 		}
 	}
 
-	ids := map[string][]string{}
-	named := map[string][]string{}
-	asked := map[string][]*guestStart{}
+	batches := map[string]startBatch{} // by node
 	for _, g := range v.state.Guests {
-		if s := v.guests[g.VMID]; s.state == guestReady && g.Order <= order {
+		if s := v.guests[g.VMID]; s.state == guestReady && g.Order <= maxOrder {
 			s.state = guestStarting
 			s.tries++
 			s.tried = v.Clock.Now()
 			s.forced = v.ceph.waits != ""
-			ids[g.Node] = append(ids[g.Node], strconv.Itoa(g.VMID))
-			named[g.Node] = append(named[g.Node], g.String())
-			asked[g.Node] = append(asked[g.Node], s)
+
+			b := batches[g.Node]
+			b.vmids = append(b.vmids, strconv.Itoa(g.VMID))
+			b.names = append(b.names, g.String())
+			b.starts = append(b.starts, s)
+			batches[g.Node] = b
 		}
 	}
-	if len(ids) == 0 {
+	if len(batches) == 0 {
 		return nil
 	}
 
 	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
-	names := slices.Sorted(maps.Keys(ids))
+	names := slices.Sorted(maps.Keys(batches))
 	for _, node := range names {
-		v.log.Change(node, "start "+strings.Join(named[node], ", "))
+		v.log.Change(node, "start "+strings.Join(batches[node].names, ", "))
 	}
 
-	err := parallel.Each(names, func(node string) error {
-		err := v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), pve.Params{"vms": strings.Join(ids[node], ","), "force": true}, nil)
-		if unanswered(err) || operation.Passing(err) {
-			for _, s := range asked[node] {
-				s.refused++
-				s.refusal = err
-			}
-		}
-		return err
-	})
+	err := parallel.Each(names, func(node string) error { return v.sendStartAll(ctx, node, batches[node]) })
 	if err != nil && ctx.Err() == nil {
 		v.log.Warning("", "", err.Error(), nil)
 	}
 	return ctx.Err()
+}
+
+// A startBatch has the guests that one task startall starts on a node.
+type startBatch struct {
+	vmids  []string
+	names  []string
+	starts []*guestStart
+}
+
+// sendStartAll requests the task startall on a node. If the request gets no answer or fails for a temporary reason, it notes that
+// for each guest, so that the try does not count as a failed start.
+func (v *startRun) sendStartAll(ctx context.Context, node string, b startBatch) error {
+	params := pve.Params{"vms": strings.Join(b.vmids, ","), "force": true} // force includes guests without "Start at boot"
+	err := v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), params, nil)
+	if unanswered(err) || operation.Passing(err) {
+		for _, s := range b.starts {
+			s.refused++
+			s.refusal = err
+		}
+	}
+	return err
 }
 
 // firstGuestIn returns the first guest in one of the states.
@@ -434,6 +464,8 @@ func (v *startRun) nextWait() progress.Wait {
 	guest, blocked := v.firstGuestIn(guestBlocked)
 	lastTry := blocked != nil && blocked.needsCeph() && v.mayUseCeph(blocked)
 	awaitsStorage := blocked != nil && !v.waited(storageTimeout)
+
+	// Once the cluster runs again, a start waits only for its own node, and for Ceph only if OSD flags are left to remove.
 	needsAwayNodes := !v.state.OnlyLateNodesLeft || slices.Contains(away, v.here)
 	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
 	needsCeph := !v.state.OnlyLateNodesLeft || len(v.state.Flags) > 0

@@ -23,7 +23,7 @@ func (s savedState) shouldRunInHA(sid string) bool {
 func (v *startRun) addHAGuests(now clusterNow) {
 	for _, vmid := range slices.Sorted(maps.Keys(now.guests)) {
 		g := now.guests[vmid]
-		if v.state.shouldRunInHA(g.SID()) && now.managed[g.SID()] == pve.HARequestStarted && v.state.index(vmid) < 0 {
+		if v.state.shouldRunInHA(g.SID()) && now.managed[g.SID()] == pve.HARequestStarted && !v.state.hasGuest(vmid) {
 			v.state.put(newGuest(g))
 		}
 	}
@@ -44,9 +44,9 @@ const failoverTimeout = 5 * time.Minute
 // recovery has no other node.
 func (v *startRun) awaitsFence(g Guest, now clusterNow) bool {
 	s, _ := now.ha.Service(g.sid())
-	stays := s.State == pve.HAServiceRecovery || s.State == pve.HAServiceError
+	isStuck := s.State == pve.HAServiceRecovery || s.State == pve.HAServiceError
 
-	return v.state.shouldRunInHA(g.sid()) && !v.online(g.Node) && !stays
+	return v.state.shouldRunInHA(g.sid()) && !v.online(g.Node) && !isStuck
 }
 
 // awaitFailover waits until HA has given the guests of offline nodes another node. If their storage fails at that time, HA gives
@@ -84,11 +84,13 @@ func (v *startRun) retryHAGuests(ctx context.Context) error {
 	if _, off := v.firstGuestIn(guestOfHA, guestBlocked); off == nil || !v.haLackedStorage || v.skipsMissing() {
 		return nil
 	}
+
 	for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitFailover, v.awaitRemaining} {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
+
 	for _, g := range v.state.Guests {
 		if s := v.guests[g.VMID]; s.byHA && s.needsCeph() && !v.skipsMissing() {
 			return v.reportPending(ctx, fmt.Errorf("HA cannot start %s until Ceph works", g))

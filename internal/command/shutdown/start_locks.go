@@ -13,10 +13,10 @@ import (
 // removeBackupLocks unlocks the guests whose backup has ended and has left its lock, as one does that is cancelled while /etc/pve
 // cannot be written. The task startall does the same (PVE::API2::Nodes), but a node without a guest to start gets no such task.
 func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
-	failed := v.stillLocked
+	earlierProblems := v.stillLocked
 	v.stillLocked = nil
 	for _, node := range v.readyNodes() {
-		if _, backsUp := now.nodes[node].task(0, pve.TaskBackup); backsUp {
+		if _, backsUp := now.nodes[node].task(anyGuest, pve.TaskBackup); backsUp {
 			continue
 		}
 		for _, g := range now.nodes[node].guests {
@@ -26,7 +26,7 @@ func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
 
 			unlock := operation.UnlockGuest(g)
 			problem := fmt.Sprintf("%s still has the lock of a backup that has ended: run `%s` on %s", g, unlock, node)
-			if !slices.Contains(failed, problem) {
+			if !slices.Contains(earlierProblems, problem) { // a retry is not logged again
 				v.log.Change(node, fmt.Sprintf("unlock %s, whose backup has ended", g))
 			}
 			if err := v.run(ctx, node, unlessBackupRuns(unlock)); err != nil {

@@ -143,14 +143,21 @@ func (s savedState) mayHaveRequested(v pve.HAService) bool {
 func (s *savedState) adoptHARequests(h pve.HA) {
 	for _, v := range h.Services {
 		s.noteDisabled(v)
-		switch saved := s.HA[v.SID]; {
-		case saved == "" || v.Requested == "" || v.Requested == saved || s.mayHaveRequested(v):
-		case v.Requested == pve.HARequestIgnored:
-			delete(s.HA, v.SID)
-		default:
-			s.HA[v.SID] = v.Requested
-			s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.sid() == v.SID && v.Requested != pve.HARequestStarted })
+
+		saved := s.HA[v.SID]
+		isChanged := saved != "" && v.Requested != "" && v.Requested != saved
+		if !isChanged || s.mayHaveRequested(v) {
+			continue
 		}
+		if v.Requested == pve.HARequestIgnored {
+			delete(s.HA, v.SID)
+			continue
+		}
+
+		s.HA[v.SID] = v.Requested
+		s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool {
+			return g.sid() == v.SID && v.Requested != pve.HARequestStarted
+		})
 	}
 }
 
@@ -175,6 +182,8 @@ func (s savedState) index(vmid int) int {
 	return slices.IndexFunc(s.Guests, func(g Guest) bool { return g.VMID == vmid })
 }
 
+func (s savedState) hasGuest(vmid int) bool { return s.index(vmid) >= 0 }
+
 // put adds a guest that has to start, or replaces it.
 func (s *savedState) put(g Guest) {
 	delete(s.Started, g.VMID)
@@ -192,39 +201,54 @@ func (s savedState) on(node string) []Guest {
 
 // merge adds the state that a node has saved without quorum. It removes no guest that still has to start: the node may not have
 // been able to read the state of the cluster.
-func (s *savedState) merge(node string, o savedState) {
-	later := s.OnlyLateNodesLeft && o.Began.After(s.Began)
-	newShutdown := later && o.Began.After(s.Reported) // else the start has come after both, and its result still counts
-	if s.Began.IsZero() || newShutdown {
-		late := *s
-		*s = savedState{Began: o.Began, Disarm: o.Disarm, Nodes: late.Nodes, Flags: late.Flags, ListsHAResets: o.ListsHAResets}
-		s.keepBoots(late, late.Nodes...)
-		for _, g := range late.Guests {
-			if _, ran := late.Started[g.VMID]; !ran && slices.Contains(late.Nodes, g.Node) {
-				s.put(g)
-			}
-		}
+func (s *savedState) merge(node string, other savedState) {
+	// In a late state, the start is over for most nodes. other then belongs to a new shutdown, unless it began before the start
+	// reported its result: that start has come after both shutdowns, and its result still counts.
+	beganLater := s.OnlyLateNodesLeft && other.Began.After(s.Began)
+	isNewShutdown := beganLater && other.Began.After(s.Reported)
+	if s.Began.IsZero() || isNewShutdown {
+		s.resetFor(other)
 	}
 
-	if later || !s.OnlyLateNodesLeft {
-		s.Flags = union(s.Flags, o.Flags)
+	if beganLater || !s.OnlyLateNodesLeft {
+		s.Flags = union(s.Flags, other.Flags)
 	}
 	if !s.OnlyLateNodesLeft {
-		s.Nodes = union(s.Nodes, o.Nodes)
-		s.Ceph = s.Ceph || o.Ceph
+		s.Nodes = union(s.Nodes, other.Nodes)
+		s.Ceph = s.Ceph || other.Ceph
 		states := map[string]pve.HARequest{}
-		maps.Copy(states, o.HA)
-		maps.Copy(states, s.HA)
+		maps.Copy(states, other.HA)
+		maps.Copy(states, s.HA) // for a resource that both have, the state in s counts
 		s.HA = states
-		s.HAResets = union(s.HAResets, o.HAResets)
-		s.Disabled = union(s.Disabled, o.Disabled)
+		s.HAResets = union(s.HAResets, other.HAResets)
+		s.Disabled = union(s.Disabled, other.Disabled)
 		s.HARestored = false // the shutdown of that node may have changed HA again
 	}
 
 	s.Nodes = union(s.Nodes, []string{node})
-	s.keepBoots(o, node)
-	for _, g := range o.Guests {
+	s.keepBoots(other, node)
+	for _, g := range other.Guests {
 		s.put(g)
+	}
+}
+
+// resetFor makes s the state of the shutdown that has saved next. Of its old content, s keeps only what the last start has not
+// finished: the late nodes, their guests that have not run again, and the OSD flags.
+func (s *savedState) resetFor(next savedState) {
+	old := *s
+	*s = savedState{
+		Began:         next.Began,
+		Disarm:        next.Disarm,
+		ListsHAResets: next.ListsHAResets,
+		Nodes:         old.Nodes,
+		Flags:         old.Flags,
+	}
+
+	s.keepBoots(old, old.Nodes...)
+	for _, g := range old.Guests {
+		if _, ran := old.Started[g.VMID]; !ran && slices.Contains(old.Nodes, g.Node) {
+			s.put(g)
+		}
 	}
 }
 

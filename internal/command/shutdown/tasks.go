@@ -40,6 +40,7 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 		}
 	}
 
+	// Give the tasks the time that HA and the guests do not need.
 	spare := func() time.Duration { return v.taskTime(v.timeLeft()) }
 	err := v.awaitTasks(ctx, spare(), func() bool { return spare() <= 0 })
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
@@ -54,7 +55,12 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 	// A task unlocks its guest when it ends. Wait only for the cancelled tasks: HA can start new migrations until it is disarmed.
 	// With a time limit, the guests shut down while a backup ends.
 	ended := func() bool {
-		return !slices.ContainsFunc(v.endingTasks(), func(t pve.Task) bool { return t.Type != pve.TaskBackup || !v.hasTimeLimit() })
+		for _, t := range v.endingTasks() {
+			if t.Type != pve.TaskBackup || !v.hasTimeLimit() {
+				return false
+			}
+		}
+		return true
 	}
 	if err = v.awaitTasks(ctx, min(killTime, v.timeLeft()/4), ended); errors.Is(err, wait.ErrTimeout) {
 		v.warn(err)
@@ -81,9 +87,13 @@ func (v *shutdownRun) cancelAll(ctx context.Context, tasks []pve.Task) {
 // cancelLateBackups cancels the backups that have begun just before the scheduler stopped. Their locks would keep the guests from
 // starting if the power returns.
 func (v *shutdownRun) cancelLateBackups(ctx context.Context) {
-	v.cancelAll(ctx, slices.DeleteFunc(v.busyTasks(), func(t pve.Task) bool {
-		return t.Type != pve.TaskBackup || slices.Contains(v.cancelled, t.UPID)
-	}))
+	var backups []pve.Task
+	for _, t := range v.busyTasks() {
+		if t.Type == pve.TaskBackup && !slices.Contains(v.cancelled, t.UPID) {
+			backups = append(backups, t)
+		}
+	}
+	v.cancelAll(ctx, backups)
 }
 
 // awaitTasks waits until no task runs, or until giveUp returns true.
@@ -92,7 +102,9 @@ func (v *shutdownRun) awaitTasks(ctx context.Context, limit time.Duration, giveU
 	if len(tasks) == 0 || giveUp() {
 		return nil
 	}
-	return v.poll(ctx, v.until("running tasks, such as "+tasks[0].String(), limit), func(ctx context.Context) (bool, string, error) {
+
+	w := v.until("running tasks, such as "+tasks[0].String(), limit)
+	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		if err := v.refresh(ctx); err != nil {
 			return false, "", err
 		}

@@ -12,7 +12,7 @@ import (
 func (s *session) publishRequest(ctx context.Context, r request) error {
 	s.exchangeWithAll(ctx)
 	if len(s.answering()) == 0 {
-		s.exchange(ctx, s.Names, false) // the first connection can be slow
+		s.exchange(ctx, s.Names, withholdDone) // the first connection can be slow
 	}
 	if len(s.answering()) == 0 {
 		return s.whyNoAnswer(ctx)
@@ -62,12 +62,13 @@ func (s *session) updateRequest(ctx context.Context, applies func(request) bool,
 	s.known.Request = change(last)
 	s.known.Request.At = last.At.Add(time.Nanosecond)
 	s.mu.Unlock()
-	s.exchange(ctx, s.answering(), true)
+	s.exchange(ctx, s.answering(), announceDone)
 }
 
 // setPhase changes the phase of a shutdown that runs, if applies returns true for its request.
 func (s *session) setPhase(ctx context.Context, to phase, applies func(request) bool) {
-	s.updateRequest(ctx, func(r request) bool { return r.isStopping() && applies(r) }, func(r request) request {
+	canChange := func(r request) bool { return r.isStopping() && applies(r) }
+	s.updateRequest(ctx, canChange, func(r request) request {
 		r.Phase = to
 		return r
 	})
@@ -91,7 +92,7 @@ func (s *session) holdAfterInterrupt(ctx context.Context, id string) {
 	if s.here != "" && !s.staysUp(ctx, s.here) {
 		return
 	}
-	s.exchange(ctx, s.answering(), false)
+	s.exchange(ctx, s.answering(), withholdDone)
 	s.setPhase(ctx, held, func(r request) bool { return r.ID == id })
 }
 
@@ -108,7 +109,7 @@ func (v *shutdownRun) markDone(ctx context.Context) {
 // requestOnAfterBoot replaces the request of a shutdown that is done, unless a newer one has come.
 func (u *unit) requestOnAfterBoot(ctx context.Context, ended request) {
 	isNewest := func(r request) bool { return r.At.Equal(ended.At) }
-	u.updateRequest(ctx, isNewest, func(request) request { return request{ID: u.id} })
+	u.updateRequest(ctx, isNewest, func(request) request { return request{ID: u.id, Off: false} })
 }
 
 // markLate saves that the cluster runs again.

@@ -68,6 +68,11 @@ func union(a, b []string) []string {
 	return out
 }
 
+// exclude returns the elements of a that b does not have.
+func exclude(a, b []string) []string {
+	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return slices.Contains(b, s) })
+}
+
 // A worker is the process that carries out the wanted state.
 type worker struct {
 	ID          string    `json:"id"`
@@ -97,7 +102,9 @@ func (w worker) newer(o worker) bool {
 
 // sameAs reports whether o is a recent copy of w.
 func (w worker) sameAs(o worker) bool {
-	return w.ID == o.ID && w.Since.Equal(o.Since) && w.PoweringOff == o.PoweringOff && w.Ended == o.Ended && w.Alive.Sub(o.Alive) < heartbeat
+	sameWorker := w.ID == o.ID && w.Since.Equal(o.Since)
+	sameProgress := w.PoweringOff == o.PoweringOff && w.Ended == o.Ended
+	return sameWorker && sameProgress && w.Alive.Sub(o.Alive) < heartbeat
 }
 
 // A nodeCopy is what one node has. Each of its files is such an object with one field.
@@ -110,9 +117,10 @@ type nodeCopy struct {
 // readCopy reads the files of a node. A file that is missing, or is being replaced, counts as empty.
 func (s *session) readCopy(ctx context.Context, node string) (c nodeCopy, err error) {
 	out, err := s.Nodes.Shell(node).Run(ctx, nodes.Query("cat", bootIDFile, requestFile, workerFile))
-	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
+	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran { // cat also fails for a missing file
 		return c, err
 	}
+
 	boot, files, _ := strings.Cut(out.Stdout, "\n")
 	c.boot = boot
 	for line := range strings.Lines(files) {
@@ -128,10 +136,19 @@ func (s *session) writeCopy(ctx context.Context, node, file string, c nodeCopy) 
 	}
 }
 
+// A doneRule says whether an exchange writes a request in the phase done to nodes that do not have that request. Only the process
+// that changes the request does so. Later, a node without the request has booted since, and must not go off again.
+type doneRule bool
+
+const (
+	announceDone doneRule = true
+	withholdDone doneRule = false
+)
+
 // exchange reads the copies of nodes, keeps the newest request and worker, and writes those of this process where they are
 // missing. A request whose phase is done is written only with announceDone, or to a node that has an earlier phase of it: a node
 // that has booted since must not go off again.
-func (s *session) exchange(ctx context.Context, names []string, announceDone bool) {
+func (s *session) exchange(ctx context.Context, names []string, rule doneRule) {
 	select {
 	case s.exchanging <- struct{}{}:
 		defer func() { <-s.exchanging }()
@@ -153,7 +170,7 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 			s.writeCopy(ctx, node, workerFile, nodeCopy{Worker: known.Worker})
 		}
 		hasSameRequest := c.Request.ID == known.Request.ID
-		mayWrite := known.Request.Phase != done || announceDone || hasSameRequest
+		mayWrite := known.Request.Phase != done || rule == announceDone || hasSameRequest
 		if known.Request.At.After(c.Request.At) && mayWrite {
 			s.writeCopy(ctx, node, requestFile, nodeCopy{Request: known.Request})
 			c.Request = known.Request
@@ -194,7 +211,8 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	defer s.mu.Unlock()
 	now := s.Clock.Now()
 	s.exchanged = now
-	first := s.known.Worker.ID == ""
+	isFirstRead := s.known.Worker.ID == ""
+
 	for i, c := range copies {
 		if c == nil {
 			last := s.peers[names[i]]
@@ -209,11 +227,15 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 		}
 
 		if c.Worker.newer(s.known.Worker) {
-			at := slices.Index(names, c.Worker.Node)
-			goneAtFirstRead := first && at >= 0 && copies[at] == nil && c.Worker.Alive.Before(now)
 			s.known.Worker = c.Worker
 			s.workerSeen = now
-			if goneAtFirstRead || now.Sub(c.Worker.Alive) > 3*workerSilence { // more than clocks differ
+
+			// The silence of a worker normally counts from now, because the clocks of the nodes can differ. It counts from the time
+			// in the record if the worker's node is already gone at the first read, or if clocks cannot explain the age of the record.
+			workerNode := slices.Index(names, c.Worker.Node)
+			nodeIsGone := workerNode >= 0 && copies[workerNode] == nil
+			goneAtFirstRead := isFirstRead && nodeIsGone && c.Worker.Alive.Before(now)
+			if goneAtFirstRead || now.Sub(c.Worker.Alive) > 3*workerSilence {
 				s.workerSeen = c.Worker.Alive
 			}
 		}
@@ -226,8 +248,9 @@ func (s *session) exchangeWithAll(ctx context.Context) {
 	s.mu.Lock()
 	var names []string
 	for _, n := range s.Names {
-		pause := peerRetry
-		switch _, online := s.members.Has(n); {
+		_, online := s.members.Has(n)
+		pause := peerRetry // after an exchange in which the node did not answer
+		switch {
 		case n == s.here, online && !hurries:
 			pause = 0
 		case online:
@@ -238,7 +261,7 @@ func (s *session) exchangeWithAll(ctx context.Context) {
 		}
 	}
 	s.mu.Unlock()
-	s.exchange(ctx, names, false)
+	s.exchange(ctx, names, withholdDone)
 }
 
 // wanted returns the newest request that this process has seen.
