@@ -31,10 +31,11 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 // adoptNoout decides whether a flag that is set belongs to this update. An interrupted run has saved that. The first
 // releases have not: then it does if they have left the node in maintenance mode.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
-	set := s.Ceph.HasNoout()
-	v.noout = set && v.claimsNoout()
+	isSet := s.Ceph.HasNoout()
+	v.noout = isSet && v.claimsNoout()
+
 	const note = "the OSD flag noout was already set before the update, and stays set"
-	if set && !v.noout && !slices.Contains(v.Notes, note) {
+	if isSet && !v.noout && !slices.Contains(v.Notes, note) {
 		v.Notes = append(v.Notes, note)
 	}
 	return nil
@@ -71,12 +72,13 @@ func (v *nodeRun) waitCeph(ctx context.Context, _ cluster.State) error {
 	recovered := false
 	recoveredTwice := func(_ context.Context, s cluster.State) (bool, string, error) {
 		missing := notRecovered(s, v.Node, v.accept()).String()
-		before := recovered
+		recoveredBefore := recovered
 		recovered = missing == ""
-		if before && recovered {
+		done := recoveredBefore && recovered
+		if done {
 			v.noteCephWarnings(s)
 		}
-		return before && recovered, missing, nil
+		return done, missing, nil
 	}
 	return v.shown().WaitState(ctx, "Ceph to recover after the update of "+v.Node, recoveryEvery, recoveryLimit, recoveredTwice)
 }

@@ -165,14 +165,14 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 		}
 	}
 
-	lasts := func(r operation.Reason) bool { return r.Code != operation.TaskRunning }
+	isLasting := func(r operation.Reason) bool { return r.Code != operation.TaskRunning }
 	switch {
 	case first:
 		v.Blocks = len(reasons) > 0
 	case continues:
 		v.Blocks = len(v.Host.reasons(v.Node)) > 0
 	default:
-		v.Blocks = slices.ContainsFunc(reasons, lasts)
+		v.Blocks = slices.ContainsFunc(reasons, isLasting)
 	}
 	return nil
 }
@@ -187,11 +187,14 @@ func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenan
 	if err != nil {
 		return nil, err
 	}
-	if !first && slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == v.Node && t.Runs() && !operation.IsHarmless(t) }) {
+
+	keepsNodeBusy := func(t pve.Task) bool { return t.Node == v.Node && t.Runs() && !operation.IsHarmless(t) }
+	if !first && slices.ContainsFunc(tasks, keepsNodeBusy) {
 		for i := range guests {
 			guests[i].Lock = ""
 		}
 	}
+
 	reasons, err := maintenance.MoveReasons(ctx, v.c, s, m, guests)
 	return append(maintenance.MemoryReasons(s, m, guests), reasons...), err
 }

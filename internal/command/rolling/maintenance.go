@@ -72,6 +72,7 @@ func (v *nodeRun) enterMaintenance(ctx context.Context, s cluster.State) error {
 		return err
 	}
 
+	// A refusal changes nothing, so the update has no maintenance to end.
 	if begins {
 		v.ownsMaintenance = false
 		return errors.Join(err, v.saveOwnership(ctx))

@@ -52,26 +52,16 @@ func (v *nodeRun) run(ctx context.Context) error {
 	}
 
 	hasUnfinishedUpgrade := v.started != "" && !v.Resumed
-	work := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || hasUnfinishedUpgrade
-	work = work && !v.rebooted
-	if !work && !v.Resumed {
+	needsUpdate := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || hasUnfinishedUpgrade
+	hasWork := needsUpdate && !v.rebooted
+	if !hasWork && !v.Resumed {
 		v.log.Progress(v.Node, "nothing to do")
 		v.Skipped = true
 		v.Done = true
 		return nil
 	}
 
-	steps := []func(context.Context, cluster.State) error{v.adoptNoout}
-	switch {
-	case !work:
-	case v.Resumed || v.update.willReboot(v.Node, v.Host, false):
-		steps = append(steps, v.check, v.remember, v.enterMaintenance, v.setNoout, v.check, v.upgrade, v.reboot)
-	default: // the guests can stay
-		steps = []func(context.Context, cluster.State) error{v.check, v.remember, v.upgrade, v.reboot}
-	}
-	steps = append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
-
-	err := v.do(ctx, steps...)
+	err := v.do(ctx, v.steps(hasWork)...)
 	*v.NodeUpdate = v.result()
 	if err != nil {
 		return v.failed(ctx, err)
@@ -81,6 +71,24 @@ func (v *nodeRun) run(ctx context.Context) error {
 	v.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(v.began))
 	v.log.Send(ui.Event{Event: ui.EventDone, Node: v.Node, Text: "(" + human.Count(len(v.Updates), "update") + ")"})
 	return nil
+}
+
+// A nodeStep is one step of the update of a node. It gets a state of the cluster that was just read.
+type nodeStep func(context.Context, cluster.State) error
+
+// steps returns the steps that the node needs. Without hasWork, only the cleanup after an interrupted run is left.
+func (v *nodeRun) steps(hasWork bool) []nodeStep {
+	var steps []nodeStep
+	switch {
+	case !hasWork:
+		steps = []nodeStep{v.adoptNoout}
+	case v.Resumed || v.update.willReboot(v.Node, v.Host, v.Resumed):
+		steps = []nodeStep{v.adoptNoout, v.check, v.remember, v.enterMaintenance, v.setNoout, v.check, v.upgrade, v.reboot}
+	default:
+		// No reboot is expected, so the guests stay. If the node needs one after all, the step reboot moves them away first.
+		steps = []nodeStep{v.check, v.remember, v.upgrade, v.reboot}
+	}
+	return append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
 }
 
 // result returns the result so far. It includes what this job has done before the reboot of its own node.
@@ -145,7 +153,7 @@ func (v *nodeRun) remember(ctx context.Context, _ cluster.State) error {
 }
 
 // do carries out steps. Each one gets a new state.
-func (v *nodeRun) do(ctx context.Context, steps ...func(context.Context, cluster.State) error) error {
+func (v *nodeRun) do(ctx context.Context, steps ...nodeStep) error {
 	for _, step := range steps {
 		s, err := steadyState(ctx, v.c)
 		if err == nil {
@@ -168,7 +176,10 @@ func (v *nodeRun) begin(ctx context.Context) error {
 	} else {
 		v.log.Change(v.Node, "continue the update of an earlier run")
 	}
-	return wait.Retry(ctx, wait.Policy{Clock: v.c.Clock, Tries: 3, Again: func(err error) bool { return !errors.Is(err, nodes.ErrLockLost) }}, func(ctx context.Context) error {
+
+	unlessLockLost := func(err error) bool { return !errors.Is(err, nodes.ErrLockLost) }
+	policy := wait.Policy{Clock: v.c.Clock, Tries: 3, Again: unlessLockLost}
+	return wait.Retry(ctx, policy, func(ctx context.Context) error {
 		if err := v.waitOnline(ctx, v.Node+" to be back in the cluster", ""); err != nil {
 			return err
 		}
@@ -254,6 +265,7 @@ func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 		}
 	}
 
+	// Record the current boot ID. A resumed run with nothing to install keeps the old one, which shows whether the node has rebooted.
 	if v.hasUpdates() || v.started == "" || !v.Resumed {
 		if err := v.c.Run(ctx, v.Node, nodes.WriteFile(startedFile, "0644", []byte(v.bootID+"\n"))); err != nil {
 			return err
@@ -305,7 +317,8 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 		v.Notes = append(v.Notes, human.Count(len(h.Updates), "update")+" still available")
 	}
 
-	if v.Reboot = v.update.reboots(v.Node, h, v.Resumed); !v.Reboot {
+	v.Reboot = v.update.reboots(v.Node, h, v.Resumed)
+	if !v.Reboot {
 		v.noteOldVersions(h)
 		return nil
 	}
@@ -326,7 +339,7 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 		v.log.Warning(v.Node, "", endsAtReboot, nil)
 	}
 	v.log.Change(v.Node, "reboot")
-	var lost *nodes.LostError
+	var lost *nodes.LostError // the reboot can close the SSH connection before the command returns
 	if err := v.c.Run(ctx, v.Node, nodes.Reboot()); err != nil && !errors.As(err, &lost) {
 		return err
 	}
@@ -446,36 +459,7 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
 
-	var state, undo []string
-	if s, serr := v.c.ReadState(ctx, v.Node); serr != nil {
-		state = []string{"the state of " + v.Node + " is unknown"}
-	} else {
-		n, _ := s.Node(v.Node)
-		if m, merr := maintenance.ReadHAManager(ctx, v.c, s.Reader); merr != nil || m.Requested(v.Node) || n.HA == pve.HANodeMaintenance {
-			state = append(state, v.Node+" is in maintenance mode")
-			if v.ownsMaintenance {
-				undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
-			}
-		}
-
-		if !n.Online {
-			state = append(state, v.Node+" is offline")
-		}
-		if s.Ceph.HasNoout() {
-			state = append(state, "the OSD flag noout is set")
-			if v.claimsNoout() {
-				undo = slices.Insert(undo, 0, "`ceph osd unset noout`") // first, so that the maintenance command sees it
-			}
-		}
-
-		if guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node); err == nil {
-			state = append(state, guests.Describe(s)...)
-		}
-		if state == nil {
-			state = []string{v.Node + " is online"}
-		}
-	}
-
+	state, undo := v.describeLeftovers(ctx)
 	next := "correct the cause, then run this command again to continue with " + v.Node
 	if undo != nil {
 		next += "; or stop the update here with " + strings.Join(undo, " and ")
@@ -484,4 +468,40 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 		err = inner.Unwrap()
 	}
 	return operation.Unfinished(err, strings.Join(state, ", "), next)
+}
+
+// describeLeftovers reads the state in which a failed update has left the node. undo has the commands that take back what the
+// update has changed.
+func (v *nodeRun) describeLeftovers(ctx context.Context) (state, undo []string) {
+	s, err := v.c.ReadState(ctx, v.Node)
+	if err != nil {
+		return []string{"the state of " + v.Node + " is unknown"}, nil
+	}
+
+	n, _ := s.Node(v.Node)
+	manager, err := maintenance.ReadHAManager(ctx, v.c, s.Reader)
+	if err != nil || manager.Requested(v.Node) || n.HA == pve.HANodeMaintenance {
+		state = append(state, v.Node+" is in maintenance mode")
+		if v.ownsMaintenance {
+			undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
+		}
+	}
+
+	if !n.Online {
+		state = append(state, v.Node+" is offline")
+	}
+	if s.Ceph.HasNoout() {
+		state = append(state, "the OSD flag noout is set")
+		if v.claimsNoout() {
+			undo = slices.Insert(undo, 0, "`ceph osd unset noout`") // first, so that the maintenance command sees it
+		}
+	}
+
+	if guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node); err == nil {
+		state = append(state, guests.Describe(s)...)
+	}
+	if state == nil {
+		state = []string{v.Node + " is online"}
+	}
+	return state, undo
 }

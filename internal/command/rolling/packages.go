@@ -40,7 +40,7 @@ const pinFile = "/etc/kernel/proxmox-boot-pin"
 // readHost reads from a node over SSH. It changes nothing there.
 func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, err error) {
 	var upgrade, boot, pinned string
-	for _, r := range []struct {
+	reads := []struct {
 		into         *string
 		command      nodes.Command
 		optionalFile string // need not exist
@@ -51,7 +51,8 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 		{into: &pinned, command: nodes.ReadFile(pinFile), optionalFile: pinFile},
 		{into: &h.bootID, command: nodes.BootID()},
 		{into: &h.started, command: nodes.ReadFile(startedFile), optionalFile: startedFile},
-	} {
+	}
+	for _, r := range reads {
 		out, err := nodes.Run(ctx, c.Nodes.Shell(node), r.command)
 		missing := r.optionalFile != "" && nodes.IsMissing(err, r.optionalFile)
 		if err != nil && !missing {
@@ -129,13 +130,17 @@ var digits = regexp.MustCompile(`\d+`)
 func newestKernel(boot string) (newest string) {
 	var highest []int
 	for _, file := range strings.Fields(boot) {
-		name, is := strings.CutPrefix(file, "vmlinuz-")
+		name, isKernel := strings.CutPrefix(file, "vmlinuz-")
+		if !isKernel {
+			continue
+		}
+
 		var version []int
 		for _, number := range digits.FindAllString(name, -1) {
 			n, _ := strconv.Atoi(number)
 			version = append(version, n)
 		}
-		if is && slices.Compare(version, highest) >= 0 {
+		if slices.Compare(version, highest) >= 0 {
 			newest = name
 			highest = version
 		}

@@ -48,13 +48,15 @@ type NodeUpdate struct {
 // OK reports whether a planned update can start. After an update, it reports whether the guests that ran before run again.
 func (r *Report) OK() bool {
 	for _, n := range r.Nodes {
-		if !n.Skipped && len(n.Reasons) > 0 {
+		if n.Skipped {
+			continue
+		}
+		if len(n.Reasons) > 0 {
 			return false
 		}
-		if !n.Skipped {
-			break
-		}
+		break // of the later nodes, only Blocks counts
 	}
+
 	return len(r.NotRunning) == 0 && !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return n.Blocks })
 }
 
@@ -85,21 +87,7 @@ func (r *Report) Text() string {
 
 	for i, n := range r.Nodes {
 		fmt.Fprintf(&b, "%d. %s: %s\n", i+1, n.Node, n.text(r.Planned))
-		for _, p := range n.Updates[:min(len(n.Updates), shownPackages)] {
-			fmt.Fprintf(&b, "     %s %s\n", p.Name, strings.TrimPrefix(p.From+" → "+p.To, " → "))
-		}
-		if more := len(n.Updates) - shownPackages; more > 0 {
-			fmt.Fprintf(&b, "     and %d more\n", more)
-		}
-		if len(n.Removes) > 0 {
-			fmt.Fprintf(&b, "     removed packages: %s\n", strings.Join(n.Removes, ", "))
-		}
-		for _, t := range n.Notes {
-			fmt.Fprintf(&b, "     note: %s\n", plaintext.Line(t))
-		}
-		for _, t := range n.Reasons {
-			fmt.Fprintf(&b, "     cannot start now: %s\n", plaintext.Line(t))
-		}
+		n.writeDetails(&b)
 	}
 
 	if r.Planned {
@@ -107,6 +95,30 @@ func (r *Report) Text() string {
 	}
 	b.WriteString(status.CriticalText(r.Problems))
 	return b.String()
+}
+
+// writeDetails writes the packages, notes and reasons of a node, one in a line.
+func (n NodeUpdate) writeDetails(b *strings.Builder) {
+	for _, p := range n.Updates[:min(len(n.Updates), shownPackages)] {
+		versions := p.To
+		if p.From != "" {
+			versions = p.From + " → " + p.To
+		}
+		fmt.Fprintf(b, "     %s %s\n", p.Name, versions)
+	}
+	if more := len(n.Updates) - shownPackages; more > 0 {
+		fmt.Fprintf(b, "     and %d more\n", more)
+	}
+	if len(n.Removes) > 0 {
+		fmt.Fprintf(b, "     removed packages: %s\n", strings.Join(n.Removes, ", "))
+	}
+
+	for _, t := range n.Notes {
+		fmt.Fprintf(b, "     note: %s\n", plaintext.Line(t))
+	}
+	for _, t := range n.Reasons {
+		fmt.Fprintf(b, "     cannot start now: %s\n", plaintext.Line(t))
+	}
 }
 
 // listsText says how current the packages of a plan are.

@@ -52,10 +52,13 @@ func refreshLists(ctx context.Context, c *operation.Cluster, node string, report
 
 // aptErrors returns the first errors in the output of `apt-get update`.
 func aptErrors(log []string) (causes []string) {
+	const maxCauses = 3
+	prefixes := []string{"E: ", "W: Failed to fetch ", "W: Some index files failed"}
 	for _, line := range log {
-		isError := func(prefix string) bool { return strings.HasPrefix(line, prefix) }
-		if slices.ContainsFunc([]string{"E: ", "W: Failed to fetch ", "W: Some index files failed"}, isError) && len(causes) < 3 {
-			causes = append(causes, strings.Join(strings.Fields(line[3:]), " "))
+		isError := slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(line, prefix) })
+		if isError && len(causes) < maxCauses {
+			message := line[len("E: "):] // "W: " has the same length
+			causes = append(causes, strings.Join(strings.Fields(message), " "))
 		}
 	}
 	return causes
@@ -83,7 +86,8 @@ func (h Host) newMajor(names ...string) (_ Package, from, to string, found bool)
 		return digits.FindString(version[strings.Index(version, ":")+1:]) // without the epoch
 	}
 	for _, p := range h.Updates {
-		if from, to := major(p.From), major(p.To); slices.Contains(names, p.Name) && from != "" && from != to {
+		from, to := major(p.From), major(p.To)
+		if slices.Contains(names, p.Name) && from != "" && from != to {
 			return p, from, to, true
 		}
 	}

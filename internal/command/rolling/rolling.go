@@ -41,7 +41,12 @@ func (u Update) nodes(c *operation.Cluster) ([]string, error) {
 			return nil, &operation.UsageError{Text: operation.NoSuchNodeText(n, c.Names)}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(c.Names), func(n string) bool { return len(u.Nodes) > 0 && !slices.Contains(u.Nodes, n) }), nil
+
+	names := slices.Clone(c.Names)
+	if len(u.Nodes) > 0 {
+		names = slices.DeleteFunc(names, func(n string) bool { return !slices.Contains(u.Nodes, n) })
+	}
+	return names, nil
 }
 
 // mayReboot reports whether the user allows a reboot of a node.
@@ -54,11 +59,13 @@ func (u Update) reboots(node string, h Host, resumed bool) bool {
 	if !u.mayReboot(node) {
 		return false
 	}
+
+	bootsOtherKernel := h.Kernel != h.Boots
 	if u.Reboot == RebootAlways {
-		rebooted := resumed && h.started != "" && h.started != h.bootID
-		return !rebooted || h.Kernel != h.Boots
+		alreadyRebooted := resumed && h.started != "" && h.started != h.bootID
+		return !alreadyRebooted || bootsOtherKernel
 	}
-	return h.Kernel != h.Boots
+	return bootsOtherKernel
 }
 
 // willReboot reports whether a node probably reboots. Only the installation shows it for certain.
@@ -87,14 +94,25 @@ func nextNode(ctx context.Context, c *operation.Cluster, s cluster.State, left [
 	node := saved.unfinishedNode(c.Clock.Now())
 	resumed := slices.Contains(left, node)
 	if !resumed {
-		if len(left) > 1 {
-			left = without(left, c.OwnNode)
-		}
-		i := slices.IndexFunc(left, func(n string) bool { return n != s.HA.Master })
-		node = left[max(i, 0)]
+		node = firstInOrder(left, c.OwnNode, s)
 	}
+
 	// The request of an interrupted run can still be in the queue of the HA manager.
 	return &NodeUpdate{Node: node, Resumed: resumed, ownsMaintenance: saved.ownsMaintenance(node)}, nil
+}
+
+// firstInOrder returns the first node of left that is neither ownNode nor the HA master. If there is none, it returns the HA
+// master. It returns ownNode only if no other node is left.
+func firstInOrder(left []string, ownNode string, s cluster.State) string {
+	if len(left) > 1 {
+		left = without(left, ownNode)
+	}
+	for _, node := range left {
+		if node != s.HA.Master {
+			return node
+		}
+	}
+	return left[0]
 }
 
 // without returns a copy of all without one.
@@ -208,12 +226,15 @@ func (r *rollingRun) run(ctx context.Context) error {
 
 // finish removes the saved state. A job keeps its results, so that it does not begin again if it is resumed now.
 func (r *rollingRun) finish(ctx context.Context) error {
+	nothingSaved := !r.changed() && len(r.saved.Ran) == 0
+	keepsEarlierRecord := r.saved.Current != nil && r.report.unchanged() // an earlier run has left a node unfinished
 	switch {
-	case !r.changed() && len(r.saved.Ran) == 0, r.saved.Current != nil && r.report.unchanged():
+	case nothingSaved, keepsEarlierRecord:
 		return nil
 	case r.saved.ID == "" && r.saved.Current == nil:
 		return operation.RemoveSaved(ctx, r.c, rollingFile)
 	}
+
 	r.saved.Ran = nil
 	return r.saved.save(ctx, r.c)
 }
@@ -233,25 +254,14 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 		return err
 	}
 
-	node, resumed := next.Node, next.Resumed
-	v := &nodeRun{NodeUpdate: next, c: r.c, update: r.update, saved: r.saved, touched: resumed}
-	if !resumed && r.plan == nil {
+	if !next.Resumed && r.plan == nil {
 		if err := r.checkAll(ctx); err != nil {
 			return err
 		}
 	}
 
-	v.log = r.c.Log("rolling-update")
-	v.log.Percent = 100 * (r.all - len(r.left)) / r.all
-	v.fresh = !resumed && r.report.unchanged()
-	if r.changed() || resumed {
-		v.checkLimit = checkLimit
-	}
-	if n := r.saved.node(node); n != nil {
-		v.earlier = n
-		v.sameJob = r.sameJob
-	}
-
+	node := next.Node
+	v := r.newNodeRun(next)
 	err = v.run(ctx)
 	r.report.Nodes = append(r.report.Nodes, *v.NodeUpdate)
 	if err != nil {
@@ -274,6 +284,22 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 	return nil
 }
 
+// newNodeRun prepares the update of one node.
+func (r *rollingRun) newNodeRun(next *NodeUpdate) *nodeRun {
+	v := &nodeRun{NodeUpdate: next, c: r.c, update: r.update, saved: r.saved, touched: next.Resumed}
+	v.log = r.c.Log("rolling-update")
+	v.log.Percent = 100 * (r.all - len(r.left)) / r.all
+	v.fresh = !next.Resumed && r.report.unchanged() // checkAll has just refreshed the package lists
+	if r.changed() || next.Resumed {
+		v.checkLimit = checkLimit
+	}
+	if n := r.saved.node(next.Node); n != nil {
+		v.earlier = n
+		v.sameJob = r.sameJob
+	}
+	return v
+}
+
 // stopped adds the guests that do not run to the report, and the nodes that were updated to an error.
 func (r *rollingRun) stopped(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
@@ -291,8 +317,8 @@ func (r *rollingRun) stopped(ctx context.Context, err error) error {
 			done = append(done, n.Node)
 		}
 	}
-	var already *operation.UnfinishedError
-	if errors.As(err, &already) || done == nil {
+	var unfinished *operation.UnfinishedError
+	if errors.As(err, &unfinished) || done == nil {
 		return err
 	}
 
