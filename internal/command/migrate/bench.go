@@ -31,7 +31,8 @@ const loadLimit = time.Hour
 // Bench measures live migrations. Ceph must be healthy, because its recovery would change the result. At the end the
 // VM is on its first node again.
 func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchReport, error) {
-	if b.Rounds < 1 || b.Nodes[0] == b.Nodes[1] || slices.ContainsFunc(b.Rates, func(r int) bool { return r < 0 || r > 10000 }) {
+	hasInvalidRate := slices.ContainsFunc(b.Rates, func(r int) bool { return r < 0 || r > 10000 })
+	if b.Rounds < 1 || b.Nodes[0] == b.Nodes[1] || hasInvalidRate {
 		return nil, &operation.UsageError{Text: "--bench needs two different nodes, one round or more, and --writes from 0 to 10000 MiB/s"}
 	}
 	selector, err := guestSelector(b.Guest, b.VMID)
@@ -75,7 +76,7 @@ func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchR
 // benchRate adds the migrations with one memory load to r.
 func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate int, g pve.Guest, r *BenchReport) error {
 	log := c.Log("bench")
-	at := g.Node
+	at := g.Node // the node that has the VM now
 	if rate > 0 {
 		if err := c.Run(ctx, at, nodes.WriteGuestMemory(g.VMID, rate, loadLimit)); err != nil {
 			return fmt.Errorf("cannot start the memory load in %s: %w", g, err)

@@ -38,30 +38,10 @@ func (r *BenchReport) Text() string {
 	fmt.Fprintf(&b, "%s: median of the migrations (maximum in brackets)\n", namedGuest(r.Guest, r.name))
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprint(t, "memory load\tmigrations\tduration\tthroughput\tdowntime\tprobe gap\n")
-	for i, first := range r.Runs {
-		if i > 0 && first.Rate == r.Runs[i-1].Rate {
-			continue
+	for i, run := range r.Runs {
+		if i == 0 || run.Rate != r.Runs[i-1].Rate {
+			fmt.Fprint(t, r.tableRow(run.Rate))
 		}
-
-		load := "none"
-		sent := 0.0
-		if first.Rate > 0 {
-			load = fmt.Sprintf("%d MiB/s", first.Rate)
-		}
-
-		var durations, downtimes, gaps []*operation.Seconds
-		for _, m := range r.Runs {
-			if m.Rate == first.Rate {
-				durations = append(durations, m.Duration)
-				downtimes = append(downtimes, m.Downtime)
-				gaps = append(gaps, m.Gap)
-				sent += m.Throughput
-			}
-		}
-
-		n := len(durations)
-		fmt.Fprintf(t, "%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, n, median(durations),
-			sent/float64(n)/(1<<20), median(downtimes), median(gaps))
 	}
 
 	_ = t.Flush() // to a strings.Builder, which does not fail
@@ -69,6 +49,29 @@ func (r *BenchReport) Text() string {
 		fmt.Fprintf(&b, "warning: %s\n", strings.Join(r.Runs[i].Warnings, "; "))
 	}
 	return b.String()
+}
+
+// tableRow summarizes the migrations with one memory load. Tabs separate its columns.
+func (r *BenchReport) tableRow(rate int) string {
+	load := "none"
+	if rate > 0 {
+		load = fmt.Sprintf("%d MiB/s", rate)
+	}
+
+	var durations, downtimes, gaps []*operation.Seconds
+	throughputSum := 0.0
+	for _, m := range r.Runs {
+		if m.Rate == rate {
+			durations = append(durations, m.Duration)
+			downtimes = append(downtimes, m.Downtime)
+			gaps = append(gaps, m.Gap)
+			throughputSum += m.Throughput
+		}
+	}
+
+	count := len(durations)
+	meanMiB := throughputSum / float64(count) / (1 << 20)
+	return fmt.Sprintf("%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, count, median(durations), meanMiB, median(downtimes), median(gaps))
 }
 
 // median is the median and the maximum of the values that were measured.

@@ -18,15 +18,17 @@ func (v *runningMove) failed(ctx context.Context, err error) error {
 			fmt.Sprintf("follow it with `pvesh get /nodes/%s/tasks/%s/log`, or run `quorate migrate %d %s` again when it has ended",
 				g.Node, v.report.UPID, g.VMID, v.report.Target))
 	}
+
 	var task *operation.TaskError
 	if errors.As(err, &task) && len(task.Log) > 0 {
 		v.log.Send(ui.Event{Event: ui.EventError, Node: task.Node, UPID: task.UPID, Text: task.Status, Log: task.Log})
 	}
+
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
-	now, ferr := v.c.FindGuest(ctx, g.VMID)
-	if ferr != nil {
-		return operation.Unfinished(err, fmt.Sprintf("the node of %s is unknown: %v", g, ferr),
+	now, findErr := v.c.FindGuest(ctx, g.VMID)
+	if findErr != nil {
+		return operation.Unfinished(err, fmt.Sprintf("the node of %s is unknown: %v", g, findErr),
 			"see `ha-manager status` and the summary of the guest in the web interface")
 	}
 	return operation.Unfinished(err, now.String(), v.nextStep(ctx, now))
@@ -53,6 +55,7 @@ func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) s
 		return fmt.Sprintf("`%s %s %d` on %s", now.Program(), verb, now.VMID, now.Node)
 	}
 
+	// First the lock of the guest: it may be removed only if it is certain that no task works on the guest.
 	task, err := v.runningTask(ctx)
 	unlock := ""
 	switch {
@@ -66,6 +69,7 @@ func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) s
 		unlock = "remove the lock with " + command("unlock") + ", because no task works on the guest any more; "
 	}
 
+	// Then the guest itself: it may have to be resumed or started.
 	start := ""
 	switch {
 	case now.Paused():

@@ -37,26 +37,9 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		reasons.Add(operation.GuestLocked, "%s", operation.LockedText(g))
 	}
 
-	if unknown := cluster.UnknownMemory([]pve.Guest{g}, target); unknown != "" && target.Online && g.IsOn() {
-		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory, "%s; try again in a minute", unknown)...)
-	} else if free := s.Room(target); target.Online && g.IsOn() && g.MemoryNeeded() > free {
-		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
-			"%s can use %s of memory, but %s has only %s free", g, human.Size(g.MemoryNeeded()), m.Target, human.Size(free))...)
-	}
-
-	service, _ := s.HA.Service(g.SID())
-	switch {
-	case !ha:
-	case s.HA.Arming == pve.HADisarmed || s.HA.Arming == pve.HADisarming:
-		reasons.Add(operation.HANotReady,
-			"HA is %s and does not move guests; arm it first with `ha-manager crm-command arm-ha`", s.HA.Arming)
-	case s.HA.Arming == pve.HAStandby:
-		reasons.Add(operation.HANotReady, "no HA manager is active; one becomes active within a minute, see `ha-manager status`")
-	case service.Requested.IsUnlisted():
-		reasons.Add(operation.HANotReady, "the HA state of %s should be %q, which Quorate does not know; see `ha-manager status`", g, service.Requested)
-	case service.State != pve.HAServiceStarted && service.State != pve.HAServiceStopped:
-		reasons.Add(operation.HANotReady,
-			"the HA state of %s is %q; wait until it is started, or see `ha-manager status`", g, service.State)
+	reasons = append(reasons, memoryReasons(s, g, target, m)...)
+	if ha {
+		reasons = append(reasons, haStateReasons(s, g)...)
 	}
 
 	if ha && exists {
@@ -83,4 +66,39 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		return reasons, err
 	}
 	return f.startReasons(ctx, g, m)
+}
+
+// memoryReasons returns a reason if the target may not have enough free memory for a running guest.
+func memoryReasons(s cluster.State, g pve.Guest, target cluster.Node, m Move) operation.Reasons {
+	if !target.Online || !g.IsOn() {
+		return nil
+	}
+
+	if unknown := cluster.UnknownMemory([]pve.Guest{g}, target); unknown != "" {
+		return operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory, "%s; try again in a minute", unknown)
+	}
+	if free := s.Room(target); g.MemoryNeeded() > free {
+		return operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
+			"%s can use %s of memory, but %s has only %s free", g, human.Size(g.MemoryNeeded()), m.Target, human.Size(free))
+	}
+	return nil
+}
+
+// haStateReasons returns a reason if the state of HA, or the HA state of a guest, keeps the HA manager from moving the guest now.
+func haStateReasons(s cluster.State, g pve.Guest) (reasons operation.Reasons) {
+	service, _ := s.HA.Service(g.SID())
+	switch {
+	case s.HA.Arming == pve.HADisarmed || s.HA.Arming == pve.HADisarming:
+		reasons.Add(operation.HANotReady,
+			"HA is %s and does not move guests; arm it first with `ha-manager crm-command arm-ha`", s.HA.Arming)
+	case s.HA.Arming == pve.HAStandby:
+		reasons.Add(operation.HANotReady, "no HA manager is active; one becomes active within a minute, see `ha-manager status`")
+	case service.Requested.IsUnlisted():
+		reasons.Add(operation.HANotReady,
+			"the HA state of %s should be %q, which Quorate does not know; see `ha-manager status`", g, service.Requested)
+	case service.State != pve.HAServiceStarted && service.State != pve.HAServiceStopped:
+		reasons.Add(operation.HANotReady,
+			"the HA state of %s is %q; wait until it is started, or see `ha-manager status`", g, service.State)
+	}
+	return reasons
 }

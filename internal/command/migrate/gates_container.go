@@ -50,7 +50,7 @@ func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, ta
 		case !known:
 		case !s.EnabledOn(target):
 			reasons.Add(operation.LocalVolume, "%s has no storage %s, which holds the volume %s", target, id, key)
-		case s.IsShared(), s.Type == "zfspool", s.Type == "btrfs":
+		case s.IsShared(), s.Type == "zfspool", s.Type == "btrfs": // the volume needs no copy, or is copied with its snapshots
 		case slices.Contains([]string{"dir", "lvmthin", "lvm"}, s.Type):
 			local = key + " on " + id
 		default:
@@ -63,7 +63,7 @@ func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, ta
 	}
 	snapshots, err := pve.Read[[]pve.Settings](ctx, api, path+"snapshot")
 	for _, s := range snapshots {
-		if s["name"] != "current" {
+		if s["name"] != "current" { // the API always lists the current state as a snapshot with this name
 			return operation.Because(operation.LocalVolume,
 				"the volume %s has the snapshot %s, which Proxmox VE cannot copy; remove the snapshot first", local, s["name"]), nil
 		}

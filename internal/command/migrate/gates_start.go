@@ -66,6 +66,8 @@ func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (r
 	}
 
 	runs := !g.IsOff()
+
+	// An error means that the forecast is incomplete. It stops the move if the missing part matters, unless the risk is accepted.
 	start, err := operation.StartOn(f.s, g, m.Target)
 	switch {
 	case err == nil:

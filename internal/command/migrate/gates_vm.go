@@ -44,23 +44,7 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 		return nil, err
 	}
 
-	for _, device := range p.Local {
-		if _, mapped := p.Mapped[device]; mapped {
-			continue
-		}
-		if ha {
-			reasons = append(reasons, operation.UnlessAccepted(m.Accept, operation.AcceptDevices,
-				operation.LocalDevice, "the VM uses the local device %s, which %s may not have", device, m.Target)...)
-		} else {
-			reasons.Add(operation.LocalDevice,
-				"the VM uses the local device %s, and Proxmox VE cannot move such a VM; remove the device first", device)
-		}
-	}
-	for _, device := range slices.Sorted(maps.Keys(p.Mapped)) {
-		if d := p.Mapped[device]; p.Running.V && !d.Live.V {
-			reasons.Add(operation.LocalDevice, "the VM uses %s (mapped device %s) and can move only while it is stopped", device, d.Name)
-		}
-	}
+	reasons = p.deviceReasons(m, ha)
 
 	var replicas []string // nodes to which storage replication copies the disks
 	if len(p.Disks) > 0 {
@@ -85,17 +69,47 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 	}
 
 	if p.Allowed != nil && !slices.Contains(*p.Allowed, m.Target) {
-		var why []string // storages or mapped devices that the target does not have, or services that must not be on the same node
-		for what, which := range p.Refused[m.Target] {
-			why = append(why, strings.ReplaceAll(what, "_", " ")+" "+strings.Trim(string(which), "[]"))
-		}
-		slices.Sort(why)
-		if why == nil {
-			why = []string{"no reason given"}
-		}
-		reasons.Add(operation.TargetNotAllowed, "Proxmox VE does not allow %s as the target: %s", m.Target, strings.Join(why, ", "))
+		reasons.Add(operation.TargetNotAllowed, "Proxmox VE does not allow %s as the target: %s", m.Target, p.whyRefused(m.Target))
 	}
 	return reasons, nil
+}
+
+// deviceReasons returns a reason for each device of the host that keeps the VM from moving.
+func (p preconditions) deviceReasons(m Move, ha bool) (reasons operation.Reasons) {
+	for _, device := range p.Local {
+		if _, mapped := p.Mapped[device]; mapped {
+			continue
+		}
+		if ha {
+			reasons = append(reasons, operation.UnlessAccepted(m.Accept, operation.AcceptDevices,
+				operation.LocalDevice, "the VM uses the local device %s, which %s may not have", device, m.Target)...)
+		} else {
+			reasons.Add(operation.LocalDevice,
+				"the VM uses the local device %s, and Proxmox VE cannot move such a VM; remove the device first", device)
+		}
+	}
+
+	for _, device := range slices.Sorted(maps.Keys(p.Mapped)) {
+		if d := p.Mapped[device]; p.Running.V && !d.Live.V {
+			reasons.Add(operation.LocalDevice, "the VM uses %s (mapped device %s) and can move only while it is stopped", device, d.Name)
+		}
+	}
+	return reasons
+}
+
+// whyRefused returns why Proxmox VE does not allow a node as the target. The causes are storages or mapped devices that the node
+// does not have, and HA resources that must not be on the same node as the VM.
+func (p preconditions) whyRefused(target string) string {
+	var causes []string
+	for kind, list := range p.Refused[target] {
+		causes = append(causes, strings.ReplaceAll(kind, "_", " ")+" "+strings.Trim(string(list), "[]"))
+	}
+	if causes == nil {
+		return "no reason given"
+	}
+
+	slices.Sort(causes)
+	return strings.Join(causes, ", ")
 }
 
 // reason follows PVE::QemuMigrate, scan_local_volumes. The HA manager requests the copy of local disks.
@@ -110,7 +124,7 @@ func (d localDisk) reason(running, replicated, ha bool, accept []string) operati
 	case d.Snapshots != nil:
 		return operation.Because(operation.LocalVolume,
 			"%s is on a local storage, and a snapshot uses it; remove the snapshot, or stop the VM before you move it", d.VolID)
-	case ha:
+	case ha: // the HA manager always lets a migration copy local disks
 		return nil
 	}
 	return operation.UnlessAccepted(accept, operation.AcceptLocalDisks, operation.LocalVolume,

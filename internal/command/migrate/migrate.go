@@ -56,9 +56,9 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 	}
 
 	what := fmt.Sprintf("migrate %s to %s", selector, m.Target)
-	optional := *c
-	optional.LockOptional = true // Proxmox VE itself locks the guest
-	c, s, unlock, err := optional.Begin(ctx, what, what)
+	withOptionalLock := *c
+	withOptionalLock.LockOptional = true // the cluster lock is not essential here, because Proxmox VE itself locks the guest
+	c, s, unlock, err := withOptionalLock.Begin(ctx, what, what)
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +170,8 @@ func (v *runningMove) start(ctx context.Context) error {
 	p := pve.Params{"target": v.report.Target}
 	switch v.report.Way {
 	case MoveLive:
-		p["online"], p["with-local-disks"] = true, true // without effect if there are none; the checks have accepted the others
+		p["online"] = true
+		p["with-local-disks"] = true // has no effect without local disks; the checks have refused those that must not be copied
 	case MoveRestart:
 		p["restart"] = true
 	}
@@ -229,59 +230,86 @@ const haReaction = time.Minute
 
 // waitHA returns when the HA manager has moved the guest, and has started it if it ran before.
 func (v *runningMove) waitHA(ctx context.Context) error {
-	var task string // of the migration itself
-	began := v.c.Clock.Now()
-	moved := false
-	ended := false
-	arrived := false
-	c := v.c.ShownIn(v.log, v.guest.Node)
-
-	return c.WaitService(ctx, "move", v.guest, moveLimit, func(ctx context.Context, s pve.HAService) (bool, string, error) {
-		if task == "" {
-			if task = v.newTask(ctx); task != "" {
-				v.report.UPID = task
-				v.log.Task(v.guest.Node, task)
-			}
+	w := &haMoveWatch{move: v, began: v.c.Clock.Now()}
+	w.c = v.c.ShownIn(v.log, v.guest.Node)
+	return w.c.WaitService(ctx, "move", v.guest, moveLimit, func(ctx context.Context, s pve.HAService) (bool, string, error) {
+		if err := w.followTask(ctx); err != nil {
+			return false, "", err
 		}
-
-		if task != "" && !ended {
-			// If the source has failed, its task cannot be read, and only the HA manager knows the result.
-			status, err := v.c.Tasks(moveLimit).Status(ctx, task)
-			v.show(ctx, task, status, v.guest)
-			ended = err == nil && status.Ended()
-			if ended && status.Failed() {
-				return false, "", v.c.Tasks(moveLimit).Failure(ctx, task, status.Exit)
-			}
-		}
-
-		moved = moved || s.State.Phase() == pve.HAMoving || s.Node == v.report.Target
-		if leavesTarget := s.Node != v.report.Target || s.Target != ""; ended && arrived && leavesTarget {
-			if why := c.WhyNotStarted(ctx, v.guest.VMID, v.report.Target); why != "" {
-				return false, "", fmt.Errorf("the HA manager moves %s away from %s again%s", v.guest, v.report.Target, why)
-			}
-		}
-		arrived = arrived || s.Node == v.report.Target
-
-		runs := s.State == pve.HAServiceStarted && s.Running
-		isSettled := runs || s.State == pve.HAServiceStopped
-		switch {
-		case s.SID == "":
-			return false, "", fmt.Errorf("%s is no longer under HA", v.guest)
-		case s.State == pve.HAServiceError:
-			why := c.WhyNotStarted(ctx, v.guest.VMID, s.Node)
-			return false, "", fmt.Errorf("the HA state of %s is \"error\" on %s%s; "+
-				"reset it with `ha-manager set %s --state disabled`, then set the state to started", v.guest, s.Node, why, s.SID)
-		case s.Node == v.report.Target && isSettled:
-			return true, "", nil
-		case runs && s.Node != v.guest.Node:
-			return false, "", fmt.Errorf("the HA manager moved %s to %s instead", v.guest, s.Node)
-		case s.Node == v.report.Target && s.Target == v.guest.Node:
-			return false, "", fmt.Errorf("the HA manager moves %s back to %s, because its HA rules prefer that node; "+
-				"check its HA group or node affinity rule, and failback", v.guest, s.Target)
-		case !moved && v.c.Clock.Now().Sub(began) > haReaction:
-			return false, "", fmt.Errorf("the HA manager did not start the migration within %s; "+
-				"its HA rules may not allow %s on %s, see `journalctl -u pve-ha-crm` on the master", haReaction, v.guest, v.report.Target)
-		}
-		return false, "", nil
+		done, err := w.checkService(ctx, s)
+		return done, "", err
 	})
+}
+
+// An haMoveWatch follows a migration that the HA manager carries out.
+type haMoveWatch struct {
+	move  *runningMove
+	c     *operation.Cluster // shows its waits in the log of the move
+	began time.Time
+
+	task       string // UPID of the migration that HA has started, "" until there is one
+	taskEnded  bool
+	hasReacted bool // the HA manager has begun to move the guest
+	hasArrived bool // the HA manager has listed the guest on the target
+}
+
+// followTask looks for the task of the migration, and shows its progress. It returns an error if the task has failed.
+func (w *haMoveWatch) followTask(ctx context.Context) error {
+	v := w.move
+	if w.task == "" {
+		if w.task = v.newTask(ctx); w.task != "" {
+			v.report.UPID = w.task
+			v.log.Task(v.guest.Node, w.task)
+		}
+	}
+	if w.task == "" || w.taskEnded {
+		return nil
+	}
+
+	// A failed read is no error: if the source node has failed, its task cannot be read, and only the HA state shows the result.
+	status, err := v.c.Tasks(moveLimit).Status(ctx, w.task)
+	v.show(ctx, w.task, status, v.guest)
+	w.taskEnded = err == nil && status.Ended()
+	if w.taskEnded && status.Failed() {
+		return v.c.Tasks(moveLimit).Failure(ctx, w.task, status.Exit)
+	}
+	return nil
+}
+
+// checkService decides from the HA state of the guest whether the migration is done, has failed, or continues.
+func (w *haMoveWatch) checkService(ctx context.Context, s pve.HAService) (done bool, err error) {
+	guest, target := w.move.guest, w.move.report.Target
+	onTarget := s.Node == target
+	w.hasReacted = w.hasReacted || s.State.Phase() == pve.HAMoving || onTarget
+
+	// If the guest fails to start on the target, the HA manager moves it on.
+	leavesTarget := !onTarget || s.Target != ""
+	if w.taskEnded && w.hasArrived && leavesTarget {
+		if why := w.c.WhyNotStarted(ctx, guest.VMID, target); why != "" {
+			return false, fmt.Errorf("the HA manager moves %s away from %s again%s", guest, target, why)
+		}
+	}
+	w.hasArrived = w.hasArrived || onTarget
+
+	runs := s.State == pve.HAServiceStarted && s.Running
+	isSettled := runs || s.State == pve.HAServiceStopped
+	switch {
+	case s.SID == "":
+		return false, fmt.Errorf("%s is no longer under HA", guest)
+	case s.State == pve.HAServiceError:
+		why := w.c.WhyNotStarted(ctx, guest.VMID, s.Node)
+		return false, fmt.Errorf("the HA state of %s is \"error\" on %s%s; "+
+			"reset it with `ha-manager set %s --state disabled`, then set the state to started", guest, s.Node, why, s.SID)
+	case onTarget && isSettled:
+		return true, nil
+	case runs && s.Node != guest.Node:
+		return false, fmt.Errorf("the HA manager moved %s to %s instead", guest, s.Node)
+	case onTarget && s.Target == guest.Node:
+		return false, fmt.Errorf("the HA manager moves %s back to %s, because its HA rules prefer that node; "+
+			"check its HA group or node affinity rule, and failback", guest, s.Target)
+	case !w.hasReacted && w.move.c.Clock.Now().Sub(w.began) > haReaction:
+		return false, fmt.Errorf("the HA manager did not start the migration within %s; "+
+			"its HA rules may not allow %s on %s, see `journalctl -u pve-ha-crm` on the master", haReaction, guest, target)
+	}
+	return false, nil
 }

@@ -17,9 +17,11 @@ func (v *runningMove) readTaskLog(ctx context.Context) {
 		r.Warnings = append(r.Warnings, "cannot read the task log: "+err.Error())
 		return
 	}
+
 	result := migration.Parse(log)
 	r.Downtime = (*operation.Seconds)(result.Downtime)
 	r.Transferred = result.Sent
+
 	if status, err := v.c.Tasks(moveLimit).Status(ctx, r.UPID); err == nil && status.Result() == pve.TaskWarned {
 		r.Warnings = append(r.Warnings, "the task ended with "+status.Exit)
 		for _, l := range log {
