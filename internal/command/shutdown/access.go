@@ -98,19 +98,19 @@ type route struct {
 
 // Indexes of the ways to a node. The last one leads through the API of the reader.
 const (
-	direct = iota
-	overSSH
+	wayDirect = iota
+	wayOverSSH
 )
 
 // routeTime is how long a route is used.
-const routeTime = time.Minute
+const routeLifetime = time.Minute
 
 // avoidAPI makes the next calls try the other ways to a node first, so that they do not wait for its hanging API again.
 func (s *session) avoidAPI(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	index := max(s.routes[node].index, overSSH)
-	s.routes[node] = route{index: index, until: s.Clock.Now().Add(routeTime)}
+	index := max(s.routes[node].index, wayOverSSH)
+	s.routes[node] = route{index: index, until: s.Clock.Now().Add(routeLifetime)}
 }
 
 // routedNodes is a nodes.Set whose API calls use the routes of a session.
@@ -148,9 +148,9 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 	}
 
 	// With a time limit, an API that hangs must not use up the time of the guests. A slow one gets its time after the other ways.
-	if limit := a.s.firstTryTimeout(); limit < answerTimeout && a.s.firstWay(a.node) == direct {
+	if limit := a.s.firstTryTimeout(); limit < answerTimeout && a.s.firstWay(a.node) == wayDirect {
 		timedOut, err := tryWithin(ctx, limit, a.s.Nodes.API(a.node), do)
-		answered := !timedOut && !unanswered(err)
+		answered := !timedOut && !isUnanswered(err)
 		if ctx.Err() != nil || answered {
 			return err
 		}
@@ -165,7 +165,7 @@ var errHasLeft = errors.New("it has left the cluster, and does not answer over S
 // hasLeft reports whether a shutdown with a time limit gives a node up, as it does at the beginning of its next round. Each further
 // call to a node that has crashed would take seconds from the guests of the others.
 func (s *session) hasLeft(ctx context.Context, node string) bool {
-	if !s.hurries() || s.peer(node).answers || s.reader() == node {
+	if !s.isUrgent() || s.peer(node).answers || s.reader() == node {
 		return false
 	}
 	if s.online(node) {
@@ -183,7 +183,7 @@ func (s *session) firstWay(node string) int {
 		return last.index
 	}
 
-	return direct
+	return wayDirect
 }
 
 // tryWithin calls do with one way. late is true if it has used up limit.
@@ -211,11 +211,11 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 		timedOut, err := tryWithin(ctx, limit, ways[index], do)
 		if err == nil && i > 0 { // later calls begin with the way that has worked
 			s.mu.Lock()
-			s.routes[a.node] = route{index: index, until: s.Clock.Now().Add(routeTime)}
+			s.routes[a.node] = route{index: index, until: s.Clock.Now().Add(routeLifetime)}
 			s.mu.Unlock()
 		}
 
-		answered := !timedOut && !unanswered(err)
+		answered := !timedOut && !isUnanswered(err)
 		if err == nil || ctx.Err() != nil || answered {
 			return err
 		}
@@ -230,7 +230,7 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 }
 
 // unanswered reports whether a call has failed on its way to Proxmox VE, or on the way back.
-func unanswered(err error) bool {
+func isUnanswered(err error) bool {
 	if e, ok := errors.AsType[*pve.Error](err); ok && e.Kind == pve.Server {
 		return slices.Contains([]int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}, e.Status)
 	}

@@ -9,10 +9,10 @@ import (
 
 func TestNextActionOfAUnitWhileTheClusterIsWantedOff(t *testing.T) {
 	now := time.Unix(1000, 0)
-	fresh := request{Off: true, At: now.Add(-commandFirst + time.Second)}
-	old := request{Off: true, At: now.Add(-commandFirst)}
-	ended := request{Off: true, Phase: done}
-	stays := request{Off: true, Phase: done, Stay: []string{"pve1"}}
+	fresh := request{Off: true, At: now.Add(-commandGracePeriod + time.Second)}
+	old := request{Off: true, At: now.Add(-commandGracePeriod)}
+	ended := request{Off: true, Phase: phaseDone}
+	stays := request{Off: true, Phase: phaseDone, Stay: []string{"pve1"}}
 	stopper := worker{Off: true}
 	for _, tt := range []struct {
 		name string
@@ -21,14 +21,14 @@ func TestNextActionOfAUnitWhileTheClusterIsWantedOff(t *testing.T) {
 	}{
 		{"the command goes first", offView{request: fresh}, offFollow},
 		{"the command has not begun", offView{request: old}, offWork},
-		{"another process works", offView{request: old, worker: stopper, otherWorks: true}, offFollow},
-		{"another process still starts", offView{request: old, otherWorks: true}, offWork},
+		{"another process works", offView{request: old, worker: stopper, hasOtherWorker: true}, offFollow},
+		{"another process still starts", offView{request: old, hasOtherWorker: true}, offWork},
 		{"the worker is gone", offView{request: fresh, worker: stopper}, offWork},
-		{"held", offView{request: request{Off: true, Phase: held}, worker: stopper, booted: true}, offAwaitRequest},
+		{"held", offView{request: request{Off: true, Phase: phaseHeld}, worker: stopper, booted: true}, offAwaitRequest},
 		{"booted during the shutdown", offView{request: old, booted: true}, offWork},
-		{"done, and booted", offView{request: ended, booted: true, worker: stopper, otherWorks: true}, offAfterBoot},
+		{"done, and booted", offView{request: ended, booted: true, worker: stopper, hasOtherWorker: true}, offAfterBoot},
 		{"done, and its SSH does not answer", offView{request: ended}, offAwaitSSH},
-		{"done, and the worker is alive", offView{request: ended, hasRequest: true, worker: stopper, otherWorks: true}, offFollow},
+		{"done, and the worker is alive", offView{request: ended, hasRequest: true, worker: stopper, hasOtherWorker: true}, offFollow},
 		{"done, and the node stays on", offView{request: stays, hasRequest: true}, offStayOn},
 		{"done, and the worker is gone", offView{request: ended, hasRequest: true, worker: stopper}, offPowerOff},
 	} {
@@ -45,14 +45,14 @@ func TestNextActionOfAUnitWhileTheClusterIsWantedOn(t *testing.T) {
 	saved := savedState{Began: began, Nodes: []string{"pve1"}}
 	late := savedState{Began: began, Nodes: []string{"pve1"}, OnlyLateNodesLeft: true}
 	damaged := fmt.Errorf("the file is %w", errDamaged)
-	tooLong := apiPatience + time.Second
+	tooLong := unreadStateTimeout + time.Second
 	for _, tt := range []struct {
 		name string
 		view onView
 		want onAction
 	}{
 		{"no quorum", onView{}, onWait},
-		{"a read fails", onView{quorate: true, state: saved, stateErr: errNoFileNode, unanswered: apiPatience}, onWait},
+		{"a read fails", onView{quorate: true, state: saved, stateErr: errNoFileNode, unanswered: unreadStateTimeout}, onWait},
 		{"reads fail for too long", onView{quorate: true, stateErr: errNoFileNode, unanswered: tooLong}, onFailUnread},
 		{"no API answers for too long", onView{unanswered: tooLong}, onFailUnread},
 		{"the state is damaged", onView{quorate: true, stateErr: damaged, unanswered: tooLong}, onFailDamaged},
@@ -87,8 +87,8 @@ func TestWhyAWorkerEnds(t *testing.T) {
 		{name: "no node answers", worker: stops, request: off, cutOff: true, want: errNoNode},
 		{name: "a shutdown is requested", worker: starts, request: off, want: errStopped},
 		{name: "a start is requested", worker: stops, want: errUndone},
-		{name: "held", worker: stops, request: request{Off: true, Phase: held}, want: errHeld},
-		{name: "another worker has finished", worker: stops, request: request{Off: true, Phase: done}, want: errReplaced},
+		{name: "held", worker: stops, request: request{Off: true, Phase: phaseHeld}, want: errHeld},
+		{name: "another worker has finished", worker: stops, request: request{Off: true, Phase: phaseDone}, want: errReplaced},
 	} {
 		if got := whyWorkerEnds("own", tt.worker, tt.request, tt.cutOff); !errors.Is(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)

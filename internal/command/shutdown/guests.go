@@ -30,14 +30,14 @@ func (v *shutdownRun) readGuests(ctx context.Context) error {
 	})
 
 	v.running = nil
-	v.idle = map[int]bool{}
-	v.unread = map[int]bool{}
+	v.backupOnly = map[int]bool{}
+	v.orderUnread = map[int]bool{}
 	for _, g := range all {
 		v.running = append(v.running, g.Guest)
-		v.idle[g.VMID] = g.idle
-		v.unread[g.VMID] = g.unread
-		if !g.idle {
-			v.state.put(g.Guest)
+		v.backupOnly[g.VMID] = g.backupOnly
+		v.orderUnread[g.VMID] = g.orderUnread
+		if !g.backupOnly {
+			v.state.putGuest(g.Guest)
 		}
 	}
 
@@ -79,14 +79,14 @@ func (v *shutdownRun) listRunningGuests(ctx context.Context) (running []pve.Gues
 // A runningGuest is a guest that its node lists as running.
 type runningGuest struct {
 	Guest
-	idle   bool // the VM is off, and has a QEMU process only for a backup
-	unread bool // the startup order could not be read
+	backupOnly  bool // the VM is off, and has a QEMU process only for a backup
+	orderUnread bool // the startup order could not be read
 }
 
 // readRunningGuest finds the startup order of a guest, and whether the guest runs only for a backup. A guest whose order is in the
 // saved state is not read again.
 func (v *shutdownRun) readRunningGuest(ctx context.Context, g pve.Guest) (runningGuest, error) {
-	if i := v.state.index(g.VMID); i >= 0 && !v.unread[g.VMID] {
+	if i := v.state.guestIndex(g.VMID); i >= 0 && !v.orderUnread[g.VMID] {
 		known := v.state.Guests[i]
 		known.Node = g.Node
 		return runningGuest{Guest: known}, nil
@@ -94,18 +94,18 @@ func (v *shutdownRun) readRunningGuest(ctx context.Context, g pve.Guest) (runnin
 
 	guest := newGuest(g)
 	if v.nodes[g.Node].err != nil {
-		return runningGuest{Guest: guest, unread: true}, nil
+		return runningGuest{Guest: guest, orderUnread: true}, nil
 	}
 
-	idle, err := v.startedByBackup(ctx, g)
+	backupOnly, err := v.startedByBackup(ctx, g)
 	unreadOrLocked := err != nil || g.Lock.IsSet()
-	mayStillBeIdle := v.idle[g.VMID] && unreadOrLocked
-	if idle || mayStillBeIdle {
-		return runningGuest{Guest: guest, idle: true}, nil
+	mayStillBeBackupOnly := v.backupOnly[g.VMID] && unreadOrLocked
+	if backupOnly || mayStillBeBackupOnly {
+		return runningGuest{Guest: guest, backupOnly: true}, nil
 	}
 
 	err = errors.Join(err, v.readStartup(ctx, &guest))
-	return runningGuest{Guest: guest, unread: err != nil}, err
+	return runningGuest{Guest: guest, orderUnread: err != nil}, err
 }
 
 // addMovingHAGuests adds the guests to the state that are off only because HA is moving or starting them.
@@ -125,7 +125,7 @@ func (v *shutdownRun) addMovingHAGuests(ctx context.Context) {
 			if v.nodes[node].err == nil {
 				_ = v.readStartup(ctx, &guest) // without its order, it starts last
 			}
-			v.state.put(guest)
+			v.state.putGuest(guest)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func (g *Guest) setStartup(config pve.Settings) {
 }
 
 // firstGroup is the number of guests with the same order as the first one.
-func firstGroup(all []Guest) int {
+func firstGroupSize(all []Guest) int {
 	n := slices.IndexFunc(all, func(g Guest) bool { return g.Order != all[0].Order })
 	if n < 0 {
 		return len(all)
@@ -164,9 +164,9 @@ func firstGroup(all []Guest) int {
 // guestTime is the longest time that the guests need to stop, one group after the other.
 func guestTime(all []Guest) (sum time.Duration) {
 	for len(all) > 0 {
-		n := firstGroup(all)
+		n := firstGroupSize(all)
 		longest := slices.MaxFunc(all[:n], func(a, b Guest) int { return a.Down - b.Down })
-		sum += longest.timeout() + killTime
+		sum += longest.timeout() + forceStopTime
 		all = all[n:]
 	}
 	return sum

@@ -22,7 +22,7 @@ const (
 )
 
 // bootTime is how long a node can need from its boot to its task startall. Proxmox VE delays that by up to 5 minutes.
-const bootTime = 10 * time.Minute
+const maxBootTime = 10 * time.Minute
 
 // setBoot notes the boot of a node.
 func (s *savedState) setBoot(node string, boot bootState) {
@@ -83,7 +83,7 @@ func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
 		switch booted, known := v.bootedAt(ctx, n); {
 		case !known:
 			return bootUnknown, nil
-		case booted.After(v.state.Began.Add(-bootTime)):
+		case booted.After(v.state.Began.Add(-maxBootTime)):
 			return bootInterrupted, nil
 		}
 		return "", nil
@@ -133,7 +133,7 @@ func (v *shutdownRun) tryBootGuests(ctx context.Context) {
 
 // readBootGuests is addBootGuests for a start. It tries again in each round.
 func (v *startRun) readBootGuests(ctx context.Context, read map[string]nodeState) {
-	v.noticeOwnBoots(ctx)
+	v.noticeUnpreparedBoots(ctx)
 	names := v.interruptedBoots(v.state, read)
 	if len(names) == 0 {
 		return
@@ -145,17 +145,17 @@ func (v *startRun) readBootGuests(ctx context.Context, read map[string]nodeState
 
 // noticeOwnBoots notes the nodes that were off during the shutdown, and have booted since. Proxmox VE has tried their guests once,
 // which fails if the storages of the other nodes did not work yet.
-func (v *startRun) noticeOwnBoots(ctx context.Context) {
+func (v *startRun) noticeUnpreparedBoots(ctx context.Context) {
 	if v.state.Began.IsZero() || v.state.OnlyLateNodesLeft {
 		return
 	}
 	for _, n := range v.Names {
 		bootedSinceShutdown := v.ready[n] != "" && v.uptime[n] > 0 && v.uptime[n] < v.Clock.Now().Sub(v.state.Began)
-		if !bootedSinceShutdown || slices.Contains(v.state.Nodes, n) || slices.Contains(v.ownBoots, n) {
+		if !bootedSinceShutdown || slices.Contains(v.state.Nodes, n) || slices.Contains(v.unpreparedBoots, n) {
 			continue
 		}
 		if unit, known := v.guestsUnitState(ctx, n); known && unit == "" { // the boot has ended
-			v.ownBoots = append(v.ownBoots, n)
+			v.unpreparedBoots = append(v.unpreparedBoots, n)
 			v.state.setBoot(n, bootInterrupted)
 		}
 	}
@@ -163,7 +163,7 @@ func (v *startRun) noticeOwnBoots(ctx context.Context) {
 
 // awaitOwnBoots waits for the nodes that have missed the shutdown, and are starting their guests now. While HA is disarmed, Proxmox VE
 // also lists the HA guests with "Start at boot". If HA were armed before their turn, their requested state would become started.
-func (v *startRun) awaitOwnBoots(ctx context.Context) error {
+func (v *startRun) awaitUnpreparedBoots(ctx context.Context) error {
 	booting := func(ctx context.Context) (names []string) {
 		for _, n := range v.answering() {
 			if len(v.state.HA) == 0 || v.skipsMissing() || slices.Contains(v.state.Nodes, n) || !v.online(n) {
@@ -179,7 +179,7 @@ func (v *startRun) awaitOwnBoots(ctx context.Context) error {
 		return nil
 	}
 
-	w := progress.Wait{For: "a node to start its guests", Until: v.Clock.Now().Add(orderTimeout), End: endBySkip}
+	w := progress.Wait{For: "a node to start its guests", Until: v.Clock.Now().Add(orderTimeout), End: skipHint}
 	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		names := booting(ctx)
 		return len(names) == 0, strings.Join(names, ", "), nil
@@ -207,7 +207,7 @@ func (s *session) addBootGuests(ctx context.Context, state *savedState, ha pve.H
 			continue
 		}
 		for _, g := range r.guests {
-			state.put(g)
+			state.putGuest(g)
 		}
 		delete(state.Boots, names[i])
 	}

@@ -57,7 +57,7 @@ func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestS
 	}
 
 	stop.resumes++
-	api, p := v.apiPastLock(g, pve.Params{})
+	api, p := v.apiSkippingLock(g, pve.Params{})
 	_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // the next round reads the result
 		return api.Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "status/resume"), p, nil)
 	})
@@ -67,7 +67,7 @@ func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestS
 
 // apiPastLock returns the API and the parameters for a request to a VM that can be locked. Only root may skip the lock, and such a
 // request has no reply.
-func (v *shutdownRun) apiPastLock(g pve.Guest, p pve.Params) (pve.API, pve.Params) {
+func (v *shutdownRun) apiSkippingLock(g pve.Guest, p pve.Params) (pve.API, pve.Params) {
 	if !g.Lock.IsSet() {
 		return v.api(g.Node), p
 	}

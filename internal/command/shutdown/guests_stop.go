@@ -19,18 +19,20 @@ import (
 
 // Times of a guest that shuts down.
 const (
-	lastCallTime = time.Minute      // each guest gets at least this time, whatever its order
-	shortestTime = 10 * time.Second // for a guest, even if the time limit has passed
-	askAgain     = 20 * time.Second
+	maxStopAllTime = time.Minute      // each guest gets at least this time, whatever its order
+	minGuestTime   = 10 * time.Second // for a guest, even if the time limit has passed
+	askInterval    = 20 * time.Second
 )
 
 // lastCall is the time before the guests are stopped by force at which the order ends, and all that still run shut down.
-func lastCall(within time.Duration) time.Duration {
-	return min(lastCallTime, max(within-nodeTime(within)-killTime, 0)*2/3)
+func stopAllTime(within time.Duration) time.Duration {
+	return min(maxStopAllTime, max(within-powerOffReserve(within)-forceStopTime, 0)*2/3)
 }
 
 // inLastCall reports whether the order has ended.
-func (v *shutdownRun) inLastCall() bool { return v.timeLeft() <= killTime+lastCall(v.wanted().Within) }
+func (v *shutdownRun) isTimeToStopAll() bool {
+	return v.timeLeft() <= forceStopTime+stopAllTime(v.wanted().Within)
+}
 
 // A guestStop is the shutdown of one guest.
 type guestStop struct {
@@ -48,7 +50,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 	defer func() { err = v.whileWaiting(ctx, err) }()
 	began := v.Clock.Now()
 	for {
-		left, err := v.readLeft(ctx)
+		left, err := v.readRemainingGuests(ctx)
 		if err != nil {
 			return err
 		}
@@ -60,14 +62,14 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 		switch {
 		case len(left) > 0:
 			v.stopNext(ctx, left)
-		case len(v.endingTasks()) > 0 && now.Sub(began) < killTime && v.timeLeft() > 0: // a backup can start its guest again
-			v.waitFor(progress.Wait{For: "the cancelled tasks to end", Until: began.Add(killTime), End: endByUndo})
+		case len(v.endingTasks()) > 0 && now.Sub(began) < forceStopTime && v.timeLeft() > 0: // a backup can start its guest again
+			v.waitFor(progress.Wait{For: "the cancelled tasks to end", Until: began.Add(forceStopTime), End: undoHint})
 		case len(silent) > 0 && timeForSilent > 0:
 			until := now.Add(timeForSilent).Truncate(time.Minute)
-			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: until, End: endByUndo})
+			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: until, End: undoHint})
 		case len(booting) > 0 && v.timeLeft() > 0:
-			until := v.wanted().Since.Add(bootPatience)
-			v.waitFor(progress.Wait{For: strings.Join(booting, ", ") + " to boot, so that no guest starts there", Until: until, End: endByUndo})
+			until := v.wanted().Since.Add(bootWaitTimeout)
+			v.waitFor(progress.Wait{For: strings.Join(booting, ", ") + " to boot, so that no guest starts there", Until: until, End: undoHint})
 			v.exchange(ctx, booting, withholdDone)
 		default:
 			return v.reportRunning(silent)
@@ -80,7 +82,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 }
 
 // readLeft reads the nodes, and returns the guests that the shutdown still waits for.
-func (v *shutdownRun) readLeft(ctx context.Context) ([]Guest, error) {
+func (v *shutdownRun) readRemainingGuests(ctx context.Context) ([]Guest, error) {
 	if err := v.refresh(ctx); err != nil {
 		return nil, err
 	}
@@ -92,7 +94,7 @@ func (v *shutdownRun) readLeft(ctx context.Context) ([]Guest, error) {
 	for vmid, s := range v.stops {
 		if !slices.ContainsFunc(v.running, func(g Guest) bool { return g.VMID == vmid }) {
 			s.stopped = true
-		} else if s.stopped && v.timeLeft() > killTime { // it was started again
+		} else if s.stopped && v.timeLeft() > forceStopTime { // it was started again
 			delete(v.stops, vmid)
 		}
 	}
@@ -101,19 +103,19 @@ func (v *shutdownRun) readLeft(ctx context.Context) ([]Guest, error) {
 	now := v.Clock.Now()
 	return slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool {
 		s := v.stops[g.VMID]
-		return s != nil && !s.killed.IsZero() && now.Sub(s.killed) >= killTime
+		return s != nil && !s.killed.IsZero() && now.Sub(s.killed) >= forceStopTime
 	}), nil
 }
 
 // stopDuringDisarm does one round while HA is not disarmed yet. If HA would start its guests again, they wait, and so do the later
 // groups.
 func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) error {
-	left, err := v.readLeft(ctx)
+	left, err := v.readRemainingGuests(ctx)
 	if err != nil {
 		return err
 	}
 
-	due := v.due(left)
+	due := v.dueGuests(left)
 	isNew := func(g Guest) bool { return v.stops[g.VMID] == nil }
 	firstOfHA := slices.IndexFunc(due, func(g Guest) bool { return isNew(g) && v.mayBeManaged(g) })
 	if firstOfHA >= 0 && haRestarts {
@@ -124,19 +126,19 @@ func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) err
 		})
 	}
 
-	v.carryOut(ctx, due, v.planStops(ctx, due))
+	v.runStopCalls(ctx, due, v.planStops(ctx, due))
 
 	return nil
 }
 
 // bootPatience is how long a shutdown waits for nodes that may be booting.
-const bootPatience = time.Minute
+const bootWaitTimeout = time.Minute
 
 // mayBeBooting returns the nodes that are not back yet, if this shutdown has ended the start after an earlier one. A node that
 // gets no request would start its guests.
 func (v *shutdownRun) mayBeBooting() []string {
 	since := v.wanted().Since
-	if !v.state.Began.Before(since) || v.Clock.Now().Sub(since) >= bootPatience {
+	if !v.state.Began.Before(since) || v.Clock.Now().Sub(since) >= bootWaitTimeout {
 		return nil
 	}
 	return exclude(v.state.Nodes, v.up)
@@ -159,9 +161,9 @@ func (v *shutdownRun) reportRunning(silent []string) (err error) {
 }
 
 // due returns the guests whose turn it is, and those that are shutting down.
-func (v *shutdownRun) due(left []Guest) (due []Guest) {
-	n := firstGroup(left)
-	if v.inLastCall() {
+func (v *shutdownRun) dueGuests(left []Guest) (due []Guest) {
+	n := firstGroupSize(left)
+	if v.isTimeToStopAll() {
 		n = len(left)
 	}
 
@@ -176,7 +178,7 @@ func (v *shutdownRun) due(left []Guest) (due []Guest) {
 
 // stopNext does one round for the guests that still run.
 func (v *shutdownRun) stopNext(ctx context.Context, left []Guest) {
-	due := v.due(left)
+	due := v.dueGuests(left)
 	calls := v.planStops(ctx, due)
 
 	// Show the wait. It ends with the last timeout of a guest, or when the nodes have to begin their power-off.
@@ -188,12 +190,12 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest) {
 			until = end
 		}
 	}
-	if r := v.wanted(); !r.End.IsZero() && r.End.Add(-nodeTime(r.Within)).Before(until) {
-		until = r.End.Add(-nodeTime(r.Within))
+	if r := v.wanted(); !r.End.IsZero() && r.End.Add(-powerOffReserve(r.Within)).Before(until) {
+		until = r.End.Add(-powerOffReserve(r.Within))
 	}
-	v.waitFor(progress.Wait{For: human.ShortList(names) + " to shut down", Until: until, End: endByUndo})
+	v.waitFor(progress.Wait{For: human.ShortList(names) + " to shut down", Until: until, End: undoHint})
 
-	v.carryOut(ctx, due, calls)
+	v.runStopCalls(ctx, due, calls)
 }
 
 // planStops begins or continues the shutdown of guests, and returns the calls for that.
@@ -207,7 +209,7 @@ func (v *shutdownRun) planStops(ctx context.Context, due []Guest) (calls []func(
 	for _, g := range due {
 		if isNew(g) {
 			v.stops[g.VMID] = &guestStop{began: now}
-			limit := min(g.timeout(), max(v.timeLeft()-killTime, shortestTime).Round(time.Second))
+			limit := min(g.timeout(), max(v.timeLeft()-forceStopTime, minGuestTime).Round(time.Second))
 			v.log.Change(g.Node, fmt.Sprintf("shut down %s, for at most %s", g, limit))
 		}
 		if call := v.advanceStop(ctx, g, v.stops[g.VMID]); call != nil {
@@ -219,7 +221,7 @@ func (v *shutdownRun) planStops(ctx context.Context, due []Guest) (calls []func(
 }
 
 // carryOut makes the calls of planStops at the same time.
-func (v *shutdownRun) carryOut(ctx context.Context, due []Guest, calls []func() error) {
+func (v *shutdownRun) runStopCalls(ctx context.Context, due []Guest, calls []func() error) {
 	if err := parallel.Each(calls, func(call func() error) error { return call() }); ctx.Err() == nil {
 		v.warn(err)
 	}
@@ -249,8 +251,8 @@ const (
 )
 
 // overdue reports whether the time limit of the shutdown leaves the guest no more time.
-func (s guestStop) overdue(now time.Time, timeout, timeLeft time.Duration) bool {
-	return timeLeft <= killTime && now.Sub(s.began) >= min(shortestTime, timeout)
+func (s guestStop) isOverdue(now time.Time, timeout, timeLeft time.Duration) bool {
+	return timeLeft <= forceStopTime && now.Sub(s.began) >= min(minGuestTime, timeout)
 }
 
 // next decides what to do for a guest with this timeout. hasTask is true while a task shuts it down.
@@ -259,11 +261,11 @@ func (s guestStop) next(now time.Time, timeout time.Duration, overdue, hasTask b
 	switch {
 	case !s.killed.IsZero():
 		return stopWait
-	case overdue, waited >= timeout+killTime:
+	case overdue, waited >= timeout+forceStopTime:
 		return stopKill
 	case waited >= timeout && !hasTask && !s.asked.IsZero(): // its task has ended without success
 		return stopKill
-	case now.Sub(s.asked) < askAgain:
+	case now.Sub(s.asked) < askInterval:
 		return stopWait
 	}
 	return stopAsk
@@ -275,9 +277,9 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 	node := v.nodes[g.Node]
 	waited := now.Sub(s.began)
 	task, hasTask := node.stopTask(g.VMID)
-	overdue := s.overdue(now, g.timeout(), v.timeLeft())
+	overdue := s.isOverdue(now, g.timeout(), v.timeLeft())
 	outOfTime := overdue || waited >= g.timeout()
-	if outOfTime && node.err == nil && !v.idle[g.VMID] {
+	if outOfTime && node.err == nil && !v.backupOnly[g.VMID] {
 		v.reportForced(g, "does not react")
 	}
 
@@ -299,7 +301,7 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 
 	s.asked = now
 	if hasTask {
-		return func() error { return v.pressAgain(ctx, g) }
+		return func() error { return v.pressVMPowerButton(ctx, g) }
 	}
 
 	return func() error { return v.requestShutdown(ctx, g, s, now) }
@@ -317,14 +319,14 @@ func (v *shutdownRun) requestShutdown(ctx context.Context, g Guest, s *guestStop
 	waited := now.Sub(s.began)
 	err := v.askGuest(ctx, g, max(g.timeout()-waited, time.Second))
 	if v.mayBeManaged(g) { // for an HA guest, Proxmox VE only queues the request for the HA master, and there may be no master
-		v.pressButton(ctx, g)
+		v.pressPowerButton(ctx, g)
 	}
 
 	// A request that skips the lock of a VM, or that goes over SSH, has no reply. It is repeated soon, like one that has failed.
 	skipsLock := g.Kind == "qemu" && current.Lock.IsSet()
-	unconfirmed := skipsLock || v.firstWay(g.Node) == overSSH
+	unconfirmed := skipsLock || v.firstWay(g.Node) == wayOverSSH
 	if nodes.Passing(err) || unconfirmed {
-		s.asked = now.Add(2*pollInterval - askAgain) // ask again after two rounds
+		s.asked = now.Add(2*pollInterval - askInterval) // ask again after two rounds
 	}
 	return err
 }
@@ -335,8 +337,8 @@ func (v *shutdownRun) askGuest(ctx context.Context, g Guest, timeout time.Durati
 	if current.Kind == pve.KindContainer && current.Lock.IsSet() { // Proxmox VE would refuse the request
 		return v.run(ctx, g.Node, signalContainer(g))
 	}
-	api, p := v.apiPastLock(current, pve.Params{"timeout": int(timeout.Seconds()), "forceStop": true})
-	return operation.Within(ctx, timeout+2*killTime, func(ctx context.Context) error {
+	api, p := v.apiSkippingLock(current, pve.Params{"timeout": int(timeout.Seconds()), "forceStop": true})
+	return operation.Within(ctx, timeout+2*forceStopTime, func(ctx context.Context) error {
 		return api.Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "status/shutdown"), p, nil)
 	})
 }
@@ -347,18 +349,18 @@ func signalContainer(g Guest) nodes.Command {
 }
 
 // pressButton asks a guest to shut down, without a task and without HA. It fails if the guest has just stopped.
-func (s *session) pressButton(ctx context.Context, g Guest) {
+func (s *session) pressPowerButton(ctx context.Context, g Guest) {
 	if g.Kind == pve.KindContainer {
 		_ = s.run(ctx, g.Node, signalContainer(g))
 		return
 	}
 
-	_ = s.pressAgain(ctx, g)
+	_ = s.pressVMPowerButton(ctx, g)
 }
 
 // pressAgain presses the power button of a VM again. A VM that was still booting has not noticed the first request, and a
 // second task would wait for the first.
-func (s *session) pressAgain(ctx context.Context, g Guest) error {
+func (s *session) pressVMPowerButton(ctx context.Context, g Guest) error {
 	if g.Kind == "qemu" {
 		_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // it fails if the VM has just stopped
 			return s.api(g.Node).Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "monitor"), pve.Params{"command": "system_powerdown"}, nil)

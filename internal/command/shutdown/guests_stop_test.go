@@ -22,7 +22,7 @@ func TestNextActionForAGuestThatShutsDown(t *testing.T) {
 		{name: "just asked", stop: asked, waited: time.Second, hasTask: true, want: stopWait},
 		{name: "its task still has time to kill it", stop: asked, waited: time.Minute, hasTask: true, want: stopAsk},
 		{name: "its task has ended", stop: asked, waited: time.Minute, want: stopKill},
-		{name: "its task hangs", stop: asked, waited: time.Minute + killTime, hasTask: true, want: stopKill},
+		{name: "its task hangs", stop: asked, waited: time.Minute + forceStopTime, hasTask: true, want: stopKill},
 		{name: "the time limit is near", stop: asked, overdue: true, hasTask: true, want: stopKill},
 		{name: "killed already", stop: guestStop{began: began, killed: began}, overdue: true, want: stopWait},
 	} {

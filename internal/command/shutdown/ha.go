@@ -108,7 +108,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	v.log.Change("", "disarm HA")
 	asked := false
 	legacy := false // see askToDisarm
-	w := v.until("HA to be disarmed", min(haTimeout, limit))
+	w := v.newWait("HA to be disarmed", min(haTimeout, limit))
 	err := v.poll(ctx, w, func(ctx context.Context) (_ bool, _ string, err error) {
 		v.findReader(ctx)
 		if !v.quorate() || isOver() {
@@ -157,7 +157,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 // recoveries, and the last call has no time for these.
 func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
 	hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
-	willNotRestart := h.Arming == pve.HADisarming && v.inLastCall()
+	willNotRestart := h.Arming == pve.HADisarming && v.isTimeToStopAll()
 
 	return hasMaster && !willNotRestart
 }
@@ -402,7 +402,7 @@ func (v *startRun) armHA(ctx context.Context) error {
 	if v.state.HARestored {
 		return nil
 	}
-	if err := v.awaitOwnBoots(ctx); err != nil {
+	if err := v.awaitUnpreparedBoots(ctx); err != nil {
 		return err
 	}
 	if err := v.awaitHAStops(ctx); err != nil {
@@ -410,7 +410,7 @@ func (v *startRun) armHA(ctx context.Context) error {
 	}
 
 	asked := false
-	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: endByCRM}
+	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: crmHint}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		v.findReader(ctx)
 		if !v.quorate() {

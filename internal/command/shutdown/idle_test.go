@@ -76,7 +76,7 @@ func TestWorkerWhoseProcessHasEndedIsReplacedAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if _, works := s.otherWorks(); works != c.works {
+		if _, works := s.otherWorker(); works != c.works {
 			t.Errorf("%s: it works: %t", name, works)
 		}
 	}
@@ -97,12 +97,12 @@ func TestWorkerWhoseNodeHasCrashedIsReplacedAfterOneHeartbeat(t *testing.T) {
 		s.workerSeen = l.Fake.Now()
 
 		for range 6 {
-			if err := s.follow(t.Context()); err != nil {
+			if err := s.followWorker(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
 
-		if _, works := s.otherWorks(); works == crashes {
+		if _, works := s.otherWorker(); works == crashes {
 			t.Errorf("its node has crashed: %t; it works: %t", crashes, works)
 		}
 	}
@@ -151,7 +151,7 @@ func TestShutdownWithATimeLimitWaitsForASlowAPIOnlyIfThereIsNoOtherWay(t *testin
 		s.findReader(t.Context())
 		n := s.readNode(t.Context(), "pve2")
 
-		if !s.quorate() || n.err != nil || len(n.guests) != 2 || waited > c.tries*hurryTimeout {
+		if !s.quorate() || n.err != nil || len(n.guests) != 2 || waited > c.tries*urgentTimeout {
 			t.Errorf("%s: quorum %t, %d guests, error %v, %s lost", name, s.quorate(), len(n.guests), n.err, waited)
 		}
 	}
@@ -193,7 +193,7 @@ func TestGuestsDoNotWaitForACancelledBackupWithATimeLimit(t *testing.T) {
 
 	r := l.shutDown(Shutdown{Within: 3 * time.Minute, Here: "pve1"})
 
-	if len(r.Cancelled) != 1 || at[200] == 0 || at[200] >= killTime {
+	if len(r.Cancelled) != 1 || at[200] == 0 || at[200] >= forceStopTime {
 		t.Errorf("cancelled %q; vm:200 stopped after %s", r.Cancelled, at[200])
 	}
 }

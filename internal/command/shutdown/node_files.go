@@ -55,9 +55,9 @@ TimeoutStartSec=infinity
 var scriptTemplate string
 
 // script returns the content of scriptFile for a node.
-func script(state savedState, node string) ([]byte, error) {
+func renderScript(state savedState, node string) ([]byte, error) {
 	var ids, retry []string
-	for _, g := range state.on(node) {
+	for _, g := range state.guestsOn(node) {
 		ids = append(ids, strconv.Itoa(g.VMID))
 		if state.shouldRunInHA(g.sid()) {
 			retry = append(retry, g.sid())

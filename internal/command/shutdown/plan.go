@@ -44,9 +44,9 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.state, _, v.stateErr = v.loadState(ctx)
 	if v.stateErr == nil {
 		v.merged = asked
-		v.mayBeOld = !v.quorate()
+		v.stateMayBeOld = !v.quorate()
 	} else {
-		v.mayBeOld = errors.Is(v.stateErr, nodes.ErrNotMounted)
+		v.stateMayBeOld = errors.Is(v.stateErr, nodes.ErrNotMounted)
 	}
 
 	// Read HA, Ceph and the problems of the cluster.
@@ -101,7 +101,7 @@ func (v *shutdownRun) warnOfDropped(old savedState) {
 	for _, g := range old.Guests {
 		isDropped := slices.Contains(old.Nodes, g.Node) && !v.state.hasGuest(g.VMID)
 		if v.ranAtUnknownBoot(old, g) && isDropped {
-			v.report.Warnings = append(v.report.Warnings, g.String()+" stays off: "+whyUnsure)
+			v.report.Warnings = append(v.report.Warnings, g.String()+" stays off: "+unknownStopReason)
 		}
 	}
 }
@@ -187,4 +187,4 @@ func (s *session) ranAtUnknownBoot(state savedState, g Guest) bool {
 	return boot == noBootID || s.bootOf(g.Node) == noBootID
 }
 
-const whyUnsure = "it has run since the last shutdown, and it is unknown whether a person or a boot has stopped it; start it if it should run"
+const unknownStopReason = "it has run since the last shutdown, and it is unknown whether a person or a boot has stopped it; start it if it should run"

@@ -17,7 +17,7 @@ import (
 )
 
 // last is the node that goes off last: that of this process, or the reader.
-func (v *shutdownRun) last() string { return cmp.Or(v.here, v.reader()) }
+func (v *shutdownRun) lastNode() string { return cmp.Or(v.here, v.reader()) }
 
 // offOrder are the nodes in the order in which they go off: those without a monitor first, the one that runs the command last.
 func (v *shutdownRun) offOrder(stay []string) []string {
@@ -25,7 +25,7 @@ func (v *shutdownRun) offOrder(stay []string) []string {
 		switch {
 		case slices.Contains(stay, n):
 			return 3
-		case n == v.last():
+		case n == v.lastNode():
 			return 2
 		case v.seen.Ceph != nil && slices.Contains(v.seen.Ceph.MonNodes, n):
 			return 1
@@ -81,7 +81,7 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	v.markDone(ctx)
 	v.stopHAHere(ctx)
 
-	others := slices.DeleteFunc(exclude(v.report.Nodes, stay), func(n string) bool { return n == v.last() })
+	others := slices.DeleteFunc(exclude(v.report.Nodes, stay), func(n string) bool { return n == v.lastNode() })
 	for _, n := range others {
 		v.log.Change(n, "power off")
 	}
@@ -110,15 +110,15 @@ func (s *session) switchOff(ctx context.Context, node string) error {
 
 // offSilence is how long a node must not answer to count as off. It ends all SSH sessions as soon as it begins to shut down, but
 // accepts new ones until its services have stopped.
-const offSilence = 10 * time.Second
+const offSilenceTime = 10 * time.Second
 
 // lastNodeAt is when the last node has to begin its power-off. It gets a third of the time for the nodes. r must have a time limit.
-func (r request) lastNodeAt() time.Time { return r.End.Add(-nodeTime(r.Within) / 3) }
+func (r request) lastNodeAt() time.Time { return r.End.Add(-powerOffReserve(r.Within) / 3) }
 
 // awaitOff waits until nodes no longer answer, or until lastNodeAt.
 func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	w := progress.Wait{For: "the other nodes to go off", Until: v.Clock.Now().Add(powerOffTimeout * 2 / 3), End: "it cannot be ended"}
-	if r := v.asked.with(v.wanted()); !r.End.IsZero() {
+	if r := v.asked.combinedWith(v.wanted()); !r.End.IsZero() {
 		w.Until = r.lastNodeAt()
 	}
 	v.waitFor(w)
@@ -141,7 +141,7 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 		}
 		names = slices.DeleteFunc(names, func(n string) bool {
 			rebooted := boots[n] != "" && v.peer(n).boot != boots[n]
-			return rebooted || v.Clock.Now().Sub(lastAnswer[n]) >= offSilence
+			return rebooted || v.Clock.Now().Sub(lastAnswer[n]) >= offSilenceTime
 		})
 		return len(names) == 0, strings.Join(names, ", ") + " on", nil
 	})
@@ -156,10 +156,10 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 // powerOffLast switches the last node off, unless it has to stay on. If the cluster is wanted on again by now, the node stays on
 // and wakes the others.
 func (v *shutdownRun) powerOffLast(ctx context.Context) error {
-	last := v.last()
+	last := v.lastNode()
 	r := v.wanted()
 	switch {
-	case last == "" || slices.Contains(v.asked.with(r).Stay, last) || slices.Contains(v.report.StayOn, last):
+	case last == "" || slices.Contains(v.asked.combinedWith(r).Stay, last) || slices.Contains(v.report.StayOn, last):
 		return nil
 	case !r.Off:
 		return errUndone
@@ -174,7 +174,7 @@ func (v *shutdownRun) followPowerOff(ctx context.Context) error {
 	if v.here == "" {
 		return nil
 	}
-	stay := union(v.asked.with(v.wanted()).Stay, v.report.StayOn)
+	stay := union(v.asked.combinedWith(v.wanted()).Stay, v.report.StayOn)
 	if !slices.Contains(stay, v.here) {
 		return v.powerOffLast(ctx)
 	}

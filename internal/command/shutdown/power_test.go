@@ -35,7 +35,7 @@ func (a powerAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 func TestNodeWhoseSSHFailsDoesNotTakeThatForItsBoot(t *testing.T) {
 	l := newShutdownLab(t, pvesim.V92)
 	set := noSSHSet{&cutSet{Set: l.Cluster.Nodes, only: "pve3"}, func() { l.command(3, "systemctl poweroff", "") }}
-	l.request(request{Off: true, Phase: held})
+	l.request(request{Off: true, Phase: phaseHeld})
 	other := *l.Cluster
 	other.Nodes = set
 	l.Cluster.Nodes = set

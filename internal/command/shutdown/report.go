@@ -41,7 +41,7 @@ func ShownProblems(plan *ShutdownReport) []cluster.Problem { return plan.problem
 
 // fill adds what will be done.
 func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
-	r.Guests = slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool { return v.idle[g.VMID] })
+	r.Guests = slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool { return v.backupOnly[g.VMID] })
 	r.Flags = v.flagsToSet()
 	r.Nodes = v.offOrder(wanted.Stay)
 	r.StayOn = wanted.Stay
@@ -53,7 +53,7 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	}
 	r.taskTime = taskTimeout
 	if wanted.Within > 0 {
-		r.taskTime = v.taskTime(wanted.Within - nodeTime(wanted.Within))
+		r.taskTime = v.taskTime(wanted.Within - powerOffReserve(wanted.Within))
 	}
 	r.AtMost = operation.SecondsOf(r.sumOfLimits())
 
@@ -63,15 +63,15 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	r.Within = operation.SecondsOf(wanted.Within)
 
 	// The guests get what the time limit leaves after the nodes and HA.
-	left := wanted.Within - nodeTime(wanted.Within)
+	left := wanted.Within - powerOffReserve(wanted.Within)
 	if r.usesHA {
 		left -= min(usualDisarmTime, left/2)
 	}
 	if len(r.Guests) > 0 {
 		r.Share = min(1, float64(left)/float64(guestTime(r.Guests)))
 	}
-	hasSeveralGroups := firstGroup(r.Guests) < len(r.Guests)
-	r.AtOnce = hasSeveralGroups && left <= killTime+lastCall(wanted.Within)
+	hasSeveralGroups := firstGroupSize(r.Guests) < len(r.Guests)
+	r.AtOnce = hasSeveralGroups && left <= forceStopTime+stopAllTime(wanted.Within)
 }
 
 // shortestLimit is the shortest time that a plan promises. Guests get shortestTime and killTime even after the time limit.
@@ -82,7 +82,7 @@ func (r *ShutdownReport) sumOfLimits() time.Duration {
 	guests := max(guestTime(r.Guests), guestTimeout) // a node that does not answer gets guestTimeout
 	sum := haTimeout + guests + powerOffTimeout
 	if len(r.Tasks) > 0 {
-		sum += r.taskTime + killTime
+		sum += r.taskTime + forceStopTime
 	}
 	return sum
 }
@@ -172,8 +172,8 @@ func (r *ShutdownReport) writePlan(w *reportWriter) {
 
 	if r.Within != nil && r.Share < 1 {
 		within := r.Within.Duration()
-		forceAfter := max(within-nodeTime(within)-killTime, 0)
-		togetherAfter := forceAfter - lastCall(within)
+		forceAfter := max(within-powerOffReserve(within)-forceStopTime, 0)
+		togetherAfter := forceAfter - stopAllTime(within)
 		w.line("%s is too short if all guests need their whole timeout: after %s, all that still run shut down at the same time, "+
 			"and after %s they are stopped like by a power failure", r.Within, togetherAfter.Round(time.Second), forceAfter.Round(time.Second))
 	}
@@ -182,7 +182,7 @@ func (r *ShutdownReport) writePlan(w *reportWriter) {
 // writeGuestGroups writes one line for each group of guests that shut down together.
 func (r *ShutdownReport) writeGuestGroups(w *reportWriter) {
 	for rest := r.Guests; len(rest) > 0; {
-		size := firstGroup(rest)
+		size := firstGroupSize(rest)
 		order := fmt.Sprintf("order %d", rest[0].Order)
 		if rest[0].Order == noOrder {
 			order = "without order"
@@ -208,7 +208,7 @@ func (r *ShutdownReport) limit(down int) time.Duration {
 	limit := time.Duration(down) * time.Second
 	if r.Within != nil {
 		within := r.Within.Duration()
-		limit = min(limit, max(within-nodeTime(within)-killTime, shortestTime).Round(time.Second))
+		limit = min(limit, max(within-powerOffReserve(within)-forceStopTime, minGuestTime).Round(time.Second))
 	}
 	return limit
 }

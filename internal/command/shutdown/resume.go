@@ -19,10 +19,10 @@ const (
 	// to tell the UPS to cut the power.
 	stayOnTime = 3 * time.Minute
 	// powerCutTime is how long after that node has gone off the UPS can still cut the power.
-	powerCutTime = 90 * time.Second
-	commandFirst = 5 * time.Second  // for the command that has made a request to become the worker
-	retryPause   = 30 * time.Second // between two starts that were not complete
-	apiPatience  = 10 * time.Minute // until the script of the node takes over
+	powerCutTime       = 90 * time.Second
+	commandGracePeriod = 5 * time.Second  // for the command that has made a request to become the worker
+	retryPause         = 30 * time.Second // between two starts that were not complete
+	unreadStateTimeout = 10 * time.Minute // until the script of the node takes over
 )
 
 // maxStartFailures is the number of failed starts after which Resume returns the error.
@@ -49,7 +49,7 @@ func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartRepor
 			over, err = u.serveOn(ctx)
 		}
 		if err == nil && !over {
-			err = s.follow(ctx)
+			err = s.followWorker(ctx)
 		}
 		if over || err != nil {
 			u.report.unfinished = err != nil || s.wanted().Off
@@ -61,13 +61,13 @@ func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartRepor
 // A unit is one call of Resume.
 type unit struct {
 	*session
-	report   *StartReport
-	wake     func(context.Context, []string)
-	answered time.Time // when an API and the state could last be read
-	sawDone  time.Time // when it first saw a shutdown that is done
-	sawOn    time.Time // when it last saw a node that stays on after that shutdown
-	retry    time.Time
-	failures int
+	report      *StartReport
+	wake        func(context.Context, []string)
+	answered    time.Time // when an API and the state could last be read
+	sawDone     time.Time // when it first saw a shutdown that is done
+	sawStayNode time.Time // when it last saw a node that stays on after that shutdown
+	retry       time.Time
+	failures    int
 }
 
 // An offAction is what a unit does next while the cluster is wanted off.
@@ -85,32 +85,32 @@ const (
 
 // An offView is what a unit knows while the cluster is wanted off.
 type offView struct {
-	now        time.Time
-	here       string
-	request    request
-	worker     worker
-	otherWorks bool
-	booted     bool // see seesBoot
-	hasRequest bool // this node has the request to go off
+	now            time.Time
+	here           string
+	request        request
+	worker         worker
+	hasOtherWorker bool
+	booted         bool // see seesBoot
+	hasRequest     bool // this node has the request to go off
 }
 
 // next decides what the unit does.
 func (v offView) next() offAction {
-	isDone := v.request.Phase == done
+	isDone := v.request.Phase == phaseDone
 	switch {
-	case v.request.Phase == held:
+	case v.request.Phase == phaseHeld:
 		return offAwaitRequest
 	case isDone && v.booted:
 		return offAfterBoot
 	case isDone && !v.hasRequest:
 		return offAwaitSSH
-	case v.otherWorks && v.worker.Off:
+	case v.hasOtherWorker && v.worker.Off:
 		return offFollow
 	case isDone && slices.Contains(v.request.Stay, v.here):
 		return offStayOn
 	case isDone:
 		return offPowerOff
-	case v.worker.Off || v.now.Sub(v.request.At) >= commandFirst: // the worker has gone, or the command has not become one in time
+	case v.worker.Off || v.now.Sub(v.request.At) >= commandGracePeriod: // the worker has gone, or the command has not become one in time
 		return offWork
 	}
 	return offFollow
@@ -123,11 +123,11 @@ func (u *unit) serveOff(ctx context.Context) (over bool, err error) {
 		here:       u.here,
 		request:    u.wanted(),
 		booted:     u.seesBoot(),
-		hasRequest: u.peer(u.here).off,
+		hasRequest: u.peer(u.here).hasOffRequest,
 	}
-	view.worker, view.otherWorks = u.otherWorks()
+	view.worker, view.hasOtherWorker = u.otherWorker()
 	u.answered = view.now
-	if view.request.Phase != done {
+	if view.request.Phase != phaseDone {
 		u.sawDone = time.Time{}
 	}
 
@@ -169,7 +169,7 @@ func (u *unit) workOnShutdown(ctx context.Context) (over bool, err error) {
 // seesBoot reports whether this node has booted since the request to go off. If its SSH does not answer, the others cannot read its
 // request, so the boot of any node counts.
 func (u *unit) seesBoot() bool {
-	booted := func(n string) bool { return u.peer(n).boot != "" && !u.peer(n).off }
+	booted := func(n string) bool { return u.peer(n).boot != "" && !u.peer(n).hasOffRequest }
 	if booted(u.here) {
 		return true
 	}
@@ -183,9 +183,9 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 	}
 
 	u.exchangeWithAll(ctx)
-	stillOn := slices.IndexFunc(u.Names, func(n string) bool { return u.peer(n).off })
-	if slices.ContainsFunc(r.Stay, func(n string) bool { return n != u.here && u.peer(n).off }) {
-		u.sawOn = u.Clock.Now()
+	stillOn := slices.IndexFunc(u.Names, func(n string) bool { return u.peer(n).hasOffRequest })
+	if slices.ContainsFunc(r.Stay, func(n string) bool { return n != u.here && u.peer(n).hasOffRequest }) {
+		u.sawStayNode = u.Clock.Now()
 	}
 
 	// Wait for the nodes that still have the request to go off.
@@ -196,7 +196,7 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 
 	// If the node that had to stay on has just gone off, it has probably told the UPS to cut the power.
 	stayNodeAnswers := slices.ContainsFunc(r.Stay, func(n string) bool { return u.peer(n).answers })
-	if until := u.sawOn.Add(powerCutTime); !stayNodeAnswers && u.Clock.Now().Before(until) {
+	if until := u.sawStayNode.Add(powerCutTime); !stayNodeAnswers && u.Clock.Now().Before(until) {
 		u.waitFor(progress.Wait{For: "the UPS to cut the power, or `quorate shutdown --undo`", Until: until})
 		return
 	}
@@ -229,7 +229,7 @@ func (v onView) next() onAction {
 	switch {
 	case errors.Is(v.stateErr, errDamaged):
 		return onFailDamaged
-	case v.unanswered > apiPatience:
+	case v.unanswered > unreadStateTimeout:
 		return onFailUnread
 	case !v.quorate || v.stateErr != nil:
 		return onWait
@@ -243,13 +243,13 @@ func (v onView) next() onAction {
 
 // justEndedShutdown reports whether w has given up a shutdown so recently that the command which starts the cluster goes first.
 func (w worker) justEndedShutdown(silent time.Duration) bool {
-	return w.Ended && w.Off && !w.PoweringOff && silent < commandFirst
+	return w.Ended && w.Off && !w.PoweringOff && silent < commandGracePeriod
 }
 
 // serveOn does one round while the cluster is wanted on. over is true if the node has nothing left to do.
 func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 	now := u.Clock.Now()
-	w, works := u.otherWorks()
+	w, works := u.otherWorker()
 	_, silent := u.worker()
 	if works || w.justEndedShutdown(silent) || now.Before(u.retry) {
 		u.answered = now
@@ -297,7 +297,7 @@ func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
 	if u.wanted().Off {
 		return false, nil
 	}
-	if _, works := u.otherWorks(); works {
+	if _, works := u.otherWorker(); works {
 		return false, nil
 	}
 

@@ -17,7 +17,7 @@ import (
 func (v *shutdownRun) save(ctx context.Context) error {
 	unmounted := errors.Is(v.stateErr, nodes.ErrNotMounted)
 	worthRereading := v.quorate() || unmounted
-	if v.mayBeOld && worthRereading {
+	if v.stateMayBeOld && worthRereading {
 		v.addClusterState(ctx)
 	}
 	names := v.addNodeStates(ctx)
@@ -75,7 +75,7 @@ func (v *shutdownRun) addClusterState(ctx context.Context) {
 	if v.stateErr != nil {
 		return
 	}
-	v.mayBeOld = !v.quorate()
+	v.stateMayBeOld = !v.quorate()
 	if saved.Began.IsZero() {
 		return
 	}
@@ -91,7 +91,7 @@ func (v *shutdownRun) addClusterState(ctx context.Context) {
 
 // prepare calls prepareNode if something has changed for the node. It returns a fingerprint of the files on the node.
 func (v *shutdownRun) prepare(ctx context.Context, node string, storeOnNode bool) (string, error) {
-	text, err := script(v.state, node)
+	text, err := renderScript(v.state, node)
 	if err != nil {
 		return "", err
 	}
@@ -113,9 +113,9 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 		return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return c.Run(ctx, node, commands...) })
 	}
 
-	state.Guests = state.on(node)
+	state.Guests = state.guestsOn(node)
 	part, err := json.Marshal(state)
-	text, scriptErr := script(state, node)
+	text, scriptErr := renderScript(state, node)
 	if err = errors.Join(err, scriptErr); err != nil {
 		return false, err
 	}

@@ -49,7 +49,7 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			root := t.TempDir()
-			text, err := script(state, "pve1")
+			text, err := renderScript(state, "pve1")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -115,7 +115,7 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 			for i, want := range []bool{false, true} {
 				own := state
 				own.Began = state.Began.AddDate(0, 0, i)
-				if text, err = script(own, "pve3"); err != nil {
+				if text, err = renderScript(own, "pve3"); err != nil {
 					t.Fatal(err)
 				}
 				write(map[string]string{scriptFile: inRoot.Replace(string(text)), startDropIn: dropInText, nodeStateFile: "{}", "/calls": ""})

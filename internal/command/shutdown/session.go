@@ -19,14 +19,14 @@ import (
 
 // Times of the processes that take part in a shutdown or start.
 const (
-	pollInterval  = 2 * time.Second  // between two looks at the cluster
-	heartbeat     = 5 * time.Second  // how often the worker reports that it is alive
-	workerSilence = 20 * time.Second // until another process takes over
-	peerTimeout   = 8 * time.Second  // for the files of a node
-	peerRetry     = 30 * time.Second // until a node that is offline and did not answer is asked again
-	memberRetry   = 5 * time.Second  // the same for one that is online, with a time limit: it may have crashed just now
-	answerTimeout = 15 * time.Second // for other short calls
-	hurryTimeout  = 3 * time.Second  // with a time limit, for a call that another one can replace
+	pollInterval        = 2 * time.Second  // between two looks at the cluster
+	heartbeatInterval   = 5 * time.Second  // how often the worker reports that it is alive
+	workerTimeout       = 20 * time.Second // until another process takes over
+	peerTimeout         = 8 * time.Second  // for the files of a node
+	peerRetryInterval   = 30 * time.Second // until a node that is offline and did not answer is asked again
+	memberRetryInterval = 5 * time.Second  // the same for one that is online, with a time limit: it may have crashed just now
+	answerTimeout       = 15 * time.Second // for other short calls
+	urgentTimeout       = 3 * time.Second  // with a time limit, for a call that another one can replace
 )
 
 // Reasons for which a worker ends early.
@@ -66,10 +66,10 @@ type session struct {
 
 // A peer is a node as the last exchange has found it.
 type peer struct {
-	answers bool      // over SSH
-	failed  time.Time // when it last did not answer; zero if it answers
-	boot    string    // its boot ID, "" if it has never answered
-	off     bool      // it has a request to go off, and has not booted since
+	answers       bool      // over SSH
+	failed        time.Time // when it last did not answer; zero if it answers
+	boot          string    // its boot ID, "" if it has never answered
+	hasOffRequest bool      // it has a request to go off, and has not booted since
 }
 
 func newSession(c *operation.Cluster, step, here string) *session {
@@ -111,9 +111,9 @@ func (s *session) worker() (w worker, silent time.Duration) {
 }
 
 // otherWorks returns the worker, and whether that is another process that is alive.
-func (s *session) otherWorks() (worker, bool) {
+func (s *session) otherWorker() (worker, bool) {
 	w, silent := s.worker()
-	return w, w.ID != "" && w.ID != s.id && !w.Ended && silent < workerSilence
+	return w, w.ID != "" && w.ID != s.id && !w.Ended && silent < workerTimeout
 }
 
 // hasEndedHere reports whether a worker was a process of this node, and is gone.
@@ -122,15 +122,15 @@ func (s *session) hasEndedHere(w worker) bool {
 }
 
 // hurries reports whether a shutdown with a time limit runs.
-func (s *session) hurries() bool {
+func (s *session) isUrgent() bool {
 	r := s.wanted()
 	return r.isStopping() && !r.End.IsZero()
 }
 
 // firstTryTimeout is the time for a call without which the work can continue, or that can be repeated in another way.
 func (s *session) firstTryTimeout() time.Duration {
-	if s.hurries() {
-		return hurryTimeout
+	if s.isUrgent() {
+		return urgentTimeout
 	}
 
 	return answerTimeout
@@ -229,9 +229,9 @@ func whyWorkerEnds(id string, w worker, r request, cutOff bool) error {
 		return errStopped
 	case w.Off && !r.Off:
 		return errUndone
-	case w.Off && r.Phase == held:
+	case w.Off && r.Phase == phaseHeld:
 		return errHeld
-	case w.Off && r.Phase == done:
+	case w.Off && r.Phase == phaseDone:
 		return errReplaced
 	}
 	return nil
@@ -251,7 +251,7 @@ func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.C
 		s.log.Progress("", line)
 	}
 	timeLeft := max(w.Until.Sub(s.Clock.Now()), 0).Round(time.Second)
-	p := wait.Poll{Clock: s.Clock, What: w.For, Every: heartbeat, Limit: timeLeft, Show: show}
+	p := wait.Poll{Clock: s.Clock, What: w.For, Every: heartbeatInterval, Limit: timeLeft, Show: show}
 	if s.wanted().Off { // a battery can be running down
 		p.Every = pollInterval
 	}
@@ -304,8 +304,8 @@ func (s *session) publishWait(w progress.Wait) {
 }
 
 // follow waits for one round in which another process works.
-func (s *session) follow(ctx context.Context) error {
-	w, works := s.otherWorks()
+func (s *session) followWorker(ctx context.Context) error {
+	w, works := s.otherWorker()
 	if works {
 		text := "quorate on " + cmp.Or(w.Node, "another machine")
 		if w.Wait != "" {
@@ -320,7 +320,7 @@ func (s *session) follow(ctx context.Context) error {
 
 	// The worker writes its record to all nodes. As long as the record on this node is fresh, the others need not be read.
 	_, silent := s.worker()
-	if works && s.peer(s.here).answers && silent < workerSilence/2 {
+	if works && s.peer(s.here).answers && silent < workerTimeout/2 {
 		s.exchange(ctx, []string{s.here}, withholdDone)
 	} else {
 		s.exchangeWithAll(ctx)
@@ -333,9 +333,9 @@ func (s *session) follow(ctx context.Context) error {
 // a time limit needs that.
 func (s *session) noticeLostWorker(ctx context.Context) {
 	w, silent := s.worker()
-	_, works := s.otherWorks()
-	missedHeartbeat := silent > heartbeat+pollInterval
-	if !works || !s.hurries() || w.Node == "" || !missedHeartbeat {
+	_, works := s.otherWorker()
+	missedHeartbeat := silent > heartbeatInterval+pollInterval
+	if !works || !s.isUrgent() || w.Node == "" || !missedHeartbeat {
 		return
 	}
 
@@ -350,7 +350,7 @@ func (s *session) giveUpWorker(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w := s.known.Worker; w.ID == id && !w.Ended {
-		s.workerSeen = s.Clock.Now().Add(-workerSilence)
+		s.workerSeen = s.Clock.Now().Add(-workerTimeout)
 	}
 }
 

@@ -32,12 +32,12 @@ const (
 	usualDisarmTime = 30 * time.Second
 	haTimeout       = 3 * time.Minute  // if another node must become the HA master first
 	guestTimeout    = 3 * time.Minute  // for a guest without "down" in its startup order, as in Proxmox VE
-	killTime        = 15 * time.Second // Proxmox VE needs it to stop a guest that does not react
+	forceStopTime   = 15 * time.Second // Proxmox VE needs it to stop a guest that does not react
 	powerOffTimeout = 90 * time.Second // for all nodes to go off
 )
 
 // How a person ends a wait of the shutdown.
-const endByUndo = "`quorate shutdown --undo` starts everything again; `quorate shutdown --within 3m` switches off sooner"
+const undoHint = "`quorate shutdown --undo` starts everything again; `quorate shutdown --within 3m` switches off sooner"
 
 // A shutdownRun is the work of switching the cluster off.
 type shutdownRun struct {
@@ -47,17 +47,17 @@ type shutdownRun struct {
 	state  savedState
 	report *ShutdownReport
 
-	stateErr error    // why the state of the cluster could not be read; it must not be replaced then
-	mayBeOld bool     // it was read without quorum or while pmxcfs restarted, and can lack an earlier shutdown
-	merged   []string // nodes whose own state was read
+	stateErr      error    // why the state of the cluster could not be read; it must not be replaced then
+	stateMayBeOld bool     // it was read without quorum or while pmxcfs restarted, and can lack an earlier shutdown
+	merged        []string // nodes whose own state was read
 
-	up       []string             // nodes that are online or answer
-	nodes    map[string]nodeState // of up
-	running  []Guest              // now, those that stop first at the beginning
-	idle     map[int]bool         // VMs that a backup has started
-	unread   map[int]bool         // guests whose startup order could not be read yet
-	saved    string               // the state as it was last saved
-	prepared map[string]string    // by node: what it has got for its next start
+	up          []string             // nodes that are online or answer
+	nodes       map[string]nodeState // of up
+	running     []Guest              // now, those that stop first at the beginning
+	backupOnly  map[int]bool         // VMs that a backup has started
+	orderUnread map[int]bool         // guests whose startup order could not be read yet
+	saved       string               // the state as it was last saved
+	prepared    map[string]string    // by node: what it has got for its next start
 
 	stops      map[int]*guestStop // by VMID
 	cancelled  []string           // UPIDs
@@ -156,7 +156,7 @@ func unfinishedShutdown(err error, wanted request) error {
 	switch {
 	case !wanted.Off:
 		return operation.Unfinished(err, "the cluster starts again", "wait until that command has finished, then run `quorate status`")
-	case wanted.Phase == held:
+	case wanted.Phase == phaseHeld:
 		return operation.Unfinished(err, "the cluster is partly switched off",
 			"run this command again to continue, or `quorate shutdown --undo` to start everything again")
 	}
@@ -174,7 +174,7 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 	s.exchange(ctx, []string{s.here}, withholdDone)
 	r := s.wanted()
 	w, _ := s.worker()
-	stayedOn := r.Phase == done && slices.Contains(r.Stay, s.here)
+	stayedOn := r.Phase == phaseDone && slices.Contains(r.Stay, s.here)
 	hasRecentReport := w.Stop != nil && s.Clock.Now().Sub(w.Alive) <= time.Minute
 	if !stayedOn || !hasRecentReport {
 		return nil
@@ -199,7 +199,7 @@ func (s *session) waitForOthers(ctx context.Context) error {
 	}
 	state, _ := s.clusterState(ctx) // the plan reports its error
 	inProgress := !state.Began.IsZero() && !state.OnlyLateNodesLeft
-	if _, works := s.otherWorks(); works || inProgress {
+	if _, works := s.otherWorker(); works || inProgress {
 		return nil
 	}
 
@@ -217,13 +217,13 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 	for {
 		s.mergeOwnRequest(ctx, asked)
 		r := s.wanted()
-		w, works := s.otherWorks()
+		w, works := s.otherWorker()
 
 		// The nodes can still have the last record of the worker of an earlier shutdown.
 		ofEarlierShutdown := firstWorker.PoweringOff && w.Since.Equal(firstWorker.Since)
 		nodesGoOff := w.PoweringOff && w.Stop != nil && !ofEarlierShutdown
 		switch {
-		case nodesGoOff || r.Phase == done:
+		case nodesGoOff || r.Phase == phaseDone:
 			v := s.newShutdownRun(asked)
 			if nodesGoOff {
 				v.report = w.Stop
@@ -232,7 +232,7 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 			return v.report, v.followPowerOff(ctx)
 		case !r.Off:
 			return report, errUndone
-		case r.Phase == held:
+		case r.Phase == phaseHeld:
 			return report, errHeld
 		case !works || !w.Off: // no other process works on a shutdown
 			v := s.newShutdownRun(asked)
@@ -242,7 +242,7 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 			}
 		}
 
-		if err := s.follow(ctx); err != nil {
+		if err := s.followWorker(ctx); err != nil {
 			return report, err
 		}
 		if s.here == "" && len(s.answering()) == 0 {
@@ -348,7 +348,7 @@ func (v *shutdownRun) warn(err error) {
 func (v *shutdownRun) hasTimeLimit() bool { return !v.wanted().End.IsZero() }
 
 // nodeTime is the part of a time limit in which the nodes go off.
-func nodeTime(within time.Duration) time.Duration { return min(powerOffTimeout, within/2) }
+func powerOffReserve(within time.Duration) time.Duration { return min(powerOffTimeout, within/2) }
 
 // timeLeft is the time until the limit, without the time that the nodes need to go off.
 func (v *shutdownRun) timeLeft() time.Duration {
@@ -356,10 +356,10 @@ func (v *shutdownRun) timeLeft() time.Duration {
 	if r.End.IsZero() {
 		return math.MaxInt64
 	}
-	return max(r.End.Sub(v.Clock.Now())-nodeTime(r.Within), 0)
+	return max(r.End.Sub(v.Clock.Now())-powerOffReserve(r.Within), 0)
 }
 
 // until returns a wait of the shutdown that ends after d.
-func (v *shutdownRun) until(what string, d time.Duration) progress.Wait {
-	return progress.Wait{For: what, Until: v.Clock.Now().Add(d), End: endByUndo}
+func (v *shutdownRun) newWait(what string, d time.Duration) progress.Wait {
+	return progress.Wait{For: what, Until: v.Clock.Now().Add(d), End: undoHint}
 }

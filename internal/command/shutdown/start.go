@@ -24,12 +24,12 @@ const (
 
 // wakeEvery is how often nodes that are off get a packet for Wake-on-LAN. The first one is late, too: a UPS may be about to cut
 // the power.
-const wakeEvery = time.Minute
+const wakeInterval = time.Minute
 
 // How a person ends a wait of the start.
 const (
-	endBySkip = "`quorate shutdown --undo --skip-missing`"
-	endByCRM  = "`systemctl status pve-ha-crm` on the nodes shows why it takes long"
+	skipHint = "`quorate shutdown --undo --skip-missing`"
+	crmHint  = "`systemctl status pve-ha-crm` on the nodes shows why it takes long"
 )
 
 var errQuorumLost = errors.New("the cluster has lost its quorum")
@@ -60,7 +60,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 	firstWorker, _ := s.worker()
 	wake := s.waker()
 	for {
-		w, works := s.otherWorks()
+		w, works := s.otherWorker()
 		// The nodes can still have the last record of the worker of an earlier start.
 		ofEarlierStart := firstWorker.Ended && w.Since.Equal(firstWorker.Since)
 		switch {
@@ -87,7 +87,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 			}
 		}
 
-		if err := s.follow(ctx); err != nil {
+		if err := s.followWorker(ctx); err != nil {
 			return report, partlyStarted(err)
 		}
 	}
@@ -141,7 +141,7 @@ func (s *session) waker() func(context.Context, []string) {
 		if last.IsZero() { // a unit has made this function at the beginning of the shutdown
 			last = now
 		}
-		tooEarly := now.Sub(last) < wakeEvery || now.Sub(s.wanted().At) < wakeEvery
+		tooEarly := now.Sub(last) < wakeInterval || now.Sub(s.wanted().At) < wakeInterval
 		if len(names) == 0 || s.fileNode() == "" || tooEarly {
 			return
 		}
@@ -166,9 +166,9 @@ type startRun struct {
 	guests map[int]*guestStart
 	ceph   cephView
 
-	ownBoots    []string // nodes that noticeOwnBoots has noted
-	markedDown  []string // IDs of OSDs
-	stillLocked []string // a sentence for each guest that could not be unlocked
+	unpreparedBoots []string // nodes that noticeOwnBoots has noted
+	markedDown      []string // IDs of OSDs
+	stillLocked     []string // a sentence for each guest that could not be unlocked
 
 	haLackedStorage bool // a storage did not work while HA had to start one of its guests
 }
@@ -273,7 +273,7 @@ func (v *startRun) findNodes(ctx context.Context) error {
 		}
 	}
 
-	back, _ := parallel.Map(fresh, func(n string) (bool, error) { return v.reviveNode(ctx, n), nil })
+	back, _ := parallel.Map(fresh, func(n string) (bool, error) { return v.resumeNode(ctx, n), nil })
 
 	var asked []string
 	for i, n := range fresh {
@@ -295,7 +295,7 @@ func (v *startRun) findNodes(ctx context.Context) error {
 
 // reviveNode reports whether an online node can start guests, which it cannot while it shuts down. It also starts the services of
 // HA there: after `--undo`, the node has not booted, and the shutdown may have stopped them.
-func (v *startRun) reviveNode(ctx context.Context, node string) (isBack bool) {
+func (v *startRun) resumeNode(ctx context.Context, node string) (isBack bool) {
 	if !v.peer(node).answers { // without SSH, the guests can still be started through the API
 		return true
 	}

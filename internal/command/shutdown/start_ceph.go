@@ -27,7 +27,7 @@ type cephView struct {
 	ceph       *cluster.Ceph // nil if it does not answer
 	manager    string
 	managerErr error
-	waits      string // why guests cannot use it yet, "" if they can
+	waitReason string // why guests cannot use it yet, "" if they can
 	pgs        pgWatch
 }
 
@@ -37,17 +37,17 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	var err error
 	c.ceph, err = v.readCeph(ctx)
 	if err != nil {
-		*c = cephView{waits: err.Error()} // the daemons may restart
+		*c = cephView{waitReason: err.Error()} // the daemons may restart
 		return
 	}
-	c.waits = ""
+	c.waitReason = ""
 	if c.ceph.Absent {
 		return
 	}
 
 	// The state of an earlier release has more flags. With nodown, Ceph would not notice the OSDs that have not started.
 	if err := v.removeFlags(ctx, exclude(v.state.Flags, []string{noout})); err != nil {
-		c.waits = err.Error()
+		c.waitReason = err.Error()
 		return
 	}
 	v.markLostOSDs(ctx)
@@ -56,7 +56,7 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	defer cancel()
 	c.manager, c.managerErr = v.activeManager(ctx, c.ceph.Node)
 	if c.managerErr != nil {
-		c.waits = "its managers cannot be read: " + c.managerErr.Error()
+		c.waitReason = "its managers cannot be read: " + c.managerErr.Error()
 		return
 	}
 
@@ -68,7 +68,7 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	online := slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) })
 	now := v.Clock.Now()
 	c.pgs.observe(c.ceph, c.manager, now)
-	c.waits = c.pgs.missing(c.ceph, online, now)
+	c.waitReason = c.pgs.waitReason(c.ceph, online, now)
 }
 
 // markLostOSDs marks the OSDs of nodes that are off as down. They can still count as up from before the shutdown, and Ceph can need
@@ -111,13 +111,13 @@ func (v *startRun) cephProblems(names []string) []string {
 	c := v.ceph
 	switch {
 	case c.ceph == nil && v.state.hasCeph():
-		return []string{c.waits}
+		return []string{c.waitReason}
 	case c.ceph == nil || c.ceph.Absent:
 		return nil
 	}
 	missing := slices.Concat(downOSDs(c.ceph, names), inactivePGs(c.ceph))
 	if names == nil && c.managerErr != nil {
-		missing = append(missing, c.waits)
+		missing = append(missing, c.waitReason)
 	} else if names == nil && c.manager == "" {
 		missing = append(missing, noManager)
 	}
@@ -199,7 +199,7 @@ func (w *pgWatch) observe(ceph *cluster.Ceph, manager string, now time.Time) {
 }
 
 // missing returns what the guests still have to wait for, "" if they can start. online are the nodes that have started.
-func (w *pgWatch) missing(ceph *cluster.Ceph, online []string, now time.Time) string {
+func (w *pgWatch) waitReason(ceph *cluster.Ceph, online []string, now time.Time) string {
 	settled := now.Sub(w.since) >= staleReportTime
 	if w.manager == "" { // no report will come, for example because the only manager is on a node that is off
 		if !settled {

@@ -38,7 +38,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 		}
 	}
 
-	if leaving := v.quorumLeavesWith(ctx); len(leaving) > 0 {
+	if leaving := v.leavingNodesNeededForQuorum(ctx); len(leaving) > 0 {
 		return v.reportPending(ctx, fmt.Errorf("HA stays disarmed, because the quorum needs %s, whose power-off has not ended: "+
 			"switch off each node that hangs, and then switch on all nodes", strings.Join(leaving, ", ")))
 	}
@@ -61,7 +61,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 
 // quorumLeavesWith returns the nodes that are still going off, if the others are no majority. Such a node can wait for HA, and then goes
 // off as soon as HA is armed. The watchdogs would reset the others.
-func (v *startRun) quorumLeavesWith(ctx context.Context) []string {
+func (v *startRun) leavingNodesNeededForQuorum(ctx context.Context) []string {
 	if len(v.state.HA) == 0 || v.state.HARestored || v.skipsMissing() {
 		return nil
 	}
@@ -95,13 +95,13 @@ func (v *startRun) reportPending(ctx context.Context, why error) error {
 // awaitRemaining gives slow OSDs and the guests that HA starts some more time, and removes the flag noout.
 func (v *startRun) awaitRemaining(ctx context.Context) error {
 	ready := v.readyNodes()
-	w := progress.Wait{For: "the remaining OSDs and HA guests", Until: v.Clock.Now().Add(osdStartTimeout), End: endBySkip}
+	w := progress.Wait{For: "the remaining OSDs and HA guests", Until: v.Clock.Now().Add(osdStartTimeout), End: skipHint}
 	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		if err := v.startReadyGuests(ctx); err != nil {
 			return false, "", err
 		}
 		_, busy := v.firstGuestIn(guestReady, guestStarting, guestRetry)
-		missing := v.remaining(ready)
+		missing := v.describePending(ready)
 		nothingToAwait := v.skipsMissing() || len(missing) == 0
 		settled := busy == nil && nothingToAwait
 		return len(ready) == 0 || settled, strings.Join(missing, ", "), nil
@@ -121,7 +121,7 @@ func (v *startRun) awaitRemaining(ctx context.Context) error {
 }
 
 // remaining describes the guests, nodes and OSDs that may still start by themselves.
-func (v *startRun) remaining(ready []string) (missing []string) {
+func (v *startRun) describePending(ready []string) (missing []string) {
 	for _, g := range v.state.Guests {
 		state := v.guests[g.VMID].state
 		ofHA := state == guestOfHA && v.ready[g.Node] != ""
@@ -220,7 +220,7 @@ func (v *startRun) describeMissingGuest(g Guest) string {
 	case s.state == guestOfHA:
 		text += ", and HA has to start it"
 	case s.state == guestFailed && v.ranAtUnknownBoot(v.state, g):
-		text += ": " + whyUnsure
+		text += ": " + unknownStopReason
 	case s.state == guestFailed && s.tries > 0:
 		text += ": its start fails"
 	}
@@ -267,7 +267,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	// A node leaves the state when its files are removed, none of its guests waits, and no OSD flag is left to remove.
 	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool {
 		i := slices.Index(ready, n)
-		return i >= 0 && clean[i] && !v.guestsWait(n) && len(v.state.Flags) == 0
+		return i >= 0 && clean[i] && !v.hasWaitingGuests(n) && len(v.state.Flags) == 0
 	})
 	maps.DeleteFunc(v.state.Boots, func(n string, _ bootState) bool { return !slices.Contains(v.state.Nodes, n) })
 	if len(v.state.Nodes) > 0 {
@@ -280,7 +280,7 @@ func (v *startRun) finish(ctx context.Context) error {
 // were off, or would not start the unit that has to start the waiting guests. That unit cleans up later.
 func (v *startRun) cleanUpIfSafe(ctx context.Context, node string) (cleaned bool, err error) {
 	unit, _ := v.guestsUnitState(ctx, node)
-	bootsWithWaitingGuests := unit != "" && v.guestsWait(node)
+	bootsWithWaitingGuests := unit != "" && v.hasWaitingGuests(node)
 	if unit == "inactive" || bootsWithWaitingGuests {
 		return false, nil
 	}
@@ -290,13 +290,13 @@ func (v *startRun) cleanUpIfSafe(ctx context.Context, node string) (cleaned bool
 }
 
 // guestsWait reports whether a later start still has to start guests of a node.
-func (v *startRun) guestsWait(node string) bool {
+func (v *startRun) hasWaitingGuests(node string) bool {
 	if v.state.Boots[node] == bootInterrupted {
 		return true
 	}
 
 	finalStates := []guestState{guestDone, guestFailed, guestOfHA}
-	return slices.ContainsFunc(v.state.on(node), func(g Guest) bool { return !slices.Contains(finalStates, v.guests[g.VMID].state) })
+	return slices.ContainsFunc(v.state.guestsOn(node), func(g Guest) bool { return !slices.Contains(finalStates, v.guests[g.VMID].state) })
 }
 
 // guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and if it is not known.

@@ -9,10 +9,10 @@ import (
 )
 
 // whyBackup is what a guest waits for while a backup uses it.
-const whyBackup = "its backup"
+const backupWaitReason = "its backup"
 
 // updateGuest sets the state of a guest, without a look at its storages. It notes a guest that runs as started.
-func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now clusterNow) {
+func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now clusterSnapshot) {
 	if state, decided := v.stateBeforeStatus(g, *s, now); decided {
 		s.state = state
 		return
@@ -27,12 +27,12 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 		return
 	}
 
-	idle, _ := v.startedByBackup(ctx, current)
+	backupOnly, _ := v.startedByBackup(ctx, current)
 	_, begins := node.task(g.VMID, pve.TaskStartVM, pve.TaskStartContainer)
 	switch {
-	case idle:
+	case backupOnly:
 		s.state = guestBlocked
-		s.why = whyBackup
+		s.why = backupWaitReason
 	case begins || s.state == guestStopping: // it can still fail or stop
 		s.state = guestStarting
 	default:
@@ -46,7 +46,7 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 }
 
 // stateBeforeStatus returns the state of a guest if it does not depend on whether the guest runs.
-func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterNow) (state guestState, decided bool) {
+func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterSnapshot) (state guestState, decided bool) {
 	node := now.nodes[g.Node]
 	_, ran := v.state.Started[g.VMID]
 	listed := slices.Contains(v.state.Nodes, g.Node)
@@ -77,7 +77,7 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterNow) (sta
 }
 
 // stateOfStopped returns the state of a guest that is off, and for guestBlocked what it waits for.
-func (v *startRun) stateOfStopped(g Guest, s guestStart, now clusterNow) (state guestState, why string) {
+func (v *startRun) stateOfStopped(g Guest, s guestStart, now clusterSnapshot) (state guestState, why string) {
 	_, managed := now.managed[g.sid()]
 	switch {
 	case managed:
@@ -85,7 +85,7 @@ func (v *startRun) stateOfStopped(g Guest, s guestStart, now clusterNow) (state 
 	case v.ranAtUnknownBoot(v.state, g):
 		return guestFailed, ""
 	case s.locked:
-		return guestBlocked, whyBackup
+		return guestBlocked, backupWaitReason
 	case v.state.OnlyLateNodesLeft && !slices.Contains(v.state.Nodes, g.Node):
 		return guestFailed, ""
 	}

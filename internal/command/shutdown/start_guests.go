@@ -22,7 +22,7 @@ const (
 	guestStartTimeout = 30 * time.Minute // for a group of guests, with the pauses of their order
 	startTries        = 4
 	startPause        = 20 * time.Second // before the second try; each further pause is longer by this
-	readPatience      = 5 * time.Minute  // for a cluster with quorum whose guests cannot be listed
+	guestListTimeout  = 5 * time.Minute  // for a cluster with quorum whose guests cannot be listed
 )
 
 // A guestState says what a guest waits for.
@@ -42,20 +42,20 @@ const (
 
 // A guestStart is the start of one guest.
 type guestStart struct {
-	state     guestState
-	why       string // for guestBlocked and guestFailed
-	storages  []pve.Storage
-	read      bool // storages
-	boot      string
-	tries     int
-	tried     time.Time
-	refused   int       // tries whose request has failed; they do not show that the guest cannot start
-	refusal   error     // of the last of them
-	forced    bool      // it was tried although Ceph is not complete
-	locked    bool      // it is off, and a backup has its lock
-	byHA      bool      // it is off, and HA has to start it
-	failsOver bool      // its node is offline, and HA is about to give it another one
-	pressed   time.Time // its power button, in the state guestStopping
+	state            guestState
+	why              string // for guestBlocked and guestFailed
+	storages         []pve.Storage
+	storagesRead     bool // storages
+	boot             string
+	tries            int
+	tried            time.Time
+	refused          int       // tries whose request has failed; they do not show that the guest cannot start
+	refusal          error     // of the last of them
+	triedWithoutCeph bool      // it was tried although Ceph is not complete
+	locked           bool      // it is off, and a backup has its lock
+	byHA             bool      // it is off, and HA has to start it
+	failsOver        bool      // its node is offline, and HA is about to give it another one
+	pressed          time.Time // its power button, in the state guestStopping
 }
 
 // needsCeph reports whether the guest waits for the Ceph of this cluster.
@@ -72,7 +72,7 @@ func (v *startRun) startGuests(ctx context.Context) (err error) {
 		switch {
 		case mustEnd(ctx, err), err == errQuorumLost:
 			return err
-		case err != nil && v.Clock.Now().Sub(lastRead) > readPatience:
+		case err != nil && v.Clock.Now().Sub(lastRead) > guestListTimeout:
 			return err
 		case err != nil:
 			v.log.Progress("", wait.Line("the cluster to answer", err.Error()))
@@ -141,16 +141,16 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 func (v *startRun) finishStops(ctx context.Context) {
 	var due []Guest
 	for _, g := range v.state.Guests {
-		if s := v.guests[g.VMID]; s.state == guestStopping && v.Clock.Now().Sub(s.pressed) >= askAgain {
+		if s := v.guests[g.VMID]; s.state == guestStopping && v.Clock.Now().Sub(s.pressed) >= askInterval {
 			s.pressed = v.Clock.Now()
 			due = append(due, g)
 		}
 	}
-	_ = parallel.Each(due, func(g Guest) error { return v.pressAgain(ctx, g) }) // it reports no error
+	_ = parallel.Each(due, func(g Guest) error { return v.pressVMPowerButton(ctx, g) }) // it reports no error
 }
 
 // A clusterNow is what one round has read.
-type clusterNow struct {
+type clusterSnapshot struct {
 	guests   map[int]pve.Guest // up to 10 s old, except for their nodes
 	nodes    map[string]nodeState
 	managed  map[string]pve.HARequest // requested states of the guests that HA manages now
@@ -158,7 +158,7 @@ type clusterNow struct {
 	storages map[string]pve.Storage
 }
 
-func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) {
+func (v *startRun) readCluster(ctx context.Context) (now clusterSnapshot, err error) {
 	err = operation.Within(ctx, 2*answerTimeout, func(ctx context.Context) error {
 		api := v.Nodes.API(v.reader())
 		rows, err := pve.ReadResources(ctx, api)
@@ -188,7 +188,7 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 		return now, err
 	}
 
-	now.managed, now.ha, err = v.managed(ctx)
+	now.managed, now.ha, err = v.readManaged(ctx)
 	if err != nil {
 		return now, err
 	}
@@ -204,7 +204,7 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 
 // managed returns the requested states of the guests that HA manages now, and the state of HA. It notes the requests that a
 // person has changed.
-func (v *startRun) managed(ctx context.Context) (map[string]pve.HARequest, pve.HA, error) {
+func (v *startRun) readManaged(ctx context.Context) (map[string]pve.HARequest, pve.HA, error) {
 	mode, err := v.disarmMode(ctx)
 	if err != nil {
 		return nil, pve.HA{}, err
@@ -224,7 +224,7 @@ func (v *startRun) managed(ctx context.Context) (map[string]pve.HARequest, pve.H
 }
 
 // updateGuests sets the state of each guest.
-func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
+func (v *startRun) updateGuests(ctx context.Context, now clusterSnapshot) {
 	v.state.Guests = slices.DeleteFunc(v.state.Guests, func(g Guest) bool { return now.guests[g.VMID].Kind != g.Kind }) // removed
 	if v.state.Started == nil {
 		v.state.Started = map[int]string{}
@@ -277,7 +277,7 @@ func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages m
 		s := v.guests[g.VMID]
 		if slices.ContainsFunc(s.storages, pve.Storage.InOwnCeph) && !v.mayUseCeph(s) {
 			s.state = guestBlocked
-			s.why = "Ceph: " + cmp.Or(v.ceph.waits, "it was not read yet")
+			s.why = "Ceph: " + cmp.Or(v.ceph.waitReason, "it was not read yet")
 			continue
 		}
 		for _, storage := range s.storages {
@@ -306,7 +306,7 @@ func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages m
 // readGuestStorages reads, once, which shared storages a guest uses. If its configuration cannot be read, the guest is blocked.
 func (v *startRun) readGuestStorages(ctx context.Context, g Guest, storages map[string]pve.Storage) {
 	s := v.guests[g.VMID]
-	if s.read {
+	if s.storagesRead {
 		return
 	}
 
@@ -317,7 +317,7 @@ func (v *startRun) readGuestStorages(ctx context.Context, g Guest, storages map[
 		return
 	}
 
-	s.read = true
+	s.storagesRead = true
 	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
 		if storage := (pve.FailoverConfig{Storages: storages}).StorageOf(need); storage.IsShared() {
 			s.storages = append(s.storages, storage)
@@ -345,12 +345,12 @@ func (v *startRun) mayUseCeph(s *guestStart) bool {
 	if v.ceph.ceph == nil {
 		return false
 	}
-	lastTry := !s.forced && v.waited(storageTimeout)
-	return v.ceph.waits == "" || lastTry
+	lastTry := !s.triedWithoutCeph && v.hasWaited(storageTimeout)
+	return v.ceph.waitReason == "" || lastTry
 }
 
 // waited reports whether a time limit of the start is over.
-func (v *startRun) waited(limit time.Duration) bool {
+func (v *startRun) hasWaited(limit time.Duration) bool {
 	return v.skipsMissing() || v.Clock.Now().Sub(v.began) >= limit
 }
 
@@ -364,15 +364,15 @@ func (v *startRun) skipsMissing() bool {
 func (v *startRun) delaysLaterGuests(s *guestStart) bool {
 	switch s.state {
 	case guestStopping:
-		return !v.waited(stopTimeout)
+		return !v.hasWaited(stopTimeout)
 	case guestStarting:
 		return s.tries <= 1
 	case guestReady:
 		return s.tries == 0
 	case guestAway:
-		return !v.state.OnlyLateNodesLeft && !v.waited(orderTimeout)
+		return !v.state.OnlyLateNodesLeft && !v.hasWaited(orderTimeout)
 	}
-	cephUnread := v.ceph.ceph == nil && v.ceph.waits == ""
+	cephUnread := v.ceph.ceph == nil && v.ceph.waitReason == ""
 	return s.needsCeph() && cephUnread
 }
 
@@ -392,7 +392,7 @@ func (v *startRun) requestStarts(ctx context.Context) error {
 			s.state = guestStarting
 			s.tries++
 			s.tried = v.Clock.Now()
-			s.forced = v.ceph.waits != ""
+			s.triedWithoutCeph = v.ceph.waitReason != ""
 
 			b := batches[g.Node]
 			b.vmids = append(b.vmids, strconv.Itoa(g.VMID))
@@ -432,7 +432,7 @@ type startBatch struct {
 func (v *startRun) sendStartAll(ctx context.Context, node string, b startBatch) error {
 	params := pve.Params{"vms": strings.Join(b.vmids, ","), "force": true} // force includes guests without "Start at boot"
 	err := v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), params, nil)
-	if unanswered(err) || operation.Passing(err) {
+	if isUnanswered(err) || operation.Passing(err) {
 		for _, s := range b.starts {
 			s.refused++
 			s.refusal = err
@@ -463,7 +463,7 @@ func (v *startRun) nextWait() progress.Wait {
 
 	guest, blocked := v.firstGuestIn(guestBlocked)
 	lastTry := blocked != nil && blocked.needsCeph() && v.mayUseCeph(blocked)
-	awaitsStorage := blocked != nil && !v.waited(storageTimeout)
+	awaitsStorage := blocked != nil && !v.hasWaited(storageTimeout)
 
 	// Once the cluster runs again, a start waits only for its own node, and for Ceph only if OSD flags are left to remove.
 	needsAwayNodes := !v.state.OnlyLateNodesLeft || slices.Contains(away, v.here)
@@ -471,11 +471,11 @@ func (v *startRun) nextWait() progress.Wait {
 	needsCeph := !v.state.OnlyLateNodesLeft || len(v.state.Flags) > 0
 	switch {
 	case lastTry || awaitsStorage:
-		return progress.Wait{For: blocked.why + "; this delays " + guest.String(), Until: v.began.Add(storageTimeout), End: endBySkip}
-	case len(away) > 0 && !v.waited(nodeTimeout) && needsAwayNodes:
-		return progress.Wait{For: strings.Join(away, ", ") + " to start", Until: v.began.Add(nodeTimeout), End: endBySkip}
-	case cephIsSilent && !v.waited(storageTimeout) && needsCeph:
-		return progress.Wait{For: "Ceph: " + v.ceph.waits, Until: v.began.Add(storageTimeout), End: endBySkip}
+		return progress.Wait{For: blocked.why + "; this delays " + guest.String(), Until: v.began.Add(storageTimeout), End: skipHint}
+	case len(away) > 0 && !v.hasWaited(nodeTimeout) && needsAwayNodes:
+		return progress.Wait{For: strings.Join(away, ", ") + " to start", Until: v.began.Add(nodeTimeout), End: skipHint}
+	case cephIsSilent && !v.hasWaited(storageTimeout) && needsCeph:
+		return progress.Wait{For: "Ceph: " + v.ceph.waitReason, Until: v.began.Add(storageTimeout), End: skipHint}
 	}
 
 	if g, s := v.firstGuestIn(guestReady, guestRetry); s != nil {

@@ -20,11 +20,11 @@ func (s savedState) shouldRunInHA(sid string) bool {
 }
 
 // addHAGuests adds the guests that HA has to start, and that the shutdown has not seen running, as after a crash of their node.
-func (v *startRun) addHAGuests(now clusterNow) {
+func (v *startRun) addHAGuests(now clusterSnapshot) {
 	for _, vmid := range slices.Sorted(maps.Keys(now.guests)) {
 		g := now.guests[vmid]
 		if v.state.shouldRunInHA(g.SID()) && now.managed[g.SID()] == pve.HARequestStarted && !v.state.hasGuest(vmid) {
-			v.state.put(newGuest(g))
+			v.state.putGuest(newGuest(g))
 		}
 	}
 }
@@ -42,7 +42,7 @@ const failoverTimeout = 5 * time.Minute
 
 // awaitsFence reports whether a guest has to run, and HA has not fenced its offline node yet. A guest that stays in the state
 // recovery has no other node.
-func (v *startRun) awaitsFence(g Guest, now clusterNow) bool {
+func (v *startRun) awaitsFence(g Guest, now clusterSnapshot) bool {
 	s, _ := now.ha.Service(g.sid())
 	isStuck := s.State == pve.HAServiceRecovery || s.State == pve.HAServiceError
 
@@ -64,7 +64,7 @@ func (v *startRun) awaitFailover(ctx context.Context) error {
 		return nil
 	}
 
-	w := progress.Wait{For: "HA to recover the guests of offline nodes", Until: v.Clock.Now().Add(failoverTimeout), End: endBySkip}
+	w := progress.Wait{For: "HA to recover the guests of offline nodes", Until: v.Clock.Now().Add(failoverTimeout), End: skipHint}
 	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		if err := v.startReadyGuests(ctx); err != nil {
 			return false, "", err

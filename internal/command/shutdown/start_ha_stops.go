@@ -88,7 +88,7 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 // A master cannot finish a disarm while a resource is in recovery or migrates. Until then, it neither drops commands nor removes
 // ignored resources (PVE::HA::Manager). So it is armed first. It does not run the command of an ignored resource.
 func (v *startRun) awaitHAStops(ctx context.Context) error {
-	w := progress.Wait{For: "an HA master to drop the commands of the shutdown", Until: v.Clock.Now().Add(haTimeout), End: endByCRM}
+	w := progress.Wait{For: "an HA master to drop the commands of the shutdown", Until: v.Clock.Now().Add(haTimeout), End: crmHint}
 	asked := false
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		v.findReader(ctx)
@@ -109,7 +109,7 @@ func (v *startRun) awaitHAStops(ctx context.Context) error {
 }
 
 // stoppedByHA reports whether HA is carrying out a stop of a guest that has to run. HA starts it again only after that.
-func (v *startRun) stoppedByHA(g Guest, now clusterNow) bool {
+func (v *startRun) stoppedByHA(g Guest, now clusterSnapshot) bool {
 	s, _ := now.ha.Service(g.sid())
 	return s.State == pve.HAServiceRequestStop && now.managed[s.SID] != "" && v.state.shouldRunInHA(s.SID)
 }

@@ -12,7 +12,7 @@ import (
 
 // removeBackupLocks unlocks the guests whose backup has ended and has left its lock, as one does that is cancelled while /etc/pve
 // cannot be written. The task startall does the same (PVE::API2::Nodes), but a node without a guest to start gets no such task.
-func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
+func (v *startRun) removeBackupLocks(ctx context.Context, now clusterSnapshot) {
 	earlierProblems := v.stillLocked
 	v.stillLocked = nil
 	for _, node := range v.readyNodes() {

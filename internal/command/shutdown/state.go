@@ -178,16 +178,16 @@ func (s *savedState) noteDisabled(v pve.HAService) {
 func (s savedState) hasCeph() bool { return s.Ceph || len(s.Flags) > 0 }
 
 // index is the place of a guest, or -1.
-func (s savedState) index(vmid int) int {
+func (s savedState) guestIndex(vmid int) int {
 	return slices.IndexFunc(s.Guests, func(g Guest) bool { return g.VMID == vmid })
 }
 
-func (s savedState) hasGuest(vmid int) bool { return s.index(vmid) >= 0 }
+func (s savedState) hasGuest(vmid int) bool { return s.guestIndex(vmid) >= 0 }
 
 // put adds a guest that has to start, or replaces it.
-func (s *savedState) put(g Guest) {
+func (s *savedState) putGuest(g Guest) {
 	delete(s.Started, g.VMID)
-	if i := s.index(g.VMID); i >= 0 {
+	if i := s.guestIndex(g.VMID); i >= 0 {
 		s.Guests[i] = g
 	} else {
 		s.Guests = append(s.Guests, g)
@@ -195,7 +195,7 @@ func (s *savedState) put(g Guest) {
 }
 
 // on returns the guests of a node.
-func (s savedState) on(node string) []Guest {
+func (s savedState) guestsOn(node string) []Guest {
 	return slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.Node != node })
 }
 
@@ -228,7 +228,7 @@ func (s *savedState) merge(node string, other savedState) {
 	s.Nodes = union(s.Nodes, []string{node})
 	s.keepBoots(other, node)
 	for _, g := range other.Guests {
-		s.put(g)
+		s.putGuest(g)
 	}
 }
 
@@ -247,7 +247,7 @@ func (s *savedState) resetFor(next savedState) {
 	s.keepBoots(old, old.Nodes...)
 	for _, g := range old.Guests {
 		if _, ran := old.Started[g.VMID]; !ran && slices.Contains(old.Nodes, g.Node) {
-			s.put(g)
+			s.putGuest(g)
 		}
 	}
 }

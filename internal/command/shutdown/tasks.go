@@ -62,7 +62,7 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 		}
 		return true
 	}
-	if err = v.awaitTasks(ctx, min(killTime, v.timeLeft()/4), ended); errors.Is(err, wait.ErrTimeout) {
+	if err = v.awaitTasks(ctx, min(forceStopTime, v.timeLeft()/4), ended); errors.Is(err, wait.ErrTimeout) {
 		v.warn(err)
 		return nil
 	}
@@ -103,7 +103,7 @@ func (v *shutdownRun) awaitTasks(ctx context.Context, limit time.Duration, giveU
 		return nil
 	}
 
-	w := v.until("running tasks, such as "+tasks[0].String(), limit)
+	w := v.newWait("running tasks, such as "+tasks[0].String(), limit)
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		if err := v.refresh(ctx); err != nil {
 			return false, "", err

@@ -44,7 +44,7 @@ func (r request) following(last request, now time.Time) request {
 	case r.Off && last.isStopping():
 		r.Since = last.Since
 		if last.End.IsZero() || last.End.After(now) {
-			r = r.with(last)
+			r = r.combinedWith(last)
 		}
 	}
 	r.At = laterThan(last.At, r.At)
@@ -77,11 +77,11 @@ func (s *session) setPhase(ctx context.Context, to phase, applies func(request) 
 // mergeOwnRequest adds what this process has asked for to a request that was made at the same time.
 func (s *session) mergeOwnRequest(ctx context.Context, asked request) {
 	lacksSomething := func(r request) bool {
-		both := r.with(asked)
+		both := r.combinedWith(asked)
 		differs := !both.End.Equal(r.End) || len(both.Stay) != len(r.Stay)
 		return r.isStopping() && differs
 	}
-	s.updateRequest(ctx, lacksSomething, func(r request) request { return r.with(asked) })
+	s.updateRequest(ctx, lacksSomething, func(r request) request { return r.combinedWith(asked) })
 }
 
 // holdAfterInterrupt keeps the nodes from continuing the shutdown, if the process with this ID has made the newest request.
@@ -93,17 +93,17 @@ func (s *session) holdAfterInterrupt(ctx context.Context, id string) {
 		return
 	}
 	s.exchange(ctx, s.answering(), withholdDone)
-	s.setPhase(ctx, held, func(r request) bool { return r.ID == id })
+	s.setPhase(ctx, phaseHeld, func(r request) bool { return r.ID == id })
 }
 
 // holdAfterError stops a shutdown that has no time limit.
 func (v *shutdownRun) holdAfterError(ctx context.Context) {
-	v.setPhase(ctx, held, func(r request) bool { return r.End.IsZero() })
+	v.setPhase(ctx, phaseHeld, func(r request) bool { return r.End.IsZero() })
 }
 
 // markDone tells the nodes to go off.
 func (v *shutdownRun) markDone(ctx context.Context) {
-	v.setPhase(ctx, done, func(request) bool { return true })
+	v.setPhase(ctx, phaseDone, func(request) bool { return true })
 }
 
 // requestOnAfterBoot replaces the request of a shutdown that is done, unless a newer one has come.

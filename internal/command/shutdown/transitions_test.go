@@ -21,7 +21,7 @@ func TestRequestAfterAnotherOne(t *testing.T) {
 		{name: "a start from a wrong clock does not", last: request{At: soon}},
 		{name: "a running shutdown keeps its limit", last: request{Off: true, End: soon}, end: soon},
 		{name: "a limit that has passed is dropped", last: request{Off: true, End: past}},
-		{name: "a held shutdown has no limit to keep", last: request{Off: true, Phase: held, End: soon}},
+		{name: "a held shutdown has no limit to keep", last: request{Off: true, Phase: phaseHeld, End: soon}},
 	} {
 		if got := tt.last.overrules(asked, now); got != tt.overruled {
 			t.Errorf("%s: overruled is %v", tt.name, got)

@@ -39,15 +39,15 @@ type request struct {
 type phase string
 
 const (
-	held phase = "held" // a person or an error has stopped the shutdown
-	done phase = "done" // the nodes were told to go off
+	phaseHeld phase = "held" // a person or an error has stopped the shutdown
+	phaseDone phase = "done" // the nodes were told to go off
 )
 
 // isStopping reports whether a shutdown has to run.
 func (r request) isStopping() bool { return r.Off && r.Phase == "" }
 
 // with returns the request with the time limit of another one if that is earlier, and with the nodes that stay on for both.
-func (r request) with(o request) request {
+func (r request) combinedWith(o request) request {
 	otherEndsFirst := r.End.IsZero() || o.End.Before(r.End)
 	if !o.End.IsZero() && otherEndsFirst {
 		r.End = o.End
@@ -90,7 +90,7 @@ type worker struct {
 }
 
 // newer reports whether w replaces o.
-func (w worker) newer(o worker) bool {
+func (w worker) isNewerThan(o worker) bool {
 	switch {
 	case !w.Since.Equal(o.Since):
 		return w.Since.After(o.Since)
@@ -101,10 +101,10 @@ func (w worker) newer(o worker) bool {
 }
 
 // sameAs reports whether o is a recent copy of w.
-func (w worker) sameAs(o worker) bool {
+func (w worker) hasRecentCopy(o worker) bool {
 	sameWorker := w.ID == o.ID && w.Since.Equal(o.Since)
 	sameProgress := w.PoweringOff == o.PoweringOff && w.Ended == o.Ended
-	return sameWorker && sameProgress && w.Alive.Sub(o.Alive) < heartbeat
+	return sameWorker && sameProgress && w.Alive.Sub(o.Alive) < heartbeatInterval
 }
 
 // A nodeCopy is what one node has. Each of its files is such an object with one field.
@@ -166,11 +166,11 @@ func (s *session) exchange(ctx context.Context, names []string, rule doneRule) {
 			return nil, err
 		}
 
-		if known.Worker.ID == s.id && known.Worker.newer(c.Worker) && !known.Worker.sameAs(c.Worker) {
+		if known.Worker.ID == s.id && known.Worker.isNewerThan(c.Worker) && !known.Worker.hasRecentCopy(c.Worker) {
 			s.writeCopy(ctx, node, workerFile, nodeCopy{Worker: known.Worker})
 		}
 		hasSameRequest := c.Request.ID == known.Request.ID
-		mayWrite := known.Request.Phase != done || rule == announceDone || hasSameRequest
+		mayWrite := known.Request.Phase != phaseDone || rule == announceDone || hasSameRequest
 		if known.Request.At.After(c.Request.At) && mayWrite {
 			s.writeCopy(ctx, node, requestFile, nodeCopy{Request: known.Request})
 			c.Request = known.Request
@@ -216,17 +216,17 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	for i, c := range copies {
 		if c == nil {
 			last := s.peers[names[i]]
-			off := last.off && names[i] == s.here // the node of this process has not booted
-			s.peers[names[i]] = peer{failed: now, boot: last.boot, off: off}
+			off := last.hasOffRequest && names[i] == s.here // the node of this process has not booted
+			s.peers[names[i]] = peer{failed: now, boot: last.boot, hasOffRequest: off}
 			continue
 		}
 
-		s.peers[names[i]] = peer{answers: true, boot: c.boot, off: c.Request.Off}
+		s.peers[names[i]] = peer{answers: true, boot: c.boot, hasOffRequest: c.Request.Off}
 		if c.Request.At.After(s.known.Request.At) {
 			s.known.Request = c.Request
 		}
 
-		if c.Worker.newer(s.known.Worker) {
+		if c.Worker.isNewerThan(s.known.Worker) {
 			s.known.Worker = c.Worker
 			s.workerSeen = now
 
@@ -235,7 +235,7 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 			workerNode := slices.Index(names, c.Worker.Node)
 			nodeIsGone := workerNode >= 0 && copies[workerNode] == nil
 			goneAtFirstRead := isFirstRead && nodeIsGone && c.Worker.Alive.Before(now)
-			if goneAtFirstRead || now.Sub(c.Worker.Alive) > 3*workerSilence {
+			if goneAtFirstRead || now.Sub(c.Worker.Alive) > 3*workerTimeout {
 				s.workerSeen = c.Worker.Alive
 			}
 		}
@@ -244,17 +244,17 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 
 // exchangeWithAll exchanges the copies with all nodes. One that did not answer is asked less often, because that takes seconds.
 func (s *session) exchangeWithAll(ctx context.Context) {
-	hurries := s.hurries()
+	urgent := s.isUrgent()
 	s.mu.Lock()
 	var names []string
 	for _, n := range s.Names {
 		_, online := s.members.Has(n)
-		pause := peerRetry // after an exchange in which the node did not answer
+		pause := peerRetryInterval // after an exchange in which the node did not answer
 		switch {
-		case n == s.here, online && !hurries:
+		case n == s.here, online && !urgent:
 			pause = 0
 		case online:
-			pause = memberRetry
+			pause = memberRetryInterval
 		}
 		if pause == 0 || !s.Clock.Now().Before(s.peers[n].failed.Add(pause)) {
 			names = append(names, n)
