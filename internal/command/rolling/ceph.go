@@ -13,7 +13,7 @@ import (
 // setNoout keeps Ceph from copying the data of the node to other nodes during the reboot.
 func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 	switch {
-	case v.noout && s.Ceph.HasNoout():
+	case v.ownsNoout && s.Ceph.HasNoout():
 		return nil
 	case s.Ceph.HasNoout():
 		return v.adoptNoout(ctx, s)
@@ -21,7 +21,7 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 		return nil
 	}
 	v.log.Change(v.Node, "set the OSD flag noout")
-	v.noout = true // also after an error, because only the reply can be lost
+	v.ownsNoout = true // also after an error, because only the reply can be lost
 	if err := v.save(ctx); err != nil {
 		return err
 	}
@@ -32,10 +32,10 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 // releases have not: then it does if they have left the node in maintenance mode.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 	isSet := s.Ceph.HasNoout()
-	v.noout = isSet && v.claimsNoout()
+	v.ownsNoout = isSet && v.claimsNoout()
 
 	const note = "the OSD flag noout was already set before the update, and stays set"
-	if isSet && !v.noout && !slices.Contains(v.Notes, note) {
+	if isSet && !v.ownsNoout && !slices.Contains(v.Notes, note) {
 		v.Notes = append(v.Notes, note)
 	}
 	return nil
@@ -45,12 +45,12 @@ func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 // the flag. Early releases saved no record of the node, so the flag counts as theirs if they left the node in maintenance mode.
 func (v *nodeRun) claimsNoout() bool {
 	resumedWithoutRecord := v.Resumed && v.earlier == nil
-	return v.noout || resumedWithoutRecord
+	return v.ownsNoout || resumedWithoutRecord
 }
 
 // unsetNoout removes the flag if it belongs to this update.
 func (v *nodeRun) unsetNoout(ctx context.Context, s cluster.State) error {
-	if !v.noout {
+	if !v.ownsNoout {
 		return nil
 	}
 	v.log.Change(v.Node, "remove the OSD flag noout")
@@ -58,7 +58,7 @@ func (v *nodeRun) unsetNoout(ctx context.Context, s cluster.State) error {
 		return err
 	}
 
-	v.noout = false // a person can set the flag while the guests move back
+	v.ownsNoout = false // a person can set the flag while the guests move back
 	return v.saveOwnership(ctx)
 }
 
@@ -71,7 +71,7 @@ func (v *nodeRun) writeNoout(ctx context.Context, s cluster.State, on bool) erro
 func (v *nodeRun) waitCeph(ctx context.Context, _ cluster.State) error {
 	recovered := false
 	recoveredTwice := func(_ context.Context, s cluster.State) (bool, string, error) {
-		missing := notRecovered(s, v.Node, v.accept()).String()
+		missing := notRecovered(s, v.Node, v.acceptedRisks()).String()
 		recoveredBefore := recovered
 		recovered = missing == ""
 		done := recoveredBefore && recovered
@@ -80,7 +80,7 @@ func (v *nodeRun) waitCeph(ctx context.Context, _ cluster.State) error {
 		}
 		return done, missing, nil
 	}
-	return v.shown().WaitState(ctx, "Ceph to recover after the update of "+v.Node, recoveryEvery, recoveryLimit, recoveredTwice)
+	return v.clusterWithLog().WaitState(ctx, "Ceph to recover after the update of "+v.Node, recoveryInterval, recoveryLimit, recoveredTwice)
 }
 
 // noteCephWarnings notes the health checks of Ceph that the update does not wait for.

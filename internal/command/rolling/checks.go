@@ -18,7 +18,7 @@ import (
 
 // checkAll refreshes the package lists of the nodes, and refuses the update if one of them cannot be updated.
 func (r *rollingRun) checkAll(ctx context.Context) error {
-	s, err := steadyState(ctx, r.c)
+	s, err := readStateWithRetry(ctx, r.c)
 	if err != nil {
 		return err
 	}
@@ -44,14 +44,14 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 	// After a change by this update, the first node waits until the cluster has calmed down.
 	check := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, r.saved)
-		mustWait := !r.plan.OK() && r.changed()
+		mustWait := !r.plan.OK() && r.hasChanged()
 		return err == nil && !mustWait, strings.Join(r.plan.obstacles(), "; "), err
 	}
-	limit := steadyLimit
-	if r.changed() {
+	limit := readStateLimit
+	if r.hasChanged() {
 		limit = checkLimit
 	}
-	if err := r.c.ShownIn(log, "").WaitState(ctx, "the checks of all nodes to succeed", recoveryEvery, limit, check); err != nil {
+	if err := r.c.ShownIn(log, "").WaitState(ctx, "the checks of all nodes to succeed", recoveryInterval, limit, check); err != nil {
 		return err
 	}
 
@@ -111,7 +111,7 @@ func planNodes(
 		left = without(left, next.Node)
 		v := &nodeRun{NodeUpdate: next, c: c, update: u}
 		continues = continues || next.Resumed
-		if err := v.planNode(ctx, s, r.unchanged(), continues); err != nil {
+		if err := v.planNode(ctx, s, r.isUnchanged(), continues); err != nil {
 			return r, err
 		}
 		r.Nodes = append(r.Nodes, *v.NodeUpdate)

@@ -45,7 +45,7 @@ func refreshLocked(ctx context.Context, c *operation.Cluster, names []string) er
 // WithoutReboot returns the nodes that do not reboot according to a plan, for Update.NoReboot.
 func (r *Report) WithoutReboot() (names []string) {
 	for _, n := range r.Nodes {
-		if !n.Reboot && !n.unread() {
+		if !n.Reboot && !n.isUnread() {
 			names = append(names, n.Node)
 		}
 	}

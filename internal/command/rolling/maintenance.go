@@ -19,7 +19,7 @@ func leftInMaintenance(ctx context.Context, c *operation.Cluster, s cluster.Stat
 	}
 
 	h, err := readHost(ctx, c, node)
-	return h.started != "", err
+	return h.startedBootID != "", err
 }
 
 // inOthersMaintenance reports whether the node is in a maintenance that this update has not requested.

@@ -23,21 +23,21 @@ import (
 // A nodeRun is the update of one node. Its steps can be repeated after an interrupt: a step that is done already has no
 // effect.
 type nodeRun struct {
-	*NodeUpdate // the result so far
-	c           *operation.Cluster
-	update      Update
-	log         *operation.EventLog
-	checkLimit  time.Duration // until the checks have to succeed
-	touched     bool          // this run or an interrupted one has changed the node
-	evacuated   bool          // this run has requested maintenance mode
-	noout       bool          // the OSD flag noout belongs to this update, which has to remove it
-	fresh       bool          // its package lists were just refreshed
-	saved       *savedUpdate
-	earlier     *savedNode // of an interrupted run; nil if that has not saved this node
-	sameJob     bool       // that run belongs to this job
-	rebooted    bool       // by that run, after the installation
-	began       time.Time
-	notStarted  []string // guests that the reboot has stopped and that do not run, a sentence each
+	*NodeUpdate   // the result so far
+	c             *operation.Cluster
+	update        Update
+	log           *operation.EventLog
+	checkLimit    time.Duration // until the checks have to succeed
+	touched       bool          // this run or an interrupted one has changed the node
+	evacuated     bool          // this run has requested maintenance mode
+	ownsNoout     bool          // the OSD flag noout belongs to this update, which has to remove it
+	listsAreFresh bool          // its package lists were just refreshed
+	saved         *savedUpdate
+	earlier       *savedNode // of an interrupted run; nil if that has not saved this node
+	sameJob       bool       // that run belongs to this job
+	rebooted      bool       // by that run, after the installation
+	began         time.Time
+	notStarted    []string // guests that the reboot has stopped and that do not run, a sentence each
 }
 
 // run chooses the steps that the node needs, and carries them out.
@@ -46,12 +46,12 @@ func (v *nodeRun) run(ctx context.Context) error {
 	if v.sameJob {
 		v.began = v.earlier.Began
 	}
-	v.noout = v.earlier != nil && v.earlier.Noout && v.Resumed
+	v.ownsNoout = v.earlier != nil && v.earlier.Noout && v.Resumed
 	if err := v.begin(ctx); err != nil {
-		return v.failed(ctx, err)
+		return v.describeFailure(ctx, err)
 	}
 
-	hasUnfinishedUpgrade := v.started != "" && !v.Resumed
+	hasUnfinishedUpgrade := v.startedBootID != "" && !v.Resumed
 	needsUpdate := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || hasUnfinishedUpgrade
 	hasWork := needsUpdate && !v.rebooted
 	if !hasWork && !v.Resumed {
@@ -61,10 +61,10 @@ func (v *nodeRun) run(ctx context.Context) error {
 		return nil
 	}
 
-	err := v.do(ctx, v.steps(hasWork)...)
+	err := v.runSteps(ctx, v.steps(hasWork)...)
 	*v.NodeUpdate = v.result()
 	if err != nil {
-		return v.failed(ctx, err)
+		return v.describeFailure(ctx, err)
 	}
 
 	v.Done = true
@@ -83,10 +83,10 @@ func (v *nodeRun) steps(hasWork bool) []nodeStep {
 	case !hasWork:
 		steps = []nodeStep{v.adoptNoout}
 	case v.Resumed || v.update.willReboot(v.Node, v.Host, v.Resumed):
-		steps = []nodeStep{v.adoptNoout, v.check, v.remember, v.enterMaintenance, v.setNoout, v.check, v.upgrade, v.reboot}
+		steps = []nodeStep{v.adoptNoout, v.check, v.saveRunningGuests, v.enterMaintenance, v.setNoout, v.check, v.upgrade, v.reboot}
 	default:
 		// No reboot is expected, so the guests stay. If the node needs one after all, the step reboot moves them away first.
-		steps = []nodeStep{v.check, v.remember, v.upgrade, v.reboot}
+		steps = []nodeStep{v.check, v.saveRunningGuests, v.upgrade, v.reboot}
 	}
 	return append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
 }
@@ -116,7 +116,7 @@ func (v *nodeRun) result() NodeUpdate {
 
 // save saves the state of the node before a change.
 func (v *nodeRun) save(ctx context.Context) error {
-	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.noout, Maintenance: new(v.ownsMaintenance)}
+	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.ownsNoout, Maintenance: new(v.ownsMaintenance)}
 	return v.saved.save(ctx, v.c)
 }
 
@@ -127,16 +127,16 @@ func (v *nodeRun) saveOwnership(ctx context.Context) error {
 		return v.save(ctx)
 	}
 
-	n.Noout = v.noout
+	n.Noout = v.ownsNoout
 	n.Maintenance = new(v.ownsMaintenance)
 	return v.saved.save(ctx, v.c)
 }
 
 // shown returns the cluster for a wait that belongs to this node.
-func (v *nodeRun) shown() *operation.Cluster { return v.c.ShownIn(v.log, v.Node) }
+func (v *nodeRun) clusterWithLog() *operation.Cluster { return v.c.ShownIn(v.log, v.Node) }
 
 // remember saves which guests run.
-func (v *nodeRun) remember(ctx context.Context, _ cluster.State) error {
+func (v *nodeRun) saveRunningGuests(ctx context.Context, _ cluster.State) error {
 	read := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		running, err := operation.RunningGuests(ctx, v.c, s)
 		if err != nil {
@@ -146,16 +146,16 @@ func (v *nodeRun) remember(ctx context.Context, _ cluster.State) error {
 		v.saved.Ran = operation.Union(v.saved.Ran, ids)
 		return err == nil, "", err
 	}
-	if err := v.shown().WaitState(ctx, "the list of running guests", operation.PollEvery, steadyLimit, read); err != nil {
+	if err := v.clusterWithLog().WaitState(ctx, "the list of running guests", operation.PollEvery, readStateLimit, read); err != nil {
 		return err
 	}
 	return v.save(ctx)
 }
 
 // do carries out steps. Each one gets a new state.
-func (v *nodeRun) do(ctx context.Context, steps ...nodeStep) error {
+func (v *nodeRun) runSteps(ctx context.Context, steps ...nodeStep) error {
 	for _, step := range steps {
-		s, err := steadyState(ctx, v.c)
+		s, err := readStateWithRetry(ctx, v.c)
 		if err == nil {
 			err = cmp.Or(step(ctx, s), ctx.Err())
 		}
@@ -197,7 +197,7 @@ func (v *nodeRun) hasRebooted(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	h, err := readHost(ctx, v.c, v.Node)
-	if err != nil || h.started == h.bootID {
+	if err != nil || h.startedBootID == h.bootID {
 		return false, err
 	}
 	isOutdated := h.hasUpdates() || h.Kernel != h.Boots
@@ -213,7 +213,7 @@ func (v *nodeRun) hasRebooted(ctx context.Context) (bool, error) {
 
 // refresh updates the package lists, and reads the updates.
 func (v *nodeRun) refresh(ctx context.Context) (err error) {
-	if !v.fresh {
+	if !v.listsAreFresh {
 		v.log.Progress(v.Node, "refresh the package lists")
 		defer v.c.Waiting(progress.Wait{For: "the package lists of " + v.Node, Until: v.c.Clock.Now().Add(operation.TaskLimit)})()
 		if err = refreshLists(ctx, v.c, v.Node, v.log.Reporter); err != nil {
@@ -226,7 +226,7 @@ func (v *nodeRun) refresh(ctx context.Context) (err error) {
 
 // reasons are the reasons why the node cannot be updated now.
 func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reasons, error) {
-	reasons, err := v.c.LossReasons(ctx, s, v.Node, v.accept()...)
+	reasons, err := v.c.LossReasons(ctx, s, v.Node, v.acceptedRisks()...)
 	if err != nil {
 		return nil, err
 	}
@@ -239,7 +239,9 @@ func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reaso
 }
 
 // accept are the accepted risks, and OSD flags: this update sets one itself.
-func (v *nodeRun) accept() []string { return append([]string{cluster.FlagsCheck}, v.update.Accept...) }
+func (v *nodeRun) acceptedRisks() []string {
+	return append([]string{cluster.FlagsCheck}, v.update.Accept...)
+}
 
 // check waits until the node can be updated.
 func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
@@ -249,7 +251,7 @@ func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
 		text := reasons.String()
 		return err == nil && text == "", text, err
 	}
-	err := v.shown().WaitState(ctx, "the cluster to survive the loss of "+v.Node, recoveryEvery, v.checkLimit, tolerates)
+	err := v.clusterWithLog().WaitState(ctx, "the cluster to survive the loss of "+v.Node, recoveryInterval, v.checkLimit, tolerates)
 	if errors.Is(err, wait.ErrTimeout) && len(reasons) > 0 {
 		return operation.Refuse("update "+v.Node, reasons)
 	}
@@ -259,14 +261,14 @@ func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
 // upgrade installs the updates. After an interrupt, it first waits for apt, because packages would be half installed.
 func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 	v.touched = true
-	if v.Resumed || v.started != "" {
+	if v.Resumed || v.startedBootID != "" {
 		if err := v.finishPackages(ctx); err != nil {
 			return err
 		}
 	}
 
 	// Record the current boot ID. A resumed run with nothing to install keeps the old one, which shows whether the node has rebooted.
-	if v.hasUpdates() || v.started == "" || !v.Resumed {
+	if v.hasUpdates() || v.startedBootID == "" || !v.Resumed {
 		if err := v.c.Run(ctx, v.Node, nodes.WriteFile(startedFile, "0644", []byte(v.bootID+"\n"))); err != nil {
 			return err
 		}
@@ -297,7 +299,7 @@ func (v *nodeRun) finishPackages(ctx context.Context) error {
 		return ok && strings.Contains(failed.Stderr, "locked by another process")
 	}
 	poll := wait.Poll{
-		Clock: v.c.Clock, What: "another apt or dpkg on " + v.Node, Every: recoveryEvery, Limit: upgradeLimit,
+		Clock: v.c.Clock, What: "another apt or dpkg on " + v.Node, Every: recoveryInterval, Limit: upgradeLimit,
 		Again: locked, Show: v.log.ShowWait(v.Node),
 	}
 	defer v.c.Waiting(progress.Wait{For: poll.What, Until: v.c.Clock.Now().Add(poll.Limit)})()
@@ -326,7 +328,7 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	v.Boots = h.Boots
 
 	// The upgrade has taken time, in which a guest may have started on the node, or another node may have failed.
-	if err := v.do(ctx, v.enterMaintenance, v.setNoout, v.check, v.prepareReboot); err != nil {
+	if err := v.runSteps(ctx, v.enterMaintenance, v.setNoout, v.check, v.prepareReboot); err != nil {
 		return err
 	}
 	if err := v.save(ctx); err != nil {
@@ -359,7 +361,7 @@ func (v *nodeRun) announceOwnReboot() {
 	if v.ownsMaintenance {
 		undo = append(undo, "`quorate maintenance disable "+v.Node+" --force`")
 	}
-	if v.noout {
+	if v.ownsNoout {
 		undo = append(undo, "`ceph osd unset noout`")
 	}
 
@@ -441,7 +443,7 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 		}
 		return online, state, nil
 	}
-	return v.shown().WaitState(ctx, what, operation.PollEvery, rebootLimit, back, v.Node)
+	return v.clusterWithLog().WaitState(ctx, what, operation.PollEvery, rebootLimit, back, v.Node)
 }
 
 // markFinished records that the node needs no further run.
@@ -451,7 +453,7 @@ func (v *nodeRun) markFinished(ctx context.Context) error {
 }
 
 // failed adds the state of the node and the next step to an error.
-func (v *nodeRun) failed(ctx context.Context, err error) error {
+func (v *nodeRun) describeFailure(ctx context.Context, err error) error {
 	if !v.touched {
 		return err
 	}

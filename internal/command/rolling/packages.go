@@ -21,13 +21,13 @@ type Package struct {
 
 // A Host are the packages and kernels of a node.
 type Host struct {
-	Updates []Package `json:"updates"`
-	Removes []string  `json:"removes,omitempty"` // packages that the update would remove
-	Kernel  string    `json:"kernel"`            // that runs
-	Boots   string    `json:"boots"`             // that runs after the next reboot, without the updates
-	pinned  bool      // updates do not change Boots
-	bootID  string
-	started string // boot ID at the start of an update that has not ended, "" if there is none
+	Updates       []Package `json:"updates"`
+	Removes       []string  `json:"removes,omitempty"` // packages that the update would remove
+	Kernel        string    `json:"kernel"`            // that runs
+	Boots         string    `json:"boots"`             // that runs after the next reboot, without the updates
+	pinned        bool      // updates do not change Boots
+	bootID        string
+	startedBootID string // boot ID at the start of an update that has not ended, "" if there is none
 }
 
 // startedFile contains the boot ID of a node at the start of its update. It shows to the next run whether an interrupted one
@@ -50,7 +50,7 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 		{into: &boot, command: nodes.Query("ls", "/boot")},
 		{into: &pinned, command: nodes.ReadFile(pinFile), optionalFile: pinFile},
 		{into: &h.bootID, command: nodes.BootID()},
-		{into: &h.started, command: nodes.ReadFile(startedFile), optionalFile: startedFile},
+		{into: &h.startedBootID, command: nodes.ReadFile(startedFile), optionalFile: startedFile},
 	}
 	for _, r := range reads {
 		out, err := nodes.Run(ctx, c.Nodes.Shell(node), r.command)
@@ -68,13 +68,13 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 }
 
 // unread reports whether the node was not read, because it is offline.
-func (h Host) unread() bool { return h.Kernel == "" }
+func (h Host) isUnread() bool { return h.Kernel == "" }
 
 // hasUpdates reports whether apt would change packages.
 func (h Host) hasUpdates() bool { return len(h.Updates)+len(h.Removes) > 0 }
 
 // newKernel reports whether the update installs a kernel that the next boot starts.
-func (h Host) newKernel() bool {
+func (h Host) installsKernel() bool {
 	return !h.pinned && slices.ContainsFunc(h.Updates, func(p Package) bool {
 		isSignedKernel := strings.HasSuffix(p.Name, "-pve-signed")
 		isNewUnsignedKernel := strings.HasSuffix(p.Name, "-pve") && p.From == ""
@@ -83,14 +83,14 @@ func (h Host) newKernel() bool {
 }
 
 // required are packages that a node needs. apt wants to remove them if its repositories are wrong.
-var required = []string{
+var requiredPackages = []string{
 	"proxmox-ve", "pve-manager", "pve-cluster", "corosync", "pve-ha-manager", "qemu-server", "pve-qemu-kvm",
 	"ceph", "ceph-mon", "ceph-osd",
 }
 
 // reasons are the reasons why the node must not be updated.
 func (h Host) reasons(node string) operation.Reasons {
-	lost := slices.DeleteFunc(slices.Clone(h.Removes), func(p string) bool { return !slices.Contains(required, p) })
+	lost := slices.DeleteFunc(slices.Clone(h.Removes), func(p string) bool { return !slices.Contains(requiredPackages, p) })
 	reasons := h.majorReasons(node)
 	if len(lost) > 0 {
 		reasons.Add(operation.PackagesWouldBeRemoved,

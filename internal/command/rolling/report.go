@@ -61,7 +61,7 @@ func (r *Report) OK() bool {
 }
 
 // unchanged reports whether no node was updated.
-func (r *Report) unchanged() bool {
+func (r *Report) isUnchanged() bool {
 	return !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return !n.Skipped })
 }
 
@@ -76,7 +76,7 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "Plan of the rolling update of %s. A node that reboots is in maintenance mode during its update:\n", r.Cluster)
 	case r.Duration == nil:
 		fmt.Fprintf(&b, "%s: the update is not finished\n", r.Cluster)
-	case r.unchanged():
+	case r.isUnchanged():
 		fmt.Fprintf(&b, "%s is up to date; nothing was changed\n", r.Cluster)
 	default:
 		fmt.Fprintf(&b, "%s is up to date; the update took %s\n", r.Cluster, r.Duration)
@@ -123,7 +123,7 @@ func (n NodeUpdate) writeDetails(b *strings.Builder) {
 
 // listsText says how current the packages of a plan are.
 func (r *Report) listsText() string {
-	if r.refreshed && !slices.ContainsFunc(r.Nodes, NodeUpdate.unread) {
+	if r.refreshed && !slices.ContainsFunc(r.Nodes, NodeUpdate.isUnread) {
 		return "The package lists are up to date. The update also installs packages that are published while it runs.\n"
 	}
 	text := "The package lists may be outdated. The update refreshes them, and can find more packages, including a new kernel.\n"
@@ -137,7 +137,7 @@ func (n NodeUpdate) text(planned bool) string {
 	if n.Skipped {
 		return "nothing to do"
 	}
-	if planned && n.unread() {
+	if planned && n.isUnread() {
 		return "offline, so its updates and its reboot are unknown"
 	}
 
@@ -148,7 +148,7 @@ func (n NodeUpdate) text(planned bool) string {
 	switch {
 	case !planned && !n.Done:
 		return strings.Join(append(words, "not finished"), ", ")
-	case n.Reboot && planned && n.newKernel():
+	case n.Reboot && planned && n.installsKernel():
 		words = append(words, "reboot into the new kernel")
 	case n.Reboot && n.Kernel != n.Boots:
 		words = append(words, fmt.Sprintf("reboot from %s into %s", n.Kernel, n.Boots))

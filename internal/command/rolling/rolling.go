@@ -62,7 +62,7 @@ func (u Update) reboots(node string, h Host, resumed bool) bool {
 
 	bootsOtherKernel := h.Kernel != h.Boots
 	if u.Reboot == RebootAlways {
-		alreadyRebooted := resumed && h.started != "" && h.started != h.bootID
+		alreadyRebooted := resumed && h.startedBootID != "" && h.startedBootID != h.bootID
 		return !alreadyRebooted || bootsOtherKernel
 	}
 	return bootsOtherKernel
@@ -70,7 +70,7 @@ func (u Update) reboots(node string, h Host, resumed bool) bool {
 
 // willReboot reports whether a node probably reboots. Only the installation shows it for certain.
 func (u Update) willReboot(node string, h Host, resumed bool) bool {
-	rebootsIntoNewKernel := u.mayReboot(node) && h.newKernel()
+	rebootsIntoNewKernel := u.mayReboot(node) && h.installsKernel()
 	return u.reboots(node, h, resumed) || rebootsIntoNewKernel
 }
 
@@ -167,7 +167,7 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 	}
 	defer unlock()
 
-	r := &rollingRun{c: c, update: u, left: left, all: len(left), report: &Report{Cluster: c.Name}}
+	r := &rollingRun{c: c, update: u, left: left, nodeCount: len(left), report: &Report{Cluster: c.Name}}
 	if r.saved, r.sameJob, err = readSavedUpdate(ctx, c); err != nil {
 		return nil, err
 	}
@@ -177,7 +177,7 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 	}
 
 	if err = r.run(ctx); err != nil {
-		err = r.stopped(ctx, err)
+		err = r.describeFailure(ctx, err)
 	}
 	if ctx.Err() == nil {
 		r.report.Problems = status.CriticalProblems(ctx, c)
@@ -187,14 +187,14 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 
 // A rollingRun is one call of a rolling update.
 type rollingRun struct {
-	c       *operation.Cluster
-	update  Update
-	left    []string // nodes
-	all     int
-	saved   *savedUpdate
-	sameJob bool    // an earlier call of this job has saved it
-	plan    *Report // of checkAll; nil before it
-	report  *Report
+	c         *operation.Cluster
+	update    Update
+	left      []string // nodes
+	nodeCount int
+	saved     *savedUpdate
+	sameJob   bool    // an earlier call of this job has saved it
+	plan      *Report // of checkAll; nil before it
+	report    *Report
 }
 
 func (r *rollingRun) run(ctx context.Context) error {
@@ -226,8 +226,8 @@ func (r *rollingRun) run(ctx context.Context) error {
 
 // finish removes the saved state. A job keeps its results, so that it does not begin again if it is resumed now.
 func (r *rollingRun) finish(ctx context.Context) error {
-	nothingSaved := !r.changed() && len(r.saved.Ran) == 0
-	keepsEarlierRecord := r.saved.Current != nil && r.report.unchanged() // an earlier run has left a node unfinished
+	nothingSaved := !r.hasChanged() && len(r.saved.Ran) == 0
+	keepsEarlierRecord := r.saved.Current != nil && r.report.isUnchanged() // an earlier run has left a node unfinished
 	switch {
 	case nothingSaved, keepsEarlierRecord:
 		return nil
@@ -240,12 +240,12 @@ func (r *rollingRun) finish(ctx context.Context) error {
 }
 
 // changed reports whether this job has changed a node.
-func (r *rollingRun) changed() bool { return r.sameJob || !r.report.unchanged() }
+func (r *rollingRun) hasChanged() bool { return r.sameJob || !r.report.isUnchanged() }
 
 // updateNext updates the next node, and adds the result to the report. A node that an earlier run has left is finished before the
 // others are checked, because their guests need it.
 func (r *rollingRun) updateNext(ctx context.Context) error {
-	s, err := steadyState(ctx, r.c)
+	s, err := readStateWithRetry(ctx, r.c)
 	if err != nil {
 		return err
 	}
@@ -288,9 +288,9 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 func (r *rollingRun) newNodeRun(next *NodeUpdate) *nodeRun {
 	v := &nodeRun{NodeUpdate: next, c: r.c, update: r.update, saved: r.saved, touched: next.Resumed}
 	v.log = r.c.Log("rolling-update")
-	v.log.Percent = 100 * (r.all - len(r.left)) / r.all
-	v.fresh = !next.Resumed && r.report.unchanged() // checkAll has just refreshed the package lists
-	if r.changed() || next.Resumed {
+	v.log.Percent = 100 * (r.nodeCount - len(r.left)) / r.nodeCount
+	v.listsAreFresh = !next.Resumed && r.report.isUnchanged() // checkAll has just refreshed the package lists
+	if r.hasChanged() || next.Resumed {
 		v.checkLimit = checkLimit
 	}
 	if n := r.saved.node(next.Node); n != nil {
@@ -301,7 +301,7 @@ func (r *rollingRun) newNodeRun(next *NodeUpdate) *nodeRun {
 }
 
 // stopped adds the guests that do not run to the report, and the nodes that were updated to an error.
-func (r *rollingRun) stopped(ctx context.Context, err error) error {
+func (r *rollingRun) describeFailure(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
 
@@ -330,17 +330,17 @@ func (r *rollingRun) stopped(ctx context.Context, err error) error {
 }
 
 // steadyState reads the state, and waits for nodes that restart their API.
-func steadyState(ctx context.Context, c *operation.Cluster) (cluster.State, error) {
-	return operation.ReadStateWithin(ctx, c, steadyLimit)
+func readStateWithRetry(ctx context.Context, c *operation.Cluster) (cluster.State, error) {
+	return operation.ReadStateWithin(ctx, c, readStateLimit)
 }
 
 // Time limits of a rolling update.
 const (
-	steadyLimit   = 2 * time.Minute
-	checkLimit    = 15 * time.Minute // until the checks succeed after the update of another node
-	rebootLimit   = 20 * time.Minute
-	answerLimit   = 15 * time.Second // of a node that reboots
-	recoveryEvery = 15 * time.Second
-	recoveryLimit = time.Hour // of Ceph
-	upgradeLimit  = time.Hour
+	readStateLimit   = 2 * time.Minute
+	checkLimit       = 15 * time.Minute // until the checks succeed after the update of another node
+	rebootLimit      = 20 * time.Minute
+	answerLimit      = 15 * time.Second // of a node that reboots
+	recoveryInterval = 15 * time.Second
+	recoveryLimit    = time.Hour // of Ceph
+	upgradeLimit     = time.Hour
 )

@@ -144,7 +144,7 @@ func TestRollingUpdate(t *testing.T) {
 			}
 			before := len(l.changes())
 			second, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAuto})
-			if err != nil || !second.unchanged() || len(l.changes()) > before {
+			if err != nil || !second.isUnchanged() || len(l.changes()) > before {
 				t.Errorf("a second run: %v, changed %q", err, l.changes()[before:])
 			}
 			text := r.Text() + second.Text()

@@ -12,7 +12,7 @@ import (
 const rollingFile = maintenance.UpdateFile
 
 // savedLife is how long a new command takes over the guests and the flag of an update that has not ended.
-const savedLife = 24 * time.Hour
+const savedStateLifetime = 24 * time.Hour
 
 // A savedUpdate is what a rolling update needs to continue, on any node. It is saved before the first change.
 type savedUpdate struct {
@@ -47,7 +47,7 @@ func readSavedUpdate(ctx context.Context, c *operation.Cluster) (s *savedUpdate,
 		return &old, true, nil
 	}
 	s = &savedUpdate{ID: c.Job.ID, Began: c.Clock.Now(), Current: old.Current, exists: old.exists}
-	if c.Clock.Now().Sub(old.Saved) < savedLife {
+	if c.Clock.Now().Sub(old.Saved) < savedStateLifetime {
 		s.Ran = old.Ran
 	}
 	return s, false, nil
@@ -84,7 +84,7 @@ func (s *savedUpdate) unfinishedNode(now time.Time) string {
 	}
 
 	needsFinishing := n.Reboot || n.Noout
-	if needsFinishing && now.Sub(n.Began) < savedLife {
+	if needsFinishing && now.Sub(n.Began) < savedStateLifetime {
 		return n.Node
 	}
 	return ""
