@@ -71,11 +71,11 @@ func (r *BenchReport) tableRow(rate int) string {
 
 	count := len(durations)
 	meanMiB := throughputSum / float64(count) / (1 << 20)
-	return fmt.Sprintf("%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, count, median(durations), meanMiB, median(downtimes), median(gaps))
+	return fmt.Sprintf("%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, count, formatMedian(durations), meanMiB, formatMedian(downtimes), formatMedian(gaps))
 }
 
 // median is the median and the maximum of the values that were measured.
-func median(all []*operation.Seconds) string {
+func formatMedian(all []*operation.Seconds) string {
 	all = slices.DeleteFunc(all, func(s *operation.Seconds) bool { return s == nil })
 	if len(all) == 0 {
 		return "-"

@@ -11,7 +11,7 @@ import (
 )
 
 // failed adds the state of the guest and the next step to the error of a migration.
-func (v *runningMove) failed(ctx context.Context, err error) error {
+func (v *runningMove) describeFailure(ctx context.Context, err error) error {
 	g := v.guest
 	if ctx.Err() != nil {
 		return operation.Unfinished(err, "the migration continues in the cluster",

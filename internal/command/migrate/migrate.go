@@ -117,17 +117,17 @@ func guestSelector(text string, vmid int) (pve.GuestSelector, error) {
 
 // A runningMove is a migration that runs.
 type runningMove struct {
-	c      *operation.Cluster
-	guest  pve.Guest       // before the migration
-	before map[string]bool // UPIDs of earlier migrations of the guest
-	log    *operation.EventLog
-	show   ShowProgress
-	report *MoveReport
+	c            *operation.Cluster
+	guest        pve.Guest       // before the migration
+	earlierTasks map[string]bool // UPIDs of earlier migrations of the guest
+	log          *operation.EventLog
+	show         ShowProgress
+	report       *MoveReport
 }
 
 // run starts the migration, waits for its end, and fills the report.
 func (v *runningMove) run(ctx context.Context, m Move) (err error) {
-	if v.before, err = v.taskIDs(ctx); err != nil {
+	if v.earlierTasks, err = v.taskIDs(ctx); err != nil {
 		return err
 	}
 
@@ -138,11 +138,11 @@ func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 	v.log.Change(v.guest.Node, fmt.Sprintf("move %s to %s (%s migration)", v.guest, m.Target, r.Way))
 	began := v.c.Clock.Now()
 	if err := v.start(ctx); err != nil {
-		return v.failed(ctx, fmt.Errorf("migration of %s to %s: %w", v.guest, m.Target, err))
+		return v.describeFailure(ctx, fmt.Errorf("migration of %s to %s: %w", v.guest, m.Target, err))
 	}
 	if r.HA {
 		if err := v.waitHA(ctx); err != nil {
-			return v.failed(ctx, err)
+			return v.describeFailure(ctx, err)
 		}
 	}
 	r.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(began))
@@ -180,7 +180,7 @@ func (v *runningMove) start(ctx context.Context) error {
 	path := fmt.Sprintf("/nodes/%s/%s/%d/migrate", v.guest.Node, v.guest.Kind, v.guest.VMID)
 	err := v.c.Nodes.API(v.guest.Node).Do(ctx, "POST", path, p, &upid)
 	if err != nil {
-		if upid = v.newTask(ctx); upid == "" {
+		if upid = v.findNewTask(ctx); upid == "" {
 			return err
 		}
 		v.log.Progress(v.guest.Node, "the reply of the API was lost, but the migration has started: "+upid)
@@ -215,10 +215,10 @@ func (v *runningMove) taskIDs(ctx context.Context) (map[string]bool, error) {
 }
 
 // newTask is the UPID of this migration, "" if it has not started or if the node does not answer.
-func (v *runningMove) newTask(ctx context.Context) string {
+func (v *runningMove) findNewTask(ctx context.Context) string {
 	all, _ := v.taskIDs(ctx)
 	for upid := range all {
-		if !v.before[upid] {
+		if !v.earlierTasks[upid] {
 			return upid
 		}
 	}
@@ -226,7 +226,7 @@ func (v *runningMove) newTask(ctx context.Context) string {
 }
 
 // haReaction is how long the HA manager may take to start a migration. It works in rounds of 10 s.
-const haReaction = time.Minute
+const haReactionLimit = time.Minute
 
 // waitHA returns when the HA manager has moved the guest, and has started it if it ran before.
 func (v *runningMove) waitHA(ctx context.Context) error {
@@ -257,7 +257,7 @@ type haMoveWatch struct {
 func (w *haMoveWatch) followTask(ctx context.Context) error {
 	v := w.move
 	if w.task == "" {
-		if w.task = v.newTask(ctx); w.task != "" {
+		if w.task = v.findNewTask(ctx); w.task != "" {
 			v.report.UPID = w.task
 			v.log.Task(v.guest.Node, w.task)
 		}
@@ -307,9 +307,9 @@ func (w *haMoveWatch) checkService(ctx context.Context, s pve.HAService) (done b
 	case onTarget && s.Target == guest.Node:
 		return false, fmt.Errorf("the HA manager moves %s back to %s, because its HA rules prefer that node; "+
 			"check its HA group or node affinity rule, and failback", guest, s.Target)
-	case !w.hasReacted && w.move.c.Clock.Now().Sub(w.began) > haReaction:
+	case !w.hasReacted && w.move.c.Clock.Now().Sub(w.began) > haReactionLimit:
 		return false, fmt.Errorf("the HA manager did not start the migration within %s; "+
-			"its HA rules may not allow %s on %s, see `journalctl -u pve-ha-crm` on the master", haReaction, guest, target)
+			"its HA rules may not allow %s on %s, see `journalctl -u pve-ha-crm` on the master", haReactionLimit, guest, target)
 	}
 	return false, nil
 }
