@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// findReader selects the node that answers for the cluster: one with quorum if there is one, and the own node if it can. With a
-// time limit, it waits for a slow API only if no other one answers.
+// findReader selects the reader, the node whose API is asked about the whole cluster. It prefers a node with quorum. With a time
+// limit, each node first gets a short timeout, and the normal one only if no node has answered.
 func (s *session) findReader(ctx context.Context) {
 	limit := s.firstTryTimeout()
 	best := s.bestView(ctx, limit)
@@ -28,7 +28,8 @@ func (s *session) findReader(ctx context.Context) {
 	s.members = best
 }
 
-// bestView returns the members that the best reader sees. Each node has limit for its answer.
+// bestView asks nodes for the members of the cluster, and returns the answer of a node with quorum, or else that of any node. It
+// returns the zero value if no node answers. limit is the timeout for each node.
 func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members {
 	read := func(node string) (pve.Members, error) {
 		limited, cancel := context.WithTimeout(ctx, limit)
@@ -72,40 +73,43 @@ func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members
 	return best
 }
 
-// view returns the members as the reader sees them. It is zero if the API of no node answers.
+// view returns the members of the cluster as the reader has reported them. It is zero if no node's API answers.
 func (s *session) view() pve.Members {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.members
 }
 
+// reader returns the node that findReader has selected, or "".
 func (s *session) reader() string { return s.view().Node }
 
 func (s *session) quorate() bool { return s.view().Quorate }
 
-// online reports whether a node is a member of the cluster with quorum.
+// online reports whether the cluster has quorum, and lists the node as online.
 func (s *session) online(node string) bool {
 	m := s.view()
 	_, online := m.Has(node)
 	return m.Quorate && online
 }
 
-// A route is the way to a node that has worked last.
+// A route says which way to the API of a node is tried first, after the direct way has failed.
 type route struct {
 	index int
-	until time.Time // then the direct way is tried again
+	until time.Time // after this time, the direct way is tried first again
 }
 
-// Indexes of the ways to a node. The last one leads through the API of the reader.
+// Indexes of the ways to the API of a node: its own HTTPS API, or pvesh over SSH. A third way, with the index 2, leads through the
+// API of the reader.
 const (
 	wayDirect = iota
 	wayOverSSH
 )
 
-// routeTime is how long a route is used.
+// routeLifetime is how long a route is used.
 const routeLifetime = time.Minute
 
-// avoidAPI makes the next calls try the other ways to a node first, so that they do not wait for its hanging API again.
+// avoidAPI is for a node whose API has timed out. The next calls try the other ways to that node first, so that they do not wait for
+// its API again.
 func (s *session) avoidAPI(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,14 +125,14 @@ type routedNodes struct {
 
 // API implements nodes.Set.
 func (r routedNodes) API(node string) pve.API {
-	if node == r.s.reader() { // its API has just answered
+	if node == r.s.reader() { // the reader's API has just answered, so it needs no other way
 		return r.Set.API(node)
 	}
 	return r.s.api(node)
 }
 
-// A nodeAPI makes the calls about the guests, tasks and storages of a node. If the API of the node does not answer, it uses SSH,
-// and then the API of another node, which reaches it at its address in the cluster.
+// A nodeAPI is the API of one node, with fallbacks. If the node's own API does not answer, it runs pvesh there over SSH. If that
+// fails too, it asks the API of the reader, which forwards the request over the cluster network.
 type nodeAPI struct {
 	s    *session
 	node string
@@ -136,10 +140,11 @@ type nodeAPI struct {
 
 func (s *session) api(node string) pve.API { return nodeAPI{s, node} }
 
-// Do implements pve.API. A write can be carried out twice.
+// Do implements pve.API. If the reply to a write is lost, the write is sent again in another way, so it can be carried out twice.
 func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out any) error {
 	do := func(ctx context.Context, way pve.API) error { return way.Do(ctx, method, path, p, out) }
-	if method != http.MethodGet { // with --transport ssh, the call ends with its task
+	// A write gets a long timeout, because with --transport ssh the call returns only when its task has ended.
+	if method != http.MethodGet {
 		return a.tryWays(ctx, guestStartTimeout, do)
 	}
 
@@ -147,7 +152,8 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 		return errHasLeft
 	}
 
-	// With a time limit, an API that hangs must not use up the time of the guests. A slow one gets its time after the other ways.
+	// With a time limit, an API that hangs must not use up the time that the guests need. So the direct way first gets a short
+	// timeout. If the API is only slow, it gets the normal timeout after the other ways have failed.
 	if limit := a.s.firstTryTimeout(); limit < answerTimeout && a.s.firstWay(a.node) == wayDirect {
 		timedOut, err := tryWithin(ctx, limit, a.s.Nodes.API(a.node), do)
 		answered := !timedOut && !isUnanswered(err)
@@ -162,8 +168,9 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 
 var errHasLeft = errors.New("it has left the cluster, and does not answer over SSH")
 
-// hasLeft reports whether a shutdown with a time limit gives a node up, as it does at the beginning of its next round. Each further
-// call to a node that has crashed would take seconds from the guests of the others.
+// hasLeft reports whether a node has left the cluster and does not answer over SSH, so that calls to it are pointless. It is true
+// only in a shutdown with a time limit. The next round drops such a node anyway, and until then each call to it would cost seconds
+// that the guests of the other nodes need.
 func (s *session) hasLeft(ctx context.Context, node string) bool {
 	if !s.isUrgent() || s.peer(node).answers || s.reader() == node {
 		return false
@@ -186,7 +193,7 @@ func (s *session) firstWay(node string) int {
 	return wayDirect
 }
 
-// tryWithin calls do with one way. late is true if it has used up limit.
+// tryWithin calls do with one way to a node, and the timeout limit. timedOut is true if the call has failed after its context ended.
 func tryWithin(ctx context.Context, limit time.Duration, way pve.API, do func(context.Context, pve.API) error) (timedOut bool, err error) {
 	err = operation.Within(ctx, limit, func(ctx context.Context) error {
 		defer func() { timedOut = ctx.Err() != nil }()
@@ -196,7 +203,8 @@ func tryWithin(ctx context.Context, limit time.Duration, way pve.API, do func(co
 	return timedOut && err != nil, err
 }
 
-// tryWays calls do with one way to the node after the other, until one gets an answer.
+// tryWays calls do with each way to the node in turn, until Proxmox VE answers, be it with an error. If no way gets an answer, it
+// returns the error of the first one.
 func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(context.Context, pve.API) error) error {
 	s := a.s
 	ways := []pve.API{s.Nodes.API(a.node), nodes.DetachedAPI(s.Nodes.Shell(a.node))}
@@ -229,7 +237,7 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 	return firstErr
 }
 
-// unanswered reports whether a call has failed on its way to Proxmox VE, or on the way back.
+// isUnanswered reports whether err means that a request did not reach Proxmox VE, or that its reply was lost.
 func isUnanswered(err error) bool {
 	if e, ok := errors.AsType[*pve.Error](err); ok && e.Kind == pve.Server {
 		return slices.Contains([]int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}, e.Status)
@@ -249,7 +257,8 @@ type nodeState struct {
 	err    error
 }
 
-// readNode reads the tasks first: a guest that runs and has no task to stop it then continues to run.
+// readNode reads the running tasks and the guests of a node. The tasks come first. In the other order, a shutdown task could end
+// between the two reads, and its guest would seem to be running with nothing about to stop it.
 func (s *session) readNode(ctx context.Context, node string) (n nodeState) {
 	n.tasks, n.err = pve.RunningTasks(ctx, s.api(node), node)
 	if n.err == nil {
@@ -271,12 +280,12 @@ func (s *session) readNodes(ctx context.Context, names []string) map[string]node
 // anyGuest, in place of a VMID, selects a task whichever guest it is about, and also a task without a guest.
 const anyGuest = 0
 
-// task returns a running task of one of the types. With the VMID 0, it can be about any guest or none.
+// task returns a running task that has one of the types and belongs to the guest. vmid can be anyGuest.
 func (n nodeState) task(vmid int, types ...pve.TaskType) (pve.Task, bool) {
 	return n.findTask(vmid, func(t pve.TaskType) bool { return slices.Contains(types, t) })
 }
 
-// findTask is task with a function that selects the types.
+// findTask returns a running task that belongs to the guest, and whose type selects accepts. vmid can be anyGuest.
 func (n nodeState) findTask(vmid int, selects func(pve.TaskType) bool) (pve.Task, bool) {
 	for _, t := range n.tasks {
 		matchesGuest := vmid == anyGuest || string(t.ID) == strconv.Itoa(vmid)

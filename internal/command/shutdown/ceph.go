@@ -13,7 +13,8 @@ import (
 // noout is the only OSD flag that a shutdown sets. It keeps Ceph from copying the data of nodes that are off.
 const noout = cephhealth.NoOut
 
-// flagsToSet is noout, unless it was set before. A state of an earlier release has more flags, which are only removed.
+// flagsToSet returns noout, unless Ceph does not run or somebody else has set the flag. A state that an earlier release has saved
+// can list more flags. The start removes those, but no shutdown sets them again.
 func (v *shutdownRun) flagsToSet() []string {
 	isUnset := v.seen.Ceph.Runs() && !slices.Contains(v.seen.Ceph.Flags, noout)
 	if isUnset || slices.Contains(v.state.Flags, noout) {
@@ -22,14 +23,15 @@ func (v *shutdownRun) flagsToSet() []string {
 	return nil
 }
 
-// setNoout sets the OSD flag. The guests are off by now, so an error does not keep the nodes on.
+// setNoout sets the OSD flag noout. If Ceph refuses, that is only a warning: the guests are off by now, and the nodes should go off too.
 func (v *shutdownRun) setNoout(ctx context.Context) error {
 	flags := v.flagsToSet()
 	if !v.seen.Ceph.Runs() || len(flags) == 0 {
 		return nil
 	}
 
-	// The flag is saved only now: a person can set it while an interrupted shutdown waits, and the start must not remove it then.
+	// The flag is added to the state only at this late step. If a shutdown is interrupted earlier and a person then sets noout, the
+	// start must not remove it.
 	v.state.Flags = union(v.state.Flags, flags)
 	if err := v.save(ctx); err != nil {
 		return err
@@ -48,7 +50,7 @@ func (v *shutdownRun) setNoout(ctx context.Context) error {
 	return nil
 }
 
-// setOSDFlags sets or removes flags. It continues after an error.
+// setOSDFlags sets the flags if on is true, and removes them otherwise. After an error, it continues with the next flag.
 func setOSDFlags(ctx context.Context, api pve.API, flags []string, on bool) (err error) {
 	for _, f := range flags {
 		flagErr := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {

@@ -17,11 +17,12 @@ import (
 func (v *shutdownRun) refresh(ctx context.Context) error {
 	v.findReader(ctx)
 	v.findNodes()
-	_ = v.readGuests(ctx) // v.nodes has the errors
+	_ = v.readGuests(ctx) // v.nodes keeps the error of each node, and reportRunning reports it
 	return v.save(ctx)
 }
 
-// readGuests reads the guests that run, and adds them to the state. A node that does not answer keeps those that were seen last.
+// readGuests sets v.running to the guests that run, and adds them to the state. For a node that does not answer, the guests that
+// were last seen there count as running.
 func (v *shutdownRun) readGuests(ctx context.Context) error {
 	unknownBoots := v.noticeBoots(ctx)
 	running, listErr := v.listRunningGuests(ctx)
@@ -108,7 +109,8 @@ func (v *shutdownRun) readRunningGuest(ctx context.Context, g pve.Guest) (runnin
 	return runningGuest{Guest: guest, orderUnread: err != nil}, err
 }
 
-// addMovingHAGuests adds the guests to the state that are off only because HA is moving or starting them.
+// addMovingHAGuests adds the HA guests to the state that are off at this moment only because HA is moving or starting them. They
+// have to run after the start too.
 func (v *shutdownRun) addMovingHAGuests(ctx context.Context) {
 	if v.seen.HA == nil || v.state.Disarm != "" {
 		return
@@ -123,7 +125,7 @@ func (v *shutdownRun) addMovingHAGuests(ctx context.Context) {
 			}
 			guest := newGuest(g)
 			if v.nodes[node].err == nil {
-				_ = v.readStartup(ctx, &guest) // without its order, it starts last
+				_ = v.readStartup(ctx, &guest) // if its order cannot be read, the guest starts last
 			}
 			v.state.putGuest(guest)
 		}
@@ -152,7 +154,7 @@ func (g *Guest) setStartup(config pve.Settings) {
 	}
 }
 
-// firstGroup is the number of guests with the same order as the first one.
+// firstGroupSize returns how many guests at the beginning of all have the same startup order. Such a group shuts down together.
 func firstGroupSize(all []Guest) int {
 	n := slices.IndexFunc(all, func(g Guest) bool { return g.Order != all[0].Order })
 	if n < 0 {
@@ -161,7 +163,8 @@ func firstGroupSize(all []Guest) int {
 	return n
 }
 
-// guestTime is the longest time that the guests need to stop, one group after the other.
+// guestTime returns the longest time that the guests can need to stop, one group of the startup order after the other. all must be
+// sorted by that order.
 func guestTime(all []Guest) (sum time.Duration) {
 	for len(all) > 0 {
 		n := firstGroupSize(all)

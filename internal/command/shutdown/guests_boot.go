@@ -13,18 +13,20 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A bootState says why the guests with "Start at boot" of a node may have to be added to the state.
+// A bootState marks a node that may have been booting during the shutdown. Its guests with "Start at boot" were then not running
+// yet, but have to be started all the same.
 type bootState string
 
 const (
-	bootInterrupted bootState = "interrupted" // the node had not started them since its boot
-	bootUnknown     bootState = "unknown"     // it did not answer that question, and its uptime was unknown
+	bootInterrupted bootState = "interrupted" // the node was booting, and had not started these guests yet
+	bootUnknown     bootState = "unknown"     // it is unknown whether the node was booting
 )
 
-// bootTime is how long a node can need from its boot to its task startall. Proxmox VE delays that by up to 5 minutes.
+// maxBootTime is the longest time from the boot of a node until its task startall begins. It includes the start delay that can be
+// set in Proxmox VE, which is up to 5 minutes.
 const maxBootTime = 10 * time.Minute
 
-// setBoot notes the boot of a node.
+// setBoot sets the bootState of a node.
 func (s *savedState) setBoot(node string, boot bootState) {
 	if s.Boots == nil {
 		s.Boots = map[string]bootState{}
@@ -32,7 +34,7 @@ func (s *savedState) setBoot(node string, boot bootState) {
 	s.Boots[node] = boot
 }
 
-// keepBoots takes over the boots of these nodes from another state.
+// keepBoots copies the bootState of the named nodes from another state.
 func (s *savedState) keepBoots(from savedState, names ...string) {
 	for _, n := range names {
 		if boot := from.Boots[n]; boot != "" {
@@ -41,8 +43,9 @@ func (s *savedState) keepBoots(from savedState, names ...string) {
 	}
 }
 
-// noticeBoots notes the nodes that are new to the shutdown, and that may not have started their guests since their boot. A node of
-// an earlier shutdown is not new: the state has its guests. It returns the nodes that did not answer.
+// noticeBoots asks each node that is not in the saved state yet whether it is still booting, and sets its bootState if it is or does
+// not answer. It returns the nodes that did not answer. A node that is in the state need not be asked, because its guests are in the
+// state too.
 func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
 	names := exclude(v.up, v.state.Nodes)
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
@@ -70,8 +73,9 @@ func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
 	return unknown
 }
 
-// decideBoots decides about nodes that have just not said whether they boot. There is no second try: after the next boot, the uptime
-// proves nothing. The start names a node that stays unknown.
+// decideBoots sets the bootState of the nodes that did not answer in noticeBoots, from their tasks and uptime in the API. This
+// cannot be tried again later, because after the next boot the uptime proves nothing. If a node stays unknown, the report of the
+// start names it.
 func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
 	defer cancel()
@@ -98,7 +102,7 @@ func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
 	}
 }
 
-// bootedAt returns the time of the last boot of a node. It asks the node only if the plan does not have its uptime.
+// bootedAt returns the time of the last boot of a node. It uses the uptime that plan has read, and asks the node only if there is none.
 func (v *shutdownRun) bootedAt(ctx context.Context, node string) (at time.Time, known bool) {
 	if n, _ := v.seen.Node(node); n.Online && n.Uptime > 0 {
 		return v.seen.At.Add(-time.Duration(n.Uptime) * time.Second), true
@@ -110,7 +114,7 @@ func (v *shutdownRun) bootedAt(ctx context.Context, node string) (at time.Time, 
 	return v.Clock.Now().Add(-uptime), err == nil && status.Uptime.Known
 }
 
-// interruptedBoots returns the nodes whose boot was interrupted, as far as their guests were read.
+// interruptedBoots returns the nodes with the state bootInterrupted whose list of guests is in read.
 func (s *session) interruptedBoots(state savedState, read map[string]nodeState) []string {
 	return slices.DeleteFunc(slices.Clone(s.Names), func(node string) bool {
 		n, isRead := read[node]
@@ -118,7 +122,8 @@ func (s *session) interruptedBoots(state savedState, read map[string]nodeState) 
 	})
 }
 
-// tryBootGuests is addBootGuests for a shutdown, which has no time to lose: each node gets one short try.
+// tryBootGuests adds the guests with "Start at boot" of nodes whose boot was interrupted to the state, during a shutdown. Time is
+// short then, so each node gets only one short try.
 func (v *shutdownRun) tryBootGuests(ctx context.Context) {
 	if v.seen.HA == nil || v.timeLeft() == 0 {
 		return
@@ -131,7 +136,8 @@ func (v *shutdownRun) tryBootGuests(ctx context.Context) {
 	v.addBootGuests(ctx, &v.state, *v.seen.HA, names, v.nodes)
 }
 
-// readBootGuests is addBootGuests for a start. It tries again in each round.
+// readBootGuests adds the guests with "Start at boot" of nodes whose boot was interrupted to the state, during a start. A node that
+// cannot be read is tried again in the next round.
 func (v *startRun) readBootGuests(ctx context.Context, read map[string]nodeState) {
 	v.noticeUnpreparedBoots(ctx)
 	names := v.interruptedBoots(v.state, read)
@@ -143,8 +149,9 @@ func (v *startRun) readBootGuests(ctx context.Context, read map[string]nodeState
 	}
 }
 
-// noticeOwnBoots notes the nodes that were off during the shutdown, and have booted since. Proxmox VE has tried their guests once,
-// which fails if the storages of the other nodes did not work yet.
+// noticeUnpreparedBoots finds the nodes that were off during the shutdown, and have finished a boot since. Such a node has no
+// drop-in, so Proxmox VE has tried once to start its guests, which fails if the shared storage did not work yet. The node gets the
+// state bootInterrupted, so that the start tries these guests again.
 func (v *startRun) noticeUnpreparedBoots(ctx context.Context) {
 	if v.state.Began.IsZero() || v.state.OnlyLateNodesLeft {
 		return
@@ -161,8 +168,9 @@ func (v *startRun) noticeUnpreparedBoots(ctx context.Context) {
 	}
 }
 
-// awaitOwnBoots waits for the nodes that have missed the shutdown, and are starting their guests now. While HA is disarmed, Proxmox VE
-// also lists the HA guests with "Start at boot". If HA were armed before their turn, their requested state would become started.
+// awaitUnpreparedBoots waits, before HA is armed, for nodes that have missed the shutdown and whose boot is starting their guests
+// now. While HA is disarmed, the task startall of such a boot also includes HA guests with "Start at boot". If HA were armed before
+// the task reached such a guest, the task would change its requested state to started.
 func (v *startRun) awaitUnpreparedBoots(ctx context.Context) error {
 	booting := func(ctx context.Context) (names []string) {
 		for _, n := range v.answering() {
@@ -191,8 +199,9 @@ func (v *startRun) awaitUnpreparedBoots(ctx context.Context) error {
 	return err
 }
 
-// addBootGuests adds the guests with "Start at boot" of these nodes to the state. The shutdown keeps Proxmox VE from starting
-// them, now and at the next boot. A node stays in Boots until it was read: by this worker, by the next one, or by the start.
+// addBootGuests adds the guests with "Start at boot" of the named nodes to the state. The start has to start them, because the
+// shutdown keeps Proxmox VE from doing so, now and at the next boot. A node that cannot be read stays in state.Boots, so that a
+// later worker or the start tries it again.
 func (s *session) addBootGuests(ctx context.Context, state *savedState, ha pve.HA, names []string, read map[string]nodeState) {
 	type result struct {
 		guests []Guest
@@ -213,8 +222,8 @@ func (s *session) addBootGuests(ctx context.Context, state *savedState, ha pve.H
 	}
 }
 
-// bootGuests returns the guests that the boot of a node was about to start, and that the state does not have. Proxmox VE leaves
-// out those of HA, whatever their HA state is.
+// bootGuests returns the guests that the boot of a node would have started, and that are not in the state yet. HA guests are left
+// out whatever their HA state is, as in Proxmox VE.
 func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, node string, n nodeState) ([]Guest, error) {
 	var guests []Guest
 	for _, g := range n.guests {
@@ -261,7 +270,8 @@ func (s *session) staysOffAfterBoot(ctx context.Context, state savedState, node 
 	// The shutdown has not reached this node, so a stop since its beginning came from somebody else.
 	stoppedOnPurpose := sinceShutdown && last.OfGuest().Stops()
 
-	// A start only repeats what the boot has tried. The boot may have tried nothing, after another shutdown that state lacks.
+	// During a start, only guests that the boot has tried to start are tried again. The boot may have left a guest off on purpose,
+	// after another shutdown that this state does not know of.
 	notTriedByBoot := !s.wanted().Off && !sinceShutdown && !g.IsOn()
 
 	return stoppedOnPurpose || notTriedByBoot, nil

@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// readQEMUStatus returns a VM with the status of its QEMU. The list of a node has "running" for each VM with a process.
+// readQEMUStatus returns the VM g with the status that QEMU reports. The guest list of a node is not exact enough: it shows
+// "running" for each VM that has a process, even a paused one.
 func (s *session) readQEMUStatus(ctx context.Context, g pve.Guest) (pve.Guest, error) {
 	status, err := pve.Read[struct {
 		QEMU pve.GuestStatus `json:"qmpstatus"`
@@ -31,8 +32,9 @@ func (s *session) startedByBackup(ctx context.Context, g pve.Guest) (bool, error
 // resumeTries is how often a paused VM is asked to continue before it is stopped.
 const resumeTries = 3
 
-// resumeFirst resumes a VM that is paused or sleeps, and reports whether its shutdown must wait for that. Proxmox VE would not ask
-// such a VM to shut down, but stop it at once (PVE::API2::Qemu, vm_shutdown). If that cannot be avoided, stop.isPaused is set.
+// resumeFirst resumes a VM that is paused or sleeps, and reports whether the shutdown request has to wait for the next round.
+// Proxmox VE would not ask such a VM to shut down, but stop it at once (PVE::API2::Qemu, vm_shutdown). If the VM cannot or must not
+// be resumed, resumeFirst sets stop.isPaused.
 func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestStop) (waits bool) {
 	if g.Kind != pve.KindVM {
 		return false
@@ -42,7 +44,8 @@ func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestS
 		g, err = v.readQEMUStatus(ctx, g)
 		return err
 	})
-	if err != nil { // a failed read must not delay the shutdown of a running VM, so the status from the beginning counts
+	// A failed read must not delay the shutdown of a running VM, so use the status that plan has read.
+	if err != nil {
 		listed, _ := v.seen.Guest(g.VMID)
 		g.Status = listed.Status
 	}
@@ -50,7 +53,7 @@ func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestS
 		return false
 	}
 
-	// A VM with the lock of a migration can run on another node too.
+	// A VM with the lock of a migration is never resumed, because it may be running on another node too.
 	if g.Lock.IsOfMigration() || stop.resumes >= resumeTries {
 		stop.isPaused = true
 		return false
@@ -58,15 +61,15 @@ func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestS
 
 	stop.resumes++
 	api, p := v.apiSkippingLock(g, pve.Params{})
-	_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // the next round reads the result
+	_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // the next round shows whether it worked
 		return api.Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "status/resume"), p, nil)
 	})
 
 	return true
 }
 
-// apiPastLock returns the API and the parameters for a request to a VM that can be locked. Only root may skip the lock, and such a
-// request has no reply.
+// apiSkippingLock returns the API and the parameters for a request to a VM. If the VM is locked, it adds skiplock. Only root may use
+// that parameter, so the request then goes through pvesh over SSH, and returns no result.
 func (v *shutdownRun) apiSkippingLock(g pve.Guest, p pve.Params) (pve.API, pve.Params) {
 	if !g.Lock.IsSet() {
 		return v.api(g.Node), p

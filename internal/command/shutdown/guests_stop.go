@@ -19,33 +19,37 @@ import (
 
 // Times of a guest that shuts down.
 const (
-	maxStopAllTime = time.Minute      // each guest gets at least this time, whatever its order
-	minGuestTime   = 10 * time.Second // for a guest, even if the time limit has passed
-	askInterval    = 20 * time.Second
+	maxStopAllTime = time.Minute      // the upper bound of stopAllTime
+	minGuestTime   = 10 * time.Second // the time that a guest gets to shut down even if the time limit has passed
+	// askInterval is the time after which a guest that still runs is asked again to shut down.
+	askInterval = 20 * time.Second
 )
 
-// lastCall is the time before the guests are stopped by force at which the order ends, and all that still run shut down.
+// stopAllTime returns the length of the last phase for the guests, in a shutdown with the time limit within. In that phase, the
+// startup order no longer applies, and all remaining guests shut down together. At its end, they are stopped by force.
 func stopAllTime(within time.Duration) time.Duration {
 	return min(maxStopAllTime, max(within-powerOffReserve(within)-forceStopTime, 0)*2/3)
 }
 
-// inLastCall reports whether the order has ended.
+// isTimeToStopAll reports whether the time limit is so near that all remaining guests have to shut down together, whatever their order.
 func (v *shutdownRun) isTimeToStopAll() bool {
 	return v.timeLeft() <= forceStopTime+stopAllTime(v.wanted().Within)
 }
 
 // A guestStop is the shutdown of one guest.
 type guestStop struct {
-	began  time.Time
-	asked  time.Time // last
+	began time.Time
+	asked time.Time // when the guest was last asked to shut down
+	// killed is when the guest was stopped by force, or zero.
 	killed time.Time
 
-	resumes  int  // requests to a paused VM to continue
-	isPaused bool // it is stopped at once, because it cannot be resumed
+	resumes  int  // how often the VM was asked to resume, because it was paused
+	isPaused bool // the VM is paused and cannot be resumed, so Proxmox VE stops it at once
 	stopped  bool
 }
 
-// stopGuests shuts down one group of the startup order after the other. Near the time limit, it no longer waits for a group.
+// stopGuests shuts the guests down, one group of the startup order after the other. Near the time limit, all remaining guests shut
+// down together. It also waits a while for nodes that do not answer or may be booting, because guests can run there.
 func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 	defer func() { err = v.whileWaiting(ctx, err) }()
 	began := v.Clock.Now()
@@ -62,7 +66,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 		switch {
 		case len(left) > 0:
 			v.stopNext(ctx, left)
-		case len(v.endingTasks()) > 0 && now.Sub(began) < forceStopTime && v.timeLeft() > 0: // a backup can start its guest again
+		case len(v.endingTasks()) > 0 && now.Sub(began) < forceStopTime && v.timeLeft() > 0: // a backup that ends may restart its guest
 			v.waitFor(progress.Wait{For: "the cancelled tasks to end", Until: began.Add(forceStopTime), End: undoHint})
 		case len(silent) > 0 && timeForSilent > 0:
 			until := now.Add(timeForSilent).Truncate(time.Minute)
@@ -81,7 +85,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 	}
 }
 
-// readLeft reads the nodes, and returns the guests that the shutdown still waits for.
+// readRemainingGuests reads the nodes again, and returns the running guests that the shutdown still waits for.
 func (v *shutdownRun) readRemainingGuests(ctx context.Context) ([]Guest, error) {
 	if err := v.refresh(ctx); err != nil {
 		return nil, err
@@ -94,12 +98,12 @@ func (v *shutdownRun) readRemainingGuests(ctx context.Context) ([]Guest, error) 
 	for vmid, s := range v.stops {
 		if !slices.ContainsFunc(v.running, func(g Guest) bool { return g.VMID == vmid }) {
 			s.stopped = true
-		} else if s.stopped && v.timeLeft() > forceStopTime { // it was started again
+		} else if s.stopped && v.timeLeft() > forceStopTime { // the guest was started again, so its shutdown begins anew
 			delete(v.stops, vmid)
 		}
 	}
 
-	// The shutdown gives up on a guest that still runs long after it was stopped by force.
+	// Give up on a guest that still runs forceStopTime after it was stopped by force.
 	now := v.Clock.Now()
 	return slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool {
 		s := v.stops[g.VMID]
@@ -107,8 +111,8 @@ func (v *shutdownRun) readRemainingGuests(ctx context.Context) ([]Guest, error) 
 	}), nil
 }
 
-// stopDuringDisarm does one round while HA is not disarmed yet. If HA would start its guests again, they wait, and so do the later
-// groups.
+// stopDuringDisarm does one round of stopping guests while HA is not disarmed yet. haRestarts says that HA would restart a guest
+// that goes off. In that case no HA guest begins its shutdown, nor does any guest that has to stop after one.
 func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) error {
 	left, err := v.readRemainingGuests(ctx)
 	if err != nil {
@@ -131,11 +135,12 @@ func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) err
 	return nil
 }
 
-// bootPatience is how long a shutdown waits for nodes that may be booting.
+// bootWaitTimeout is how long a shutdown waits for nodes that may be booting.
 const bootWaitTimeout = time.Minute
 
-// mayBeBooting returns the nodes that are not back yet, if this shutdown has ended the start after an earlier one. A node that
-// gets no request would start its guests.
+// mayBeBooting is for a shutdown that has interrupted the start after an earlier shutdown. It returns the nodes of the earlier one
+// that are not back yet, until bootWaitTimeout is over. They may be booting, and a node that missed the new request would start its
+// guests.
 func (v *shutdownRun) mayBeBooting() []string {
 	since := v.wanted().Since
 	if !v.state.Began.Before(since) || v.Clock.Now().Sub(since) >= bootWaitTimeout {
@@ -144,7 +149,8 @@ func (v *shutdownRun) mayBeBooting() []string {
 	return exclude(v.state.Nodes, v.up)
 }
 
-// reportRunning returns an error if guests can still run.
+// reportRunning lists the guests that may still run in the report, and returns an error if there are any. silent are the nodes whose
+// guests could not be read.
 func (v *shutdownRun) reportRunning(silent []string) (err error) {
 	v.report.Unstopped = nil
 	for _, n := range silent {
@@ -160,7 +166,8 @@ func (v *shutdownRun) reportRunning(silent []string) (err error) {
 	return err
 }
 
-// due returns the guests whose turn it is, and those that are shutting down.
+// dueGuests returns the guests of left that have to shut down now: the first group of the startup order, or all near the time limit.
+// It includes each guest whose shutdown has begun.
 func (v *shutdownRun) dueGuests(left []Guest) (due []Guest) {
 	n := firstGroupSize(left)
 	if v.isTimeToStopAll() {
@@ -176,7 +183,7 @@ func (v *shutdownRun) dueGuests(left []Guest) (due []Guest) {
 	return due
 }
 
-// stopNext does one round for the guests that still run.
+// stopNext does one round of stopping guests: it begins or continues the shutdown of those that are due, and shows the wait for them.
 func (v *shutdownRun) stopNext(ctx context.Context, left []Guest) {
 	due := v.dueGuests(left)
 	calls := v.planStops(ctx, due)
@@ -198,11 +205,11 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest) {
 	v.runStopCalls(ctx, due, calls)
 }
 
-// planStops begins or continues the shutdown of guests, and returns the calls for that.
+// planStops decides the next action for each guest in due, and returns the calls that carry these actions out.
 func (v *shutdownRun) planStops(ctx context.Context, due []Guest) (calls []func() error) {
 	isNew := func(g Guest) bool { return v.stops[g.VMID] == nil }
 	if len(v.stops) > 0 && slices.ContainsFunc(due, isNew) {
-		v.flushMounts(ctx) // one of them can be the server of a storage, or the router to it
+		v.flushMounts(ctx) // a guest that stops now may be the server of a network mount, or the router to it
 	}
 
 	now := v.Clock.Now()
@@ -220,7 +227,7 @@ func (v *shutdownRun) planStops(ctx context.Context, due []Guest) (calls []func(
 	return calls
 }
 
-// carryOut makes the calls of planStops at the same time.
+// runStopCalls runs the calls from planStops at the same time. Their errors are only warnings.
 func (v *shutdownRun) runStopCalls(ctx context.Context, due []Guest, calls []func() error) {
 	if err := parallel.Each(calls, func(call func() error) error { return call() }); ctx.Err() == nil {
 		v.warn(err)
@@ -233,7 +240,7 @@ func (v *shutdownRun) runStopCalls(ctx context.Context, due []Guest, calls []fun
 	}
 }
 
-// reportForced notes once that a guest is stopped without its shutdown.
+// reportForced logs and reports, once for each guest, that the guest is stopped by force.
 func (v *shutdownRun) reportForced(g Guest, why string) {
 	if !slices.Contains(v.report.Forced, g.String()) {
 		v.report.Forced = append(v.report.Forced, g.String())
@@ -250,12 +257,14 @@ const (
 	stopKill
 )
 
-// overdue reports whether the time limit of the shutdown leaves the guest no more time.
+// isOverdue reports whether the guest has to be stopped by force now to meet the time limit of the shutdown. A guest always gets
+// minGuestTime first, or its own timeout if that is shorter.
 func (s guestStop) isOverdue(now time.Time, timeout, timeLeft time.Duration) bool {
 	return timeLeft <= forceStopTime && now.Sub(s.began) >= min(minGuestTime, timeout)
 }
 
-// next decides what to do for a guest with this timeout. hasTask is true while a task shuts it down.
+// next returns the next action for a guest with this shutdown timeout. overdue is the result of isOverdue. hasTask is true while a
+// task of Proxmox VE shuts the guest down.
 func (s guestStop) next(now time.Time, timeout time.Duration, overdue, hasTask bool) stopAction {
 	waited := now.Sub(s.began)
 	switch {
@@ -263,7 +272,7 @@ func (s guestStop) next(now time.Time, timeout time.Duration, overdue, hasTask b
 		return stopWait
 	case overdue, waited >= timeout+forceStopTime:
 		return stopKill
-	case waited >= timeout && !hasTask && !s.asked.IsZero(): // its task has ended without success
+	case waited >= timeout && !hasTask && !s.asked.IsZero(): // the shutdown task has ended, and the guest still runs
 		return stopKill
 	case now.Sub(s.asked) < askInterval:
 		return stopWait
@@ -271,7 +280,8 @@ func (s guestStop) next(now time.Time, timeout time.Duration, overdue, hasTask b
 	return stopAsk
 }
 
-// advanceStop notes the next action for a guest that shuts down, and returns the call that carries it out, or nil.
+// advanceStop decides the next action for a guest that shuts down, and records it in s. It returns the call that carries the action
+// out, or nil if there is nothing to do or the node does not answer.
 func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) func() error {
 	now := v.Clock.Now()
 	node := v.nodes[g.Node]
@@ -331,10 +341,11 @@ func (v *shutdownRun) requestShutdown(ctx context.Context, g Guest, s *guestStop
 	return err
 }
 
-// askGuest asks a guest to shut down. Proxmox VE gets the timeout of the guest, and not the time limit: the power can return.
+// askGuest asks a guest to shut down. Proxmox VE stops the guest by force after timeout. That timeout is not shortened to fit the
+// time limit, because the power may return, and the guest then needs no forced stop. advanceStop enforces the time limit.
 func (v *shutdownRun) askGuest(ctx context.Context, g Guest, timeout time.Duration) error {
 	current := v.nodes[g.Node].guest(g.VMID)
-	if current.Kind == pve.KindContainer && current.Lock.IsSet() { // Proxmox VE would refuse the request
+	if current.Kind == pve.KindContainer && current.Lock.IsSet() { // Proxmox VE refuses to shut down a locked container
 		return v.run(ctx, g.Node, signalContainer(g))
 	}
 	api, p := v.apiSkippingLock(current, pve.Params{"timeout": int(timeout.Seconds()), "forceStop": true})
@@ -348,7 +359,8 @@ func signalContainer(g Guest) nodes.Command {
 	return nodes.Change("lxc-stop", "--name", strconv.Itoa(g.VMID), "--nokill", "--nowait")
 }
 
-// pressButton asks a guest to shut down, without a task and without HA. It fails if the guest has just stopped.
+// pressPowerButton asks a guest directly to shut down, without a task of Proxmox VE and without HA. Errors are ignored, because the
+// call fails if the guest has just stopped.
 func (s *session) pressPowerButton(ctx context.Context, g Guest) {
 	if g.Kind == pve.KindContainer {
 		_ = s.run(ctx, g.Node, signalContainer(g))
@@ -358,11 +370,12 @@ func (s *session) pressPowerButton(ctx context.Context, g Guest) {
 	_ = s.pressVMPowerButton(ctx, g)
 }
 
-// pressAgain presses the power button of a VM again. A VM that was still booting has not noticed the first request, and a
-// second task would wait for the first.
+// pressVMPowerButton presses the ACPI power button of a VM through the QEMU monitor. It does nothing for a container, and always
+// returns nil. It is used to repeat a request: a VM that was still booting has missed the first one, and a second shutdown task
+// would only wait for the first task.
 func (s *session) pressVMPowerButton(ctx context.Context, g Guest) error {
 	if g.Kind == "qemu" {
-		_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // it fails if the VM has just stopped
+		_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // the call fails if the VM has just stopped
 			return s.api(g.Node).Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "monitor"), pve.Params{"command": "system_powerdown"}, nil)
 		})
 	}

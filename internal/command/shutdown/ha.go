@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// usesHA returns whether the HA manager has anything to manage.
+// usesHA reports whether the cluster has HA resources. It is also true if HA could not be read.
 func (v *shutdownRun) usesHA() bool { return v.seen.HA == nil || len(v.seen.HA.Services) > 0 }
 
-// disarmMode is the resource mode in which HA is disarmed, "" if it is armed.
+// disarmMode reads the resource mode in which HA is disarmed: "freeze" or "ignore". It returns "" if HA is armed, or if there is no reader.
 func (s *session) disarmMode(ctx context.Context) (string, error) {
 	if s.reader() == "" {
 		return "", nil
@@ -45,7 +45,8 @@ func (s *session) readHA(ctx context.Context) (pve.HA, error) {
 	return s.StateReader().HA(ctx, s.reader())
 }
 
-// commandHA gives the HA manager a command: arm-ha, or with a resource mode disarm-ha. Commands wait in a queue.
+// commandHA sends disarm-ha with the resource mode, or arm-ha if mode is "". The command is only queued, and the HA master carries
+// it out later.
 func (s *session) commandHA(ctx context.Context, mode string) error {
 	return operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
 		if mode == "" {
@@ -55,16 +56,17 @@ func (s *session) commandHA(ctx context.Context, mode string) error {
 	})
 }
 
-// disarm releases the watchdogs, and makes the HA manager ignore its guests. With a time limit, the guests begin to shut down
-// meanwhile, and none waits for HA for more than half of the time.
+// disarm makes HA release its watchdogs and stop managing the guests. With a time limit, the guests begin to shut down meanwhile,
+// and disarm gives up after half of the time that was left, so that HA guests get the other half.
 func (v *shutdownRun) disarm(ctx context.Context) error {
 	began := v.Clock.Now()
 	halfIsOver := func() bool { return v.Clock.Now().Sub(began) > v.timeLeft() }
 	return v.disarmUntil(ctx, v.timeLeft()/2, halfIsOver)
 }
 
-// finishDisarm gives HA the time that the guests have left over, and then stops the guests that have started meanwhile. If an
-// active LRM would keep its node from going off, HA also gets the time of the nodes, except the part for the last one.
+// finishDisarm tries again to disarm HA, if disarm has run out of time. It uses the time that is left after the guests have stopped,
+// and then stops any guest that has started meanwhile. If an active LRM would keep its node from going off, it also uses the time
+// that is reserved for the power-off, up to lastNodeAt.
 func (v *shutdownRun) finishDisarm(ctx context.Context) error {
 	if v.disarmed || !v.usesHA() || !v.quorate() {
 		return nil
@@ -86,8 +88,9 @@ func (v *shutdownRun) finishDisarm(ctx context.Context) error {
 	return errors.Join(err, v.stopGuests(ctx))
 }
 
-// powerOffNeedsDisarm reports whether the shutdown policy is known to make an active LRM wait until the master has frozen or moved
-// its resources (PVE::HA::LRM). A master that has the command to disarm does neither.
+// powerOffNeedsDisarm reports whether the HA shutdown policy is known to be freeze or migrate. With these, an active LRM delays the
+// power-off of its node until the master has frozen or moved its resources (PVE::HA::LRM). A master that has got the command to
+// disarm does neither, so the node would hang.
 func (v *shutdownRun) powerOffNeedsDisarm(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
 	defer cancel()
@@ -98,7 +101,8 @@ func (v *shutdownRun) powerOffNeedsDisarm(ctx context.Context) bool {
 	return err == nil && (policy == "freeze" || policy == "migrate")
 }
 
-// disarmUntil disarms HA within limit. isOver ends it earlier, because a newer request can shorten the time.
+// disarmUntil disarms HA, and waits at most limit for the result. It gives up earlier if isOver returns true, which is needed
+// because a newer request can shorten the time limit.
 func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOver func() bool) error {
 	v.findReader(ctx)
 	if !v.usesHA() || !v.quorate() {
@@ -107,7 +111,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 
 	v.log.Change("", "disarm HA")
 	asked := false
-	legacy := false // see askToDisarm
+	legacy := false // Proxmox VE is older than 9.2, and has no command disarm-ha
 	w := v.newWait("HA to be disarmed", min(haTimeout, limit))
 	err := v.poll(ctx, w, func(ctx context.Context) (_ bool, _ string, err error) {
 		v.findReader(ctx)
@@ -152,9 +156,11 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	return nil
 }
 
-// mayRestartGuests reports whether HA would start a guest again that shuts down now. Without a master, an LRM gets no new command
-// (PVE::HA::LRM), and the next master first reads the command to disarm. A master that has read it only finishes migrations and
-// recoveries, and the last call has no time for these.
+// mayRestartGuests reports whether HA would restart a guest that shuts down now, while HA is not disarmed yet. It would not in two cases:
+//
+// If there is no master, an LRM gets no new command (PVE::HA::LRM), and the next master first reads the command to disarm.
+//
+// If the master is disarming, it only finishes migrations and recoveries. The shutdown waits for these until it is time to stop all guests.
 func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
 	hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
 	willNotRestart := h.Arming == pve.HADisarming && v.isTimeToStopAll()
@@ -162,7 +168,7 @@ func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
 	return hasMaster && !willNotRestart
 }
 
-// readDisarm returns the state of HA, and why it is not disarmed yet.
+// readDisarm reads the state of HA. busy says why HA is not disarmed yet, and is "" if it is. For legacy, see askToDisarm.
 func (v *shutdownRun) readDisarm(ctx context.Context, legacy bool) (h pve.HA, busy string, err error) {
 	h, err = v.readHA(ctx)
 	if err == nil && v.state.Disarm == "freeze" {
@@ -184,8 +190,8 @@ func stopHAServices() nodes.Command {
 	return nodes.Change("systemctl", "stop", "--no-block", "pve-ha-lrm", "pve-ha-crm")
 }
 
-// rememberHA saves the states of the HA resources if the plan could not read them. Without them, a shutdown of an HA guest would
-// change its requested state for good.
+// rememberHA reads and saves the requested states of the HA resources, if plan could not read them. Shutting down an HA guest can
+// change its requested state to stopped, and the start can restore only a state that was saved.
 func (v *shutdownRun) rememberHA(ctx context.Context) error {
 	if v.seen.HA != nil {
 		return nil
@@ -199,9 +205,11 @@ func (v *shutdownRun) rememberHA(ctx context.Context) error {
 	return v.save(ctx)
 }
 
-// askToDisarm sends the command. Proxmox VE before 9.2 does not have it, and each resource gets the state ignored instead.
+// askToDisarm sends the command disarm-ha. Proxmox VE before 9.2 does not have that command. There, legacy is true, and each
+// resource gets the requested state "ignored" instead.
 func (v *shutdownRun) askToDisarm(ctx context.Context) (legacy bool, err error) {
-	if v.state.Disarm == "freeze" { // in this mode, guests cannot be stopped
+	// HA was already disarmed, in the mode freeze. HA guests cannot be stopped in that mode, so arm HA first.
+	if v.state.Disarm == "freeze" {
 		if err := v.commandHA(ctx, ""); err != nil {
 			return false, err
 		}
@@ -219,12 +227,14 @@ func (v *shutdownRun) askToDisarm(ctx context.Context) (legacy bool, err error) 
 	return true, v.setHAStates(ctx, ignored)
 }
 
-// releaseMaintenanceLRMs gives the state ignored to the resources that run on a node whose LRM is in the state maintenance. With
-// such a resource, the LRM keeps this state after the maintenance, and its watchdog while HA is disarmed (PVE::HA::LRM). The node
-// would be reset when the others go off. A manager that is disarmed no longer notices the change.
+// releaseMaintenanceLRMs sets the resources that run on a node whose LRM is in the state "maintenance" to "ignored". As long as such
+// an LRM has a running resource, it stays in that state even after the maintenance, and keeps its watchdog even while HA is disarmed
+// (PVE::HA::LRM). The watchdog would reset the node when the others go off.
+//
+// This must happen before the disarm, because a disarmed manager no longer notices the change.
 func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
 	h, err := v.readHA(ctx)
-	if err != nil { // HA must be disarmed in any case
+	if err != nil { // a failed read must not prevent the disarm, so use what the plan has read
 		h = *v.seen.HA
 	}
 
@@ -232,7 +242,7 @@ func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
 	for _, s := range h.Services {
 		inMaintenance := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.Node == s.Node && l.State == pve.LRMInMaintenance })
 		keepsWatchdog := inMaintenance && s.State == pve.HAServiceStarted && v.online(s.Node)
-		isSaved := v.state.HA[s.SID] != "" // so the start restores its requested state
+		isSaved := v.state.HA[s.SID] != "" // only then can the start restore its requested state
 		if keepsWatchdog && isSaved && v.state.Disarm == "" {
 			ignored[s.SID] = pve.HARequestIgnored
 		}
@@ -240,10 +250,10 @@ func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
 	return v.setHAStates(ctx, ignored)
 }
 
-// stillManaged returns why HA could start a guest again or reset a node, or "".
+// stillManaged returns why HA could still restart a guest or reset a node. It returns "" if HA can do neither. For legacy, see askToDisarm.
 func (v *shutdownRun) stillManaged(h pve.HA, legacy bool) string {
 	for _, s := range h.Services {
-		// v.state.HA has no resource in the state error: such a resource cannot be changed, and HA does not start it.
+		// Only saved resources count. One that was in the state "error" is not saved: it cannot be changed, and HA does not start it.
 		if legacy && s.Known && v.state.HA[s.SID] != "" {
 			return "HA still manages " + s.SID
 		}
@@ -260,11 +270,12 @@ func (v *shutdownRun) stillManaged(h pve.HA, legacy bool) string {
 			return fmt.Sprintf("the LRM of %s is %s", l.Node, l.State)
 		}
 	}
-	return "" // the master needs one more round to notice it
+	return "" // no LRM has a watchdog; the master would report "disarmed" only in its next round
 }
 
-// endIdleLRMs ends the LRMs that are disarmed. Asked to stop, they would take their watchdogs again, and with the shutdown policy
-// freeze wait for ever for the manager. With migrate, their nodes would count as in maintenance if they stay off.
+// endIdleLRMs kills the LRMs that have released their watchdogs, before the nodes go off. If systemd stopped such an LRM normally,
+// it would take its watchdog again. With the shutdown policy freeze, it would then wait for the disarmed manager for ever. With the
+// policy migrate, its node would count as in maintenance if it stayed off.
 func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 	if !v.usesHA() || v.reader() == "" {
 		return
@@ -281,15 +292,16 @@ func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 			return nil
 		}
 		err := v.run(ctx, l.Node, nodes.Change("systemctl", "kill", "--signal=KILL", "pve-ha-lrm"))
-		if _, ran := errors.AsType[*nodes.CommandError](err); ran { // it has ended already
+		if _, ran := errors.AsType[*nodes.CommandError](err); ran { // systemctl fails if the LRM has ended already
 			return nil
 		}
 		return err
 	}))
 }
 
-// unfreeze lets HA recover the guests of nodes that have stayed off. An LRM that was stopped before its node went off has left
-// the mode "restart", in which the manager freezes its guests until the node is back.
+// unfreeze lets HA recover the guests of nodes that have stayed off after the shutdown. An LRM that was stopped before its node went
+// off has left the mode "restart" in its status file, and in that mode the manager freezes the guests until the node is back.
+// unfreeze changes the mode to "shutdown".
 func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 	for _, l := range h.LRMs {
 		if l.Mode != pve.LRMModeRestart || v.online(l.Node) || !slices.Contains(v.state.Nodes, l.Node) {
@@ -322,8 +334,9 @@ func (s *session) setHAStates(ctx context.Context, want map[string]pve.HARequest
 	return err
 }
 
-// clearHAErrors lets HA start the guests that have the state error because it has failed to stop or start them since the shutdown
-// began. HA must be armed. After an error, such a guest can be disabled, and the next call continues its reset.
+// clearHAErrors resets the HA guests that have to run, but are in the state "error" because HA has failed to stop or start them
+// since the shutdown began. A reset disables the resource, and then requests it as started. HA must be armed. If clearHAErrors
+// fails, a resource can be left disabled, and the next call continues its reset.
 func (v *startRun) clearHAErrors(ctx context.Context) error {
 	if len(v.state.HA) == 0 || v.state.Disarm != "" {
 		return nil
@@ -363,6 +376,8 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 	})
 }
 
+// hasNewHAError reports whether a resource is in the state "error" because HA has failed to stop it for the shutdown, or to start it
+// afterwards.
 func (v *startRun) hasNewHAError(s pve.HAService) bool {
 	if s.State != pve.HAServiceError {
 		return false
@@ -373,14 +388,16 @@ func (v *startRun) hasNewHAError(s pve.HAService) bool {
 	return failedToStop || failedToStart
 }
 
-// continueHAReset makes the next request of the reset of one resource.
+// continueHAReset does the next step in the reset of one resource: first it disables the resource, later it requests the start.
+// Until done is true, state says what the reset waits for.
 func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, reset *operation.HAReset) (done bool, state string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	s, _ := h.Service(sid)
 
 	if v.hasNewHAError(s) {
-		v.state.HAResets = union(v.state.HAResets, []string{sid}) // else the next run would leave the guest disabled
+		// Save the reset before it begins. After an interrupt, the next run would otherwise leave the guest disabled.
+		v.state.HAResets = union(v.state.HAResets, []string{sid})
 		if err := v.save(ctx); err != nil {
 			return false, sid, err
 		}
@@ -389,15 +406,16 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 	}
 
 	done, state, err = reset.Finish(ctx, v.api(v.reader()), s, sid)
-	if !done || s.Requested == "" { // a resource that is not listed can still be disabled
+	if !done || s.Requested == "" { // a resource that HA does not list may still be disabled, so it stays in HAResets
 		return done, state, err
 	}
 	v.state.HAResets = slices.DeleteFunc(v.state.HAResets, func(other string) bool { return other == sid })
 	return true, "", v.save(ctx)
 }
 
-// armHA makes the HA manager manage its guests again. They run already, so it does not start them. It waits for the result:
-// a shutdown that follows would take HA for disarmed on purpose.
+// armHA makes the HA manager manage its guests again. The guests normally run by now, so HA does not have to start them. armHA waits
+// until HA is armed: a shutdown that followed at once would otherwise conclude that a person has disarmed HA, and its start would
+// leave HA disarmed.
 func (v *startRun) armHA(ctx context.Context) error {
 	if v.state.HARestored {
 		return nil
@@ -429,7 +447,8 @@ func (v *startRun) armHA(ctx context.Context) error {
 	})
 }
 
-// askToArm restores the requested states, except those of some resources, and sends the command to arm HA.
+// askToArm restores the requested states of all resources that are not in except, and sends the command to arm HA. If HA was
+// disarmed before the shutdown, it gets its earlier resource mode back instead.
 func (v *startRun) askToArm(ctx context.Context, except []string) error {
 	ha, err := v.readHA(ctx)
 	if err != nil {
@@ -452,7 +471,8 @@ func (v *startRun) askToArm(ctx context.Context, except []string) error {
 	if disarmed {
 		v.log.Change("", "arm HA")
 	}
-	err = v.commandHA(ctx, "") // also if HA is armed: the command to disarm it can still be in the queue
+	// Send arm-ha even if HA is armed: the shutdown's command to disarm it may still be in the queue.
+	err = v.commandHA(ctx, "")
 	if pve.IsKind(err, pve.NotImplemented) {
 		return nil
 	}

@@ -19,8 +19,8 @@ type localSet struct {
 // Shell implements nodes.Set.
 func (s localSet) Shell(string) nodes.Shell { return s.shell }
 
-// prepareHere prepares the node of this process for its next start, if its SSH does not answer: no worker can do that then. Without
-// a state that has the guests of the node, it stays as it is.
+// prepareHere prepares the node of this process for its next boot without SSH. It is for a node whose SSH does not answer, which no
+// worker can prepare. If no saved state lists the node, its guests are unknown, and the node is not changed.
 func (v *shutdownRun) prepareHere(ctx context.Context) {
 	if v.local == nil || v.here == "" || v.peer(v.here).answers {
 		return
@@ -29,7 +29,7 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 	c := *v.Cluster
 	c.Nodes = localSet{c.Nodes, v.local}
 	_, err := nodes.Read(ctx, nodes.WithTimeout(v.local, answerTimeout), startDropIn)
-	if !errors.Is(err, fs.ErrNotExist) { // it was prepared before its SSH failed, or may have been
+	if !errors.Is(err, fs.ErrNotExist) { // the drop-in exists or cannot be read, so the node may be prepared already
 		v.warn(err)
 		return
 	}
@@ -37,7 +37,7 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 	state := v.state
 	text, err := json.Marshal(state)
 	storeOnNode := string(text) != v.saved
-	if state.Began.IsZero() { // another process was the worker
+	if state.Began.IsZero() { // another process was the worker, so read the state that it has saved
 		storeOnNode = false
 		state, err = readState(ctx, &c, v.here)
 	}
@@ -48,8 +48,8 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 	v.warn(err)
 }
 
-// stopHAHere stops the services of HA on the node of this process, if disarm could not reach it over SSH. Their watchdog would reset
-// the node when the others go off, before it has told the UPS to cut the power.
+// stopHAHere stops the HA services on the node of this process without SSH, if disarmUntil could not stop them over SSH. Otherwise
+// their watchdog would reset this node when the others go off, before it has told the UPS to cut the power.
 func (v *shutdownRun) stopHAHere(ctx context.Context) {
 	if v.local != nil && v.haRunsHere {
 		_, err := nodes.Run(ctx, nodes.WithTimeout(v.local, answerTimeout), stopHAServices())

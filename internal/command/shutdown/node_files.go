@@ -27,8 +27,9 @@ const (
 
 const writtenBy = "# Written by `quorate shutdown`, and removed when the guests of this node run again.\n"
 
-// dropInText keeps Proxmox VE from starting the guests before their storage works. pve-guests.service becomes active at once:
-// only then does it stop the guests when the node shuts down.
+// dropInText is a drop-in for pve-guests.service. It keeps Proxmox VE from starting the guests at boot, before their storage works,
+// and pulls in the unit that starts them instead. The service still runs, with /bin/true, because it stops the guests at the next
+// shutdown of the node only if it is active.
 const dropInText = writtenBy + `[Unit]
 Wants=` + unitName + `
 
@@ -37,7 +38,9 @@ ExecStart=
 ExecStart=/bin/true
 `
 
-// unitText holds the scheduler back for a while, as pve-guests.service does: a backup that was missed would lock its guest.
+// unitText is the unit that runs the script of a node. Its ExecStartPost delays pvescheduler until the guests of the node have
+// started, for at most 5 minutes, much as pve-guests.service does. Otherwise the scheduler could catch up on a missed backup, which
+// would lock a guest before its start.
 const unitText = writtenBy + `[Unit]
 Description=Quorate: shutdown of the cluster, and the start after it
 ConditionPathExists=` + scriptFile + `
@@ -54,7 +57,8 @@ TimeoutStartSec=infinity
 //go:embed shutdown.sh.tmpl
 var scriptTemplate string
 
-// script returns the content of scriptFile for a node.
+// renderScript returns the content of scriptFile for a node. The script runs `quorate shutdown --resume`. If that is missing or
+// fails, the script starts the guests of the node itself, and restores HA and the OSD flags.
 func renderScript(state savedState, node string) ([]byte, error) {
 	var ids, retry []string
 	for _, g := range state.guestsOn(node) {
@@ -119,20 +123,22 @@ func restoreCommands(state savedState, node string) (lines []string) {
 	return lines
 }
 
-// nodeFiles are the files to remove. The drop-in is the first: with it, a node needs the others.
+// nodeFiles returns the files of a shutdown on a node, in the order in which they are removed. The drop-in goes first: a node that
+// had the drop-in but not the other files would start no guests at boot.
 func nodeFiles() []string { return []string{startDropIn, unitFile, scriptFile, nodeStateFile} }
 
 // MetricsFile is a file on each node with the state of the last shutdown. The relay of the pager exports it.
 const MetricsFile = "/var/lib/quorate/shutdown.prom"
 
-// stateMetric is off from the beginning of a shutdown until everything runs again, and then back.
+// stateMetric returns the content of MetricsFile. state is "off" from the beginning of a shutdown until the start reports its
+// result, and then "back". missing describes what does not run again.
 func stateMetric(state, missing string, at time.Time) []byte {
 	return fmt.Appendf(nil, "# TYPE quorate_shutdown_timestamp_seconds gauge\nquorate_shutdown_timestamp_seconds{state=%q,missing=%s} %d\n",
 		state, labelValue(missing), at.Unix())
 }
 
-// IsUnfinished reports whether MetricsFile of a node has a shutdown after which not everything runs again. Unlike Began, it needs
-// neither root nor the cluster file system.
+// IsUnfinished reports whether MetricsFile of a node shows a shutdown whose start has not reported a result yet. Unlike Began, it
+// needs neither root nor the cluster file system.
 func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {
 	text, err := nodes.Read(ctx, shell, MetricsFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -141,7 +147,7 @@ func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {
 	return strings.Contains(text, `{state="off"`), err
 }
 
-// labelValue quotes a text for Prometheus, which knows fewer escapes than Go.
+// labelValue quotes a text as a label value. %q does not work for that, because Prometheus accepts fewer escape sequences than Go.
 func labelValue(text string) string {
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ")
 	return `"` + escape.Replace(strings.ToValidUTF8(text, "?")) + `"`

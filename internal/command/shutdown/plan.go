@@ -19,7 +19,7 @@ import (
 // Plan returns what Run would do. It changes nothing.
 func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport, error) {
 	s := newSession(c, "shutdown", d.Here)
-	s.exchange(ctx, s.Names, withholdDone) // a new session has nothing to write
+	s.exchange(ctx, s.Names, withholdDone) // only reads, because a new session has no request to write
 	if len(s.answering()) == 0 {
 		return nil, s.whyNoAnswer(ctx)
 	}
@@ -35,7 +35,8 @@ func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownRepor
 	return v.report, nil
 }
 
-// plan reads the state of the cluster. After an error, the plan has what could be read.
+// plan reads the cluster, and fills the report and the state to save. It changes nothing in the cluster. After an error, both have
+// what could be read.
 func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.report.Planned = true
 
@@ -58,7 +59,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 		v.seen = reader.Read(ctx, m)
 		v.warnOfProblems()
 	} else {
-		_, readerErr = v.Members(ctx) // for the reason why no API answers
+		_, readerErr = v.Members(ctx) // only to get the reason why no API answers
 	}
 
 	// Build the state to save, and the report.
@@ -88,7 +89,7 @@ func (v *shutdownRun) warnOfMissingProgram(ctx context.Context) {
 	}
 }
 
-// readLimit is the time for a read without which the shutdown can continue.
+// readLimit returns the timeout of an optional read. With a time limit, it is a twentieth of that limit, from 5 s to answerTimeout.
 func readLimit(r request) time.Duration {
 	if r.Within == 0 {
 		return answerTimeout
@@ -96,7 +97,8 @@ func readLimit(r request) time.Duration {
 	return min(max(r.Within/20, 5*time.Second), answerTimeout)
 }
 
-// warnOfDropped names the guests of an earlier state that the next start leaves off, although a boot can have stopped them.
+// warnOfDropped warns of guests that were in the state old of an earlier shutdown, and that the next start leaves off. Such a guest
+// has run again and is off now, and it is unknown whether a person or a reboot of its node has stopped it.
 func (v *shutdownRun) warnOfDropped(old savedState) {
 	for _, g := range old.Guests {
 		isDropped := slices.Contains(old.Nodes, g.Node) && !v.state.hasGuest(g.VMID)
@@ -120,18 +122,21 @@ func (v *shutdownRun) warnOfProblems() {
 	v.report.Warnings = append(v.report.Warnings, problems...)
 }
 
-// findNodes sets the nodes that are on. One that has left the cluster can still run guests.
+// findNodes sets v.up to the nodes that are on. That includes a node that has left the cluster but answers over SSH, because it can
+// still run guests.
 func (v *shutdownRun) findNodes() {
 	v.up = slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) && !v.peer(n).answers })
 }
 
-// renewState makes the saved state that of this shutdown. It keeps what an earlier one has not started yet.
+// renewState turns the state that an earlier shutdown has saved, if any, into the state of this shutdown. Guests that have not been
+// started since the earlier shutdown stay in it.
 func (v *shutdownRun) renewState(ctx context.Context) {
 	if v.seen.HA != nil && v.quorate() {
 		v.state.adoptHARequests(*v.seen.HA)
 	}
 
-	// If the last start has not reached its end, its state continues. Otherwise a new one begins, with what is left of the old one.
+	// If the start after the earlier shutdown has not reached its end, that state is continued. Otherwise a new state begins, which
+	// takes over the late nodes and the OSD flags.
 	v.state.HARestored = false
 	old := v.state
 	if old.Began.IsZero() || old.OnlyLateNodesLeft {
@@ -166,7 +171,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	}
 }
 
-// noBootID stands for the boot ID of a node that has not answered over SSH.
+// noBootID is used as the boot ID of a node that has never answered over SSH.
 const noBootID = "unknown"
 
 // bootOf returns the boot ID of a node, or noBootID.
@@ -177,8 +182,8 @@ func (s *session) ranSinceBoot(state savedState, g Guest) bool {
 	return state.Started[g.VMID] == s.bootOf(g.Node) && !s.ranAtUnknownBoot(state, g)
 }
 
-// ranAtUnknownBoot reports whether a guest has run again, and it is unknown whether its node has booted since.
-// It is not started a second time.
+// ranAtUnknownBoot reports whether a guest has run again after the shutdown, and it is unknown whether its node has booted since
+// then, because a boot ID is missing. If such a guest is off, a person may have stopped it, so it is not started a second time.
 func (s *session) ranAtUnknownBoot(state savedState, g Guest) bool {
 	boot, ran := state.Started[g.VMID]
 	if !ran {

@@ -16,10 +16,11 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// last is the node that goes off last: that of this process, or the reader.
+// lastNode returns the node that goes off last: the node of this process, or the reader if the process runs outside the cluster.
 func (v *shutdownRun) lastNode() string { return cmp.Or(v.here, v.reader()) }
 
-// offOrder are the nodes in the order in which they go off: those without a monitor first, the one that runs the command last.
+// offOrder returns the nodes in the order in which they go off: first those without a Ceph monitor, then those with one, then
+// lastNode. The nodes in stay, which stay on, are at the end.
 func (v *shutdownRun) offOrder(stay []string) []string {
 	rank := func(n string) int { // nodes with a lower rank go off earlier
 		switch {
@@ -35,15 +36,15 @@ func (v *shutdownRun) offOrder(stay []string) []string {
 	return slices.SortedStableFunc(slices.Values(v.up), func(a, b string) int { return rank(a) - rank(b) })
 }
 
-// flushMounts writes the cached data of network mounts, before their servers stop.
+// flushMounts makes all nodes write the cached data of their network mounts, before a guest that may serve such a mount stops.
 func (v *shutdownRun) flushMounts(ctx context.Context) {
-	_ = parallel.Each(v.answering(), func(n string) error { // releaseMounts tries it again, and reports the error
+	_ = parallel.Each(v.answering(), func(n string) error { // releaseMounts flushes again, and reports an error
 		return v.run(ctx, n, nodes.FlushNetworkMounts())
 	})
 }
 
-// releaseMounts keeps the nodes from waiting for the servers of their network mounts when they go off. A node that stays on keeps
-// its mounts.
+// releaseMounts flushes the network mounts of each node, and arranges that they are unmounted when the node goes off. Otherwise its
+// power-off would wait for servers that are off already. A node that stays on keeps its mounts.
 func (v *shutdownRun) releaseMounts(ctx context.Context) {
 	force := len(v.report.Unstopped) == 0 // no guest can still use a mount
 	isUndone := nodes.Query("grep", "-qs", `"off":false`, requestFile)
@@ -54,9 +55,10 @@ func (v *shutdownRun) releaseMounts(ctx context.Context) {
 	}
 }
 
-// powerOff switches the other nodes off. After the first one, the shutdown cannot be ended.
+// powerOff switches all nodes off, except the last one and those that stay on. From the first power-off on, the shutdown cannot be undone.
 func (v *shutdownRun) powerOff(ctx context.Context) error {
-	v.saved = "" // a start that ran at the same time can have removed the state and the files
+	// Make refresh write the state and the files of the nodes again. A start that ran at the same time may have removed them.
+	v.saved = ""
 	clear(v.prepared)
 	if err := v.refresh(ctx); err != nil {
 		return err
@@ -77,7 +79,7 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 		w.Stop = &report
 	})
 
-	v.releaseLock() // as long as there is quorum
+	v.releaseLock() // releasing the lock needs quorum, which ends when the nodes go off
 	v.markDone(ctx)
 	v.stopHAHere(ctx)
 
@@ -89,12 +91,13 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	return v.awaitOff(ctx, others)
 }
 
-// switchOff tells a node to go off. If its SSH does not answer, only a process on the node itself uses the API: a node without the
-// unit has not been prepared for its next boot either.
+// switchOff runs `systemctl poweroff` on a node. If SSH does not answer, it uses the API instead, but only for the node of this
+// process. Any other node is left to its own unit. If that node has no unit, it was not prepared for its next boot, and so it stays
+// on.
 func (s *session) switchOff(ctx context.Context, node string) error {
 	answered := s.peer(node).answers
 	err := s.run(ctx, node, nodes.Change("systemctl", "poweroff"))
-	if _, lost := errors.AsType[*nodes.LostError](err); lost && answered { // sshd has ended
+	if _, lost := errors.AsType[*nodes.LostError](err); lost && answered { // the power-off has closed the connection
 		return nil
 	}
 	if node == s.here && nodes.Unreachable(err) && ctx.Err() == nil {
@@ -108,14 +111,16 @@ func (s *session) switchOff(ctx context.Context, node string) error {
 	return nil
 }
 
-// offSilence is how long a node must not answer to count as off. It ends all SSH sessions as soon as it begins to shut down, but
-// accepts new ones until its services have stopped.
+// offSilenceTime is how long a node must not answer over SSH to count as off. One failed call is not enough: a node closes all SSH
+// sessions as soon as it begins to shut down, but accepts new ones until its services have stopped.
 const offSilenceTime = 10 * time.Second
 
-// lastNodeAt is when the last node has to begin its power-off. It gets a third of the time for the nodes. r must have a time limit.
+// lastNodeAt returns the time at which the last node has to begin its power-off. That node gets the last third of powerOffReserve. r
+// must have a time limit.
 func (r request) lastNodeAt() time.Time { return r.End.Add(-powerOffReserve(r.Within) / 3) }
 
-// awaitOff waits until nodes no longer answer, or until lastNodeAt.
+// awaitOff waits until each of the nodes is off or has booted again. With a time limit, it waits at most until lastNodeAt. A timeout
+// is only a warning.
 func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	w := progress.Wait{For: "the other nodes to go off", Until: v.Clock.Now().Add(powerOffTimeout * 2 / 3), End: "it cannot be ended"}
 	if r := v.asked.combinedWith(v.wanted()); !r.End.IsZero() {
@@ -153,8 +158,8 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	return err
 }
 
-// powerOffLast switches the last node off, unless it has to stay on. If the cluster is wanted on again by now, the node stays on
-// and wakes the others.
+// powerOffLast switches the last node off, unless it has to stay on. If a start was requested meanwhile, it returns errUndone and
+// leaves the node on, so that the node can wake the others.
 func (v *shutdownRun) powerOffLast(ctx context.Context) error {
 	last := v.lastNode()
 	r := v.wanted()
@@ -168,8 +173,9 @@ func (v *shutdownRun) powerOffLast(ctx context.Context) error {
 	return v.switchOff(ctx, last)
 }
 
-// followPowerOff waits while another worker switches the nodes off. A node that stays on tells the UPS to cut the power, so it
-// must be the last one.
+// followPowerOff ends the shutdown on the node of this process while another worker switches the nodes off. Normally it switches
+// this node off. If the node has to stay on, it waits until the others are off instead, because the caller then tells the UPS to cut
+// the power.
 func (v *shutdownRun) followPowerOff(ctx context.Context) error {
 	if v.here == "" {
 		return nil

@@ -14,32 +14,34 @@ import (
 
 // A ShutdownReport is the result or the plan of a Shutdown.
 type ShutdownReport struct {
-	Cluster   string             `json:"cluster"`
-	Planned   bool               `json:"planned"` // it is a plan
-	Guests    []Guest            `json:"guests"`  // in the order in which they stop
-	Tasks     []string           `json:"tasks,omitempty"`
-	Flags     []string           `json:"osdFlags,omitempty"`
-	Nodes     []string           `json:"nodes"` // in the order in which they go off
-	AtMost    *operation.Seconds `json:"atMostSeconds"`
-	Within    *operation.Seconds `json:"withinSeconds,omitempty"`
-	Share     float64            `json:"guestTimeShare"`      // part of the sum of their timeouts that the guests have; 1 if that is all
+	Cluster string             `json:"cluster"`
+	Planned bool               `json:"planned"` // the report is a plan, and nothing was changed
+	Guests  []Guest            `json:"guests"`  // in the order in which they stop
+	Tasks   []string           `json:"tasks,omitempty"`
+	Flags   []string           `json:"osdFlags,omitempty"`
+	Nodes   []string           `json:"nodes"` // in the order in which they go off
+	AtMost  *operation.Seconds `json:"atMostSeconds"`
+	Within  *operation.Seconds `json:"withinSeconds,omitempty"`
+	// Share is the time that the time limit leaves for the guests, divided by the time that they need if each one uses its whole
+	// timeout. It is at most 1.
+	Share     float64            `json:"guestTimeShare"`
 	AtOnce    bool               `json:"allAtOnce,omitempty"` // there is no time for the startup order
 	Cancelled []string           `json:"cancelledTasks,omitempty"`
-	Forced    []string           `json:"forcedGuests,omitempty"`     // that did not react in time
-	Unstopped []string           `json:"guestsNotStopped,omitempty"` // that can still run when their nodes go off
+	Forced    []string           `json:"forcedGuests,omitempty"`     // guests that were stopped by force
+	Unstopped []string           `json:"guestsNotStopped,omitempty"` // guests that may still run when their nodes go off
 	StayOn    []string           `json:"nodesThatStayOn,omitempty"`
 	Warnings  []string           `json:"warnings,omitempty"`
 	Duration  *operation.Seconds `json:"durationSeconds,omitempty"`
 
 	usesHA   bool
-	taskTime time.Duration // until Tasks are cancelled
+	taskTime time.Duration // how long the shutdown waits for Tasks, before it cancels them
 	problems []cluster.Problem
 }
 
 // ShownProblems returns the problems of the cluster that are among the warnings of a plan.
 func ShownProblems(plan *ShutdownReport) []cluster.Problem { return plan.problems }
 
-// fill adds what will be done.
+// fill writes the plan into the report: the guests, tasks, flags and nodes, and the time that they get.
 func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	r.Guests = slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool { return v.backupOnly[g.VMID] })
 	r.Flags = v.flagsToSet()
@@ -74,12 +76,13 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	r.AtOnce = hasSeveralGroups && left <= forceStopTime+stopAllTime(wanted.Within)
 }
 
-// shortestLimit is the shortest time that a plan promises. Guests get shortestTime and killTime even after the time limit.
+// shortestLimit is the shortest duration that a plan promises, even for a shorter time limit. Guests get minGuestTime and
+// forceStopTime even after the limit has passed.
 const shortestLimit = time.Minute
 
-// sumOfLimits is the time of a shutdown in which each step reaches its time limit.
+// sumOfLimits returns the duration of a shutdown in which each step takes as long as it may.
 func (r *ShutdownReport) sumOfLimits() time.Duration {
-	guests := max(guestTime(r.Guests), guestTimeout) // a node that does not answer gets guestTimeout
+	guests := max(guestTime(r.Guests), guestTimeout) // the shutdown waits guestTimeout for a node that does not answer
 	sum := haTimeout + guests + powerOffTimeout
 	if len(r.Tasks) > 0 {
 		sum += r.taskTime + forceStopTime
@@ -203,7 +206,7 @@ func (r *ShutdownReport) writeGuestGroups(w *reportWriter) {
 	}
 }
 
-// limit is the longest time that a guest with this timeout in seconds can get.
+// limit returns the longest time that a guest gets to shut down. down is its own timeout in seconds, which the time limit can shorten.
 func (r *ShutdownReport) limit(down int) time.Duration {
 	limit := time.Duration(down) * time.Second
 	if r.Within != nil {
@@ -216,13 +219,13 @@ func (r *ShutdownReport) limit(down int) time.Duration {
 // A StartReport is the result of Undo.
 type StartReport struct {
 	Cluster  string             `json:"cluster"`
-	Started  bool               `json:"started"` // false if there was no shutdown, or if another node has ended it
-	Guests   int                `json:"guests"`  // that run again
+	Started  bool               `json:"started"` // false if there was no shutdown, or if another node has finished the start
+	Guests   int                `json:"guests"`  // number of guests that run again
 	Missing  []string           `json:"missing,omitempty"`
 	Notes    []string           `json:"notes,omitempty"` // about guests that stay off on purpose
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
 
-	unfinished bool // the command has failed, or the cluster goes off
+	unfinished bool // the command has failed, or a new shutdown has been requested
 }
 
 // OK reports whether everything has started again.

@@ -15,21 +15,22 @@ import (
 
 // Times of the unit on each node.
 const (
-	// stayOnTime is how long a node that has booted waits while another one is still on after a shutdown. That node may be about
-	// to tell the UPS to cut the power.
+	// stayOnTime is how long a node that has booted after a shutdown delays the start while another node has not gone off yet. That
+	// other node may be about to tell the UPS to cut the power.
 	stayOnTime = 3 * time.Minute
-	// powerCutTime is how long after that node has gone off the UPS can still cut the power.
+	// powerCutTime is how long the UPS can still cut the power after the node that tells it to do so has gone off.
 	powerCutTime       = 90 * time.Second
-	commandGracePeriod = 5 * time.Second  // for the command that has made a request to become the worker
-	retryPause         = 30 * time.Second // between two starts that were not complete
-	unreadStateTimeout = 10 * time.Minute // until the script of the node takes over
+	commandGracePeriod = 5 * time.Second  // for the command that has made a request to become the worker, before a unit does
+	retryPause         = 30 * time.Second // after a start that was not complete, until the unit tries again
+	unreadStateTimeout = 10 * time.Minute // without a readable state, until Resume fails and leaves the start to the script
 )
 
 // maxStartFailures is the number of failed starts after which Resume returns the error.
 const maxStartFailures = 3
 
-// Resume makes no request, and carries out the wanted state if no other process does. The unit of a node calls it during a
-// shutdown, and after the next boot. It returns when the node has nothing left to do.
+// Resume carries out the wanted state of the cluster whenever no other process does. Unlike Run and Start, it does not ask for a
+// state itself. The systemd unit of each node calls it during a shutdown, and after the next boot. It returns when the node has
+// nothing left to do.
 func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartReport, error) {
 	s := newSession(c, "start", node)
 	if s.here == "" {
@@ -58,16 +59,17 @@ func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartRepor
 	}
 }
 
-// A unit is one call of Resume.
+// A unit holds the state of one call of Resume, which runs in the systemd unit of a node.
 type unit struct {
 	*session
 	report      *StartReport
 	wake        func(context.Context, []string)
 	answered    time.Time // when an API and the state could last be read
-	sawDone     time.Time // when it first saw a shutdown that is done
-	sawStayNode time.Time // when it last saw a node that stays on after that shutdown
-	retry       time.Time
-	failures    int
+	sawDone     time.Time // when the unit first saw, after a boot, that the shutdown is done
+	sawStayNode time.Time // when the unit last saw another node that the shutdown has left on
+	// retry is the earliest time of the next attempt to start the cluster.
+	retry    time.Time
+	failures int
 }
 
 // An offAction is what a unit does next while the cluster is wanted off.
@@ -79,7 +81,7 @@ const (
 	offAfterBoot                     // the shutdown is done, and the node has booted since
 	offAwaitSSH                      // it is not known whether the node has booted
 	offStayOn
-	offPowerOff // the worker is gone, or did not reach this node
+	offPowerOff // switch this node off, because the worker is gone or did not reach it
 	offWork     // become the worker
 )
 
@@ -90,7 +92,7 @@ type offView struct {
 	request        request
 	worker         worker
 	hasOtherWorker bool
-	booted         bool // see seesBoot
+	booted         bool // this node has booted since the request to go off, see seesBoot
 	hasRequest     bool // this node has the request to go off
 }
 
@@ -110,7 +112,8 @@ func (v offView) next() offAction {
 		return offStayOn
 	case isDone:
 		return offPowerOff
-	case v.worker.Off || v.now.Sub(v.request.At) >= commandGracePeriod: // the worker has gone, or the command has not become one in time
+	// The worker of the shutdown is gone, or the command that made the request has not become the worker in time.
+	case v.worker.Off || v.now.Sub(v.request.At) >= commandGracePeriod:
 		return offWork
 	}
 	return offFollow
@@ -159,15 +162,16 @@ func (u *unit) workOnShutdown(ctx context.Context) (over bool, err error) {
 	if err != nil && !mustEnd(ctx, err) {
 		u.log.Warning("", "", err.Error(), nil)
 	}
-	if errors.Is(ctx.Err(), context.Canceled) { // by `quorate operation stop`
+	if errors.Is(ctx.Err(), context.Canceled) { // the user has run `quorate operation stop`
 		u.holdAfterInterrupt(ctx, u.wanted().ID)
 	}
 	u.log = u.Log("start")
 	return false, ctx.Err()
 }
 
-// seesBoot reports whether this node has booted since the request to go off. If its SSH does not answer, the others cannot read its
-// request, so the boot of any node counts.
+// seesBoot reports whether this node has booted since the request to go off. A boot shows in that the node no longer has the
+// request, which is in /run. If the SSH of this node does not answer, its request cannot be read, so the boot of any other node
+// counts.
 func (u *unit) seesBoot() bool {
 	booted := func(n string) bool { return u.peer(n).boot != "" && !u.peer(n).hasOffRequest }
 	if booted(u.here) {
@@ -176,7 +180,8 @@ func (u *unit) seesBoot() bool {
 	return !u.peer(u.here).answers && slices.ContainsFunc(u.answering(), booted)
 }
 
-// afterBoot ends the shutdown for a node that has booted since: when all nodes have gone off, or after stayOnTime.
+// afterBoot does one round for a node that has booted since the shutdown r. It requests the start of the cluster once a power cut by
+// the UPS is no longer expected.
 func (u *unit) afterBoot(ctx context.Context, r request) {
 	if u.sawDone.IsZero() {
 		u.sawDone = u.Clock.Now()
@@ -209,8 +214,8 @@ type onAction int
 const (
 	onWait         onAction = iota
 	onFailDamaged           // the saved state is damaged
-	onFailUnread            // the state could not be read for apiPatience
-	onStartAsUsual          // no saved state has this node
+	onFailUnread            // the state could not be read for unreadStateTimeout
+	onStartAsUsual          // the node is in no saved state, so its guests start as at a normal boot
 	onWork                  // become the worker
 )
 
@@ -218,7 +223,7 @@ const (
 type onView struct {
 	here       string
 	quorate    bool
-	online     bool // this node
+	online     bool // this node is online in the cluster
 	state      savedState
 	stateErr   error
 	unanswered time.Duration // since an API and the state could last be read
@@ -241,7 +246,8 @@ func (v onView) next() onAction {
 	return onWork
 }
 
-// justEndedShutdown reports whether w has given up a shutdown so recently that the command which starts the cluster goes first.
+// justEndedShutdown reports whether w has just given up a shutdown, as it does after `quorate shutdown --undo`. A unit then waits,
+// so that this command becomes the worker of the start. silent is the age of the record w.
 func (w worker) justEndedShutdown(silent time.Duration) bool {
 	return w.Ended && w.Off && !w.PoweringOff && silent < commandGracePeriod
 }
@@ -290,8 +296,8 @@ func (u *unit) readOnView(ctx context.Context, now time.Time) onView {
 	return view
 }
 
-// workOnStart starts the cluster as the worker, unless a request or another worker has come. over is true if the node has nothing
-// left to do.
+// workOnStart starts the cluster as the worker, unless a shutdown was requested or another process has become the worker meanwhile.
+// over is true if the node has nothing left to do.
 func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
 	u.exchangeWithAll(ctx)
 	if u.wanted().Off {
@@ -324,8 +330,11 @@ func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
 	return false, nil
 }
 
-// startAsUsual does what Proxmox VE does at a boot, if the node still has the drop-in of a shutdown that no longer has a state.
-// It waits for a task startall that runs: a second one would skip the guests that run, and with them the pauses of the order.
+// startAsUsual is for a node that still has the drop-in of a shutdown, but is in no saved state. It runs the task startall, as
+// Proxmox VE does at a normal boot, and removes the files of the shutdown.
+//
+// While a task startall is already running, it does nothing. A second task would skip the guests that run, and with them their
+// startup delays, so later guests would start too early.
 func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
 	_, err = nodes.Read(ctx, nodes.WithTimeout(u.Nodes.Shell(u.here), answerTimeout), startDropIn)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -342,7 +351,7 @@ func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
 	u.log.Change(u.here, "start the guests that start at boot")
 	sent := false
 	err = nodeAPI{u.session, u.here}.tryWays(ctx, guestStartTimeout, func(ctx context.Context, way pve.API) error {
-		if sent { // perhaps only the reply was lost
+		if sent { // the first request may have started the task, and only its reply was lost
 			if runs, err := u.runsStartAll(ctx); runs || err != nil {
 				return err
 			}

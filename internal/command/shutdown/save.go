@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 )
 
-// save writes the state to the cluster, and prepares each node for its next start. It writes only what has changed.
-// Without quorum, each node keeps its part of the state.
+// save writes the state to the cluster file system, and gives each node the files that it needs at its next boot. It writes only
+// what has changed. If the cluster file system cannot be written, as without quorum, each node stores its own part of the state.
 func (v *shutdownRun) save(ctx context.Context) error {
 	unmounted := errors.Is(v.stateErr, nodes.ErrNotMounted)
 	worthRereading := v.quorate() || unmounted
@@ -37,7 +37,8 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	switch {
 	case err == nil:
 		v.saved = string(text)
-	case len(v.prepared) == 0 && v.quorate() && !v.hasTimeLimit(): // this worker has changed no node yet, and can still give up
+	// Without a time limit, a failed write ends the shutdown, unless nodes are prepared already.
+	case len(v.prepared) == 0 && v.quorate() && !v.hasTimeLimit():
 		return err
 	case v.quorate():
 		v.warn(fmt.Errorf("each node keeps its part of the state: %w", err))
@@ -56,8 +57,9 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	return nil
 }
 
-// addNodeStates adds what nodes have kept from an earlier shutdown, if they have come during this one. It returns the nodes that can
-// be prepared, which replaces their own state.
+// addNodeStates merges the states that nodes have kept from an earlier shutdown, for nodes that were not read yet, such as one that
+// has just booted. It returns the nodes that may be prepared. A node whose state could not be reached is left out, because preparing
+// it would overwrite that state.
 func (v *shutdownRun) addNodeStates(ctx context.Context) []string {
 	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return !v.peer(n).answers })
 	unmerged := exclude(names, v.merged)
@@ -67,8 +69,8 @@ func (v *shutdownRun) addNodeStates(ctx context.Context) []string {
 	return names
 }
 
-// addClusterState adds what the cluster has saved, when the quorum or pmxcfs has come during the shutdown. After an error, the next save
-// tries again.
+// addClusterState reads stateFile again, and merges it with the state of this run. It is for a shutdown that began without quorum or
+// while pmxcfs restarted, and so may have missed the state of an earlier shutdown. After an error, the next save tries again.
 func (v *shutdownRun) addClusterState(ctx context.Context) {
 	var saved savedState
 	saved, v.stateErr = v.clusterState(ctx)
@@ -89,7 +91,8 @@ func (v *shutdownRun) addClusterState(ctx context.Context) {
 	}
 }
 
-// prepare calls prepareNode if something has changed for the node. It returns a fingerprint of the files on the node.
+// prepare calls prepareNode, unless the node already has the current files. It returns a fingerprint of the files that the node has
+// now, or "" if they could not be written.
 func (v *shutdownRun) prepare(ctx context.Context, node string, storeOnNode bool) (string, error) {
 	text, err := renderScript(v.state, node)
 	if err != nil {
@@ -107,7 +110,9 @@ func (v *shutdownRun) prepare(ctx context.Context, node string, storeOnNode bool
 	return fingerprint, err
 }
 
-// prepareNode writes the files of a node, and starts its unit. With storeOnNode, the node also gets its part of the state.
+// prepareNode writes the files that a node needs to continue the shutdown and to start its guests after the next boot, and starts
+// its unit. With storeOnNode, the node also gets its part of the state. written is true if all files are in place, even if the unit
+// could not be started.
 func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, node string, storeOnNode bool) (written bool, err error) {
 	run := func(commands ...nodes.Command) error {
 		return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return c.Run(ctx, node, commands...) })
@@ -131,7 +136,9 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 	}
 	commands = append(commands, ownState...)
 	commands = append(commands,
-		nodes.Change("sync", scriptFile, unitFile), // the power can fail at any time
+		// The power can fail at any time. The drop-in keeps Proxmox VE from starting the guests, so the script and the unit, which
+		// start them instead, must be on the disk before it.
+		nodes.Change("sync", scriptFile, unitFile),
 		nodes.WriteFile(startDropIn, "0644", []byte(dropInText)),
 		nodes.Change("sync", startDropIn),
 	)
@@ -140,7 +147,7 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 	}
 
 	start := nodes.Change("systemctl", "start", "--no-block", unitName)
-	if err = run(start); err != nil { // systemd can still have the unit of the last shutdown, without its file
+	if err = run(start); err != nil { // systemd may still have the removed unit of the last shutdown loaded
 		err = run(nodes.Change("systemctl", "daemon-reload"), start)
 	}
 	if err != nil {

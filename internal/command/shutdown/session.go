@@ -19,14 +19,14 @@ import (
 
 // Times of the processes that take part in a shutdown or start.
 const (
-	pollInterval        = 2 * time.Second  // between two looks at the cluster
+	pollInterval        = 2 * time.Second  // between two reads of the cluster
 	heartbeatInterval   = 5 * time.Second  // how often the worker reports that it is alive
-	workerTimeout       = 20 * time.Second // until another process takes over
-	peerTimeout         = 8 * time.Second  // for the files of a node
-	peerRetryInterval   = 30 * time.Second // until a node that is offline and did not answer is asked again
-	memberRetryInterval = 5 * time.Second  // the same for one that is online, with a time limit: it may have crashed just now
+	workerTimeout       = 20 * time.Second // how long the worker can be silent before another process takes over
+	peerTimeout         = 8 * time.Second  // for one exchange with a node, and for similar short reads
+	peerRetryInterval   = 30 * time.Second // until an offline node that did not answer is asked again
+	memberRetryInterval = 5 * time.Second  // with a time limit: until an online node that did not answer is asked again
 	answerTimeout       = 15 * time.Second // for other short calls
-	urgentTimeout       = 3 * time.Second  // with a time limit, for a call that another one can replace
+	urgentTimeout       = 3 * time.Second  // with a time limit: for a call that is optional, or can be repeated in another way
 )
 
 // Reasons for which a worker ends early.
@@ -43,33 +43,33 @@ type session struct {
 	*operation.Cluster
 	log  *operation.EventLog
 	id   string
-	here string // its node, "" for another machine
+	here string // the node on which the process runs; "" if it runs outside the cluster
 
-	local     nodes.Shell         // of its node, without SSH; may be nil
-	processes operation.Processes // of its machine
+	local     nodes.Shell         // runs commands on that node without SSH; may be nil
+	processes operation.Processes // the processes of this machine
 
 	waiting progress.Wait
-	shown   time.Time // waiting, the last time
+	shown   time.Time // when the current wait was last logged
 	endWait func()
-	unlock  func() // of the cluster lock; nil without it
+	unlock  func() // releases the cluster lock; nil if the process does not hold it
 
-	exchanging chan struct{} // has an element during an exchange
+	exchanging chan struct{} // a semaphore, so that only one exchange runs at a time
 
 	mu         sync.Mutex
 	known      nodeCopy  // the newest request and worker
-	workerSeen time.Time // when the record of the worker last changed
+	workerSeen time.Time // when this process last saw the worker's record change
 	exchanged  time.Time
 	peers      map[string]peer
-	members    pve.Members // as the reader sees them
+	members    pve.Members // the members of the cluster, as the reader reports them
 	routes     map[string]route
 }
 
-// A peer is a node as the last exchange has found it.
+// A peer is what the last exchange has found out about a node.
 type peer struct {
-	answers       bool      // over SSH
-	failed        time.Time // when it last did not answer; zero if it answers
+	answers       bool      // the node has answered over SSH
+	failed        time.Time // when the node last failed to answer; zero if it answers
 	boot          string    // its boot ID, "" if it has never answered
-	hasOffRequest bool      // it has a request to go off, and has not booted since
+	hasOffRequest bool      // the node has a request to go off in /run, so it has not booted since that request
 }
 
 func newSession(c *operation.Cluster, step, here string) *session {
@@ -98,7 +98,7 @@ func (s *session) peer(node string) peer {
 	return s.peers[node]
 }
 
-// answering are the nodes that answer over SSH.
+// answering returns the nodes that have answered over SSH in their last exchange.
 func (s *session) answering() []string {
 	return slices.DeleteFunc(slices.Clone(s.Names), func(n string) bool { return !s.peer(n).answers })
 }
@@ -110,24 +110,25 @@ func (s *session) worker() (w worker, silent time.Duration) {
 	return s.known.Worker, s.Clock.Now().Sub(s.workerSeen)
 }
 
-// otherWorks returns the worker, and whether that is another process that is alive.
+// otherWorker returns the newest worker, and whether it is another process that is still working.
 func (s *session) otherWorker() (worker, bool) {
 	w, silent := s.worker()
 	return w, w.ID != "" && w.ID != s.id && !w.Ended && silent < workerTimeout
 }
 
-// hasEndedHere reports whether a worker was a process of this node, and is gone.
+// hasEndedHere reports whether the worker w ran on the node of this process, and its process no longer exists.
 func (s *session) hasEndedHere(w worker) bool {
 	return s.here != "" && w.Node == s.here && s.processes.HasEnded(w.PID)
 }
 
-// hurries reports whether a shutdown with a time limit runs.
+// isUrgent reports whether a shutdown with a time limit is running, as on battery power.
 func (s *session) isUrgent() bool {
 	r := s.wanted()
 	return r.isStopping() && !r.End.IsZero()
 }
 
-// firstTryTimeout is the time for a call without which the work can continue, or that can be repeated in another way.
+// firstTryTimeout returns the timeout of a call that is optional, or can be repeated in another way. It is short if the shutdown has
+// a time limit.
 func (s *session) firstTryTimeout() time.Duration {
 	if s.isUrgent() {
 		return urgentTimeout
@@ -145,13 +146,14 @@ func (s *session) editWorker(change func(*worker)) {
 	}
 }
 
-// The values of the argument off of session.work.
+// Values for the argument off of session.work.
 const (
 	workOff = true  // the worker switches the cluster off
 	workOn  = false // the worker starts the cluster
 )
 
-// work calls do as the worker. The context of do ends when it has to stop, and the reason is then the error.
+// work makes this process the worker, and calls do. off says whether the worker switches the cluster off or starts it. If the worker
+// has to stop, for example because a newer one has replaced it, the context of do is cancelled, and work returns that reason.
 func (s *session) work(ctx context.Context, off bool, do func(context.Context) error) error {
 	s.mu.Lock()
 	s.known.Worker = worker{
@@ -189,7 +191,8 @@ func (s *session) work(ctx context.Context, off bool, do func(context.Context) e
 	return err
 }
 
-// keepAlive does the checks of a worker that waits for an answer. It uses the real time: a call does not move the Clock.
+// keepAlive calls confirmWorker in the background while the worker is blocked in a long call, and calls stop if the worker has to
+// end. It sleeps in real time, because the simulated Clock of a test does not advance during a call.
 func (s *session) keepAlive(ctx context.Context, stop func(error)) {
 	for wait.Sleep(ctx, pollInterval) == nil {
 		s.mu.Lock()
@@ -204,7 +207,8 @@ func (s *session) keepAlive(ctx context.Context, stop func(error)) {
 	}
 }
 
-// confirmWorker reports that the worker is alive. It returns an error if the worker has to stop.
+// confirmWorker publishes to all nodes that this worker is alive, and reads the newest request and worker from them. It returns an
+// error if this process has to stop its work.
 func (s *session) confirmWorker(ctx context.Context) error {
 	s.exchangeWithAll(ctx)
 	w, _ := s.worker()
@@ -215,8 +219,8 @@ func (s *session) confirmWorker(ctx context.Context) error {
 	return whyWorkerEnds(s.id, w, s.wanted(), cutOff)
 }
 
-// whyWorkerEnds decides from the newest worker and request whether the process with this ID has to stop its work. cutOff says that
-// it runs on another machine and reaches no node.
+// whyWorkerEnds returns why the process with this ID has to stop its work, or nil. w and r are the newest worker and request. cutOff
+// is true if the process runs outside the cluster and reaches no node.
 func whyWorkerEnds(id string, w worker, r request, cutOff bool) error {
 	switch {
 	case w.ID != id:
@@ -237,14 +241,16 @@ func whyWorkerEnds(id string, w worker, r request, cutOff bool) error {
 	return nil
 }
 
-// mustEnd reports whether an error of a step ends the work, also if a time limit makes other errors warnings.
+// mustEnd reports whether err ends the work in any case, even with a time limit, which turns other errors into warnings. That is so
+// if ctx has ended, or if err is one of the reasons for which a worker ends early.
 func mustEnd(ctx context.Context, err error) bool {
 	reasons := []error{errReplaced, errUndone, errHeld, errStopped, errNoNode}
 	cancelled := err != nil && ctx.Err() != nil
 	return cancelled || slices.ContainsFunc(reasons, func(r error) bool { return errors.Is(err, r) })
 }
 
-// poll is wait.Poll for the worker. It publishes the wait, and repeats read after errors that can pass.
+// poll calls read until it reports done or w.Until has passed, and shows w as the current wait. Before each read, it confirms that
+// this process is still the worker. It continues after temporary errors.
 func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.Context) (done bool, state string, err error)) error {
 	show := func(line string) {
 		s.publishWait(w)
@@ -252,7 +258,7 @@ func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.C
 	}
 	timeLeft := max(w.Until.Sub(s.Clock.Now()), 0).Round(time.Second)
 	p := wait.Poll{Clock: s.Clock, What: w.For, Every: heartbeatInterval, Limit: timeLeft, Show: show}
-	if s.wanted().Off { // a battery can be running down
+	if s.wanted().Off { // poll faster during a shutdown, which may run on battery
 		p.Every = pollInterval
 	}
 	p.Again = func(err error) bool {
@@ -269,7 +275,8 @@ func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.C
 	})
 }
 
-// waitFor shows what this process waits for. The zero value ends that.
+// waitFor publishes what this process waits for, and logs it if it is new or was not logged for a while. The zero value means that
+// the process no longer waits.
 func (s *session) waitFor(w progress.Wait) {
 	due := w != s.waiting || s.Clock.Now().Sub(s.shown) >= wait.ShowAgain
 	s.publishWait(w)
@@ -279,7 +286,7 @@ func (s *session) waitFor(w progress.Wait) {
 	}
 }
 
-// whileWaiting adds the current wait to the error of a process whose context has ended.
+// whileWaiting adds what this process was waiting for to err, if ctx has ended. Otherwise it returns err unchanged.
 func (s *session) whileWaiting(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() == nil || s.waiting.For == "" {
 		return err
@@ -303,7 +310,8 @@ func (s *session) publishWait(w progress.Wait) {
 	}
 }
 
-// follow waits for one round in which another process works.
+// followWorker is one round of a process that is not the worker. It shows what the worker waits for, sleeps, and reads the newest
+// request and worker from the nodes.
 func (s *session) followWorker(ctx context.Context) error {
 	w, works := s.otherWorker()
 	if works {
@@ -329,8 +337,8 @@ func (s *session) followWorker(ctx context.Context) error {
 	return s.whileWaiting(ctx, ctx.Err())
 }
 
-// noticeLostWorker ends the wait for a worker that has missed a heartbeat, and whose node has left the cluster. Only a shutdown with
-// a time limit needs that.
+// noticeLostWorker gives up on a worker that has missed a heartbeat and whose node has left the cluster, so that another process can
+// take over before workerTimeout. It does so only in a shutdown with a time limit, where these seconds count.
 func (s *session) noticeLostWorker(ctx context.Context) {
 	w, silent := s.worker()
 	_, works := s.otherWorker()
@@ -345,7 +353,8 @@ func (s *session) noticeLostWorker(ctx context.Context) {
 	}
 }
 
-// giveUpWorker counts the worker as silent for too long, if it still has this ID.
+// giveUpWorker treats the worker with this ID as timed out, so that this process can take over. It does nothing if another worker
+// has replaced that one.
 func (s *session) giveUpWorker(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -354,8 +363,9 @@ func (s *session) giveUpWorker(id string) {
 	}
 }
 
-// takeLock takes the cluster lock from another operation, see nodes.LockRequest.TakeOver. The worker does not depend on
-// the lock: it needs quorum, and after a power failure it would belong to a process that is gone.
+// takeLock takes the cluster lock, even from another operation that holds it (see nodes.LockRequest.TakeOver). If that fails, the
+// work continues without the lock. A shutdown or start cannot depend on it, because the lock needs quorum, and after a power failure
+// it would belong to a process that is gone.
 func (s *session) takeLock(ctx context.Context, command string) {
 	if s.unlock == nil && s.quorate() {
 		limited, cancel := context.WithTimeout(ctx, s.firstTryTimeout())
@@ -371,7 +381,7 @@ func (s *session) takeLock(ctx context.Context, command string) {
 	}
 
 	if s.quorate() {
-		_ = operation.Within(ctx, s.firstTryTimeout(), s.Announce) // it is only for `quorate status`
+		_ = operation.Within(ctx, s.firstTryTimeout(), s.Announce) // an error is harmless: only `quorate status` uses it
 	}
 }
 

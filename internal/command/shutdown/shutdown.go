@@ -18,51 +18,53 @@ import (
 
 // A Shutdown switches the whole cluster off. Undo starts it again.
 type Shutdown struct {
-	Within  time.Duration // everything has to be off by then; 0 for no limit
-	Here    string        // the node that runs the command and goes off last, "" if that is another machine
-	StayOn  bool          // leave the last node on
-	Local   nodes.Shell   // runs commands on this machine, if it is a node and its SSH does not answer; may be nil
+	Within  time.Duration // time limit until all nodes are off; 0 for no limit
+	Here    string        // the node that runs the command, and goes off last; "" if the command runs outside the cluster
+	StayOn  bool          // leave the last node on, for example so that it can tell the UPS to cut the power
+	Local   nodes.Shell   // runs commands on Here without SSH, in case its SSH does not answer; may be nil
 	Confirm func(*ShutdownReport) (bool, error)
 }
 
 // Times of a shutdown.
 const (
-	taskTimeout     = 10 * time.Minute // until running tasks are cancelled, if there is no time limit
-	disarmTimeout   = time.Minute      // the HA manager works in rounds of 10 s, and usually needs usualDisarmTime
+	taskTimeout   = 10 * time.Minute // the longest wait for running tasks, before they are cancelled
+	disarmTimeout = time.Minute      // reserved for disarming HA, when the time for running tasks is computed
+	// usualDisarmTime is how long disarming HA normally takes. The HA manager works in rounds of 10 s.
 	usualDisarmTime = 30 * time.Second
-	haTimeout       = 3 * time.Minute  // if another node must become the HA master first
+	haTimeout       = 3 * time.Minute  // for a wait for HA; long enough for another node to become the HA master first
 	guestTimeout    = 3 * time.Minute  // for a guest without "down" in its startup order, as in Proxmox VE
-	forceStopTime   = 15 * time.Second // Proxmox VE needs it to stop a guest that does not react
+	forceStopTime   = 15 * time.Second // Proxmox VE needs this long to stop a guest that does not react
 	powerOffTimeout = 90 * time.Second // for all nodes to go off
 )
 
-// How a person ends a wait of the shutdown.
+// undoHint tells the user how to end a wait of the shutdown.
 const undoHint = "`quorate shutdown --undo` starts everything again; `quorate shutdown --within 3m` switches off sooner"
 
-// A shutdownRun is the work of switching the cluster off.
+// A shutdownRun holds what one worker knows while it switches the cluster off.
 type shutdownRun struct {
 	*session
-	asked  request // what this process has asked for; zero in a unit
+	asked request // the request that this process has made; zero if the process is the unit of a node
+	// seen is the cluster as plan has read it, at the beginning of the run.
 	seen   cluster.State
 	state  savedState
 	report *ShutdownReport
 
-	stateErr      error    // why the state of the cluster could not be read; it must not be replaced then
-	stateMayBeOld bool     // it was read without quorum or while pmxcfs restarted, and can lack an earlier shutdown
-	merged        []string // nodes whose own state was read
+	stateErr      error    // why stateFile could not be read; unless it is damaged, it must not be replaced then
+	stateMayBeOld bool     // stateFile was read without quorum or while pmxcfs restarted, so an earlier shutdown may be missing
+	merged        []string // nodes whose nodeStateFile was merged into state
 
-	up          []string             // nodes that are online or answer
-	nodes       map[string]nodeState // of up
-	running     []Guest              // now, those that stop first at the beginning
-	backupOnly  map[int]bool         // VMs that a backup has started
+	up          []string             // nodes that are online in the cluster or answer over SSH
+	nodes       map[string]nodeState // the tasks and guests of each node in up
+	running     []Guest              // the guests that run now, in the order in which they stop
+	backupOnly  map[int]bool         // VMs that are off, and have a QEMU process only for a backup
 	orderUnread map[int]bool         // guests whose startup order could not be read yet
-	saved       string               // the state as it was last saved
-	prepared    map[string]string    // by node: what it has got for its next start
+	saved       string               // state as JSON, as it was last written to stateFile
+	prepared    map[string]string    // by node: a fingerprint of the files that were written there for its next boot
 
 	stops      map[int]*guestStop // by VMID
-	cancelled  []string           // UPIDs
+	cancelled  []string           // UPIDs of the tasks that the shutdown has cancelled
 	triedBoots []string           // nodes whose guests with "Start at boot" this worker has tried to read
-	disarmed   bool               // HA has released its guests
+	disarmed   bool               // HA is disarmed, and no longer manages the guests
 	haRunsHere bool               // the services of HA still have to be stopped on the node of this process
 }
 
@@ -76,7 +78,7 @@ func (s *session) newShutdownRun(asked request) *shutdownRun {
 	}
 }
 
-// request returns what d asks for at a time.
+// request returns the request to switch the cluster off, as made at the given time.
 func (d Shutdown) request(s *session, at time.Time) request {
 	r := request{At: at, Off: true}
 	if d.Within > 0 {
@@ -89,8 +91,9 @@ func (d Shutdown) request(s *session, at time.Time) request {
 	return r
 }
 
-// Run switches the cluster off. With a time limit, a part that fails or takes too long does not stop it. If a shutdown is
-// running, Run waits for it, and the earlier time limit counts. If ctx is cancelled, the shutdown stops until the next request.
+// Run switches the cluster off. With a time limit, it continues after a step that fails or takes too long. If another shutdown is
+// already running, Run waits for that one, and the earlier of the two time limits applies. If ctx is cancelled, the shutdown is put
+// on hold until the next request.
 func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport, error) {
 	if d.Confirm != nil {
 		plan, err := Plan(ctx, c, d)
@@ -128,7 +131,7 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 
 	err := s.publishRequest(ctx, asked)
 	if errors.Is(err, errNoNode) {
-		s.newShutdownRun(asked).prepareHere(ctx) // the others can be off already
+		s.newShutdownRun(asked).prepareHere(ctx) // the other nodes may be off already, and this one must still be prepared
 		return nil, err
 	}
 
@@ -164,8 +167,9 @@ func unfinishedShutdown(err error, wanted request) error {
 		"nothing, or run `quorate shutdown --undo` on a node to start everything again")
 }
 
-// recentReport returns the report of a shutdown that has just switched off all nodes but those that stay on, as asked. NUT runs a
-// second shutdown after the first one, and that should not use up the battery. If the nodes are still going off, it waits for them.
+// recentReport returns the report of a shutdown that has just finished and has left this node on, if asked also leaves a node on.
+// Otherwise it returns nil. NUT (the UPS software) runs a second shutdown right after the first one, which should not use up the
+// battery by repeating the work. If the other nodes are still going off, recentReport waits for them.
 func (s *session) recentReport(ctx context.Context, asked request) *ShutdownReport {
 	if s.here == "" || len(asked.Stay) == 0 {
 		return nil
@@ -180,7 +184,9 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 		return nil
 	}
 
-	if !w.Ended { // a new request could be undone, and the UPS would then not restart the nodes that are off
+	// The worker still waits for the other nodes to go off. Wait too, but make no new request: that could be undone, and the UPS
+	// would then not cut the power, which restarts the nodes that are off.
+	if !w.Ended {
 		v := s.newShutdownRun(asked)
 		report := *w.Stop
 		v.report = &report
@@ -192,12 +198,13 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 	return w.Stop
 }
 
-// waitForOthers takes the cluster lock like other operations, unless a shutdown or start has it.
+// waitForOthers takes the cluster lock as any other operation does, so that the shutdown does not interrupt one. It does nothing
+// without quorum, or if a shutdown or start is in progress, which can hold the lock itself.
 func (s *session) waitForOthers(ctx context.Context) error {
 	if !s.quorate() {
 		return nil
 	}
-	state, _ := s.clusterState(ctx) // the plan reports its error
+	state, _ := s.clusterState(ctx) // plan reads the state again, and reports the error
 	inProgress := !state.Began.IsZero() && !state.OnlyLateNodesLeft
 	if _, works := s.otherWorker(); works || inProgress {
 		return nil
@@ -210,7 +217,8 @@ func (s *session) waitForOthers(ctx context.Context) error {
 	return err
 }
 
-// serveShutdown does the work, or waits while another process does it.
+// serveShutdown switches the cluster off as the worker, or waits while another process is the worker. It returns when the nodes go
+// off, or when the shutdown has failed, is undone or is put on hold.
 func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownReport, error) {
 	firstWorker, _ := s.worker()
 	report := &ShutdownReport{Cluster: s.Name}
@@ -251,13 +259,14 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 	}
 }
 
-// staysUp returns whether a node answers and does not shut down.
+// staysUp reports whether a node answers over SSH and is not shutting down.
 func (s *session) staysUp(ctx context.Context, node string) bool {
 	state, err := s.systemState(ctx, node)
 	return err == nil && state != "stopping"
 }
 
-// systemState returns the state of systemd on a node.
+// systemState returns the output of `systemctl is-system-running` on a node, such as "starting", "running" or "stopping". The exit
+// status is ignored, because it is 0 only for "running".
 func (s *session) systemState(ctx context.Context, node string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
@@ -268,10 +277,10 @@ func (s *session) systemState(ctx context.Context, node string) (string, error) 
 	return strings.TrimSpace(out), err
 }
 
-// errNotBegun is part of an error before the first change.
+// errNotBegun is wrapped in an error that occurs before the shutdown has changed anything.
 var errNotBegun = errors.New("the shutdown has not begun")
 
-// work switches the cluster off as the worker. Without a time limit, an error stops the shutdown until the next request.
+// work makes this process the worker, carries out the shutdown, and switches the last node off.
 func (v *shutdownRun) work(ctx context.Context) error {
 	if err := v.session.work(ctx, workOff, v.runSteps); err != nil {
 		return err
@@ -305,7 +314,8 @@ func (v *shutdownRun) runSteps(ctx context.Context) error {
 	return nil
 }
 
-// confirmWorker is that of the session. Two requests that were made at the same time both count.
+// confirmWorker calls session.confirmWorker. It then merges the request of this process into the newest one: if two commands have
+// made a request at the same time, only one was kept, but the options of both must apply.
 func (v *shutdownRun) confirmWorker(ctx context.Context) error {
 	err := v.session.confirmWorker(ctx)
 	if err == nil {
@@ -314,7 +324,7 @@ func (v *shutdownRun) confirmWorker(ctx context.Context) error {
 	return err
 }
 
-// begin reads what runs, and saves it.
+// begin takes the cluster lock, reads the cluster, and saves the state that the start needs.
 func (v *shutdownRun) begin(ctx context.Context) error {
 	v.findReader(ctx)
 	v.takeLock(ctx, "shutdown")
@@ -336,7 +346,7 @@ func (v *shutdownRun) begin(ctx context.Context) error {
 	return err
 }
 
-// warn adds an error to the report, if there is one.
+// warn logs err and adds it to the warnings of the report, unless it is nil or already there.
 func (v *shutdownRun) warn(err error) {
 	if err != nil && !slices.Contains(v.report.Warnings, err.Error()) {
 		v.log.Warning("", "", err.Error(), nil)
@@ -344,13 +354,13 @@ func (v *shutdownRun) warn(err error) {
 	}
 }
 
-// hasTimeLimit reports whether the shutdown has a time limit. A newer request can set one.
+// hasTimeLimit reports whether the shutdown has a time limit. The answer can change during a run, because a newer request can add one.
 func (v *shutdownRun) hasTimeLimit() bool { return !v.wanted().End.IsZero() }
 
-// nodeTime is the part of a time limit in which the nodes go off.
+// powerOffReserve returns the last part of a time limit, which is reserved for the power-off of the nodes.
 func powerOffReserve(within time.Duration) time.Duration { return min(powerOffTimeout, within/2) }
 
-// timeLeft is the time until the limit, without the time that the nodes need to go off.
+// timeLeft returns the time until the nodes have to begin their power-off. Without a time limit, it returns the largest duration.
 func (v *shutdownRun) timeLeft() time.Duration {
 	r := v.wanted()
 	if r.End.IsZero() {
@@ -359,7 +369,7 @@ func (v *shutdownRun) timeLeft() time.Duration {
 	return max(r.End.Sub(v.Clock.Now())-powerOffReserve(r.Within), 0)
 }
 
-// until returns a wait of the shutdown that ends after d.
+// newWait describes a wait of the shutdown that lasts at most d, for the progress display.
 func (v *shutdownRun) newWait(what string, d time.Duration) progress.Wait {
 	return progress.Wait{For: what, Until: v.Clock.Now().Add(d), End: undoHint}
 }

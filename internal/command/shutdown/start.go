@@ -14,19 +14,19 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// Time limits of a start, from the time at which the cluster has quorum.
+// Time limits of a start. They count from the moment at which the worker begins, which needs quorum.
 const (
-	orderTimeout   = time.Minute      // a guest waits for an earlier one whose node is not back
-	stopTimeout    = 3 * time.Minute  // a guest waits for an earlier one that still shuts down
-	nodeTimeout    = 3 * time.Minute  // HA stays disarmed for a node that is not back
-	storageTimeout = 10 * time.Minute // until the message names the guests that wait for their storage
+	orderTimeout   = time.Minute      // how long a guest waits for one earlier in the order whose node is not back
+	stopTimeout    = 3 * time.Minute  // how long a guest waits for one earlier in the order that still shuts down
+	nodeTimeout    = 3 * time.Minute  // how long the start waits for a node that is not back, before it arms HA
+	storageTimeout = 10 * time.Minute // how long the start waits for a storage, before it reports the guests as missing
 )
 
-// wakeEvery is how often nodes that are off get a packet for Wake-on-LAN. The first one is late, too: a UPS may be about to cut
-// the power.
+// wakeInterval is how often nodes that are off get a Wake-on-LAN packet. The first packet is also sent only after this time, because
+// a UPS may be about to cut the power.
 const wakeInterval = time.Minute
 
-// How a person ends a wait of the start.
+// Hints that tell the user how to end a wait of the start, or how to find its cause.
 const (
 	skipHint = "`quorate shutdown --undo --skip-missing`"
 	crmHint  = "`systemctl status pve-ha-crm` on the nodes shows why it takes long"
@@ -36,7 +36,7 @@ var errQuorumLost = errors.New("the cluster has lost its quorum")
 
 // StartOptions are the options of Start.
 type StartOptions struct {
-	Here        string // the node that runs the command, "" if that is another machine
+	Here        string // the node that runs the command; "" if the command runs outside the cluster
 	SkipMissing bool   // do not wait for nodes and storages that are missing; their guests start when they are back
 }
 
@@ -117,7 +117,7 @@ func partlyStarted(err error) error {
 		"run `quorate status`, and correct what it shows")
 }
 
-// wakeForQuorum shows that the cluster has no quorum, and calls wake with the nodes that are missing.
+// wakeForQuorum shows that the start waits for quorum, and calls wake with the nodes that do not answer.
 func (s *session) wakeForQuorum(ctx context.Context, wake func(context.Context, []string)) {
 	off := slices.DeleteFunc(slices.Clone(s.Names), func(n string) bool { return s.peer(n).answers })
 	what := "quorum"
@@ -133,12 +133,14 @@ func (s *session) wakeForQuorum(ctx context.Context, wake func(context.Context, 
 	}
 }
 
-// waker returns a function that wakes nodes, if it has not done so for a while.
+// waker returns a function that sends Wake-on-LAN packets to nodes. The function does nothing until wakeInterval has passed since
+// its first call, since its last packets, and since the newest request.
 func (s *session) waker() func(context.Context, []string) {
 	var last time.Time
 	return func(ctx context.Context, names []string) {
 		now := s.Clock.Now()
-		if last.IsZero() { // a unit has made this function at the beginning of the shutdown
+		// Count from the first call, and not from the call of waker: a unit calls waker as early as the beginning of the shutdown.
+		if last.IsZero() {
 			last = now
 		}
 		tooEarly := now.Sub(last) < wakeInterval || now.Sub(s.wanted().At) < wakeInterval
@@ -146,18 +148,18 @@ func (s *session) waker() func(context.Context, []string) {
 			return
 		}
 		last = now
-		_ = parallel.Each(names, func(n string) error { // it fails for a node without the setting wakeonlan
+		_ = parallel.Each(names, func(n string) error { // the command fails for a node without the setting wakeonlan
 			return s.run(ctx, s.fileNode(), nodes.Change("pvenode", "wakeonlan", n))
 		})
 	}
 }
 
-// A startRun is the work of starting the cluster.
+// A startRun holds what one worker knows while it starts the cluster.
 type startRun struct {
 	*session
 	began  time.Time
 	state  savedState
-	saved  string // the state as it was last saved
+	saved  string // state as JSON, as it was last written to stateFile
 	report *StartReport
 	wake   func(context.Context, []string)
 
@@ -166,8 +168,8 @@ type startRun struct {
 	guests map[int]*guestStart
 	ceph   cephView
 
-	unpreparedBoots []string // nodes that noticeOwnBoots has noted
-	markedDown      []string // IDs of OSDs
+	unpreparedBoots []string // nodes that noticeUnpreparedBoots has already found
+	markedDown      []string // IDs of the OSDs that the start has marked as down
 	stillLocked     []string // a sentence for each guest that could not be unlocked
 
 	haLackedStorage bool // a storage did not work while HA had to start one of its guests
@@ -203,7 +205,8 @@ func (v *startRun) runSteps(ctx context.Context) (err error) {
 	}
 	if !v.state.OnlyLateNodesLeft {
 		v.takeLock(ctx, "shutdown --undo")
-		_, _ = v.cancelHAStops(ctx) // before a master comes; armHA repeats it, and reports the error
+		// Try this early, before a new HA master carries out the queued commands. armHA repeats the call, and reports an error.
+		_, _ = v.cancelHAStops(ctx)
 	}
 
 	steps := []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitFailover, v.awaitRemaining, v.retryHAGuests, v.finish}
@@ -220,7 +223,8 @@ func (v *startRun) runSteps(ctx context.Context) (err error) {
 	return nil
 }
 
-// moveNodeStates saves the state, which now has those that nodes have kept without quorum, and removes them there.
+// moveNodeStates finishes the move of the states that the named nodes have saved without quorum. These are merged into v.state
+// already, so it saves v.state, and then removes nodeStateFile from the nodes.
 func (v *startRun) moveNodeStates(ctx context.Context, names []string) error {
 	if len(names) == 0 {
 		return nil
@@ -247,17 +251,17 @@ func (v *startRun) save(ctx context.Context) error {
 	return nil
 }
 
-// awayNodes are the nodes of the state that cannot start guests.
+// awayNodes returns the nodes of the saved state that cannot start guests now.
 func (v *startRun) awayNodes() []string {
 	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return v.ready[n] != "" })
 }
 
-// readyNodes are the others.
+// readyNodes returns the nodes of the saved state that can start guests.
 func (v *startRun) readyNodes() []string {
 	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return v.ready[n] == "" })
 }
 
-// findNodes notes the nodes that are back. One that has not gone off gets the services that the shutdown has stopped.
+// findNodes updates v.ready, the nodes that can start guests. It also drops nodes from the state that are no longer part of the cluster.
 func (v *startRun) findNodes(ctx context.Context) error {
 	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool { return !slices.Contains(v.Names, n) })
 
@@ -285,16 +289,16 @@ func (v *startRun) findNodes(ctx context.Context) error {
 		}
 	}
 
-	// Such a node can have saved its own state without quorum.
+	// A node that has just come back may have saved its own state without quorum.
 	withState, unread := v.mergeNodeStates(ctx, &v.state, asked)
-	for n := range unread { // its guests are unknown, so the next round reads it again
+	for n := range unread { // the guests of this node are unknown, so the next round tries it again
 		delete(v.ready, n)
 	}
 	return v.moveNodeStates(ctx, withState)
 }
 
-// reviveNode reports whether an online node can start guests, which it cannot while it shuts down. It also starts the services of
-// HA there: after `--undo`, the node has not booted, and the shutdown may have stopped them.
+// resumeNode reports whether an online node can start guests, which it cannot while it shuts down. It also starts the HA services
+// and pvestatd there: after `--undo` the node has not booted, and the shutdown may have stopped the HA services.
 func (v *startRun) resumeNode(ctx context.Context, node string) (isBack bool) {
 	if !v.peer(node).answers { // without SSH, the guests can still be started through the API
 		return true
@@ -309,7 +313,8 @@ func (v *startRun) resumeNode(ctx context.Context, node string) (isBack bool) {
 	return true
 }
 
-// startServices does not wait: at a boot, pvescheduler starts only after the unit that runs this command.
+// startServices returns a command that starts systemd services without waiting for them. Waiting would block during a boot, because
+// pvescheduler is ordered after the unit in which this process runs.
 func startServices(names ...string) nodes.Command {
 	return nodes.Change(append([]string{"systemctl", "start", "--no-block"}, names...)...)
 }

@@ -16,28 +16,30 @@ import (
 
 // Times of Ceph during a start.
 const (
-	osdStartTimeout = 2 * time.Minute // for the remaining OSDs, while the guests already run
-	// staleReportTime is how long Ceph can show the states from before the shutdown. A manager that is gone counts as active
-	// for 30 s (mon_mgr_beacon_grace), and a new one sends its first report after up to 20 s (four times mgr_stats_period).
+	osdStartTimeout = 2 * time.Minute // how long the start waits for the last OSDs, while the guests already run
+	// staleReportTime is how long Ceph can still show the placement group states from before the shutdown. A manager that is gone
+	// counts as active for 30 s (mon_mgr_beacon_grace), and a new one sends its first report after up to 20 s (four times
+	// mgr_stats_period).
 	staleReportTime = 45 * time.Second
 )
 
 // A cephView is Ceph as the start has last seen it.
 type cephView struct {
-	ceph       *cluster.Ceph // nil if it does not answer
+	ceph       *cluster.Ceph // nil if Ceph does not answer
 	manager    string
 	managerErr error
-	waitReason string // why guests cannot use it yet, "" if they can
+	waitReason string // why guests cannot use Ceph yet; "" if they can
 	pgs        pgWatch
 }
 
-// watchCeph reads Ceph. The guests need only active placement groups, and do not wait for single OSDs.
+// watchCeph reads Ceph into v.ceph, and decides whether guests can use it. For that, all placement groups must be active, but not
+// all OSDs need to be up.
 func (v *startRun) watchCeph(ctx context.Context) {
 	c := &v.ceph
 	var err error
 	c.ceph, err = v.readCeph(ctx)
 	if err != nil {
-		*c = cephView{waitReason: err.Error()} // the daemons may restart
+		*c = cephView{waitReason: err.Error()} // forget all earlier observations, because the daemons may be restarting
 		return
 	}
 	c.waitReason = ""
@@ -45,7 +47,8 @@ func (v *startRun) watchCeph(ctx context.Context) {
 		return
 	}
 
-	// The state of an earlier release has more flags. With nodown, Ceph would not notice the OSDs that have not started.
+	// An earlier release has set more flags than noout. Remove those at once: with nodown, Ceph would not notice that OSDs have not
+	// started.
 	if err := v.removeFlags(ctx, exclude(v.state.Flags, []string{noout})); err != nil {
 		c.waitReason = err.Error()
 		return
@@ -60,7 +63,7 @@ func (v *startRun) watchCeph(ctx context.Context) {
 		return
 	}
 
-	// Ceph has no report from before the shutdown if an earlier start has already restored it, or if its monitors were never off.
+	// Ceph cannot show a report from before the shutdown if an earlier start has already restored it, or if its monitors were never off.
 	restored := v.state.OnlyLateNodesLeft && len(v.state.Flags) == 0
 	if restored || v.keptRunning(c.ceph.MonNodes) {
 		c.pgs.sawInactive = true
@@ -71,9 +74,10 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	c.waitReason = c.pgs.waitReason(c.ceph, online, now)
 }
 
-// markLostOSDs marks the OSDs of nodes that are off as down. They can still count as up from before the shutdown, and Ceph can need
-// minutes to notice it. No placement group becomes active until then. An OSD that does run marks itself up again, but it ends if
-// that happens too often, so each one is marked once.
+// markLostOSDs marks the OSDs of nodes that are still off as down. They can still count as up from before the shutdown, Ceph can
+// need minutes to notice that, and until then their placement groups do not become active.
+//
+// Each OSD is marked only once. One that does run marks itself up again, but exits if it is marked down too often.
 func (v *startRun) markLostOSDs(ctx context.Context) {
 	var ids, names []string
 	for _, o := range v.ceph.ceph.OSDs {
@@ -96,7 +100,8 @@ func (v *startRun) markLostOSDs(ctx context.Context) {
 	}
 }
 
-// keptRunning reports whether none of the nodes has booted since the shutdown began.
+// keptRunning reports whether all named nodes have been up since before the shutdown began, with a margin of cephReadTimeout. It is
+// false for an empty list.
 func (v *startRun) keptRunning(names []string) bool {
 	for _, n := range names {
 		if v.uptime[n] <= v.Clock.Now().Sub(v.state.Began)+cephReadTimeout {
@@ -106,7 +111,8 @@ func (v *startRun) keptRunning(names []string) bool {
 	return len(names) > 0
 }
 
-// cephProblems is what Ceph lacks. With names, it leaves out the OSDs of other nodes.
+// cephProblems describes what is wrong with Ceph: OSDs that are down, and placement groups that are not active. If names is nil, it
+// covers all OSDs and also the manager. Otherwise it covers only the OSDs of the named nodes.
 func (v *startRun) cephProblems(names []string) []string {
 	c := v.ceph
 	switch {
@@ -157,7 +163,7 @@ func (v *startRun) activeManager(ctx context.Context, node string) (string, erro
 	return "", nil
 }
 
-// removeFlags removes OSD flags, also from the state.
+// removeFlags removes OSD flags from Ceph, and then from v.state.
 func (v *startRun) removeFlags(ctx context.Context, flags []string) error {
 	if len(flags) == 0 {
 		return nil
@@ -176,15 +182,15 @@ func (v *startRun) removeFlags(ctx context.Context, flags []string) error {
 	return nil
 }
 
-// noManager is the state without an active manager.
+// noManager is the reason that is shown while Ceph has no active manager.
 const noManager = "no manager is active, so the state of the placement groups is unknown"
 
 // A pgWatch decides whether the placement groups are active. After a start, the monitors first show the last report from before
 // the shutdown, in which all of them can be active although no OSD runs.
 type pgWatch struct {
-	manager     string    // that is active
+	manager     string    // name of the active manager; "" if there is none
 	since       time.Time // when that manager was first seen
-	sawInactive bool      // so a report in which all are active is a new one
+	sawInactive bool      // inactive placement groups were seen, so a later report with all active is not from before the shutdown
 }
 
 // observe notes the active manager, and whether it reports placement groups that are not active.
@@ -198,10 +204,12 @@ func (w *pgWatch) observe(ceph *cluster.Ceph, manager string, now time.Time) {
 	}
 }
 
-// missing returns what the guests still have to wait for, "" if they can start. online are the nodes that have started.
+// waitReason returns why guests cannot use Ceph yet, or "" if they can. online are the nodes that are online in the cluster.
 func (w *pgWatch) waitReason(ceph *cluster.Ceph, online []string, now time.Time) string {
 	settled := now.Sub(w.since) >= staleReportTime
-	if w.manager == "" { // no report will come, for example because the only manager is on a node that is off
+	// Without a manager, for example because the only one is on a node that is off, there is no report about the placement groups.
+	// After a while, the states of the OSDs decide instead.
+	if w.manager == "" {
 		if !settled {
 			return noManager
 		}
@@ -216,7 +224,8 @@ func (w *pgWatch) waitReason(ceph *cluster.Ceph, online []string, now time.Time)
 	return ""
 }
 
-// inactivePGs lists the states of placement groups that do not serve their data. Copies that are out of date are recovered later.
+// inactivePGs lists the states of the placement groups that cannot serve their data. A degraded one that is active does not count,
+// because Ceph recovers it while the guests run.
 func inactivePGs(ceph *cluster.Ceph) []string {
 	var out []string
 	for _, s := range ceph.States {
@@ -227,7 +236,7 @@ func inactivePGs(ceph *cluster.Ceph) []string {
 	return out
 }
 
-// downOSDs lists the OSDs of some nodes that are in and down. With nil, it lists those of all nodes.
+// downOSDs describes the OSDs on the given nodes that are in and down. If nodes is nil, it covers all nodes.
 func downOSDs(ceph *cluster.Ceph, nodes []string) []string {
 	var out []string
 	for _, o := range ceph.OSDs {

@@ -14,10 +14,12 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// errPending is part of the error of a start that has to be continued, because the cluster and not quorate has a fault.
+// errPending is wrapped in the error of a start that cannot finish yet because of a fault in the cluster. The units try such a start
+// again without limit, and do not count it as a failure of quorate.
 var errPending = errors.New("the start is not complete")
 
-// restoreHA arms HA, unless its guests wait for Ceph or for a backup: HA would try to start them, and then give up for good.
+// restoreHA arms HA, and clears the HA errors that the shutdown has caused. It leaves HA disarmed and returns errPending while an HA
+// guest waits for Ceph or for a backup: HA would try to start that guest, fail, and then give up on it for good.
 func (v *startRun) restoreHA(ctx context.Context) error {
 	if v.state.OnlyLateNodesLeft {
 		return nil
@@ -31,7 +33,8 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 		}
 
 		switch {
-		case s.needsCeph(), s.state == guestAway && cephIsSilent: // the storages of a guest on a missing node are not read
+		// The storages of a guest on a missing node are unknown, so it may need Ceph too.
+		case s.needsCeph(), s.state == guestAway && cephIsSilent:
 			return v.reportPending(ctx, errors.New("HA stays disarmed until Ceph works"))
 		case s.state == guestBlocked && s.locked:
 			return v.reportPending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
@@ -59,8 +62,9 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	return v.reportPending(ctx, fmt.Errorf("%s: %w", problem, err))
 }
 
-// quorumLeavesWith returns the nodes that are still going off, if the others are no majority. Such a node can wait for HA, and then goes
-// off as soon as HA is armed. The watchdogs would reset the others.
+// leavingNodesNeededForQuorum returns the online nodes that are still shutting down, if the other online nodes alone are no
+// majority. Such a node may hang because it waits for HA, and then goes off as soon as HA is armed. The others would lose quorum,
+// and their watchdogs would reset them.
 func (v *startRun) leavingNodesNeededForQuorum(ctx context.Context) []string {
 	if len(v.state.HA) == 0 || v.state.HARestored || v.skipsMissing() {
 		return nil
@@ -85,7 +89,7 @@ func (v *startRun) leavingNodesNeededForQuorum(ctx context.Context) []string {
 	return leaving
 }
 
-// reportPending reports what is missing, and returns an error that says so.
+// reportPending publishes the result of a start that cannot finish yet, saves the state, and returns errPending with why.
 func (v *startRun) reportPending(ctx context.Context, why error) error {
 	v.fillReport(why.Error())
 	v.writeResultMetric(ctx)
@@ -110,7 +114,7 @@ func (v *startRun) awaitRemaining(ctx context.Context) error {
 		return err
 	}
 
-	if v.ceph.ceph == nil { // the flags stay in the state
+	if v.ceph.ceph == nil { // Ceph does not answer, so the flags stay in the state for a later start
 		return nil
 	}
 	if err = v.removeFlags(ctx, slices.Clone(v.state.Flags)); err != nil && !mustEnd(ctx, err) {
@@ -120,7 +124,7 @@ func (v *startRun) awaitRemaining(ctx context.Context) error {
 	return err
 }
 
-// remaining describes the guests, nodes and OSDs that may still start by themselves.
+// describePending describes the guests, nodes and OSDs that are not back yet, but may still come back without help.
 func (v *startRun) describePending(ready []string) (missing []string) {
 	for _, g := range v.state.Guests {
 		state := v.guests[g.VMID].state
@@ -130,7 +134,7 @@ func (v *startRun) describePending(ready []string) (missing []string) {
 		}
 	}
 	for _, n := range v.awayNodes() {
-		if v.online(n) { // one read that fails must not put a node into the message
+		if v.online(n) { // wait for an online node, so that one failed read does not put it into the report
 			missing = append(missing, n+" does not answer")
 		}
 	}
@@ -139,7 +143,8 @@ func (v *startRun) describePending(ready []string) (missing []string) {
 	return slices.Concat(missing, v.stillLocked, v.cephProblems(osdNodes))
 }
 
-// warnOfFailedStarts shows the causes from the task logs. They are not in the report, whose text becomes a label of a metric.
+// warnOfFailedStarts logs why guests have failed to start, from the logs of their start tasks. These causes are kept out of the
+// report, because its text becomes the label of a metric.
 func (v *startRun) warnOfFailedStarts(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -154,7 +159,7 @@ func (v *startRun) warnOfFailedStarts(ctx context.Context) {
 	}
 }
 
-// fillReport puts what runs and what is missing into the report.
+// fillReport counts the guests that run, and lists in the report all that is missing. more are further sentences for that list.
 func (v *startRun) fillReport(more ...string) {
 	missing := v.describeMissingNodes()
 
@@ -170,7 +175,7 @@ func (v *startRun) fillReport(more ...string) {
 	v.report.Notes = nil
 	for _, sid := range v.state.Disabled {
 		text := fmt.Sprintf("%s was not started, because it was disabled in HA: if it should run, use `ha-manager set %s --state started`", sid, sid)
-		if v.state.ListsHAResets { // a person has disabled it
+		if v.state.ListsHAResets { // HAResets is complete, so it was a person and not the start that disabled it
 			v.report.Notes = append(v.report.Notes, text)
 		} else {
 			missing = append(missing, text)
@@ -227,7 +232,8 @@ func (v *startRun) describeMissingGuest(g Guest) string {
 	return text
 }
 
-// writeResultMetric writes the metric for the message of the pager. The same result keeps its time, so that it makes one message.
+// writeResultMetric writes the result of the start to MetricsFile on all nodes, from which the pager makes its message. If the
+// result has not changed, it keeps its timestamp, so that the pager does not send the message again.
 func (v *startRun) writeResultMetric(ctx context.Context) {
 	if missing := strings.Join(v.report.Missing, "; "); v.state.Reported.IsZero() || missing != v.state.Missing {
 		v.state.Missing = missing
@@ -241,7 +247,8 @@ func (v *startRun) writeResultMetric(ctx context.Context) {
 	}
 }
 
-// finish reports the result, and removes the files of the nodes that are back. The state stays for the others.
+// finish reports the result, and removes the files of the shutdown from the nodes that are back. The saved state is removed only if
+// no node is left with something to do.
 func (v *startRun) finish(ctx context.Context) error {
 	var flags []string
 	if len(v.state.Flags) > 0 {
@@ -289,7 +296,7 @@ func (v *startRun) cleanUpIfSafe(ctx context.Context, node string) (cleaned bool
 	return err == nil, err
 }
 
-// guestsWait reports whether a later start still has to start guests of a node.
+// hasWaitingGuests reports whether a node has guests that a later start still has to start.
 func (v *startRun) hasWaitingGuests(node string) bool {
 	if v.state.Boots[node] == bootInterrupted {
 		return true
@@ -299,7 +306,8 @@ func (v *startRun) hasWaitingGuests(node string) bool {
 	return slices.ContainsFunc(v.state.guestsOn(node), func(g Guest) bool { return !slices.Contains(finalStates, v.guests[g.VMID].state) })
 }
 
-// guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and if it is not known.
+// guestsUnitState returns the state of pve-guests.service on a node that is still booting, such as "inactive" or "activating". unit
+// is "" if the node is not booting. known is false if the node has not answered.
 func (s *session) guestsUnitState(ctx context.Context, node string) (unit string, known bool) {
 	if state, _ := s.systemState(ctx, node); state != "initializing" && state != "starting" {
 		return "", state != ""
@@ -313,11 +321,12 @@ func (s *session) guestsUnitState(ctx context.Context, node string) (unit string
 	return unit, unit != ""
 }
 
-// cleanUp makes a node as it was before the shutdown. systemd is not reloaded: a node that is still booting would start its
-// guests as usual, also those that were off.
+// cleanUp starts the services that the shutdown has stopped on a node, and removes the files of the shutdown. It does not reload
+// systemd: without the drop-in, a node that is still booting would start all guests with "Start at boot", even those that were off
+// before the shutdown.
 func (s *session) cleanUp(ctx context.Context, node string) error {
 	err := s.run(ctx, node, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd", "pvescheduler"))
-	if _, ran := errors.AsType[*nodes.CommandError](err); ran { // one is masked, and systemctl has started the others
+	if _, ran := errors.AsType[*nodes.CommandError](err); ran { // systemctl fails if one service is masked, but starts the others
 		s.log.Warning(node, "", err.Error(), nil)
 	} else if err != nil {
 		return err

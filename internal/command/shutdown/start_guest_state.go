@@ -8,10 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// whyBackup is what a guest waits for while a backup uses it.
+// backupWaitReason is the text for guestStart.why while a backup keeps the guest from starting.
 const backupWaitReason = "its backup"
 
-// updateGuest sets the state of a guest, without a look at its storages. It notes a guest that runs as started.
+// updateGuest sets the state of a guest from the snapshot. Its storages are checked later, by checkStorages. If the guest runs, it
+// is added to v.state.Started.
 func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now clusterSnapshot) {
 	if state, decided := v.stateBeforeStatus(g, *s, now); decided {
 		s.state = state
@@ -33,11 +34,11 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 	case backupOnly:
 		s.state = guestBlocked
 		s.why = backupWaitReason
-	case begins || s.state == guestStopping: // it can still fail or stop
+	case begins || s.state == guestStopping: // the guest has a process, but its start can still fail, or it is about to go off
 		s.state = guestStarting
 	default:
 		s.state = guestDone
-		// If HA manages the guest and does not request it as started, HA can still stop it. The start is then not over for it.
+		// If HA manages the guest but does not request it as started, HA may still stop it, so it does not count as started yet.
 		requested, managed := now.managed[g.sid()]
 		if !managed || v.state.OnlyLateNodesLeft || requested == pve.HARequestStarted {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
@@ -45,7 +46,8 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 	}
 }
 
-// stateBeforeStatus returns the state of a guest if it does not depend on whether the guest runs.
+// stateBeforeStatus returns the state of a guest in the cases in which it does not matter whether the guest runs. In all other
+// cases, decided is false.
 func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterSnapshot) (state guestState, decided bool) {
 	node := now.nodes[g.Node]
 	_, ran := v.state.Started[g.VMID]
@@ -64,7 +66,7 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterSnapshot)
 		return guestOfHA, true
 	case v.ready[g.Node] == "":
 		return guestAway, true
-	case startsAll && requestedStart: // also for the pause after it
+	case startsAll && requestedStart: // even if the guest runs: startall may still wait for its startup delay
 		return guestStarting, true
 	case v.ranSinceBoot(v.state, g):
 		return guestDone, true
@@ -92,7 +94,8 @@ func (v *startRun) stateOfStopped(g Guest, s guestStart, now clusterSnapshot) (s
 	return s.stateAfterTries(v.Clock.Now().Sub(s.tried))
 }
 
-// stateAfterTries returns the state of a guest that may be started, some time after its last try.
+// stateAfterTries returns the state of a guest that is off and that nothing keeps from starting. The state depends on the earlier
+// tries, and on the time since the last one.
 func (g guestStart) stateAfterTries(since time.Duration) (state guestState, why string) {
 	failedTries := g.tries - g.refused
 	pause := time.Duration(min(g.tries, startTries-1)) * startPause // 0 before the first try

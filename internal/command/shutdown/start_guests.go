@@ -19,43 +19,44 @@ import (
 
 // Limits for the start of one guest.
 const (
-	guestStartTimeout = 30 * time.Minute // for a group of guests, with the pauses of their order
+	guestStartTimeout = 30 * time.Minute // for one task startall, including the startup delays of its guests
 	startTries        = 4
-	startPause        = 20 * time.Second // before the second try; each further pause is longer by this
-	guestListTimeout  = 5 * time.Minute  // for a cluster with quorum whose guests cannot be listed
+	startPause        = 20 * time.Second // before the second try; twice as long before the third, and so on
+	guestListTimeout  = 5 * time.Minute  // how long the start continues while the cluster has quorum but cannot be read
 )
 
 // A guestState says what a guest waits for.
 type guestState int
 
 const (
-	guestDone     guestState = iota // it runs, has run, or is no longer the job of the start
+	guestDone     guestState = iota // the guest runs, has run again, or no longer has to be started
 	guestAway                       // its node is not back
-	guestBlocked                    // its storage does not work
-	guestStopping                   // a task of the shutdown has not ended
+	guestBlocked                    // its storage does not work, or something else prevents its start, see guestStart.why
+	guestStopping                   // the task that shuts it down has not ended
 	guestReady
 	guestStarting
 	guestRetry // its start has failed, and is tried again
 	guestFailed
-	guestOfHA // HA is armed, and starts it
+	guestOfHA // HA manages the guest, and is responsible for its start
 )
 
 // A guestStart is the start of one guest.
 type guestStart struct {
-	state            guestState
-	why              string // for guestBlocked and guestFailed
-	storages         []pve.Storage
-	storagesRead     bool // storages
+	state        guestState
+	why          string // what the guest waits for, in the state guestBlocked
+	storages     []pve.Storage
+	storagesRead bool // the field storages is filled
+	// boot is the boot ID of the guest's node. If it changes, the guestStart is replaced by a new one.
 	boot             string
 	tries            int
 	tried            time.Time
-	refused          int       // tries whose request has failed; they do not show that the guest cannot start
-	refusal          error     // of the last of them
-	triedWithoutCeph bool      // it was tried although Ceph is not complete
-	locked           bool      // it is off, and a backup has its lock
-	byHA             bool      // it is off, and HA has to start it
-	failsOver        bool      // its node is offline, and HA is about to give it another one
-	pressed          time.Time // its power button, in the state guestStopping
+	refused          int       // tries whose API request has failed; they do not show that the guest cannot start
+	refusal          error     // the error of the last such request
+	triedWithoutCeph bool      // the last try was made although Ceph was not ready
+	locked           bool      // the guest is off, and a running backup has locked it
+	byHA             bool      // the guest is off, its node is back, and HA has to start it
+	failsOver        bool      // its node is offline, and HA is about to recover the guest on another node
+	pressed          time.Time // when its power button was last pressed, in the state guestStopping
 }
 
 // needsCeph reports whether the guest waits for the Ceph of this cluster.
@@ -63,7 +64,8 @@ func (g *guestStart) needsCeph() bool {
 	return g.state == guestBlocked && slices.ContainsFunc(g.storages, pve.Storage.InOwnCeph)
 }
 
-// startGuests starts each guest as soon as its node and its storages work. It ends when the others have had their time.
+// startGuests starts each guest as soon as its node and its storages work. It returns when no guest is left to start, or when the
+// time limits for the missing nodes and storages are over.
 func (v *startRun) startGuests(ctx context.Context) (err error) {
 	defer func() { err = v.whileWaiting(ctx, err) }()
 	lastRead := v.Clock.Now()
@@ -91,7 +93,8 @@ func (v *startRun) startGuests(ctx context.Context) (err error) {
 	}
 }
 
-// pause is the time between two rounds. It is short only while guests start: the nodes are busy after their boot.
+// pause returns the time between two rounds. It is short only while guests are starting, because the reads of each round add load to
+// nodes that are busy after their boot.
 func (v *startRun) pause() time.Duration {
 	if _, s := v.firstGuestIn(guestReady, guestStarting); s != nil {
 		return pollInterval
@@ -127,7 +130,9 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	v.addHAGuests(now)
 	v.updateGuests(ctx, now)
 
-	if err := v.requestStarts(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
+	// Start the guests before Ceph is read. That read takes long while the monitors do not answer, and would delay guests that need
+	// no Ceph.
+	if err := v.requestStarts(ctx); err != nil {
 		return err
 	}
 	v.finishStops(ctx)
@@ -136,8 +141,9 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	return v.save(ctx)
 }
 
-// finishStops asks the guests again whose task of the shutdown has not ended. That task would kill a VM that has missed the first
-// request. It is not cancelled, because a guest that has begun to shut down would then go off unnoticed.
+// finishStops presses the power button again for each VM whose shutdown task is still running, as after `--undo`. If the VM has
+// missed the first request, that task would stop it by force at its timeout. The task is not cancelled instead, because a guest that
+// has begun to shut down would then go off later, and the start would not notice.
 func (v *startRun) finishStops(ctx context.Context) {
 	var due []Guest
 	for _, g := range v.state.Guests {
@@ -146,12 +152,12 @@ func (v *startRun) finishStops(ctx context.Context) {
 			due = append(due, g)
 		}
 	}
-	_ = parallel.Each(due, func(g Guest) error { return v.pressVMPowerButton(ctx, g) }) // it reports no error
+	_ = parallel.Each(due, func(g Guest) error { return v.pressVMPowerButton(ctx, g) }) // pressVMPowerButton always returns nil
 }
 
-// A clusterNow is what one round has read.
+// A clusterSnapshot is what one round of the start has read from the cluster.
 type clusterSnapshot struct {
-	guests   map[int]pve.Guest // up to 10 s old, except for their nodes
+	guests   map[int]pve.Guest // from /cluster/resources: the node of a guest is current, its status up to 10 s old
 	nodes    map[string]nodeState
 	managed  map[string]pve.HARequest // requested states of the guests that HA manages now
 	ha       pve.HA                   // zero while HA ignores all guests
@@ -177,7 +183,8 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterSnapshot, err er
 				v.uptime[r.Node] = time.Duration(r.Uptime.V) * time.Second
 			}
 		}
-		if len(v.uptime) < len(v.view().Nodes) { // as while pmxcfs restarts; the guests would count as removed
+		// The list is incomplete, for example while pmxcfs restarts. Its missing guests would wrongly count as removed.
+		if len(v.uptime) < len(v.view().Nodes) {
 			return fmt.Errorf("the API of %s does not list all nodes", v.reader())
 		}
 
@@ -202,8 +209,8 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterSnapshot, err er
 	return now, nil
 }
 
-// managed returns the requested states of the guests that HA manages now, and the state of HA. It notes the requests that a
-// person has changed.
+// readManaged reads HA, and returns the requested state of each guest that HA manages now, and the state of HA. Both are empty while
+// HA is disarmed in the mode ignore. It also takes over into v.state the requested states that a person has changed.
 func (v *startRun) readManaged(ctx context.Context) (map[string]pve.HARequest, pve.HA, error) {
 	mode, err := v.disarmMode(ctx)
 	if err != nil {
@@ -211,7 +218,7 @@ func (v *startRun) readManaged(ctx context.Context) (map[string]pve.HARequest, p
 	}
 	ha, err := v.readHA(ctx)
 	v.state.adoptHARequests(ha)
-	if mode == "ignore" { // the guests can start even if HA was not read
+	if mode == "ignore" { // HA manages no guest, so the guests can start even if readHA has failed
 		return nil, pve.HA{}, nil
 	}
 	all := map[string]pve.HARequest{}
@@ -223,9 +230,9 @@ func (v *startRun) readManaged(ctx context.Context) (map[string]pve.HARequest, p
 	return all, ha, err
 }
 
-// updateGuests sets the state of each guest.
+// updateGuests drops the guests that no longer exist from the saved state, and sets the guestState of the others.
 func (v *startRun) updateGuests(ctx context.Context, now clusterSnapshot) {
-	v.state.Guests = slices.DeleteFunc(v.state.Guests, func(g Guest) bool { return now.guests[g.VMID].Kind != g.Kind }) // removed
+	v.state.Guests = slices.DeleteFunc(v.state.Guests, func(g Guest) bool { return now.guests[g.VMID].Kind != g.Kind })
 	if v.state.Started == nil {
 		v.state.Started = map[int]string{}
 	}
@@ -264,7 +271,7 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterSnapshot) {
 	}
 }
 
-// checkStorages holds back the guests whose storages do not work yet. Local storages are not checked.
+// checkStorages sets the state guestBlocked for the guests whose shared storages do not work yet. Local storages are not checked.
 func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages map[string]pve.Storage) {
 	_, _ = parallel.MapLimit(guests, maxParallelReads, func(g Guest) (struct{}, error) {
 		v.readGuestStorages(ctx, g, storages)
@@ -339,8 +346,8 @@ func (v *startRun) isStorageActive(ctx context.Context, p nodeStorage) (bool, er
 	return err == nil && status.Active.V, err
 }
 
-// mayUseCeph reports whether a guest in Ceph can be started. At the end of the wait, it gets one try if the monitors answer: the
-// placement groups that are not active can be those of another pool.
+// mayUseCeph reports whether a guest with disks in Ceph can be started now. If Ceph is still not ready after storageTimeout but its
+// monitors answer, the guest gets one try anyway: the inactive placement groups may belong to another pool.
 func (v *startRun) mayUseCeph(s *guestStart) bool {
 	if v.ceph.ceph == nil {
 		return false
@@ -349,18 +356,19 @@ func (v *startRun) mayUseCeph(s *guestStart) bool {
 	return v.ceph.waitReason == "" || lastTry
 }
 
-// waited reports whether a time limit of the start is over.
+// hasWaited reports whether limit has passed since this start began. It is always true after `--skip-missing`.
 func (v *startRun) hasWaited(limit time.Duration) bool {
 	return v.skipsMissing() || v.Clock.Now().Sub(v.began) >= limit
 }
 
-// skipsMissing reports whether a person has ended the waits of this start.
+// skipsMissing reports whether the user has asked with `--skip-missing` not to wait for missing nodes and storages. A request from
+// more than a minute before this start began no longer counts.
 func (v *startRun) skipsMissing() bool {
 	r := v.wanted()
 	return r.SkipMissing && r.At.After(v.began.Add(-time.Minute))
 }
 
-// delaysLaterGuests reports whether guests with a higher startup order wait for s.
+// delaysLaterGuests reports whether guests that come later in the startup order have to wait for the guest of s.
 func (v *startRun) delaysLaterGuests(s *guestStart) bool {
 	switch s.state {
 	case guestStopping:
@@ -376,8 +384,8 @@ func (v *startRun) delaysLaterGuests(s *guestStart) bool {
 	return s.needsCeph() && cephUnread
 }
 
-// requestStarts starts the guests that are ready, unless an earlier one of the startup order is about to start. Proxmox VE does it for
-// each node, with the pauses of the order.
+// requestStarts starts the guests that are ready, except those that have to wait for a guest earlier in the startup order. It sends
+// one task startall to each node, so that Proxmox VE applies the startup delays there.
 func (v *startRun) requestStarts(ctx context.Context) error {
 	maxOrder := noOrder // guests with a higher order have to wait
 	for _, g := range v.state.Guests {
@@ -441,7 +449,7 @@ func (v *startRun) sendStartAll(ctx context.Context, node string, b startBatch) 
 	return err
 }
 
-// firstGuestIn returns the first guest in one of the states.
+// firstGuestIn returns the first guest that is in one of the states. The second result is nil if there is none.
 func (v *startRun) firstGuestIn(states ...guestState) (Guest, *guestStart) {
 	for _, g := range v.state.Guests {
 		if s := v.guests[g.VMID]; s != nil && slices.Contains(states, s.state) {
@@ -451,7 +459,7 @@ func (v *startRun) firstGuestIn(states ...guestState) (Guest, *guestStart) {
 	return Guest{}, nil
 }
 
-// nextWait returns what the start waits for. It is zero if the start is over.
+// nextWait returns what startGuests still waits for. It returns the zero value if there is nothing left to wait for.
 func (v *startRun) nextWait() progress.Wait {
 	away := v.awayNodes()
 	if g, s := v.firstGuestIn(guestStarting); s != nil {

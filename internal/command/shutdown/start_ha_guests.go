@@ -14,12 +14,14 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// shouldRunInHA reports whether HA had to keep a guest running when the shutdown began. It is false once the cluster runs again.
+// shouldRunInHA reports whether, when the shutdown began, HA was armed and the resource was requested as started. It is always false
+// after markLate, which drops the saved HA states.
 func (s savedState) shouldRunInHA(sid string) bool {
 	return s.HA[sid] == pve.HARequestStarted && s.Disarm == ""
 }
 
-// addHAGuests adds the guests that HA has to start, and that the shutdown has not seen running, as after a crash of their node.
+// addHAGuests adds HA guests to the state that have to run, but that the shutdown has not seen running, for example because their
+// node had crashed.
 func (v *startRun) addHAGuests(now clusterSnapshot) {
 	for _, vmid := range slices.Sorted(maps.Keys(now.guests)) {
 		g := now.guests[vmid]
@@ -37,11 +39,12 @@ func (v *startRun) waitsForHA(sid string) bool {
 	})
 }
 
-// failoverTimeout is how long HA can need to move a guest off a lost node: a new master, the delay of the fence, and the lock of that node.
+// failoverTimeout is how long HA can need to recover a guest from a lost node. It includes the election of a new master, the delay
+// before the node is fenced, and the expiry of that node's lock.
 const failoverTimeout = 5 * time.Minute
 
-// awaitsFence reports whether a guest has to run, and HA has not fenced its offline node yet. A guest that stays in the state
-// recovery has no other node.
+// awaitsFence reports whether an HA guest has to run, its node is offline, and HA is still going to recover it. That is not so in
+// the state "error", or in the state "recovery", in which a guest stays only if no other node can take it.
 func (v *startRun) awaitsFence(g Guest, now clusterSnapshot) bool {
 	s, _ := now.ha.Service(g.sid())
 	isStuck := s.State == pve.HAServiceRecovery || s.State == pve.HAServiceError
@@ -49,8 +52,8 @@ func (v *startRun) awaitsFence(g Guest, now clusterSnapshot) bool {
 	return v.state.shouldRunInHA(g.sid()) && !v.online(g.Node) && !isStuck
 }
 
-// awaitFailover waits until HA has given the guests of offline nodes another node. If their storage fails at that time, HA gives
-// them up, and only a start that still runs can end that.
+// awaitFailover waits until HA has recovered the guests of offline nodes on other nodes. If their storage does not work at that
+// time, HA puts them into the state "error". The start must still be running then, because nothing else clears that state.
 func (v *startRun) awaitFailover(ctx context.Context) error {
 	moving := func() (names []string) {
 		for _, g := range v.state.Guests {
@@ -78,8 +81,9 @@ func (v *startRun) awaitFailover(ctx context.Context) error {
 	return err
 }
 
-// retryHAGuests repeats the start once if HA was armed while a storage of its guests did not work. HA can have used up its tries
-// in that time. While Ceph still does not work, the start stays incomplete, so that the units continue it.
+// retryHAGuests repeats the steps of the start once, if HA had to start a guest while its storage did not work, and a guest is still
+// off. HA may have used up its tries in that time. If Ceph still does not work, it returns errPending, so that the units of the
+// nodes continue the start later.
 func (v *startRun) retryHAGuests(ctx context.Context) error {
 	if _, off := v.firstGuestIn(guestOfHA, guestBlocked); off == nil || !v.haLackedStorage || v.skipsMissing() {
 		return nil

@@ -15,8 +15,8 @@ import (
 // haQueueFile has the commands that no HA master has read yet. It outlasts a power cycle.
 const haQueueFile = "/etc/pve/ha/crm_commands"
 
-// readHAStops returns the resources for which HA has a command to stop. The master moves such a command from the queue to its
-// status, and keeps it there while the node of the resource is offline.
+// readHAStops returns the resources for which HA still has a command to stop them. Such a command is in one of two places: in the
+// queue until a master reads it, and then in the manager's status, where it stays while the node of the resource is offline.
 func (s *session) readHAStops(ctx context.Context) (sids []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -50,10 +50,13 @@ func (s *session) readHAStops(ctx context.Context) (sids []string, err error) {
 	return sids, err
 }
 
-// cancelHAStops returns the guests that HA would still stop, because the shutdown has asked for that while HA was armed. They get
-// the state ignored, so that the master drops these commands (PVE::HA::Manager). armHA restores their states.
+// cancelHAStops keeps HA from stopping guests that have to run again. If the shutdown has asked a guest to shut down while HA was
+// armed, HA may still have that command. Such a guest gets the requested state "ignored", so that the master drops the command
+// (PVE::HA::Manager), and armHA restores the state later. left are the guests for which the command still exists.
 func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error) {
-	if len(v.state.HA) == 0 || v.state.HARestored || v.state.Disarm == "ignore" { // in that mode, HA has got no command
+	// There is nothing to cancel without HA guests or after HA is restored. If HA was disarmed in the mode ignore before the
+	// shutdown, it has got no command to stop a guest.
+	if len(v.state.HA) == 0 || v.state.HARestored || v.state.Disarm == "ignore" {
 		return nil, nil
 	}
 
@@ -69,7 +72,8 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 	v.state.adoptHARequests(h)
 	ignored := map[string]pve.HARequest{}
 	for _, s := range h.Services {
-		changeable := s.Requested != "" && s.State != pve.HAServiceError // the end of an error drops the command too
+		// A resource in the state "error" cannot be set to ignored. Clearing that state drops the command too.
+		changeable := s.Requested != "" && s.State != pve.HAServiceError
 		if !changeable || v.state.HA[s.SID] != pve.HARequestStarted || !slices.Contains(sids, s.SID) {
 			continue
 		}
@@ -82,11 +86,12 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 	return left, v.setHAStates(ctx, ignored)
 }
 
-// awaitHAStops waits until HA has no command left to stop a guest. A queued command to disarm HA needs no wait,
-// because the command to arm HA follows it.
+// awaitHAStops waits until HA has no command left to stop a guest. It need not wait for a queued command to disarm HA, because the
+// command to arm HA is queued after that one.
 //
-// A master cannot finish a disarm while a resource is in recovery or migrates. Until then, it neither drops commands nor removes
-// ignored resources (PVE::HA::Manager). So it is armed first. It does not run the command of an ignored resource.
+// A master cannot finish disarming while a resource is in recovery or migrates. Until it has finished, it neither drops commands nor
+// removes ignored resources (PVE::HA::Manager). So if HA is disarming or disarmed, awaitHAStops arms it first. That is safe, because
+// the master does not run the command of an ignored resource.
 func (v *startRun) awaitHAStops(ctx context.Context) error {
 	w := progress.Wait{For: "an HA master to drop the commands of the shutdown", Until: v.Clock.Now().Add(haTimeout), End: crmHint}
 	asked := false
@@ -108,7 +113,7 @@ func (v *startRun) awaitHAStops(ctx context.Context) error {
 	})
 }
 
-// stoppedByHA reports whether HA is carrying out a stop of a guest that has to run. HA starts it again only after that.
+// stoppedByHA reports whether HA is stopping a guest that has to run. HA starts the guest again only after that stop has ended.
 func (v *startRun) stoppedByHA(g Guest, now clusterSnapshot) bool {
 	s, _ := now.ha.Service(g.sid())
 	return s.State == pve.HAServiceRequestStop && now.managed[s.SID] != "" && v.state.shouldRunInHA(s.SID)

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// removeBackupLocks unlocks the guests whose backup has ended and has left its lock, as one does that is cancelled while /etc/pve
-// cannot be written. The task startall does the same (PVE::API2::Nodes), but a node without a guest to start gets no such task.
+// removeBackupLocks unlocks the guests that have the lock "backup" although no backup runs on their node. A backup leaves its lock
+// behind if it is cancelled while /etc/pve is read-only. The task startall removes such locks too (PVE::API2::Nodes), but it does
+// not run on a node that has no guest to start.
 func (v *startRun) removeBackupLocks(ctx context.Context, now clusterSnapshot) {
 	earlierProblems := v.stillLocked
 	v.stillLocked = nil
@@ -36,7 +37,8 @@ func (v *startRun) removeBackupLocks(ctx context.Context, now clusterSnapshot) {
 	}
 }
 
-// unlessBackupRuns makes a command fail if a backup has begun since the tasks were read. vzdump holds this file while it runs.
+// unlessBackupRuns wraps a command so that it fails if a backup is running, as one may have begun since the tasks were read. vzdump
+// holds the lock on /var/run/vzdump.lock while it runs.
 func unlessBackupRuns(c nodes.Command) nodes.Command {
 	return nodes.Change(append([]string{"flock", "--nonblock", "/var/run/vzdump.lock"}, c.Argv...)...)
 }

@@ -18,69 +18,74 @@ import (
 	"github.com/quorate/quorate/internal/text/jsonfile"
 )
 
-// A savedState is what the start needs. It is in the cluster file system from before the first change until everything
-// runs again, so a command that was killed at any point can be repeated or taken back.
+// A savedState records what a shutdown changes, so that the start can restore it. It is in the cluster file system from before the
+// first change until everything runs again. A command that was killed at any point can therefore be repeated or undone.
 type savedState struct {
 	Began             time.Time                `json:"began"`
-	Nodes             []string                 `json:"nodes"`            // that were on
-	Guests            []Guest                  `json:"guests"`           // that ran
-	Disarm            string                   `json:"disarm,omitempty"` // resource mode in which HA was already disarmed, "" if it was armed
-	HA                map[string]pve.HARequest `json:"ha,omitempty"`     // requested states of the HA resources
-	Ceph              bool                     `json:"ceph,omitempty"`   // it ran at the shutdown
-	Flags             []string                 `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
-	OnlyLateNodesLeft bool                     `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
+	Nodes             []string                 `json:"nodes"`            // nodes that were on; the start removes the finished ones
+	Guests            []Guest                  `json:"guests"`           // guests that ran, and have to run again
+	Disarm            string                   `json:"disarm,omitempty"` // resource mode if HA was disarmed before the shutdown, else ""
+	HA                map[string]pve.HARequest `json:"ha,omitempty"`     // requested state of each HA resource before the shutdown
+	Ceph              bool                     `json:"ceph,omitempty"`   // Ceph was running when the shutdown began
+	Flags             []string                 `json:"flags,omitempty"`  // OSD flags that the shutdown has set; the start removes them
+	OnlyLateNodesLeft bool                     `json:"late,omitempty"`   // the cluster runs again; Nodes has only the unfinished nodes
 
-	// HARestored is true while the start waits for a storage, and has restored the requests that the shutdown has changed.
+	// HARestored is true if the start has restored the requested HA states, and still waits for a storage. From then on, a change of
+	// a requested state comes from a person, and is kept.
 	HARestored bool `json:"haRestored,omitempty"`
-	// HAResets has the resources that the start has disabled to end their state error, and that it still has to enable.
+	// HAResets has the HA resources that the start has disabled to clear their state "error", and still has to enable again.
 	HAResets []string `json:"haResets,omitempty"`
-	// ListsHAResets is false in the state of an earlier release, whose start can have disabled a resource that is not in HAResets.
+	// ListsHAResets is false if an earlier release has saved the state. Its start did not fill HAResets, so a disabled resource may
+	// have been disabled by that start, and not by a person.
 	ListsHAResets bool `json:"listsHAResets,omitempty"`
-	// Disabled has the resources that had to run, and that the start leaves off because they are disabled now.
+	// Disabled has the HA resources that were requested as started before the shutdown, and are disabled now. The start leaves them off.
 	Disabled []string `json:"disabled,omitempty"`
-	// Boots has the nodes whose guests with "Start at boot" are not in Guests yet.
+	// Boots has the nodes that may have been booting during the shutdown. Their guests with "Start at boot" are not in Guests yet.
 	Boots map[string]bootState `json:"boots,omitempty"`
-	// Started has the guests that have run again, with the boot ID of their node. A person can stop them after that.
+	// Started maps the VMID of each guest that has run again to the boot ID of its node at that time. If such a guest is off again
+	// during the same boot, a person may have stopped it, so it is not started a second time.
 	Started map[int]string `json:"started,omitempty"`
-	// The last message about the start, and its time.
+	// Missing and Reported are the last result that the start has written to MetricsFile: what did not run again, and since when.
 	Missing  string    `json:"missing,omitempty"`
 	Reported time.Time `json:"reported,omitzero"`
 }
 
-// A Guest is a running guest.
+// A Guest is a VM or container that a shutdown stops, and that the start has to start again.
 type Guest struct {
 	VMID  int    `json:"vmid"`
 	Kind  string `json:"kind"` // qemu or lxc
 	Name  string `json:"name,omitempty"`
 	Node  string `json:"node"`
-	Order int    `json:"order"` // guests with a higher one stop earlier and start later
+	Order int    `json:"order"` // startup order: a guest with a higher number stops earlier and starts later
 	Down  int    `json:"downSeconds"`
 }
 
-// String is the ID and the name of the guest.
+// String returns the ID and the name of the guest.
 func (g Guest) String() string {
 	return pve.Guest{VMID: g.VMID, Kind: g.Kind, Name: g.Name}.String()
 }
 
 func (g Guest) sid() string { return pve.Guest{VMID: g.VMID, Kind: g.Kind}.SID() }
 
-// timeout is the time that the guest has to shut down.
+// timeout returns the time that the guest gets to shut down, before it is stopped by force.
 func (g Guest) timeout() time.Duration { return time.Duration(g.Down) * time.Second }
 
-// noOrder is the order of guests without one.
+// noOrder is the Order of a guest without a startup order. Such a guest stops first and starts last.
 const noOrder = math.MaxInt32
 
 // Files with the state of a shutdown.
 const (
 	stateFile = "/etc/pve/priv/quorate-shutdown.json"
-	// nodeStateFile has the state with the guests of one node, if there was no quorum. The start moves it into stateFile.
+	// nodeStateFile is on each node if the shutdown could not write stateFile, usually for lack of quorum. It has the state with
+	// only the guests of that node. The start merges it into stateFile.
 	nodeStateFile = "/var/lib/quorate/shutdown.json"
-	oldUndoFile   = "/etc/pve/priv/quorate-shutdown-stop" // of an earlier release
-	// restoredFile has the time of the last shutdown whose settings the script has restored while a node was missing.
+	oldUndoFile   = "/etc/pve/priv/quorate-shutdown-stop" // written by an earlier release; the start only removes it
+	// restoredFile is written by the fallback script when it has restored HA and the OSD flags while a node was offline. It has the
+	// time of that shutdown, so that the script of the late node does not restore them again.
 	restoredFile = "/etc/pve/priv/quorate-shutdown-restored"
 )
 
-// readState reads the state of a shutdown from a node. Without one, it is zero.
+// readState reads stateFile through a node. It returns the zero state if the file does not exist.
 func readState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
 	return readStateFile(ctx, c, node, stateFile)
 }
@@ -96,7 +101,7 @@ func readStateFile(ctx context.Context, c *operation.Cluster, node, file string)
 	return parseState(node, file, text)
 }
 
-// readNodeState reads the state that a node has saved without quorum. Without one, it is zero.
+// readNodeState reads nodeStateFile of a node. It returns the zero state if the file does not exist.
 func readNodeState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
 	return readStateFile(ctx, c, node, nodeStateFile)
 }
@@ -110,7 +115,7 @@ func parseState(node, file, text string) (s savedState, err error) {
 
 var errDamaged = errors.New("damaged")
 
-// writeState replaces the state as a whole, so that an interrupt cannot leave half of it.
+// writeState replaces stateFile in one step, so that an interrupt cannot leave half a file.
 func (s *session) writeState(ctx context.Context, state savedState) error {
 	text, err := json.Marshal(state)
 	if err != nil {
@@ -119,7 +124,8 @@ func (s *session) writeState(ctx context.Context, state savedState) error {
 	return s.onCluster(ctx, nodes.ReplaceClusterFile(stateFile, text)...)
 }
 
-// addHA adds the requested states of the resources that HA manages.
+// addHA saves the requested state of each resource that HA manages, unless one is saved already. It leaves out resources in the
+// state "error", whose requested state cannot be changed.
 func (s *savedState) addHA(h pve.HA) {
 	for _, v := range h.Services {
 		if s.HA[v.SID] == "" && v.Requested.IsManaged() && v.State != pve.HAServiceError {
@@ -128,7 +134,8 @@ func (s *savedState) addHA(h pve.HA) {
 	}
 }
 
-// mayHaveRequested reports whether the shutdown or the start can be the cause of the requested state of a resource.
+// mayHaveRequested reports whether the current requested state of an HA resource may have been set by the shutdown or the start. If
+// not, a person has set it.
 func (s savedState) mayHaveRequested(v pve.HAService) bool {
 	switch v.Requested {
 	case pve.HARequestDisabled:
@@ -139,7 +146,8 @@ func (s savedState) mayHaveRequested(v pve.HAService) bool {
 	return false
 }
 
-// adoptHARequests takes over the requests that a person has changed.
+// adoptHARequests updates the saved state for HA resources whose requested state a person has changed since the shutdown began, so
+// that the start does not overwrite the change. A guest that is no longer requested as started is removed from Guests.
 func (s *savedState) adoptHARequests(h pve.HA) {
 	for _, v := range h.Services {
 		s.noteDisabled(v)
@@ -161,10 +169,11 @@ func (s *savedState) adoptHARequests(h pve.HA) {
 	}
 }
 
-// noteDisabled adds a resource to Disabled, or removes it.
+// noteDisabled adds an HA resource to Disabled if it had to run and a person may have disabled it. It removes a resource that was
+// enabled again.
 func (s *savedState) noteDisabled(v pve.HAService) {
 	switch v.Requested {
-	case "", pve.HARequestIgnored: // a further shutdown can have set ignored
+	case "", pve.HARequestIgnored: // no change: "ignored" may have been set by a second shutdown
 	case pve.HARequestDisabled:
 		if s.HA[v.SID] == pve.HARequestStarted && !s.mayHaveRequested(v) {
 			s.Disabled = union(s.Disabled, []string{v.SID})
@@ -174,17 +183,18 @@ func (s *savedState) noteDisabled(v pve.HAService) {
 	}
 }
 
-// hasCeph reports whether Ceph must answer after the start. An earlier release saved only the flags.
+// hasCeph reports whether Ceph ran before the shutdown, and so has to run after the start. Earlier releases did not save the field
+// Ceph, so saved OSD flags count too.
 func (s savedState) hasCeph() bool { return s.Ceph || len(s.Flags) > 0 }
 
-// index is the place of a guest, or -1.
+// guestIndex returns the index of a guest in Guests, or -1.
 func (s savedState) guestIndex(vmid int) int {
 	return slices.IndexFunc(s.Guests, func(g Guest) bool { return g.VMID == vmid })
 }
 
 func (s savedState) hasGuest(vmid int) bool { return s.guestIndex(vmid) >= 0 }
 
-// put adds a guest that has to start, or replaces it.
+// putGuest adds or replaces a guest, and marks it as not started yet.
 func (s *savedState) putGuest(g Guest) {
 	delete(s.Started, g.VMID)
 	if i := s.guestIndex(g.VMID); i >= 0 {
@@ -194,16 +204,16 @@ func (s *savedState) putGuest(g Guest) {
 	}
 }
 
-// on returns the guests of a node.
+// guestsOn returns the guests of a node.
 func (s savedState) guestsOn(node string) []Guest {
 	return slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.Node != node })
 }
 
-// merge adds the state that a node has saved without quorum. It removes no guest that still has to start: the node may not have
-// been able to read the state of the cluster.
+// merge adds the state that a node has saved without quorum. Guests that are in s but not in other stay: the node may not have been
+// able to read the state of the cluster, and they may still have to start.
 func (s *savedState) merge(node string, other savedState) {
-	// In a late state, the start is over for most nodes. other then belongs to a new shutdown, unless it began before the start
-	// reported its result: that start has come after both shutdowns, and its result still counts.
+	// If only late nodes are left in s, other belongs to a new shutdown if it began after the start reported its result. If it began
+	// earlier, that start has come after both shutdowns, and its result still counts.
 	beganLater := s.OnlyLateNodesLeft && other.Began.After(s.Began)
 	isNewShutdown := beganLater && other.Began.After(s.Reported)
 	if s.Began.IsZero() || isNewShutdown {
@@ -218,7 +228,7 @@ func (s *savedState) merge(node string, other savedState) {
 		s.Ceph = s.Ceph || other.Ceph
 		states := map[string]pve.HARequest{}
 		maps.Copy(states, other.HA)
-		maps.Copy(states, s.HA) // for a resource that both have, the state in s counts
+		maps.Copy(states, s.HA) // for a resource in both states, the value in s wins
 		s.HA = states
 		s.HAResets = union(s.HAResets, other.HAResets)
 		s.Disabled = union(s.Disabled, other.Disabled)
@@ -252,8 +262,8 @@ func (s *savedState) resetFor(next savedState) {
 	}
 }
 
-// fileNode returns the node through which the cluster file system is read and written: the reader, unless its SSH does not
-// answer. It is "" if no node with the reader's view answers.
+// fileNode returns the node through whose SSH the cluster file system is read and written. That is the reader if its SSH answers, or
+// else another node that answers. If the cluster has quorum, the node must be part of it. It returns "" if there is no such node.
 func (s *session) fileNode() string {
 	if reader := s.reader(); s.peer(reader).answers {
 		return reader
@@ -289,15 +299,19 @@ func (s *session) onCluster(ctx context.Context, commands ...nodes.Command) erro
 	}
 }
 
-// loadState reads the state of the cluster, and adds those of the nodes. It returns the nodes that have one. That of the own
-// node must be readable: the files of this node are removed if it has no guests to start.
+// loadState reads the state in the cluster file system, and merges the states that nodes have saved without quorum. withState are
+// the nodes that have saved one.
+//
+// If the state of another node cannot be read, it is skipped. For the node of this process that is an error, because the node would
+// seem to have no guests to start, and its files would be removed.
 func (s *session) loadState(ctx context.Context) (state savedState, withState []string, err error) {
 	state, err = s.clusterState(ctx)
 	withState, unread := s.mergeNodeStates(ctx, &state, s.answering())
 	return state, withState, errors.Join(err, unread[s.here])
 }
 
-// mergeNodeStates adds the states of nodes, and returns the nodes that have one, and the errors by node.
+// mergeNodeStates merges the states that the named nodes have saved without quorum into state. It returns the nodes that have saved
+// one, and the error of each node whose file could not be read.
 func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names []string) (withState []string, unread map[string]error) {
 	type result struct {
 		state savedState
@@ -321,7 +335,8 @@ func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names 
 	return withState, unread
 }
 
-// Began returns the start of a shutdown after which the guests have not been started. It is zero if there is none.
+// Began returns the time at which an unfinished shutdown began. It returns the zero time if there is no shutdown, or if the cluster
+// runs again and only late nodes are left.
 func Began(ctx context.Context, c *operation.Cluster, node string) (time.Time, error) {
 	s, err := readState(ctx, c, node)
 	if err != nil || s.OnlyLateNodesLeft {

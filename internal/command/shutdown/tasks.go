@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// busyTasks are the tasks that would be cut off.
+// busyTasks returns the running tasks that a power-off would interrupt, such as backups and migrations. Harmless tasks, and tasks
+// that stop guests, are left out.
 func (v *shutdownRun) busyTasks() (busy []pve.Task) {
 	for _, node := range v.up {
 		for _, t := range v.nodes[node].tasks {
@@ -26,7 +27,8 @@ func (v *shutdownRun) busyTasks() (busy []pve.Task) {
 	return busy
 }
 
-// taskTime is the part of the remaining time that running tasks get. HA and the guests have priority.
+// taskTime returns how much of the time left the shutdown can spend on waiting for running tasks. The time that HA and the guests
+// may need is subtracted first.
 func (v *shutdownRun) taskTime(left time.Duration) time.Duration {
 	return min(taskTimeout, max(left-guestTime(v.running)-disarmTimeout, 0))
 }
@@ -35,7 +37,7 @@ func (v *shutdownRun) taskTime(left time.Duration) time.Duration {
 // scheduler, which would start new ones.
 func (v *shutdownRun) endTasks(ctx context.Context) error {
 	for _, t := range v.busyTasks() {
-		if t.Type == pve.TaskStartAll { // of a start that this shutdown has ended
+		if t.Type == pve.TaskStartAll { // startall would go on starting guests, as after a start that this shutdown has ended
 			v.warn(v.cancel(ctx, t))
 		}
 	}
@@ -52,8 +54,9 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 	}))
 	v.cancelAll(ctx, v.busyTasks())
 
-	// A task unlocks its guest when it ends. Wait only for the cancelled tasks: HA can start new migrations until it is disarmed.
-	// With a time limit, the guests shut down while a backup ends.
+	// Wait until the cancelled tasks have ended, because they unlock their guests only then. Other tasks do not count, because HA
+	// can begin new migrations until it is disarmed. With a time limit, do not wait for backups: the guests shut down while those
+	// end.
 	ended := func() bool {
 		for _, t := range v.endingTasks() {
 			if t.Type != pve.TaskBackup || !v.hasTimeLimit() {
@@ -69,7 +72,7 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 	return err
 }
 
-// endingTasks are the tasks that were cancelled, and still run.
+// endingTasks returns the tasks that were cancelled, and still run.
 func (v *shutdownRun) endingTasks() []pve.Task {
 	return slices.DeleteFunc(v.busyTasks(), func(t pve.Task) bool { return !slices.Contains(v.cancelled, t.UPID) })
 }
@@ -84,8 +87,8 @@ func (v *shutdownRun) cancelAll(ctx context.Context, tasks []pve.Task) {
 	v.warn(parallel.Each(tasks, func(t pve.Task) error { return v.cancel(ctx, t) }))
 }
 
-// cancelLateBackups cancels the backups that have begun just before the scheduler stopped. Their locks would keep the guests from
-// starting if the power returns.
+// cancelLateBackups cancels the backups that the scheduler has begun just before it was stopped. If the power returned and the
+// shutdown were undone, their locks would keep the guests from starting.
 func (v *shutdownRun) cancelLateBackups(ctx context.Context) {
 	var backups []pve.Task
 	for _, t := range v.busyTasks() {
@@ -96,7 +99,7 @@ func (v *shutdownRun) cancelLateBackups(ctx context.Context) {
 	v.cancelAll(ctx, backups)
 }
 
-// awaitTasks waits until no task runs, or until giveUp returns true.
+// awaitTasks waits at most limit until busyTasks is empty, or until giveUp returns true.
 func (v *shutdownRun) awaitTasks(ctx context.Context, limit time.Duration, giveUp func() bool) error {
 	tasks := v.busyTasks()
 	if len(tasks) == 0 || giveUp() {

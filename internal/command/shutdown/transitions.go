@@ -8,11 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// publishRequest records a request that was made at r.At, unless an opposite one was made since.
+// publishRequest makes r the newest request, and writes it to all nodes. If the opposite was requested after r.At, that request stays.
 func (s *session) publishRequest(ctx context.Context, r request) error {
 	s.exchangeWithAll(ctx)
 	if len(s.answering()) == 0 {
-		s.exchange(ctx, s.Names, withholdDone) // the first connection can be slow
+		s.exchange(ctx, s.Names, withholdDone) // try all nodes once more, because a first SSH connection can be slow
 	}
 	if len(s.answering()) == 0 {
 		return s.whyNoAnswer(ctx)
@@ -31,12 +31,14 @@ func (s *session) publishRequest(ctx context.Context, r request) error {
 	return ctx.Err()
 }
 
-// overrules reports whether r is the opposite of o, and was made after it. A time in the future comes from a wrong clock.
+// overrules reports whether r asks for the opposite of o, and was made after o. A request with a time in the future overrules
+// nothing, because that time comes from a wrong clock.
 func (r request) overrules(o request, now time.Time) bool {
 	return r.Off != o.Off && r.At.After(o.At) && !r.At.After(now)
 }
 
-// following returns r as the successor of last. A shutdown that runs keeps its time limit, unless that has passed.
+// following returns r, adjusted to replace the request last. If both ask for a shutdown and that of last is running, its time limit
+// and its nodes that stay on also apply to r, unless that limit has passed. The result is always newer than last.
 func (r request) following(last request, now time.Time) request {
 	switch {
 	case r.Off && !last.Off:
@@ -51,7 +53,8 @@ func (r request) following(last request, now time.Time) request {
 	return r
 }
 
-// updateRequest changes the newest request on all nodes, if applies returns true for it. It stays older than any request that follows.
+// updateRequest changes the newest request and writes it to the nodes, if applies returns true for it. The time of the request grows
+// by only one nanosecond: the change replaces the old copies, but not a request that a person has made meanwhile.
 func (s *session) updateRequest(ctx context.Context, applies func(request) bool, change func(request) request) {
 	s.mu.Lock()
 	last := s.known.Request
@@ -65,7 +68,7 @@ func (s *session) updateRequest(ctx context.Context, applies func(request) bool,
 	s.exchange(ctx, s.answering(), announceDone)
 }
 
-// setPhase changes the phase of a shutdown that runs, if applies returns true for its request.
+// setPhase sets the phase of the newest request, if that asks for a shutdown, has no phase yet, and applies returns true for it.
 func (s *session) setPhase(ctx context.Context, to phase, applies func(request) bool) {
 	canChange := func(r request) bool { return r.isStopping() && applies(r) }
 	s.updateRequest(ctx, canChange, func(r request) request {
@@ -74,7 +77,8 @@ func (s *session) setPhase(ctx context.Context, to phase, applies func(request) 
 	})
 }
 
-// mergeOwnRequest adds what this process has asked for to a request that was made at the same time.
+// mergeOwnRequest adds the time limit and the nodes that stay on from asked, the request of this process, to the newest request.
+// They are missing there if another command has requested a shutdown at the same time, and its request has won.
 func (s *session) mergeOwnRequest(ctx context.Context, asked request) {
 	lacksSomething := func(r request) bool {
 		both := r.combinedWith(asked)
@@ -84,8 +88,9 @@ func (s *session) mergeOwnRequest(ctx context.Context, asked request) {
 	s.updateRequest(ctx, lacksSomething, func(r request) request { return r.combinedWith(asked) })
 }
 
-// holdAfterInterrupt keeps the nodes from continuing the shutdown, if the process with this ID has made the newest request.
-// They do continue if the signal came because the node of this process goes off.
+// holdAfterInterrupt puts the shutdown on hold after a signal such as Ctrl-C, so that the units of the nodes do not continue it. It
+// does so only if the newest request has this ID. It does nothing if the node of this process is shutting down or does not answer,
+// because the signal may then not come from a person.
 func (s *session) holdAfterInterrupt(ctx context.Context, id string) {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
@@ -96,23 +101,25 @@ func (s *session) holdAfterInterrupt(ctx context.Context, id string) {
 	s.setPhase(ctx, phaseHeld, func(r request) bool { return r.ID == id })
 }
 
-// holdAfterError stops a shutdown that has no time limit.
+// holdAfterError puts the shutdown on hold until the next request, unless it has a time limit.
 func (v *shutdownRun) holdAfterError(ctx context.Context) {
 	v.setPhase(ctx, phaseHeld, func(r request) bool { return r.End.IsZero() })
 }
 
-// markDone tells the nodes to go off.
+// markDone sets the phase done on all nodes. If the worker then fails, the unit of each node switches that node off.
 func (v *shutdownRun) markDone(ctx context.Context) {
 	v.setPhase(ctx, phaseDone, func(request) bool { return true })
 }
 
-// requestOnAfterBoot replaces the request of a shutdown that is done, unless a newer one has come.
+// requestOnAfterBoot replaces ended, the request of a finished shutdown, with a request to start the cluster. It does nothing if a
+// newer request has come meanwhile.
 func (u *unit) requestOnAfterBoot(ctx context.Context, ended request) {
 	isNewest := func(r request) bool { return r.At.Equal(ended.At) }
 	u.updateRequest(ctx, isNewest, func(request) request { return request{ID: u.id, Off: false} })
 }
 
-// markLate saves that the cluster runs again.
+// markLate saves that the cluster runs again, and that at most some late nodes are left to finish. The saved HA states are dropped,
+// so that a later start does not restore them again.
 func (v *startRun) markLate(ctx context.Context) error {
 	v.state.OnlyLateNodesLeft = true
 	v.state.HA = nil

@@ -22,20 +22,22 @@ const (
 
 // A request is the wanted state of the cluster. The zero value is on.
 type request struct {
-	ID    string    `json:"id"` // of the process that made it
+	ID    string    `json:"id"` // ID of the session that has made the request
 	At    time.Time `json:"at"`
 	Off   bool      `json:"off"`
 	Phase phase     `json:"phase,omitempty"`
-	Since time.Time `json:"since,omitzero"` // the cluster was wanted on until then; zero after a shutdown that was held or done
+	// Since is the time at which the wanted state changed from on to off. It is zero if the request follows a shutdown that was held
+	// or done.
+	Since time.Time `json:"since,omitzero"`
 
-	End    time.Time     `json:"end,omitzero"`     // by which all nodes must be off; zero without a limit
-	Within time.Duration `json:"within,omitempty"` // from the request to End
+	End    time.Time     `json:"end,omitzero"`     // time by which all nodes must be off; zero without a time limit
+	Within time.Duration `json:"within,omitempty"` // the time limit as the user has given it, from which End was computed
 	Stay   []string      `json:"stay,omitempty"`   // nodes that stay on
 
 	SkipMissing bool `json:"skipMissing,omitempty"` // the start does not wait for nodes and storages
 }
 
-// A phase says why a request to go off is not being carried out.
+// A phase is the progress of a request to go off. It is "" while the shutdown runs.
 type phase string
 
 const (
@@ -43,10 +45,10 @@ const (
 	phaseDone phase = "done" // the nodes were told to go off
 )
 
-// isStopping reports whether a shutdown has to run.
+// isStopping reports whether r asks for a shutdown that is neither held nor done.
 func (r request) isStopping() bool { return r.Off && r.Phase == "" }
 
-// with returns the request with the time limit of another one if that is earlier, and with the nodes that stay on for both.
+// combinedWith returns r with the earlier of the time limits of r and o, and with the nodes that either of them leaves on.
 func (r request) combinedWith(o request) request {
 	otherEndsFirst := r.End.IsZero() || o.End.Before(r.End)
 	if !o.End.IsZero() && otherEndsFirst {
@@ -57,7 +59,7 @@ func (r request) combinedWith(o request) request {
 	return r
 }
 
-// union returns a and the elements of b that a does not have.
+// union returns the elements of a, followed by those of b that are not in a.
 func union(a, b []string) []string {
 	out := slices.Clone(a)
 	for _, s := range b {
@@ -68,28 +70,28 @@ func union(a, b []string) []string {
 	return out
 }
 
-// exclude returns the elements of a that b does not have.
+// exclude returns the elements of a that are not in b.
 func exclude(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return slices.Contains(b, s) })
 }
 
-// A worker is the process that carries out the wanted state.
+// A worker is the record of the process that carries out the wanted state.
 type worker struct {
 	ID          string    `json:"id"`
-	Node        string    `json:"node,omitempty"` // "" for another machine
-	PID         int       `json:"pid,omitempty"`  // on Node; 0 from an earlier release
-	Since       time.Time `json:"since"`          // of two workers, the newer one continues
+	Node        string    `json:"node,omitempty"` // "" if the process runs outside the cluster
+	PID         int       `json:"pid,omitempty"`  // process ID on Node; 0 in a record of an earlier release
+	Since       time.Time `json:"since"`          // when the process became the worker; of two workers, the later one continues
 	Alive       time.Time `json:"alive"`
 	Off         bool      `json:"stops,omitempty"`
-	PoweringOff bool      `json:"final,omitempty"` // nodes go off, so the shutdown can no longer be ended
+	PoweringOff bool      `json:"final,omitempty"` // the nodes are going off, so the shutdown can no longer be undone
 	Wait        string    `json:"wait,omitempty"`
 	Ended       bool      `json:"ended,omitempty"`
 
-	Stop  *ShutdownReport `json:"stop,omitempty"`  // if PoweringOff
-	Start *StartReport    `json:"start,omitempty"` // if Ended
+	Stop  *ShutdownReport `json:"stop,omitempty"`  // the report of the shutdown, once PoweringOff is set
+	Start *StartReport    `json:"start,omitempty"` // the report of a start that has reached its end
 }
 
-// newer reports whether w replaces o.
+// isNewerThan reports whether w replaces o: it is a worker that has begun later, or a later record of the same worker.
 func (w worker) isNewerThan(o worker) bool {
 	switch {
 	case !w.Since.Equal(o.Since):
@@ -100,21 +102,22 @@ func (w worker) isNewerThan(o worker) bool {
 	return w.Alive.After(o.Alive)
 }
 
-// sameAs reports whether o is a recent copy of w.
+// hasRecentCopy reports whether o is a copy of w that is recent enough not to be written again.
 func (w worker) hasRecentCopy(o worker) bool {
 	sameWorker := w.ID == o.ID && w.Since.Equal(o.Since)
 	sameProgress := w.PoweringOff == o.PoweringOff && w.Ended == o.Ended
 	return sameWorker && sameProgress && w.Alive.Sub(o.Alive) < heartbeatInterval
 }
 
-// A nodeCopy is what one node has. Each of its files is such an object with one field.
+// A nodeCopy is one node's copy of the request and of the worker's record. requestFile and workerFile each hold a nodeCopy in JSON,
+// with only one of the two fields.
 type nodeCopy struct {
 	Request request `json:"request,omitzero"`
 	Worker  worker  `json:"worker,omitzero"`
 	boot    string
 }
 
-// readCopy reads the files of a node. A file that is missing, or is being replaced, counts as empty.
+// readCopy reads the boot ID, the request and the worker's record from a node. A file that is missing or half written counts as empty.
 func (s *session) readCopy(ctx context.Context, node string) (c nodeCopy, err error) {
 	out, err := s.Nodes.Shell(node).Run(ctx, nodes.Query("cat", bootIDFile, requestFile, workerFile))
 	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran { // cat also fails for a missing file
@@ -124,7 +127,7 @@ func (s *session) readCopy(ctx context.Context, node string) (c nodeCopy, err er
 	boot, files, _ := strings.Cut(out.Stdout, "\n")
 	c.boot = boot
 	for line := range strings.Lines(files) {
-		_ = json.Unmarshal([]byte(line), &c) // half a line changes nothing
+		_ = json.Unmarshal([]byte(line), &c) // a half-written line is invalid JSON, and leaves c unchanged
 	}
 	return c, nil
 }
@@ -145,9 +148,9 @@ const (
 	withholdDone doneRule = false
 )
 
-// exchange reads the copies of nodes, keeps the newest request and worker, and writes those of this process where they are
-// missing. A request whose phase is done is written only with announceDone, or to a node that has an earlier phase of it: a node
-// that has booted since must not go off again.
+// exchange synchronizes this process with the named nodes. It reads each node's copy, and keeps the newest request and worker. If a
+// node has an older request, it gets the one that this process knows, within the limits of rule. If this process is the worker, each
+// node also gets its current record. exchange also notes which nodes answer.
 func (s *session) exchange(ctx context.Context, names []string, rule doneRule) {
 	select {
 	case s.exchanging <- struct{}{}:
@@ -157,7 +160,8 @@ func (s *session) exchange(ctx context.Context, names []string, rule doneRule) {
 	}
 
 	known := s.renewWorker()
-	ended := s.hasEndedHere(known.Worker) // before the read, which then has the last record of that process
+	// Check this before the nodes are read. If the worker's process has ended, the read then has the last record that it wrote.
+	ended := s.hasEndedHere(known.Worker)
 	copies, _ := parallel.Map(names, func(node string) (*nodeCopy, error) {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
@@ -187,7 +191,7 @@ func (s *session) exchange(ctx context.Context, names []string, rule doneRule) {
 	}
 }
 
-// renewWorker returns the request and the worker. If this process is the worker, its record gets the current time.
+// renewWorker returns the newest request and worker. If this process is the worker, it first sets Alive to the current time.
 func (s *session) renewWorker() nodeCopy {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,7 +201,8 @@ func (s *session) renewWorker() nodeCopy {
 	return s.known
 }
 
-// laterThan returns now, or the first time after last if a clock is behind.
+// laterThan returns now if that is after last, and otherwise last plus one nanosecond. So a new record is always newer than the one
+// that it replaces, even if the clock of this machine is behind.
 func laterThan(last, now time.Time) time.Time {
 	if now.After(last) {
 		return now.Round(0)
@@ -205,7 +210,8 @@ func laterThan(last, now time.Time) time.Time {
 	return last.Add(time.Nanosecond)
 }
 
-// mergeCopies takes over what the nodes have. The copy of a node that did not answer is nil.
+// mergeCopies keeps the newest request and worker among the copies, and notes which nodes have answered. copies[i] belongs to
+// names[i], and is nil if that node did not answer.
 func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -216,7 +222,7 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	for i, c := range copies {
 		if c == nil {
 			last := s.peers[names[i]]
-			off := last.hasOffRequest && names[i] == s.here // the node of this process has not booted
+			off := last.hasOffRequest && names[i] == s.here // this process still runs, so its node has not booted
 			s.peers[names[i]] = peer{failed: now, boot: last.boot, hasOffRequest: off}
 			continue
 		}
@@ -242,14 +248,15 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	}
 }
 
-// exchangeWithAll exchanges the copies with all nodes. One that did not answer is asked less often, because that takes seconds.
+// exchangeWithAll calls exchange for all nodes. It skips for a while a node that has failed to answer, because each failed attempt
+// takes seconds. The node of this process is never skipped, and an online node only in a shutdown with a time limit.
 func (s *session) exchangeWithAll(ctx context.Context) {
 	urgent := s.isUrgent()
 	s.mu.Lock()
 	var names []string
 	for _, n := range s.Names {
 		_, online := s.members.Has(n)
-		pause := peerRetryInterval // after an exchange in which the node did not answer
+		pause := peerRetryInterval // how long the node is skipped after it has failed to answer
 		switch {
 		case n == s.here, online && !urgent:
 			pause = 0
@@ -271,7 +278,7 @@ func (s *session) wanted() request {
 	return s.known.Request
 }
 
-// whyNoAnswer is the error if no node answers.
+// whyNoAnswer returns errNoNode, joined with the reason for each node. It tries each node once more to get these reasons.
 func (s *session) whyNoAnswer(ctx context.Context) error {
 	return errors.Join(errNoNode, parallel.Each(s.Names, func(n string) error {
 		return operation.Within(ctx, peerTimeout, func(ctx context.Context) error { return s.Run(ctx, n, nodes.BootID()) })
