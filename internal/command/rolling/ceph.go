@@ -21,15 +21,15 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 		return nil
 	}
 	v.log.Change(v.Node, "set the OSD flag noout")
-	v.ownsNoout = true // also after an error, because only the reply can be lost
+	v.ownsNoout = true // set before the request, because the request can take effect even if it returns an error
 	if err := v.save(ctx); err != nil {
 		return err
 	}
 	return v.writeNoout(ctx, s, true)
 }
 
-// adoptNoout decides whether a flag that is set belongs to this update. An interrupted run has saved that. The first
-// releases have not: then it does if they have left the node in maintenance mode.
+// adoptNoout sets v.ownsNoout to whether noout is set and belongs to this update. If somebody else has set the flag, it adds a note
+// that the flag stays.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 	isSet := s.Ceph.HasNoout()
 	v.ownsNoout = isSet && v.claimsNoout()
@@ -58,7 +58,8 @@ func (v *nodeRun) unsetNoout(ctx context.Context, s cluster.State) error {
 		return err
 	}
 
-	v.ownsNoout = false // a person can set the flag while the guests move back
+	// Save at once that the flag is no longer ours. If a person sets it while the guests move back, a resumed run must not remove it.
+	v.ownsNoout = false
 	return v.saveOwnership(ctx)
 }
 
@@ -66,8 +67,8 @@ func (v *nodeRun) writeNoout(ctx context.Context, s cluster.State, on bool) erro
 	return v.c.Nodes.API(s.Reader).Do(ctx, "PUT", "/cluster/ceph/flags/noout", pve.Params{"value": on}, nil)
 }
 
-// waitCeph waits until Ceph has recovered. This has to be true twice, because the state of placement groups is some seconds
-// old.
+// waitCeph waits until Ceph has recovered. It needs two good reads in a row, because the states of the placement groups are some
+// seconds old.
 func (v *nodeRun) waitCeph(ctx context.Context, _ cluster.State) error {
 	recovered := false
 	recoveredTwice := func(_ context.Context, s cluster.State) (bool, string, error) {
@@ -92,7 +93,7 @@ func (v *nodeRun) noteCephWarnings(s cluster.State) {
 	}
 }
 
-// notRecovered returns what the node and Ceph still lack.
+// notRecovered returns why the node or Ceph has not recovered from the node's update yet. It is empty if both have.
 func notRecovered(s cluster.State, node string, accept []string) operation.Reasons {
 	if n, _ := s.Node(node); !n.Usable() && n.HA != pve.HANodeMaintenance {
 		return operation.Because(cluster.NodeNotOnlineInHA, "the HA state of the node is %q", n.HA)

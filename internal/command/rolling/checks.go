@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// checkAll refreshes the package lists of the nodes, and refuses the update if one of them cannot be updated.
+// checkAll refreshes the package lists of the remaining nodes, and plans their updates. It refuses the whole update if one of the
+// nodes cannot be updated.
 func (r *rollingRun) checkAll(ctx context.Context) error {
 	s, err := readStateWithRetry(ctx, r.c)
 	if err != nil {
@@ -41,7 +42,8 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 		refused.Reasons = append(refused.Reasons, err.Error())
 	}
 
-	// After a change by this update, the first node waits until the cluster has calmed down.
+	// If this update has already changed a node, the checks may fail only because the cluster is still recovering, so wait for them
+	// to succeed. Otherwise the first plan counts.
 	check := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, r.saved)
 		mustWait := !r.plan.OK() && r.hasChanged()
@@ -78,16 +80,17 @@ func refreshAll(ctx context.Context, c *operation.Cluster, s cluster.State, name
 	report := onlyProgress(log)
 	failures, _ := parallel.Map(names, func(node string) (error, error) {
 		if n, _ := s.Node(node); !n.Online {
-			return nil, nil // the plan has this reason
+			return nil, nil // the plan reports that the node is offline
 		}
 		return refreshLists(ctx, c, node, report), nil
 	})
 	return failures
 }
 
-// onlyProgress passes on the progress of tasks that run at the same time, one event after the other.
+// onlyProgress returns a Reporter for tasks that run at the same time. It passes only their progress events to log, one at a time.
 func onlyProgress(log *operation.EventLog) operation.Reporter {
-	sending := make(chan struct{}, 1) // Send can wait for a node, and a mutex would stop the clock of testing/synctest
+	// A channel serves as the lock. log.Send can block, and a goroutine that waits for a mutex would stop the clock of testing/synctest.
+	sending := make(chan struct{}, 1)
 	return operation.Reporter{Send: func(e ui.Event) {
 		sending <- struct{}{}
 		defer func() { <-sending }()
@@ -119,8 +122,13 @@ func planNodes(
 	return r, nil
 }
 
-// planNode fills in the plan of a node. A task that runs now stops the update only on its first node. If the update continues, a node
-// is in maintenance mode, and the other nodes can be judged only after that has ended.
+// planNode fills in the plan of one node, and decides whether its reasons block the whole update.
+//
+// first is true for the first node that has work to do. Any reason blocks there. On a later node, a running task does not block,
+// because it can end before that node's turn.
+//
+// continues is true if this node or an earlier one is resumed after an interrupt. That node may be in maintenance mode, which
+// distorts the checks of the cluster, so on later nodes only reasons about packages block.
 func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continues bool) (err error) {
 	n, _ := s.Node(v.Node)
 	if n.Online {
@@ -177,7 +185,8 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 	return nil
 }
 
-// guestReasons are the guests that cannot leave the node. A lock counts on a later node only if no task explains it.
+// guestReasons returns why guests cannot leave the node. On any node but the first, the locks of guests are ignored while a task
+// runs there, because the task can end and unlock them before that node's turn.
 func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenance.Request, first bool) (operation.Reasons, error) {
 	guests, err := maintenance.LeavingGuests(ctx, v.c, s, m)
 	if err != nil {
@@ -199,14 +208,15 @@ func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenan
 	return append(maintenance.MemoryReasons(s, m, guests), reasons...), err
 }
 
-// noteReboot notes what the reboot of the node does beside the update.
+// noteReboot adds notes about the side effects of the node's reboot: on the guests in stay, which remain on the node, and on this
+// command if it runs there.
 func (v *nodeRun) noteReboot(s cluster.State, stay []int) {
 	for _, g := range s.Guests {
 		if g.Node != v.Node || !slices.Contains(stay, g.VMID) || !g.IsOn() {
 			continue
 		}
 		v.Notes = append(v.Notes, fmt.Sprintf("%s is off during the reboot, and is started afterwards", g))
-		if g.Activity() == pve.Paused { // Proxmox VE does not ask such a VM to shut down
+		if g.Activity() == pve.Paused { // Proxmox VE stops a paused VM at once, without a shutdown
 			v.Notes = append(v.Notes, fmt.Sprintf("%s is paused, so it loses unsaved data unless you resume it before the reboot", g))
 		}
 	}
@@ -222,7 +232,7 @@ func (v *nodeRun) noteReboot(s cluster.State, stay []int) {
 
 const endsAtReboot = "this command runs on this node and ends at the reboot; run it again afterwards to finish the update"
 
-// obstacles are the reasons of a plan that stop the update, each once.
+// obstacles returns the reasons of the nodes that block the update, without duplicates.
 func (r *Report) obstacles() (all []string) {
 	for _, n := range r.Nodes {
 		for _, text := range n.Reasons {

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// RefreshAndPlan refreshes the package lists, and returns the plan for a confirmation. If the refresh fails, the plan has the
-// cause: Run can still wait for the lock, or finish a node that needs no repository.
+// RefreshAndPlan refreshes the package lists, and returns the plan for the user to confirm. A failed refresh is not an error, and
+// the plan shows its cause. Run may succeed all the same: it can wait for the cluster lock, or finish a node that needs no
+// repository.
 func RefreshAndPlan(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 	names, err := u.nodes(c)
 	if err != nil {
@@ -21,14 +22,15 @@ func RefreshAndPlan(ctx context.Context, c *operation.Cluster, u Update) (*Repor
 	if err != nil {
 		return nil, err
 	}
-	// This ends the line of progress, which would overwrite the question.
+	// End the progress line in the terminal. It would overwrite the question that asks for the confirmation.
 	c.Log("rolling-update").Send(ui.Event{Event: ui.EventDone, Text: "(plan)"})
 	plan.refreshed = refreshErr == nil
 	plan.refreshErr = refreshErr
 	return plan, nil
 }
 
-// refreshLocked refreshes the lists with the cluster lock, because a second apt would make that of a running update fail.
+// refreshLocked refreshes the package lists while it holds the cluster lock. Without the lock, its apt could run at the same time as
+// the apt of a running update, and make that one fail.
 func refreshLocked(ctx context.Context, c *operation.Cluster, names []string) error {
 	c, unlock, err := c.Lock(ctx, "refresh the package lists", nodes.LockRequest{For: "rolling-update"})
 	if err != nil {

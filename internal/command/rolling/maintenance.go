@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// leftInMaintenance reports whether a maintenance of the node is that of an interrupted update. The first releases saved no record, only
-// startedFile on the node.
+// leftInMaintenance reports whether the maintenance mode of a node was requested by an interrupted update, and not by a person. The
+// saved update says so. Early releases saved none, so without one, startedFile on the node decides.
 func leftInMaintenance(ctx context.Context, c *operation.Cluster, s cluster.State, saved *savedUpdate, node string) (bool, error) {
 	if n, _ := s.Node(node); saved.exists || !n.Online {
 		return saved.ownsMaintenance(node), nil
@@ -32,7 +32,8 @@ func (v *nodeRun) inOthersMaintenance(ctx context.Context, s cluster.State) (boo
 	return m.Requested(v.Node), err
 }
 
-// maintenanceReasons has the obstacle of such a maintenance. The checks for the loss of a node have it only for the other nodes.
+// maintenanceReasons returns a reason against the update if somebody else has put this node into maintenance mode. LossReasons does
+// not cover that case: it reports the maintenance mode only of the other nodes.
 func (v *nodeRun) maintenanceReasons(ctx context.Context, s cluster.State) (operation.Reasons, error) {
 	if others, err := v.inOthersMaintenance(ctx, s); !others {
 		return nil, err
@@ -50,7 +51,8 @@ func (v *nodeRun) noteOthersMaintenance() {
 	}
 }
 
-// enterMaintenance moves the guests away.
+// enterMaintenance puts the node into maintenance mode, which moves its guests away. If the mode is new, it first saves that the
+// update has to end it.
 func (v *nodeRun) enterMaintenance(ctx context.Context, s cluster.State) error {
 	others, err := v.inOthersMaintenance(ctx, s)
 	if err != nil {
@@ -96,7 +98,9 @@ func (v *nodeRun) leaveMaintenance(ctx context.Context, s cluster.State) error {
 	if err != nil && guestsMayHaveLeft {
 		return err
 	}
-	if err != nil { // the guests have stayed, so the list is not of this update; the last check reads it again and warns
+	// This update has moved no guest, so the unreadable list belongs to an earlier maintenance. The check at the end of the update
+	// reads it again, and warns.
+	if err != nil {
 		return v.markFinished(ctx)
 	}
 
@@ -105,7 +109,9 @@ func (v *nodeRun) leaveMaintenance(ctx context.Context, s cluster.State) error {
 		return err
 	}
 	v.notStarted = r.NotRunning
-	if len(v.notStarted) > 0 { // the maintenance can be older than this update
+	// The maintenance may have begun before this update, so its guests may be missing in Ran. Add them, so that the final check
+	// covers them.
+	if len(v.notStarted) > 0 {
 		v.saved.Ran = operation.Union(v.saved.Ran, guests.All())
 	}
 	return v.markFinished(ctx)

@@ -27,15 +27,15 @@ type nodeRun struct {
 	c             *operation.Cluster
 	update        Update
 	log           *operation.EventLog
-	checkLimit    time.Duration // until the checks have to succeed
+	checkLimit    time.Duration // how long check waits for the checks to succeed
 	touched       bool          // this run or an interrupted one has changed the node
 	evacuated     bool          // this run has requested maintenance mode
 	ownsNoout     bool          // the OSD flag noout belongs to this update, which has to remove it
-	listsAreFresh bool          // its package lists were just refreshed
+	listsAreFresh bool          // the package lists of the node were just refreshed
 	saved         *savedUpdate
-	earlier       *savedNode // of an interrupted run; nil if that has not saved this node
-	sameJob       bool       // that run belongs to this job
-	rebooted      bool       // by that run, after the installation
+	earlier       *savedNode // what an interrupted run has saved about this node, or nil
+	sameJob       bool       // the interrupted run was an earlier call of the same job
+	rebooted      bool       // the interrupted run has installed the updates and rebooted the node
 	began         time.Time
 	notStarted    []string // guests that the reboot has stopped and that do not run, a sentence each
 }
@@ -91,7 +91,8 @@ func (v *nodeRun) steps(hasWork bool) []nodeStep {
 	return append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
 }
 
-// result returns the result so far. It includes what this job has done before the reboot of its own node.
+// result returns the result so far. If an earlier call of the same job has begun this node, as before the reboot of the node that
+// runs the job, the result includes what that call has done.
 func (v *nodeRun) result() NodeUpdate {
 	n := *v.NodeUpdate
 	if !v.sameJob {
@@ -114,13 +115,15 @@ func (v *nodeRun) result() NodeUpdate {
 	return n
 }
 
-// save saves the state of the node before a change.
+// save records this node as the current one in the saved update. It is called before a change, so that the next run can continue
+// after an interrupt.
 func (v *nodeRun) save(ctx context.Context) error {
 	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.ownsNoout, Maintenance: new(v.ownsMaintenance)}
 	return v.saved.save(ctx, v.c)
 }
 
-// saveOwnership saves what the update has to undo. It keeps what an earlier run has saved about the node.
+// saveOwnership saves whether the update has to remove noout and to end the maintenance mode. Unlike save, it keeps the rest of what
+// is saved about the node, which may come from an earlier run.
 func (v *nodeRun) saveOwnership(ctx context.Context) error {
 	n := v.saved.node(v.Node)
 	if n == nil {
@@ -132,10 +135,10 @@ func (v *nodeRun) saveOwnership(ctx context.Context) error {
 	return v.saved.save(ctx, v.c)
 }
 
-// shown returns the cluster for a wait that belongs to this node.
+// clusterWithLog returns a copy of the cluster that shows its waits in the log of this node's update.
 func (v *nodeRun) clusterWithLog() *operation.Cluster { return v.c.ShownIn(v.log, v.Node) }
 
-// remember saves which guests run.
+// saveRunningGuests saves which guests run, so that the update can check at its end that they all run again.
 func (v *nodeRun) saveRunningGuests(ctx context.Context, _ cluster.State) error {
 	read := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		running, err := operation.RunningGuests(ctx, v.c, s)
@@ -152,7 +155,7 @@ func (v *nodeRun) saveRunningGuests(ctx context.Context, _ cluster.State) error 
 	return v.save(ctx)
 }
 
-// do carries out steps. Each one gets a new state.
+// runSteps runs the steps in order, until one fails. It reads the state of the cluster anew for each step.
 func (v *nodeRun) runSteps(ctx context.Context, steps ...nodeStep) error {
 	for _, step := range steps {
 		s, err := readStateWithRetry(ctx, v.c)
@@ -166,7 +169,8 @@ func (v *nodeRun) runSteps(ctx context.Context, steps ...nodeStep) error {
 	return nil
 }
 
-// begin reads what has to be done. An interrupted run may have requested a reboot just before, so the node can still go offline.
+// begin reads the updates and kernels of the node. For a resumed node, it first waits until the node is online, and tries up to
+// three times: the interrupted run may have just requested a reboot, so the node can still go offline.
 func (v *nodeRun) begin(ctx context.Context) error {
 	if !v.Resumed {
 		return v.refresh(ctx)
@@ -190,8 +194,9 @@ func (v *nodeRun) begin(ctx context.Context) error {
 	})
 }
 
-// hasRebooted reports whether an earlier run has installed the updates and rebooted the node. What is left then needs no repository,
-// whose router can be a guest of this node. Newer updates are for the next rolling update.
+// hasRebooted reports whether an earlier run has installed the updates and rebooted the node, and if so sets v.rebooted and v.Host.
+// The package lists are then not refreshed, because the router to the repositories may be a guest of this node that is still off.
+// Newer updates are left for the next rolling update.
 func (v *nodeRun) hasRebooted(ctx context.Context) (bool, error) {
 	if v.earlier == nil || !v.earlier.Reboot {
 		return false, nil
@@ -224,7 +229,7 @@ func (v *nodeRun) refresh(ctx context.Context) (err error) {
 	return err
 }
 
-// reasons are the reasons why the node cannot be updated now.
+// reasons returns why the node cannot be updated now.
 func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reasons, error) {
 	reasons, err := v.c.LossReasons(ctx, s, v.Node, v.acceptedRisks()...)
 	if err != nil {
@@ -238,12 +243,13 @@ func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reaso
 	return slices.Concat(inMaintenance, reasons, tasks, v.Host.reasons(v.Node)), err
 }
 
-// accept are the accepted risks, and OSD flags: this update sets one itself.
+// acceptedRisks returns the risks that the user has accepted. It adds the check for OSD flags, because the update sets noout itself.
 func (v *nodeRun) acceptedRisks() []string {
 	return append([]string{cluster.FlagsCheck}, v.update.Accept...)
 }
 
-// check waits until the node can be updated.
+// check waits up to v.checkLimit until nothing speaks against the update of the node. After that time, it refuses the update with
+// the reasons.
 func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
 	var reasons operation.Reasons
 	tolerates := func(ctx context.Context, s cluster.State) (_ bool, _ string, err error) {
@@ -258,7 +264,8 @@ func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
 	return err
 }
 
-// upgrade installs the updates. After an interrupt, it first waits for apt, because packages would be half installed.
+// upgrade installs the updates. After an interrupted run, it first finishes the installation of that run. If ctx is cancelled, apt
+// still runs to its end, because packages would otherwise be half installed.
 func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 	v.touched = true
 	if v.Resumed || v.startedBootID != "" {
@@ -292,7 +299,8 @@ func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 	return nil
 }
 
-// finishPackages configures what an interrupted run has unpacked. The apt of that run can still be at work.
+// finishPackages configures the packages that an interrupted run has only unpacked. If the apt of that run is still running, it
+// waits for its lock.
 func (v *nodeRun) finishPackages(ctx context.Context) error {
 	locked := func(err error) bool {
 		failed, ok := errors.AsType[*nodes.CommandError](err)
@@ -355,7 +363,8 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	return err
 }
 
-// announceOwnReboot also says how to take the changes back, because the update cannot do that if its node never boots.
+// announceOwnReboot tells the user that the node which runs the update reboots now. The message includes the commands that undo the
+// changes, because the update cannot undo them if this node never comes back.
 func (v *nodeRun) announceOwnReboot() {
 	var undo []string
 	if v.ownsMaintenance {
@@ -384,7 +393,7 @@ func (v *nodeRun) prepareReboot(ctx context.Context, s cluster.State) error {
 	return guests.PrepareReboot(ctx, s, v.log)
 }
 
-// noteKernel notes if the node has booted another kernel than it should.
+// noteKernel adds a note to the result if, after its reboot, the node runs another kernel than the expected one.
 func (v *nodeRun) noteKernel(h Host) {
 	if h.Kernel != h.Boots {
 		v.Notes = append(v.Notes,
@@ -393,7 +402,8 @@ func (v *nodeRun) noteKernel(h Host) {
 	}
 }
 
-// startLeftGuests starts the guests that stayed on the node, because the recovery of Ceph can take long.
+// startLeftGuests starts the guests that stayed on the node, and that its reboot has stopped. This comes before the wait for Ceph,
+// because the recovery can take long.
 func (v *nodeRun) startLeftGuests(ctx context.Context, s cluster.State) error {
 	if !v.Reboot && !v.Resumed {
 		return nil
@@ -405,7 +415,8 @@ func (v *nodeRun) startLeftGuests(ctx context.Context, s cluster.State) error {
 	return guests.AfterReboot(ctx, s, v.log)
 }
 
-// noteOldVersions notes which programs run in their old version until the next restart.
+// noteOldVersions is for a node that does not reboot. It adds notes to the result if the kernel or the Ceph daemons keep running in
+// their old version.
 func (v *nodeRun) noteOldVersions(h Host) {
 	if h.Kernel != h.Boots {
 		v.Notes = append(v.Notes, fmt.Sprintf("kernel %s runs until you reboot the node into %s", h.Kernel, h.Boots))
@@ -419,8 +430,8 @@ func (v *nodeRun) noteOldVersions(h Host) {
 	}
 }
 
-// waitOnline waits until the node is in the cluster, has quorum, and answers through its API and SSH. Its boot ID must differ
-// from oldBootID.
+// waitOnline waits until the node is in the cluster, has quorum, and answers through its API and SSH. To wait for a reboot, pass the
+// boot ID from before it as oldBootID, and otherwise "".
 func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error {
 	back := func(ctx context.Context, s cluster.State) (online bool, state string, _ error) {
 		if n, _ := s.Node(v.Node); !n.Online {
@@ -438,7 +449,7 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 			return err
 		})
 
-		if err != nil { // also an unusual one, because the services of the node are starting
+		if err != nil { // wait after any error, because services that are starting can fail in unusual ways
 			return false, err.Error(), nil
 		}
 		return online, state, nil
@@ -446,13 +457,14 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 	return v.clusterWithLog().WaitState(ctx, what, operation.PollEvery, rebootLimit, back, v.Node)
 }
 
-// markFinished records that the node needs no further run.
+// markFinished removes startedFile from the node, so that the next run does not take its update for interrupted.
 func (v *nodeRun) markFinished(ctx context.Context) error {
 	v.touched = false
 	return v.c.Run(ctx, v.Node, nodes.RemoveFile(startedFile))
 }
 
-// failed adds the state of the node and the next step to an error.
+// describeFailure adds the state of the node and the user's next step to err. It returns err unchanged if the update has not changed
+// the node.
 func (v *nodeRun) describeFailure(ctx context.Context, err error) error {
 	if !v.touched {
 		return err
@@ -466,7 +478,8 @@ func (v *nodeRun) describeFailure(ctx context.Context, err error) error {
 	if undo != nil {
 		next += "; or stop the update here with " + strings.Join(undo, " and ")
 	}
-	if inner, ok := err.(*operation.UnfinishedError); ok { // of the maintenance, whose state is part of this one
+	// An UnfinishedError comes from the maintenance mode. Keep only its cause, because state already describes the maintenance.
+	if inner, ok := err.(*operation.UnfinishedError); ok {
 		err = inner.Unwrap()
 	}
 	return operation.Unfinished(err, strings.Join(state, ", "), next)
@@ -495,7 +508,8 @@ func (v *nodeRun) describeLeftovers(ctx context.Context) (state, undo []string) 
 	if s.Ceph.HasNoout() {
 		state = append(state, "the OSD flag noout is set")
 		if v.claimsNoout() {
-			undo = slices.Insert(undo, 0, "`ceph osd unset noout`") // first, so that the maintenance command sees it
+			// This command goes first. The maintenance command then sees that the flag is gone, and removes it from the saved update.
+			undo = slices.Insert(undo, 0, "`ceph osd unset noout`")
 		}
 	}
 

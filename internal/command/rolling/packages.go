@@ -12,38 +12,38 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// A Package is one that apt would install or update.
+// A Package is a Debian package that apt would install or update.
 type Package struct {
 	Name string `json:"name"`
 	From string `json:"from,omitempty"` // "" for a new package
 	To   string `json:"to"`
 }
 
-// A Host are the packages and kernels of a node.
+// A Host describes the pending updates and the kernels of a node.
 type Host struct {
 	Updates       []Package `json:"updates"`
 	Removes       []string  `json:"removes,omitempty"` // packages that the update would remove
-	Kernel        string    `json:"kernel"`            // that runs
-	Boots         string    `json:"boots"`             // that runs after the next reboot, without the updates
-	pinned        bool      // updates do not change Boots
+	Kernel        string    `json:"kernel"`            // the kernel that is running
+	Boots         string    `json:"boots"`             // the kernel that a reboot would start now, before the updates are installed
+	pinned        bool      // a kernel is pinned, so updates do not change Boots
 	bootID        string
-	startedBootID string // boot ID at the start of an update that has not ended, "" if there is none
+	startedBootID string // content of startedFile: the boot ID at the start of an unfinished update, or ""
 }
 
-// startedFile contains the boot ID of a node at the start of its update. It shows to the next run whether an interrupted one
-// has rebooted the node.
+// startedFile exists on a node while its update is unfinished, and contains the boot ID from the start of that update. If the
+// current boot ID differs, the node has rebooted since.
 const startedFile = "/var/lib/quorate/rolling-update"
 
 // pinFile contains the kernel that proxmox-boot-tool has pinned.
 const pinFile = "/etc/kernel/proxmox-boot-pin"
 
-// readHost reads from a node over SSH. It changes nothing there.
+// readHost reads the pending updates and the kernels of a node over SSH. It changes nothing there.
 func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, err error) {
 	var upgrade, boot, pinned string
 	reads := []struct {
 		into         *string
 		command      nodes.Command
-		optionalFile string // need not exist
+		optionalFile string // the file that command reads, if it is no error that the file is missing
 	}{
 		{into: &upgrade, command: nodes.Query("apt-get", "--simulate", "dist-upgrade")},
 		{into: &h.Kernel, command: nodes.Query("uname", "-r")},
@@ -67,13 +67,13 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 	return h, nil
 }
 
-// unread reports whether the node was not read, because it is offline.
+// isUnread reports whether h is empty, because the node was offline and so was not read.
 func (h Host) isUnread() bool { return h.Kernel == "" }
 
 // hasUpdates reports whether apt would change packages.
 func (h Host) hasUpdates() bool { return len(h.Updates)+len(h.Removes) > 0 }
 
-// newKernel reports whether the update installs a kernel that the next boot starts.
+// installsKernel reports whether the update installs a kernel that the next boot starts.
 func (h Host) installsKernel() bool {
 	return !h.pinned && slices.ContainsFunc(h.Updates, func(p Package) bool {
 		isSignedKernel := strings.HasSuffix(p.Name, "-pve-signed")
@@ -82,13 +82,13 @@ func (h Host) installsKernel() bool {
 	})
 }
 
-// required are packages that a node needs. apt wants to remove them if its repositories are wrong.
+// requiredPackages are packages that a node cannot work without. If apt would remove one of them, the repositories of the node are wrong.
 var requiredPackages = []string{
 	"proxmox-ve", "pve-manager", "pve-cluster", "corosync", "pve-ha-manager", "qemu-server", "pve-qemu-kvm",
 	"ceph", "ceph-mon", "ceph-osd",
 }
 
-// reasons are the reasons why the node must not be updated.
+// reasons returns why the pending updates must not be installed: they bring a new major version, or remove a required package.
 func (h Host) reasons(node string) operation.Reasons {
 	lost := slices.DeleteFunc(slices.Clone(h.Removes), func(p string) bool { return !slices.Contains(requiredPackages, p) })
 	reasons := h.majorReasons(node)
@@ -126,7 +126,8 @@ func parseUpgrade(text string) (updates []Package, removes []string) {
 
 var digits = regexp.MustCompile(`\d+`)
 
-// newestKernel is the highest version of the kernels in /boot, "" if there is none. 6.8.12-10-pve is newer than 6.8.12-9-pve.
+// newestKernel returns the highest kernel version in boot, the output of `ls /boot`, or "" if there is none. It compares the numbers
+// of the versions, so 6.8.12-10-pve is newer than 6.8.12-9-pve.
 func newestKernel(boot string) (newest string) {
 	var highest []int
 	for _, file := range strings.Fields(boot) {

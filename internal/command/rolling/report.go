@@ -14,7 +14,7 @@ import (
 // A Report is the result or the plan of an Update.
 type Report struct {
 	Cluster  string             `json:"cluster"`
-	Planned  bool               `json:"planned"` // it is a plan
+	Planned  bool               `json:"planned"` // the report is a plan, and no node was updated
 	Nodes    []NodeUpdate       `json:"nodes"`   // in the order of their updates
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
 	// NotRunning has a sentence for each guest that ran before the update and does not run now.
@@ -26,14 +26,14 @@ type Report struct {
 	Problems []string `json:"criticalProblems,omitempty"`
 
 	refreshed  bool  // in a plan: the package lists of the online nodes were just refreshed
-	refreshErr error // why that has failed
+	refreshErr error // in a plan: why the refresh of the package lists has failed
 }
 
 // A NodeUpdate is the result or the plan for one node.
 type NodeUpdate struct {
 	Node     string             `json:"node"`
-	Host                        // before the update
-	Resumed  bool               `json:"resumed,omitempty"` // it continues an interrupted run
+	Host                        // the updates and kernels before the update
+	Resumed  bool               `json:"resumed,omitempty"` // the update of this node continues an interrupted run
 	Skipped  bool               `json:"skipped"`           // there was nothing to do
 	Reboot   bool               `json:"reboot"`
 	Done     bool               `json:"done"`
@@ -60,12 +60,12 @@ func (r *Report) OK() bool {
 	return len(r.NotRunning) == 0 && !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return n.Blocks })
 }
 
-// unchanged reports whether no node was updated.
+// isUnchanged reports whether all nodes in the report were skipped.
 func (r *Report) isUnchanged() bool {
 	return !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return !n.Skipped })
 }
 
-// shownPackages is how many updates of a node the text contains. JSON contains all.
+// shownPackages is how many updates of a node the text of the report lists. The JSON output lists all.
 const shownPackages = 8
 
 // Text returns the report for people.
@@ -121,7 +121,7 @@ func (n NodeUpdate) writeDetails(b *strings.Builder) {
 	}
 }
 
-// listsText says how current the packages of a plan are.
+// listsText returns the lines of a plan that say whether its package lists are up to date.
 func (r *Report) listsText() string {
 	if r.refreshed && !slices.ContainsFunc(r.Nodes, NodeUpdate.isUnread) {
 		return "The package lists are up to date. The update also installs packages that are published while it runs.\n"

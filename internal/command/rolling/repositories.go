@@ -23,8 +23,9 @@ func isRepositoryError(err error) bool {
 	return is
 }
 
-// refreshLists runs `apt-get update` on a node. That exits with 0 if it cannot reach a repository, and keeps the old list. The node
-// would then seem up to date, or get only the packages of the other repositories.
+// refreshLists runs `apt-get update` on a node, and searches its log for errors. The exit status is not enough: apt exits with 0 if
+// it cannot reach a repository, and keeps the old list. The node would then seem up to date, or get only the packages of the other
+// repositories.
 func refreshLists(ctx context.Context, c *operation.Cluster, node string, report operation.Reporter) error {
 	tasks := c.Tasks(operation.TaskLimit)
 	var upid string
@@ -64,7 +65,8 @@ func aptErrors(log []string) (causes []string) {
 	return causes
 }
 
-// majorReasons are the updates to a new major version of Proxmox VE, Debian or Ceph. Each has a procedure of its own.
+// majorReasons returns a reason for each upgrade to a new major version of Proxmox VE, Debian or Ceph among the pending updates.
+// Such an upgrade needs its own procedure, which a rolling update does not follow.
 func (h Host) majorReasons(node string) (reasons operation.Reasons) {
 	if p, from, to, found := h.newMajor("pve-manager", "proxmox-ve"); found {
 		reasons.Add(operation.NewMajorVersion, "apt would upgrade Proxmox VE on %s from %s to %s; a new major version needs the upgrade "+
@@ -80,10 +82,10 @@ func (h Host) majorReasons(node string) (reasons operation.Reasons) {
 	return reasons
 }
 
-// newMajor returns the first of these packages whose major version changes, and both versions.
+// newMajor returns the first update of one of the named packages that changes its major version, with the old and the new major version.
 func (h Host) newMajor(names ...string) (_ Package, from, to string, found bool) {
 	major := func(version string) string {
-		return digits.FindString(version[strings.Index(version, ":")+1:]) // without the epoch
+		return digits.FindString(version[strings.Index(version, ":")+1:]) // the first number after the epoch, as 19 in 2:19.2.1
 	}
 	for _, p := range h.Updates {
 		from, to := major(p.From), major(p.To)

@@ -15,26 +15,26 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// When a node reboots after its update.
+// The values of Update.Reboot, which say when a node reboots after its update.
 const (
-	RebootAuto   = "auto" // if that starts another kernel
+	RebootAuto   = "auto" // only if the reboot would start another kernel
 	RebootAlways = "always"
 	RebootNever  = "never"
 )
 
 // An Update updates the nodes one after the other.
 type Update struct {
-	Nodes  []string // empty for all
+	Nodes  []string // the nodes to update; empty for all
 	Reboot string   // RebootAuto, RebootAlways or RebootNever
 	Leave  []int    // VMIDs of guests without HA that stay on their node, and stop when it reboots
-	Accept []string // risks, see operation.Acceptable
+	Accept []string // names of the risks that the user accepts, see operation.Acceptable
 	// NoReboot are the nodes that had no reboot in the confirmed plan. They do not reboot, even if apt finds a new kernel later.
 	NoReboot []string
 	// Confirm gets the plan before anything is changed. With nil, the update starts without confirmation.
 	Confirm func(*Report) (bool, error)
 }
 
-// nodes are the nodes to update, in the order of the cluster file.
+// nodes returns the nodes to update, in the order of c.Names. It returns a usage error for a name that is no node of the cluster.
 func (u Update) nodes(c *operation.Cluster) ([]string, error) {
 	for _, n := range u.Nodes {
 		if !slices.Contains(c.Names, n) {
@@ -54,7 +54,8 @@ func (u Update) mayReboot(node string) bool {
 	return u.Reboot != RebootNever && !slices.Contains(u.NoReboot, node)
 }
 
-// reboots reports whether a node with these kernels reboots. An interrupted run can have rebooted it already.
+// reboots reports whether a node with the kernels of h has to reboot now. With RebootAlways, a node that an interrupted run has
+// already rebooted does not reboot again, unless that would start another kernel.
 func (u Update) reboots(node string, h Host, resumed bool) bool {
 	if !u.mayReboot(node) {
 		return false
@@ -68,15 +69,16 @@ func (u Update) reboots(node string, h Host, resumed bool) bool {
 	return bootsOtherKernel
 }
 
-// willReboot reports whether a node probably reboots. Only the installation shows it for certain.
+// willReboot predicts, before the installation, whether a node will reboot. It includes a kernel among the pending updates. Only
+// after the installation is the answer certain.
 func (u Update) willReboot(node string, h Host, resumed bool) bool {
 	rebootsIntoNewKernel := u.mayReboot(node) && h.installsKernel()
 	return u.reboots(node, h, resumed) || rebootsIntoNewKernel
 }
 
-// nextNode is the next node to update. The first one is a node that an interrupted run has left unfinished or in maintenance mode. The
-// last one is the node that runs the update. Before it comes the node with the active HA manager, because another node takes over when it
-// goes into maintenance mode.
+// nextNode selects the next node of left to update. A node that an interrupted run has left unfinished or in maintenance mode comes
+// first. The node that runs the update comes last. The HA master comes just before it, because another node has to take over that
+// role when it goes into maintenance mode.
 func nextNode(ctx context.Context, c *operation.Cluster, s cluster.State, left []string, saved *savedUpdate) (*NodeUpdate, error) {
 	m, err := maintenance.ReadHAManager(ctx, c, s.Reader)
 	if err != nil {
@@ -97,7 +99,7 @@ func nextNode(ctx context.Context, c *operation.Cluster, s cluster.State, left [
 		node = firstInOrder(left, c.OwnNode, s)
 	}
 
-	// The request of an interrupted run can still be in the queue of the HA manager.
+	// The update may own a maintenance that HA does not show yet: the request of an interrupted run can still be in the HA manager's queue.
 	return &NodeUpdate{Node: node, Resumed: resumed, ownsMaintenance: saved.ownsMaintenance(node)}, nil
 }
 
@@ -115,7 +117,7 @@ func firstInOrder(left []string, ownNode string, s cluster.State) string {
 	return left[0]
 }
 
-// without returns a copy of all without one.
+// without returns a copy of the list all, with the element one removed.
 func without(all []string, one string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(n string) bool { return n == one })
 }
@@ -142,8 +144,8 @@ func Plan(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) 
 	return r, nil
 }
 
-// Run updates the nodes. It checks all of them before its first change, and stops at the first one that fails.
-// Another run continues with this node.
+// Run updates the nodes. It checks all of them before its first change, and stops at the first node that fails. The next run
+// continues with that node.
 func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 	left, err := u.nodes(c)
 	if err != nil {
@@ -187,13 +189,14 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 
 // A rollingRun is one call of a rolling update.
 type rollingRun struct {
-	c         *operation.Cluster
-	update    Update
-	left      []string // nodes
+	c      *operation.Cluster
+	update Update
+	left   []string // the nodes that are not updated yet
+	// nodeCount is the number of all nodes to update, for the progress in percent.
 	nodeCount int
 	saved     *savedUpdate
-	sameJob   bool    // an earlier call of this job has saved it
-	plan      *Report // of checkAll; nil before it
+	sameJob   bool    // saved comes from an earlier call of the same job, as before the reboot of its own node
+	plan      *Report // the plan that checkAll has made; nil until then
 	report    *Report
 }
 
@@ -208,7 +211,7 @@ func (r *rollingRun) run(ctx context.Context) error {
 		}
 	}
 
-	stranded, unchecked, err := maintenance.StrandedGuests(ctx, r.c) // also by an earlier run
+	stranded, unchecked, err := maintenance.StrandedGuests(ctx, r.c) // includes guests that an earlier run has left off
 	if err != nil {
 		return err
 	}
@@ -224,7 +227,8 @@ func (r *rollingRun) run(ctx context.Context) error {
 	return nil
 }
 
-// finish removes the saved state. A job keeps its results, so that it does not begin again if it is resumed now.
+// finish removes the saved state after the last node. A job keeps the file with its results instead, so that it does not begin again
+// if it is resumed after this point. The file also stays while it has an unfinished node.
 func (r *rollingRun) finish(ctx context.Context) error {
 	nothingSaved := !r.hasChanged() && len(r.saved.Ran) == 0
 	keepsEarlierRecord := r.saved.Current != nil && r.report.isUnchanged() // an earlier run has left a node unfinished
@@ -239,11 +243,11 @@ func (r *rollingRun) finish(ctx context.Context) error {
 	return r.saved.save(ctx, r.c)
 }
 
-// changed reports whether this job has changed a node.
+// hasChanged reports whether this job has changed a node, in this call or in an earlier one.
 func (r *rollingRun) hasChanged() bool { return r.sameJob || !r.report.isUnchanged() }
 
-// updateNext updates the next node, and adds the result to the report. A node that an earlier run has left is finished before the
-// others are checked, because their guests need it.
+// updateNext updates the next node, and adds the result to the report. Before the first new node, it checks all nodes. A node that
+// an earlier run has left unfinished is finished before that check, because the guests of the other nodes may need it as a target.
 func (r *rollingRun) updateNext(ctx context.Context) error {
 	s, err := readStateWithRetry(ctx, r.c)
 	if err != nil {
@@ -278,7 +282,7 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 		return err
 	}
 
-	if len(v.notStarted) > 0 && len(r.left) > 0 { // the same can happen on the other nodes
+	if len(v.notStarted) > 0 && len(r.left) > 0 { // stop here, because the guests of the next nodes could fail to start too
 		return fmt.Errorf("after the update of %s: %s", node, strings.Join(v.notStarted, "; "))
 	}
 	return nil
@@ -300,13 +304,14 @@ func (r *rollingRun) newNodeRun(next *NodeUpdate) *nodeRun {
 	return v
 }
 
-// stopped adds the guests that do not run to the report, and the nodes that were updated to an error.
+// describeFailure is called when the update has failed with err. It adds the guests that do not run to the report. It returns err
+// with the lists of updated and remaining nodes, unless err already describes the state or no node was updated.
 func (r *rollingRun) describeFailure(ctx context.Context, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
 
 	if len(r.saved.Ran) > 0 {
-		if s, err := r.c.ReadState(ctx); err == nil { // the update has failed anyway
+		if s, err := r.c.ReadState(ctx); err == nil { // a failed read is ignored, because err matters more
 			r.report.NotRunning, _ = operation.NotRunning(ctx, r.c, s, r.saved.Ran)
 		}
 	}
@@ -329,7 +334,7 @@ func (r *rollingRun) describeFailure(ctx context.Context, err error) error {
 	return operation.Unfinished(err, state, "run this command again to continue")
 }
 
-// steadyState reads the state, and waits for nodes that restart their API.
+// readStateWithRetry reads the state of the cluster. It retries for a while, because an update restarts the API of its node.
 func readStateWithRetry(ctx context.Context, c *operation.Cluster) (cluster.State, error) {
 	return operation.ReadStateWithin(ctx, c, readStateLimit)
 }
@@ -337,10 +342,10 @@ func readStateWithRetry(ctx context.Context, c *operation.Cluster) (cluster.Stat
 // Time limits of a rolling update.
 const (
 	readStateLimit   = 2 * time.Minute
-	checkLimit       = 15 * time.Minute // until the checks succeed after the update of another node
+	checkLimit       = 15 * time.Minute // for the checks to succeed again after the update has changed a node
 	rebootLimit      = 20 * time.Minute
-	answerLimit      = 15 * time.Second // of a node that reboots
+	answerLimit      = 15 * time.Second // for one answer of a node that is rebooting
 	recoveryInterval = 15 * time.Second
-	recoveryLimit    = time.Hour // of Ceph
+	recoveryLimit    = time.Hour // for Ceph to recover after the update of a node
 	upgradeLimit     = time.Hour
 )

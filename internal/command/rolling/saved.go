@@ -8,10 +8,12 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// rollingFile has the savedUpdate. The maintenance commands change Maintenance and Noout of its savedNode.
+// rollingFile holds the savedUpdate. The maintenance commands also write to it: when a person begins or ends the maintenance of the
+// current node, they clear Maintenance, and Noout if that flag is no longer set.
 const rollingFile = maintenance.UpdateFile
 
-// savedLife is how long a new command takes over the guests and the flag of an update that has not ended.
+// savedStateLifetime is how long the record of an unfinished update stays valid. Within that time, a new command takes over its list
+// of running guests, and finishes its node first.
 const savedStateLifetime = 24 * time.Hour
 
 // A savedUpdate is what a rolling update needs to continue, on any node. It is saved before the first change.
@@ -20,7 +22,7 @@ type savedUpdate struct {
 	Began   time.Time    `json:"began"`
 	Saved   time.Time    `json:"saved"`
 	Ran     []int        `json:"ran,omitempty"`  // guests that have to run at the end
-	Done    []NodeUpdate `json:"done,omitempty"` // by this job
+	Done    []NodeUpdate `json:"done,omitempty"` // the nodes that this job has finished
 	Current *savedNode   `json:"current,omitempty"`
 
 	exists bool // an update has saved a record, in this run or before
@@ -30,13 +32,14 @@ type savedUpdate struct {
 type savedNode struct {
 	NodeUpdate
 	Began time.Time `json:"began"`
-	Noout bool      `json:"noout"` // the update has to remove this OSD flag
-	// Maintenance says whether the update has to end the maintenance mode of the node. It is nil, which counts as true, in the
-	// record of an earlier release.
+	Noout bool      `json:"noout"` // the update has set the OSD flag noout, and has to remove it
+	// Maintenance says whether the update has to end the maintenance mode of the node. Earlier releases did not save this field, so
+	// nil counts as true.
 	Maintenance *bool `json:"maintenance,omitempty"`
 }
 
-// readSavedUpdate returns the saved state of this job, or a new one that has what an unfinished update has left.
+// readSavedUpdate reads rollingFile. If an earlier call of this job has written it, it returns that record, and sameJob is true.
+// Otherwise it returns a new record, which takes over the unfinished node and the recent list of running guests from the old one.
 func readSavedUpdate(ctx context.Context, c *operation.Cluster) (s *savedUpdate, sameJob bool, err error) {
 	old, err := operation.ReadSaved[savedUpdate](ctx, c, rollingFile, "began")
 	if err != nil {
@@ -76,7 +79,8 @@ func (s *savedUpdate) ownsMaintenance(node string) bool {
 	return n.Maintenance == nil || *n.Maintenance
 }
 
-// unfinishedNode returns the node that an earlier run has begun to reboot, or for which it has set noout.
+// unfinishedNode returns the node that an earlier run has begun to reboot, or for which it has set noout. It returns "" if there is
+// none, or if the update of that node began more than savedStateLifetime ago.
 func (s *savedUpdate) unfinishedNode(now time.Time) string {
 	n := s.Current
 	if n == nil {
