@@ -19,13 +19,13 @@ type MigrationBench struct {
 	VMID   int
 	Guest  string // instead of VMID, as in a Move
 	Nodes  [2]string
-	Rounds int   // back and forth, for each rate
-	Rates  []int // MiB/s that the VM writes
+	Rounds int   // round trips for each rate; one round trip is two migrations
+	Rates  []int // the memory loads to measure, in MiB/s that the VM writes to its memory
 	Probe  operation.Prober
 	Accept []string
 }
 
-// loadLimit ends the memory load in the VM if this program cannot.
+// loadLimit is the time after which the memory load in the VM ends by itself, in case this program cannot stop it.
 const loadLimit = time.Hour
 
 // Bench measures live migrations. Ceph must be healthy, because its recovery would change the result. At the end the
@@ -73,7 +73,7 @@ func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchR
 	return r, err
 }
 
-// benchRate adds the migrations with one memory load to r.
+// benchRate runs all rounds with one memory load, and adds their migrations to r.
 func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate int, g pve.Guest, r *BenchReport) error {
 	log := c.Log("bench")
 	at := g.Node // the node that has the VM now
@@ -112,7 +112,7 @@ func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate
 	return nil
 }
 
-// benchReasons are the reasons why a bench cannot start.
+// benchReasons finds the VM to measure, and returns it with the reasons why the benchmark cannot start.
 func benchReasons(
 	ctx context.Context, c *operation.Cluster, s cluster.State, b MigrationBench, selector pve.GuestSelector,
 ) (_ pve.Guest, reasons operation.Reasons, err error) {

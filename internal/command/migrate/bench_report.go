@@ -44,7 +44,7 @@ func (r *BenchReport) Text() string {
 		}
 	}
 
-	_ = t.Flush() // to a strings.Builder, which does not fail
+	_ = t.Flush() // it writes to a strings.Builder, which never fails
 	if i := slices.IndexFunc(r.Runs, func(m MigrationRun) bool { return len(m.Warnings) > 0 }); i >= 0 {
 		fmt.Fprintf(&b, "warning: %s\n", strings.Join(r.Runs[i].Warnings, "; "))
 	}
@@ -74,7 +74,7 @@ func (r *BenchReport) tableRow(rate int) string {
 	return fmt.Sprintf("%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, count, formatMedian(durations), meanMiB, formatMedian(downtimes), formatMedian(gaps))
 }
 
-// median is the median and the maximum of the values that were measured.
+// formatMedian returns "median (maximum)" of the values that are not nil, or "-" if there are none. It changes all.
 func formatMedian(all []*operation.Seconds) string {
 	all = slices.DeleteFunc(all, func(s *operation.Seconds) bool { return s == nil })
 	if len(all) == 0 {

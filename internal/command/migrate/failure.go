@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// failed adds the state of the guest and the next step to the error of a migration.
+// describeFailure adds the state of the guest and the user's next step to the error of a migration.
 func (v *runningMove) describeFailure(ctx context.Context, err error) error {
 	g := v.guest
 	if ctx.Err() != nil {
@@ -34,14 +34,14 @@ func (v *runningMove) describeFailure(ctx context.Context, err error) error {
 	return operation.Unfinished(err, now.String(), v.nextStep(ctx, now))
 }
 
-// runningTask is the UPID of a migration of the guest that still runs.
+// runningTask returns the UPID of a migration of the guest that is still running, or "".
 func (v *runningMove) runningTask(ctx context.Context) (string, error) {
 	running, err := pve.RunningTasks(ctx, v.c.Nodes.API(v.guest.Node), v.guest.Node)
 	for _, t := range running {
 		if t.Type != v.taskType() || string(t.ID) != fmt.Sprint(v.guest.VMID) {
 			continue
 		}
-		// The list can contain a task that has just ended.
+		// Read the status too, because the list of running tasks can contain one that has just ended.
 		if s, err := v.c.Tasks(moveLimit).Status(ctx, t.UPID); err == nil && !s.Ended() {
 			return t.UPID, nil
 		}
@@ -49,7 +49,7 @@ func (v *runningMove) runningTask(ctx context.Context) (string, error) {
 	return "", err
 }
 
-// nextStep says what to do after a failed migration.
+// nextStep returns the advice for the user after a failed migration. now is the current state of the guest.
 func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) string {
 	command := func(verb string) string {
 		return fmt.Sprintf("`%s %s %d` on %s", now.Program(), verb, now.VMID, now.Node)

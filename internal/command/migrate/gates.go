@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// moveReasons are the reasons why a guest cannot move now. Proxmox VE finds most of them only in the task. Some it does not
-// find at all: it accepts an offline node as the target, and the HA manager then ignores the request.
+// moveReasons returns why a guest cannot move to m.Target now. Proxmox VE would find most of these reasons only in the migration
+// task. Some it does not find at all: for example, it accepts an offline node as the target, and the HA manager then ignores the
+// request.
 func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (reasons operation.Reasons, err error) {
 	c, s := f.c, f.s
 	target, exists := s.Node(m.Target)
@@ -24,7 +25,8 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		reasons.Add(cluster.NodeOffline, "%s is offline; start it, or choose another node", m.Target)
 	case !target.Usable():
 		p := target.Problem()
-		if ha { // the HA manager moves no guests to such a node; guests without HA can go there
+		// The HA manager moves no guest to such a node, so for an HA guest the risk cannot be accepted. A guest without HA can go there.
+		if ha {
 			p.Accept = ""
 		}
 		reasons = operation.Unaccepted([]cluster.Problem{p}, m.Accept)
@@ -53,7 +55,7 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 	}
 
 	reasons = append(reasons, operation.ProbeReasons(ctx, m.Probe)...)
-	if reasons != nil { // the node of the guest may not answer
+	if reasons != nil { // skip the other checks: they ask the node of the guest, which may not answer
 		return reasons, ctx.Err()
 	}
 

@@ -15,7 +15,8 @@ import (
 // mountPoint matches the settings of a container that contain a volume or a path.
 var mountPoint = regexp.MustCompile(`^(rootfs|mp\d+|unused\d+)$`)
 
-// containerReasons follow PVE::LXC::Migrate. For containers, the API has no request that checks this.
+// containerReasons returns why Proxmox VE would refuse to migrate a container. The checks follow PVE::LXC::Migrate. They read the
+// configuration, because for containers the API has no request that lists the preconditions.
 func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, target string) (reasons operation.Reasons, err error) {
 	api := c.Nodes.API(g.Node)
 	path := fmt.Sprintf("/nodes/%s/lxc/%d/", g.Node, g.VMID)
@@ -28,7 +29,7 @@ func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, ta
 		return nil, err
 	}
 
-	local := "" // a volume that Proxmox VE copies without its snapshots
+	local := "" // names a volume that Proxmox VE can copy only if the container has no snapshots
 	for _, key := range slices.Sorted(maps.Keys(config)) {
 		if !mountPoint.MatchString(key) || config[key] == "" {
 			continue

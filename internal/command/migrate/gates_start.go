@@ -11,22 +11,24 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A TargetFinder checks the targets of some guests in one state of the cluster. It reads what the forecast needs only once.
+// A TargetFinder checks to which nodes some guests can move, in one state of the cluster. For that, it needs the forecast whether a
+// guest starts on a node. It reads the data for the forecast only once for all its guests.
 type TargetFinder struct {
 	c      *operation.Cluster
 	s      cluster.State
 	guests []pve.Guest
-	nodes  []string // that can be a source or a target
+	nodes  []string // the nodes that can be a source or a target
 }
 
 // NewTargetFinder returns a finder for these guests.
 func NewTargetFinder(c *operation.Cluster, s cluster.State, guests ...pve.Guest) *TargetFinder {
-	s.Failover = nil // it has only the HA guests
+	s.Failover = nil // the forecast data in s covers only HA guests, so startReasons reads it anew
 	return &TargetFinder{c: c, s: s, guests: guests, nodes: s.NodeNames()}
 }
 
-// Find finds the node with the most free memory that a guest can move to. If there is none, why is the reason for the first node.
-// A node on which the guest does not start is the last choice, also if that risk is accepted.
+// Find returns the node with the most free memory that a guest can move to. If there is none, why is the reason against the first
+// node that was tried. A node on which the guest may not start is chosen only if the user has accepted that risk, and no other node
+// is possible.
 func (f *TargetFinder) Find(ctx context.Context, g pve.Guest, accept []string) (target, why string, err error) {
 	nodes := slices.DeleteFunc(slices.Clone(f.s.Nodes), func(n cluster.Node) bool { return n.Name == g.Node || !n.Usable() })
 	slices.SortStableFunc(nodes, func(a, b cluster.Node) int { return cmp.Compare(f.s.Room(b), f.s.Room(a)) })
@@ -56,8 +58,8 @@ func FindTarget(ctx context.Context, c *operation.Cluster, s cluster.State, g pv
 	return NewTargetFinder(c, s, g).Find(ctx, g, accept)
 }
 
-// startReasons are the reasons of the forecast why a guest does not run on the target. A stopped guest can be changed before its next
-// start, so only its architecture counts.
+// startReasons returns why, according to the forecast, a guest could not run on the target. For a stopped guest only the CPU
+// architecture counts, because its configuration can still be changed before its next start.
 func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (reasons operation.Reasons, err error) {
 	if f.s.Failover == nil {
 		if err := f.c.ReadStarts(ctx, &f.s, f.guests, f.nodes); err != nil {
@@ -71,7 +73,8 @@ func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (r
 	start, err := operation.StartOn(f.s, g, m.Target)
 	switch {
 	case err == nil:
-	case runs && start.UnknownCPU: // Proxmox VE does not notice a lost feature
+	// This risk cannot be accepted: Proxmox VE does not notice if a running VM with the CPU type host loses a CPU feature.
+	case runs && start.UnknownCPU:
 		return nil, err
 	case slices.Contains(m.Accept, cluster.AcceptFailover):
 	case runs || slices.ContainsFunc(start.Obstacles, cluster.FailoverIssue.IsOfArchitecture):

@@ -15,7 +15,7 @@ import (
 // preconditions are the reply of GET /nodes/NODE/qemu/VMID/migrate.
 type preconditions struct {
 	Running pve.Bool                              `json:"running"`
-	Allowed *[]string                             `json:"allowed_nodes"` // before Proxmox VE 9 only for stopped guests
+	Allowed *[]string                             `json:"allowed_nodes"` // before Proxmox VE 9, missing for a running VM
 	Refused map[string]map[string]json.RawMessage `json:"not_allowed_nodes"`
 	Disks   []localDisk                           `json:"local_disks"`
 	Local   []string                              `json:"local_resources"` // devices such as usb0; can include mapped ones
@@ -36,7 +36,8 @@ type localDisk struct {
 	Snapshots json.RawMessage `json:"referenced_in_snapshot"`
 }
 
-// vmReasons follow PVE::QemuMigrate, prepare. The HA manager moves a VM also away from its replicas and devices.
+// vmReasons returns why Proxmox VE would refuse to migrate a VM. The checks follow prepare in PVE::QemuMigrate. They are weaker for
+// an HA guest, which the HA manager moves even if it has local devices, or if the target has no replica of its disks.
 func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, ha bool) (reasons operation.Reasons, err error) {
 	api := c.Nodes.API(g.Node)
 	p, err := pve.Read[preconditions](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/migrate?target=%s", g.Node, g.VMID, m.Target))
@@ -112,7 +113,8 @@ func (p preconditions) whyRefused(target string) string {
 	return strings.Join(causes, ", ")
 }
 
-// reason follows PVE::QemuMigrate, scan_local_volumes. The HA manager requests the copy of local disks.
+// reason returns why this local disk keeps its VM from moving, or nil. The checks follow scan_local_volumes in PVE::QemuMigrate.
+// replicated is true if the target has a replica of the VM's disks.
 func (d localDisk) reason(running, replicated, ha bool, accept []string) operation.Reasons {
 	cloudInit := d.CloudInit.V || strings.Contains(d.VolID, "-cloudinit")
 	isDetached := d.Attached.Known && !d.Attached.V && d.Snapshots == nil
@@ -120,7 +122,7 @@ func (d localDisk) reason(running, replicated, ha bool, accept []string) operati
 	case d.CDROM.V && !cloudInit:
 		return operation.Because(operation.LocalVolume, "the CD image %s is on a local storage; remove it from the drive first", d.VolID)
 	case !running || replicated || cloudInit || d.TPM.V || d.Unused.V || isDetached:
-		return nil // Proxmox VE copies it, or creates it again
+		return nil // Proxmox VE copies the volume, or creates it anew on the target
 	case d.Snapshots != nil:
 		return operation.Because(operation.LocalVolume,
 			"%s is on a local storage, and a snapshot uses it; remove the snapshot, or stop the VM before you move it", d.VolID)

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// ReadHARules are the HA rules of the cluster. Proxmox VE 8 has groups instead, which are returned as rules.
+// ReadHARules reads the HA rules of the cluster. Proxmox VE 8 has HA groups instead, which are returned as rules.
 func ReadHARules(ctx context.Context, c *operation.Cluster, reader string) ([]pve.HARule, error) {
 	api := c.Nodes.API(reader)
 	rules, err := pve.HARules().List(ctx, api)
@@ -26,7 +26,8 @@ func ReadHARules(ctx context.Context, c *operation.Cluster, reader string) ([]pv
 	return pve.RulesOfGroups(groups, resources), err
 }
 
-// Pinned says why the HA rules allow a guest on no other node, "" if there is one.
+// Pinned returns why the HA rules allow a guest on no usable node but its current one. It returns "" if they allow another node, or
+// if no other node is usable.
 func Pinned(rules []pve.HARule, s cluster.State, g pve.Guest) string {
 	var reasons []string
 	for _, n := range s.Nodes {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// Names in the Budget of a Move.
+// The keys of Move.Budget, which sets an upper limit for each of these times.
 const (
 	BudgetDowntime = "downtime" // measured by QEMU
 	BudgetGap      = "gap"      // measured by the probe
@@ -23,20 +23,20 @@ type Move struct {
 	VMID   int
 	Guest  string // instead of VMID: the ID in any form, such as vm:100 or qemu/100, or a name that only one guest has
 	Target string
-	Probe  operation.Prober // of the guest during the migration; may be nil
+	Probe  operation.Prober // checks during the migration whether the guest answers; may be nil
 	Budget operation.Budget
-	Accept []string // risks, see Acceptable
+	Accept []string // names of the risks that the user accepts, see operation.Acceptable
 }
 
-// moveLimit is longer than any migration. Guests can be large and networks slow, so only the caller's context ends a
-// migration earlier.
+// moveLimit is the timeout of a migration. It is so long that it should never apply, because guests can be large and networks slow.
+// A caller that needs a shorter limit sets it in its context.
 const moveLimit = 24 * time.Hour
 
 // Kinds of migrations.
 const (
 	MoveLive    = "live"
 	MoveOffline = "offline" // the guest does not run
-	MoveRestart = "restart" // containers cannot migrate while they run
+	MoveRestart = "restart" // a running container is stopped, moved and started again, because it cannot move live
 )
 
 // Run moves a guest. The error is a *RefusedError if nothing was changed, and an *UnfinishedError if the guest may not
@@ -48,7 +48,7 @@ func Run(ctx context.Context, c *operation.Cluster, m Move) (*MoveReport, error)
 // ShowProgress is called after each read of the status of a migration's task.
 type ShowProgress func(ctx context.Context, upid string, status operation.TaskStatus, g pve.Guest)
 
-// RunWithProgress is Run for a caller that shows the progress itself. With nil, it is Run.
+// RunWithProgress is like Run, but calls show to report the progress. If show is nil, it reports the progress as Run does.
 func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show ShowProgress) (*MoveReport, error) {
 	selector, err := guestSelector(m.Guest, m.VMID)
 	if err != nil {
@@ -103,7 +103,7 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 	return r, v.run(ctx, m)
 }
 
-// guestSelector returns the guest that a text names. Without a text, it returns that of the VMID.
+// guestSelector returns a selector for the guest that text names. If text is empty, it selects the guest with the VMID.
 func guestSelector(text string, vmid int) (pve.GuestSelector, error) {
 	if text == "" {
 		return pve.GuestSelector{ID: pve.GuestID{VMID: vmid}}, nil
@@ -115,10 +115,10 @@ func guestSelector(text string, vmid int) (pve.GuestSelector, error) {
 	return selector, nil
 }
 
-// A runningMove is a migration that runs.
+// A runningMove holds the state of one migration, from its request to its report.
 type runningMove struct {
 	c            *operation.Cluster
-	guest        pve.Guest       // before the migration
+	guest        pve.Guest       // the guest as it was before the migration
 	earlierTasks map[string]bool // UPIDs of earlier migrations of the guest
 	log          *operation.EventLog
 	show         ShowProgress
@@ -147,7 +147,8 @@ func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 	}
 	r.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(began))
 
-	if m.Probe != nil { // the gap ends with the next answer, which can come after the migration
+	// Wait for the next answer to the probe. The gap in the answers ends only with it, and it can come after the migration has ended.
+	if m.Probe != nil {
 		v.log.Progress(m.Target, wait.Line(m.Probe.String()+" to answer", ""))
 		if err := operation.AwaitAnswer(ctx, m.Probe, operation.AnswerAfter); err != nil {
 			v.log.Progress(m.Target, fmt.Sprintf("%s does not answer after the migration: %v", m.Probe, err))
@@ -164,8 +165,8 @@ func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 	return nil
 }
 
-// start requests the migration, and returns when its task has ended. For an HA guest, this task only informs the HA
-// manager.
+// start requests the migration, and returns when its task has ended. For an HA guest, that task only passes the request to the HA
+// manager, so the guest has not moved yet.
 func (v *runningMove) start(ctx context.Context) error {
 	p := pve.Params{"target": v.report.Target}
 	switch v.report.Way {
@@ -194,7 +195,7 @@ func (v *runningMove) start(ctx context.Context) error {
 	})
 }
 
-// taskType is the type of the task that moves the guest.
+// taskType returns the type of the task that moves the guest.
 func (v *runningMove) taskType() pve.TaskType {
 	if v.guest.Kind == "lxc" {
 		return pve.TaskMigrateContainer
@@ -202,8 +203,8 @@ func (v *runningMove) taskType() pve.TaskType {
 	return pve.TaskMigrateVM
 }
 
-// taskIDs are the UPIDs of the migrations of the guest from its node. They identify a new one without a comparison of
-// times, because the clocks can differ.
+// taskIDs returns the UPIDs of all migration tasks of the guest on its source node. A new task is recognized by comparing two such
+// lists. Its start time would be unreliable, because the clocks of this machine and the node can differ.
 func (v *runningMove) taskIDs(ctx context.Context) (map[string]bool, error) {
 	path := fmt.Sprintf("/nodes/%s/tasks?source=all&typefilter=%s&vmid=%d", v.guest.Node, v.taskType(), v.guest.VMID)
 	rows, err := pve.Read[[]pve.Task](ctx, v.c.Nodes.API(v.guest.Node), path)
@@ -214,7 +215,8 @@ func (v *runningMove) taskIDs(ctx context.Context) (map[string]bool, error) {
 	return all, err
 }
 
-// newTask is the UPID of this migration, "" if it has not started or if the node does not answer.
+// findNewTask returns the UPID of this migration, which is the task that is not in earlierTasks. It returns "" if the migration has
+// not started, or if the node does not answer.
 func (v *runningMove) findNewTask(ctx context.Context) string {
 	all, _ := v.taskIDs(ctx)
 	for upid := range all {
@@ -225,7 +227,7 @@ func (v *runningMove) findNewTask(ctx context.Context) string {
 	return ""
 }
 
-// haReaction is how long the HA manager may take to start a migration. It works in rounds of 10 s.
+// haReactionLimit is how long the HA manager may take to start a migration. The manager works in rounds of 10 s.
 const haReactionLimit = time.Minute
 
 // waitHA returns when the HA manager has moved the guest, and has started it if it ran before.

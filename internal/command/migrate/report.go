@@ -13,7 +13,7 @@ import (
 // A MoveReport is the result of a Move.
 type MoveReport struct {
 	Cluster string `json:"cluster"`
-	Guest   string `json:"guest"` // vm:100
+	Guest   string `json:"guest"` // ID of the guest, such as vm:100
 	Name    string `json:"name"`
 	Source  string `json:"source"`
 	Target  string `json:"target"`
@@ -21,10 +21,11 @@ type MoveReport struct {
 	Way     string `json:"way,omitempty"`
 	HA      bool   `json:"ha"`
 	UPID    string `json:"upid,omitempty"`
-	// Duration of HA guests includes the reaction time of the HA manager.
+	// Duration is the time from the request until the guest is on the target. For an HA guest, it includes the reaction time of the
+	// HA manager.
 	Duration    *operation.Seconds `json:"durationSeconds,omitempty"`
 	Transferred int64              `json:"transferredBytes,omitempty"`
-	// Downtime is what QEMU reports. The pause of the guest is longer.
+	// Downtime is the pause of the VM as QEMU reports it. The real pause of the guest is longer.
 	Downtime *operation.Seconds `json:"qemuDowntimeSeconds,omitempty"`
 	operation.ProbeResult
 	Warnings []string `json:"warnings,omitempty"`
@@ -71,7 +72,7 @@ func (r *MoveReport) Text() string {
 	return b.String()
 }
 
-// namedGuest returns the guest of a report as people see it.
+// namedGuest returns the ID and the name of a guest in the form that reports show.
 func namedGuest(sid, name string) string {
 	id, ok := pve.ParseGuestID(sid)
 	if !ok {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/pve/migration"
 )
 
-// readTaskLog reads what QEMU measured, and the warnings.
+// readTaskLog adds what the log of the migration task contains to the report: the downtime, the amount of memory sent, and any warnings.
 func (v *runningMove) readTaskLog(ctx context.Context) {
 	r := v.report
 	log, err := v.c.Tasks(moveLimit).Log(r.UPID, 5000).Read(ctx)
