@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -106,14 +105,29 @@ func (f backupFailure) isOld(now time.Time) bool { return now.Sub(f.Noticed) > u
 
 // isMadeBy reports whether one of the tasks has made the backup after a time. If a job needs it on its storage, no other one counts.
 func (f backupFailure) isMadeBy(runs []BackupRun, after time.Time, s BackupSetup) bool {
-	return slices.ContainsFunc(runs, func(r BackupRun) bool {
-		sameStorage := f.Storage == "" || f.Storage == r.Storage
-		switch {
-		case cmp.Or(savedAt(r.Task).Compare(after), r.Task.Start.Compare(f.Start)) <= 0: // two tasks can end in one second
-			return false
-		case f.VMID == 0:
-			return r.Task.OK() && sameStorage
+	for _, r := range runs {
+		// Tasks have times in whole seconds. If both tasks have ended in the same second, their starts decide which is the later one.
+		isLater := savedAt(r.Task).After(after)
+		if savedAt(r.Task).Equal(after) {
+			isLater = r.Task.Start.After(f.Start)
 		}
-		return slices.Contains(r.Saved, f.VMID) && (sameStorage || !s.isScheduled(f.VMID, f.Storage))
-	})
+		if isLater && f.isCoveredBy(r, s) {
+			return true
+		}
+	}
+	return false
+}
+
+// isCoveredBy reports whether run r has made the backup that failed in f. It does not compare their times.
+func (f backupFailure) isCoveredBy(r BackupRun, s BackupSetup) bool {
+	sameStorage := f.Storage == "" || f.Storage == r.Storage
+	if f.VMID == 0 { // the failure has no known guest, so any successful task on its storage counts
+		return r.Task.OK() && sameStorage
+	}
+	if !slices.Contains(r.Saved, f.VMID) {
+		return false
+	}
+
+	// A backup on another storage counts only if no job saves the guest to the storage of the failed backup.
+	return sameStorage || !s.isScheduled(f.VMID, f.Storage)
 }

@@ -29,7 +29,13 @@ type backupJob struct {
 
 // selects returns whether the job saves a guest that is on this node.
 func (j backupJob) selects(vmid, node string) bool {
-	return (j.node == "" || j.node == node) && j.vmids[vmid] != j.all
+	if j.node != "" && j.node != node {
+		return false
+	}
+	if j.all {
+		return !j.vmids[vmid]
+	}
+	return j.vmids[vmid]
 }
 
 // vzdumpOptions are the options of a job or of a command line, by name.

@@ -156,7 +156,8 @@ func (w *FailoverWatch) ask(members pve.Members) <-chan struct{} {
 
 	age := w.src.Now().Sub(w.readAt)
 	missing := age > offersMaxAge || !q.Equal(w.answered)
-	due := missing || age >= offersInterval || w.offers.Unread != nil && age >= offersRetry
+	retryDue := w.offers.Unread != nil && age >= offersRetry
+	due := missing || retryDue || age >= offersInterval
 	if !due || len(w.config.Resources) == 0 {
 		return nil
 	}

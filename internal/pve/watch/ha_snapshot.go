@@ -98,7 +98,8 @@ func (s haSnapshot) observeService(v *haService, now pve.HAService) {
 	if v.failover == nil {
 		v.failover = s.missedFailover(v, now)
 	}
-	if s.needsFailover(now) && (v.failover == nil || v.failover.node != now.Node) {
+	tracksThisNode := v.failover != nil && v.failover.node == now.Node
+	if s.needsFailover(now) && !tracksThisNode {
 		v.failover = s.newFailover(v.failover, now)
 	}
 	if v.failover != nil {
@@ -126,8 +127,17 @@ func (s haSnapshot) needsFailover(now pve.HAService) bool {
 
 // mustBeRecovered returns whether a service on a lost node needs another one.
 func (s haSnapshot) mustBeRecovered(now pve.HAService) bool {
-	wanted := !now.Requested.KeepsOff()
-	return (mayRun(now.State) || now.State == pve.HAServiceFreeze && wanted) && !s.restarting(now)
+	if s.restarting(now) {
+		return false
+	}
+	frozenButWanted := now.State == pve.HAServiceFreeze && !now.Requested.KeepsOff()
+	return mayRun(now.State) || frozenButWanted
+}
+
+// hasStarted reports whether a service is in the state "started", and the manager or the LRM of its node reports a successful start.
+func hasStarted(service pve.HAService) bool {
+	startSucceeded := service.Running || service.Confirmed
+	return service.State == pve.HAServiceStarted && startSucceeded
 }
 
 // mayRun returns whether a service in this state is managed and may run on its node.
@@ -142,8 +152,11 @@ func mayRun(state pve.HAState) bool {
 // restarting returns whether a service is frozen because its node or LRM restarts. In all other cases, a frozen service on a
 // lost node is left over from a command that the node did not carry out, and nothing recovers it.
 func (s haSnapshot) restarting(now pve.HAService) bool {
+	if now.State != pve.HAServiceFreeze {
+		return false
+	}
 	mode := s.lrms[now.Node].Mode
-	return now.State == pve.HAServiceFreeze && (mode == pve.LRMModeRestart || mode == pve.LRMModeShutdown || s.isBack(now.Node))
+	return mode == pve.LRMModeRestart || mode == pve.LRMModeShutdown || s.isBack(now.Node)
 }
 
 // isBack returns whether the LRM of a lost node writes its status again. A manager that does not work has not noticed that.
@@ -174,25 +187,46 @@ func (s haSnapshot) newFailover(before *haFailover, now pve.HAService) *haFailov
 // node's LRM must be the start of the service: after a migration, it would be another one.
 func (s haSnapshot) missedFailover(v *haService, now pve.HAService) *haFailover {
 	n := s.nodes[v.node]
-	switch {
-	case n == nil, !pve.IsLostForHA(n.state), now.Node == v.node, now.Node == "",
-		now.State != pve.HAServiceStarted,
-		!mayRun(v.state) && v.state != pve.HAServiceFreeze, v.target == now.Node,
-		s.wasDisarmed && v.state == pve.HAServiceStarted, // a user may have moved it, which the manager notices only now
-		!slices.Contains(s.lrms[v.node].Started, now.SID):
+	if n == nil || !pve.IsLostForHA(n.state) {
 		return nil
 	}
-	return &haFailover{node: v.node, lost: n.lost, began: s.last, phase: haRecovery, since: s.h.At, untimed: s.gap > haMaxTimingGap}
+
+	startedElsewhere := now.State == pve.HAServiceStarted && now.Node != "" && now.Node != v.node
+	wasRunningOrFrozen := mayRun(v.state) || v.state == pve.HAServiceFreeze
+	if !startedElsewhere || !wasRunningOrFrozen {
+		return nil
+	}
+
+	// The service can also have left the node by a migration. The last command of the lost node's LRM for it is then not a start.
+	migrated := v.target == now.Node || !slices.Contains(s.lrms[v.node].Started, now.SID)
+	// While HA was disarmed, a user may have moved the guest. The manager notices that only when HA is armed again.
+	maybeMovedByUser := s.wasDisarmed && v.state == pve.HAServiceStarted
+	if migrated || maybeMovedByUser {
+		return nil
+	}
+
+	return &haFailover{
+		node:    v.node,
+		lost:    n.lost,
+		began:   s.last,
+		phase:   haRecovery,
+		since:   s.h.At,
+		untimed: s.gap > haMaxTimingGap,
+	}
 }
 
 func (s haSnapshot) phaseOf(f *haFailover, now pve.HAService) haPhase {
 	n := s.nodes[f.node]
+	moved := now.Node != f.node
+	// If HA is disarmed with the resource mode "ignore", the service is not frozen, but keeps the state "started".
+	suspended := now.State == pve.HAServiceFreeze || s.disarmed
+
 	switch {
 	case now.State == pve.HAServiceRecovery:
 		return haRecovery
-	case now.Node != f.node && (now.State == pve.HAServiceFreeze || s.disarmed):
-		return haSuspended // with the resource mode "ignore", the state is still started
-	case now.Node != f.node:
+	case moved && suspended:
+		return haSuspended
+	case moved:
 		return haStarting
 	case now.State == pve.HAServiceFence, n != nil && n.state == pve.HANodeFence:
 		return haFencing
@@ -224,7 +258,7 @@ func (s haSnapshot) observeFailover(v *haService, now pve.HAService) {
 
 	limit := phase.limit()
 	switch {
-	case moved && now.State == pve.HAServiceStarted && (now.Running || now.Confirmed):
+	case moved && hasStarted(now):
 		s.countFailover(f, now)
 		v.failover = nil
 	case now.State == pve.HAServiceStopped, moved && now.State == pve.HAServiceRequestStop:
@@ -283,7 +317,7 @@ func (s haSnapshot) countFailure(f *haFailover) {
 // countError counts a service that comes to the state error, in which the manager ignores it until a user disables it.
 func (s haSnapshot) countError(v *haService, now pve.HAService) {
 	switch {
-	case now.State == pve.HAServiceStopped, now.State == pve.HAServiceStarted && (now.Running || now.Confirmed):
+	case now.State == pve.HAServiceStopped, hasStarted(now):
 		v.errored = false
 	case now.State == pve.HAServiceError:
 		if v.failover == nil {

@@ -119,7 +119,8 @@ func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []
 		if !final {
 			log, err := w.files.Log(b) // without the log, the rule of GuestDown still sees that the VM runs again
 			made = pve.BackupShutsDown(log, vmid)
-			final = made || err == nil && !b.End.IsZero()
+			logIsComplete := err == nil && !b.End.IsZero()
+			final = made || logIsComplete
 		}
 		if final {
 			known[key] = made

@@ -56,7 +56,9 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 	}
 	for id, t := range last {
 		started := c.Started[id]
-		ran := t.Type.StartsGuest() && t.OK() || started.After(t.End) // a backup starts a VM without a task
+		startedByTask := t.Type.StartsGuest() && t.OK()
+		startedByBackup := started.After(t.End) // a backup in mode "stop" starts the VM again without a task
+		ran := startedByTask || startedByBackup
 		if ran && started.After(shutDown) && started.Before(boot) {
 			c.Interrupted = append(c.Interrupted, id)
 		}
@@ -80,7 +82,8 @@ func isGoodStart(t NodeTask) bool { return t.Type.Effect() == pve.Starts && t.OK
 // leavesOff reports whether a guest is certainly off after a task. A rollback, a restore and a backup can start it without a task.
 func leavesOff(t NodeTask, backups []NodeTask) bool {
 	duringBackup := slices.ContainsFunc(backups, func(b NodeTask) bool {
-		return !b.Start.After(t.Start) && (b.End.IsZero() || !b.End.Before(t.Start))
+		endedEarlier := !b.End.IsZero() && b.End.Before(t.Start)
+		return !b.Start.After(t.Start) && !endedEarlier
 	})
 	return t.Type.PowersOff() && t.OK() && !duringBackup
 }
