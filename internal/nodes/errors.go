@@ -56,15 +56,18 @@ func Passing(err error) bool {
 // Repeatable returns whether a provisioning step may be repeated after err, if nothing was changed. The step does not repeat
 // a read that the client has repeated already.
 func Repeatable(err error) bool {
-	e, ok := errors.AsType[*pve.Error](err)
-	return Passing(err) && !(ok && e.Repeated)
+	e, isAPIError := errors.AsType[*pve.Error](err)
+	repeatedByClient := isAPIError && e.Repeated
+	return Passing(err) && !repeatedByClient
 }
 
 // Awaitable is Passing after a change that restarts services, or after a join. For a while, any read and any login can fail
 // then, with an old certificate or because a file does not exist yet.
 func Awaitable(err error) bool {
-	e, ok := errors.AsType[*pve.Error](err)
-	return Passing(err) || ok && (e.Method == http.MethodGet || e.Path == pve.TicketPath)
+	e, isAPIError := errors.AsType[*pve.Error](err)
+	isRead := isAPIError && e.Method == http.MethodGet
+	isLogin := isAPIError && e.Path == pve.TicketPath
+	return Passing(err) || isRead || isLogin
 }
 
 // Unreachable returns whether err means that there was no connection to a node, or no login.

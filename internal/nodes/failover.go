@@ -91,7 +91,9 @@ func completeOffer(ctx context.Context, shell Shell, node string, config pve.Fai
 	for _, n := range q.Needs {
 		has, known := offer.Has[n.Name]
 		// A bridge that the API does not list can be in another file than /etc/network/interfaces.
-		if path := config.HostPath(node, n); path != "" && (!known || !has && n.Kind == pve.NeedBridge) {
+		isUnlistedBridge := n.Kind == pve.NeedBridge && !has
+		needsCheck := !known || isUnlistedBridge
+		if path := config.HostPath(node, n); path != "" && needsCheck {
 			names = append(names, n.Name)
 			paths = append(paths, path)
 		}

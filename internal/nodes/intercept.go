@@ -196,7 +196,8 @@ func Cached(s Set) Set {
 
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
 		// A task of another run ends unnoticed, but its caller reads its status.
-		if (!c.reads || strings.Contains(c.what, "/tasks/")) && changesSlow.MatchString(c.what) {
+		maybeChanged := !c.reads || strings.Contains(c.what, "/tasks/")
+		if maybeChanged && changesSlow.MatchString(c.what) {
 			defer func() {
 				mu.Lock()
 				defer mu.Unlock()

@@ -209,7 +209,8 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	for _, t := range append([]Target{reader}, all...) {
 		m, _ := i.Node(t.Name)
 		cluster := m.Members.Or(pve.Members{}).Name
-		if t.Name != reader.Name && (cluster == "" || cluster != i.Members.Or(pve.Members{}).Name) {
+		inSameCluster := cluster != "" && cluster == i.Members.Or(pve.Members{}).Name
+		if t.Name != reader.Name && !inSameCluster {
 			continue
 		}
 		if _, err := pve.ReadCephStatus(ctx, t.API, t.Name); !pve.CephAbsent(err) {

@@ -281,7 +281,7 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 	made, err := l.makeLock(ctx, node, lockDir)
 	if err == nil && !made {
 		held := l.heldError(ctx, node, holder)
-		if !l.takes || !held.expires && !holder.dead() && holder.For == l.holder.For {
+		if !l.mayTakeOver(held) {
 			return held
 		}
 		_, _, err = l.run(ctx, node, removeDir(lockDir))
@@ -301,6 +301,15 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 		return errors.Join(fmt.Errorf("%s: cannot write %s", node, lockHolder), err, l.removeOwnDir(ctx, node, lockDir))
 	}
 	return nil
+}
+
+// mayTakeOver reports whether this run may take the lock away from the run that holds it. That needs LockRequest.TakeOver, and
+// a holder that has ended, hangs, or runs another command.
+func (l *Lock) mayTakeOver(held *HeldError) bool {
+	if !l.takes {
+		return false
+	}
+	return held.expires || held.Holder.dead() || held.Holder.For != l.holder.For
 }
 
 // removeOwnDir removes a directory that acquireAt has created, also after an interrupt. It tries again while pmxcfs restarts, because
@@ -532,6 +541,9 @@ func makeDir(dir string) Command   { return Change("mkdir", dir) }
 func removeDir(dir string) Command { return Change("rmdir", dir) }
 
 func (c Command) OfLock() bool {
-	last := c.Argv[max(0, len(c.Argv)-1):]
-	return len(last) > 0 && (strings.HasPrefix(last[0], lockParent) || last[0] == lockHolder)
+	if len(c.Argv) == 0 {
+		return false
+	}
+	path := c.Argv[len(c.Argv)-1]
+	return strings.HasPrefix(path, lockParent) || path == lockHolder
 }

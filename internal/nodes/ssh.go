@@ -227,8 +227,11 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	if s.client != nil {
 		return s.client, nil
 	}
-	if s.failed != nil && (!Passing(s.failed) && !s.keyRefused(s.failed) || s.f.cfg.Now().Before(s.until)) {
-		return nil, s.failed
+	if s.failed != nil {
+		isPermanent := !Passing(s.failed) && !s.keyRefused(s.failed)
+		if isPermanent || s.f.cfg.Now().Before(s.until) {
+			return nil, s.failed
+		}
 	}
 
 	client, err := s.dial(ctx, confirm)

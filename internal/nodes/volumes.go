@@ -84,15 +84,25 @@ func (v OSDVolume) On(disk string) (partition string, on bool) {
 		if !ok || disk == "" {
 			continue
 		}
-		number := rest
-		if last := disk[len(disk)-1]; last >= '0' && last <= '9' { // /dev/nvme0n10 is no partition of /dev/nvme0n1
-			number, ok = strings.CutPrefix(rest, "p")
-		}
-		if _, err := strconv.Atoi(number); rest == "" || ok && err == nil {
+		if rest == "" || isPartitionSuffix(disk, rest) {
 			return rest, true
 		}
 	}
 	return "", false
+}
+
+// isPartitionSuffix reports whether disk+suffix is the name of a partition of disk, which must not be "". If the name of a disk
+// ends with a digit, its partitions have a "p" before their number: /dev/nvme0n10 is another disk, not a partition of /dev/nvme0n1.
+func isPartitionSuffix(disk, suffix string) bool {
+	number := suffix
+	if last := disk[len(disk)-1]; last >= '0' && last <= '9' {
+		var hasP bool
+		if number, hasP = strings.CutPrefix(suffix, "p"); !hasP {
+			return false
+		}
+	}
+	_, err := strconv.Atoi(number)
+	return err == nil
 }
 
 // EraseOSD erases and removes all volumes of the OSD with a UUID. Volumes of other OSDs on the same disks stay.
