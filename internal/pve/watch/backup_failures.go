@@ -21,7 +21,7 @@ type backupFailure struct {
 // followClock sets AheadAt. The other times stay, because it can be the present clock that is wrong.
 func (f *backupFailure) followClock(now time.Time) {
 	switch {
-	case f.End.Before(now.Add(time.Minute)):
+	case f.End.Before(now.Add(clockTolerance)):
 		f.AheadAt = time.Time{}
 	case f.AheadAt.IsZero(), f.AheadAt.After(now):
 		f.AheadAt = now
@@ -46,54 +46,77 @@ const unscheduledFor = 26 * time.Hour
 
 // failuresOf returns at least one failure for a failed task. If its guests are not known, it returns all that it can have had.
 func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFailure) {
+	const certain, suspected = true, false
 	t := r.Task
 	r.Storage = s.storageOf(r, zone)
-	add := func(vmids []int, storage string, certain bool) {
+	add := func(vmids []int, storage string, isCertain bool) {
 		for _, vmid := range vmids {
 			all = append(all, backupFailure{
-				VMID: vmid, ID: s.Guests[vmid].ID, Storage: storage, Certain: certain,
-				Start: t.Start, End: savedAt(t), Noticed: t.End,
+				VMID:    vmid,
+				ID:      s.Guests[vmid].ID,
+				Storage: storage,
+				Certain: isCertain,
+				Start:   t.Start,
+				End:     savedAt(t),
+				Noticed: t.End,
 			})
 		}
 	}
 
-	selected := s.onNode(t.Node, s.selectedBy(newBackupJob(r.Selection, s.Pools)))
-	if t.ID != "" { // the task has one guest
-		selected = s.selectedBy(backupJob{vmids: vmidSet(t.ID)})
-	}
-
-	unsaved := slices.Clone(r.Failed)
-	if !r.triedAll() || t.ID != "" {
-		for _, vmid := range selected {
-			if !slices.Contains(r.Saved, vmid) {
-				unsaved = append(unsaved, vmid)
-			}
-		}
-	}
-
+	selected := s.guestsOf(r)
+	unsaved := r.unsavedGuests(selected)
+	selectionIsKnown := len(r.Selection) > 0 || t.ID != ""
 	switch {
 	case len(unsaved) > 0:
-		add(unsaved, r.Storage, true)
-	case len(r.Selection) > 0 || t.ID != "": // a hook script has failed, or the job lists a deleted guest
-		add(selected, r.Storage, false)
+		add(unsaved, r.Storage, certain)
+	case selectionIsKnown:
+		// The task has failed although none of its guests has: a hook script has failed, or the job lists a deleted guest.
+		add(selected, r.Storage, suspected)
 	default:
+		// The log names no guests, so take those of the jobs that can have started the task. They have certainly failed only if
+		// exactly one job was due, and its storage was not available.
 		jobs, scheduled := s.jobsOf(r, zone)
+		isCertain := scheduled && len(jobs) == 1 && r.triedNone()
 		for _, j := range jobs {
-			add(s.onNode(t.Node, j.Guests), j.Storage, scheduled && len(jobs) == 1 && r.triedNone())
+			add(s.onNode(t.Node, j.Guests), j.Storage, isCertain)
 		}
 	}
 
 	if all == nil {
-		add([]int{0}, r.Storage, false)
+		const unknownGuest = 0
+		add([]int{unknownGuest}, r.Storage, suspected)
 	}
 	return all
+}
+
+// guestsOf returns the guests that a backup task was meant to save, as far as its ID or its command line shows them.
+func (s BackupSetup) guestsOf(r BackupRun) []int {
+	if r.Task.ID != "" { // a task for a single guest has the VMID as its ID
+		return s.selectedBy(backupJob{vmids: vmidSet(r.Task.ID)})
+	}
+	return s.onNode(r.Task.Node, s.selectedBy(newBackupJob(r.Selection, s.Pools)))
+}
+
+// unsavedGuests returns the guests that the log shows as failed, and those of selected that the task has not saved.
+func (r BackupRun) unsavedGuests(selected []int) []int {
+	unsaved := slices.Clone(r.Failed)
+	if r.triedAll() && r.Task.ID == "" { // the job has run to its end, so its log names each guest that has failed
+		return unsaved
+	}
+
+	for _, vmid := range selected {
+		if !slices.Contains(r.Saved, vmid) {
+			unsaved = append(unsaved, vmid)
+		}
+	}
+	return unsaved
 }
 
 // isObsolete reports whether the backup is no longer needed.
 func (f backupFailure) isObsolete(s BackupSetup, replaced map[string]time.Time, now time.Time) bool {
 	g, exists := s.Guests[f.VMID]
 	// The time of a task does not show whether it came after a failure in the future.
-	isReplaced := !f.isAhead() && replaced[f.ID].After(f.Start) && replaced[f.ID].Before(now.Add(time.Minute))
+	isReplaced := !f.isAhead() && replaced[f.ID].After(f.Start) && replaced[f.ID].Before(now.Add(clockTolerance))
 	sameGuest := exists && g.ID == f.ID && !isReplaced
 	if f.VMID != 0 && !sameGuest {
 		return true

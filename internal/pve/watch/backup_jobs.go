@@ -45,10 +45,13 @@ type vzdumpOptions map[string]string
 func (o vzdumpOptions) storage() string { return cmp.Or(o["dumpdir"], o["storage"], "local") }
 
 func (o vzdumpOptions) isOn(name string, byDefault bool) bool {
-	switch value, set := o[name]; {
-	case !set:
+	value, set := o[name]
+	if !set {
 		return byDefault
-	case value == "0" || value == "no" || value == "off" || value == "false":
+	}
+
+	switch value {
+	case "0", "no", "off", "false":
 		return false
 	}
 	return true
@@ -148,9 +151,11 @@ func parseVzdumpCron(text string) (jobs []vzdumpOptions) {
 		if m == nil {
 			continue
 		}
-		job := parseVzdumpArguments(m[4])
+
+		minute, hour, weekdays, arguments := m[1], m[2], m[3], m[4]
+		job := parseVzdumpArguments(arguments)
 		job["id"] = "in line " + strconv.Itoa(i+1) + " of vzdump.cron"
-		job["schedule"] = fmt.Sprintf("%s %s:%s", cronWeekdays.Replace(m[3]), m[2], m[1])
+		job["schedule"] = fmt.Sprintf("%s %s:%s", cronWeekdays.Replace(weekdays), hour, minute)
 		jobs = append(jobs, job)
 	}
 	return jobs
@@ -166,10 +171,10 @@ func parseVzdumpArguments(text string) vzdumpOptions {
 	for _, word := range shellWord.FindAllString(text, -1) {
 		switch {
 		case strings.HasPrefix(word, "-"):
-			key, value, complete := strings.Cut(strings.TrimLeft(word, "-"), "=")
+			key, value, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
 			options[key] = strings.Trim(value, `'"`)
 			name = key
-			if complete {
+			if hasValue { // --NAME=VALUE
 				name = ""
 			}
 		case name != "":

@@ -30,11 +30,12 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 		return nil, nil
 	}
 
-	since := slices.MinFunc(failures, func(a, b backupFailure) int { return a.inPast().Start.Compare(b.inPast().Start) }).inPast().Start
+	oldest := slices.MinFunc(failures, func(a, b backupFailure) int { return a.inPast().Start.Compare(b.inPast().Start) })
+	since := oldest.inPast().Start
 	var errs []error
 	for _, n := range s.Members.Nodes {
 		hasGuest := slices.ContainsFunc(failures, func(f backupFailure) bool { return s.Guests[f.VMID].Node == n.Name })
-		if hasGuest {
+		if hasGuest { // a node with a guest of an open failure can save it at any time, so it is read in each round
 			delete(o.isRead, n.Name)
 		}
 		if n.Name == s.Members.Node || !n.Online.V || o.isRead[n.Name] {
@@ -70,7 +71,8 @@ func (o *otherNodes) readNode(ctx context.Context, node string, since time.Time)
 			errs = err
 			continue
 		}
-		o.runs[t.UPID] = newBackupRun(NodeTask{Start: pve.UnixTime(t.StartTime), End: pve.UnixTime(t.EndTime), Status: string(t.Status)}, log)
+		task := NodeTask{Start: pve.UnixTime(t.StartTime), End: pve.UnixTime(t.EndTime), Status: string(t.Status)}
+		o.runs[t.UPID] = newBackupRun(task, log)
 	}
 	return errs == nil && !slices.ContainsFunc(tasks, pve.Task.Runs), errs
 }

@@ -47,13 +47,17 @@ func newBackupRun(t NodeTask, log string) BackupRun {
 		r.Storage = m[1]
 	}
 
+	// The last line about a guest decides. A guest with only a "Starting" line has failed, because the task was killed during its backup.
 	for _, m := range guestInBackup.FindAllStringSubmatch(log, -1) {
-		vmid, _ := strconv.Atoi(m[2]) // it has at most 9 digits
+		finished := m[1] == "Finished"
+		vmid, _ := strconv.Atoi(m[2]) // cannot fail: the pattern allows at most 9 digits
+		guestIsMissing := m[3] != ""
+
 		r.Failed = slices.DeleteFunc(r.Failed, func(other int) bool { return other == vmid })
 		switch {
-		case m[1] == "Finished":
+		case finished:
 			r.Saved = append(r.Saved, vmid)
-		case m[3] == "": // else the job lists a guest that does not exist
+		case !guestIsMissing: // a job can list a deleted guest, which needs no backup
 			r.Failed = append(r.Failed, vmid)
 		}
 	}

@@ -107,10 +107,12 @@ func (s BackupSetup) storageOf(r BackupRun, zone *time.Location) string {
 	if r.DefaultStorage {
 		return ""
 	}
+
 	jobs, scheduled := s.jobsOf(r, zone)
 	jobs = slices.DeleteFunc(jobs, func(j ScheduledBackup) bool {
 		own := s.onNode(r.Task.Node, j.Guests)
-		return len(own) != 1 || strconv.Itoa(own[0]) != r.Task.ID
+		hasOnlyThisGuest := len(own) == 1 && strconv.Itoa(own[0]) == r.Task.ID
+		return !hasOnlyThisGuest
 	})
 	if scheduled && len(jobs) == 1 {
 		return jobs[0].Storage

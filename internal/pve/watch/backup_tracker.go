@@ -67,6 +67,7 @@ func NewBackupTracker(sources BackupSources, saved []byte) (*BackupTracker, erro
 	if len(saved) == 0 {
 		return t, nil
 	}
+
 	var m backupMemory
 	if err := json.Unmarshal(saved, &m); err != nil {
 		return t, err
@@ -109,7 +110,9 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	}
 
 	fresh := t.newFailedRuns(runs, now)
-	if fresh == nil && last.UPID == t.checkedRun && now.Sub(t.checkedAt).Abs() < recheckEvery {
+	noNewRuns := fresh == nil && last.UPID == t.checkedRun
+	checkedRecently := now.Sub(t.checkedAt).Abs() < recheckEvery
+	if noNewRuns && checkedRecently {
 		return t.othersErr
 	}
 
@@ -117,8 +120,10 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	if len(fresh) > 0 || len(t.memory.Open) > 0 {
 		setup, err := t.sources.Setup(limited)
 		if err != nil {
+			// Without the setup, the guests of a new failure are unknown. If the newest task has failed, report at least that.
 			if fresh != nil && !last.OK() {
-				t.publish(true)
+				const hasUnrecordedFailure = true
+				t.publish(hasUnrecordedFailure)
 			}
 			return err
 		}
@@ -140,7 +145,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 // pastRuns returns the runs that have ended. For the others, the clock was wrong or is wrong: it notes them in Ahead.
 func (t *BackupTracker) pastRuns(runs []BackupRun, now time.Time) []BackupRun {
 	m := &t.memory
-	limit := now.Add(time.Minute)
+	limit := now.Add(clockTolerance)
 	if !slices.ContainsFunc(m.Open, backupFailure.isAhead) {
 		m.Ahead = nil
 		return endedBefore(runs, limit)
@@ -180,6 +185,7 @@ func (t *BackupTracker) endSavedElsewhere(ctx context.Context, s BackupSetup, no
 		t.end(func(f backupFailure) bool { return s.Guests[f.VMID].Node != s.Members.Node && f.isOld(now) })
 		return nil
 	}
+
 	runs, err := t.others.read(ctx, t.memory.Open, s)
 	runs = t.pastRuns(runs, now)
 	t.end(func(f backupFailure) bool { return f.VMID != 0 && f.isMadeBy(t.runsFor(f, runs), f.Start, s) })
@@ -195,6 +201,7 @@ func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []
 	if since.After(now) { // the clock was wrong at the first start, or is wrong now
 		since = now.Add(-firstLookBack)
 	}
+
 	maps.DeleteFunc(m.Seen, func(_ string, end time.Time) bool { return end.Before(since) })
 	for _, r := range runs {
 		if _, seen := m.Seen[r.Task.UPID]; !seen && !r.Task.OK() && r.Task.End.After(since) {
@@ -207,8 +214,9 @@ func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []
 // add adds the failures of a task. Each replaces the same failure of an earlier task.
 func (t *BackupTracker) add(r BackupRun, s BackupSetup, zone *time.Location) {
 	for _, f := range failuresOf(r, s, zone) {
-		t.end(func(o backupFailure) bool {
-			return o.VMID == f.VMID && o.Storage == f.Storage && o.Certain == f.Certain && !o.End.After(f.End)
+		t.end(func(open backupFailure) bool {
+			sameBackup := open.VMID == f.VMID && open.Storage == f.Storage && open.Certain == f.Certain
+			return sameBackup && !open.End.After(f.End)
 		})
 		t.memory.Open = append(t.memory.Open, f)
 	}
@@ -221,8 +229,8 @@ func (t *BackupTracker) end(isOver func(backupFailure) bool) {
 }
 
 // publish sets the result of Failed. more is true if there is a failure that is not in the memory yet.
-func (t *BackupTracker) publish(more bool) {
-	failed := FailedBackups{Any: more || len(t.memory.Open) > 0, Guests: map[StoredGuest]bool{}}
+func (t *BackupTracker) publish(hasUnrecordedFailure bool) {
+	failed := FailedBackups{Any: hasUnrecordedFailure || len(t.memory.Open) > 0, Guests: map[StoredGuest]bool{}}
 	for _, f := range t.memory.Open {
 		if f.Certain {
 			failed.Guests[StoredGuest{ID: f.ID, Storage: f.Storage}] = true

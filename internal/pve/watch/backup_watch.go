@@ -161,7 +161,8 @@ func plan(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 	var errs []error
 	for _, j := range jobs {
 		if !j.valid {
-			errs = append(errs, fmt.Errorf("the schedule %.80q of job %s is not a calendar event: correct it in Datacenter > Backup", j.schedule, j.name))
+			errs = append(errs, fmt.Errorf("the schedule %.80q of job %s is not a calendar event: correct it in Datacenter > Backup",
+				j.schedule, j.name))
 			continue
 		}
 		if next, again := j.event.Next(now); again && next.Sub(now) <= longestPause {
@@ -181,17 +182,11 @@ func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJ
 			continue
 		}
 
-		one := selection{schedule: j.schedule, storage: j.storage, since: now, observed: true}
-		if i := slices.IndexFunc(g.selections, func(o selection) bool { return o.schedule == j.schedule && o.storage == j.storage }); i >= 0 {
-			one = g.selections[i]
-		} else if w.readAt.IsZero() {
-			one.since = later(j.changed, g.changed)
-			one.observed = false
-		}
-		selections = append(selections, one)
+		selected := w.selectionOf(g, j, now)
+		selections = append(selections, selected)
 
-		due := DueBackup{Storage: j.storage, At: j.due, Since: one.since}
-		if one.observed && j.due.Before(one.since) {
+		due := DueBackup{Storage: j.storage, At: j.due, Since: selected.since}
+		if selected.observed && j.due.Before(selected.since) { // the job did not select the guest yet at that run
 			due.At = time.Time{}
 		}
 		s.Jobs++
@@ -199,6 +194,21 @@ func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJ
 	}
 	g.selections = selections
 	return s
+}
+
+// selectionOf returns since when job j selects guest g. A job is identified by its schedule and its storage.
+func (w *ScheduleWatch) selectionOf(g *scheduledGuest, j plannedJob, now time.Time) selection {
+	for _, known := range g.selections {
+		if known.schedule == j.schedule && known.storage == j.storage {
+			return known
+		}
+	}
+
+	if w.readAt.IsZero() {
+		// At the first read, only the files have a time: the job has selected the guest at least since their last change.
+		return selection{schedule: j.schedule, storage: j.storage, since: later(j.changed, g.changed)}
+	}
+	return selection{schedule: j.schedule, storage: j.storage, since: now, observed: true}
 }
 
 // addDue adds the backup of a job. Of two jobs with the same storage, the later run counts.

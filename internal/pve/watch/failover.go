@@ -104,12 +104,13 @@ func (w *FailoverWatch) Failover(ctx context.Context) (*pve.Failover, error) {
 	if err := w.readConfig(ctx); err != nil {
 		return nil, err
 	}
-	if answer := w.ask(members); answer != nil {
-		patience, cancel := context.WithTimeout(ctx, offersPatience)
+
+	if offersRead := w.ask(members); offersRead != nil {
+		limited, cancel := context.WithTimeout(ctx, offersPatience)
 		defer cancel()
 		select {
-		case <-answer:
-		case <-patience.Done():
+		case <-offersRead:
+		case <-limited.Done():
 		}
 	}
 	return w.current(), nil
@@ -179,6 +180,7 @@ func (w *FailoverWatch) current() *pve.Failover {
 	if w.src.Now().Sub(w.readAt) > offersMaxAge {
 		return f
 	}
+
 	f.Offers = w.offers
 	if !slices.Equal(w.questions.Replicated, w.answered.Replicated) { // a guest has moved, and its jobs with it
 		f.Nodes = maps.Clone(f.Nodes)

@@ -83,9 +83,11 @@ func (b heartbeat) next(written, now time.Time) heartbeat {
 	if written.IsZero() { // a status that is missing is no sign of life
 		written = b.written
 	}
-	switch {
-	case b.written.IsZero() && now.Sub(written).Abs() > pve.HADeadAfter: // only a change can show that it works
-	case !written.Equal(b.written):
+
+	// The first timestamp counts as a sign of life only if it is close to our clock. If it is not, only a later change shows that
+	// the daemon works.
+	isFirstAndStale := b.written.IsZero() && now.Sub(written).Abs() > pve.HADeadAfter
+	if !isFirstAndStale && !written.Equal(b.written) {
 		b.changedAt = now
 	}
 	b.written = written
@@ -99,12 +101,13 @@ func (c *haConditions) observe(s haSnapshot) {
 	found := c.find(s)
 	c.at = s.h.At
 
-	for subject, runs := range found {
+	// Start, reset or continue the timers of the conditions that hold.
+	for subject, timerRuns := range found {
 		t := c.timers[subject]
 		if !c.holds(subject) {
 			t = haTimer{first: c.at}
 		}
-		if !runs || c.lockRestarts(subject, t) {
+		if !timerRuns || c.lockRestarts(subject, t) {
 			t.since = time.Time{}
 		} else if t.since.IsZero() {
 			t.since = c.at
@@ -112,6 +115,7 @@ func (c *haConditions) observe(s haSnapshot) {
 		c.timers[subject] = t
 	}
 
+	// Mark the other conditions as ended, and forget those that have ended long enough ago.
 	for subject, t := range c.timers {
 		if _, holds := found[subject]; !holds && t.ended.IsZero() {
 			c.timers[subject] = haTimer{ended: c.at}
@@ -158,6 +162,7 @@ func (c *haConditions) list(nodes iter.Seq[string]) (all []HACondition) {
 	if c.at.IsZero() {
 		return nil
 	}
+
 	subjects := map[HASubject]bool{{Kind: HAManager}: true, {Kind: HANoMaster}: true}
 	for node := range nodes {
 		subjects[HASubject{Kind: HAFence, Node: node}] = true
@@ -166,6 +171,7 @@ func (c *haConditions) list(nodes iter.Seq[string]) (all []HACondition) {
 	for subject := range c.timers {
 		subjects[subject] = true
 	}
+
 	for subject := range subjects {
 		all = append(all, HACondition{subject, c.lasted(subject)})
 	}

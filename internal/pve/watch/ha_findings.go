@@ -9,8 +9,8 @@ import (
 // find returns the conditions of a snapshot. While the manager does not work, only the time of that condition runs.
 func (c *haConditions) find(s haSnapshot) haFindings {
 	found := haFindings{}
-	needed := slices.ContainsFunc(s.h.Services, func(v pve.HAService) bool { return v.Requested == pve.HARequestStarted })
-	if needed && s.h.Master == "" {
+	managerIsNeeded := slices.ContainsFunc(s.h.Services, func(v pve.HAService) bool { return v.Requested == pve.HARequestStarted })
+	if managerIsNeeded && s.h.Master == "" {
 		for subject := range c.timers { // without the status of a master, only the return of a node can be seen
 			if c.holds(subject) && !c.agents[subject.Node].alive {
 				found[subject] = false
@@ -19,7 +19,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 		found[HASubject{Kind: HANoMaster}] = true
 		return found
 	}
-	if needed && !c.manager.alive {
+	if managerIsNeeded && !c.manager.alive {
 		found[HASubject{Kind: HAManager}] = true
 	}
 
@@ -47,7 +47,7 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 	stranded := nodeIsLost && s.mustBeRecovered(v)
 	tracked := s.services[v.SID] != nil && s.services[v.SID].failover != nil
 	managerWorks := s.h.Trusted() && c.manager.alive
-	runs := tracked && managerWorks
+	timerRuns := tracked && managerWorks
 
 	switch {
 	case v.State == pve.HAServiceError:
@@ -57,13 +57,13 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 	case v.State == pve.HAServiceRecovery:
 		found[HASubject{Kind: HARecovery, ID: id, Node: v.Node}] = c.manager.alive
 	case stranded && !s.disarmed:
-		found[HASubject{Kind: HAUnfenced, ID: id, Node: v.Node}] = runs
+		found[HASubject{Kind: HAUnfenced, ID: id, Node: v.Node}] = timerRuns
 	}
 
 	failover := HASubject{Kind: HAFailover, ID: id}
 	switch {
 	case tracked, stranded:
-		found[failover] = runs
+		found[failover] = timerRuns
 		if s.disarmed {
 			// An LRM that was lost before the command keeps the mode "active". The manager recovers its services when HA is armed.
 			lostWhileArmed := tracked || s.lrms[v.Node].Mode == pve.LRMModeActive

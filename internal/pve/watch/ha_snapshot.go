@@ -46,14 +46,17 @@ func (s haSnapshot) observeNodes() {
 // lostAt returns the time of the last sign of life of a node: the last status of its LRM. If the clock of a known node was
 // wrong, the status can seem to be older than the last snapshot in which the node was online.
 func (s haSnapshot) lostAt(node string, known bool) time.Time {
-	u := s.localTime(s.lrms[node].Updated)
-	if u.IsZero() || u.After(s.h.At) {
+	written := s.localTime(s.lrms[node].Updated)
+	if written.IsZero() || written.After(s.h.At) {
 		return s.h.At
 	}
-	if earliest := s.last.Add(-pve.HAMasterTimeout); known && u.Before(earliest) {
+
+	// A node that the tracker knows was online in the previous snapshot. If its status seems to be much older than that snapshot,
+	// the clock of the node was wrong.
+	if earliest := s.last.Add(-pve.HAMasterTimeout); known && written.Before(earliest) {
 		return earliest
 	}
-	return u
+	return written
 }
 
 // localTime converts a time that a node wrote, so that it stays correct if somebody sets the clock of this machine.
@@ -78,15 +81,19 @@ func (s haSnapshot) observeServices() {
 			continue
 		}
 
-		if v.failover != nil && s.gap > haMaxGap {
+		if v.failover != nil && s.gap > haMaxGap { // time without snapshots does not count towards the limit of a phase
 			v.failover.since = v.failover.since.Add(s.gap)
 		}
 		before := v.failover
 		s.observeService(v, now)
 		if before != nil {
-			s.noteLate(before, now, v.failover == nil)
+			ended := v.failover == nil
+			s.noteLate(before, now, ended)
 		}
-		v.node, v.state, v.target = now.Node, now.State, now.Target
+
+		v.node = now.Node
+		v.state = now.State
+		v.target = now.Target
 	}
 	maps.DeleteFunc(s.services, func(sid string, _ *haService) bool { return !seen[sid] })
 }
@@ -95,6 +102,7 @@ func (s haSnapshot) observeService(v *haService, now pve.HAService) {
 	if s.disarmed && v.failover == nil && !s.lostBeforeDisarm(now.Node) {
 		return // the manager does not recover the services of nodes that are lost now
 	}
+
 	if v.failover == nil {
 		v.failover = s.missedFailover(v, now)
 	}
@@ -102,6 +110,7 @@ func (s haSnapshot) observeService(v *haService, now pve.HAService) {
 	if s.needsFailover(now) && !tracksThisNode {
 		v.failover = s.newFailover(v.failover, now)
 	}
+
 	if v.failover != nil {
 		s.observeFailover(v, now)
 	}
@@ -112,7 +121,11 @@ func (s haSnapshot) observeService(v *haService, now pve.HAService) {
 // start with the command to disarm HA.
 func (s haSnapshot) lostBeforeDisarm(node string) bool {
 	n := s.nodes[node]
-	return !s.wasDisarmed && n != nil && !n.lost.IsZero() && n.lost.Add(pve.HADeadAfter).Before(s.last)
+	if s.wasDisarmed || n == nil || n.lost.IsZero() {
+		return false
+	}
+	deadAt := n.lost.Add(pve.HADeadAfter)
+	return deadAt.Before(s.last)
 }
 
 // needsFailover returns whether the manager must recover a service.
@@ -162,23 +175,36 @@ func (s haSnapshot) restarting(now pve.HAService) bool {
 // isBack returns whether the LRM of a lost node writes its status again. A manager that does not work has not noticed that.
 func (s haSnapshot) isBack(node string) bool {
 	n := s.nodes[node]
-	updated := s.localTime(s.lrms[node].Updated)
-	return n != nil && !n.lost.IsZero() && updated.Sub(n.lost) > pve.HADeadAfter && s.h.At.Sub(updated).Abs() < pve.HADeadAfter
+	if n == nil || n.lost.IsZero() {
+		return false
+	}
+
+	written := s.localTime(s.lrms[node].Updated)
+	writtenAfterLoss := written.Sub(n.lost) > pve.HADeadAfter
+	isRecent := s.h.At.Sub(written).Abs() < pve.HADeadAfter
+	return writtenAfterLoss && isRecent
 }
 
 // newFailover starts a failover. If the new node of a failover is lost too, the failover continues with its first loss.
 func (s haSnapshot) newFailover(before *haFailover, now pve.HAService) *haFailover {
 	f := &haFailover{node: now.Node, lost: s.h.At, began: s.h.At, since: s.h.At, partly: !s.begun}
 	f.phase = s.phaseOf(f, now)
-	if n := s.nodes[now.Node]; n != nil && !n.lost.IsZero() {
+
+	// Find out when the node was lost.
+	n := s.nodes[now.Node]
+	written := s.localTime(s.lrms[now.Node].Updated)
+	switch {
+	case n != nil && !n.lost.IsZero():
 		f.lost = n.lost
-	} else if u := s.localTime(s.lrms[now.Node].Updated); n == nil && !u.IsZero() && u.Before(f.lost) {
-		f.lost = u
-	} else {
-		f.untimed = true // the node is back, and its LRM has a new status
+	case n == nil && !written.IsZero() && written.Before(f.lost): // the manager does not list the node, but its LRM has left a status
+		f.lost = written
+	default: // usually the node is back, and its LRM has overwritten the status from before the loss
+		f.untimed = true
 	}
+
 	if before != nil && before.lost.Before(f.lost) {
-		f.lost, f.untimed = before.lost, before.untimed
+		f.lost = before.lost
+		f.untimed = before.untimed
 	}
 	return f
 }
@@ -244,18 +270,17 @@ func (s haSnapshot) observeFailover(v *haService, now pve.HAService) {
 		return
 	}
 
-	phase, moved := s.phaseOf(f, now), now.Node != f.node
-	if n := s.nodes[f.node]; phase >= haRecovery && n != nil && n.fencedAt.Before(f.began) {
-		if f.partly && f.phase >= haRecovery {
-			n.fencedAt = s.h.At // the confirmation is older than the tracker
-		} else {
-			s.countFence(f.node, n)
-		}
+	phase := s.phaseOf(f, now)
+	if phase >= haRecovery {
+		s.countImpliedFence(f)
 	}
 	if phase != f.phase {
-		f.phase, f.since, f.partly = phase, s.h.At, false
+		f.phase = phase
+		f.since = s.h.At
+		f.partly = false
 	}
 
+	moved := now.Node != f.node
 	limit := phase.limit()
 	switch {
 	case moved && hasStarted(now):
@@ -268,16 +293,33 @@ func (s haSnapshot) observeFailover(v *haService, now pve.HAService) {
 	}
 }
 
+// countImpliedFence counts the fencing of the lost node of f, unless it has been counted already. It is for a failover that has
+// reached the recovery: that proves the fencing, even if no snapshot has shown the node in the state "fence".
+func (s haSnapshot) countImpliedFence(f *haFailover) {
+	n := s.nodes[f.node]
+	if n == nil || !n.fencedAt.Before(f.began) {
+		return
+	}
+
+	if f.partly && f.phase >= haRecovery {
+		// The node was fenced before the tracker started, so an earlier exporter may have counted that.
+		n.fencedAt = s.h.At
+		return
+	}
+	s.countFence(f.node, n)
+}
+
 // notNeeded returns whether a service needs no failover any more, because it was moved before the loss, or its node is back.
 func (s haSnapshot) notNeeded(v *haService, now pve.HAService) bool {
 	f := v.failover
-	n, moved := s.nodes[f.node], now.Node != f.node
+	n := s.nodes[f.node]
+	moved := now.Node != f.node
 	switch {
 	case moved && f.phase < haFencing && v.target == now.Node:
 		return true // the node has finished the migration before the loss
 	case n != nil && pve.IsLostForHA(n.state):
 		return s.restarting(now)
-	case moved:
+	case moved: // the node is back; the move was a failover only if the manager had begun to fence the node
 		return f.phase < haFencing
 	}
 	return now.State.Phase() != pve.HAFailingOver
@@ -293,9 +335,10 @@ func (s haSnapshot) countFence(node string, n *haNode) {
 func (s haSnapshot) countFailover(f *haFailover, now pve.HAService) {
 	s.addNode(f.node)
 	s.counts.Failovers[f.node]++
+
 	end := s.localTime(s.h.Updated)
-	if u := s.localTime(s.lrms[now.Node].Updated); now.Confirmed && !u.IsZero() {
-		end = u
+	if written := s.localTime(s.lrms[now.Node].Updated); now.Confirmed && !written.IsZero() {
+		end = written
 	}
 	if end.After(s.h.At) {
 		end = s.h.At
@@ -320,12 +363,13 @@ func (s haSnapshot) countError(v *haService, now pve.HAService) {
 	case now.State == pve.HAServiceStopped, hasStarted(now):
 		v.errored = false
 	case now.State == pve.HAServiceError:
-		if v.failover == nil {
+		if v.failover == nil { // an error outside of a failover counts for the node that has the service
 			v.failover = &haFailover{node: now.Node}
 		}
 		if !v.errored {
 			s.countFailure(v.failover)
 		}
-		v.errored, v.failover = true, nil
+		v.errored = true
+		v.failover = nil
 	}
 }

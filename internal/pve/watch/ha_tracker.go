@@ -117,7 +117,9 @@ func NewHATracker() *HATracker {
 // Counts returns a copy of the counts. Durations may be shared and must not be changed.
 func (t *HATracker) Counts() HACounts {
 	c := t.counts
-	c.Fences, c.Failovers, c.Failed = maps.Clone(c.Fences), maps.Clone(c.Failovers), maps.Clone(c.Failed)
+	c.Fences = maps.Clone(c.Fences)
+	c.Failovers = maps.Clone(c.Failovers)
+	c.Failed = maps.Clone(c.Failed)
 	c.InProgress = maps.Clone(c.InProgress)
 	c.Conditions = t.conditions.list(maps.Keys(c.Fences)) // also of removed nodes, so that their alerts end
 	c.Late = slices.Clone(c.Late)
@@ -136,7 +138,8 @@ func (t *HATracker) Observe(h pve.HA) {
 		lrms[l.Node] = l
 	}
 
-	s := haSnapshot{HATracker: t, h: h, lrms: lrms, disarmed: h.Arming == pve.HADisarming || h.Arming == pve.HADisarmed}
+	disarmed := h.Arming == pve.HADisarming || h.Arming == pve.HADisarmed
+	s := haSnapshot{HATracker: t, h: h, lrms: lrms, disarmed: disarmed}
 	switch {
 	case !h.Trusted():
 		t.counts.InProgress = nil
@@ -147,6 +150,7 @@ func (t *HATracker) Observe(h pve.HA) {
 	}
 	t.counts.Late = slices.DeleteFunc(t.counts.Late, func(l LateFailover) bool { return h.At.Sub(l.End) > haKeepLate })
 
+	// Conditions are timed only while the cluster is observed without a break, so they start again after a loss of quorum or a gap.
 	if !h.Quorate || h.At.Sub(t.conditions.at) > haMaxGap {
 		t.conditions = newHAConditions()
 	}
@@ -162,11 +166,16 @@ func (t *HATracker) count(s haSnapshot) {
 	}
 	s.observeNodes()
 	s.observeServices()
-	t.begun, t.last, t.wasDisarmed = true, s.h.At, s.disarmed
+
+	t.begun = true
+	t.last = s.h.At
+	t.wasDisarmed = s.disarmed
+
 	t.counts.InProgress = map[string]time.Duration{}
-	for sid, s := range t.services {
-		if s.failover != nil {
-			t.counts.InProgress[pve.HAService{SID: sid}.ID()] = max(0, t.last.Sub(s.failover.lost))
+	for sid, service := range t.services {
+		if service.failover != nil {
+			id := pve.HAService{SID: sid}.ID()
+			t.counts.InProgress[id] = max(0, t.last.Sub(service.failover.lost))
 		}
 	}
 }

@@ -48,14 +48,16 @@ func (w *HAWatch) Run(ctx context.Context) {
 		if !failing && w.awaitDue(ctx) != nil {
 			return
 		}
+
 		limited, cancel := context.WithTimeout(ctx, haTimeout)
 		_, err := w.HA(limited)
 		cancel()
+
 		switch {
-		case ctx.Err() != nil || failing == (err != nil):
-		case err != nil:
+		case ctx.Err() != nil: // the exporter stops, which is no failure
+		case err != nil && !failing:
 			w.log.Warn("cannot read the HA state; fencing and failovers are not counted", "err", err)
-		default:
+		case err == nil && failing:
 			w.log.Info("HA state is readable again")
 		}
 		failing = err != nil

@@ -47,15 +47,16 @@ func logRights(log *slog.Logger, missing []pve.Right, logged string) string {
 	for _, r := range missing {
 		lines = append(lines, r.String())
 	}
-	now := strings.Join(lines, "\n")
+
+	current := strings.Join(lines, "\n")
 	switch {
-	case now == logged:
-	case now == "":
+	case current == logged: // nothing has changed
+	case current == "":
 		log.Info("the API token has all permissions again")
 	default:
 		for _, line := range lines {
 			log.Warn("the API token lacks a permission: give its user the role PVEAuditor on /", "right", line)
 		}
 	}
-	return now
+	return current
 }

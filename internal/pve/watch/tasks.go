@@ -45,8 +45,8 @@ func ParseTasks(text string) (tasks []NodeTask) {
 		}
 
 		t := NodeTask{UPID: upid, Node: id.Node, Type: id.Type, ID: id.ID, Start: id.Start}
-		if saved, ended, _ := strings.Cut(rest, " "); len(saved) == 1 {
-			rest = ended
+		if saved, afterSaved, _ := strings.Cut(rest, " "); len(saved) == 1 { // skip SAVED, which is 0 or 1
+			rest = afterSaved
 		}
 		if rest != "" {
 			hex, status, _ := strings.Cut(rest, " ")
@@ -54,7 +54,8 @@ func ParseTasks(text string) (tasks []NodeTask) {
 			if err != nil || status == "" {
 				continue
 			}
-			t.End, t.Status = time.Unix(int64(end), 0), status
+			t.End = time.Unix(int64(end), 0)
+			t.Status = status
 		}
 		tasks = append(tasks, t)
 	}
@@ -134,6 +135,7 @@ func hasText(fsys fs.FS, name, text string) bool {
 		return false
 	}
 	defer file.Close()
+
 	part := make([]byte, 8<<10)
 	for {
 		n, err := file.Read(part)
@@ -155,8 +157,12 @@ func (f TaskFiles) Log(t NodeTask) (string, error) {
 
 // logFile returns the path of the log. The last digit of the start time is its folder. Base keeps the path in this folder.
 func (t NodeTask) logFile() string {
-	return path.Join(taskFolder, fmt.Sprintf("%X", t.Start.Unix()&15), path.Base(t.UPID))
+	lastHexDigit := fmt.Sprintf("%X", t.Start.Unix()&0xF)
+	return path.Join(taskFolder, lastHexDigit, path.Base(t.UPID))
 }
+
+// clockTolerance is how far the time of a task may be ahead of our clock before it counts as being in the future.
+const clockTolerance = time.Minute
 
 // EndedTasks finds tasks that have ended since it was created, each once. It is not safe for concurrent use.
 //
@@ -178,11 +184,14 @@ func NewEndedTasks(begun time.Time) *EndedTasks {
 // Proxmox VE writes times of the wall clock, and NTP can change that by hours or years after a boot. So begun is converted to
 // the current clock, and a task that ended in the future is an old one.
 func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
-	e.begun, e.latest = now.Add(e.begun.Sub(now)), now.Add(time.Minute)
+	// Sub uses the monotonic clock, so this expresses begun in the current wall clock, even if that was set in the meantime.
+	e.begun = now.Add(e.begun.Sub(now))
+	e.latest = now.Add(clockTolerance)
 	if yesterday := now.Add(-24 * time.Hour); e.begun.Before(yesterday) {
 		e.begun = yesterday // limits the number of UPIDs
 	}
 	maps.DeleteFunc(e.counted, func(_ string, end time.Time) bool { return !end.After(e.begun.Truncate(time.Second)) })
+
 	for _, task := range tasks {
 		_, counted := e.counted[task.UPID]
 		switch {

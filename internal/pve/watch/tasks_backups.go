@@ -69,6 +69,8 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 	w.backups = read
 	w.runs.Store(&BackupRuns{Runs: runs, Replaced: c.Replaced})
 	w.runsVersion.Add(1)
+
+	// If a guest was destroyed or created, the earlier backups with its VMID belong to another guest.
 	maps.DeleteFunc(c.Backups, func(id string, b Backups) bool { return b.Last.Before(c.Replaced[id]) })
 	maps.DeleteFunc(c.Stored, func(g StoredGuest, at time.Time) bool { return at.Before(c.Replaced[g.ID]) })
 	return failed
@@ -140,14 +142,15 @@ func (c *TaskCounts) addBackup(t NodeTask, log string) {
 		storage = parseVzdumpArguments(m[1]).storage()
 	}
 
-	kind := map[string]string{}
+	kinds := map[string]string{} // qemu or lxc, by VMID; only the "Starting" line of a guest has its kind
 	for _, m := range backupLine.FindAllStringSubmatch(log, -1) {
-		if m[1] == "Starting" {
-			kind[m[2]] = m[3]
+		event, vmid := m[1], m[2]
+		if event == "Starting" {
+			kinds[vmid] = m[3]
 			continue
 		}
 
-		guest := pve.GuestIDOfKind(kind[m[2]], m[2]).Label()
+		guest := pve.GuestIDOfKind(kinds[vmid], vmid).Label()
 		if storage != "" {
 			key := StoredGuest{ID: guest, Storage: storage}
 			c.Stored[key] = later(c.Stored[key], at)
@@ -158,7 +161,8 @@ func (c *TaskCounts) addBackup(t NodeTask, log string) {
 			continue
 		}
 		b := Backups{Last: at}
-		if known && !before.Last.Before(c.Replaced[guest]) {
+		isSameGuest := !before.Last.Before(c.Replaced[guest])
+		if known && isSameGuest {
 			b.Interval = at.Sub(before.Last)
 		}
 		c.Backups[guest] = b

@@ -47,7 +47,8 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 	// The guests that the last shutdown of the node has stopped must run again. That does not hold for the old copy of a guest.
 	began := shutdownStart(tasks, boot)
 	for id, at := range c.Stopped {
-		if !at.Before(began) && !at.After(boot) && !c.LastStop[id].Type.MigratesGuest() {
+		duringShutdown := !at.Before(began) && !at.After(boot)
+		if duringShutdown && !c.LastStop[id].Type.MigratesGuest() {
 			delete(c.Stopped, id)
 			delete(c.LastStop, id)
 		}

@@ -17,6 +17,7 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 	before := c.FailedStarts
 	c.FailedStarts = map[string]FailedStart{}
 	isLast := func(id string, end time.Time) bool { return end.Equal(c.Started[id]) && !end.Before(c.Stopped[id]) }
+
 	for id, f := range before {
 		if isLast(id, f.End) {
 			c.FailedStarts[id] = f
@@ -28,7 +29,8 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 			continue
 		}
 		id := guestOfTask(t).Label()
-		if isLast(id, t.End) && !c.FailedStarts[id].End.Equal(t.End) {
+		isKnown := c.FailedStarts[id].End.Equal(t.End)
+		if isLast(id, t.End) && !isKnown {
 			c.FailedStarts[id] = FailedStart{End: t.End, Class: w.classOf(t)}
 		}
 	}

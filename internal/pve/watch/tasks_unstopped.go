@@ -27,8 +27,8 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 		}
 	}
 
-	last := map[string]NodeTask{} // that has started, stopped or moved a guest
-	var shutDown time.Time        // the last shutdown of the node before its boot
+	last := map[string]NodeTask{} // by guest: the last task that has started, stopped or migrated it
+	var shutDown time.Time        // the end of the last shutdown of all guests before the boot
 	c.Restarted = map[string]time.Time{}
 	for _, t := range inOrder(ended) {
 		switch {
@@ -36,6 +36,7 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 			shutDown = t.End
 		case t.ofGuest().Starts(), t.ofGuest().Stops():
 			id := guestOfTask(t).Label()
+			// Two successful starts in a row since the boot show that the guest has ended between them without a task, as in a crash.
 			if before := last[id]; isGoodStart(before) && isGoodStart(t) && before.End.After(boot) {
 				c.Restarted[id] = t.End
 			}
@@ -45,6 +46,12 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 
 	c.Boot = boot
 	c.ShutDown = shutDown
+	c.addStatesAtBoot(tasks, last)
+}
+
+// addStatesAtBoot sets Interrupted and StoppedBeforeBoot. last has, by guest, the last task that has started, stopped or migrated it.
+// c.Boot and c.ShutDown must be set.
+func (c *TaskCounts) addStatesAtBoot(tasks []NodeTask, last map[string]NodeTask) {
 	c.Interrupted = nil
 	c.StoppedBeforeBoot = nil
 
@@ -54,15 +61,16 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 			backups = append(backups, t)
 		}
 	}
+
 	for id, t := range last {
 		started := c.Started[id]
 		startedByTask := t.Type.StartsGuest() && t.OK()
 		startedByBackup := started.After(t.End) // a backup in mode "stop" starts the VM again without a task
 		ran := startedByTask || startedByBackup
-		if ran && started.After(shutDown) && started.Before(boot) {
+		if ran && started.After(c.ShutDown) && started.Before(c.Boot) {
 			c.Interrupted = append(c.Interrupted, id)
 		}
-		if !ran && t.End.Before(boot) && leavesOff(t, backups) {
+		if !ran && t.End.Before(c.Boot) && leavesOff(t, backups) {
 			c.StoppedBeforeBoot = append(c.StoppedBeforeBoot, id)
 		}
 	}

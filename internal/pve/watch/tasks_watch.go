@@ -98,16 +98,29 @@ type TaskWatch struct {
 // NewTaskWatch returns a TaskWatch for the tasks of node that end from now on.
 func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *source.Stats, log *slog.Logger) *TaskWatch {
 	w := &TaskWatch{
-		files: files, now: now, log: log, flight: source.NewFlight[TaskCounts](stats, 0), ended: NewEndedTasks(now()),
+		files:      files,
+		now:        now,
+		log:        log,
+		flight:     source.NewFlight[TaskCounts](stats, 0),
+		ended:      NewEndedTasks(now()),
 		replicated: map[string]time.Time{},
 	}
+
 	c := TaskCounts{
-		Node: node, Total: map[string]uint64{}, Failed: map[string]uint64{}, Started: map[string]time.Time{}, Stopped: map[string]time.Time{},
-		Backups: map[string]Backups{}, Stored: map[StoredGuest]time.Time{}, NotMoved: map[string]time.Time{},
-		FailedMigrations: map[string]time.Time{}, LastStop: map[string]pve.GuestTask{},
+		Node:             node,
+		Total:            map[string]uint64{},
+		Failed:           map[string]uint64{},
+		Started:          map[string]time.Time{},
+		Stopped:          map[string]time.Time{},
+		LastStop:         map[string]pve.GuestTask{},
+		Backups:          map[string]Backups{},
+		Stored:           map[StoredGuest]time.Time{},
+		NotMoved:         map[string]time.Time{},
+		FailedMigrations: map[string]time.Time{},
 	}
-	for _, kind := range taskTypes {
-		c.Total[string(kind)], c.Failed[string(kind)] = 0, 0
+	for _, kind := range taskTypes { // the counters start at 0, so that the first task is an increase
+		c.Total[string(kind)] = 0
+		c.Failed[string(kind)] = 0
 	}
 	w.last.Store(&c)
 	return w
@@ -140,13 +153,17 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 		w.evaluated = false
 	}
 
-	c := *w.last.Load() // callers still use its maps and slices
-	c.Total, c.Failed = maps.Clone(c.Total), maps.Clone(c.Failed)
-	c.Durations, c.Downtimes = slices.Clip(c.Durations), slices.Clip(c.Downtimes)
-	now := w.now()
+	// Earlier callers may still use the maps and slices of the last result, so change only copies. After Clip, append makes a copy.
+	c := *w.last.Load()
+	c.Total = maps.Clone(c.Total)
+	c.Failed = maps.Clone(c.Failed)
+	c.Durations = slices.Clip(c.Durations)
+	c.Downtimes = slices.Clip(c.Downtimes)
 	c.NotMoved = maps.Clone(c.NotMoved)
-	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
 	c.FailedMigrations = maps.Clone(c.FailedMigrations)
+
+	now := w.now()
+	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
 	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsFor })
 
 	for _, t := range w.ended.Next(tasks, now) {
@@ -154,7 +171,8 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	}
 
 	boot := w.files.boot(now)
-	if !w.evaluated || boot.Sub(c.Boot).Abs() > bootAccuracy {
+	clockWasSet := boot.Sub(c.Boot).Abs() > bootAccuracy
+	if !w.evaluated || clockWasSet {
 		w.evaluated, err = w.evaluate(&c, tasks, boot)
 	}
 	if now.Sub(boot) > interruptedFor {
@@ -172,9 +190,11 @@ const bootAccuracy = 100 * time.Millisecond
 
 // evaluate adds what follows from the tasks and the boot, whatever the time is. final is false if a log must be read again.
 func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool, err error) {
-	c.Started, c.Stopped = maps.Clone(c.Started), maps.Clone(c.Stopped)
+	c.Started = maps.Clone(c.Started)
+	c.Stopped = maps.Clone(c.Stopped)
 	c.LastStop = maps.Clone(c.LastStop)
-	c.Backups, c.Stored = maps.Clone(c.Backups), maps.Clone(c.Stored)
+	c.Backups = maps.Clone(c.Backups)
+	c.Stored = maps.Clone(c.Stored)
 	final = w.addGuests(c, tasks, boot)
 	w.addFailedStarts(c, tasks)
 	c.addUnstopped(tasks, boot)
@@ -239,8 +259,11 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 				continue // this run is neither a success nor a failure
 			}
 
-			job, last := guest+" "+target, pve.UnixTime(j.LastTry)
-			if j.PID == "" && !w.ended.tooOld(last) && last.After(w.replicated[job]) {
+			job := guest + " " + target
+			last := pve.UnixTime(j.LastTry)
+			hasEnded := j.PID == ""
+			isNew := !w.ended.tooOld(last) && last.After(w.replicated[job])
+			if hasEnded && isNew {
 				w.replicated[job] = last
 				c.add(replicationType, j.FailCount.V == 0)
 			}
