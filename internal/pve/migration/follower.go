@@ -35,6 +35,7 @@ func Current(tasks []pve.Task, now time.Time) []pve.Task {
 			ended = append(ended, t)
 		}
 	}
+
 	slices.SortFunc(running, func(a, b pve.Task) int {
 		return cmp.Or(cmp.Compare(a.StartTime.V, b.StartTime.V), cmp.Compare(a.UPID, b.UPID))
 	})
@@ -87,7 +88,12 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 		if recovered || id.VMID == 0 || logs[t.UPID] != nil {
 			continue
 		}
-		logs[t.UPID] = cmp.Or(f.logs[t.UPID], &taskLog{parser: newParser(pve.UnixTime(t.StartTime))})
+
+		log := f.logs[t.UPID]
+		if log == nil {
+			log = &taskLog{parser: newParser(pve.UnixTime(t.StartTime))}
+		}
+		logs[t.UPID] = log
 		shown = append(shown, t)
 	}
 	f.logs = logs
@@ -135,7 +141,8 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 		err = f.readLines(ctx, t, log)
 	}
 
-	age := f.Now().Add(log.ahead).Sub(log.reported)
+	nodeTime := f.Now().Add(log.ahead)
+	age := nodeTime.Sub(log.reported)
 	switch {
 	case log.progress.Ended():
 	case !t.Runs(): // a task that was killed has no last line

@@ -69,46 +69,81 @@ func Parse(log []string) Progress {
 func (p *parser) add(line string) {
 	p.readTime(line)
 	text := pve.LogText(line)
-	if found := memoryLine.FindStringSubmatch(text); found != nil {
-		report := memoryReport{rate: float64(parseSize(found[3]))}
-		if dirty := dirtySuffix.FindStringSubmatch(text); dirty != nil {
-			report.dirtyRate = float64(parseSize(dirty[1]))
-		}
-		p.addMemory(parseSize(found[1]), parseSize(found[2]), report)
-	} else if found := diskLine.FindStringSubmatch(text); found != nil {
-		elapsed, _ := human.ParseDuration(found[4]) // without it, the rate is unknown
-		p.addDisk(found[1], parseSize(found[2]), parseSize(found[3]), elapsed)
-	} else if found := targetLine.FindStringSubmatch(text); found != nil {
-		p.progress.Target = found[1]
-	} else if found := limitLine.FindStringSubmatch(text); found != nil {
-		p.allowedPause = secondsOf(found[1])
-	} else if found := raisedLine.FindStringSubmatch(text); found != nil && p.progress.sendsMemory() {
-		p.allowedPause = secondsOf(found[1])
-		p.progress.AllowedPause = p.allowedPause
-		p.progress.PauseRaised = true
-		p.enterChanges()
-	} else if found := completedLine.FindStringSubmatch(text); found != nil {
-		p.finish(Finishing)
-		p.progress.Sent = parseSize(found[1])
-	} else if downtime, ok := watch.ParseTaskDowntime(text); ok {
-		p.finish(Finishing)
-		p.progress.Downtime = new(downtime.Seconds())
-	} else {
+	if !p.addTransferLine(text) && !p.addValueLine(text) {
 		p.addStep(text)
 	}
 }
 
+// addTransferLine reads a line with the progress of the memory or of a disk. It returns false for any other line.
+func (p *parser) addTransferLine(text string) bool {
+	if found := memoryLine.FindStringSubmatch(text); found != nil {
+		sent, total, rate := found[1], found[2], found[3]
+		report := memoryReport{rate: float64(parseSize(rate))}
+		if dirty := dirtySuffix.FindStringSubmatch(text); dirty != nil {
+			report.dirtyRate = float64(parseSize(dirty[1]))
+		}
+		p.addMemory(parseSize(sent), parseSize(total), report)
+		return true
+	}
+
+	if found := diskLine.FindStringSubmatch(text); found != nil {
+		disk, sent, total := found[1], found[2], found[3]
+		elapsed, _ := human.ParseDuration(found[4]) // if the duration cannot be parsed, the rate stays unknown
+		p.addDisk(disk, parseSize(sent), parseSize(total), elapsed)
+		return true
+	}
+	return false
+}
+
+// addValueLine reads a line with a single value: the target, the allowed pause, the memory sent in total, or the downtime. It
+// returns false for any other line.
+func (p *parser) addValueLine(text string) bool {
+	if found := targetLine.FindStringSubmatch(text); found != nil {
+		p.progress.Target = found[1]
+		return true
+	}
+	if found := limitLine.FindStringSubmatch(text); found != nil {
+		p.allowedPause = secondsOf(found[1])
+		return true
+	}
+	if found := raisedLine.FindStringSubmatch(text); found != nil && p.progress.sendsMemory() {
+		p.allowedPause = secondsOf(found[1])
+		p.progress.AllowedPause = p.allowedPause
+		p.progress.PauseRaised = true
+		p.enterChanges()
+		return true
+	}
+
+	if found := completedLine.FindStringSubmatch(text); found != nil {
+		p.finish(Finishing)
+		p.progress.Sent = parseSize(found[1])
+		return true
+	}
+	if downtime, ok := watch.ParseTaskDowntime(text); ok {
+		p.finish(Finishing)
+		p.progress.Downtime = new(downtime.Seconds())
+		return true
+	}
+	return false
+}
+
 // readTime takes the zone from the first line with a time, which follows the start of the task closely.
 func (p *parser) readTime(line string) {
-	local, err := time.Parse(time.DateTime, line[:min(len(line), len(time.DateTime))])
+	timestamp := line[:min(len(line), len(time.DateTime))]
+	local, err := time.Parse(time.DateTime, timestamp)
 	if err != nil {
 		return
 	}
+
+	// The first timestamp follows the start of the task closely, so their difference is the offset of the node's time zone.
 	if p.stamped.IsZero() {
 		p.zone = local.Sub(p.started).Round(15 * time.Minute)
 	}
-	if jump := local.Sub(p.stamped) - p.zone; p.progress.sendsMemory() && jump.Abs().Round(MaxAge) == time.Hour {
-		p.zone += jump.Round(time.Hour) // daylight saving time
+
+	// While memory is sent, lines come each second. A jump of one hour is then a change to or from daylight saving time.
+	jump := local.Sub(p.stamped) - p.zone
+	if p.progress.sendsMemory() && jump.Abs().Round(MaxAge) == time.Hour {
+		p.zone += jump.Round(time.Hour)
 	}
 	p.stamped = local.Add(-p.zone)
 }
@@ -151,7 +186,10 @@ func (p *parser) addDisk(name string, sent, total int64, elapsed time.Duration) 
 }
 
 func (p *parser) addMemory(sent, total int64, report memoryReport) {
-	p.recent = append(p.recent[max(0, len(p.recent)-recentReports+1):], report)
+	p.recent = append(p.recent, report)
+	if len(p.recent) > recentReports {
+		p.recent = p.recent[1:]
+	}
 	p.reported = p.stamped
 	p.reports++
 
@@ -162,18 +200,24 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 		dirtyRate = max(dirtyRate, r.dirtyRate)
 	}
 
-	now := &p.progress
-	now.Transfer = Transfer{Sent: sent, Total: total, Rate: report.rate, DirtyRate: dirtyRate, AllowedPause: p.allowedPause, PauseRaised: now.PauseRaised}
+	p.progress.Transfer = Transfer{
+		Sent:         sent,
+		Total:        total,
+		Rate:         report.rate,
+		DirtyRate:    dirtyRate,
+		AllowedPause: p.allowedPause,
+		PauseRaised:  p.progress.PauseRaised,
+	}
 	if dirtyRate > dirtyShare*report.rate {
-		now.Converges = new(false)
+		p.progress.Converges = new(false)
 	}
 
-	if now.Phase == Changes || sent > total || dirtyRate > 0 { // QEMU has no dirty rate in the first pass
+	if p.progress.Phase == Changes || sent > total || dirtyRate > 0 { // QEMU has no dirty rate in the first pass
 		p.enterChanges()
 		return
 	}
-	now.Phase = Memory
-	now.Left = secondsFor(total-sent, slowest)
+	p.progress.Phase = Memory
+	p.progress.Left = secondsFor(total-sent, slowest)
 }
 
 func (p *parser) enterChanges() {
@@ -203,7 +247,8 @@ func (p *parser) end(status string) {
 func parseSize(text string) int64 {
 	number, unit, _ := strings.Cut(text, " ")
 	n, _ := strconv.ParseFloat(number, 64)
-	return int64(math.Ldexp(n, 10*strings.IndexByte("BKMGT", unit[0])))
+	power := strings.IndexByte("BKMGT", unit[0]) // of 1024
+	return int64(math.Ldexp(n, 10*power))
 }
 
 // secondsOf converts a match that has only digits.

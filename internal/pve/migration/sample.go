@@ -25,7 +25,8 @@ func WithSamples(all []Progress, samples []Sample, c Cluster) []Progress {
 		if i < 0 {
 			g, _ := c.Guest(s.VMID)
 			sent := Transfer{Sent: s.Sent, Total: s.Total, Rate: s.Rate}
-			all = append(all, s.refine(Progress{Guest: pve.IDOfVM(s.VMID), Name: g.Name, Source: s.Source, Phase: Memory, Transfer: sent}))
+			withoutTask := Progress{Guest: pve.IDOfVM(s.VMID), Name: g.Name, Source: s.Source, Phase: Memory, Transfer: sent}
+			all = append(all, s.refine(withoutTask))
 		} else if all[i].sendsMemory() {
 			all[i] = s.refine(all[i])
 		}
@@ -43,13 +44,16 @@ func (s Sample) refine(p Progress) Progress {
 		p.Rate = 0
 		p.Left = 0
 	}
+
 	if s.Pass > 1 || p.Sent > p.Total {
 		p.Phase = Changes
 		p.Left = 0
 	}
 	if p.Phase == Changes && p.Converges != nil && *p.Converges {
-		age := secondsFor(p.Sent-s.Sent, s.Rate) // of the sample
-		p.Left = max(secondsFor(s.Remaining, s.Rate-s.DirtyRate)-age, 0)
+		// The sample can be older than the log. The bytes that were sent since the sample show by how much.
+		sampleAge := secondsFor(p.Sent-s.Sent, s.Rate)
+		leftAtSample := secondsFor(s.Remaining, s.Rate-s.DirtyRate)
+		p.Left = max(leftAtSample-sampleAge, 0)
 	}
 	return p
 }
