@@ -32,17 +32,33 @@ func (a *nodeAPI) open() (*pve.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	auth := pve.Auth{User: c.User, Password: c.Password, SecondFactor: "use --transport ssh, which logs in over SSH as root", Ticket: func(ctx context.Context) (pve.Secret, error) {
+
+	ticketOverSSH := func(ctx context.Context) (pve.Secret, error) {
 		out, err := a.f.Shell(a.host.Name).Run(ctx, makeTicket(c.User))
 		return pve.NewSecret(strings.TrimSpace(out.Stdout)), err
-	}}
+	}
+	auth := pve.Auth{
+		User:         c.User,
+		Password:     c.Password,
+		SecondFactor: "use --transport ssh, which logs in over SSH as root",
+		Ticket:       ticketOverSSH,
+	}
 	switch {
 	case c.TokenID != "":
 		auth = pve.Auth{TokenID: c.TokenID, TokenSecret: c.Token}
 	case c.Tickets:
 		auth.Password = pve.Secret{}
 	}
-	return pve.New(pve.Config{Endpoints: []string{"https://" + a.host.API}, Auth: auth, TLS: trust, Dial: a.dial, Timeout: c.Timeout, Log: c.Log, Now: c.Now})
+
+	return pve.New(pve.Config{
+		Endpoints: []string{"https://" + a.host.API},
+		Auth:      auth,
+		TLS:       trust,
+		Dial:      a.dial,
+		Timeout:   c.Timeout,
+		Log:       c.Log,
+		Now:       c.Now,
+	})
 }
 
 // dial connects to the API, through SSH if SSH needs a jump host. A name can be one that only SSH knows.

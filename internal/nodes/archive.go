@@ -36,7 +36,8 @@ func Unpack(archive string, limit int64) (files []PackedFile, err error) {
 	}
 
 	limited := &io.LimitedReader{R: unzipped, N: limit}
-	for r := tar.NewReader(limited); ; {
+	r := tar.NewReader(limited)
+	for {
 		header, err := r.Next()
 		if limited.N == 0 {
 			return files, ErrArchiveTooLarge

@@ -56,6 +56,7 @@ func (c *Certificates) add(certs ...*x509.Certificate) error {
 	if len(c.all) == before || c.path == "" {
 		return nil
 	}
+
 	var b bytes.Buffer
 	for _, cert := range c.all {
 		b.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw}))
@@ -172,7 +173,10 @@ func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509
 	if errors.Is(sshErr, ErrNotMounted) { // SSH works
 		return nil, sshErr
 	}
-	if has[*UnknownHostsError](sshErr) || has[*HostKeyError](sshErr) || ctx.Err() != nil || a.f.cfg.Confirm == nil || a.reads.Load() > 0 {
+	hostIsUntrusted := has[*UnknownHostsError](sshErr) || has[*HostKeyError](sshErr)
+	canAskUser := ctx.Err() == nil && a.f.cfg.Confirm != nil
+	learnedBefore := a.reads.Load() > 0
+	if hostIsUntrusted || !canAskUser || learnedBefore {
 		return nil, sshErr
 	}
 	cert, err := CertificateShown(ctx, a.host.API)

@@ -42,7 +42,8 @@ func ReplaceFile(file, mode string, data []byte) []Command {
 // JoinBySSH joins the node to the cluster of a member, which must accept the SSH key of root.
 func JoinBySSH(member string, links map[int]string) Command {
 	argv := []string{"pvecm", "add", member, "--use_ssh"}
-	for n := range 8 {
+	const maxCorosyncLinks = 8
+	for n := range maxCorosyncLinks {
 		if l := links[n]; l != "" {
 			argv = append(argv, "--link"+strconv.Itoa(n), l)
 		}
@@ -127,7 +128,8 @@ func InstallPackages(names ...string) Command {
 	if len(names) == 0 {
 		return Command{Argv: append(argv, "dist-upgrade")}
 	}
-	return Change(append(append(argv, "install"), names...)...)
+	argv = append(argv, "install")
+	return Change(append(argv, names...)...)
 }
 
 func PurgePackage(name string) Command {

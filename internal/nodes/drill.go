@@ -24,8 +24,13 @@ const DrillTime = 10 * time.Minute
 
 // ArmDrillUndo starts a timer on the node that runs a command after DrillTime.
 func ArmDrillUndo(undo Command) Command {
-	return Change(append([]string{"systemd-run", "--unit=" + drillUndo, "--on-active=" + strconv.Itoa(int(DrillTime/time.Second)),
-		"--timer-property=AccuracySec=1s"}, undo.Argv...)...) // the default is a minute
+	timer := []string{
+		"systemd-run",
+		"--unit=" + drillUndo,
+		"--on-active=" + strconv.Itoa(int(DrillTime/time.Second)),
+		"--timer-property=AccuracySec=1s", // by default, systemd can start a timer up to a minute late
+	}
+	return Change(append(timer, undo.Argv...)...)
 }
 
 // DisarmDrillUndo stops the timer of ArmDrillUndo.
@@ -53,8 +58,10 @@ func CutCorosync(links ...int) Command {
 		ports = "{ " + strings.Join(each, ", ") + " }"
 		device = ""
 	}
-	return Command{Argv: []string{"nft", "-f", "-"}, Stdin: []byte("table inet " + drillTable + " {\n" +
-		"\tchain in { type filter hook input priority -300; udp dport " + ports + " drop; }\n" + device + "}\n")}
+
+	incoming := "\tchain in { type filter hook input priority -300; udp dport " + ports + " drop; }\n"
+	rules := "table inet " + drillTable + " {\n" + incoming + device + "}\n"
+	return Command{Argv: []string{"nft", "-f", "-"}, Stdin: []byte(rules)}
 }
 
 func MendCorosync() Command { return Change("nft", "delete", "table", "inet", drillTable) }
@@ -127,10 +134,13 @@ func SumImage(image string) Command {
 
 // FillImage writes data to an unused RBD image, at 1 MiB: https://docs.ceph.com/en/latest/dev/rbd-diff/
 func FillImage(image string, data []byte) Command {
-	diff := []byte("rbd diff v1\nw")
-	diff = binary.LittleEndian.AppendUint64(diff, 1<<20)
+	const offset = 1 << 20
+	diff := []byte("rbd diff v1\n")
+	diff = append(diff, 'w') // a record that writes data: offset, length, data
+	diff = binary.LittleEndian.AppendUint64(diff, offset)
 	diff = binary.LittleEndian.AppendUint64(diff, uint64(len(data)))
-	diff = append(append(diff, data...), 'e')
+	diff = append(diff, data...)
+	diff = append(diff, 'e') // the record that ends the diff
 	return Command{Argv: []string{"rbd", "import-diff", "--no-progress", "-", image}, Stdin: diff}
 }
 

@@ -47,8 +47,9 @@ func Passing(err error) bool {
 	case e.Kind == pve.Unauthorized: // for some seconds after a join, old workers of the API refuse the writes of a valid login
 		return strings.Contains(e.Text, "invalid csrf token")
 	case e.Kind == pve.Server:
-		return e.Method == http.MethodGet || e.Status == 502 || e.Status == 503 || e.Status == 504 ||
-			slices.ContainsFunc(temporary, func(text string) bool { return strings.Contains(e.Text, text) })
+		gatewayErrors := []int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+		hasTemporaryText := slices.ContainsFunc(temporary, func(text string) bool { return strings.Contains(e.Text, text) })
+		return e.Method == http.MethodGet || slices.Contains(gatewayErrors, e.Status) || hasTemporaryText
 	}
 	return false
 }

@@ -35,8 +35,9 @@ type Exporter struct {
 func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
 	e := Exporter{shell: shell, address: "localhost:9921", listen: ":9921", Secure: strings.Contains(process, secure.Flag)}
 	if found := listenFlag.FindStringSubmatch(process); found != nil {
-		e.address = cmp.Or(found[1], "localhost") + ":" + found[2]
-		e.listen = found[1] + ":" + found[2]
+		host, port := found[1], found[2]
+		e.address = cmp.Or(host, "localhost") + ":" + port
+		e.listen = host + ":" + port
 	}
 	e.ownConfig = !e.Secure && strings.Contains(process, "--web.config.file")
 	if e.ownConfig {

@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -81,7 +80,7 @@ func (r StateReader) readOffers(ctx context.Context, s *cluster.State, q pve.Que
 // completeOffer reads over SSH what the API does not show. What cannot be read stays unknown.
 func completeOffer(ctx context.Context, shell Shell, node string, config pve.FailoverConfig, q pve.Questions, offer *pve.NodeOffer) {
 	units, err := ReadUnits(ctx, shell, WatchdogUnit)
-	if _, answers := errors.AsType[*CommandError](err); err != nil && !answers {
+	if err != nil && !has[*CommandError](err) { // there is no usable answer over SSH, so the other commands would fail too
 		return
 	}
 	offer.NoWatchdog = err == nil && !units[WatchdogUnit].Active
@@ -141,9 +140,10 @@ func readFailoverFiles(ctx context.Context, shell Shell, nodes []string, moving 
 		number, isConfig := strings.CutSuffix(path.Base(name), ".conf")
 		vmid, err := strconv.ParseInt(number, 10, 32)
 		if len(parts) == 4 && isConfig && err == nil {
-			kind := strings.TrimSuffix(parts[2], "-server")
+			node := parts[1]
+			kind := strings.TrimSuffix(parts[2], "-server") // the directory is qemu-server or lxc
 			id := pve.GuestID{Kind: kind, VMID: int(vmid)}
-			needs[id] = pve.NeedsOf(kind, parts[1], pve.ParseGuestFile(text))
+			needs[id] = pve.NeedsOf(kind, node, pve.ParseGuestFile(text))
 			texts[id] = text
 		}
 	}

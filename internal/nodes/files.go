@@ -21,6 +21,8 @@ func Sums(ctx context.Context, shell Shell, paths ...string) (map[string]string,
 	if err == nil {
 		return sums, nil
 	}
+
+	// sha256sum exits with 1 if it cannot read a file. That is no error if each file without a sum does not exist.
 	if !ExitedWith(err, 1) {
 		return nil, err
 	}

@@ -93,7 +93,8 @@ func readKnownKeys(files []string, h Host, alias string) *knownKeys {
 			case field.Matches(k.name) && marker == "revoked":
 				k.revoked = append(k.revoked, key)
 			case field.Matches(k.name):
-				k.keys, k.file = append(k.keys, key), cmp.Or(k.file, file)
+				k.keys = append(k.keys, key)
+				k.file = cmp.Or(k.file, file)
 			case alias == "" && field.Matches(address):
 				k.others = append(k.others, key)
 			}
@@ -106,22 +107,32 @@ func readKnownKeys(files []string, h Host, alias string) *knownKeys {
 type KnownHostsField string
 
 func (f KnownHostsField) Matches(name string) (matches bool) {
-	for p := range strings.SplitSeq(string(f), ",") {
-		if salt, sum, hashed := strings.Cut(strings.TrimPrefix(p, "|1|"), "|"); hashed {
-			key, _ := base64.StdEncoding.DecodeString(salt)
-			mac := hmac.New(sha1.New, key)
-			mac.Write([]byte(name))
-			matches = matches || base64.StdEncoding.EncodeToString(mac.Sum(nil)) == sum
+	for entry := range strings.SplitSeq(string(f), ",") {
+		if salt, hash, isHashed := strings.Cut(strings.TrimPrefix(entry, "|1|"), "|"); isHashed {
+			matches = matches || hashHostName(name, salt) == hash
 			continue
 		}
-		p, not := strings.CutPrefix(p, "!")
-		if ok, _ := path.Match(strings.NewReplacer("[", `\[`, "]", `\]`).Replace(p), name); ok && not {
-			return false
-		} else if ok {
-			matches = true
+
+		pattern, isNegated := strings.CutPrefix(entry, "!")
+		// In known_hosts, brackets enclose a host that has a port. For path.Match, they would be a character class.
+		pattern = strings.NewReplacer("[", `\[`, "]", `\]`).Replace(pattern)
+		if ok, _ := path.Match(pattern, name); !ok {
+			continue
 		}
+		if isNegated {
+			return false
+		}
+		matches = true
 	}
 	return matches
+}
+
+// hashHostName returns HASH for a hashed entry "|1|SALT|HASH" of known_hosts. Both salt and the result are in base64.
+func hashHostName(name, salt string) string {
+	key, _ := base64.StdEncoding.DecodeString(salt)
+	mac := hmac.New(sha1.New, key)
+	mac.Write([]byte(name))
+	return base64.StdEncoding.EncodeToString(mac.Sum(nil))
 }
 
 // verify returns nil for a known key, and a *HostKeyError if another one is known. If none is known, confirm decides.
@@ -134,15 +145,15 @@ func (k *knownKeys) verify(key ssh.PublicKey, confirm func(HostKey) error) error
 	case k.host.HostKey == got:
 		return nil
 	case k.host.HostKey != "":
-		return &HostKeyError{k.host.Name, k.host.SSH, got, k.host.HostKey, ""}
+		return &HostKeyError{Node: k.host.Name, Addr: k.host.SSH, Got: got, Want: k.host.HostKey}
 	case in(k.revoked):
 		return fmt.Errorf("%s: the SSH host key %s of %s is marked as revoked in known_hosts", k.host.Name, got, k.host.SSH)
 	case in(k.keys) || in(k.others):
 		return nil
 	case len(k.keys) > 0:
-		return &HostKeyError{k.host.Name, k.host.SSH, got, ssh.FingerprintSHA256(k.keys[0]), k.file}
+		return &HostKeyError{Node: k.host.Name, Addr: k.host.SSH, Got: got, Want: ssh.FingerprintSHA256(k.keys[0]), File: k.file}
 	}
-	return confirm(HostKey{k.host.Name, k.host.SSH, key.Type(), got, k.name, key})
+	return confirm(HostKey{Node: k.host.Name, Addr: k.host.SSH, Type: key.Type(), Fingerprint: got, name: k.name, key: key})
 }
 
 // algorithms returns the types of keys to request. A server has several keys, so the types of known keys are first. For an
@@ -159,6 +170,8 @@ func (k *knownKeys) algorithms() (types []string) {
 			types = append(types, t)
 		}
 	}
+
+	// An RSA key has three signature algorithms. Prefer the two with SHA-2 to the one with SHA-1.
 	i := slices.Index(types, ssh.KeyAlgoRSA)
 	return slices.Insert(types, i, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256)
 }
@@ -167,11 +180,12 @@ func (k *knownKeys) algorithms() (types []string) {
 // confirmed all keys at once: OpenSSH counts a connection that ends without a login as an attack (PerSourcePenalties).
 func (f *Fleet) meetUnknownHosts(ctx context.Context, connect func(s *sshShell, confirm func(HostKey) error)) {
 	var (
-		mu           sync.Mutex
-		keys         []HostKey
-		confirmErr   error
-		confirmed    = make(chan struct{})
-		pending, all sync.WaitGroup
+		mu         sync.Mutex // protects keys
+		keys       []HostKey
+		confirmErr error
+		confirmed  = make(chan struct{}) // is closed when confirmErr has the user's answer
+		pending    sync.WaitGroup        // the nodes that may still send a key
+		all        sync.WaitGroup        // the goroutines, one for each node
 	)
 
 	for _, h := range f.cfg.Hosts {

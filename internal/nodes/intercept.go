@@ -127,52 +127,84 @@ const (
 
 // Limited ends each call after its limit. A node that did not answer is not called again: the same error comes at once.
 func Limited(s Set, limits Limits) Set {
-	var mu sync.Mutex
-	failed := map[string]error{} // by node and way, or by node and what was called
-	report := func(text string) {
-		mu.Lock()
-		defer mu.Unlock()
-		limits.Report(text)
-	}
-	return interceptor{s, func(ctx context.Context, c call, send sender) error {
-		node, request := c.node+" "+c.way, c.node+" "+c.what
-		mu.Lock()
-		err := errors.Join(failed[node], failed[request])
-		mu.Unlock()
-		if err != nil {
-			return err
-		}
-		limit := limits.Write
-		if c.reads {
-			limit = limits.Read
-		}
-		limited, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		end, _ := limited.Deadline() // ctx may have an earlier one
-		defer time.AfterFunc(reportAfter, func() {
-			report(fmt.Sprintf("waiting for %s until %s: %s", c.node, end.Format(time.TimeOnly), shortened(c.what)))
-		}).Stop()
-		began := time.Now()
-		err = send(limited, c.out)
-		if time.Since(began) < shortWait || !Unreachable(err) || !Passing(err) || errors.Is(ctx.Err(), context.Canceled) {
-			return err
-		}
-		key, name := node, c.node
-		if ctx.Err() != nil { // the caller's limit was shorter: only this request hangs, such as Ceph without quorum
-			if c.forLock {
-				return err // the lock is renewed until it is lost
-			}
-			key, name = request, c.node+" ("+shortened(c.what)+")"
-		}
-		mu.Lock()
-		first := failed[key] == nil
-		failed[key] = err
-		mu.Unlock()
-		if first {
-			report(name + " does not answer and is skipped from now on")
-		}
+	l := &callLimiter{limits: limits, failed: map[string]error{}}
+	return interceptor{s, l.do}
+}
+
+// A callLimiter is the state of a Set from Limited.
+type callLimiter struct {
+	limits Limits
+
+	mu sync.Mutex // protects failed, and serializes the calls of limits.Report
+	// failed has the errors of the calls that got no answer. The key is call.connectionKey if the node does not answer at all, and
+	// call.requestKey if only one request hangs.
+	failed map[string]error
+}
+
+func (c call) connectionKey() string { return c.node + " " + c.way }
+func (c call) requestKey() string    { return c.node + " " + c.what }
+
+// do sends a call with its time limit, unless an earlier call has shown that it would get no answer.
+func (l *callLimiter) do(ctx context.Context, c call, send sender) error {
+	if err := l.earlierFailure(c); err != nil {
 		return err
-	}}
+	}
+
+	limit := l.limits.Write
+	if c.reads {
+		limit = l.limits.Read
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	end, _ := limited.Deadline() // can be earlier than the limit, if ctx has a deadline
+	notice := time.AfterFunc(reportAfter, func() {
+		l.report(fmt.Sprintf("waiting for %s until %s: %s", c.node, end.Format(time.TimeOnly), shortened(c.what)))
+	})
+	defer notice.Stop()
+
+	began := time.Now()
+	err := send(limited, c.out)
+	gotNoAnswer := time.Since(began) >= shortWait && Unreachable(err) && Passing(err)
+	if !gotNoAnswer || errors.Is(ctx.Err(), context.Canceled) {
+		return err
+	}
+
+	switch {
+	case ctx.Err() == nil:
+		l.skipFromNowOn(c.connectionKey(), c.node, err)
+	case c.forLock:
+		// A command of the lock is not skipped for the caller's deadline: the renewal must be tried until the lock is lost.
+	default:
+		// The caller's own deadline has ended the call. Perhaps only this request hangs, as one to Ceph without quorum does.
+		l.skipFromNowOn(c.requestKey(), c.node+" ("+shortened(c.what)+")", err)
+	}
+	return err
+}
+
+// earlierFailure returns the error for which c is skipped, or nil.
+func (l *callLimiter) earlierFailure(c call) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return errors.Join(l.failed[c.connectionKey()], l.failed[c.requestKey()])
+}
+
+// skipFromNowOn makes all further calls with this key fail with err. It reports that once for each key, under name.
+func (l *callLimiter) skipFromNowOn(key, name string, err error) {
+	l.mu.Lock()
+	first := l.failed[key] == nil
+	l.failed[key] = err
+	l.mu.Unlock()
+
+	if first {
+		l.report(name + " does not answer and is skipped from now on")
+	}
+}
+
+func (l *callLimiter) report(text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.limits.Report(text)
 }
 
 // shortened returns a command without most of its arguments.
@@ -208,6 +240,7 @@ func Cached(s Set) Set {
 			return send(ctx, c.out)
 		}
 
+		// Concurrent callers share one request. A failed request is not kept.
 		mu.Lock()
 		read := replies[c.node+c.what]
 		if read == nil {

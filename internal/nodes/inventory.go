@@ -164,7 +164,9 @@ func pickReader(ctx context.Context, targets []Target, machines []Machine) (Targ
 		m := machines[slices.Index(names, n)].Members
 		return m.Or(pve.Members{}), m.Err()
 	})
-	for _, m := range slices.Concat([]pve.Members{f.Quorate}, f.Without, f.Others) {
+
+	byPreference := slices.Concat([]pve.Members{f.Quorate}, f.Without, f.Others)
+	for _, m := range byPreference {
 		if i := slices.Index(names, m.Node); i >= 0 {
 			return targets[i], true
 		}
@@ -178,7 +180,9 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 	i.Members = m.Members
 	if i.Members.Or(pve.Members{}).Name == "" {
 		// A standalone node has no corosync.conf, and refuses some of these requests.
-		i.Ring, i.Totem, i.QDevice = Is(map[string]nodelist.Node{}), Is(pve.Totem{}), Is(pve.Settings{})
+		i.Ring = Is(map[string]nodelist.Node{})
+		i.Totem = Is(pve.Totem{})
+		i.QDevice = Is(pve.Settings{})
 	} else {
 		i.Ring = known(pve.ReadRing(ctx, api))
 		i.Totem = known(pve.ReadTotem(ctx, api))
@@ -220,7 +224,15 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	}
 
 	if from.API == nil {
-		i.Ceph = CephFound{Is(map[string]string{}), Is([]pve.CephDaemon{}), Is([]pve.CephDaemon{}), Is([]pve.CephDaemon{}), Is([]pve.Pool{}), Is([]pve.CephSetting{}), Is([]pve.Filesystem{})}
+		i.Ceph = CephFound{
+			Global:      Is(map[string]string{}),
+			Mons:        Is([]pve.CephDaemon{}),
+			Mgrs:        Is([]pve.CephDaemon{}),
+			MDSs:        Is([]pve.CephDaemon{}),
+			Pools:       Is([]pve.Pool{}),
+			Config:      Is([]pve.CephSetting{}),
+			Filesystems: Is([]pve.Filesystem{}),
+		}
 		return
 	}
 
@@ -236,7 +248,12 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 }
 
 func (i *Inventory) readVMs(ctx context.Context, t Target, want Want) {
-	vms := slices.DeleteFunc(slices.Clone(i.Guests.Or(nil)), func(g pve.Guest) bool { return g.Kind != "qemu" || !want.VMs(g.VMID) })
+	var vms []pve.Guest
+	for _, g := range i.Guests.Or(nil) {
+		if g.Kind == "qemu" && want.VMs(g.VMID) {
+			vms = append(vms, g)
+		}
+	}
 	configs, _ := parallel.MapLimit(vms, want.limit(), func(g pve.Guest) (Known[pve.VM], error) {
 		return only(pve.VMConfig(g.Node, g.VMID).List(ctx, t.API)), nil // Known carries the error
 	})
@@ -263,11 +280,18 @@ type Machine struct {
 }
 
 func readMachine(ctx context.Context, t Target, want Want) Machine {
-	m := Machine{Name: t.Name, Version: known(pve.Read[pve.Version](ctx, t.API, "/version")), Members: known(pve.ReadMembers(ctx, t.API))}
+	m := Machine{Name: t.Name}
+	m.Version = known(pve.Read[pve.Version](ctx, t.API, "/version"))
+	m.Members = known(pve.ReadMembers(ctx, t.API))
 	if why := m.Version.Err(); why != nil && m.Members.Err() != nil {
 		// The other requests would have the same timeout.
-		m.Hardware, m.Network, m.Disks, m.Hosts = Unknown[Hardware](why), Unknown[pve.Network](why), Unknown[[]pve.Disk](why), Unknown[Hosts](why)
-		m.Repositories, m.Guests, m.Running = Unknown[Repositories](why), Unknown[[]pve.Guest](why), Unknown[[]pve.Task](why)
+		m.Hardware = Unknown[Hardware](why)
+		m.Network = Unknown[pve.Network](why)
+		m.Disks = Unknown[[]pve.Disk](why)
+		m.Hosts = Unknown[Hosts](why)
+		m.Repositories = Unknown[Repositories](why)
+		m.Guests = Unknown[[]pve.Guest](why)
+		m.Running = Unknown[[]pve.Task](why)
 		return m
 	}
 	m.Hardware = known(ReadHardware(ctx, t.API, t.Name))
@@ -315,8 +339,14 @@ func ReadHardware(ctx context.Context, api pve.API, node string) (Hardware, erro
 			Total pve.Int `json:"total" allow:"wrong"`
 		} `json:"memory"`
 	}](ctx, api, pve.NodePath(node, "status"))
-	h := Hardware{CPUs: int(r.CPU.CPUs.V), CPUModel: string(r.CPU.Model), Vendor: string(r.CPU.Vendor), CPUFlags: strings.Fields(string(r.CPU.Flags)), Memory: r.Memory.Total.V}
-	h.Vendor = pve.CPUVendor(h.Vendor, h.CPUModel)
+
+	h := Hardware{
+		CPUs:     int(r.CPU.CPUs.V),
+		CPUModel: string(r.CPU.Model),
+		Vendor:   pve.CPUVendor(string(r.CPU.Vendor), string(r.CPU.Model)),
+		CPUFlags: strings.Fields(string(r.CPU.Flags)),
+		Memory:   r.Memory.Total.V,
+	}
 	return h, err
 }
 

@@ -58,7 +58,7 @@ func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 
 	v := *s.Votes // copies of the state share them
 	v.Members = maps.Clone(v.Members)
-	ofDevice := v.Expected
+	ofDevice := v.Expected // the quorum device has the expected votes that no node has
 	for _, votes := range v.Of {
 		ofDevice -= votes
 	}
@@ -123,10 +123,12 @@ func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip
 	if err != nil {
 		return nil, err
 	}
-	sign := "=" + address.String() + "/"
+
+	// A network setting has a static address as "ip=192.0.2.1/24", and a MAC address as "virtio=bc:24:11:00:00:01".
+	search := "=" + address.String() + "/"
 	if _, rest, found := strings.Cut(neighbours, " lladdr "); found {
 		mac, _, _ := strings.Cut(rest, " ")
-		sign = "=" + mac
+		search = "=" + mac
 	}
 
 	dirs := []string{}
@@ -145,7 +147,7 @@ func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip
 	}
 	for _, g := range guests {
 		config := files[fmt.Sprintf("%s/%d.conf", pve.GuestDir(g.Node, g.Kind), g.VMID)]
-		if g.IsOn() && hasNetworkSetting(config, sign) {
+		if g.IsOn() && hasNetworkSetting(config, search) {
 			return &g, nil
 		}
 	}

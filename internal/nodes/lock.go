@@ -128,12 +128,19 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 	}
 
 	l := &Lock{nodes: nodes, names: names, takes: r.TakeOver, busy: make(chan struct{}, 1), ended: make(chan struct{})}
-	l.holder = Holder{Who: cmp.Or(r.Who, os.Getenv("SUDO_USER"), userName()), Host: host, PID: os.Getpid(), For: r.For, Token: rand.Text()}
+	l.holder = Holder{
+		Who:   cmp.Or(r.Who, os.Getenv("SUDO_USER"), userName()),
+		Host:  host,
+		PID:   os.Getpid(),
+		For:   r.For,
+		Token: rand.Text(),
+	}
 	if r.Report == nil {
 		r.Report = func(string, string) {}
 	}
 
-	began, expiry := time.Now(), time.Time{}
+	began := time.Now()
+	var expiry time.Time // of a lock whose holder has ended or hangs
 	for {
 		l.holder.Since = time.Now().UTC().Truncate(time.Second)
 		err := l.acquire(ctx)
@@ -155,12 +162,13 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 		state := "waited " + time.Since(began).Round(time.Second).String()
 		// A lock without a holder gets one at once, or is the rest of an interrupted command and expires.
 		undecided := held.Holder.Token == "" && !r.TakeOver && time.Since(began) < lockExpiry+lockSilent
-		if held.expires || held.Holder.dead() {
+		switch {
+		case held.expires || held.Holder.dead(): // wait for such a lock to expire, even without r.Wait
 			if expiry.IsZero() {
 				expiry = time.Now().Add(lockExpiry)
 			}
 			state += "; that run has ended or hangs, and its lock expires at " + expiry.Format(time.TimeOnly) + " at the latest"
-		} else if !r.Wait && !undecided {
+		case !r.Wait && !undecided:
 			return nil, err
 		}
 
@@ -186,8 +194,9 @@ func (l *Lock) acquire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, p := range places {
-		if err := l.acquireAt(ctx, p.node, false); err != nil {
+		if err := l.acquireAt(ctx, p.node, newLock); err != nil {
 			err = errors.Join(err, l.release(ctx))
 			l.places = nil
 			return err
@@ -208,7 +217,7 @@ func (l *Lock) findPlaces(ctx context.Context) (places []*lockPlace, err error) 
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case f.Quorate.Node != "":
-		return []*lockPlace{{f.Quorate.Name, f.Quorate.Node}}, nil
+		return []*lockPlace{{cluster: f.Quorate.Name, node: f.Quorate.Node}}, nil
 	case f.Without != nil:
 		return nil, fmt.Errorf("%w on %s, so the cluster cannot be changed; `pvecm status` on this node shows which votes are missing", ErrNoQuorum, f.Without[0].Node)
 	case f.Others == nil:
@@ -229,6 +238,8 @@ func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, 
 	if err != nil {
 		return m, h, err
 	}
+
+	// The output is two JSON documents, one after the other.
 	d := json.NewDecoder(strings.NewReader(out))
 	var members json.RawMessage
 	if d.Decode(&members) != nil {
@@ -252,9 +263,17 @@ func (l *Lock) run(ctx context.Context, node string, c Command) (stdout string, 
 	return stdout, err == nil, err
 }
 
+// An acquireMode says whether acquireAt takes a new lock, or replaces one that this run has.
+type acquireMode int
+
+const (
+	newLock acquireMode = iota
+	replaceOwnLock
+)
+
 // acquireAt takes the lock by a node. With again, the file must have our token: then no other run has had the lock, even
 // if the directory is gone.
-func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err error) {
+func (l *Lock) acquireAt(ctx context.Context, node string, mode acquireMode) (err error) {
 	if _, _, err := l.run(ctx, node, makeDir(lockParent)); err != nil { // a fresh node may not have it
 		return err
 	}
@@ -268,7 +287,8 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 		return err
 	}
 
-	if again {
+	if mode == replaceOwnLock {
+		// If the holder file still has our token, no other run has had the lock, even if the directory has expired meanwhile.
 		if holder.Token != l.holder.Token {
 			return l.lose(holder)
 		}
@@ -356,8 +376,10 @@ func (l *Lock) enterGate(ctx context.Context, node string) error {
 }
 
 func (l *Lock) heldError(ctx context.Context, node string, holder Holder) *HeldError {
-	silent, _, err := l.run(ctx, node, Query("find", lockDir, "-maxdepth", "0", "-mmin", fmt.Sprintf("+%.2f", lockSilent.Minutes())))
-	return &HeldError{Holder: holder, expires: err == nil && strings.TrimSpace(silent) != ""}
+	// find prints the directory only if its last renewal is longer ago than lockSilent.
+	out, _, err := l.run(ctx, node, Query("find", lockDir, "-maxdepth", "0", "-mmin", fmt.Sprintf("+%.2f", lockSilent.Minutes())))
+	isStale := err == nil && strings.TrimSpace(out) != ""
+	return &HeldError{Holder: holder, expires: isStale}
 }
 
 // lose records that another run has had the lock.
@@ -400,6 +422,7 @@ func (l *Lock) noticeTakeOver(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
+
 	if len(l.places) != 1 { // no cluster, or no quorum yet
 		return
 	}
@@ -465,7 +488,11 @@ func (l *Lock) joinPlaces(ctx context.Context) {
 func (l *Lock) byAnyNode(p *lockPlace, do func(node string) error) error {
 	nodes := []string{p.node}
 	if p.cluster != "" {
-		nodes = append(nodes, slices.DeleteFunc(slices.Clone(l.names), func(n string) bool { return n == p.node })...)
+		for _, name := range l.names {
+			if name != p.node {
+				nodes = append(nodes, name)
+			}
+		}
 	}
 	var failed []error
 	for _, n := range nodes {
@@ -501,7 +528,7 @@ func (l *Lock) confirmAt(ctx context.Context, p *lockPlace) error {
 			}
 		}
 
-		if err := l.acquireAt(ctx, node, true); err != nil {
+		if err := l.acquireAt(ctx, node, replaceOwnLock); err != nil {
 			return err
 		}
 		p.node = node
@@ -519,22 +546,28 @@ func (l *Lock) Release(ctx context.Context) error {
 func (l *Lock) release(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockRelease)
 	defer cancel()
+
 	var errs []error
 	for _, p := range l.places {
-		errs = append(errs, l.byAnyNode(p, func(node string) error {
-			_, holder, err := l.read(ctx, node)
-			if err != nil || holder.Token != l.holder.Token {
-				return err
-			}
-			for _, c := range []Command{RemoveFile(lockHolder), removeDir(lockDir)} {
-				if _, ok, err := l.run(ctx, node, c); err != nil || !ok {
-					return errors.Join(fmt.Errorf("%s: `%s` failed", node, c), err)
-				}
-			}
-			return nil
-		}))
+		err := l.byAnyNode(p, func(node string) error { return l.releaseAt(ctx, node) })
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+// releaseAt removes the holder file and the lock directory through a node. It changes nothing if the lock is not that of this run.
+func (l *Lock) releaseAt(ctx context.Context, node string) error {
+	_, holder, err := l.read(ctx, node)
+	if err != nil || holder.Token != l.holder.Token {
+		return err
+	}
+
+	for _, c := range []Command{RemoveFile(lockHolder), removeDir(lockDir)} {
+		if _, ok, err := l.run(ctx, node, c); err != nil || !ok {
+			return errors.Join(fmt.Errorf("%s: `%s` failed", node, c), err)
+		}
+	}
+	return nil
 }
 
 func makeDir(dir string) Command   { return Change("mkdir", dir) }

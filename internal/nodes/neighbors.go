@@ -44,10 +44,12 @@ func whyNoPing(ctx context.Context, s Shell, to netip.Addr) error {
 		ping(ctx, s, to.String(), "-c", "10") // takes 2 seconds, and keeps the entry in use
 		neighbor = NeighborAnswers(ctx, s, to)
 	}
-	switch answers, known := neighbor.Get(); {
+
+	answers, known := neighbor.Get()
+	switch {
 	case known && !answers:
 		return fmt.Errorf("%w at %s", ErrNoNeighbor, to)
-	case known, cephAnswers(ctx, s, to):
+	case known, cephAnswers(ctx, s, to): // the machine answers ARP or TCP, so only ping is dropped
 		return fmt.Errorf("%w to %s", ErrPingBlocked, to)
 	}
 	return fmt.Errorf("%s answers no ping: a firewall blocks it, or the network is down", to)
@@ -55,6 +57,7 @@ func whyNoPing(ctx context.Context, s Shell, to netip.Addr) error {
 
 // cephAnswers reports whether the first OSD or the monitor at an address accepts a connection.
 func cephAnswers(ctx context.Context, s Shell, to netip.Addr) bool {
-	open, err := OpenPorts(ctx, s, to, 6800, 3300)
+	const firstOSDPort, monitorPort = 6800, 3300
+	open, err := OpenPorts(ctx, s, to, firstOSDPort, monitorPort)
 	return err == nil && len(open) > 0
 }

@@ -29,19 +29,31 @@ const (
 // can be opened there after that pmxcfs has ended. So the second check also notices a restart that is already complete. tee gets
 // its file by the working directory, so that it cannot write below the mount point.
 func mountGuard() string {
-	return `check() { { : <.members && test . -ef /etc/pve; } 2>/dev/null && return; ` +
-		`echo "` + strings.TrimSpace(NotMountedText) + `" >&2; exit ` + strconv.Itoa(NotMountedCode) + `; }; ` +
-		`cd /etc/pve 2>/dev/null; check; test "$1" = tee && set -- "${@/#$PWD/.}"; ` +
-		`{ errors=$("$@" 2>&1 >&3 3>&-); code=$?; } 3>&1; check; ` +
-		`mark() { test $code = 0 || echo "` + strings.TrimSpace(MountedMark) + `" >&2; }; ` +
+	// check ends the script unless the working directory is in the current mount of pmxcfs.
+	defineCheck := `check() { { : <.members && test . -ef /etc/pve; } 2>/dev/null && return; ` +
+		`echo "` + strings.TrimSpace(NotMountedText) + `" >&2; exit ` + strconv.Itoa(NotMountedCode) + `; }; `
+
+	const enterMount = `cd /etc/pve 2>/dev/null; check; `
+
+	// tee gets its path relative to the working directory. If pmxcfs ends, tee then fails, and does not create a file in the bare
+	// mount point.
+	const makeTeeRelative = `test "$1" = tee && set -- "${@/#$PWD/.}"; `
+
+	// The standard output of the command passes through. Its error output is kept until the second check has succeeded.
+	const runCommand = `{ errors=$("$@" 2>&1 >&3 3>&-); code=$?; } 3>&1; check; `
+
+	printErrors := `mark() { test $code = 0 || echo "` + strings.TrimSpace(MountedMark) + `" >&2; }; ` +
 		`mark; test -z "$errors" || echo "$errors" >&2; mark; exit $code`
+
+	return defineCheck + enterMount + makeTeeRelative + runCommand + printErrors
 }
 
 // NeedsMount reports whether an argument of c is a path in /etc/pve, or one of the links that lead there.
 func (c Command) NeedsMount() bool {
 	return slices.ContainsFunc(c.Argv, func(arg string) bool {
 		absolute := "/" + strings.TrimPrefix(arg, "/") // the names of tar begin at the root
-		return strings.HasPrefix(absolute+"/", pve.DefaultFilesRoot+"/") || absolute == AuthorizedKeys || absolute == CephConfigFile
+		inEtcPVE := strings.HasPrefix(absolute+"/", pve.DefaultFilesRoot+"/")
+		return inEtcPVE || absolute == AuthorizedKeys || absolute == CephConfigFile
 	})
 }
 
@@ -69,11 +81,14 @@ func MissingInCluster(err error) bool {
 	if !ok {
 		return false
 	}
+
+	// The error output of the command itself is between the last two marks.
 	parts := strings.Split(failed.Stderr, MountedMark)
 	if len(parts) < 2 {
 		return false
 	}
 	text := parts[len(parts)-2]
+
 	for line := range strings.Lines(text) {
 		if strings.TrimSpace(line) != "" && !strings.Contains(line, noSuchFile) {
 			return false

@@ -95,12 +95,15 @@ func asAPIError(method, path string, err error) error {
 	if !ok {
 		return err
 	}
-	e := &pve.Error{Kind: pve.Server, Status: 500, Method: method, Path: path, Text: strings.TrimSpace(ce.Stderr)}
+
+	e := &pve.Error{Kind: pve.Server, Status: http.StatusInternalServerError, Method: method, Path: path, Text: strings.TrimSpace(ce.Stderr)}
 	switch {
 	case missingProperty.MatchString(e.Text):
-		e.Kind, e.Status = pve.Client4xx, 400
+		e.Kind = pve.Client4xx
+		e.Status = http.StatusBadRequest
 	case noSuchMethod.MatchString(e.Text):
-		e.Kind, e.Status = pve.NotImplemented, 501
+		e.Kind = pve.NotImplemented
+		e.Status = http.StatusNotImplemented
 	case strings.Contains(e.Text, "no quorum"):
 		e.Kind = pve.NoQuorum
 	}

@@ -74,7 +74,14 @@ func (f *Fleet) newShell(h Host) Shell {
 	if len(f.cfg.SSH.Command) > 0 {
 		return &externalShell{cfg: f.cfg.SSH, host: h}
 	}
-	return &sshShell{f: f, name: h.Name, host: h, sessions: make(chan struct{}, sshSessions), every: sshKeepAlive, silence: sshSilence}
+	return &sshShell{
+		f:        f,
+		name:     h.Name,
+		host:     h,
+		sessions: make(chan struct{}, sshSessions),
+		every:    sshKeepAlive,
+		silence:  sshSilence,
+	}
 }
 
 // Dial connects to a TCP address from a node, through the SSH connection.
@@ -105,7 +112,9 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 	}
 
 	var stdout, stderr bytes.Buffer
-	session.Stdout, session.Stderr, session.Stdin = &stdout, &stderr, bytes.NewReader(c.Stdin)
+	session.Stdin = bytes.NewReader(c.Stdin)
+	session.Stdout = &stdout
+	session.Stderr = &stderr
 	done := make(chan error, 1)
 	go func() { done <- session.Run(commandLine(c)) }()
 
@@ -116,7 +125,7 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 		_ = session.Close()
 		select {
 		case <-done:
-		case <-time.After(sshKill):
+		case <-time.After(sshKill): // the server does not react, so only closing the connection ends session.Run
 			s.drop(client, nil)
 			<-done
 		}
@@ -145,7 +154,7 @@ func commandLine(c Command) string {
 
 func result(node string, c Command, stdout, stderr string, code int) (Output, error) {
 	before, after, ran := strings.Cut(stdout, outputMark+"\n")
-	out := Output{after, stderr}
+	out := Output{Stdout: after, Stderr: stderr}
 	switch {
 	case !ran:
 		text := strings.Join(strings.Fields(before+" "+stderr), " ")
@@ -173,8 +182,9 @@ func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *s
 			return err
 		})
 
+		contextEnded := !stop()
 		switch {
-		case !stop():
+		case contextEnded:
 			return nil, nil, &LostError{s.name, "open an SSH session", ctx.Err()}
 		case err == nil:
 			return session, client, nil
@@ -199,6 +209,7 @@ func (s *sshShell) keepAlive(client *ssh.Client) {
 			return
 		case <-time.After(s.every):
 		}
+
 		late := time.AfterFunc(s.silence, func() {
 			s.drop(client, fmt.Errorf("no answer for %s: the node hangs, or its network has failed", s.silence))
 		})
@@ -209,11 +220,12 @@ func (s *sshShell) keepAlive(client *ssh.Client) {
 
 func (s *sshShell) open(ctx context.Context) (*ssh.Client, error) {
 	s.f.unknownHosts.Do(func() {
-		s.f.meetUnknownHosts(ctx, func(s *sshShell, confirm func(HostKey) error) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			if _, err := s.connect(ctx, confirm); Passing(err) && s.host.HostKey != "" {
-				s.until = time.Time{} // confirmed, but the server did not wait so long
+		s.f.meetUnknownHosts(ctx, func(other *sshShell, confirm func(HostKey) error) {
+			other.mu.Lock()
+			defer other.mu.Unlock()
+			if _, err := other.connect(ctx, confirm); Passing(err) && other.host.HostKey != "" {
+				// The user has confirmed the key, but the server has closed the connection meanwhile. Connect again without a pause.
+				other.until = time.Time{}
 			}
 		})
 	})
@@ -241,12 +253,16 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 			if s.keyRefused(err) {
 				s.pause = sshRefusedPause
 			}
-			s.failed, s.until = err, s.f.cfg.Now().Add(s.pause)
+			s.failed = err
+			s.until = s.f.cfg.Now().Add(s.pause)
 		}
 		return nil, err
 	}
 
-	s.client, s.dropped, s.failed, s.pause = client, nil, nil, 0
+	s.client = client
+	s.dropped = nil
+	s.failed = nil
+	s.pause = 0
 	go s.keepAlive(client)
 	return client, nil
 }
@@ -266,7 +282,8 @@ func (s *sshShell) resolve(ctx context.Context) error {
 	if err != nil {
 		return &LoginError{s.name, s.host.SSH, err}
 	}
-	s.options, s.host.SSH = o, o.address()
+	s.options = o
+	s.host.SSH = o.address()
 	return nil
 }
 
@@ -295,18 +312,30 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	if err := s.resolve(ctx); err != nil {
 		return nil, err
 	}
+	cfg := s.f.cfg.SSH
+	addr := s.host.SSH
 
-	cfg, addr := s.f.cfg.SSH, s.host.SSH
-	var limit *time.Timer
-	byPerson := func() func() { // stops the time limit while a person reads or types
-		limit.Stop()
-		return func() { limit.Reset(sshDial) }
+	// The handshake has a time limit. It must not run while the user checks a host key or types a password.
+	var handshakeTimer *time.Timer
+	pauseTimer := func() (restart func()) {
+		handshakeTimer.Stop()
+		return func() { handshakeTimer.Reset(sshDial) }
 	}
 	if ask := cfg.Ask; ask != nil {
 		cfg.Ask = func(question string) (string, error) {
-			defer byPerson()()
+			restart := pauseTimer()
+			defer restart()
 			return ask(question)
 		}
+	}
+	confirmAndRemember := func(key HostKey) error {
+		restart := pauseTimer()
+		defer restart()
+		err := confirm(key)
+		if err == nil {
+			s.host.HostKey = key.Fingerprint // the next connection does not ask again
+		}
+		return err
 	}
 
 	auth, closeAgent, err := cfg.auth(s.options)
@@ -319,45 +348,48 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	if err != nil {
 		return nil, &LostError{s.name, "connect over SSH to " + addr, withoutAddress(err)}
 	}
-	// NewClientConn has no context.
+	// NewClientConn takes no context. Closing the connection is the only way to end it.
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	limit = time.AfterFunc(sshDial, func() { _ = conn.Close() })
-	defer limit.Stop()
+	handshakeTimer = time.AfterFunc(sshDial, func() { _ = conn.Close() })
+	defer handshakeTimer.Stop()
 
 	known := readKnownKeys(cfg.KnownHosts, s.host, s.options.first("hostkeyalias"))
 	var untrusted error
 	c, channels, requests, err := ssh.NewClientConn(conn, addr, &ssh.ClientConfig{
-		User: cfg.User, Auth: auth, HostKeyAlgorithms: known.algorithms(),
+		User:              cfg.User,
+		Auth:              auth,
+		HostKeyAlgorithms: known.algorithms(),
 		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
-			untrusted = known.verify(key, func(key HostKey) error {
-				defer byPerson()()
-				err := confirm(key)
-				if err == nil {
-					s.host.HostKey = key.Fingerprint // for the next connection
-				}
-				return err
-			})
+			untrusted = known.verify(key, confirmAndRemember)
 			return untrusted
 		},
 	})
-	if !stop() && err == nil {
+	if contextEnded := !stop(); contextEnded && err == nil {
 		err = ctx.Err()
 	}
-
-	switch {
-	case err == nil:
+	if err == nil {
 		return ssh.NewClient(c, channels, requests), nil
-	case untrusted != nil:
-		err = untrusted
-	case strings.Contains(err.Error(), "unable to authenticate"), strings.Contains(err.Error(), "Too many authentication failures"): // x/crypto has no type for it
-		err = &LoginError{s.name, addr, err}
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		err = &LostError{s.name, "log in over SSH to " + addr, fmt.Errorf("%w: the server closed the connection immediately; after failed logins, OpenSSH refuses this machine for up to 10 minutes", err)}
-	default:
-		err = &LostError{s.name, "log in over SSH to " + addr, err}
 	}
+
 	_ = conn.Close()
-	return nil, err
+	if untrusted != nil {
+		return nil, untrusted
+	}
+	return nil, handshakeError(s.name, addr, err)
+}
+
+// handshakeError converts the error of an SSH handshake to a *LoginError if the server has refused the login, and to a *LostError
+// otherwise. x/crypto has no error type for a refused login, so the text decides.
+func handshakeError(node, addr string, err error) error {
+	text := err.Error()
+	if strings.Contains(text, "unable to authenticate") || strings.Contains(text, "Too many authentication failures") {
+		return &LoginError{node, addr, err}
+	}
+
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		err = fmt.Errorf("%w: the server closed the connection immediately; after failed logins, OpenSSH refuses this machine for up to 10 minutes", err)
+	}
+	return &LostError{node, "log in over SSH to " + addr, err}
 }
 
 // connection connects to the port of the SSH server, through the jump host if there is one.
@@ -373,7 +405,8 @@ func (s *sshShell) drop(c *ssh.Client, why error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.client == c {
-		s.client, s.dropped = nil, why
+		s.client = nil
+		s.dropped = why
 	}
 	_ = c.Close()
 	if s.dropped != nil {

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -35,17 +36,8 @@ func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) 
 
 	text := ""
 	if len(c.Client) > 0 {
-		if text, err = c.printOptions(ctx, host, port); err != nil {
+		if text, err = c.printNodeOptions(ctx, h.Name, host, port); err != nil {
 			return nil, err
-		}
-		if h.Name != host && port == "" {
-			general, err := c.printOptions(ctx, "quorate.invalid", port)
-			if err == nil && general == text {
-				text, err = c.printOptions(ctx, h.Name, port)
-			}
-			if err != nil {
-				return nil, err
-			}
 		}
 	}
 
@@ -63,11 +55,31 @@ func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) 
 	return o, nil
 }
 
+// printNodeOptions returns the output of ssh -G for a node. ssh_config(5) can have a section for the address of the node or for
+// its name. The section for the name is used only if the address has none, and no port is given.
+func (c SSHConfig) printNodeOptions(ctx context.Context, name, address, port string) (string, error) {
+	forAddress, err := c.printOptions(ctx, address, port)
+	if err != nil || name == address || port != "" {
+		return forAddress, err
+	}
+
+	// The address has no section if it gets the same options as a host that does not exist.
+	forAnyHost, err := c.printOptions(ctx, "quorate.invalid", port)
+	if err != nil {
+		return "", err
+	}
+	if forAddress != forAnyHost {
+		return forAddress, nil
+	}
+	return c.printOptions(ctx, name, port)
+}
+
 // printOptions runs ssh -G. Its output contains no host name if that is the given one.
 func (c SSHConfig) printOptions(ctx context.Context, host, port string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, sshDial)
 	defer cancel()
-	args := append(append([]string{}, c.Client[1:]...), "-G", "-T", "-l", c.User)
+
+	args := slices.Concat(c.Client[1:], []string{"-G", "-T", "-l", c.User})
 	if port != "" {
 		args = append(args, "-p", port)
 	}
@@ -79,6 +91,7 @@ func (c SSHConfig) printOptions(ctx context.Context, host, port string) (string,
 	if err != nil {
 		return "", fmt.Errorf("read the SSH configuration for %s: %w: %s", host, err, strings.TrimSpace(stderr.String()))
 	}
+
 	given := regexp.MustCompile(`(?m)^(host|hostname) ` + regexp.QuoteMeta(host) + `\n`)
 	return given.ReplaceAllLiteralString(string(out), ""), nil
 }
@@ -89,9 +102,12 @@ func (o sshOptions) address() string { return net.JoinHostPort(o.first("hostname
 // proxy returns the command of ProxyJump or ProxyCommand that connects to the node, nil for a direct connection.
 func (o sshOptions) proxy(c SSHConfig) []string {
 	if jumps := o.first("proxyjump"); jumps != "" {
-		command, last := append([]string{}, c.Client...), jumps
+		// ssh logs in to the last jump host, through the earlier ones (-J), and forwards its stdin and stdout to the node (-W).
+		command := slices.Clone(c.Client)
+		last := jumps
 		if i := strings.LastIndexByte(jumps, ','); i >= 0 {
-			command, last = append(command, "-J", jumps[:i]), jumps[i+1:]
+			command = append(command, "-J", jumps[:i])
+			last = jumps[i+1:]
 		}
 		return append(command, "-W", o.address(), "ssh://"+strings.TrimPrefix(last, "ssh://"))
 	}
@@ -104,8 +120,9 @@ func (o sshOptions) proxy(c SSHConfig) []string {
 
 func (o sshOptions) files(name string) (paths []string) {
 	home, _ := os.UserHomeDir()
+	tokens := strings.NewReplacer("%d", home, "%h", o.first("hostname"), "%r", o.first("user"), "%%", "%")
 	for _, path := range o[name] {
-		path = strings.NewReplacer("%d", home, "%h", o.first("hostname"), "%r", o.first("user"), "%%", "%").Replace(strings.Trim(path, `"`))
+		path = tokens.Replace(strings.Trim(path, `"`))
 		if rest, ok := strings.CutPrefix(path, "~/"); ok {
 			path = filepath.Join(home, rest)
 		}
@@ -140,16 +157,20 @@ func dialProxy(command []string) (net.Conn, error) {
 		return nil, err
 	}
 
-	here, there := os.NewFile(uintptr(fds[0]), "here"), os.NewFile(uintptr(fds[1]), "there")
-	defer here.Close()
-	defer there.Close()
-	conn, err := net.FileConn(here)
+	// FileConn and the proxy each get a copy of their end, so both files can be closed.
+	ourEnd := os.NewFile(uintptr(fds[0]), "here")
+	proxyEnd := os.NewFile(uintptr(fds[1]), "there")
+	defer ourEnd.Close()
+	defer proxyEnd.Close()
+	conn, err := net.FileConn(ourEnd)
 	if err != nil {
 		return nil, err
 	}
 
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = there, there, os.Stderr
+	cmd.Stdin = proxyEnd
+	cmd.Stdout = proxyEnd
+	cmd.Stderr = os.Stderr
 	if err := cmd.Start(); err != nil {
 		_ = conn.Close()
 		return nil, err

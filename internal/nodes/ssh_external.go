@@ -27,13 +27,18 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 	} else { // the client chooses the port
 		host = s.host.SSH
 	}
-	args = append(args, "-o", "BatchMode=yes", "-o", fmt.Sprintf("ServerAliveInterval=%d", int(sshKeepAlive.Seconds())),
-		"-o", fmt.Sprintf("ServerAliveCountMax=%d", int(sshSilence/sshKeepAlive)), s.cfg.User+"@"+host, "--", commandLine(c))
+	args = append(args,
+		"-o", "BatchMode=yes",
+		"-o", fmt.Sprintf("ServerAliveInterval=%d", int(sshKeepAlive.Seconds())),
+		"-o", fmt.Sprintf("ServerAliveCountMax=%d", int(sshSilence/sshKeepAlive)),
+		s.cfg.User+"@"+host, "--", commandLine(c))
 
 	cmd := exec.CommandContext(ctx, s.cfg.Command[0], args...)
 	cmd.WaitDelay = sshKill
 	var stdout, stderr bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), &stdout, &stderr
+	cmd.Stdin = bytes.NewReader(c.Stdin)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	err = cmd.Run()
 
 	var exit *exec.ExitError
@@ -44,7 +49,7 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 		return result(s.host.Name, c, stdout.String(), stderr.String(), exit.ExitCode())
 	case ctx.Err() != nil:
 		err = ctx.Err()
-	case errors.As(err, &exit):
+	case errors.As(err, &exit): // the connection has failed, and ssh prints the reason in its first line
 		first, _, _ := strings.Cut(stderr.String(), "\n")
 		err = errors.New(strings.TrimSpace(first))
 	}

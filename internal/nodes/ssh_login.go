@@ -21,71 +21,76 @@ const maxKeys = 5
 
 // auth returns the ways to log in, and a function that closes the connection to the agent.
 func (c SSHConfig) auth(o sshOptions) ([]ssh.AuthMethod, func(), error) {
-	held, closeAgent := c.agentKeys(o)
-	signers, keyErr := c.fileKeys(o, held)
-	if keyErr != nil && len(c.Key) > 0 {
+	inAgent, closeAgent := c.agentKeys(o)
+	signers, keyErr := c.fileKeys(o, inAgent)
+	if keyErr != nil && len(c.Key) > 0 { // the key of the cluster file must be usable; other key files are optional
 		closeAgent()
 		return nil, nil, keyErr
 	}
 
 	if o.first("identitiesonly") != "yes" {
-		for _, s := range held {
+		for _, s := range inAgent {
 			if !slices.ContainsFunc(signers, samePublicKey(s.PublicKey())) {
 				signers = append(signers, s)
 			}
 		}
 	}
 
-	var out []ssh.AuthMethod
+	var methods []ssh.AuthMethod
 	if len(signers) > 0 {
-		out = append(out, ssh.PublicKeys(signers[:min(len(signers), maxKeys)]...))
+		methods = append(methods, ssh.PublicKeys(signers[:min(len(signers), maxKeys)]...))
 	}
 	if c.Password != "" || c.Ask != nil {
-		password := func() (string, error) {
-			if c.Password != "" {
-				return c.Password, nil
-			}
-			return c.Ask(PasswordQuestion(c.User))
-		}
-
-		// Servers with PAM ask questions instead, also for a second factor.
-		answer := func(_, _ string, questions []string, _ []bool) (answers []string, err error) {
-			for _, q := range questions {
-				a := ""
-				switch {
-				case strings.Contains(strings.ToLower(q), "password") && !strings.Contains(strings.ToLower(q), "one-time"):
-					a, err = password()
-				case c.Ask == nil:
-					err = fmt.Errorf("the server asks %q", strings.TrimSpace(q))
-				default:
-					a, err = c.Ask(strings.Trim(q, ": "))
-				}
-				if err != nil {
-					return nil, err
-				}
-				answers = append(answers, a)
-			}
-			return answers, nil
-		}
-		out = append(out, ssh.PasswordCallback(password), ssh.KeyboardInteractive(answer))
+		methods = append(methods, ssh.PasswordCallback(c.loginPassword), ssh.KeyboardInteractive(c.answerQuestions))
 	}
 
-	if len(out) == 0 {
+	if len(methods) == 0 {
 		closeAgent()
 		return nil, nil, cmp.Or(keyErr, errors.New("no key in the ssh-agent, no key file and no password"))
 	}
-	return out, closeAgent, nil
+	return methods, closeAgent, nil
+}
+
+// loginPassword returns the configured password. If there is none, it asks the user.
+func (c SSHConfig) loginPassword() (string, error) {
+	if c.Password != "" {
+		return c.Password, nil
+	}
+	return c.Ask(PasswordQuestion(c.User))
+}
+
+// answerQuestions answers a keyboard-interactive login. A server with PAM asks for the password in this way, and for a second factor.
+func (c SSHConfig) answerQuestions(_, _ string, questions []string, _ []bool) (answers []string, err error) {
+	for _, question := range questions {
+		lower := strings.ToLower(question)
+		var reply string
+		switch {
+		case strings.Contains(lower, "password") && !strings.Contains(lower, "one-time"):
+			reply, err = c.loginPassword()
+		case c.Ask == nil:
+			err = fmt.Errorf("the server asks %q", strings.TrimSpace(question))
+		default:
+			reply, err = c.Ask(strings.Trim(question, ": "))
+		}
+		if err != nil {
+			return nil, err
+		}
+		answers = append(answers, reply)
+	}
+	return answers, nil
 }
 
 // agentKeys returns the keys of the agent. There may be another way to log in, so it returns no error.
 func (c SSHConfig) agentKeys(o sshOptions) ([]ssh.Signer, func()) {
 	socket := c.AgentSock
-	if own := o.files("identityagent"); socket != "" && len(own) > 0 && own[0] != "SSH_AUTH_SOCK" {
-		socket = os.ExpandEnv(own[0])
+	// The option IdentityAgent can name another socket than SSH_AUTH_SOCK, or turn the agent off with "none".
+	if configured := o.files("identityagent"); socket != "" && len(configured) > 0 && configured[0] != "SSH_AUTH_SOCK" {
+		socket = os.ExpandEnv(configured[0])
 	}
 	if socket == "" || slices.Contains(o["identityagent"], "none") {
 		return nil, func() {}
 	}
+
 	conn, err := net.Dial("unix", socket)
 	if err != nil {
 		return nil, func() {}
@@ -96,7 +101,7 @@ func (c SSHConfig) agentKeys(o sshOptions) ([]ssh.Signer, func()) {
 
 // fileKeys returns the key of the cluster file, or those of IdentityFile in ssh_config(5). held are the keys of the agent. Beside
 // an error, there may be keys that can be used.
-func (c SSHConfig) fileKeys(o sshOptions, held []ssh.Signer) (all []ssh.Signer, err error) {
+func (c SSHConfig) fileKeys(o sshOptions, inAgent []ssh.Signer) (all []ssh.Signer, err error) {
 	if len(c.Key) > 0 {
 		k, err := c.parseKey("the private key", c.Key, nil)
 		return []ssh.Signer{k}, err
@@ -110,8 +115,8 @@ func (c SSHConfig) fileKeys(o sshOptions, held []ssh.Signer) (all []ssh.Signer, 
 		}
 		pub, _, _, _, _ := ssh.ParseAuthorizedKey(public)
 
-		if i := slices.IndexFunc(held, samePublicKey(pub)); i >= 0 {
-			all = append(all, held[i])
+		if i := slices.IndexFunc(inAgent, samePublicKey(pub)); i >= 0 {
+			all = append(all, inAgent[i])
 		} else if text != nil {
 			k, kerr := c.parseKey(path, text, pub)
 			if kerr != nil {
@@ -151,7 +156,7 @@ func (c SSHConfig) parseKey(name string, pem []byte, public ssh.PublicKey) (s ss
 		return nil, fmt.Errorf("%s has a passphrase: load the key into ssh-agent, or set spec.access.ssh.keyPassphrase", name)
 	}
 
-	return &lockedKey{public: public, open: sync.OnceValues(func() (ssh.AlgorithmSigner, error) {
+	unlock := func() (ssh.AlgorithmSigner, error) {
 		passphrase, err := c.Ask("passphrase of " + name)
 		if err != nil {
 			return nil, err
@@ -161,7 +166,8 @@ func (c SSHConfig) parseKey(name string, pem []byte, public ssh.PublicKey) (s ss
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		return s.(ssh.AlgorithmSigner), nil // all private keys of the package are
-	})}, nil
+	}
+	return &lockedKey{public: public, open: sync.OnceValues(unlock)}, nil
 }
 
 // A lockedKey is a private key whose passphrase is not known yet.

@@ -38,10 +38,16 @@ func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 		return nil
 	}
 
-	for _, part := range []struct {
+	parts := []struct {
 		name cluster.Part
 		read func(context.Context, *cluster.State) error
-	}{{cluster.PartHA, r.readHA}, {cluster.PartNodes, r.readResources}, {cluster.PartVotes, setVotes}, {cluster.PartCeph, r.ReadCeph}} {
+	}{
+		{cluster.PartHA, r.readHA},
+		{cluster.PartNodes, r.readResources},
+		{cluster.PartVotes, setVotes},
+		{cluster.PartCeph, r.ReadCeph},
+	}
+	for _, part := range parts {
 		ctx, cancel := context.WithTimeout(ctx, r.Limit)
 		err := part.read(ctx, &s)
 		cancel()
@@ -175,9 +181,20 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 		return nil, err
 	}
 
-	v := &cluster.Ceph{Node: node, Health: status.Health.Status, Monitors: status.Monitors(), Quorum: status.Quorum, PGs: status.PGMap.Num, Needed: map[string]bool{}}
+	v := &cluster.Ceph{
+		Node:     node,
+		Health:   status.Health.Status,
+		Monitors: status.Monitors(),
+		Quorum:   status.Quorum,
+		PGs:      status.PGMap.Num,
+		Needed:   map[string]bool{},
+	}
 	v.SetOSDs(osds)
-	v.Num, v.Up, v.In = status.OSDMap.Num, status.OSDMap.Up, status.OSDMap.In // as ceph status reports them
+
+	// The numbers of OSDs are those that `ceph status` reports, not those of the list.
+	v.Num = status.OSDMap.Num
+	v.Up = status.OSDMap.Up
+	v.In = status.OSDMap.In
 	v.Unclean, v.States = status.Dirty()
 	for _, g := range status.PGMap.States {
 		v.CountPGs(g.Name, g.Count)
@@ -186,8 +203,13 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 	v.RecoveryRate = status.PGMap.RecoveryRate.Or(0)
 
 	for _, code := range slices.Sorted(maps.Keys(status.Health.Checks)) {
-		k := status.Health.Checks[code]
-		v.Checks = append(v.Checks, cluster.Check{Code: code, Message: k.Summary.Message, Muted: k.Muted.V, Error: k.Severity == "HEALTH_ERR"})
+		check := status.Health.Checks[code]
+		v.Checks = append(v.Checks, cluster.Check{
+			Code:    code,
+			Message: check.Summary.Message,
+			Muted:   check.Muted.V,
+			Error:   check.Severity == "HEALTH_ERR",
+		})
 	}
 	for _, m := range mons {
 		if slices.Contains(status.Quorum, m.Name) {

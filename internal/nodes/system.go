@@ -141,13 +141,18 @@ func skew(ctx context.Context, s Shell, now func() time.Time) (Known[time.Durati
 	}
 	before := now()
 	theirs := answer(ctx, s, unixTime, Query("date", "+%s.%N"))
-	half := now().Sub(before) / 2
-	return known(theirs.Or(time.Time{}).Sub(before.Add(half)), theirs.Err()), half
+
+	// Assume that the node has read its clock in the middle of the round trip. That is wrong by at most half of the round trip.
+	maxError := now().Sub(before) / 2
+	ours := before.Add(maxError)
+	ahead := theirs.Or(time.Time{}).Sub(ours)
+	return known(ahead, theirs.Err()), maxError
 }
 
 func unixTime(s string) (time.Time, error) {
 	seconds, err := strconv.ParseFloat(strings.TrimSpace(s), 64)
-	if err != nil || !(seconds >= 0) || seconds > 1e10 {
+	isPlausible := seconds >= 0 && seconds <= 1e10 // until the year 2286; false for NaN
+	if err != nil || !isPlausible {
 		return time.Time{}, fmt.Errorf("%.40q is not a time", s)
 	}
 	return time.UnixMicro(int64(seconds * 1e6)), nil
@@ -203,18 +208,25 @@ func smallPings(ctx context.Context, s Shell, to netip.Addr, count int) Known[Pi
 func mtuPasses(ctx context.Context, s Shell, p Probe) Known[bool] {
 	headers := 28 // IPv4 and ICMP
 	if p.Addr.Is6() {
-		headers = 48
+		headers = 48 // IPv6 and ICMPv6
 	}
+
+	// "-M do" forbids fragmentation.
 	large := ping(ctx, s, p.Addr.String(), "-M", "do", "-s", strconv.Itoa(p.MTU-headers), "-c", "2")
-	if pings, ok := large.Get(); !ok || len(pings.RTT) > 0 {
-		return known(ok, large.Err())
+	pings, ok := large.Get()
+	if !ok {
+		return Unknown[bool](large.Err())
+	}
+	if len(pings.RTT) > 0 {
+		return Is(true)
 	}
 	return known(false, smallPings(ctx, s, p.Addr, 2).Err())
 }
 
 // ping runs ping(8). It exits with 1 if packets were lost, so the output decides.
 func ping(ctx context.Context, s Shell, to string, args ...string) Known[Pings] {
-	out, err := s.Run(ctx, Query(slices.Concat([]string{"ping", "-n"}, args, []string{"-i", pingInterval, "-W", "1", to})...))
+	argv := slices.Concat([]string{"ping", "-n"}, args, []string{"-i", pingInterval, "-W", "1", to})
+	out, err := s.Run(ctx, Query(argv...))
 	pings, incomplete := ParsePings(out.Stdout)
 	if incomplete != nil {
 		return Unknown[Pings](cmp.Or(err, incomplete))
@@ -224,9 +236,10 @@ func ping(ctx context.Context, s Shell, to string, args ...string) Known[Pings] 
 
 // closed connects to ports with bash, which each node has.
 func closed(ctx context.Context, s Shell, p Probe) Known[[]int] {
+	const connect = `if timeout 3 bash -c '</dev/tcp/$0/$1' "$0" "$1" 2>/dev/null; then echo yes; else echo no; fi`
 	ports := []int{}
 	for _, port := range p.Ports {
-		open := answer(ctx, s, yes, Query("bash", "-c", `if timeout 3 bash -c '</dev/tcp/$0/$1' "$0" "$1" 2>/dev/null; then echo yes; else echo no; fi`, p.Addr.String(), strconv.Itoa(port)))
+		open := answer(ctx, s, yes, Query("bash", "-c", connect, p.Addr.String(), strconv.Itoa(port)))
 		if err := open.Err(); err != nil {
 			return Unknown[[]int](err)
 		}
@@ -257,7 +270,8 @@ func ParsePings(out string) (p Pings, err error) {
 	p.Sent, err = strconv.Atoi(sent[1])
 	for _, found := range pingTime.FindAllStringSubmatch(out, -1) {
 		rtt, perr := time.ParseDuration(found[1] + "ms")
-		p.RTT, err = append(p.RTT, rtt), cmp.Or(err, perr)
+		p.RTT = append(p.RTT, rtt)
+		err = cmp.Or(err, perr)
 	}
 	return p, err
 }
@@ -267,7 +281,9 @@ func (p Pings) P99() time.Duration {
 	if len(p.RTT) == 0 {
 		return 0
 	}
-	return slices.Sorted(slices.Values(p.RTT))[len(p.RTT)-1-len(p.RTT)/100]
+	sorted := slices.Sorted(slices.Values(p.RTT))
+	slowestPercent := len(sorted) / 100
+	return sorted[len(sorted)-1-slowestPercent]
 }
 
 // Lost returns the number of pings without a reply.

@@ -63,7 +63,7 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 
 		if _, seen := index[s.UUID]; !seen {
 			index[s.UUID] = len(all)
-			open := len(s.Attributes) > 5 && s.Attributes[5] == 'o'
+			open := len(s.Attributes) > 5 && s.Attributes[5] == 'o' // the sixth character of lv_attr, see lvs(8)
 			all = append(all, OSDVolume{OSD: id, UUID: tags["ceph.osd_fsid"], Kind: tags["ceph.type"], Open: open})
 		}
 

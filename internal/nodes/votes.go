@@ -34,6 +34,7 @@ func readVotes(ctx context.Context, set Set, m pve.Members) (pve.Votes, error) {
 	if m.Name == "" {
 		return pve.EstimateVotes(ctx, api, m)
 	}
+
 	status, settings, cause := readCorosync(ctx, WithTimeout(set.Shell(m.Node), corosyncLimit))
 	if cause != nil {
 		v, err := pve.EstimateVotes(ctx, api, m)
@@ -42,6 +43,7 @@ func readVotes(ctx context.Context, set Set, m pve.Members) (pve.Votes, error) {
 		}
 		return v, err
 	}
+
 	ring, err := pve.ReadRing(ctx, api)
 	v := status.Votes(settings, ring, func(node string) bool {
 		_, online := m.Has(node)
