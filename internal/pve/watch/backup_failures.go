@@ -30,8 +30,8 @@ func (f *backupFailure) followClock(now time.Time) {
 
 func (f backupFailure) isAhead() bool { return !f.AheadAt.IsZero() }
 
-// inPast returns the failure without times in the future, which no later backup would end.
-func (f backupFailure) inPast() backupFailure {
+// withTimesInPast returns the failure without times in the future, which no later backup would end.
+func (f backupFailure) withTimesInPast() backupFailure {
 	if f.isAhead() {
 		f.Start = f.AheadAt
 		f.End = f.AheadAt
@@ -40,9 +40,9 @@ func (f backupFailure) inPast() backupFailure {
 	return f
 }
 
-// unscheduledFor is the time for which a failure counts if no job will repeat the backup, such as one that was started by hand and
+// unscheduledRetention is the time for which a failure counts if no job will repeat the backup, such as one that was started by hand and
 // cancelled. It includes the next run of a daily script.
-const unscheduledFor = 26 * time.Hour
+const unscheduledRetention = 26 * time.Hour
 
 // failuresOf returns at least one failure for a failed task. If its guests are not known, it returns all that it can have had.
 func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFailure) {
@@ -124,10 +124,10 @@ func (f backupFailure) isObsolete(s BackupSetup, replaced map[string]time.Time, 
 	return !s.isScheduled(f.VMID, f.Storage) && f.isOld(now)
 }
 
-func (f backupFailure) isOld(now time.Time) bool { return now.Sub(f.Noticed) > unscheduledFor }
+func (f backupFailure) isOld(now time.Time) bool { return now.Sub(f.Noticed) > unscheduledRetention }
 
-// isMadeBy reports whether one of the tasks has made the backup after a time. If a job needs it on its storage, no other one counts.
-func (f backupFailure) isMadeBy(runs []BackupRun, after time.Time, s BackupSetup) bool {
+// isResolvedBy reports whether one of the tasks has made the backup after a time. If a job needs it on its storage, no other one counts.
+func (f backupFailure) isResolvedBy(runs []BackupRun, after time.Time, s BackupSetup) bool {
 	for _, r := range runs {
 		// Tasks have times in whole seconds. If both tasks have ended in the same second, their starts decide which is the later one.
 		isLater := savedAt(r.Task).After(after)

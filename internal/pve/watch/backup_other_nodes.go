@@ -13,14 +13,14 @@ import (
 
 // otherNodes reads the backup tasks of other nodes from the API. Only its own node has the log of a task.
 type otherNodes struct {
-	api    pve.API              // nil without a token
-	isRead map[string]bool      // nodes that have had no unsaved guest since their last read
-	runs   map[string]BackupRun // by UPID
+	api      pve.API              // nil without a token
+	upToDate map[string]bool      // nodes that have had no unsaved guest since their last read
+	runs     map[string]BackupRun // by UPID
 }
 
 // reset makes the next read include all nodes: a guest can have left and come back while this node was off.
 func (o *otherNodes) reset() {
-	o.isRead = map[string]bool{}
+	o.upToDate = map[string]bool{}
 	o.runs = map[string]BackupRun{}
 }
 
@@ -30,15 +30,15 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 		return nil, nil
 	}
 
-	oldest := slices.MinFunc(failures, func(a, b backupFailure) int { return a.inPast().Start.Compare(b.inPast().Start) })
-	since := oldest.inPast().Start
+	oldest := slices.MinFunc(failures, func(a, b backupFailure) int { return a.withTimesInPast().Start.Compare(b.withTimesInPast().Start) })
+	since := oldest.withTimesInPast().Start
 	var errs []error
 	for _, n := range s.Members.Nodes {
 		hasGuest := slices.ContainsFunc(failures, func(f backupFailure) bool { return s.Guests[f.VMID].Node == n.Name })
 		if hasGuest { // a node with a guest of an open failure can save it at any time, so it is read in each round
-			delete(o.isRead, n.Name)
+			delete(o.upToDate, n.Name)
 		}
-		if n.Name == s.Members.Node || !n.Online.V || o.isRead[n.Name] {
+		if n.Name == s.Members.Node || !n.Online.V || o.upToDate[n.Name] {
 			continue
 		}
 
@@ -46,14 +46,14 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 		if err != nil {
 			errs = append(errs, fmt.Errorf("read the backup tasks of node %s: %w", n.Name, err))
 		}
-		o.isRead[n.Name] = complete && !hasGuest
+		o.upToDate[n.Name] = complete && !hasGuest
 	}
 	return slices.Collect(maps.Values(o.runs)), errors.Join(errs...)
 }
 
 // readNode reads each log once. complete is false while a task runs.
 func (o *otherNodes) readNode(ctx context.Context, node string, since time.Time) (complete bool, errs error) {
-	ctx, cancel := context.WithTimeout(ctx, backupReadTime)
+	ctx, cancel := context.WithTimeout(ctx, backupReadTimeout)
 	defer cancel()
 
 	query := fmt.Sprintf("tasks?typefilter=vzdump&source=all&limit=1000&since=%d", since.Unix())

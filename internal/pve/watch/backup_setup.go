@@ -38,7 +38,7 @@ func ReadBackupSetup(etcPVE fs.FS, now time.Time) (s BackupSetup, err error) {
 	if err != nil {
 		return s, err
 	}
-	planned, _ := plan(jobs, now) // ScheduleWatch reports a wrong schedule
+	planned, _ := planJobs(jobs, now) // ScheduleWatch reports a wrong schedule
 	for _, j := range planned {
 		s.Jobs = append(s.Jobs, ScheduledBackup{Schedule: j.schedule, Storage: j.storage, Guests: s.selectedBy(j.backupJob)})
 	}
@@ -79,8 +79,8 @@ func (s BackupSetup) isScheduled(vmid int, storage string) bool {
 	return slices.ContainsFunc(s.Jobs, func(j ScheduledBackup) bool { return j.uses(storage) && slices.Contains(j.Guests, vmid) })
 }
 
-// jobStartsWithin is the time from the schedule of a job to its task. pvescheduler looks once a minute.
-const jobStartsWithin = 2 * time.Minute
+// maxJobStartDelay is the time from the schedule of a job to its task. pvescheduler looks once a minute.
+const maxJobStartDelay = 2 * time.Minute
 
 // jobsOf returns the jobs that can have started a task. scheduled is true if they were due at its start.
 func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledBackup, scheduled bool) {
@@ -91,7 +91,7 @@ func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledB
 			continue
 		}
 		jobs = append(jobs, j)
-		if at, found := event.Last(r.Task.Start.In(zone)); found && r.Task.Start.Sub(at) < jobStartsWithin {
+		if at, found := event.Last(r.Task.Start.In(zone)); found && r.Task.Start.Sub(at) < maxJobStartDelay {
 			due = append(due, j)
 		}
 	}

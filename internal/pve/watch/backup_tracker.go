@@ -16,12 +16,12 @@ const (
 	backupMemoryVersion = 1
 	// firstLookBack limits the failures that count at the first start. Jobs and guests can have changed since older ones.
 	firstLookBack = 24 * time.Hour
-	// longestLookBack is the same after a time in which the exporter did not run.
-	longestLookBack = 30 * 24 * time.Hour
-	// recheckEvery is the interval at which guests, jobs and other nodes are read while a failure is open.
-	recheckEvery = time.Minute
-	// backupReadTime limits the read of one source.
-	backupReadTime = 15 * time.Second
+	// maxLookBack is the same after a time in which the exporter did not run.
+	maxLookBack = 30 * 24 * time.Hour
+	// recheckInterval is the interval at which guests, jobs and other nodes are read while a failure is open.
+	recheckInterval = time.Minute
+	// backupReadTimeout limits the read of one source.
+	backupReadTimeout = 15 * time.Second
 )
 
 // FailedBackups are the failed backups of a node that have not been made since.
@@ -93,7 +93,7 @@ func (t *BackupTracker) Memory() ([]byte, error) {
 
 // Update adds new failures, and ends those that are over. An error ends none. now has the time zone of the node.
 func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
-	limited, cancel := context.WithTimeout(ctx, backupReadTime)
+	limited, cancel := context.WithTimeout(ctx, backupReadTimeout)
 	defer cancel()
 	own, err := t.sources.Runs(limited)
 	if err != nil {
@@ -111,7 +111,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 
 	fresh := t.newFailedRuns(runs, now)
 	noNewRuns := fresh == nil && last.UPID == t.checkedRun
-	checkedRecently := now.Sub(t.checkedAt).Abs() < recheckEvery
+	checkedRecently := now.Sub(t.checkedAt).Abs() < recheckInterval
 	if noNewRuns && checkedRecently {
 		return t.othersErr
 	}
@@ -129,11 +129,11 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 		}
 
 		for _, r := range fresh {
-			t.add(r, setup, now.Location())
+			t.addFailures(r, setup, now.Location())
 		}
-		t.end(func(f backupFailure) bool { return f.isObsolete(setup, own.Replaced, now) })
-		t.end(func(f backupFailure) bool { return f.isMadeBy(t.runsFor(f, runs), f.End, setup) })
-		t.othersErr = t.endSavedElsewhere(ctx, setup, now)
+		t.closeFailures(func(f backupFailure) bool { return f.isObsolete(setup, own.Replaced, now) })
+		t.closeFailures(func(f backupFailure) bool { return f.isResolvedBy(t.runsFor(f, runs), f.End, setup) })
+		t.othersErr = t.closeSavedElsewhere(ctx, setup, now)
 	}
 
 	t.checkedAt = now
@@ -179,16 +179,16 @@ func endedBefore(runs []BackupRun, limit time.Time) []BackupRun {
 	return slices.DeleteFunc(slices.Clone(runs), isLater)
 }
 
-// endSavedElsewhere ends the failures whose guests another node has saved. That can happen before the failed task ends.
-func (t *BackupTracker) endSavedElsewhere(ctx context.Context, s BackupSetup, now time.Time) error {
+// closeSavedElsewhere ends the failures whose guests another node has saved. That can happen before the failed task ends.
+func (t *BackupTracker) closeSavedElsewhere(ctx context.Context, s BackupSetup, now time.Time) error {
 	if t.others.api == nil { // the next backup of a guest that has moved would never be seen
-		t.end(func(f backupFailure) bool { return s.Guests[f.VMID].Node != s.Members.Node && f.isOld(now) })
+		t.closeFailures(func(f backupFailure) bool { return s.Guests[f.VMID].Node != s.Members.Node && f.isOld(now) })
 		return nil
 	}
 
 	runs, err := t.others.read(ctx, t.memory.Open, s)
 	runs = t.pastRuns(runs, now)
-	t.end(func(f backupFailure) bool { return f.VMID != 0 && f.isMadeBy(t.runsFor(f, runs), f.Start, s) })
+	t.closeFailures(func(f backupFailure) bool { return f.VMID != 0 && f.isResolvedBy(t.runsFor(f, runs), f.Start, s) })
 	return err
 }
 
@@ -197,7 +197,7 @@ func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []
 	if m.Since.IsZero() {
 		m.Since = now.Add(-firstLookBack)
 	}
-	since := later(m.Since, now.Add(-longestLookBack))
+	since := later(m.Since, now.Add(-maxLookBack))
 	if since.After(now) { // the clock was wrong at the first start, or is wrong now
 		since = now.Add(-firstLookBack)
 	}
@@ -211,10 +211,10 @@ func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []
 	return fresh
 }
 
-// add adds the failures of a task. Each replaces the same failure of an earlier task.
-func (t *BackupTracker) add(r BackupRun, s BackupSetup, zone *time.Location) {
+// addFailures adds the failures of a task. Each replaces the same failure of an earlier task.
+func (t *BackupTracker) addFailures(r BackupRun, s BackupSetup, zone *time.Location) {
 	for _, f := range failuresOf(r, s, zone) {
-		t.end(func(open backupFailure) bool {
+		t.closeFailures(func(open backupFailure) bool {
 			sameBackup := open.VMID == f.VMID && open.Storage == f.Storage && open.Certain == f.Certain
 			return sameBackup && !open.End.After(f.End)
 		})
@@ -224,8 +224,8 @@ func (t *BackupTracker) add(r BackupRun, s BackupSetup, zone *time.Location) {
 	t.others.reset()
 }
 
-func (t *BackupTracker) end(isOver func(backupFailure) bool) {
-	t.memory.Open = slices.DeleteFunc(t.memory.Open, func(f backupFailure) bool { return isOver(f.inPast()) })
+func (t *BackupTracker) closeFailures(isOver func(backupFailure) bool) {
+	t.memory.Open = slices.DeleteFunc(t.memory.Open, func(f backupFailure) bool { return isOver(f.withTimesInPast()) })
 }
 
 // publish sets the result of Failed. more is true if there is a failure that is not in the memory yet.

@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	scheduleEvery = time.Minute
-	scheduleTime  = 30 * time.Second // limit for one read
-	// backupTime is the time that a run of a job has to save a guest. It can wait for other jobs, and saves one guest after the other.
-	backupTime = 24 * time.Hour
-	// longestPause is the time between two runs of a yearly job.
-	longestPause = 367 * 24 * time.Hour
+	scheduleInterval    = time.Minute
+	scheduleReadTimeout = 30 * time.Second // limit for one read
+	// backupGracePeriod is the time that a run of a job has to save a guest. It can wait for other jobs, and saves one guest after the other.
+	backupGracePeriod = 24 * time.Hour
+	// maxJobInterval is the time between two runs of a yearly job.
+	maxJobInterval = 367 * 24 * time.Hour
 )
 
 // A GuestSchedule says which backups a guest of this node should have.
@@ -82,7 +82,7 @@ func NewScheduleWatch(node, etcPVE string, now func() time.Time) *ScheduleWatch 
 	w := &ScheduleWatch{
 		node:   node,
 		now:    now,
-		flight: source.NewFlight[[]GuestSchedule](source.NewStats("pmxcfs", nil), scheduleTime),
+		flight: source.NewFlight[[]GuestSchedule](source.NewStats("pmxcfs", nil), scheduleReadTimeout),
 		guests: map[string]*scheduledGuest{},
 	}
 	w.read = pve.FromFiles(etcPVE, w.ReadFiles)
@@ -105,7 +105,7 @@ func NodeTime() time.Time {
 
 // Run reads the files regularly until ctx ends.
 func (w *ScheduleWatch) Run(ctx context.Context) {
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, scheduleEvery) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, scheduleInterval) {
 		guests, err := w.flight.Do(ctx, w.read)
 		if err != nil {
 			err = fmt.Errorf("read the backup jobs: %w", err)
@@ -137,7 +137,7 @@ func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 		return nil, err
 	}
 
-	planned, invalid := plan(jobs, now)
+	planned, invalid := planJobs(jobs, now)
 	var own []GuestSchedule
 	for vmid, g := range w.guests {
 		if g.absent > 0 {
@@ -154,9 +154,9 @@ func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 	return own, invalid
 }
 
-// plan returns the jobs that will run again within a year. A date in the past or in the far future is a common way to have a job that
+// planJobs returns the jobs that will run again within a year. A date in the past or in the far future is a common way to have a job that
 // is only started by hand.
-func plan(jobs []backupJob, now time.Time) ([]plannedJob, error) {
+func planJobs(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 	var planned []plannedJob
 	var errs []error
 	for _, j := range jobs {
@@ -165,8 +165,8 @@ func plan(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 				j.schedule, j.name))
 			continue
 		}
-		if next, again := j.event.Next(now); again && next.Sub(now) <= longestPause {
-			due, _ := j.event.Last(now.Add(-backupTime))
+		if next, again := j.event.Next(now); again && next.Sub(now) <= maxJobInterval {
+			due, _ := j.event.Last(now.Add(-backupGracePeriod))
 			planned = append(planned, plannedJob{backupJob: j, due: due})
 		}
 	}

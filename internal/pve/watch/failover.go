@@ -13,13 +13,13 @@ import (
 
 // Times of a FailoverWatch. With the 8 minutes of the alert HAFailoverImpossible, a change is reported within 15 minutes.
 const (
-	offersInterval = 4 * time.Minute
-	offersRetry    = time.Minute // after a failed read
-	offersLimit    = 40 * time.Second
-	localLimit     = 5 * time.Second // a path can be on a mount that hangs
-	offersMaxAge   = offersInterval + 2*time.Minute
-	configInterval = 4 * time.Minute         // also with the same stamp: a read can miss a guest
-	offersPatience = 1500 * time.Millisecond // of a scrape that has no offers to its questions
+	offersInterval      = 4 * time.Minute
+	offersRetryInterval = time.Minute // after a failed read
+	offersReadTimeout   = 40 * time.Second
+	localReadTimeout    = 5 * time.Second // a path can be on a mount that hangs
+	offersMaxAge        = offersInterval + 2*time.Minute
+	configInterval      = 4 * time.Minute         // also with the same stamp: a read can miss a guest
+	offersWaitTimeout   = 1500 * time.Millisecond // of a scrape that has no offers to its questions
 )
 
 // FailoverSources are the reads of a FailoverWatch.
@@ -37,8 +37,8 @@ type FailoverSources struct {
 // A FailoverWatch keeps a pve.Failover current. A scrape costs it a fixed number of files. It asks the nodes in the background:
 // when the configuration has other questions, and every few minutes while something scrapes.
 type FailoverWatch struct {
-	src  FailoverSources
-	asks chan offersRequest
+	src      FailoverSources
+	requests chan offersRequest
 
 	mu        sync.Mutex
 	config    *pve.FailoverConfig // nil before the first read
@@ -57,7 +57,7 @@ type offersRequest struct {
 
 // NewFailoverWatch returns a watch, which needs Run.
 func NewFailoverWatch(src FailoverSources) *FailoverWatch {
-	return &FailoverWatch{src: src, asks: make(chan offersRequest, 1)}
+	return &FailoverWatch{src: src, requests: make(chan offersRequest, 1)}
 }
 
 // Run asks the nodes until ctx ends.
@@ -66,21 +66,21 @@ func (w *FailoverWatch) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case request := <-w.asks:
+		case request := <-w.requests:
 			w.readOffers(ctx, request)
 		}
 	}
 }
 
 func (w *FailoverWatch) readOffers(ctx context.Context, request offersRequest) {
-	ctx, cancel := context.WithTimeout(ctx, offersLimit)
+	ctx, cancel := context.WithTimeout(ctx, offersReadTimeout)
 	defer cancel()
 	offers := pve.ReadOffers(ctx, w.src.API, request.questions)
 	w.src.Log.Report(offers.Unread)
 	offers.Self = request.self
 
 	if own, online := offers.Nodes[request.self]; online {
-		ctx, cancel := context.WithTimeout(ctx, localLimit)
+		ctx, cancel := context.WithTimeout(ctx, localReadTimeout)
 		defer cancel()
 		local, _ := w.src.Local(ctx) // without it, these needs stay unknown
 		maps.Copy(own.Has, local)
@@ -105,8 +105,8 @@ func (w *FailoverWatch) Failover(ctx context.Context) (*pve.Failover, error) {
 		return nil, err
 	}
 
-	if offersRead := w.ask(members); offersRead != nil {
-		limited, cancel := context.WithTimeout(ctx, offersPatience)
+	if offersRead := w.requestOffers(members); offersRead != nil {
+		limited, cancel := context.WithTimeout(ctx, offersWaitTimeout)
 		defer cancel()
 		select {
 		case <-offersRead:
@@ -144,8 +144,8 @@ func (w *FailoverWatch) readConfig(ctx context.Context) error {
 	return nil
 }
 
-// ask starts a read of the offers if one is due. It returns a channel if the scrape should wait for its end.
-func (w *FailoverWatch) ask(members pve.Members) <-chan struct{} {
+// requestOffers starts a read of the offers if one is due. It returns a channel if the scrape should wait for its end.
+func (w *FailoverWatch) requestOffers(members pve.Members) <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	q := w.questions
@@ -157,7 +157,7 @@ func (w *FailoverWatch) ask(members pve.Members) <-chan struct{} {
 
 	age := w.src.Now().Sub(w.readAt)
 	missing := age > offersMaxAge || !q.Equal(w.answered)
-	retryDue := w.offers.Unread != nil && age >= offersRetry
+	retryDue := w.offers.Unread != nil && age >= offersRetryInterval
 	due := missing || retryDue || age >= offersInterval
 	if !due || len(w.config.Resources) == 0 {
 		return nil
@@ -165,7 +165,7 @@ func (w *FailoverWatch) ask(members pve.Members) <-chan struct{} {
 
 	if w.reading == nil {
 		w.reading = make(chan struct{})
-		w.asks <- offersRequest{questions: q, self: members.Node} // has room, because no read runs
+		w.requests <- offersRequest{questions: q, self: members.Node} // has room, because no read runs
 	}
 	if missing {
 		return w.reading

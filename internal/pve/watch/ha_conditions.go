@@ -41,10 +41,10 @@ type HACondition struct {
 }
 
 const (
-	// haKeepEnded is the time for which a condition that is over is still reported, so that a scrape gets its end.
-	haKeepEnded = 2 * time.Minute
-	// haSettle is the time after a node has joined or left in which the time of a wait for a lock does not run. A scrape must see that.
-	haSettle = time.Minute
+	// haEndedRetention is the time for which a condition that is over is still reported, so that a scrape gets its end.
+	haEndedRetention = 2 * time.Minute
+	// haSettleTime is the time after a node has joined or left in which the time of a wait for a lock does not run. A scrape must see that.
+	haSettleTime = time.Minute
 	// haMaxLockWait is the age of a condition from which its time no longer begins again. A node that flaps must not hide it.
 	haMaxLockWait = 10 * time.Minute
 )
@@ -97,9 +97,9 @@ func (b heartbeat) next(written, now time.Time) heartbeat {
 
 // observe updates the conditions. The snapshot has quorum, but need not be trusted.
 func (c *haConditions) observe(s haSnapshot) {
-	c.observeHeartbeats(s.h)
+	c.observeHeartbeats(s.ha)
 	found := c.find(s)
-	c.at = s.h.At
+	c.at = s.ha.At
 
 	// Start, reset or continue the timers of the conditions that hold.
 	for subject, timerRuns := range found {
@@ -107,7 +107,7 @@ func (c *haConditions) observe(s haSnapshot) {
 		if !c.holds(subject) {
 			t = haTimer{first: c.at}
 		}
-		if !timerRuns || c.lockRestarts(subject, t) {
+		if !timerRuns || c.restartsLockWait(subject, t) {
 			t.since = time.Time{}
 		} else if t.since.IsZero() {
 			t.since = c.at
@@ -121,7 +121,7 @@ func (c *haConditions) observe(s haSnapshot) {
 			c.timers[subject] = haTimer{ended: c.at}
 		}
 	}
-	maps.DeleteFunc(c.timers, func(_ HASubject, t haTimer) bool { return !t.ended.IsZero() && c.at.Sub(t.ended) > haKeepEnded })
+	maps.DeleteFunc(c.timers, func(_ HASubject, t haTimer) bool { return !t.ended.IsZero() && c.at.Sub(t.ended) > haEndedRetention })
 }
 
 func (c *haConditions) observeHeartbeats(h pve.HA) {
@@ -138,10 +138,10 @@ func (c *haConditions) observeHeartbeats(h pve.HA) {
 	}
 }
 
-// lockRestarts returns whether a condition is a wait for a lock of pmxcfs, whose time begins again when a node joins or leaves.
-func (c *haConditions) lockRestarts(subject HASubject, t haTimer) bool {
+// restartsLockWait returns whether a condition is a wait for a lock of pmxcfs, whose time begins again when a node joins or leaves.
+func (c *haConditions) restartsLockWait(subject HASubject, t haTimer) bool {
 	waitsForLock := subject.Kind == HAFence || subject.Kind == HAManager
-	return waitsForLock && c.at.Sub(c.membersChanged) < haSettle && c.at.Sub(t.first) < haMaxLockWait
+	return waitsForLock && c.at.Sub(c.membersChanged) < haSettleTime && c.at.Sub(t.first) < haMaxLockWait
 }
 
 func (c *haConditions) holds(subject HASubject) bool { return c.lasted(subject) > 0 }

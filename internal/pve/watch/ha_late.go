@@ -15,18 +15,18 @@ type LateFailover struct {
 	End  time.Time
 }
 
-// haKeepLate is the time for which a LateFailover is reported.
-const haKeepLate = 15 * time.Minute
+// haLateRetention is the time for which a LateFailover is reported.
+const haLateRetention = 15 * time.Minute
 
 // noteLate reports a failover that has ended with this snapshot, if it was late.
-func (s haSnapshot) noteLate(f *haFailover, now pve.HAService, ended bool) {
-	id := now.ID()
-	if f.partly || s.gap > haMaxTimingGap || s.isStuck(id, f.node) {
+func (s haSnapshot) noteLate(f *haFailover, current pve.HAService, ended bool) {
+	id := current.ID()
+	if f.phaseStartUnseen || s.gap > haMaxTimingGap || s.isStuck(id, f.node) {
 		f.maybeStuck = true
 	}
-	if ended && f.failed && !f.maybeStuck && now.State != pve.HAServiceError {
+	if ended && f.failed && !f.maybeStuck && current.State != pve.HAServiceError {
 		s.counts.Late = slices.DeleteFunc(s.counts.Late, func(l LateFailover) bool { return l.ID == id && l.Node == f.node })
-		s.counts.Late = append(s.counts.Late, LateFailover{ID: id, Node: f.node, End: s.h.At})
+		s.counts.Late = append(s.counts.Late, LateFailover{ID: id, Node: f.node, End: s.ha.At})
 	}
 }
 

@@ -53,7 +53,7 @@ type HATracker struct {
 
 type haNode struct {
 	state    string
-	lost     time.Time // last sign of life, zero while the node is online
+	lostAt   time.Time // last sign of life, zero while the node is online
 	fencedAt time.Time // snapshot with the last confirmation
 }
 
@@ -65,14 +65,14 @@ type haService struct {
 }
 
 type haFailover struct {
-	node    string    // that was lost
-	lost    time.Time // its last sign of life
-	began   time.Time // first snapshot of the failover
-	phase   haPhase
-	since   time.Time // first snapshot of the phase, plus the time without snapshots
-	partly  bool      // the phase is older than the tracker, so its duration is not known
-	failed  bool      // it has counted as failed
-	untimed bool      // the duration is not known well enough
+	node             string    // that was lost
+	lostAt           time.Time // its last sign of life
+	began            time.Time // first snapshot of the failover
+	phase            haPhase
+	since            time.Time // first snapshot of the phase, plus the time without snapshots
+	phaseStartUnseen bool      // the phase is older than the tracker, so its duration is not known
+	failed           bool      // it has counted as failed
+	untimed          bool      // the duration is not known well enough
 
 	maybeStuck bool // it was stuck, or a part of it was not seen
 }
@@ -139,7 +139,7 @@ func (t *HATracker) Observe(h pve.HA) {
 	}
 
 	disarmed := h.Arming == pve.HADisarming || h.Arming == pve.HADisarmed
-	s := haSnapshot{HATracker: t, h: h, lrms: lrms, disarmed: disarmed}
+	s := haSnapshot{HATracker: t, ha: h, lrms: lrms, disarmed: disarmed}
 	switch {
 	case !h.Trusted():
 		t.counts.InProgress = nil
@@ -148,7 +148,7 @@ func (t *HATracker) Observe(h pve.HA) {
 	default:
 		t.count(s)
 	}
-	t.counts.Late = slices.DeleteFunc(t.counts.Late, func(l LateFailover) bool { return h.At.Sub(l.End) > haKeepLate })
+	t.counts.Late = slices.DeleteFunc(t.counts.Late, func(l LateFailover) bool { return h.At.Sub(l.End) > haLateRetention })
 
 	// Conditions are timed only while the cluster is observed without a break, so they start again after a loss of quorum or a gap.
 	if !h.Quorate || h.At.Sub(t.conditions.at) > haMaxGap {
@@ -162,20 +162,20 @@ func (t *HATracker) Observe(h pve.HA) {
 // count counts the events of a trusted snapshot.
 func (t *HATracker) count(s haSnapshot) {
 	if t.begun {
-		s.gap = s.h.At.Sub(t.last)
+		s.gap = s.ha.At.Sub(t.last)
 	}
 	s.observeNodes()
 	s.observeServices()
 
 	t.begun = true
-	t.last = s.h.At
+	t.last = s.ha.At
 	t.wasDisarmed = s.disarmed
 
 	t.counts.InProgress = map[string]time.Duration{}
 	for sid, service := range t.services {
 		if service.failover != nil {
 			id := pve.HAService{SID: sid}.ID()
-			t.counts.InProgress[id] = max(0, t.last.Sub(service.failover.lost))
+			t.counts.InProgress[id] = max(0, t.last.Sub(service.failover.lostAt))
 		}
 	}
 }

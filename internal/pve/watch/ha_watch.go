@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	haEvery   = 5 * time.Second  // half a round of the HA manager, so that no state is missed
-	haTimeout = 4 * time.Second  // of a read in the background
-	readLimit = 30 * time.Second // of a read whose caller has left
+	haInterval             = 5 * time.Second  // half a round of the HA manager, so that no state is missed
+	haTimeout              = 4 * time.Second  // of a read in the background
+	haAbandonedReadTimeout = 30 * time.Second // of a read whose caller has left
 )
 
 // An HAWatch reads the HA state, and counts fencing and failovers. It is safe for concurrent use.
@@ -44,7 +44,7 @@ func NewHAWatch(read pve.HAReadFunc, stats *source.Stats, log *slog.Logger) *HAW
 // Run reads the HA state regularly until ctx ends. It logs when that begins to fail, and when it works again.
 func (w *HAWatch) Run(ctx context.Context) {
 	failing := false
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, haEvery) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, haInterval) {
 		if !failing && w.awaitDue(ctx) != nil {
 			return
 		}
@@ -64,14 +64,14 @@ func (w *HAWatch) Run(ctx context.Context) {
 	}
 }
 
-// awaitDue waits until no scrape has read the state for haEvery.
+// awaitDue waits until no scrape has read the state for haInterval.
 func (w *HAWatch) awaitDue(ctx context.Context) error {
 	for {
 		at := w.readAt.Load()
-		if at == nil || time.Since(*at) >= haEvery {
+		if at == nil || time.Since(*at) >= haInterval {
 			return nil
 		}
-		if err := wait.Sleep(ctx, haEvery-time.Since(*at)); err != nil {
+		if err := wait.Sleep(ctx, haInterval-time.Since(*at)); err != nil {
 			return err
 		}
 	}
@@ -80,7 +80,7 @@ func (w *HAWatch) awaitDue(ctx context.Context) error {
 // HA reads the HA state. Beside an error, it returns the counts up to the last successful read.
 func (w *HAWatch) HA(ctx context.Context) (HAView, error) {
 	v, err := w.flight.Do(ctx, func() (HAView, error) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readLimit)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haAbandonedReadTimeout)
 		defer cancel()
 		began := time.Now()
 		h, err := w.read(ctx)

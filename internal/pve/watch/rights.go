@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	rightsEvery   = 10 * time.Minute
-	rightsRetry   = 30 * time.Second
-	rightsTimeout = 10 * time.Second
+	rightsInterval      = 10 * time.Minute
+	rightsRetryInterval = 30 * time.Second
+	rightsTimeout       = 10 * time.Second
 )
 
 // WatchRights logs which privileges the API token lacks, at the start and after each change. Most requests do not fail
@@ -25,10 +25,10 @@ func WatchRights(ctx context.Context, c *pve.Client, log *slog.Logger) error {
 		missing, err := c.MissingRights(limited)
 		cancel()
 
-		pause := rightsRetry
+		pause := rightsRetryInterval
 		switch {
 		case err == nil:
-			pause = rightsEvery
+			pause = rightsInterval
 			logged = logRights(log, missing, logged)
 		case pve.IsKind(err, pve.Unauthorized) && logged != err.Error():
 			// Proxmox VE needs 3 s for this answer, so a scrape may only see a timeout.

@@ -198,7 +198,7 @@ func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 		case counted:
 		case task.End.IsZero():
 			e.running[task.UPID] = true
-		case !e.tooOld(task.End) || e.running[task.UPID]:
+		case !e.isOutOfRange(task.End) || e.running[task.UPID]:
 			delete(e.running, task.UPID)
 			e.counted[task.UPID] = task.End
 			ended = append(ended, task)
@@ -207,7 +207,7 @@ func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 	return ended
 }
 
-// tooOld returns whether a task with this end does not count.
-func (e *EndedTasks) tooOld(end time.Time) bool {
+// isOutOfRange returns whether a task with this end does not count.
+func (e *EndedTasks) isOutOfRange(end time.Time) bool {
 	return !end.After(e.begun.Truncate(time.Second)) || end.After(e.latest)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A shutdown is the last task of a VM, which began during a backup.
-type shutdown struct {
+// A shutdownDuringBackup is the last task of a VM, which began during a backup.
+type shutdownDuringBackup struct {
 	vmid   string
 	end    time.Time
 	backup string // UPID
@@ -29,7 +29,7 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 		}
 	}
 
-	known := map[shutdown]bool{}
+	known := map[shutdownDuringBackup]bool{}
 	final = true
 	for guest, own := range guests {
 		all := pve.StartsAndStops(c.forgetDestroyed(guest.Label(), own))
@@ -91,8 +91,8 @@ func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) []pve.Gue
 	return slices.DeleteFunc(tasks, func(t pve.GuestTask) bool { return !t.End.After(destroyed) })
 }
 
-// shutdownTime is longer than the shutdown of all guests of a node takes.
-const shutdownTime = 30 * time.Minute
+// maxShutdownDuration is longer than the shutdown of all guests of a node takes.
+const maxShutdownDuration = 30 * time.Minute
 
 // shutdownStart returns the time from which stops can belong to the shutdown before a boot. Those guests must run again. A guest that was
 // stopped earlier stays off on purpose until a task starts it: the start after `quorate shutdown` leaves it out.
@@ -103,19 +103,19 @@ func shutdownStart(tasks []NodeTask, boot time.Time) time.Time {
 			last = t.End
 		}
 	}
-	return last.Add(-shutdownTime)
+	return last.Add(-maxShutdownDuration)
 }
 
 // shutDownByBackup reports whether one of the backups has made the last task of a VM. It adds results that cannot change to
 // known, so that each log is read once.
-func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []NodeTask, known map[shutdown]bool) (byBackup, certain bool) {
+func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []NodeTask, known map[shutdownDuringBackup]bool) (byBackup, certain bool) {
 	certain = true
 	for _, b := range backups {
 		if !all.EndsWithShutdownDuring(b.Start, b.End) {
 			continue
 		}
 
-		key := shutdown{vmid: vmid, end: all[len(all)-1].End, backup: b.UPID}
+		key := shutdownDuringBackup{vmid: vmid, end: all[len(all)-1].End, backup: b.UPID}
 		made, final := w.shutdowns[key]
 		if !final {
 			log, err := w.files.Log(b) // without the log, the rule of GuestDown still sees that the VM runs again

@@ -31,13 +31,13 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 		id := guestOfTask(t).Label()
 		isKnown := c.FailedStarts[id].End.Equal(t.End)
 		if isLast(id, t.End) && !isKnown {
-			c.FailedStarts[id] = FailedStart{End: t.End, Class: w.classOf(t)}
+			c.FailedStarts[id] = FailedStart{End: t.End, Class: w.startErrorClass(t)}
 		}
 	}
 }
 
-// classOf reads the log only if the status is too general, such as "QEMU exited with code 1".
-func (w *TaskWatch) classOf(t NodeTask) string {
+// startErrorClass reads the log only if the status is too general, such as "QEMU exited with code 1".
+func (w *TaskWatch) startErrorClass(t NodeTask) string {
 	class := pve.ClassOfStartError(t.Status)
 	if class == pve.OtherStartError {
 		log, _ := w.files.Log(t) // without the log, the class stays

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// interruptedFor is the time after a boot for which TaskCounts.Interrupted has guests.
-const interruptedFor = 24 * time.Hour
+// interruptedRetention is the time after a boot for which TaskCounts.Interrupted has guests.
+const interruptedRetention = 24 * time.Hour
 
 // addUnstopped notes the tasks that run, and the guests that have ended without a task. c must have the starts and stops.
 func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
@@ -30,14 +30,14 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 	last := map[string]NodeTask{} // by guest: the last task that has started, stopped or migrated it
 	var shutDown time.Time        // the end of the last shutdown of all guests before the boot
 	c.Restarted = map[string]time.Time{}
-	for _, t := range inOrder(ended) {
+	for _, t := range sortedByStart(ended) {
 		switch {
 		case t.Type == pve.TaskStopAll && t.Start.Before(boot):
 			shutDown = t.End
 		case t.ofGuest().Starts(), t.ofGuest().Stops():
 			id := guestOfTask(t).Label()
 			// Two successful starts in a row since the boot show that the guest has ended between them without a task, as in a crash.
-			if before := last[id]; isGoodStart(before) && isGoodStart(t) && before.End.After(boot) {
+			if before := last[id]; isSuccessfulStart(before) && isSuccessfulStart(t) && before.End.After(boot) {
 				c.Restarted[id] = t.End
 			}
 			last[id] = t
@@ -79,13 +79,13 @@ func (c *TaskCounts) addStatesAtBoot(tasks []NodeTask, last map[string]NodeTask)
 	slices.Sort(c.Interrupted)
 }
 
-func inOrder(tasks map[string]NodeTask) []NodeTask {
+func sortedByStart(tasks map[string]NodeTask) []NodeTask {
 	return slices.SortedFunc(maps.Values(tasks), func(a, b NodeTask) int {
 		return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.UPID, b.UPID))
 	})
 }
 
-func isGoodStart(t NodeTask) bool { return t.Type.Effect() == pve.Starts && t.OK() }
+func isSuccessfulStart(t NodeTask) bool { return t.Type.Effect() == pve.Starts && t.OK() }
 
 // leavesOff reports whether a guest is certainly off after a task. A rollback, a restore and a backup can start it without a task.
 func leavesOff(t NodeTask, backups []NodeTask) bool {

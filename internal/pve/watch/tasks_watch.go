@@ -58,11 +58,11 @@ type TaskCounts struct {
 	Boot, ShutDown time.Time
 }
 
-// notMovedFor is the time for which a failed migration stays in TaskCounts.NotMoved.
-const notMovedFor = 10 * time.Minute
+// notMovedRetention is the time for which a failed migration stays in TaskCounts.NotMoved.
+const notMovedRetention = 10 * time.Minute
 
-// failedMigrationsFor is the same for TaskCounts.FailedMigrations.
-const failedMigrationsFor = time.Hour
+// failedMigrationsRetention is the same for TaskCounts.FailedMigrations.
+const failedMigrationsRetention = time.Hour
 
 // replicationType is the type for replication runs, which are not tasks.
 const replicationType = "replication"
@@ -72,8 +72,8 @@ var taskTypes = []pve.TaskType{
 	pve.TaskBackup, pve.TaskStartVM, pve.TaskStartContainer, pve.TaskHAStart, pve.TaskHAStop, pve.TaskHAMigrate, replicationType,
 }
 
-// taskEvery is the time between two reads in the background.
-const taskEvery = 30 * time.Second
+// taskInterval is the time between two reads in the background.
+const taskInterval = 30 * time.Second
 
 // A TaskWatch counts the tasks of a node. It is safe for concurrent use.
 type TaskWatch struct {
@@ -90,9 +90,9 @@ type TaskWatch struct {
 	list       TaskList
 	evaluated  bool // last has all that follows from the tasks and their logs
 	ended      *EndedTasks
-	backups    map[string]BackupRun // tasks whose logs were read
-	shutdowns  map[shutdown]bool    // whether a backup has made them
-	replicated map[string]time.Time // start of the last run that was counted, by job
+	backups    map[string]BackupRun          // tasks whose logs were read
+	shutdowns  map[shutdownDuringBackup]bool // whether a backup has made them
+	replicated map[string]time.Time          // start of the last run that was counted, by job
 }
 
 // NewTaskWatch returns a TaskWatch for the tasks of node that end from now on.
@@ -128,8 +128,8 @@ func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *sou
 
 // Run reads the tasks regularly until ctx ends, so that none is missed between scrapes.
 func (w *TaskWatch) Run(ctx context.Context) {
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, taskEvery) {
-		limited, cancel := context.WithTimeout(ctx, taskEvery/2)
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, taskInterval) {
+		limited, cancel := context.WithTimeout(ctx, taskInterval/2)
 		_, _ = w.Tasks(limited)
 		cancel()
 	}
@@ -163,19 +163,19 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	c.FailedMigrations = maps.Clone(c.FailedMigrations)
 
 	now := w.now()
-	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
-	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsFor })
+	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedRetention })
+	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsRetention })
 
 	for _, t := range w.ended.Next(tasks, now) {
 		w.count(&c, t)
 	}
 
-	boot := w.files.boot(now)
+	boot := w.files.bootTime(now)
 	clockWasSet := boot.Sub(c.Boot).Abs() > bootAccuracy
 	if !w.evaluated || clockWasSet {
 		w.evaluated, err = w.evaluate(&c, tasks, boot)
 	}
-	if now.Sub(boot) > interruptedFor {
+	if now.Sub(boot) > interruptedRetention {
 		c.Interrupted = nil
 		c.StoppedBeforeBoot = nil
 	}
@@ -262,7 +262,7 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 			job := guest + " " + target
 			last := pve.UnixTime(j.LastTry)
 			hasEnded := j.PID == ""
-			isNew := !w.ended.tooOld(last) && last.After(w.replicated[job])
+			isNew := !w.ended.isOutOfRange(last) && last.After(w.replicated[job])
 			if hasEnded && isNew {
 				w.replicated[job] = last
 				c.add(replicationType, j.FailCount.V == 0)
@@ -272,8 +272,8 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 	return nil
 }
 
-// boot returns when the node booted, or the zero time. It has only the wall clock, like the times of tasks.
-func (f TaskFiles) boot(now time.Time) time.Time {
+// bootTime returns when the node booted, or the zero time. It has only the wall clock, like the times of tasks.
+func (f TaskFiles) bootTime(now time.Time) time.Time {
 	text, _ := fs.ReadFile(f.Root, "proc/uptime")
 	var seconds float64
 	if _, err := fmt.Sscan(string(text), &seconds); err != nil {
