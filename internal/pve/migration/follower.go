@@ -16,12 +16,12 @@ const MaxAge = 15 * time.Second
 
 // Which migrations are shown after their end.
 const (
-	endedFor   = 2 * time.Minute
-	endedShown = 3
+	endedRetention = 2 * time.Minute
+	maxEndedShown  = 3
 )
 
-// logsAtOnce is the number of requests at the same time. The API of a node has three workers.
-const logsAtOnce = 3
+// maxParallelLogReads is the number of requests at the same time. The API of a node has three workers.
+const maxParallelLogReads = 3
 
 // Current returns the tasks that an overview shows: the migrations that run, the oldest first, and then the last that have ended.
 func Current(tasks []pve.Task, now time.Time) []pve.Task {
@@ -31,7 +31,7 @@ func Current(tasks []pve.Task, now time.Time) []pve.Task {
 		case !t.Type.MigratesGuest():
 		case t.Runs():
 			running = append(running, t)
-		case now.Sub(t.End()).Abs() < endedFor && !migratedAgain(t, tasks):
+		case now.Sub(t.End()).Abs() < endedRetention && !migratedAgain(t, tasks):
 			ended = append(ended, t)
 		}
 	}
@@ -40,7 +40,7 @@ func Current(tasks []pve.Task, now time.Time) []pve.Task {
 		return cmp.Or(cmp.Compare(a.StartTime.V, b.StartTime.V), cmp.Compare(a.UPID, b.UPID))
 	})
 	slices.SortFunc(ended, func(a, b pve.Task) int { return cmp.Or(b.End().Compare(a.End()), cmp.Compare(a.UPID, b.UPID)) })
-	return append(running, ended[:min(len(ended), endedShown)]...)
+	return append(running, ended[:min(len(ended), maxEndedShown)]...)
 }
 
 // migratedAgain reports whether a later migration of the guest has made the result of a task outdated.
@@ -69,11 +69,11 @@ type Follower struct {
 // A taskLog is a log as far as it was read.
 type taskLog struct {
 	parser
-	lines int
-	read  time.Time // by our clock
+	lines  int
+	readAt time.Time // by our clock
 
-	ahead    time.Duration // the clock of the node, of ours
-	compared bool          // the clocks
+	clockOffset    time.Duration // the clock of the node, of ours
+	hasClockOffset bool          // the clocks
 }
 
 // Read returns the progress of tasks, and forgets all others. A migration whose log cannot be read has the phase Unknown.
@@ -98,7 +98,7 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 	}
 	f.logs = logs
 
-	all, _ := parallel.MapLimit(shown, logsAtOnce, func(t pve.Task) (Progress, error) {
+	all, _ := parallel.MapLimit(shown, maxParallelLogReads, func(t pve.Task) (Progress, error) {
 		p := f.progress(ctx, t, c.IsKnownOffline(t.Node))
 		if !c.IsKnownOffline(t.Node) {
 			p = withLostTarget(p, c)
@@ -141,8 +141,8 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 		err = f.readLines(ctx, t, log)
 	}
 
-	nodeTime := f.Now().Add(log.ahead)
-	age := nodeTime.Sub(log.reported)
+	nodeTime := f.Now().Add(log.clockOffset)
+	age := nodeTime.Sub(log.reportedAt)
 	switch {
 	case log.progress.Ended():
 	case !t.Runs(): // a task that was killed has no last line
@@ -179,18 +179,18 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 		return err
 	}
 
-	if log.progress.Sending() && !log.compared {
+	if log.progress.Sending() && !log.hasClockOffset {
 		f.compareClocks(ctx, t.Node, log)
 	}
 
 	// New lines were written since the last read, whatever their times are.
-	if earliest := log.read.Add(log.ahead); log.reports > before && log.reported.Before(earliest) {
-		log.reported = earliest
+	if earliest := log.readAt.Add(log.clockOffset); log.reports > before && log.reportedAt.Before(earliest) {
+		log.reportedAt = earliest
 	}
-	if latest := now.Add(log.ahead); log.reported.After(latest) {
-		log.reported = latest
+	if latest := now.Add(log.clockOffset); log.reportedAt.After(latest) {
+		log.reportedAt = latest
 	}
-	log.read = now
+	log.readAt = now
 	return nil
 }
 
@@ -201,7 +201,7 @@ func (f *Follower) compareClocks(ctx context.Context, node string, log *taskLog)
 	}
 	clock, err := pve.Read[nodeTime](ctx, f.API(node), pve.NodePath(node, "time"))
 	if err == nil && clock.Time.Known {
-		log.ahead = pve.UnixTime(clock.Time).Sub(f.Now())
-		log.compared = true
+		log.clockOffset = pve.UnixTime(clock.Time).Sub(f.Now())
+		log.hasClockOffset = true
 	}
 }

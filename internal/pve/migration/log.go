@@ -46,11 +46,11 @@ type parser struct {
 	recent       []memoryReport
 	allowedPause float64 // in seconds
 
-	started  time.Time     // the task
-	zone     time.Duration // of the node; the log has local times
-	stamped  time.Time     // of the last line with a time
-	reported time.Time     // of the last line with numbers
-	reports  int           // lines with numbers
+	started    time.Time     // the task
+	zone       time.Duration // of the node; the log has local times
+	stampedAt  time.Time     // of the last line with a time
+	reportedAt time.Time     // of the last line with numbers
+	reports    int           // lines with numbers
 }
 
 func newParser(started time.Time) parser {
@@ -136,16 +136,16 @@ func (p *parser) readTime(line string) {
 	}
 
 	// The first timestamp follows the start of the task closely, so their difference is the offset of the node's time zone.
-	if p.stamped.IsZero() {
+	if p.stampedAt.IsZero() {
 		p.zone = local.Sub(p.started).Round(15 * time.Minute)
 	}
 
 	// While memory is sent, lines come each second. A jump of one hour is then a change to or from daylight saving time.
-	jump := local.Sub(p.stamped) - p.zone
+	jump := local.Sub(p.stampedAt) - p.zone
 	if p.progress.sendsMemory() && jump.Abs().Round(MaxAge) == time.Hour {
 		p.zone += jump.Round(time.Hour)
 	}
-	p.stamped = local.Add(-p.zone)
+	p.stampedAt = local.Add(-p.zone)
 }
 
 // addStep reads a line without numbers.
@@ -181,7 +181,7 @@ func (p *parser) addDisk(name string, sent, total int64, elapsed time.Duration) 
 	}
 	p.progress.Phase = Disk
 	p.progress.Transfer = t
-	p.reported = p.stamped.Add(elapsed)
+	p.reportedAt = p.stampedAt.Add(elapsed)
 	p.reports++
 }
 
@@ -190,7 +190,7 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 	if len(p.recent) > recentReports {
 		p.recent = p.recent[1:]
 	}
-	p.reported = p.stamped
+	p.reportedAt = p.stampedAt
 	p.reports++
 
 	slowest := report.rate // empty pages make single rates far too high
