@@ -12,7 +12,7 @@ import (
 // /etc/network/interfaces, one address of each family for an interface, and nothing of lo. It does not know the addresses from
 // included files, SDN, FRR, DHCP or keepalived.
 func ReadAddresses(ctx context.Context, s Shell) Known[[]netip.Prefix] {
-	return answer(ctx, s, parseAddresses, Query("ip", "-json", "address"))
+	return runAndParse(ctx, s, parseAddresses, Query("ip", "-json", "address"))
 }
 
 // parseAddresses reads the output of `ip -json address`. It leaves out addresses at which other nodes cannot reach a daemon.
@@ -81,7 +81,7 @@ func (h Hosts) Addresses(name string) []netip.Addr {
 
 // OpenPorts returns those of some TCP ports of an address that accept a connection from a node.
 func OpenPorts(ctx context.Context, s Shell, address netip.Addr, ports ...int) ([]int, error) {
-	shut := closed(ctx, s, Probe{Addr: address, Ports: ports})
+	shut := closedPorts(ctx, s, Probe{Addr: address, Ports: ports})
 	if err := shut.Err(); err != nil {
 		return nil, err
 	}

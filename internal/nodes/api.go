@@ -15,26 +15,26 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-const apiDial = 5 * time.Second
+const apiDialTimeout = 5 * time.Second
 
 type nodeAPI struct {
-	f      *Fleet
+	fleet  *Fleet
 	host   Host
 	client func() (*pve.Client, error) // is created at the first use
 
-	learning sync.Mutex // held while the certificates are read
-	reads    atomic.Int64
+	learning   sync.Mutex // held while the certificates are read
+	learnCount atomic.Int64
 }
 
 func (a *nodeAPI) open() (*pve.Client, error) {
-	c := a.f.cfg
+	c := a.fleet.cfg
 	trust, err := a.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
 
 	ticketOverSSH := func(ctx context.Context) (pve.Secret, error) {
-		out, err := a.f.Shell(a.host.Name).Run(ctx, makeTicket(c.User))
+		out, err := a.fleet.Shell(a.host.Name).Run(ctx, makeTicket(c.User))
 		return pve.NewSecret(strings.TrimSpace(out.Stdout)), err
 	}
 	auth := pve.Auth{
@@ -63,23 +63,23 @@ func (a *nodeAPI) open() (*pve.Client, error) {
 
 // dial connects to the API, through SSH if SSH needs a jump host. A name can be one that only SSH knows.
 func (a *nodeAPI) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if s, ok := a.f.Shell(a.host.Name).(*sshShell); ok {
+	if s, ok := a.fleet.Shell(a.host.Name).(*sshShell); ok {
 		name, jumps := s.route(ctx)
 		if jumps {
-			return a.f.Dial(ctx, a.host.Name, address)
+			return a.fleet.Dial(ctx, a.host.Name, address)
 		}
 		if host, port, _ := net.SplitHostPort(address); host == a.host.SSH && name != "" {
 			address = net.JoinHostPort(name, port)
 		}
 	}
-	return (&net.Dialer{Timeout: apiDial}).DialContext(ctx, network, address)
+	return (&net.Dialer{Timeout: apiDialTimeout}).DialContext(ctx, network, address)
 }
 
 func (a *nodeAPI) tlsConfig() (pve.TLSConfig, error) {
-	known := func(s tls.ConnectionState) error { return a.f.cfg.Certificates.verify(a.host.Name, s) }
-	switch a.f.cfg.Pin {
+	known := func(s tls.ConnectionState) error { return a.fleet.cfg.Certificates.verify(a.host.Name, s) }
+	switch a.fleet.cfg.Pin {
 	case PinCA:
-		ca, err := textfile.ReadText(a.f.cfg.CAFile)
+		ca, err := textfile.ReadText(a.fleet.cfg.CAFile)
 		return pve.TLSConfig{ReadTrusted: pve.Trusted{CAs: ca}.Read}, err
 	case PinFingerprint:
 		pin, err := pve.ParseFingerprint(a.host.Fingerprint)
@@ -102,9 +102,9 @@ func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 		return fmt.Errorf("%s: %w", a.host.Name, err)
 	}
 
-	reads := a.reads.Load()
+	reads := a.learnCount.Load()
 	err = c.Do(ctx, method, path, p, out)
-	if pve.IsKind(err, pve.TLS) && a.f.cfg.Pin != PinCA && ctx.Err() == nil {
+	if pve.IsKind(err, pve.TLS) && a.fleet.cfg.Pin != PinCA && ctx.Err() == nil {
 		// Nothing was sent. The node is unknown, or has a new certificate.
 		if err := a.learnCertificates(ctx, reads); err != nil {
 			return err
@@ -118,7 +118,7 @@ func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 		err = c.Do(ctx, method, path, p, out)
 	}
 
-	if id := a.f.cfg.TokenID; id != "" && pve.IsKind(err, pve.Forbidden) {
+	if id := a.fleet.cfg.TokenID; id != "" && pve.IsKind(err, pve.Forbidden) {
 		err = fmt.Errorf("%w (the API token %s does not have this right; to create a cluster, join nodes or create OSDs, set spec.access.api.password instead)", err, id)
 	}
 	if err != nil {

@@ -109,18 +109,18 @@ const (
 func (a *nodeAPI) learnCertificates(ctx context.Context, reads int64) error {
 	a.learning.Lock()
 	defer a.learning.Unlock()
-	if a.reads.Load() != reads {
+	if a.learnCount.Load() != reads {
 		return nil
 	}
-	shell := a.f.Shell(a.host.Name)
+	shell := a.fleet.Shell(a.host.Name)
 	certs, err := readCertificates(ctx, shell)
 	if err != nil {
 		if certs, err = a.confirmCertificate(ctx, err); err != nil {
 			return err
 		}
 	}
-	a.reads.Add(1)
-	return a.f.cfg.Certificates.add(certs...)
+	a.learnCount.Add(1)
+	return a.fleet.cfg.Certificates.add(certs...)
 }
 
 // readCertificates returns the CA of a node, and the certificates that its API can show. A failed join can replace the CA, so it
@@ -173,9 +173,9 @@ func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509
 	if errors.Is(sshErr, ErrNotMounted) { // SSH works
 		return nil, sshErr
 	}
-	hostIsUntrusted := has[*UnknownHostsError](sshErr) || has[*HostKeyError](sshErr)
-	canAskUser := ctx.Err() == nil && a.f.cfg.Confirm != nil
-	learnedBefore := a.reads.Load() > 0
+	hostIsUntrusted := isError[*UnknownHostsError](sshErr) || isError[*HostKeyError](sshErr)
+	canAskUser := ctx.Err() == nil && a.fleet.cfg.Confirm != nil
+	learnedBefore := a.learnCount.Load() > 0
 	if hostIsUntrusted || !canAskUser || learnedBefore {
 		return nil, sshErr
 	}
@@ -184,7 +184,7 @@ func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509
 		return nil, &LostError{Node: a.host.Name, What: "read the certificate of " + a.host.API, Err: withoutAddress(err)}
 	}
 	key := HostKey{Node: a.host.Name, Addr: a.host.API, Type: "certificate", Fingerprint: pve.FormatFingerprint(sha256.Sum256(cert.Raw))}
-	if err := a.f.cfg.Confirm([]HostKey{key}); err != nil {
+	if err := a.fleet.cfg.Confirm([]HostKey{key}); err != nil {
 		return nil, fmt.Errorf("%s: the certificate of the API cannot be read over SSH (%w), and was not confirmed: %w", a.host.Name, sshErr, err)
 	}
 	return []*x509.Certificate{cert}, nil

@@ -204,15 +204,15 @@ func StopGuest(kind string, vmid int) Command {
 
 // The network configuration of a node, and the timer that restores it.
 const (
-	interfacesFile = "/etc/network/interfaces" // with the suffix .new: changes from the API that are not active yet
-	interfacesKept = "/etc/network/interfaces.quorate"
-	restoreUnit    = "quorate-network-restore"
+	interfacesFile   = "/etc/network/interfaces" // with the suffix .new: changes from the API that are not active yet
+	interfacesBackup = "/etc/network/interfaces.quorate"
+	restoreUnit      = "quorate-network-restore"
 )
 
 // armRestore starts a timer that restores the copy after d. With --collect, systemd removes the units after a failure too.
 // Otherwise it would refuse the next timer with this name.
 func armRestore(d time.Duration) Command {
-	script := "cp --preserve " + interfacesKept + " " + interfacesFile + " && ifreload -a"
+	script := "cp --preserve " + interfacesBackup + " " + interfacesFile + " && ifreload -a"
 	return Change("systemd-run", "--collect", "--unit="+restoreUnit, "--on-active="+strconv.Itoa(int(d/time.Second)), "/bin/sh", "-c", script)
 }
 

@@ -19,7 +19,7 @@ func ArmDeadMan(ctx context.Context, s Shell) (*DeadMan, error) {
 		return nil, fmt.Errorf("an earlier network change was interrupted: wait until the node has restored its old network, at most %s", DeadManTime)
 	}
 	if ExitedWith(err, 3, 4) { // no timer is running
-		_, err = s.Run(ctx, Change("cp", "--preserve", interfacesFile, interfacesKept))
+		_, err = s.Run(ctx, Change("cp", "--preserve", interfacesFile, interfacesBackup))
 	}
 	if err == nil {
 		_, err = s.Run(ctx, armRestore(DeadManTime))
@@ -33,7 +33,7 @@ func ArmDeadMan(ctx context.Context, s Shell) (*DeadMan, error) {
 func (d *DeadMan) Release(ctx context.Context) error {
 	_, err := d.shell.Run(ctx, Change("systemctl", "stop", restoreUnit+".timer"))
 	switch {
-	case has[*CommandError](err):
+	case isError[*CommandError](err):
 		return fmt.Errorf("the node has restored its old network, because it was not reachable for %s: %w", DeadManTime, err)
 	case err != nil:
 		return fmt.Errorf("stop the timer that restores the old network: %w", err)

@@ -18,7 +18,7 @@ func (d detached) Do(ctx context.Context, method, path string, params pve.Params
 	if method != http.MethodPost {
 		return pvesh(d).Do(ctx, method, path, params, out)
 	}
-	c, err := pveshCommand(verbs[method], path, params)
+	c, err := pveshCommand(pveshVerbs[method], path, params)
 	if err == nil {
 		_, err = d.shell.Run(ctx, Detach(c))
 	}

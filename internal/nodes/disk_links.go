@@ -9,7 +9,7 @@ import (
 
 // ReadDiskLinks returns the device of each link in /dev/disk/by-id, by the path of the link. A node need not have this folder.
 func ReadDiskLinks(ctx context.Context, s Shell) (map[string]string, error) {
-	found := answer(ctx, s, parseDiskLinks,
+	found := runAndParse(ctx, s, parseDiskLinks,
 		Query("find", "/dev", "-xdev", "-ignore_readdir_race", "-path", "/dev/disk/by-id/*", "-type", "l", "-printf", `%p %l\n`))
 	return found.Or(nil), found.Err()
 }

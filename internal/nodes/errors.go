@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// temporary are texts of refusals that disappear by themselves. Proxmox VE answers permanent ones with HTTP 500 too, so only
+// temporaryErrorTexts are texts of refusals that disappear by themselves. Proxmox VE answers permanent ones with HTTP 500 too, so only
 // the text shows the difference. Each is followed by its source.
-var temporary = []string{
+var temporaryErrorTexts = []string{
 	"no quorum?", "no quorum!", // PVE::Cluster::check_cfs_quorum, cfs_lock
 	"got lock request timeout",          // PVE::Cluster::cfs_lock
 	"got lock timeout",                  // PVE::Tools::lock_file
@@ -38,7 +38,7 @@ func Passing(err error) bool {
 	switch {
 	case errors.Is(err, context.Canceled):
 		return false
-	case has[*LostError](err), errors.Is(err, ErrNotMounted):
+	case isError[*LostError](err), errors.Is(err, ErrNotMounted):
 		return true
 	case !ok:
 		return false
@@ -48,7 +48,7 @@ func Passing(err error) bool {
 		return strings.Contains(e.Text, "invalid csrf token")
 	case e.Kind == pve.Server:
 		gatewayErrors := []int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
-		hasTemporaryText := slices.ContainsFunc(temporary, func(text string) bool { return strings.Contains(e.Text, text) })
+		hasTemporaryText := slices.ContainsFunc(temporaryErrorTexts, func(text string) bool { return strings.Contains(e.Text, text) })
 		return e.Method == http.MethodGet || slices.Contains(gatewayErrors, e.Status) || hasTemporaryText
 	}
 	return false
@@ -73,7 +73,7 @@ func Awaitable(err error) bool {
 
 // Unreachable returns whether err means that there was no connection to a node, or no login.
 func Unreachable(err error) bool {
-	if has[*LostError](err) || has[*HostKeyError](err) || has[*UnknownHostsError](err) || has[*LoginError](err) || has[*ShellError](err) {
+	if isError[*LostError](err) || isError[*HostKeyError](err) || isError[*UnknownHostsError](err) || isError[*LoginError](err) || isError[*ShellError](err) {
 		return true
 	}
 	e, ok := errors.AsType[*pve.Error](err)
@@ -81,7 +81,7 @@ func Unreachable(err error) bool {
 	return ok && slices.Contains(kinds, e.Kind)
 }
 
-func has[T error](err error) bool {
+func isError[T error](err error) bool {
 	_, ok := errors.AsType[T](err)
 	return ok
 }

@@ -80,7 +80,7 @@ func (r StateReader) readOffers(ctx context.Context, s *cluster.State, q pve.Que
 // completeOffer reads over SSH what the API does not show. What cannot be read stays unknown.
 func completeOffer(ctx context.Context, shell Shell, node string, config pve.FailoverConfig, q pve.Questions, offer *pve.NodeOffer) {
 	units, err := ReadUnits(ctx, shell, WatchdogUnit)
-	if err != nil && !has[*CommandError](err) { // there is no usable answer over SSH, so the other commands would fail too
+	if err != nil && !isError[*CommandError](err) { // there is no usable answer over SSH, so the other commands would fail too
 		return
 	}
 	offer.NoWatchdog = err == nil && !units[WatchdogUnit].Active

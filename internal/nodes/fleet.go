@@ -78,7 +78,7 @@ func NewFleet(c FleetConfig) (*Fleet, error) {
 			if _, _, err := net.SplitHostPort(h.API); err != nil {
 				return nil, fmt.Errorf("node %s: address of the API %q: %w", h.Name, h.API, err)
 			}
-			api := &nodeAPI{f: f, host: h}
+			api := &nodeAPI{fleet: f, host: h}
 			api.client = sync.OnceValues(api.open)
 			f.apis[h.Name] = api
 		default:

@@ -176,9 +176,9 @@ func (k *knownKeys) algorithms() (types []string) {
 	return slices.Insert(types, i, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256)
 }
 
-// meetUnknownHosts connects, once, to all nodes whose host keys are not known. The connections wait until a person has
+// confirmUnknownHosts connects, once, to all nodes whose host keys are not known. The connections wait until a person has
 // confirmed all keys at once: OpenSSH counts a connection that ends without a login as an attack (PerSourcePenalties).
-func (f *Fleet) meetUnknownHosts(ctx context.Context, connect func(s *sshShell, confirm func(HostKey) error)) {
+func (f *Fleet) confirmUnknownHosts(ctx context.Context, connect func(s *sshShell, confirm func(HostKey) error)) {
 	var (
 		mu         sync.Mutex // protects keys
 		keys       []HostKey
@@ -198,7 +198,7 @@ func (f *Fleet) meetUnknownHosts(ctx context.Context, connect func(s *sshShell, 
 		done := sync.OnceFunc(pending.Done)
 		all.Go(func() {
 			defer done() // if the machine has not sent a key
-			if s.known(ctx) {
+			if s.hasKnownKey(ctx) {
 				return
 			}
 			connect(s, func(key HostKey) error {

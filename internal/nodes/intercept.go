@@ -15,13 +15,13 @@ import (
 
 // A call is a request to the API of a node, or a command on it.
 type call struct {
-	node    string
-	way     string // API or SSH
-	what    string // "GET /version" or "`uname -r`"
-	reads   bool
-	reboots bool
-	forLock bool // a command of a Lock
-	out     any  // for the reply of the API
+	node      string
+	transport string // API or SSH
+	what      string // "GET /version" or "`uname -r`"
+	reads     bool
+	reboots   bool
+	forLock   bool // a command of a Lock
+	out       any  // for the reply of the API
 }
 
 // A sender carries out a call. The reply of the API is decoded into out.
@@ -43,7 +43,7 @@ type interceptedNode struct {
 }
 
 func (n interceptedNode) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
-	c := call{node: n.node, way: "API", what: method + " " + path, reads: pve.IsRead(method), out: out}
+	c := call{node: n.node, transport: "API", what: method + " " + path, reads: pve.IsRead(method), out: out}
 	return n.i.do(ctx, c, func(ctx context.Context, out any) error {
 		return n.i.Set.API(n.node).Do(ctx, method, path, params, out)
 	})
@@ -51,12 +51,12 @@ func (n interceptedNode) Do(ctx context.Context, method, path string, params pve
 
 func (n interceptedNode) Run(ctx context.Context, command Command) (out Output, err error) {
 	c := call{
-		node:    n.node,
-		way:     "SSH",
-		what:    "`" + command.String() + "`",
-		reads:   command.Reads(),
-		reboots: command.reboots,
-		forLock: command.OfLock(),
+		node:      n.node,
+		transport: "SSH",
+		what:      "`" + command.String() + "`",
+		reads:     command.Reads(),
+		reboots:   command.reboots,
+		forLock:   command.OfLock(),
 	}
 	err = n.i.do(ctx, c, func(ctx context.Context, _ any) error {
 		out, err = n.i.Set.Shell(n.node).Run(ctx, command)
@@ -85,7 +85,7 @@ func ReadOnly(s Set) Set {
 // Observed calls begin before each call, with a name such as "pve1 (SSH)", and its result after the call.
 func Observed(s Set, begin func(peer string) (done func())) Set {
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
-		peer := c.node + " (" + c.way + ")"
+		peer := c.node + " (" + c.transport + ")"
 		if strings.HasPrefix(c.what, "`ceph ") || strings.Contains(c.what, "/ceph/") {
 			peer = "Ceph on " + c.node
 		}
@@ -102,7 +102,7 @@ func (l *Lock) Guard(s Set) Set {
 		switch {
 		case c.reboots:
 			err = l.checkNow(ctx)
-		case !c.reads && c.way == "API": // a shutdown has saved the states of guests and HA, and its start would undo the change
+		case !c.reads && c.transport == "API": // a shutdown has saved the states of guests and HA, and its start would undo the change
 			l.noticeTakeOver(ctx)
 			err = l.Check(ctx)
 		case !c.reads:
@@ -141,7 +141,7 @@ type callLimiter struct {
 	failed map[string]error
 }
 
-func (c call) connectionKey() string { return c.node + " " + c.way }
+func (c call) connectionKey() string { return c.node + " " + c.transport }
 func (c call) requestKey() string    { return c.node + " " + c.what }
 
 // do sends a call with its time limit, unless an earlier call has shown that it would get no answer.

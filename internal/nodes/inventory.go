@@ -53,7 +53,7 @@ func known[T any](value T, err error) Known[T] {
 	return Is(value)
 }
 
-func only[T any](all []T, err error) Known[T] {
+func knownFirst[T any](all []T, err error) Known[T] {
 	if err != nil {
 		return Unknown[T](err)
 	}
@@ -189,7 +189,7 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 		i.QDevice = known(pve.ReadQDevice(ctx, api))
 	}
 
-	i.Options = only(pve.ClusterOptions().List(ctx, api))
+	i.Options = knownFirst(pve.ClusterOptions().List(ctx, api))
 	i.Storages = known(pve.Storages().List(ctx, api))
 
 	i.HAResources = known(pve.HAResources().List(ctx, api))
@@ -255,7 +255,7 @@ func (i *Inventory) readVMs(ctx context.Context, t Target, want Want) {
 		}
 	}
 	configs, _ := parallel.MapLimit(vms, want.limit(), func(g pve.Guest) (Known[pve.VM], error) {
-		return only(pve.VMConfig(g.Node, g.VMID).List(ctx, t.API)), nil // Known carries the error
+		return knownFirst(pve.VMConfig(g.Node, g.VMID).List(ctx, t.API)), nil // Known carries the error
 	})
 	i.VMs = map[int]Known[pve.VM]{}
 	for n, g := range vms {

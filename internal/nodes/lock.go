@@ -24,24 +24,24 @@ import (
 // removes it on request if it was not renewed for 120 s. The directory must be empty, so a file beside it has the holder. A
 // second directory, the gate, protects changes of both, so that another node can replace the lock.
 const (
-	lockParent = "/etc/pve/priv/lock"
-	lockDir    = lockParent + "/quorate"
-	lockGate   = lockParent + "/quorate-gate"
-	lockHolder = "/etc/pve/priv/quorate-lock.json"
-	membersAt  = "/etc/pve/.members"
+	lockParent     = "/etc/pve/priv/lock"
+	lockDir        = lockParent + "/quorate"
+	lockGate       = lockParent + "/quorate-gate"
+	lockHolderFile = "/etc/pve/priv/quorate-lock.json"
+	membersFile    = "/etc/pve/.members"
 )
 
 const (
-	lockRenew   = 20 * time.Second
-	lockLease   = 100 * time.Second // after a renewal; pmxcfs keeps the lock for 120 s
-	lockExpiry  = 2 * time.Minute
-	lockCommand = 15 * time.Second // the limit of one command
-	lockRetry   = 3 * time.Second  // between two attempts with LockRequest.Wait
-	lockRecheck = 3 * time.Second  // the limit of noticeTakeOver
-	lockRelease = 20 * time.Second
-	lockSilent  = 30 * time.Second // a running program has renewed the lock within this time
-	gateTries   = 20
-	gatePause   = 500 * time.Millisecond
+	lockRenewInterval  = 20 * time.Second
+	lockLease          = 100 * time.Second // after a renewal; pmxcfs keeps the lock for 120 s
+	lockExpiry         = 2 * time.Minute
+	lockCommandTimeout = 15 * time.Second // the limit of one command
+	lockRetryInterval  = 3 * time.Second  // between two attempts with LockRequest.Wait
+	lockRecheckTimeout = 3 * time.Second  // the limit of noticeTakeOver
+	lockReleaseTimeout = 20 * time.Second
+	lockStaleAge       = 30 * time.Second // a running program has renewed the lock within this time
+	gateTries          = 20
+	gatePause          = 500 * time.Millisecond
 )
 
 type Holder struct {
@@ -60,16 +60,16 @@ func (h Holder) String() string {
 	return fmt.Sprintf("%s, started by %s on %s at %s", h.For, h.Who, h.Host, h.Since.UTC().Format("2006-01-02 15:04:05 MST"))
 }
 
-// dead returns whether the holder was a process of this machine that has ended.
-func (h Holder) dead() bool {
+// hasExited returns whether the holder was a process of this machine that has ended.
+func (h Holder) hasExited() bool {
 	host, err := os.Hostname()
 	return err == nil && host == h.Host && h.PID > 0 && errors.Is(syscall.Kill(h.PID, 0), syscall.ESRCH)
 }
 
 // A HeldError means that another run holds the lock.
 type HeldError struct {
-	Holder  Holder
-	expires bool // it was not renewed for lockSilent
+	Holder Holder
+	stale  bool // it was not renewed for lockStaleAge
 }
 
 func (e *HeldError) Error() string {
@@ -97,14 +97,14 @@ type LockRequest struct {
 
 // A Lock prevents other runs from changing the same nodes. It renews itself until Release.
 type Lock struct {
-	nodes  Set
-	names  []string
-	holder Holder
-	takes  bool // LockRequest.TakeOver
+	nodes    Set
+	names    []string
+	holder   Holder
+	takeOver bool // LockRequest.TakeOver
 
 	// Until this time, in nanoseconds since 1970, no other run can have taken the lock. It is the time of day, because the
 	// monotonic clock stops while a laptop sleeps.
-	certain atomic.Int64
+	certainUntil atomic.Int64
 
 	busy   chan struct{} // has an element while nodes are asked
 	places []*lockPlace
@@ -127,7 +127,7 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 		return nil, fmt.Errorf("name of this machine: %w", err)
 	}
 
-	l := &Lock{nodes: nodes, names: names, takes: r.TakeOver, busy: make(chan struct{}, 1), ended: make(chan struct{})}
+	l := &Lock{nodes: nodes, names: names, takeOver: r.TakeOver, busy: make(chan struct{}, 1), ended: make(chan struct{})}
 	l.holder = Holder{
 		Who:   cmp.Or(r.Who, os.Getenv("SUDO_USER"), userName()),
 		Host:  host,
@@ -161,9 +161,9 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 
 		state := "waited " + time.Since(began).Round(time.Second).String()
 		// A lock without a holder gets one at once, or is the rest of an interrupted command and expires.
-		undecided := held.Holder.Token == "" && !r.TakeOver && time.Since(began) < lockExpiry+lockSilent
+		undecided := held.Holder.Token == "" && !r.TakeOver && time.Since(began) < lockExpiry+lockStaleAge
 		switch {
-		case held.expires || held.Holder.dead(): // wait for such a lock to expire, even without r.Wait
+		case held.stale || held.Holder.hasExited(): // wait for such a lock to expire, even without r.Wait
 			if expiry.IsZero() {
 				expiry = time.Now().Add(lockExpiry)
 			}
@@ -173,7 +173,7 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 		}
 
 		r.Report("waiting for another run: "+held.Holder.String(), state)
-		if err := wait.Sleep(ctx, lockRetry); err != nil {
+		if err := wait.Sleep(ctx, lockRetryInterval); err != nil {
 			return nil, fmt.Errorf("%w while waiting for another run: %s", err, held.Holder)
 		}
 	}
@@ -203,7 +203,7 @@ func (l *Lock) acquire(ctx context.Context) error {
 		}
 		l.places = append(l.places, p)
 	}
-	l.certain.Store(began.Add(lockLease).UnixNano())
+	l.certainUntil.Store(began.Add(lockLease).UnixNano())
 	return nil
 }
 
@@ -234,7 +234,7 @@ func (l *Lock) findPlaces(ctx context.Context) (places []*lockPlace, err error) 
 
 // read returns the members and the holder of the lock that a node sees. Without a lock, the holder is zero.
 func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, err error) {
-	out, _, err := l.run(ctx, node, Query("cat", membersAt, lockHolder)) // the second file can be missing
+	out, _, err := l.run(ctx, node, Query("cat", membersFile, lockHolderFile)) // the second file can be missing
 	if err != nil {
 		return m, h, err
 	}
@@ -246,7 +246,7 @@ func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, 
 		return m, h, fmt.Errorf("%s: the cluster file system does not answer; check `systemctl status pve-cluster` on this node", node)
 	}
 	if m, err = pve.ParseMembers(members); err != nil {
-		return m, h, fmt.Errorf("%s: %s: %w", node, membersAt, err)
+		return m, h, fmt.Errorf("%s: %s: %w", node, membersFile, err)
 	}
 	if d.Decode(&h) != nil { // the file is being written
 		h = Holder{}
@@ -256,8 +256,8 @@ func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, 
 
 // run runs a command on a node. ok is false if it failed there. Without pmxcfs, its result shows nothing about the lock.
 func (l *Lock) run(ctx context.Context, node string, c Command) (stdout string, ok bool, err error) {
-	stdout, err = Run(ctx, WithTimeout(l.nodes.Shell(node), lockCommand), c)
-	if has[*CommandError](err) && !errors.Is(err, ErrNotMounted) {
+	stdout, err = Run(ctx, WithTimeout(l.nodes.Shell(node), lockCommandTimeout), c)
+	if isError[*CommandError](err) && !errors.Is(err, ErrNotMounted) {
 		return stdout, false, nil
 	}
 	return stdout, err == nil, err
@@ -290,9 +290,9 @@ func (l *Lock) acquireAt(ctx context.Context, node string, mode acquireMode) (er
 	if mode == replaceOwnLock {
 		// If the holder file still has our token, no other run has had the lock, even if the directory has expired meanwhile.
 		if holder.Token != l.holder.Token {
-			return l.lose(holder)
+			return l.markLost(holder)
 		}
-		l.certain.Store(0) // until the directory exists again
+		l.certainUntil.Store(0) // until the directory exists again
 		if _, _, err := l.run(ctx, node, removeDir(lockDir)); err != nil {
 			return err
 		}
@@ -317,8 +317,8 @@ func (l *Lock) acquireAt(ctx context.Context, node string, mode acquireMode) (er
 	if err != nil {
 		return err
 	}
-	if _, written, err := l.run(ctx, node, writeClusterFile(lockHolder, append(text, '\n'))); err != nil || !written {
-		return errors.Join(fmt.Errorf("%s: cannot write %s", node, lockHolder), err, l.removeOwnDir(ctx, node, lockDir))
+	if _, written, err := l.run(ctx, node, writeClusterFile(lockHolderFile, append(text, '\n'))); err != nil || !written {
+		return errors.Join(fmt.Errorf("%s: cannot write %s", node, lockHolderFile), err, l.removeOwnDir(ctx, node, lockDir))
 	}
 	return nil
 }
@@ -326,18 +326,18 @@ func (l *Lock) acquireAt(ctx context.Context, node string, mode acquireMode) (er
 // mayTakeOver reports whether this run may take the lock away from the run that holds it. That needs LockRequest.TakeOver, and
 // a holder that has ended, hangs, or runs another command.
 func (l *Lock) mayTakeOver(held *HeldError) bool {
-	if !l.takes {
+	if !l.takeOver {
 		return false
 	}
-	return held.expires || held.Holder.dead() || held.Holder.For != l.holder.For
+	return held.stale || held.Holder.hasExited() || held.Holder.For != l.holder.For
 }
 
 // removeOwnDir removes a directory that acquireAt has created, also after an interrupt. It tries again while pmxcfs restarts, because
 // the directory would block each run until it expires, also this one. A run that takes the lock over is urgent, and does not wait.
 func (l *Lock) removeOwnDir(ctx context.Context, node, dir string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockRelease)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockReleaseTimeout)
 	defer cancel()
-	restarts := func(err error) bool { return errors.Is(err, ErrNotMounted) && !l.takes }
+	restarts := func(err error) bool { return errors.Is(err, ErrNotMounted) && !l.takeOver }
 	policy := wait.Policy{Tries: gateTries, Pauses: []time.Duration{gatePause}, Again: restarts}
 	return wait.Retry(ctx, policy, func(ctx context.Context) error {
 		_, _, err := l.run(ctx, node, removeDir(dir))
@@ -376,19 +376,19 @@ func (l *Lock) enterGate(ctx context.Context, node string) error {
 }
 
 func (l *Lock) heldError(ctx context.Context, node string, holder Holder) *HeldError {
-	// find prints the directory only if its last renewal is longer ago than lockSilent.
-	out, _, err := l.run(ctx, node, Query("find", lockDir, "-maxdepth", "0", "-mmin", fmt.Sprintf("+%.2f", lockSilent.Minutes())))
+	// find prints the directory only if its last renewal is longer ago than lockStaleAge.
+	out, _, err := l.run(ctx, node, Query("find", lockDir, "-maxdepth", "0", "-mmin", fmt.Sprintf("+%.2f", lockStaleAge.Minutes())))
 	isStale := err == nil && strings.TrimSpace(out) != ""
-	return &HeldError{Holder: holder, expires: isStale}
+	return &HeldError{Holder: holder, stale: isStale}
 }
 
-// lose records that another run has had the lock.
-func (l *Lock) lose(holder Holder) error {
+// markLost records that another run has had the lock.
+func (l *Lock) markLost(holder Holder) error {
 	why := "another run took it, or it was removed"
 	if holder.Token != "" {
 		why = "another run has it: " + holder.String()
 	}
-	l.certain.Store(0)
+	l.certainUntil.Store(0)
 	l.lost = fmt.Errorf("%w: %s", ErrLockLost, why)
 	return l.lost
 }
@@ -396,13 +396,13 @@ func (l *Lock) lose(holder Holder) error {
 // renew keeps the lock until ctx ends. Check returns the errors before the next change.
 func (l *Lock) renew(ctx context.Context) {
 	defer close(l.ended)
-	for wait.Sleep(ctx, lockRenew) == nil {
+	for wait.Sleep(ctx, lockRenewInterval) == nil {
 		_ = l.confirm(ctx)
 	}
 }
 
 // isCertain returns whether no other run can have taken the lock.
-func (l *Lock) isCertain() bool { return time.Now().UnixNano() < l.certain.Load() }
+func (l *Lock) isCertain() bool { return time.Now().UnixNano() < l.certainUntil.Load() }
 
 // Check returns an error unless this run holds the lock. It asks the nodes only if that is not certain.
 func (l *Lock) Check(ctx context.Context) error {
@@ -414,7 +414,7 @@ func (l *Lock) Check(ctx context.Context) error {
 
 // noticeTakeOver makes Check fail if another run has taken the lock since its renewal. Without an answer, the lease counts.
 func (l *Lock) noticeTakeOver(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, lockRecheck)
+	ctx, cancel := context.WithTimeout(ctx, lockRecheckTimeout)
 	defer cancel()
 	select {
 	case l.busy <- struct{}{}:
@@ -427,7 +427,7 @@ func (l *Lock) noticeTakeOver(ctx context.Context) {
 		return
 	}
 	if _, holder, err := l.read(ctx, l.places[0].node); err == nil && holder.Token != l.holder.Token {
-		l.certain.Store(0)
+		l.certainUntil.Store(0)
 	}
 }
 
@@ -459,18 +459,18 @@ func (l *Lock) confirm(ctx context.Context) error {
 	}
 
 	began := time.Now()
-	l.joinPlaces(ctx)
+	l.mergePlaces(ctx)
 	for _, p := range l.places {
 		if err := l.confirmAt(ctx, p); err != nil {
 			return err
 		}
 	}
-	l.certain.Store(began.Add(lockLease).UnixNano())
+	l.certainUntil.Store(began.Add(lockLease).UnixNano())
 	return nil
 }
 
-// joinPlaces keeps only the lock of the cluster after it was created. Its first node had one of the locks.
-func (l *Lock) joinPlaces(ctx context.Context) {
+// mergePlaces keeps only the lock of the cluster after it was created. Its first node had one of the locks.
+func (l *Lock) mergePlaces(ctx context.Context) {
 	if len(l.places) == 1 {
 		return
 	}
@@ -484,8 +484,8 @@ func (l *Lock) joinPlaces(ctx context.Context) {
 	}
 }
 
-// byAnyNode calls do with the nodes of a place, until one succeeds or the lock is lost.
-func (l *Lock) byAnyNode(p *lockPlace, do func(node string) error) error {
+// tryNodes calls do with the nodes of a place, until one succeeds or the lock is lost.
+func (l *Lock) tryNodes(p *lockPlace, do func(node string) error) error {
 	nodes := []string{p.node}
 	if p.cluster != "" {
 		for _, name := range l.names {
@@ -507,7 +507,7 @@ func (l *Lock) byAnyNode(p *lockPlace, do func(node string) error) error {
 
 // confirmAt renews the lock of a place. Only the node that created the directory can renew it. Another node replaces it.
 func (l *Lock) confirmAt(ctx context.Context, p *lockPlace) error {
-	return l.byAnyNode(p, func(node string) error {
+	return l.tryNodes(p, func(node string) error {
 		m, holder, err := l.read(ctx, node)
 		switch {
 		case ctx.Err() != nil:
@@ -519,7 +519,7 @@ func (l *Lock) confirmAt(ctx context.Context, p *lockPlace) error {
 		case m.Name == "" && p.cluster != "":
 			return fmt.Errorf("%s has not joined the cluster yet", node)
 		case holder.Token != l.holder.Token:
-			return l.lose(holder)
+			return l.markLost(holder)
 		}
 
 		if node == p.node && l.isCertain() {
@@ -544,12 +544,12 @@ func (l *Lock) Release(ctx context.Context) error {
 }
 
 func (l *Lock) release(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockRelease)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockReleaseTimeout)
 	defer cancel()
 
 	var errs []error
 	for _, p := range l.places {
-		err := l.byAnyNode(p, func(node string) error { return l.releaseAt(ctx, node) })
+		err := l.tryNodes(p, func(node string) error { return l.releaseAt(ctx, node) })
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
@@ -562,7 +562,7 @@ func (l *Lock) releaseAt(ctx context.Context, node string) error {
 		return err
 	}
 
-	for _, c := range []Command{RemoveFile(lockHolder), removeDir(lockDir)} {
+	for _, c := range []Command{RemoveFile(lockHolderFile), removeDir(lockDir)} {
 		if _, ok, err := l.run(ctx, node, c); err != nil || !ok {
 			return errors.Join(fmt.Errorf("%s: `%s` failed", node, c), err)
 		}
@@ -578,5 +578,5 @@ func (c Command) OfLock() bool {
 		return false
 	}
 	path := c.Argv[len(c.Argv)-1]
-	return strings.HasPrefix(path, lockParent) || path == lockHolder
+	return strings.HasPrefix(path, lockParent) || path == lockHolderFile
 }

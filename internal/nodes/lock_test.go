@@ -129,7 +129,7 @@ func TestTheLockOfAKilledRunEndsByItselfAndThatRunMayChangeNothingMore(t *testin
 	}
 	c.AgeLocks(101 * time.Second)
 	next := takeLock(t, machine(), "ben")
-	killed.certain.Store(0) // as it is for a run that was stopped for 2 minutes
+	killed.certainUntil.Store(0) // as it is for a run that was stopped for 2 minutes
 	before := len(c.Calls())
 	_, err := killed.Guard(killed.nodes).Shell("pve1").Run(t.Context(), Command{Argv: []string{"systemctl", "reboot"}})
 	if !errors.Is(err, ErrLockLost) || !strings.Contains(err.Error(), "ben on ") {
@@ -253,7 +253,7 @@ func TestWithoutQuorumThereIsNoLock(t *testing.T) {
 	if _, err := TakeLock(t.Context(), machine(), lockNames, LockRequest{Who: "ben"}); !errors.Is(err, ErrNoQuorum) {
 		t.Errorf("%v, want %v", err, ErrNoQuorum)
 	}
-	l.certain.Store(0)
+	l.certainUntil.Store(0)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	if err := l.Check(ctx); !errors.Is(err, ErrNoQuorum) {
@@ -284,7 +284,7 @@ func TestTheLockOfTheNodesBecomesThatOfTheirCluster(t *testing.T) {
 
 func TestARestartOfPmxcfsLeavesNoPartOfTheLock(t *testing.T) {
 	c, machine := lockedWorld(t, pvesim.Options{})
-	c.Inject(pvesim.Rule{Command: "tee " + lockHolder, Times: 1, Unmounted: true})
+	c.Inject(pvesim.Rule{Command: "tee " + lockHolderFile, Times: 1, Unmounted: true})
 	c.Inject(pvesim.Rule{Command: "rmdir " + lockDir, Times: 1, Unmounted: true})
 	c.Inject(pvesim.Rule{Command: "rmdir " + lockGate, Times: 1, Unmounted: true})
 	f := machine()
@@ -300,7 +300,7 @@ func TestALockWithoutAHolderIsAwaited(t *testing.T) {
 	c, machine := lockedWorld(t, pvesim.Options{})
 	f := machine()
 	takeLock(t, f, "anna").stop()
-	if _, err := Run(t.Context(), f.Shell("pve1"), RemoveFile(lockHolder)); err != nil {
+	if _, err := Run(t.Context(), f.Shell("pve1"), RemoveFile(lockHolderFile)); err != nil {
 		t.Fatal(err)
 	}
 	l, err := TakeLock(t.Context(), f, lockNames, LockRequest{Who: "ben", Report: func(_, _ string) { c.AgeLocks(121 * time.Second) }})
@@ -318,7 +318,7 @@ func TestAnInterruptLeavesNoLockWithoutAHolder(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	interrupted := interceptor{f, func(ctx context.Context, c call, send sender) error {
-		if strings.Contains(c.what, "tee "+lockHolder) {
+		if strings.Contains(c.what, "tee "+lockHolderFile) {
 			interrupt()
 		}
 		if err := ctx.Err(); err != nil {

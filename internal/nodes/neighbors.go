@@ -22,7 +22,7 @@ var errOldNeighbor = errors.New("the kernel is checking its old entry for this n
 // NeighborAnswers reports whether an address that a node has just pinged has answered ARP or neighbor discovery. That is unknown
 // behind a router, and for some seconds while the kernel checks an old entry.
 func NeighborAnswers(ctx context.Context, s Shell, to netip.Addr) Known[bool] {
-	return answer(ctx, s, parseNeighbor, Query("ip", "neighbor", "show", to.String()))
+	return runAndParse(ctx, s, parseNeighbor, Query("ip", "neighbor", "show", to.String()))
 }
 
 func parseNeighbor(out string) (bool, error) {

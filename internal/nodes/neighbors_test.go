@@ -15,7 +15,7 @@ func TestWithoutAnyAnswerToPingTheMTUAndTheLatencyAreUnknown(t *testing.T) {
 		"10.0.2.2 dev eno2 FAILED \n":     "no machine answers at 10.0.2.2",
 	} {
 		s := shell{"ping": "2 packets transmitted, 0 received, 100% packet loss, time 1ms\n", "ip neighbor": entry}
-		r := probe(t.Context(), s, Probe{Addr: netip.MustParseAddr("10.0.2.2"), MTU: 9000, Latency: true})
+		r := runProbe(t.Context(), s, Probe{Addr: netip.MustParseAddr("10.0.2.2"), MTU: 9000, Latency: true})
 		for _, err := range []error{r.MTUPasses.Err(), r.RTT.Err()} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q: %v, want %q", entry, err, want)

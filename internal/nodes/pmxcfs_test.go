@@ -30,10 +30,10 @@ func (s mountShell) Run(ctx context.Context, c Command) (Output, error) {
 	cmd.Stdin = bytes.NewReader(c.Stdin)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
-	if err := cmd.Run(); err != nil && !has[*exec.ExitError](err) {
+	if err := cmd.Run(); err != nil && !isError[*exec.ExitError](err) {
 		return Output{}, err
 	}
-	return result("pve1", c, stdout.String(), stderr.String(), cmd.ProcessState.ExitCode())
+	return commandResult("pve1", c, stdout.String(), stderr.String(), cmd.ProcessState.ExitCode())
 }
 
 // during returns a script after which a program runs between two other scripts.

@@ -21,10 +21,10 @@ type pvesh struct{ shell Shell }
 // secretParams are sent on stdin, because all users of the node can read a command line.
 var secretParams = []string{"password", "keyring", "encryption-key"}
 
-var verbs = map[string]string{http.MethodGet: "get", http.MethodPost: "create", http.MethodPut: "set", http.MethodDelete: "delete"}
+var pveshVerbs = map[string]string{http.MethodGet: "get", http.MethodPost: "create", http.MethodPut: "set", http.MethodDelete: "delete"}
 
 func (p pvesh) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
-	c, err := pveshCommand(verbs[method], path, params)
+	c, err := pveshCommand(pveshVerbs[method], path, params)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func pveshCommand(verb, path string, params pve.Params) (Command, error) {
 		argv = append(argv, "--"+k, fmt.Sprint(wire[k]))
 	}
 
-	c := Command{Argv: append(argv, "--output-format", "json"), reads: verb == verbs[http.MethodGet]}
+	c := Command{Argv: append(argv, "--output-format", "json"), reads: verb == pveshVerbs[http.MethodGet]}
 	if len(secrets) > 0 {
 		c.Argv = slices.Concat(pveshWithStdin, c.Argv[1:])
 		c.Stdin = []byte(strings.Join(secrets, "\x00"))

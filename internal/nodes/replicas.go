@@ -12,7 +12,7 @@ import (
 // ReadReplicaTimes returns the time of the newest replication snapshot of each dataset in a ZFS pool, by the name of the dataset. pool
 // can be a dataset itself. It is an error if the node does not have the pool.
 func ReadReplicaTimes(ctx context.Context, s Shell, pool string) (map[string]time.Time, error) {
-	found := answer(ctx, s, parseReplicaTimes, Query("zfs", "list", "-H", "-r", "-t", "snapshot", "-o", "name", "--", pool))
+	found := runAndParse(ctx, s, parseReplicaTimes, Query("zfs", "list", "-H", "-r", "-t", "snapshot", "-o", "name", "--", pool))
 	return found.Or(nil), found.Err()
 }
 

@@ -38,10 +38,10 @@ func (l limitedShell) Run(ctx context.Context, c Command) (Output, error) {
 // RunsCommands reports whether a shell works, after a command has returned err. A timeout does not show whether the command hangs
 // or the connection, so it tries a command that cannot hang.
 func RunsCommands(ctx context.Context, shell Shell, err error) bool {
-	if err != nil && !has[*CommandError](err) {
+	if err != nil && !isError[*CommandError](err) {
 		_, err = WithTimeout(shell, 5*time.Second).Run(ctx, Query("true"))
 	}
-	return err == nil || has[*CommandError](err)
+	return err == nil || isError[*CommandError](err)
 }
 
 // ExitedWith reports whether a command has run, and has ended with one of some exit codes.

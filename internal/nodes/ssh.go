@@ -35,39 +35,39 @@ type SSHConfig struct {
 }
 
 const (
-	sshDial      = 10 * time.Second
-	sshKeepAlive = 15 * time.Second
-	sshSilence   = 60 * time.Second // without an answer, until a connection is closed
-	sshKill      = 5 * time.Second  // for a command to end after its context
-	sshSessions  = 8                // at the same time; OpenSSH allows 10 (MaxSessions)
-	sshFullTries = 50               // to open another session
-	sshFullPause = 100 * time.Millisecond
+	sshDialTimeout       = 10 * time.Second
+	sshKeepAliveInterval = 15 * time.Second
+	sshKeepAliveTimeout  = 60 * time.Second // without an answer, until a connection is closed
+	sshKillTimeout       = 5 * time.Second  // for a command to end after its context
+	sshMaxSessions       = 8                // at the same time; OpenSSH allows 10 (MaxSessions)
+	sshSessionTries      = 50               // to open another session
+	sshSessionPause      = 100 * time.Millisecond
 )
 
 // The pauses after a failed connection. During a pause, each command gets the same error, because OpenSSH refuses clients
 // that connect too often (PerSourcePenalties).
 const (
 	sshFirstPause = 2 * time.Second
-	sshLastPause  = 15 * time.Second
+	sshMaxPause   = 15 * time.Second
 
 	sshRefusedPause = 20 * time.Second // longer than the penalty for all keys of a login
 )
 
 // An sshShell is the SSH connection to a node. It is made at the first command, and again after it was lost.
 type sshShell struct {
-	f              *Fleet
-	name           string
-	sessions       chan struct{}
-	every, silence time.Duration // of keepalives
+	fleet                               *Fleet
+	name                                string
+	sessions                            chan struct{}
+	keepAliveInterval, keepAliveTimeout time.Duration // of keepalives
 
-	mu      sync.Mutex // held while connecting
-	host    Host
-	options sshOptions // nil before the first connection
-	client  *ssh.Client
-	dropped error         // why the last connection was closed
-	failed  error         // of the last attempt to connect
-	pause   time.Duration // after it
-	until   time.Time     // the end of the pause
+	mu       sync.Mutex // held while connecting
+	host     Host
+	options  sshOptions // nil before the first connection
+	client   *ssh.Client
+	dropped  error         // why the last connection was closed
+	failed   error         // of the last attempt to connect
+	pause    time.Duration // after it
+	pauseEnd time.Time     // the end of the pause
 }
 
 func (f *Fleet) newShell(h Host) Shell {
@@ -75,12 +75,12 @@ func (f *Fleet) newShell(h Host) Shell {
 		return &externalShell{cfg: f.cfg.SSH, host: h}
 	}
 	return &sshShell{
-		f:        f,
-		name:     h.Name,
-		host:     h,
-		sessions: make(chan struct{}, sshSessions),
-		every:    sshKeepAlive,
-		silence:  sshSilence,
+		fleet:             f,
+		name:              h.Name,
+		host:              h,
+		sessions:          make(chan struct{}, sshMaxSessions),
+		keepAliveInterval: sshKeepAliveInterval,
+		keepAliveTimeout:  sshKeepAliveTimeout,
 	}
 }
 
@@ -125,7 +125,7 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 		_ = session.Close()
 		select {
 		case <-done:
-		case <-time.After(sshKill): // the server does not react, so only closing the connection ends session.Run
+		case <-time.After(sshKillTimeout): // the server does not react, so only closing the connection ends session.Run
 			s.drop(client, nil)
 			<-done
 		}
@@ -135,9 +135,9 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 	var exit *ssh.ExitError
 	switch {
 	case err == nil:
-		return result(s.name, c, stdout.String(), stderr.String(), 0)
+		return commandResult(s.name, c, stdout.String(), stderr.String(), 0)
 	case errors.As(err, &exit):
-		return result(s.name, c, stdout.String(), stderr.String(), exit.ExitStatus())
+		return commandResult(s.name, c, stdout.String(), stderr.String(), exit.ExitStatus())
 	}
 	return Output{Stderr: stderr.String()}, lost(s.drop(client, err))
 }
@@ -152,7 +152,7 @@ func commandLine(c Command) string {
 	return "echo " + quote(outputMark) + "; exec env LANGUAGE= LC_ALL=C.UTF-8 " + c.Line()
 }
 
-func result(node string, c Command, stdout, stderr string, code int) (Output, error) {
+func commandResult(node string, c Command, stdout, stderr string, code int) (Output, error) {
 	before, after, ran := strings.Cut(stdout, outputMark+"\n")
 	out := Output{Stdout: after, Stderr: stderr}
 	switch {
@@ -176,7 +176,7 @@ func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *s
 		opened := client // a return sets client to nil while this function can still run
 		stop := context.AfterFunc(ctx, func() { s.drop(opened, nil) })
 		// A server counts a session for a moment after its end.
-		policy := wait.Policy{Tries: sshFullTries, Pauses: []time.Duration{sshFullPause}, Again: has[*ssh.OpenChannelError]}
+		policy := wait.Policy{Tries: sshSessionTries, Pauses: []time.Duration{sshSessionPause}, Again: isError[*ssh.OpenChannelError]}
 		err = wait.Retry(ctx, policy, func(context.Context) (err error) {
 			session, err = client.NewSession()
 			return err
@@ -188,7 +188,7 @@ func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *s
 			return nil, nil, &LostError{s.name, "open an SSH session", ctx.Err()}
 		case err == nil:
 			return session, client, nil
-		case has[*ssh.OpenChannelError](err):
+		case isError[*ssh.OpenChannelError](err):
 			return nil, nil, &LostError{s.name, "open an SSH session", err}
 		}
 		s.drop(client, nil)
@@ -207,11 +207,11 @@ func (s *sshShell) keepAlive(client *ssh.Client) {
 		select {
 		case <-closed:
 			return
-		case <-time.After(s.every):
+		case <-time.After(s.keepAliveInterval):
 		}
 
-		late := time.AfterFunc(s.silence, func() {
-			s.drop(client, fmt.Errorf("no answer for %s: the node hangs, or its network has failed", s.silence))
+		late := time.AfterFunc(s.keepAliveTimeout, func() {
+			s.drop(client, fmt.Errorf("no answer for %s: the node hangs, or its network has failed", s.keepAliveTimeout))
 		})
 		_, _, _ = client.SendRequest("keepalive@openssh.com", true, nil) // a refusal is an answer too
 		late.Stop()
@@ -219,19 +219,19 @@ func (s *sshShell) keepAlive(client *ssh.Client) {
 }
 
 func (s *sshShell) open(ctx context.Context) (*ssh.Client, error) {
-	s.f.unknownHosts.Do(func() {
-		s.f.meetUnknownHosts(ctx, func(other *sshShell, confirm func(HostKey) error) {
+	s.fleet.unknownHosts.Do(func() {
+		s.fleet.confirmUnknownHosts(ctx, func(other *sshShell, confirm func(HostKey) error) {
 			other.mu.Lock()
 			defer other.mu.Unlock()
 			if _, err := other.connect(ctx, confirm); Passing(err) && other.host.HostKey != "" {
 				// The user has confirmed the key, but the server has closed the connection meanwhile. Connect again without a pause.
-				other.until = time.Time{}
+				other.pauseEnd = time.Time{}
 			}
 		})
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.connect(ctx, func(key HostKey) error { return s.f.confirm(key) })
+	return s.connect(ctx, func(key HostKey) error { return s.fleet.confirm(key) })
 }
 
 // connect makes the connection if there is none. s.mu is held.
@@ -241,7 +241,7 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	}
 	if s.failed != nil {
 		isPermanent := !Passing(s.failed) && !s.keyRefused(s.failed)
-		if isPermanent || s.f.cfg.Now().Before(s.until) {
+		if isPermanent || s.fleet.cfg.Now().Before(s.pauseEnd) {
 			return nil, s.failed
 		}
 	}
@@ -249,12 +249,12 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	client, err := s.dial(ctx, confirm)
 	if err != nil {
 		if ctx.Err() == nil { // else the node may be reachable
-			s.pause = min(max(2*s.pause, sshFirstPause), sshLastPause)
+			s.pause = min(max(2*s.pause, sshFirstPause), sshMaxPause)
 			if s.keyRefused(err) {
 				s.pause = sshRefusedPause
 			}
 			s.failed = err
-			s.until = s.f.cfg.Now().Add(s.pause)
+			s.pauseEnd = s.fleet.cfg.Now().Add(s.pause)
 		}
 		return nil, err
 	}
@@ -270,7 +270,7 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 // keyRefused reports whether a login without a password has failed. A node that boots refuses each key until /etc/pve is
 // mounted, because authorized_keys is there. A wrong password is not tried again.
 func (s *sshShell) keyRefused(err error) bool {
-	return has[*LoginError](err) && s.f.cfg.SSH.Password == "" && s.f.cfg.SSH.Ask == nil
+	return isError[*LoginError](err) && s.fleet.cfg.SSH.Password == "" && s.fleet.cfg.SSH.Ask == nil
 }
 
 // resolve reads the options for the node. s.host.SSH gets a port.
@@ -278,7 +278,7 @@ func (s *sshShell) resolve(ctx context.Context) error {
 	if s.options != nil {
 		return nil
 	}
-	o, err := s.f.cfg.SSH.readOptions(ctx, s.host)
+	o, err := s.fleet.cfg.SSH.readOptions(ctx, s.host)
 	if err != nil {
 		return &LoginError{s.name, s.host.SSH, err}
 	}
@@ -294,17 +294,17 @@ func (s *sshShell) route(ctx context.Context) (name string, jumps bool) {
 	if s.resolve(ctx) != nil {
 		return "", false
 	}
-	return s.options.first("hostname"), s.options.proxy(s.f.cfg.SSH) != nil
+	return s.options.first("hostname"), s.options.proxy(s.fleet.cfg.SSH) != nil
 }
 
-// known returns whether a host key of the node is known, or whether this cannot be found out.
-func (s *sshShell) known(ctx context.Context) bool {
+// hasKnownKey returns whether a host key of the node is known, or whether this cannot be found out.
+func (s *sshShell) hasKnownKey(ctx context.Context) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.resolve(ctx) != nil {
 		return true
 	}
-	k := readKnownKeys(s.f.cfg.SSH.KnownHosts, s.host, s.options.first("hostkeyalias"))
+	k := readKnownKeys(s.fleet.cfg.SSH.KnownHosts, s.host, s.options.first("hostkeyalias"))
 	return len(k.keys)+len(k.others) > 0
 }
 
@@ -312,14 +312,14 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	if err := s.resolve(ctx); err != nil {
 		return nil, err
 	}
-	cfg := s.f.cfg.SSH
+	cfg := s.fleet.cfg.SSH
 	addr := s.host.SSH
 
 	// The handshake has a time limit. It must not run while the user checks a host key or types a password.
 	var handshakeTimer *time.Timer
 	pauseTimer := func() (restart func()) {
 		handshakeTimer.Stop()
-		return func() { handshakeTimer.Reset(sshDial) }
+		return func() { handshakeTimer.Reset(sshDialTimeout) }
 	}
 	if ask := cfg.Ask; ask != nil {
 		cfg.Ask = func(question string) (string, error) {
@@ -344,13 +344,13 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	}
 	defer closeAgent()
 
-	conn, err := s.connection(ctx)
+	conn, err := s.dialServer(ctx)
 	if err != nil {
 		return nil, &LostError{s.name, "connect over SSH to " + addr, withoutAddress(err)}
 	}
 	// NewClientConn takes no context. Closing the connection is the only way to end it.
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	handshakeTimer = time.AfterFunc(sshDial, func() { _ = conn.Close() })
+	handshakeTimer = time.AfterFunc(sshDialTimeout, func() { _ = conn.Close() })
 	defer handshakeTimer.Stop()
 
 	known := readKnownKeys(cfg.KnownHosts, s.host, s.options.first("hostkeyalias"))
@@ -392,12 +392,12 @@ func handshakeError(node, addr string, err error) error {
 	return &LostError{node, "log in over SSH to " + addr, err}
 }
 
-// connection connects to the port of the SSH server, through the jump host if there is one.
-func (s *sshShell) connection(ctx context.Context) (net.Conn, error) {
-	if proxy := s.options.proxy(s.f.cfg.SSH); proxy != nil {
+// dialServer connects to the port of the SSH server, through the jump host if there is one.
+func (s *sshShell) dialServer(ctx context.Context) (net.Conn, error) {
+	if proxy := s.options.proxy(s.fleet.cfg.SSH); proxy != nil {
 		return dialProxy(proxy)
 	}
-	return (&net.Dialer{Timeout: sshDial}).DialContext(ctx, "tcp", s.host.SSH)
+	return (&net.Dialer{Timeout: sshDialTimeout}).DialContext(ctx, "tcp", s.host.SSH)
 }
 
 // drop closes a connection that no longer works. It returns why it was dropped first: why, or the reason of keepAlive.

@@ -76,7 +76,7 @@ func (c SSHConfig) printNodeOptions(ctx context.Context, name, address, port str
 
 // printOptions runs ssh -G. Its output contains no host name if that is the given one.
 func (c SSHConfig) printOptions(ctx context.Context, host, port string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, sshDial)
+	ctx, cancel := context.WithTimeout(ctx, sshDialTimeout)
 	defer cancel()
 
 	args := slices.Concat(c.Client[1:], []string{"-G", "-T", "-l", c.User})

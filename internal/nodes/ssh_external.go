@@ -29,12 +29,12 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 	}
 	args = append(args,
 		"-o", "BatchMode=yes",
-		"-o", fmt.Sprintf("ServerAliveInterval=%d", int(sshKeepAlive.Seconds())),
-		"-o", fmt.Sprintf("ServerAliveCountMax=%d", int(sshSilence/sshKeepAlive)),
+		"-o", fmt.Sprintf("ServerAliveInterval=%d", int(sshKeepAliveInterval.Seconds())),
+		"-o", fmt.Sprintf("ServerAliveCountMax=%d", int(sshKeepAliveTimeout/sshKeepAliveInterval)),
 		s.cfg.User+"@"+host, "--", commandLine(c))
 
 	cmd := exec.CommandContext(ctx, s.cfg.Command[0], args...)
-	cmd.WaitDelay = sshKill
+	cmd.WaitDelay = sshKillTimeout
 	var stdout, stderr bytes.Buffer
 	cmd.Stdin = bytes.NewReader(c.Stdin)
 	cmd.Stdout = &stdout
@@ -44,9 +44,9 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 	var exit *exec.ExitError
 	switch {
 	case err == nil:
-		return result(s.host.Name, c, stdout.String(), stderr.String(), 0)
+		return commandResult(s.host.Name, c, stdout.String(), stderr.String(), 0)
 	case errors.As(err, &exit) && exit.ExitCode() != sshFailed && ctx.Err() == nil:
-		return result(s.host.Name, c, stdout.String(), stderr.String(), exit.ExitCode())
+		return commandResult(s.host.Name, c, stdout.String(), stderr.String(), exit.ExitCode())
 	case ctx.Err() != nil:
 		err = ctx.Err()
 	case errors.As(err, &exit): // the connection has failed, and ssh prints the reason in its first line

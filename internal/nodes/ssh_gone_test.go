@@ -86,7 +86,7 @@ func TestSSHNoticesThatANodeHangsWhileACommandRuns(t *testing.T) {
 	srv := newServer(t, pub, func(string, []byte, io.Writer) (int, bool) { return 0, true })
 	addr, silent := silentRelay(t, srv.addr)
 	s := shellTo(t, SSHConfig{Key: key}, Host{Name: "pve1", SSH: addr, HostKey: ssh.FingerprintSHA256(srv.key)})
-	s.every, s.silence = 10*time.Millisecond, 300*time.Millisecond
+	s.keepAliveInterval, s.keepAliveTimeout = 10*time.Millisecond, 300*time.Millisecond
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	ended := make(chan error, 1)

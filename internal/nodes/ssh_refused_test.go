@@ -14,7 +14,7 @@ func TestARefusedKeyIsTriedAgainAfterAPause(t *testing.T) {
 	f := m.fleet(t, FleetConfig{SSH: SSHConfig{Key: key}, Confirm: func([]HostKey) error { return nil }, Now: func() time.Time { return now }})
 	connectionsAfter := func(d time.Duration) int {
 		now = now.Add(d)
-		if _, err := f.Shell("pve1").Run(t.Context(), BootID()); !has[*LoginError](err) {
+		if _, err := f.Shell("pve1").Run(t.Context(), BootID()); !isError[*LoginError](err) {
 			t.Fatalf("got %v", err)
 		}
 		return int(m.connections())

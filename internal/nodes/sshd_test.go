@@ -114,7 +114,7 @@ func (s *sshd) ask(key []byte, confirm func([]HostKey) error) error {
 		s.t.Fatal(err)
 	}
 	defer f.Close()
-	errs := make([]error, 2*sshSessions)
+	errs := make([]error, 2*sshMaxSessions)
 	var wg sync.WaitGroup
 	for i := range errs {
 		wg.Go(func() {

@@ -35,27 +35,27 @@ type System struct {
 
 func readSystem(ctx context.Context, t Target, network Known[pve.Network], want Want) System {
 	s := System{
-		MachineID:   answer(ctx, t.Shell, trimmed, ReadFile("/etc/machine-id")),
-		ProductUUID: answer(ctx, t.Shell, trimmed, ReadFile("/sys/class/dmi/id/product_uuid")),
-		HostKey:     answer(ctx, t.Shell, hostKey, ReadFile(HostKeyFile)),
-		Machine:     answer(ctx, t.Shell, trimmed, Query("uname", "-m")),
-		NTP:         answer(ctx, t.Shell, yes, Query("timedatectl", "show", "--property=NTPSynchronized", "--value")),
-		Watchdog:    answer(ctx, t.Shell, func(s string) (string, error) { return Watchdog(s), nil }, ReadFile(WatchdogFile)),
+		MachineID:   runAndParse(ctx, t.Shell, parseNonEmpty, ReadFile("/etc/machine-id")),
+		ProductUUID: runAndParse(ctx, t.Shell, parseNonEmpty, ReadFile("/sys/class/dmi/id/product_uuid")),
+		HostKey:     runAndParse(ctx, t.Shell, parseHostKey, ReadFile(HostKeyFile)),
+		Machine:     runAndParse(ctx, t.Shell, parseNonEmpty, Query("uname", "-m")),
+		NTP:         runAndParse(ctx, t.Shell, parseYesNo, Query("timedatectl", "show", "--property=NTPSynchronized", "--value")),
+		Watchdog:    runAndParse(ctx, t.Shell, func(s string) (string, error) { return Watchdog(s), nil }, ReadFile(WatchdogFile)),
 		// Not by the exit status, because that can be the one of the SSH client.
-		Authkey: answer(ctx, t.Shell, yes, Query("bash", "-c", `if test -e "$0"; then echo yes; else echo no; fi`, "/etc/corosync/authkey")),
-		Speeds:  speeds(ctx, t.Shell, network),
+		Authkey: runAndParse(ctx, t.Shell, parseYesNo, Query("bash", "-c", `if test -e "$0"; then echo yes; else echo no; fi`, "/etc/corosync/authkey")),
+		Speeds:  readSpeeds(ctx, t.Shell, network),
 	}
 	s.Addresses = ReadAddresses(ctx, t.Shell)
-	s.Skew, s.SkewError = skew(ctx, t.Shell, want.Now)
+	s.Skew, s.SkewError = measureSkew(ctx, t.Shell, want.Now)
 	for _, p := range want.Probes {
 		if p.From == t.Name {
-			s.Probes = append(s.Probes, probe(ctx, t.Shell, p))
+			s.Probes = append(s.Probes, runProbe(ctx, t.Shell, p))
 		}
 	}
 	return s
 }
 
-func answer[T any](ctx context.Context, s Shell, convert func(string) (T, error), c Command) Known[T] {
+func runAndParse[T any](ctx context.Context, s Shell, convert func(string) (T, error), c Command) Known[T] {
 	out, err := s.Run(ctx, c)
 	if err != nil {
 		return Unknown[T](err)
@@ -67,14 +67,14 @@ func answer[T any](ctx context.Context, s Shell, convert func(string) (T, error)
 	return known(value, err)
 }
 
-func trimmed(s string) (string, error) {
+func parseNonEmpty(s string) (string, error) {
 	if s = strings.TrimSpace(s); s == "" {
 		return "", errors.New("no output")
 	}
 	return s, nil
 }
 
-func yes(s string) (bool, error) {
+func parseYesNo(s string) (bool, error) {
 	switch strings.TrimSpace(s) {
 	case "yes":
 		return true, nil
@@ -84,8 +84,8 @@ func yes(s string) (bool, error) {
 	return false, fmt.Errorf("%.20q is neither yes nor no", s)
 }
 
-// hostKey removes the comment, which is the name of the host.
-func hostKey(s string) (string, error) {
+// parseHostKey removes the comment, which is the name of the host.
+func parseHostKey(s string) (string, error) {
 	words := strings.Fields(s)
 	if len(words) < 2 {
 		return "", errors.New("not a public key")
@@ -107,8 +107,8 @@ func Watchdog(s string) string {
 	return module
 }
 
-// speeds reads the link speeds of interfaces. An interface that is down has none.
-func speeds(ctx context.Context, s Shell, network Known[pve.Network]) Known[map[string]int] {
+// readSpeeds reads the link speeds of interfaces. An interface that is down has none.
+func readSpeeds(ctx context.Context, s Shell, network Known[pve.Network]) Known[map[string]int] {
 	all, ok := network.Get()
 	if !ok {
 		return Unknown[map[string]int](network.Err())
@@ -119,7 +119,7 @@ func speeds(ctx context.Context, s Shell, network Known[pve.Network]) Known[map[
 			argv = append(argv, name)
 		}
 	}
-	return answer(ctx, s, parseSpeeds, Query(argv...))
+	return runAndParse(ctx, s, parseSpeeds, Query(argv...))
 }
 
 func parseSpeeds(out string) (map[string]int, error) {
@@ -134,13 +134,13 @@ func parseSpeeds(out string) (map[string]int, error) {
 	return speeds, nil
 }
 
-// skew compares the clock of a node with this one, which is read before and after it.
-func skew(ctx context.Context, s Shell, now func() time.Time) (Known[time.Duration], time.Duration) {
+// measureSkew compares the clock of a node with this one, which is read before and after it.
+func measureSkew(ctx context.Context, s Shell, now func() time.Time) (Known[time.Duration], time.Duration) {
 	if now == nil {
 		return Unknown[time.Duration](ErrNotRead), 0
 	}
 	before := now()
-	theirs := answer(ctx, s, unixTime, Query("date", "+%s.%N"))
+	theirs := runAndParse(ctx, s, parseUnixTime, Query("date", "+%s.%N"))
 
 	// Assume that the node has read its clock in the middle of the round trip. That is wrong by at most half of the round trip.
 	maxError := now().Sub(before) / 2
@@ -149,7 +149,7 @@ func skew(ctx context.Context, s Shell, now func() time.Time) (Known[time.Durati
 	return known(ahead, theirs.Err()), maxError
 }
 
-func unixTime(s string) (time.Time, error) {
+func parseUnixTime(s string) (time.Time, error) {
 	seconds, err := strconv.ParseFloat(strings.TrimSpace(s), 64)
 	isPlausible := seconds >= 0 && seconds <= 1e10 // until the year 2286; false for NaN
 	if err != nil || !isPlausible {
@@ -181,7 +181,7 @@ const (
 	pingInterval = "0.2"
 )
 
-func probe(ctx context.Context, s Shell, p Probe) ProbeResult {
+func runProbe(ctx context.Context, s Shell, p Probe) ProbeResult {
 	r := ProbeResult{Probe: p}
 	if p.Latency {
 		r.RTT = smallPings(ctx, s, p.Addr, pingCount)
@@ -190,7 +190,7 @@ func probe(ctx context.Context, s Shell, p Probe) ProbeResult {
 		r.MTUPasses = mtuPasses(ctx, s, p)
 	}
 	if len(p.Ports) > 0 {
-		r.Closed = closed(ctx, s, p)
+		r.Closed = closedPorts(ctx, s, p)
 	}
 	return r
 }
@@ -234,12 +234,12 @@ func ping(ctx context.Context, s Shell, to string, args ...string) Known[Pings] 
 	return Is(pings)
 }
 
-// closed connects to ports with bash, which each node has.
-func closed(ctx context.Context, s Shell, p Probe) Known[[]int] {
+// closedPorts connects to ports with bash, which each node has.
+func closedPorts(ctx context.Context, s Shell, p Probe) Known[[]int] {
 	const connect = `if timeout 3 bash -c '</dev/tcp/$0/$1' "$0" "$1" 2>/dev/null; then echo yes; else echo no; fi`
 	ports := []int{}
 	for _, port := range p.Ports {
-		open := answer(ctx, s, yes, Query("bash", "-c", connect, p.Addr.String(), strconv.Itoa(port)))
+		open := runAndParse(ctx, s, parseYesNo, Query("bash", "-c", connect, p.Addr.String(), strconv.Itoa(port)))
 		if err := open.Err(); err != nil {
 			return Unknown[[]int](err)
 		}
@@ -294,7 +294,7 @@ func (i *Inventory) Measure(ctx context.Context, set Set, probes []Probe) {
 	i.Nodes, _ = parallel.Map(i.Nodes, func(m Machine) (Machine, error) {
 		for _, p := range probes {
 			if p.From == m.Name {
-				m.Host.Probes = append(m.Host.Probes, probe(ctx, set.Shell(m.Name), p))
+				m.Host.Probes = append(m.Host.Probes, runProbe(ctx, set.Shell(m.Name), p))
 			}
 		}
 		return m, nil

@@ -50,7 +50,7 @@ func PathsExist(ctx context.Context, shell Shell, paths ...string) ([]bool, erro
 
 	var exist []bool
 	for _, word := range strings.Fields(out.Stdout) {
-		is, err := yes(word)
+		is, err := parseYesNo(word)
 		if err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@ type PhysicalVolume struct {
 
 // ReadPhysicalVolumes lists the physical volumes of a node.
 func ReadPhysicalVolumes(ctx context.Context, s Shell) ([]PhysicalVolume, error) {
-	found := answer(ctx, s, parsePhysicalVolumes,
+	found := runAndParse(ctx, s, parsePhysicalVolumes,
 		Query("pvs", "--reportformat", "json", "--units", "b", "--nosuffix", "--options", "pv_name,vg_name,lv_count,vg_free"))
 	return found.Or(nil), found.Err()
 }

@@ -21,7 +21,7 @@ type OSDVolume struct {
 
 // ReadOSDVolumes lists the volumes of OSDs on a node. It reads the tags of LVM, so it also works before Ceph is installed.
 func ReadOSDVolumes(ctx context.Context, s Shell) ([]OSDVolume, error) {
-	found := answer(ctx, s, parseOSDVolumes, Query("lvs", "--reportformat", "json", "--options", "lv_uuid,lv_attr,lv_tags,devices"))
+	found := runAndParse(ctx, s, parseOSDVolumes, Query("lvs", "--reportformat", "json", "--options", "lv_uuid,lv_attr,lv_tags,devices"))
 	return found.Or(nil), found.Err()
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 )
 
-// corosyncLimit is the time limit for a tool of corosync, which waits without end if the daemon hangs.
-const corosyncLimit = 10 * time.Second
+// corosyncTimeout is the time limit for a tool of corosync, which waits without end if the daemon hangs.
+const corosyncTimeout = 10 * time.Second
 
 // QuorumStatus shows how a node sees the cluster, without the API.
 func QuorumStatus() Command { return Query("pvecm", "status") }
@@ -35,7 +35,7 @@ func readVotes(ctx context.Context, set Set, m pve.Members) (pve.Votes, error) {
 		return pve.EstimateVotes(ctx, api, m)
 	}
 
-	status, settings, cause := readCorosync(ctx, WithTimeout(set.Shell(m.Node), corosyncLimit))
+	status, settings, cause := readCorosync(ctx, WithTimeout(set.Shell(m.Node), corosyncTimeout))
 	if cause != nil {
 		v, err := pve.EstimateVotes(ctx, api, m)
 		if err == nil && RunsCommands(ctx, set.Shell(m.Node), cause) {
