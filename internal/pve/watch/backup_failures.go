@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// A backupFailure is a backup that a failed task has left to do.
+// A backupFailure is the backup of one guest that a failed task has not made.
 type backupFailure struct {
 	VMID    int       `json:"vmid,omitempty"` // 0 if no guest is known or suspected
 	ID      string    `json:"id,omitempty"`   // qemu/100
 	Storage string    `json:"storage,omitempty"`
-	Certain bool      `json:"certain,omitempty"` // else the guest may not have failed, and is not named
-	Start   time.Time `json:"start"`             // of the task
+	Certain bool      `json:"certain,omitempty"` // false if the guest is only suspected; it is then left out of FailedBackups.Guests
+	Start   time.Time `json:"start"`             // of the failed task
 	End     time.Time `json:"end"`
-	Noticed time.Time `json:"noticed"` // after End, if the task was killed
+	Noticed time.Time `json:"noticed"` // when Proxmox VE noticed the end; later than End if the task was killed
 	// AheadAt is when End was first seen to be in the future. It is zero while End is in the past.
 	AheadAt time.Time `json:"aheadAt,omitzero"`
 }
 
-// followClock sets AheadAt. The other times stay, because it can be the present clock that is wrong.
+// followClock updates AheadAt. It does not correct Start, End and Noticed, because they may be right and the present clock wrong.
 func (f *backupFailure) followClock(now time.Time) {
 	switch {
 	case f.End.Before(now.Add(clockTolerance)):
@@ -30,7 +30,8 @@ func (f *backupFailure) followClock(now time.Time) {
 
 func (f backupFailure) isAhead() bool { return !f.AheadAt.IsZero() }
 
-// withTimesInPast returns the failure without times in the future, which no later backup would end.
+// withTimesInPast returns the failure with AheadAt in place of times that are in the future. With those times, no new backup would be later
+// than the failure, so it would never be resolved.
 func (f backupFailure) withTimesInPast() backupFailure {
 	if f.isAhead() {
 		f.Start = f.AheadAt
@@ -40,11 +41,12 @@ func (f backupFailure) withTimesInPast() backupFailure {
 	return f
 }
 
-// unscheduledRetention is the time for which a failure counts if no job will repeat the backup, such as one that was started by hand and
-// cancelled. It includes the next run of a daily script.
+// unscheduledRetention is how long a failure stays open if no job will repeat the backup, as after a manual backup that was cancelled. It
+// is longer than a day, so that it lasts until the next run of a daily script.
 const unscheduledRetention = 26 * time.Hour
 
-// failuresOf returns at least one failure for a failed task. If its guests are not known, it returns all that it can have had.
+// failuresOf returns the failures of a failed task, at least one. If the log does not show which guests have failed, it returns a failure
+// for each guest that the task may have had to save.
 func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFailure) {
 	const certain, suspected = true, false
 	t := r.Task
@@ -112,10 +114,11 @@ func (r BackupRun) unsavedGuests(selected []int) []int {
 	return unsaved
 }
 
-// isObsolete reports whether the backup is no longer needed.
+// isObsolete reports whether the failed backup is not needed any more: its guest was removed or replaced, or the failure is old and no job
+// will repeat the backup. replaced has the time at which each guest was last destroyed or created.
 func (f backupFailure) isObsolete(s BackupSetup, replaced map[string]time.Time, now time.Time) bool {
 	g, exists := s.Guests[f.VMID]
-	// The time of a task does not show whether it came after a failure in the future.
+	// If the failure is in the future, the clock was set back. The times then do not show whether the guest was replaced after it.
 	isReplaced := !f.isAhead() && replaced[f.ID].After(f.Start) && replaced[f.ID].Before(now.Add(clockTolerance))
 	sameGuest := exists && g.ID == f.ID && !isReplaced
 	if f.VMID != 0 && !sameGuest {
@@ -126,7 +129,7 @@ func (f backupFailure) isObsolete(s BackupSetup, replaced map[string]time.Time, 
 
 func (f backupFailure) isOld(now time.Time) bool { return now.Sub(f.Noticed) > unscheduledRetention }
 
-// isResolvedBy reports whether one of the tasks has made the backup after a time. If a job needs it on its storage, no other one counts.
+// isResolvedBy reports whether one of the runs is later than after, and has made the backup that failed in f.
 func (f backupFailure) isResolvedBy(runs []BackupRun, after time.Time, s BackupSetup) bool {
 	for _, r := range runs {
 		// Tasks have times in whole seconds. If both tasks have ended in the same second, their starts decide which is the later one.

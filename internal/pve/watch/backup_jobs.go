@@ -16,18 +16,18 @@ import (
 
 // A backupJob is an enabled job of jobs.cfg or vzdump.cron.
 type backupJob struct {
-	name     string // for errors
+	name     string // for error messages
 	schedule string
 	event    calendar.Event
-	valid    bool // the schedule could be read
+	valid    bool // schedule could be parsed into event
 	storage  string
 	node     string          // "" for all nodes
-	all      bool            // it selects all guests but those in vmids
-	vmids    map[string]bool // of the job or of its pool
-	changed  time.Time       // last change of the files that define it
+	all      bool            // the job selects all guests except those in vmids
+	vmids    map[string]bool // the guests that the job lists, the members of its pool, or the exceptions from all
+	changed  time.Time       // the last change of the files that define the job
 }
 
-// selects returns whether the job saves a guest that is on this node.
+// selects reports whether the job saves the guest vmid while that guest is on node.
 func (j backupJob) selects(vmid, node string) bool {
 	if j.node != "" && j.node != node {
 		return false
@@ -41,9 +41,11 @@ func (j backupJob) selects(vmid, node string) bool {
 // vzdumpOptions are the options of a job or of a command line, by name.
 type vzdumpOptions map[string]string
 
-// storage returns where the backups go. The default can be another one in vzdump.conf, but the logs of the job do not name it either.
+// storage returns the directory or the storage to which the backups go. Without either option, it returns "local". vzdump.conf can set
+// another default, but the task logs do not name that either, so a job and its tasks still get the same name.
 func (o vzdumpOptions) storage() string { return cmp.Or(o["dumpdir"], o["storage"], "local") }
 
+// isOn returns the value of a boolean option, or byDefault if the option is not set.
 func (o vzdumpOptions) isOn(name string, byDefault bool) bool {
 	value, set := o[name]
 	if !set {
@@ -57,7 +59,7 @@ func (o vzdumpOptions) isOn(name string, byDefault bool) bool {
 	return true
 }
 
-// readBackupJobs reads the enabled jobs. A job whose schedule cannot be read is returned too, as not valid.
+// readBackupJobs reads the enabled jobs. A job whose schedule cannot be parsed is returned too, with valid set to false.
 func readBackupJobs(etcPVE fs.FS) ([]backupJob, error) {
 	current, currentAt, currentErr := readWithTime(etcPVE, "jobs.cfg")
 	legacy, legacyAt, legacyErr := readWithTime(etcPVE, "vzdump.cron")
@@ -86,7 +88,8 @@ func readBackupJobs(etcPVE fs.FS) ([]backupJob, error) {
 	return jobs, nil
 }
 
-// newBackupJob selects the guests as vzdump does: by the pool, else by the list, else all. A list of exceptions implies all.
+// newBackupJob returns the job with these options. userConfig is the text of user.cfg, which defines the pools. As in vzdump, "pool" takes
+// precedence over "vmid", and "vmid" over "all". The option "exclude" implies "all".
 func newBackupJob(o vzdumpOptions, userConfig string) backupJob {
 	j := backupJob{name: o["id"], schedule: o["schedule"], storage: o.storage(), node: o["node"]}
 	event, err := calendar.Parse(j.schedule)
@@ -104,6 +107,7 @@ func newBackupJob(o vzdumpOptions, userConfig string) backupJob {
 	return j
 }
 
+// vmidSet returns the VMIDs in a list with any separators.
 func vmidSet(list string) map[string]bool {
 	set := map[string]bool{}
 	for vmid := range strings.FieldsFuncSeq(list, func(r rune) bool { return r < '0' || r > '9' }) {
@@ -112,7 +116,8 @@ func vmidSet(list string) map[string]bool {
 	return set
 }
 
-// poolMembers returns the guests in a line "pool:NAME:COMMENT:VMIDS:STORAGES:". Guests of nested pools do not count.
+// poolMembers returns the field VMIDS of the line "pool:NAME:COMMENT:VMIDS:STORAGES:" in user.cfg. It leaves out the guests of nested
+// pools.
 func poolMembers(userConfig, pool string) string {
 	for line := range strings.Lines(userConfig) {
 		if rest, ok := strings.CutPrefix(line, "pool:"+pool+":"); ok {
@@ -137,14 +142,14 @@ func parseJobsConfig(text string) (jobs []vzdumpOptions) {
 	return jobs
 }
 
-// cronJob matches the enabled lines that Proxmox VE takes as jobs. A disabled one has the command #vzdump.
+// cronJob matches the lines of vzdump.cron that Proxmox VE treats as enabled jobs. A disabled job has "#vzdump" as its command.
 var cronJob = regexp.MustCompile(`^(\d+)\s+(\d+)\s+\*\s+\*\s+(\S+)\s+root\s+(?:/\S+/)?vzdump(\s.*)?$`)
 
 // cronWeekdays converts the weekdays of cron to those of a calendar event.
 var cronWeekdays = strings.NewReplacer(
 	"*", "", "-", "..", "0", "sun", "1", "mon", "2", "tue", "3", "wed", "4", "thu", "5", "fri", "6", "sat", "7", "sun")
 
-// parseVzdumpCron returns the jobs that were created before Proxmox VE 7.1.
+// parseVzdumpCron returns the jobs in vzdump.cron. Proxmox VE kept its backup jobs in that file before version 7.1.
 func parseVzdumpCron(text string) (jobs []vzdumpOptions) {
 	for i, line := range strings.Split(text, "\n") {
 		m := cronJob.FindStringSubmatch(strings.TrimSpace(line))
@@ -161,10 +166,10 @@ func parseVzdumpCron(text string) (jobs []vzdumpOptions) {
 	return jobs
 }
 
-// shellWord matches a word with its quoted parts.
+// shellWord matches one word of a shell command line. Spaces inside of quotes do not end the word.
 var shellWord = regexp.MustCompile(`(?:[^\s'"\\]|\\.|'[^']*'|"[^"]*")+`)
 
-// parseVzdumpArguments reads "VMID … --NAME VALUE …". The VMIDs become the option vmid.
+// parseVzdumpArguments parses a command line "VMID … --NAME VALUE …". The VMIDs become the option "vmid".
 func parseVzdumpArguments(text string) vzdumpOptions {
 	options := vzdumpOptions{}
 	name := "" // of the option whose value comes next
@@ -197,7 +202,7 @@ func readWithTime(fsys fs.FS, name string) (text string, changed time.Time, err 
 		return "", time.Time{}, err
 	}
 	info, err := fs.Stat(fsys, name)
-	if errors.Is(err, fs.ErrNotExist) { // a guest has just moved
+	if errors.Is(err, fs.ErrNotExist) { // the file was moved after the read, as when its guest migrates
 		return string(b), time.Time{}, nil
 	}
 	if err != nil {

@@ -11,20 +11,22 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// otherNodes reads the backup tasks of other nodes from the API. Only its own node has the log of a task.
+// otherNodes reads the backup tasks of the other nodes. It needs the API, because the log of a task is only on the node that ran it.
 type otherNodes struct {
-	api      pve.API              // nil without a token
-	upToDate map[string]bool      // nodes that have had no unsaved guest since their last read
+	api      pve.API              // nil without an API token
+	upToDate map[string]bool      // nodes that need no further read: all their tasks are read, and they have no guest with an open failure
 	runs     map[string]BackupRun // by UPID
 }
 
-// reset makes the next read include all nodes: a guest can have left and come back while this node was off.
+// reset makes the next read include all nodes. A guest may have been saved on any of them: it can have moved there and back while this node
+// was off.
 func (o *otherNodes) reset() {
 	o.upToDate = map[string]bool{}
 	o.runs = map[string]BackupRun{}
 }
 
-// read returns the tasks that can have saved the guests of the failures, also beside an error about some nodes.
+// read returns the backup tasks of other nodes that may have saved the guests of the failures. If some nodes cannot be read, it returns the
+// tasks of the others together with the error.
 func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s BackupSetup) ([]BackupRun, error) {
 	if len(failures) == 0 {
 		return nil, nil
@@ -51,7 +53,8 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 	return slices.Collect(maps.Values(o.runs)), errors.Join(errs...)
 }
 
-// readNode reads each log once. complete is false while a task runs.
+// readNode adds the backup tasks of a node to o.runs, and reads the log of each task only once. complete is false if a task still runs, or
+// if something could not be read.
 func (o *otherNodes) readNode(ctx context.Context, node string, since time.Time) (complete bool, errs error) {
 	ctx, cancel := context.WithTimeout(ctx, backupReadTimeout)
 	defer cancel()

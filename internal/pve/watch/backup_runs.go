@@ -11,26 +11,30 @@ import (
 type BackupRun struct {
 	Task    NodeTask
 	Storage string // "" if it is not known
-	// DefaultStorage is true if the command names no storage. Then /etc/vzdump.conf can have another one than Storage.
+	// DefaultStorage is true if the command line names no storage. Storage is then "local", which is wrong if /etc/vzdump.conf sets another
+	// default.
 	DefaultStorage bool
-	// Selection has the options that select guests. It is empty without a log, or if the task failed before its first guest.
+	// Selection has those options of the command line that select guests: pool, vmid, all and exclude. It is empty if the log is missing,
+	// or if the task failed before its first guest.
 	Selection map[string]string
 	Saved     []int
-	Failed    []int // also the guest during which the task was killed
+	Failed    []int // includes the guest that was being saved when the task was killed
 }
 
-// BackupRuns are the backup tasks in the lists of a node.
+// BackupRuns are the ended backup tasks in the task lists of a node.
 type BackupRuns struct {
-	Runs     []BackupRun          // in the order of their ends
-	Replaced map[string]time.Time // as in TaskCounts
+	Runs     []BackupRun          // sorted by their end times
+	Replaced map[string]time.Time // when each guest was last destroyed or created, as in TaskCounts.Replaced
 }
 
 var (
-	// A guest can fail before the line about its start (exec_backup_task in PVE::VZDump).
+	// guestInBackup matches the log lines about one guest. The "ERROR:" line of a guest can come without a "Starting" line before it
+	// (exec_backup_task in PVE::VZDump).
 	guestInBackup = regexp.MustCompile(`(?m)^(?:INFO: (Starting|Finished)|ERROR:) Backup of VM (\d{1,9}) (failed - unable to find VM)?`)
 	failedStorage = regexp.MustCompile(`could not (?:activate storage|get storage information for) '([\w.-]+)'`)
 )
 
+// newBackupRun reads the storage, the selection and the result for each guest from the log of a backup task. log may be "".
 func newBackupRun(t NodeTask, log string) BackupRun {
 	r := BackupRun{Task: t}
 	if m := backupCommand.FindStringSubmatch(log); m != nil {
@@ -64,8 +68,8 @@ func newBackupRun(t NodeTask, log string) BackupRun {
 	return r
 }
 
-// triedAll reports whether a failed task has tried each of its guests.
+// triedAll reports whether a failed task has tried each of its guests. vzdump ends with the status "job errors" in that case.
 func (r BackupRun) triedAll() bool { return r.Task.Status == "job errors" }
 
-// triedNone reports whether a task has failed because its storage was not available.
+// triedNone reports whether a task has failed before its first guest, because its storage was not available.
 func (r BackupRun) triedNone() bool { return failedStorage.MatchString(r.Task.Status) }

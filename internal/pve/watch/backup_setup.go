@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve/calendar"
 )
 
-// A BackupSetup is what the cluster file system has about backups.
+// A BackupSetup has the nodes, guests, backup jobs and pools that /etc/pve defines.
 type BackupSetup struct {
 	Members pve.Members
 	Guests  map[int]pve.PlacedGuest
@@ -22,7 +22,7 @@ type BackupSetup struct {
 // A ScheduledBackup is a job that will run again.
 type ScheduledBackup struct {
 	Schedule, Storage string
-	Guests            []int // of all nodes
+	Guests            []int // the VMIDs that the job selects, on all nodes
 }
 
 // ReadBackupSetup reads the nodes, the guests and the backup jobs.
@@ -38,7 +38,7 @@ func ReadBackupSetup(etcPVE fs.FS, now time.Time) (s BackupSetup, err error) {
 	if err != nil {
 		return s, err
 	}
-	planned, _ := planJobs(jobs, now) // ScheduleWatch reports a wrong schedule
+	planned, _ := planJobs(jobs, now) // the error is about invalid schedules, which ScheduleWatch reports
 	for _, j := range planned {
 		s.Jobs = append(s.Jobs, ScheduledBackup{Schedule: j.schedule, Storage: j.storage, Guests: s.selectedBy(j.backupJob)})
 	}
@@ -52,6 +52,7 @@ func ReadBackupSetup(etcPVE fs.FS, now time.Time) (s BackupSetup, err error) {
 	return s, err
 }
 
+// selectedBy returns the existing guests that a job selects, on all nodes.
 func (s BackupSetup) selectedBy(j backupJob) (vmids []int) {
 	for vmid, g := range s.Guests {
 		if j.selects(strconv.Itoa(vmid), g.Node) {
@@ -71,7 +72,7 @@ func (s BackupSetup) onNode(node string, vmids []int) (own []int) {
 	return own
 }
 
-// uses reports whether the job saves to a storage. "" stands for any.
+// uses reports whether the job saves to storage. An unknown storage, "", matches each job.
 func (j ScheduledBackup) uses(storage string) bool { return storage == "" || storage == j.Storage }
 
 // isScheduled reports whether a job will save the guest to the storage.
@@ -79,10 +80,11 @@ func (s BackupSetup) isScheduled(vmid int, storage string) bool {
 	return slices.ContainsFunc(s.Jobs, func(j ScheduledBackup) bool { return j.uses(storage) && slices.Contains(j.Guests, vmid) })
 }
 
-// maxJobStartDelay is the time from the schedule of a job to its task. pvescheduler looks once a minute.
+// maxJobStartDelay is the longest time from the scheduled time of a job to the start of its task. pvescheduler checks once a minute.
 const maxJobStartDelay = 2 * time.Minute
 
-// jobsOf returns the jobs that can have started a task. scheduled is true if they were due at its start.
+// jobsOf returns the jobs that may have started the task of r: those that use its storage and have guests on its node. If some of them were
+// due when the task started, it returns only these, and scheduled is true.
 func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledBackup, scheduled bool) {
 	var due []ScheduledBackup
 	for _, j := range s.Jobs {
@@ -101,8 +103,10 @@ func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledB
 	return jobs, false
 }
 
-// storageOf returns the storage of a task, or "". The log of a task that did not get the lock has none. If that task has one guest,
-// it can belong only to a job that has no other guest on the node.
+// storageOf returns the storage to which the task of r wrote, or "" if that is unknown.
+//
+// The log of a task that did not get the lock of vzdump names no storage. If such a task is for a single guest, the schedule can still show
+// it: the task can only belong to a job that was due at its start and has no other guest on the node.
 func (s BackupSetup) storageOf(r BackupRun, zone *time.Location) string {
 	if r.DefaultStorage {
 		return ""

@@ -14,52 +14,61 @@ import (
 
 const (
 	backupMemoryVersion = 1
-	// firstLookBack limits the failures that count at the first start. Jobs and guests can have changed since older ones.
+	// firstLookBack is the maximum age of a failed task that counts when the tracker has no saved memory. Older tasks are ignored, because
+	// jobs and guests may have changed since then.
 	firstLookBack = 24 * time.Hour
-	// maxLookBack is the same after a time in which the exporter did not run.
+	// maxLookBack is the maximum age of a failed task that counts when the tracker continues after the exporter did not run.
 	maxLookBack = 30 * 24 * time.Hour
-	// recheckInterval is the interval at which guests, jobs and other nodes are read while a failure is open.
+	// recheckInterval is how often the guests, the jobs and the tasks of other nodes are read again while a failure is open.
 	recheckInterval = time.Minute
-	// backupReadTimeout limits the read of one source.
+	// backupReadTimeout limits the read of this node's tasks and setup, and separately the read of each other node.
 	backupReadTimeout = 15 * time.Second
 )
 
-// FailedBackups are the failed backups of a node that have not been made since.
+// FailedBackups are the backups of a node that have failed, and that no later backup has made up for.
 type FailedBackups struct {
-	Any    bool
-	Guests map[StoredGuest]bool // as far as they are known; the storage can be ""
+	// Any is true if there is such a backup, even if its guest is not known.
+	Any bool
+	// Guests has the guests that are known to have failed. The storage is "" if it is not known.
+	Guests map[StoredGuest]bool
 }
 
 // BackupSources are what a BackupTracker reads.
 type BackupSources struct {
 	Runs  func(context.Context) (BackupRuns, error)
 	Setup func(context.Context) (BackupSetup, error)
-	API   pve.API // nil without a token; then backups of other nodes do not count
+	API   pve.API // nil without an API token; backups that other nodes make are then not seen
 }
 
-// backupMemory outlasts the exporter and the task lists.
+// backupMemory is the state of a BackupTracker that is saved to disk. It keeps failures across restarts of the exporter, and after Proxmox
+// VE has rotated their tasks out of its lists.
 type backupMemory struct {
 	Version int                  `json:"version"`
 	Since   time.Time            `json:"since"` // tasks that ended earlier do not count
-	Seen    map[string]time.Time `json:"seen"`  // ends of the failed tasks, by UPID
+	Seen    map[string]time.Time `json:"seen"`  // the end times of the failed tasks that were evaluated, by UPID
 	Open    []backupFailure      `json:"open"`
-	// Ahead has the ends, in Unix seconds, of the tasks that were in the future together with an open failure. The clock passes them again.
+	// Ahead is used after the clock was set back, while an open failure has a time in the future. It has the end times, in Unix seconds, of
+	// the tasks that were seen in the future too. When the clock passes these times again, the old tasks must not look like new backups
+	// that resolve the failure.
 	Ahead map[int64]bool `json:"ahead,omitempty"`
 }
 
-// A BackupTracker keeps the failed backups of this node until their guests are saved. Only Failed is safe for concurrent use.
+// A BackupTracker keeps each failed backup of this node until a later backup saves the guest. Only its method Failed is safe for concurrent
+// use.
 type BackupTracker struct {
 	sources BackupSources
 	others  otherNodes
 	memory  backupMemory
 	failed  atomic.Pointer[FailedBackups]
 
+	// Of the last time that Update has checked the open failures.
 	checkedAt  time.Time
-	checkedRun string // UPID of the last task at that time
-	othersErr  error  // of that check
+	checkedRun string // the UPID of the newest backup task at checkedAt
+	othersErr  error  // the error from reading other nodes at checkedAt
 }
 
-// NewBackupTracker continues with the result of Memory, which may be nil. Beside an error, it returns an empty tracker.
+// NewBackupTracker returns a tracker that continues from saved, which is the result of Memory or nil. If saved cannot be parsed, it returns
+// the error together with an empty tracker that can be used.
 func NewBackupTracker(sources BackupSources, saved []byte) (*BackupTracker, error) {
 	t := &BackupTracker{sources: sources, others: otherNodes{api: sources.API}}
 	t.others.reset()
@@ -83,7 +92,7 @@ func NewBackupTracker(sources BackupSources, saved []byte) (*BackupTracker, erro
 // Failed returns the open failures, or nil if they are not known yet.
 func (t *BackupTracker) Failed() *FailedBackups { return t.failed.Load() }
 
-// Memory returns what the next tracker needs. It is nil until the failures are known.
+// Memory returns the state to save, for NewBackupTracker after a restart. It is nil until Update has checked the failures once.
 func (t *BackupTracker) Memory() ([]byte, error) {
 	if t.checkedAt.IsZero() {
 		return nil, nil
@@ -91,7 +100,8 @@ func (t *BackupTracker) Memory() ([]byte, error) {
 	return json.Marshal(t.memory)
 }
 
-// Update adds new failures, and ends those that are over. An error ends none. now has the time zone of the node.
+// Update records new failures, and closes those that are resolved or obsolete. A source that cannot be read never closes a failure. now
+// must be in the time zone of the node, because the schedules of the jobs are.
 func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	limited, cancel := context.WithTimeout(ctx, backupReadTimeout)
 	defer cancel()
@@ -142,7 +152,8 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	return t.othersErr
 }
 
-// pastRuns returns the runs that have ended. For the others, the clock was wrong or is wrong: it notes them in Ahead.
+// pastRuns returns the runs whose end is not in the future. A run ends in the future if the clock was wrong then, or is wrong now. While an
+// open failure is in the future too, pastRuns records the ends of such runs in memory.Ahead.
 func (t *BackupTracker) pastRuns(runs []BackupRun, now time.Time) []BackupRun {
 	m := &t.memory
 	limit := now.Add(clockTolerance)
@@ -162,7 +173,7 @@ func (t *BackupTracker) pastRuns(runs []BackupRun, now time.Time) []BackupRun {
 	return endedBefore(runs, limit)
 }
 
-// runsFor returns the runs that can end a failure. For one in the future, these are only those since the clock was set back.
+// runsFor returns the runs that may resolve failure f. If f is in the future, the clock was set back, and only the runs since then count.
 func (t *BackupTracker) runsFor(f backupFailure, runs []BackupRun) []BackupRun {
 	if !f.isAhead() {
 		return runs
@@ -170,7 +181,7 @@ func (t *BackupTracker) runsFor(f backupFailure, runs []BackupRun) []BackupRun {
 	return slices.DeleteFunc(slices.Clone(runs), func(r BackupRun) bool { return t.memory.Ahead[r.Task.End.Unix()] })
 }
 
-// endedBefore returns the runs that ended before a time. Usually these are all, which it does not copy.
+// endedBefore returns the runs that ended before limit. In the usual case that all did, it returns runs itself and saves the copy.
 func endedBefore(runs []BackupRun, limit time.Time) []BackupRun {
 	isLater := func(r BackupRun) bool { return !r.Task.End.Before(limit) }
 	if !slices.ContainsFunc(runs, isLater) {
@@ -179,9 +190,11 @@ func endedBefore(runs []BackupRun, limit time.Time) []BackupRun {
 	return slices.DeleteFunc(slices.Clone(runs), isLater)
 }
 
-// closeSavedElsewhere ends the failures whose guests another node has saved. That can happen before the failed task ends.
+// closeSavedElsewhere closes the failures whose guests another node has saved. Such a backup counts if it is later than the start of the
+// failed task, because a guest can migrate and be saved while that task still runs.
 func (t *BackupTracker) closeSavedElsewhere(ctx context.Context, s BackupSetup, now time.Time) error {
-	if t.others.api == nil { // the next backup of a guest that has moved would never be seen
+	if t.others.api == nil {
+		// Without the API, the next backup of a guest that has moved to another node is never seen. So its failure expires instead.
 		t.closeFailures(func(f backupFailure) bool { return s.Guests[f.VMID].Node != s.Members.Node && f.isOld(now) })
 		return nil
 	}
@@ -192,6 +205,8 @@ func (t *BackupTracker) closeSavedElsewhere(ctx context.Context, s BackupSetup, 
 	return err
 }
 
+// newFailedRuns returns the failed runs that were not evaluated yet and are recent enough to count. It also removes the tasks that are too
+// old from memory.Seen.
 func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []BackupRun) {
 	m := &t.memory
 	if m.Since.IsZero() {
@@ -211,7 +226,7 @@ func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []
 	return fresh
 }
 
-// addFailures adds the failures of a task. Each replaces the same failure of an earlier task.
+// addFailures records the failures of a failed run. Each replaces an earlier failure of the same guest on the same storage.
 func (t *BackupTracker) addFailures(r BackupRun, s BackupSetup, zone *time.Location) {
 	for _, f := range failuresOf(r, s, zone) {
 		t.closeFailures(func(open backupFailure) bool {
@@ -224,11 +239,12 @@ func (t *BackupTracker) addFailures(r BackupRun, s BackupSetup, zone *time.Locat
 	t.others.reset()
 }
 
+// closeFailures removes the open failures for which isOver is true. isOver gets each failure without times in the future.
 func (t *BackupTracker) closeFailures(isOver func(backupFailure) bool) {
 	t.memory.Open = slices.DeleteFunc(t.memory.Open, func(f backupFailure) bool { return isOver(f.withTimesInPast()) })
 }
 
-// publish sets the result of Failed. more is true if there is a failure that is not in the memory yet.
+// publish sets the result of Failed. hasUnrecordedFailure is true if a task has failed that is not in memory.Open yet.
 func (t *BackupTracker) publish(hasUnrecordedFailure bool) {
 	failed := FailedBackups{Any: hasUnrecordedFailure || len(t.memory.Open) > 0, Guests: map[StoredGuest]bool{}}
 	for _, f := range t.memory.Open {

@@ -21,8 +21,9 @@ import (
 
 const (
 	scheduleInterval    = time.Minute
-	scheduleReadTimeout = 30 * time.Second // limit for one read
-	// backupGracePeriod is the time that a run of a job has to save a guest. It can wait for other jobs, and saves one guest after the other.
+	scheduleReadTimeout = 30 * time.Second
+	// backupGracePeriod is how long after the scheduled start of a job its backups are expected to exist. A job can wait for other jobs,
+	// and saves one guest after the other.
 	backupGracePeriod = 24 * time.Hour
 	// maxJobInterval is the time between two runs of a yearly job.
 	maxJobInterval = 367 * 24 * time.Hour
@@ -31,27 +32,31 @@ const (
 // A GuestSchedule says which backups a guest of this node should have.
 type GuestSchedule struct {
 	ID      string    // qemu/100
-	Jobs    int       // enabled jobs that select it and will run again
-	Created time.Time // older backups are of another guest with this VMID; zero if it is not known
+	Jobs    int       // the number of enabled jobs that select the guest and will run again
+	Created time.Time // zero if unknown; older backups belong to an earlier guest with the same VMID
 	Due     []DueBackup
 }
 
 // A DueBackup is the backup that a guest should have on a storage.
 type DueBackup struct {
 	Storage string
-	At      time.Time // start of the last run that has had its time; zero if there was none since the job began to select the guest
-	Since   time.Time // a job has selected the guest at least since then
+	// At is the scheduled start of the job's last run that should be complete by now (see backupGracePeriod). It is zero if there was no
+	// such run since the job began to select the guest.
+	At time.Time
+	// Since is a time since which the job has certainly selected the guest.
+	Since time.Time
 }
 
 // A ScheduleWatch reads the backup jobs and the guests from the cluster file system. It is safe for concurrent use.
 type ScheduleWatch struct {
 	node   string
-	now    func() time.Time // in the time zone of the node, in which its jobs run
+	now    func() time.Time // returns the time in the time zone of the node, which the schedules use
 	read   func() ([]GuestSchedule, error)
 	flight *source.Flight[[]GuestSchedule]
 	last   atomic.Pointer[scheduleResult]
 
-	// One read at a time uses these. They have the guests of all nodes, so that a migration does not make a guest new.
+	// These fields need no lock, because only one read runs at a time. guests has the guests of all nodes, so that a guest that migrates to
+	// this node does not look like a new one.
 	guests map[string]*scheduledGuest // by VMID
 	readAt time.Time                  // of the last complete read
 }
@@ -61,12 +66,12 @@ type scheduleResult struct {
 	err    error
 }
 
-// A scheduledGuest is a guest of the cluster.
+// A scheduledGuest is what a ScheduleWatch remembers of a guest between two reads.
 type scheduledGuest struct {
 	kind, node string
 	created    time.Time
-	changed    time.Time // of its configuration, when the guest was first seen
-	absent     int       // reads in a row that did not find it
+	changed    time.Time // the modification time of its configuration file when the guest was first seen
+	absent     int       // the number of consecutive reads that did not find the guest
 	selections []selection
 }
 
@@ -74,7 +79,7 @@ type scheduledGuest struct {
 type selection struct {
 	schedule, storage string
 	since             time.Time
-	observed          bool // it began while the exporter ran; otherwise it can be much older than since
+	observed          bool // the exporter has seen the selection begin; if not, it can be much older than since
 }
 
 // NewScheduleWatch returns a ScheduleWatch for the guests of node. etcPVE is the mount point of the cluster file system.
@@ -90,7 +95,8 @@ func NewScheduleWatch(node, etcPVE string, now func() time.Time) *ScheduleWatch 
 	return w
 }
 
-// NodeTime returns the time in the current time zone of this machine. time.Local keeps the zone that it had at the start.
+// NodeTime returns the current time in the time zone that /etc/localtime has now. time.Now would not notice a change of the zone, because
+// Go loads time.Local only once.
 func NodeTime() time.Time {
 	data, err := source.ReadFile("/etc/localtime")
 	if _, set := os.LookupEnv("TZ"); set || err != nil {
@@ -114,7 +120,8 @@ func (w *ScheduleWatch) Run(ctx context.Context) {
 	}
 }
 
-// Schedules returns the result of the last read. If only the schedule of a job is wrong, it returns the guests beside the error.
+// Schedules returns the result of the last read. If the only error is that a job has an invalid schedule, it returns the guests together
+// with that error.
 func (w *ScheduleWatch) Schedules() ([]GuestSchedule, error) {
 	last := w.last.Load()
 	return last.guests, last.err
@@ -123,10 +130,11 @@ func (w *ScheduleWatch) Schedules() ([]GuestSchedule, error) {
 // A plannedJob is a job that will run again.
 type plannedJob struct {
 	backupJob
-	due time.Time // start of the last run that has had its time
+	due time.Time // the scheduled start of the last run that is at least backupGracePeriod ago
 }
 
-// ReadFiles is one round of Run, on any file system. Only one call may run at a time.
+// ReadFiles reads the jobs and guests once, as each round of Run does, and returns the schedules of this node's guests. It must not be
+// called concurrently.
 func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 	now := w.now()
 	jobs, err := readBackupJobs(etcPVE)
@@ -154,8 +162,8 @@ func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 	return own, invalid
 }
 
-// planJobs returns the jobs that will run again within a year. A date in the past or in the far future is a common way to have a job that
-// is only started by hand.
+// planJobs returns the jobs that will run again within a year, and an error for each invalid schedule. Other jobs are left out, because
+// users give a job a date in the past or in the far future if they only want to start it by hand.
 func planJobs(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 	var planned []plannedJob
 	var errs []error
@@ -173,7 +181,7 @@ func planJobs(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 	return planned, errors.Join(errs...)
 }
 
-// schedule notes which jobs select a guest, and returns the backups that it should have.
+// schedule records in g which jobs select the guest, and returns the backups that the guest should have.
 func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJob, now time.Time) GuestSchedule {
 	s := GuestSchedule{ID: pve.GuestIDOfKind(g.kind, vmid).Label(), Created: g.created}
 	var selections []selection
@@ -211,7 +219,7 @@ func (w *ScheduleWatch) selectionOf(g *scheduledGuest, j plannedJob, now time.Ti
 	return selection{schedule: j.schedule, storage: j.storage, since: now, observed: true}
 }
 
-// addDue adds the backup of a job. Of two jobs with the same storage, the later run counts.
+// addDue adds the backup that a job should have made. If two jobs use the same storage, it keeps the one with the later run.
 func (s *GuestSchedule) addDue(due DueBackup) {
 	i := slices.IndexFunc(s.Due, func(d DueBackup) bool { return d.Storage == due.Storage })
 	switch {
@@ -222,14 +230,15 @@ func (s *GuestSchedule) addDue(due DueBackup) {
 	}
 }
 
-// A guestFile is the configuration of a guest.
+// A guestFile is the configuration file of a guest. name is its path below /etc/pve.
 type guestFile struct{ name, vmid, kind, node string }
 
-// listGuestFiles lists the configurations of all nodes.
+// listGuestFiles lists the configuration files of the guests of all nodes.
 func listGuestFiles(etcPVE fs.FS) ([]guestFile, error) {
 	nodes, err := fs.ReadDir(etcPVE, "nodes")
 	if errors.Is(err, fs.ErrNotExist) {
-		_, err = fs.Stat(etcPVE, ".members") // without pmxcfs there is an empty directory
+		// If pmxcfs is not mounted, /etc/pve is an empty directory. That must be an error, and not a cluster without guests.
+		_, err = fs.Stat(etcPVE, ".members")
 	}
 	if err != nil {
 		return nil, err
@@ -253,7 +262,7 @@ func listGuestFiles(etcPVE fs.FS) ([]guestFile, error) {
 	return all, nil
 }
 
-// creationTime is in the configuration of VMs that Proxmox VE 7.1 or later has created.
+// creationTime matches the creation time in the configuration of a VM. Proxmox VE writes it since version 7.1.
 var creationTime = regexp.MustCompile(`(?m)^meta:.*\bctime=(\d+)`)
 
 // readGuests brings the list of guests up to date. It reads the configuration of each guest once.
@@ -281,19 +290,21 @@ func (w *ScheduleWatch) readGuests(etcPVE fs.FS, now time.Time) error {
 		if !found[vmid] {
 			g.absent++
 		}
-		if g.absent > 1 { // one read can miss a guest that moves to another node
+		if g.absent > 1 { // a single read can miss a guest that is moving to another node
 			delete(w.guests, vmid)
 		}
 	}
 	return nil
 }
 
+// newGuest reads the configuration of a guest that is seen for the first time, and finds out when the guest was created.
 func (w *ScheduleWatch) newGuest(etcPVE fs.FS, f guestFile, now time.Time) (*scheduledGuest, error) {
 	text, changed, err := readWithTime(etcPVE, f.name)
 	if err != nil {
 		return nil, err
 	}
-	g := &scheduledGuest{kind: f.kind, changed: changed, created: w.readAt} // the last read did not find it
+	// The previous read did not find the guest, so it was created after that read.
+	g := &scheduledGuest{kind: f.kind, changed: changed, created: w.readAt}
 	if m := creationTime.FindStringSubmatch(text); m != nil {
 		if seconds, err := strconv.ParseInt(m[1], 10, 64); err == nil && seconds <= now.Unix() {
 			g.created = later(g.created, time.Unix(seconds, 0))

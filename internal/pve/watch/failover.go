@@ -11,31 +11,36 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
-// Times of a FailoverWatch. With the 8 minutes of the alert HAFailoverImpossible, a change is reported within 15 minutes.
+// The intervals and timeouts of a FailoverWatch. The alert HAFailoverImpossible waits 8 minutes, so with these intervals it fires within 15
+// minutes of a change.
 const (
 	offersInterval      = 4 * time.Minute
 	offersRetryInterval = time.Minute // after a failed read
 	offersReadTimeout   = 40 * time.Second
-	localReadTimeout    = 5 * time.Second // a path can be on a mount that hangs
+	localReadTimeout    = 5 * time.Second // FailoverSources.Local checks paths, which can be on a mount that hangs
 	offersMaxAge        = offersInterval + 2*time.Minute
-	configInterval      = 4 * time.Minute         // also with the same stamp: a read can miss a guest
-	offersWaitTimeout   = 1500 * time.Millisecond // of a scrape that has no offers to its questions
+	// configInterval is how often the configuration is read even if its stamp has not changed, because a read can miss a migrating guest.
+	configInterval = 4 * time.Minute
+	// offersWaitTimeout is how long a scrape waits for the nodes if there are no current offers for the configuration.
+	offersWaitTimeout = 1500 * time.Millisecond
 )
 
-// FailoverSources are the reads of a FailoverWatch.
+// FailoverSources are the functions and the API with which a FailoverWatch reads the cluster.
 type FailoverSources struct {
 	Members func(context.Context) (pve.Members, error)
-	Stamp   func(context.Context) (uint64, error) // the Stamp that a new Config would have
+	Stamp   func(context.Context) (uint64, error) // a cheap checksum that changes if the result of Config may have changed
 	Config  func(context.Context) (pve.FailoverConfig, error)
-	// Local returns which needs this node has, of those that the API does not show, by their names.
+	// Local checks those needs of the guests that the API does not show, such as paths and USB devices. It returns by the name of each need
+	// whether this node meets it.
 	Local func(context.Context) (map[string]bool, error)
 	API   pve.API
 	Now   func() time.Time
-	Log   *source.ChangeLog // gets the errors of the API, which only make parts of the forecast unknown
+	Log   *source.ChangeLog // gets the errors of the API; they do not fail a scrape, but make parts of the forecast unknown
 }
 
-// A FailoverWatch keeps a pve.Failover current. A scrape costs it a fixed number of files. It asks the nodes in the background:
-// when the configuration has other questions, and every few minutes while something scrapes.
+// A FailoverWatch keeps a pve.Failover current. Usually a scrape only reads a fixed number of files. What the nodes provide for the guests
+// (the offers) is read from the API in the background: when the configuration needs other facts (the questions), and every few minutes as
+// long as there are scrapes.
 type FailoverWatch struct {
 	src      FailoverSources
 	requests chan offersRequest
@@ -43,11 +48,11 @@ type FailoverWatch struct {
 	mu        sync.Mutex
 	config    *pve.FailoverConfig // nil before the first read
 	configAt  time.Time
-	questions pve.Questions // of config
-	answered  pve.Questions // by offers
+	questions pve.Questions // what config needs to know about the nodes
+	answered  pve.Questions // the questions for which offers was read
 	offers    pve.Offers
 	readAt    time.Time     // of offers
-	reading   chan struct{} // is closed at the end of the read that runs; nil if none does
+	reading   chan struct{} // is closed when the running read of the offers ends; nil if no read runs
 }
 
 type offersRequest struct {
@@ -55,12 +60,12 @@ type offersRequest struct {
 	self      string
 }
 
-// NewFailoverWatch returns a watch, which needs Run.
+// NewFailoverWatch returns a FailoverWatch. It reads no offers unless Run is running.
 func NewFailoverWatch(src FailoverSources) *FailoverWatch {
 	return &FailoverWatch{src: src, requests: make(chan offersRequest, 1)}
 }
 
-// Run asks the nodes until ctx ends.
+// Run reads the offers of the nodes whenever a scrape requests that, until ctx ends.
 func (w *FailoverWatch) Run(ctx context.Context) error {
 	for {
 		select {
@@ -72,6 +77,7 @@ func (w *FailoverWatch) Run(ctx context.Context) error {
 	}
 }
 
+// readOffers reads the offers, stores them, and wakes the scrapes that wait for them.
 func (w *FailoverWatch) readOffers(ctx context.Context, request offersRequest) {
 	ctx, cancel := context.WithTimeout(ctx, offersReadTimeout)
 	defer cancel()
@@ -82,7 +88,7 @@ func (w *FailoverWatch) readOffers(ctx context.Context, request offersRequest) {
 	if own, online := offers.Nodes[request.self]; online {
 		ctx, cancel := context.WithTimeout(ctx, localReadTimeout)
 		defer cancel()
-		local, _ := w.src.Local(ctx) // without it, these needs stay unknown
+		local, _ := w.src.Local(ctx) // after an error, the needs that only this node can check stay unknown
 		maps.Copy(own.Has, local)
 	}
 
@@ -116,8 +122,8 @@ func (w *FailoverWatch) Failover(ctx context.Context) (*pve.Failover, error) {
 	return w.current(), nil
 }
 
-// readConfig reads the configuration if it may have changed. Scrapes share a read, which can be older than the stamp of one
-// of them. So the stamp in the configuration counts.
+// readConfig reads the configuration if it may have changed. Concurrent scrapes share one read, so the result can be older than the stamp
+// that this call has just read. For this reason the next call compares with the stamp inside the configuration.
 func (w *FailoverWatch) readConfig(ctx context.Context) error {
 	stamp, err := w.src.Stamp(ctx)
 	if err != nil {
@@ -144,7 +150,8 @@ func (w *FailoverWatch) readConfig(ctx context.Context) error {
 	return nil
 }
 
-// requestOffers starts a read of the offers if one is due. It returns a channel if the scrape should wait for its end.
+// requestOffers starts a read of the offers if one is due. If there are no current offers for the configuration, it returns a channel that
+// is closed when the read ends. Otherwise it returns nil, and the scrape uses the offers that it has.
 func (w *FailoverWatch) requestOffers(members pve.Members) <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -165,7 +172,7 @@ func (w *FailoverWatch) requestOffers(members pve.Members) <-chan struct{} {
 
 	if w.reading == nil {
 		w.reading = make(chan struct{})
-		w.requests <- offersRequest{questions: q, self: members.Node} // has room, because no read runs
+		w.requests <- offersRequest{questions: q, self: members.Node} // does not block: the channel is empty while no read runs
 	}
 	if missing {
 		return w.reading
@@ -173,6 +180,7 @@ func (w *FailoverWatch) requestOffers(members pve.Members) <-chan struct{} {
 	return nil
 }
 
+// current returns the configuration with those offers that are still valid.
 func (w *FailoverWatch) current() *pve.Failover {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -182,7 +190,8 @@ func (w *FailoverWatch) current() *pve.Failover {
 	}
 
 	f.Offers = w.offers
-	if !slices.Equal(w.questions.Replicated, w.answered.Replicated) { // a guest has moved, and its jobs with it
+	if !slices.Equal(w.questions.Replicated, w.answered.Replicated) {
+		// A replicated guest has moved since the offers were read. Its replication jobs move with it, so the replicas are outdated.
 		f.Nodes = maps.Clone(f.Nodes)
 		for name, n := range f.Nodes {
 			n.Replicas = nil

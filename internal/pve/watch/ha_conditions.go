@@ -15,11 +15,11 @@ type HAConditionKind string
 
 // The kinds of conditions.
 const (
-	HAError    HAConditionKind = "error"     // the manager has given up a service
+	HAError    HAConditionKind = "error"     // a service is in the state "error": the manager has given up on it
 	HAFailover HAConditionKind = "failover"  // a service of a lost node does not run yet
 	HAUnfenced HAConditionKind = "unfenced"  // the manager has not begun to fence the lost node of a service
 	HAFence    HAConditionKind = "fence"     // the fencing of a node is not confirmed
-	HARecovery HAConditionKind = "recovery"  // a service of a fenced node has no new one
+	HARecovery HAConditionKind = "recovery"  // a service of a fenced node has no new node
 	HADisarmed HAConditionKind = "disarmed"  // HA was disarmed during the failover of a service
 	HANoMaster HAConditionKind = "no_master" // services must run, and there never was a master
 	HAManager  HAConditionKind = "manager"   // services must run, and the master does not write its status
@@ -32,37 +32,40 @@ type HASubject struct {
 	ID, Node string
 }
 
-// An HACondition is the state of a condition. That of a service is reported only while it holds, and shortly after.
+// An HACondition says how long a condition has lasted. A condition of a service is reported only while it holds, and shortly after.
 type HACondition struct {
 	HASubject
-	// Lasted is the time for which the condition was seen without a break and without another cause. It is at least a second
-	// while the condition is not known to be over, and 0 afterwards.
+	// Lasted is how long the condition has held without a break. It restarts while another fault explains the condition. It is at least one
+	// second until the condition is known to be over, and 0 afterwards.
 	Lasted time.Duration
 }
 
 const (
-	// haEndedRetention is the time for which a condition that is over is still reported, so that a scrape gets its end.
+	// haEndedRetention is how long a condition that is over is still reported, so that a scrape sees that it has ended.
 	haEndedRetention = 2 * time.Minute
-	// haSettleTime is the time after a node has joined or left in which the time of a wait for a lock does not run. A scrape must see that.
+	// haSettleTime is how long the timer of a condition that waits for a pmxcfs lock stays reset after a node has joined or left. It is
+	// long enough for a scrape to see the reset.
 	haSettleTime = time.Minute
-	// haMaxLockWait is the age of a condition from which its time no longer begins again. A node that flaps must not hide it.
+	// haMaxLockWait is how long a condition can wait for a pmxcfs lock until a node that joins or leaves does not reset its timer any more.
+	// Without this limit, a flapping node would hide the condition forever.
 	haMaxLockWait = 10 * time.Minute
 )
 
-// haFindings has the conditions of one snapshot. The value is false if the time of a condition does not run, because it has
-// another cause or cannot be checked now.
+// haFindings has the conditions that hold in one snapshot. The value says whether the timer of the condition runs. It is false if another
+// fault explains the condition, or if the condition cannot be checked at the moment.
 type haFindings map[HASubject]bool
 
+// An haTimer measures how long one condition has lasted.
 type haTimer struct {
-	first time.Time // first snapshot with the condition
-	since time.Time // from which its time runs; zero while it does not
-	ended time.Time // zero while it holds
+	first time.Time // the first snapshot with the condition
+	since time.Time // when the timer began to run; zero while it does not run
+	ended time.Time // when the condition ended; zero while it holds
 }
 
-// haConditions measures conditions during one time with quorum.
+// haConditions has the timers of all conditions. It is replaced after a loss of quorum or a long gap between two snapshots.
 type haConditions struct {
 	at             time.Time // of the last snapshot
-	membersChanged time.Time // when an LRM last began or ceased to write
+	membersChanged time.Time // when an LRM last started or stopped writing its status
 	manager        heartbeat
 	agents         map[string]heartbeat
 	timers         map[HASubject]haTimer
@@ -72,13 +75,15 @@ func newHAConditions() *haConditions {
 	return &haConditions{agents: map[string]heartbeat{}, timers: map[HASubject]haTimer{}}
 }
 
-// A heartbeat follows the status of a daemon. It looks for changes of its time, because the clock of its node can be wrong.
+// A heartbeat shows whether an HA daemon still writes its status. It watches for changes of the timestamp, and not for its age, because the
+// clock of the daemon's node can be wrong.
 type heartbeat struct {
 	written   time.Time
 	changedAt time.Time // by the clock of this node
 	alive     bool
 }
 
+// next returns the heartbeat after a snapshot at the time now, in which the status of the daemon has the timestamp written.
 func (b heartbeat) next(written, now time.Time) heartbeat {
 	if written.IsZero() { // a status that is missing is no sign of life
 		written = b.written
@@ -95,7 +100,7 @@ func (b heartbeat) next(written, now time.Time) heartbeat {
 	return b
 }
 
-// observe updates the conditions. The snapshot has quorum, but need not be trusted.
+// observe updates the timers from a snapshot. The snapshot must have quorum, but the status of the master may be old or missing.
 func (c *haConditions) observe(s haSnapshot) {
 	c.observeHeartbeats(s.ha)
 	found := c.find(s)
@@ -124,8 +129,9 @@ func (c *haConditions) observe(s haSnapshot) {
 	maps.DeleteFunc(c.timers, func(_ HASubject, t haTimer) bool { return !t.ended.IsZero() && c.at.Sub(t.ended) > haEndedRetention })
 }
 
+// observeHeartbeats updates the heartbeats of the manager and the LRMs, and records when a node has joined or left.
 func (c *haConditions) observeHeartbeats(h pve.HA) {
-	if c.at.IsZero() { // this node itself can just have joined
+	if c.at.IsZero() { // this is the first snapshot, so this node itself may just have joined
 		c.membersChanged = h.At
 	}
 	c.manager = c.manager.next(h.Updated, h.At)
@@ -138,7 +144,8 @@ func (c *haConditions) observeHeartbeats(h pve.HA) {
 	}
 }
 
-// restartsLockWait returns whether a condition is a wait for a lock of pmxcfs, whose time begins again when a node joins or leaves.
+// restartsLockWait reports whether the timer of a condition is reset because a node has just joined or left. This applies to fencing and to
+// the takeover by a new master: both wait for a lock of pmxcfs to expire, and that wait begins again when the members change.
 func (c *haConditions) restartsLockWait(subject HASubject, t haTimer) bool {
 	waitsForLock := subject.Kind == HAFence || subject.Kind == HAManager
 	return waitsForLock && c.at.Sub(c.membersChanged) < haSettleTime && c.at.Sub(t.first) < haMaxLockWait
@@ -146,6 +153,7 @@ func (c *haConditions) restartsLockWait(subject HASubject, t haTimer) bool {
 
 func (c *haConditions) holds(subject HASubject) bool { return c.lasted(subject) > 0 }
 
+// lasted returns the value for HACondition.Lasted.
 func (c *haConditions) lasted(subject HASubject) time.Duration {
 	t, known := c.timers[subject]
 	switch {
@@ -157,7 +165,8 @@ func (c *haConditions) lasted(subject HASubject) time.Duration {
 	return max(time.Second, c.at.Sub(t.since))
 }
 
-// list returns the conditions in a fixed order. Those of the cluster and of these nodes are included also if they do not hold.
+// list returns the conditions in a fixed order. The conditions of the whole cluster and of the given nodes are always included, with Lasted
+// 0 if they do not hold.
 func (c *haConditions) list(nodes iter.Seq[string]) (all []HACondition) {
 	if c.at.IsZero() {
 		return nil

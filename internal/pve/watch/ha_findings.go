@@ -6,12 +6,16 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// find returns the conditions of a snapshot. While the manager does not work, only the time of that condition runs.
+// find returns the conditions that hold in a snapshot. While the manager does not work, the timers of the conditions that depend on the
+// manager do not run, because its failure explains them.
 func (c *haConditions) find(s haSnapshot) haFindings {
 	found := haFindings{}
-	managerIsNeeded := slices.ContainsFunc(s.ha.Services, func(service pve.HAService) bool { return service.Requested == pve.HARequestStarted })
+	managerIsNeeded := slices.ContainsFunc(s.ha.Services, func(service pve.HAService) bool {
+		return service.Requested == pve.HARequestStarted
+	})
 	if managerIsNeeded && s.ha.Master == "" {
-		for subject := range c.timers { // without the status of a master, only the return of a node can be seen
+		for subject := range c.timers {
+			// Without the status of a master, the earlier conditions cannot be checked. Keep them, unless the LRM of their node is back.
 			if c.holds(subject) && !c.agents[subject.Node].alive {
 				found[subject] = false
 			}
@@ -29,7 +33,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 		if n.State == pve.HANodeFence {
 			found[HASubject{Kind: HAFence, Node: n.Name}] = c.manager.alive
 		}
-		// An agent that has never run has no status, but the manager sends services to its node too.
+		// This includes an LRM that has never run and has no status, because the manager sends services to its node too.
 		if !c.agents[n.Name].alive && n.State != pve.HANodeGone {
 			found[HASubject{Kind: HAAgent, Node: n.Name}] = c.manager.alive && n.State == pve.HANodeOnline
 		}
@@ -41,9 +45,11 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 	return found
 }
 
+// findOfService adds the conditions of one service to found.
 func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve.HAService, nodeIsLost bool) {
 	id := service.ID()
-	// The tracker lacks a failover if it has started while HA was disarmed or had no manager. That must not look like its end.
+	// The tracker does not know a failover that began while HA was disarmed or had no manager. A service that is stranded on a lost node
+	// therefore counts too, so that its failover does not seem to be over.
 	stranded := nodeIsLost && s.mustBeRecovered(service)
 	tracked := s.services[service.SID] != nil && s.services[service.SID].failover != nil
 	managerWorks := s.ha.Trusted() && c.manager.alive
@@ -65,18 +71,21 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve
 	case tracked, stranded:
 		found[failover] = timerRuns
 		if s.disarmed {
-			// An LRM that was lost before the command keeps the mode "active". The manager recovers its services when HA is armed.
+			// The LRM of a node that was lost before HA was disarmed still has the mode "active". The manager recovers the services of that
+			// node only when HA is armed again.
 			lostWhileArmed := tracked || s.lrms[service.Node].Mode == pve.LRMModeActive
 			found[HASubject{Kind: HADisarmed, ID: id}] = lostWhileArmed && managerWorks
 		}
-	case c.holds(failover), c.at.IsZero(): // it can be the rest of a failover
+	case c.holds(failover), c.at.IsZero():
+		// The previous snapshot had a failover, or there is none to compare with. A start that is pending may be the last step of a
+		// failover.
 		if awaitsStart(service) {
 			found[failover] = false
 		}
 	}
 }
 
-// awaitsStart returns whether a service must run, and its start has not succeeded.
+// awaitsStart reports whether a service is requested to run, but its start has not succeeded yet.
 func awaitsStart(service pve.HAService) bool {
 	starts := slices.Contains([]pve.HAState{pve.HAServiceStarted, pve.HAServiceRelocate, pve.HAServiceError}, service.State)
 	return starts && service.Requested == pve.HARequestStarted && !service.Running && !service.Confirmed

@@ -7,18 +7,18 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A LateFailover is a failover that missed a time limit, and then ended. One that was stuck or ended in the state error is not
-// among them: an HACondition has shown it.
+// A LateFailover is a failover that has exceeded a time limit, but has then ended. Failovers that were stuck or ended in the state "error"
+// are left out, because an HACondition has reported them already.
 type LateFailover struct {
 	ID   string // of the guest
-	Node string // that was lost
+	Node string // the node that was lost
 	End  time.Time
 }
 
 // haLateRetention is the time for which a LateFailover is reported.
 const haLateRetention = 15 * time.Minute
 
-// noteLate reports a failover that has ended with this snapshot, if it was late.
+// noteLate records whether failover f may have been stuck. If f has ended with this snapshot and was only late, it adds a LateFailover.
 func (s haSnapshot) noteLate(f *haFailover, current pve.HAService, ended bool) {
 	id := current.ID()
 	if f.phaseStartUnseen || s.gap > haMaxTimingGap || s.isStuck(id, f.node) {
@@ -30,6 +30,7 @@ func (s haSnapshot) noteLate(f *haFailover, current pve.HAService, ended bool) {
 	}
 }
 
+// isStuck reports whether a condition of the failover of guest id from node has lasted longer than the limit of its phase.
 func (s haSnapshot) isStuck(id, node string) bool {
 	exceeds := func(subject HASubject, p haPhase) bool { return s.conditions.lasted(subject) > p.limit() }
 	return exceeds(HASubject{Kind: HAUnfenced, ID: id, Node: node}, haLost) ||

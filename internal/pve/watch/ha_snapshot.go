@@ -8,15 +8,16 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// An haSnapshot is a snapshot that is compared with the state of the tracker.
+// An haSnapshot is a new HA state together with the tracker. Its methods compare the two, count the events, and update the tracker.
 type haSnapshot struct {
 	*HATracker
 	ha       pve.HA
 	lrms     map[string]pve.HALRM
-	gap      time.Duration // since the last snapshot; 0 for the first one
+	gap      time.Duration // since the last trusted snapshot; 0 for the first one
 	disarmed bool
 }
 
+// observeNodes counts the confirmed fencings, and records when each node was lost.
 func (s haSnapshot) observeNodes() {
 	seen := map[string]bool{}
 	for _, current := range s.ha.Nodes {
@@ -27,7 +28,7 @@ func (s haSnapshot) observeNodes() {
 			s.nodes[current.Name] = n
 		}
 
-		// The manager leaves the state fence when it has got the lock of the node's LRM.
+		// A node leaves the state "fence" when the manager has got the lock of the node's LRM. That confirms the fencing.
 		if n.state == pve.HANodeFence && current.State != pve.HANodeFence {
 			s.countFence(current.Name, n)
 		}
@@ -43,8 +44,7 @@ func (s haSnapshot) observeNodes() {
 	maps.DeleteFunc(s.nodes, func(name string, _ *haNode) bool { return !seen[name] })
 }
 
-// lastSignOfLife returns the time of the last sign of life of a node: the last status of its LRM. If the clock of a known node was
-// wrong, the status can seem to be older than the last snapshot in which the node was online.
+// lastSignOfLife returns when the LRM of a lost node last wrote its status. known is true if the previous snapshot had the node too.
 func (s haSnapshot) lastSignOfLife(node string, known bool) time.Time {
 	written := s.localTime(s.lrms[node].Updated)
 	if written.IsZero() || written.After(s.ha.At) {
@@ -59,7 +59,8 @@ func (s haSnapshot) lastSignOfLife(node string, known bool) time.Time {
 	return written
 }
 
-// localTime converts a time that a node wrote, so that it stays correct if somebody sets the clock of this machine.
+// localTime attaches our monotonic clock to a timestamp that a node wrote, by expressing it relative to the time of the snapshot. Durations
+// that are measured from the result then stay correct if the clock of this machine is set later.
 func (s haSnapshot) localTime(written time.Time) time.Time {
 	if written.IsZero() {
 		return written
@@ -67,6 +68,7 @@ func (s haSnapshot) localTime(written time.Time) time.Time {
 	return s.ha.At.Add(written.Sub(s.ha.At))
 }
 
+// observeServices compares each service with the previous snapshot, and forgets the services that were removed.
 func (s haSnapshot) observeServices() {
 	seen := make(map[string]bool, len(s.ha.Services))
 	for _, current := range s.ha.Services {
@@ -76,7 +78,7 @@ func (s haSnapshot) observeServices() {
 			tracked = &haService{errored: !s.begun && current.State == pve.HAServiceError}
 			s.services[current.SID] = tracked
 		}
-		if !current.Known { // ignored, or just configured
+		if !current.Known { // the manager does not know a service that is ignored, or was only just configured
 			*tracked = haService{errored: tracked.errored}
 			continue
 		}
@@ -98,9 +100,10 @@ func (s haSnapshot) observeServices() {
 	maps.DeleteFunc(s.services, func(sid string, _ *haService) bool { return !seen[sid] })
 }
 
+// observeService starts, continues or ends the failover of one service, and counts its errors.
 func (s haSnapshot) observeService(tracked *haService, current pve.HAService) {
 	if s.disarmed && tracked.failover == nil && !s.lostBeforeDisarm(current.Node) {
-		return // the manager does not recover the services of nodes that are lost now
+		return // the manager does not recover the services of a node that is lost while HA is disarmed
 	}
 
 	if tracked.failover == nil {
@@ -117,8 +120,8 @@ func (s haSnapshot) observeService(tracked *haService, current pve.HAService) {
 	s.countError(tracked, current)
 }
 
-// lostBeforeDisarm returns whether a node was lost while HA was armed. If the master was lost with it, the next master may
-// start with the command to disarm HA.
+// lostBeforeDisarm reports whether a node was already lost in the previous snapshot, in which HA was still armed. The tracker may not have
+// seen its failovers begin: if that node was the master, the first status of the next master can already be disarmed.
 func (s haSnapshot) lostBeforeDisarm(node string) bool {
 	n := s.nodes[node]
 	if s.wasDisarmed || n == nil || n.lostAt.IsZero() {
@@ -128,17 +131,17 @@ func (s haSnapshot) lostBeforeDisarm(node string) bool {
 	return deadAt.Before(s.last)
 }
 
-// needsFailover returns whether the manager must recover a service.
+// needsFailover reports whether the manager has to recover a service.
 func (s haSnapshot) needsFailover(current pve.HAService) bool {
 	n := s.nodes[current.Node]
 	if n == nil || !pve.IsLostForHA(n.state) {
-		// A node can return before its service has a new one. The service then stays there.
+		// The node is not lost, but it may have returned while its service is still in the state "fence" or "recovery".
 		return current.State.Phase() == pve.HAFailingOver
 	}
 	return s.mustBeRecovered(current)
 }
 
-// mustBeRecovered returns whether a service on a lost node needs another one.
+// mustBeRecovered reports whether a service on a lost node needs a new node.
 func (s haSnapshot) mustBeRecovered(current pve.HAService) bool {
 	if s.isFrozenForRestart(current) {
 		return false
@@ -162,8 +165,8 @@ func mayRun(state pve.HAState) bool {
 	return true
 }
 
-// isFrozenForRestart returns whether a service is frozen because its node or LRM restarts. In all other cases, a frozen service on a
-// lost node is left over from a command that the node did not carry out, and nothing recovers it.
+// isFrozenForRestart reports whether a service is frozen because its node or its LRM restarts, which is no failure. Any other frozen
+// service on a lost node is left over from a command that the node did not carry out, and the manager never recovers it.
 func (s haSnapshot) isFrozenForRestart(current pve.HAService) bool {
 	if current.State != pve.HAServiceFreeze {
 		return false
@@ -172,7 +175,7 @@ func (s haSnapshot) isFrozenForRestart(current pve.HAService) bool {
 	return mode == pve.LRMModeRestart || mode == pve.LRMModeShutdown || s.isBack(current.Node)
 }
 
-// isBack returns whether the LRM of a lost node writes its status again. A manager that does not work has not noticed that.
+// isBack reports whether the LRM of a lost node writes its status again. If the manager does not work, it still lists that node as lost.
 func (s haSnapshot) isBack(node string) bool {
 	n := s.nodes[node]
 	if n == nil || n.lostAt.IsZero() {
@@ -185,7 +188,8 @@ func (s haSnapshot) isBack(node string) bool {
 	return writtenAfterLoss && isRecent
 }
 
-// newFailover starts a failover. If the new node of a failover is lost too, the failover continues with its first loss.
+// newFailover returns a new failover of a service from its current node. before is not nil if that node was itself the target of an
+// unfinished failover. The new failover then keeps the time of the first loss.
 func (s haSnapshot) newFailover(before *haFailover, current pve.HAService) *haFailover {
 	f := &haFailover{node: current.Node, lostAt: s.ha.At, began: s.ha.At, since: s.ha.At, phaseStartUnseen: !s.begun}
 	f.phase = s.phaseOf(f, current)
@@ -209,8 +213,8 @@ func (s haSnapshot) newFailover(before *haFailover, current pve.HAService) *haFa
 	return f
 }
 
-// missedFailover returns the failover of a service that has left a lost node since the last snapshot. The last command of the
-// node's LRM must be the start of the service: after a migration, it would be another one.
+// missedFailover detects a failover that was not seen to begin: the service has moved from a lost node to another one between two
+// snapshots. It returns nil if the service has not moved, or has moved for another reason.
 func (s haSnapshot) missedFailover(tracked *haService, current pve.HAService) *haFailover {
 	n := s.nodes[tracked.node]
 	if n == nil || !pve.IsLostForHA(n.state) {
@@ -241,6 +245,7 @@ func (s haSnapshot) missedFailover(tracked *haService, current pve.HAService) *h
 	}
 }
 
+// phaseOf returns the phase of failover f in this snapshot.
 func (s haSnapshot) phaseOf(f *haFailover, current pve.HAService) haPhase {
 	n := s.nodes[f.node]
 	moved := current.Node != f.node
@@ -262,7 +267,8 @@ func (s haSnapshot) phaseOf(f *haFailover, current pve.HAService) haPhase {
 	return haLost
 }
 
-// observeFailover updates the failover of v, and ends it if it has succeeded or is not needed any more.
+// observeFailover updates the failover of a service. It ends the failover if that has succeeded or is not needed any more, and counts it as
+// failed if its phase has lasted too long.
 func (s haSnapshot) observeFailover(tracked *haService, current pve.HAService) {
 	f := tracked.failover
 	if s.isFailoverObsolete(tracked, current) {
@@ -287,7 +293,7 @@ func (s haSnapshot) observeFailover(tracked *haService, current pve.HAService) {
 		s.countFailover(f, current)
 		tracked.failover = nil
 	case current.State == pve.HAServiceStopped, moved && current.State == pve.HAServiceRequestStop:
-		tracked.failover = nil // a user has stopped it
+		tracked.failover = nil // a user has stopped the service
 	case limit > 0 && !f.phaseStartUnseen && s.ha.At.Sub(f.since) > limit:
 		s.countFailure(f)
 	}
@@ -309,14 +315,15 @@ func (s haSnapshot) countImpliedFence(f *haFailover) {
 	s.countFence(f.node, n)
 }
 
-// isFailoverObsolete returns whether a service needs no failover any more, because it was moved before the loss, or its node is back.
+// isFailoverObsolete reports whether a service needs no failover after all: it has migrated before its node was lost, or the node only
+// restarts, or the node is back.
 func (s haSnapshot) isFailoverObsolete(tracked *haService, current pve.HAService) bool {
 	f := tracked.failover
 	n := s.nodes[f.node]
 	moved := current.Node != f.node
 	switch {
 	case moved && f.phase < haFencing && tracked.target == current.Node:
-		return true // the node has finished the migration before the loss
+		return true // the migration had finished before the node was lost
 	case n != nil && pve.IsLostForHA(n.state):
 		return s.isFrozenForRestart(current)
 	case moved: // the node is back; the move was a failover only if the manager had begun to fence the node
@@ -331,7 +338,8 @@ func (s haSnapshot) countFence(node string, n *haNode) {
 	n.fencedAt = s.ha.At
 }
 
-// countFailover counts a successful failover, which ended with the status of the new LRM or of the master.
+// countFailover counts a successful failover and records its duration. The failover ends at the timestamp of the status that shows the
+// start: that of the new node's LRM if it confirms the start, otherwise that of the master.
 func (s haSnapshot) countFailover(f *haFailover, current pve.HAService) {
 	s.addNode(f.node)
 	s.counts.Failovers[f.node]++
@@ -357,7 +365,8 @@ func (s haSnapshot) countFailure(f *haFailover) {
 	}
 }
 
-// countError counts a service that comes to the state error, in which the manager ignores it until a user disables it.
+// countError counts a service as failed when it enters the state "error". The manager ignores such a service until a user disables it. The
+// service can count again after it has been stopped or has started.
 func (s haSnapshot) countError(tracked *haService, current pve.HAService) {
 	switch {
 	case current.State == pve.HAServiceStopped, hasStarted(current):

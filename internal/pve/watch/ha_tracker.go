@@ -8,17 +8,18 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
+// HACounts is what an HATracker has counted since it was created.
 type HACounts struct {
-	// These count from 0 for each known node. A failover that succeeds too late counts in Failovers and in Failed.
-	Fences    map[string]uint64 // confirmed
-	Failovers map[string]uint64 // services that run on another node after this one was lost
-	Failed    map[string]uint64 // services that were not recovered in time, or came to the state error on this node
+	// These counters are by node, and start at 0 for each known node. A failover that succeeds too late counts in Failovers and in Failed.
+	Fences    map[string]uint64 // confirmed fencings of the node
+	Failovers map[string]uint64 // services that were restarted elsewhere after the node was lost
+	Failed    map[string]uint64 // services that were not recovered from the node in time, or entered the state "error" on it
 
-	// Durations are the times of failovers, oldest first: from the last status of the lost node's LRM to the first one of the
-	// new node's LRM with the running service. The LRM writes its status every 5 s. The slice only grows.
+	// Durations has the duration of each failover, oldest first. A failover lasts from the last status of the lost node's LRM to the first
+	// status of the new node's LRM that shows the service running. An LRM writes its status every 5 s. The slice only grows.
 	Durations []time.Duration
 
-	// InProgress has the time since the loss of the node for each current failover, if the HA status is trusted.
+	// InProgress has the failovers in progress: by guest, the time since its node was lost. It is nil if the HA status is not trusted.
 	InProgress map[string]time.Duration
 
 	// Conditions are empty without quorum.
@@ -27,69 +28,74 @@ type HACounts struct {
 	Late []LateFailover
 }
 
-// An HATracker counts fencing and failovers from successive snapshots. It does no I/O, and HA.At is its time. It is not
-// safe for concurrent use.
+// An HATracker counts fencing and failovers from successive snapshots of the HA state. It does no I/O, and uses HA.At as its clock. It is
+// not safe for concurrent use.
 //
-// A service only leaves a lost node after that was fenced. So the tracker need not see the states "fence" and "recovery",
-// which can be shorter than the time between two snapshots: the new node of the service is enough.
+// The manager moves a service away from a lost node only after it has fenced that node. So the new node of the service is enough evidence,
+// and the tracker need not see the states "fence" and "recovery", which can be shorter than the time between two snapshots.
 //
-// Snapshots without quorum, without a master, or with a status of the master older than 120 s count nothing. Time limits do
-// not run meanwhile, nor while snapshots are missing.
+// A snapshot without quorum, without a master, or with a status of the master older than 120 s is not trusted, and counts nothing. The time
+// limits of failovers do not run while there are no trusted snapshots.
 //
-// After a restart of the exporter, an event only counts if its beginning was seen: the fencing before its confirmation, the
-// service on the lost node, the service before its error. So nothing counts twice.
+// After a restart of the exporter, an event counts only if the tracker has seen the state before it: a fencing that is not confirmed yet, a
+// service on its lost node, a service that is not in the state "error" yet. So no event counts twice.
 //
-// Migrations, relocations, balancing, maintenance, orderly shutdowns and the loss of a node while HA is disarmed are no
-// failovers. A failover that began before HA was disarmed continues.
+// Migrations, relocations, balancing, maintenance, orderly shutdowns and the loss of a node while HA is disarmed are not failovers. A
+// failover that began before HA was disarmed continues.
 type HATracker struct {
 	begun       bool
-	last        time.Time // At of the last trusted snapshot
-	wasDisarmed bool      // in that snapshot
+	last        time.Time // the time of the last trusted snapshot
+	wasDisarmed bool      // HA was disarmed in the last trusted snapshot
 	nodes       map[string]*haNode
 	services    map[string]*haService
 	counts      HACounts
 	conditions  *haConditions
 }
 
+// An haNode is what the tracker remembers of a node.
 type haNode struct {
 	state    string
-	lostAt   time.Time // last sign of life, zero while the node is online
-	fencedAt time.Time // snapshot with the last confirmation
+	lostAt   time.Time // the last sign of life of a lost node; zero while the node is online
+	fencedAt time.Time // the snapshot that last showed a confirmed fencing of the node
 }
 
+// An haService is what the tracker remembers of a service from the previous snapshot.
 type haService struct {
 	node, target string
 	state        pve.HAState
-	errored      bool        // the error has counted, or is older than the tracker
+	errored      bool        // the state "error" was counted already, or began before the tracker started
 	failover     *haFailover // nil if there is none
 }
 
+// An haFailover is the failover of one service that is in progress.
 type haFailover struct {
-	node             string    // that was lost
-	lostAt           time.Time // its last sign of life
+	node             string    // the node that was lost
+	lostAt           time.Time // the last sign of life of that node
 	began            time.Time // first snapshot of the failover
 	phase            haPhase
-	since            time.Time // first snapshot of the phase, plus the time without snapshots
-	phaseStartUnseen bool      // the phase is older than the tracker, so its duration is not known
-	failed           bool      // it has counted as failed
-	untimed          bool      // the duration is not known well enough
+	since            time.Time // the first snapshot of the phase, moved forward by each long gap between snapshots
+	phaseStartUnseen bool      // the phase began before the tracker started, so its duration is not known
+	failed           bool      // the failover was counted in HACounts.Failed
+	untimed          bool      // the times are too inexact for HACounts.Durations
 
-	maybeStuck bool // it was stuck, or a part of it was not seen
+	maybeStuck bool // the failover was stuck, or a part of it was not seen; it is then no LateFailover
 }
 
+// An haPhase is a step of a failover. The phases are in the order in which a failover passes them, so they can be compared.
 type haPhase int
 
 const (
 	haLost      haPhase = iota // the manager has not decided to fence the node
 	haFrozen                   // as haLost, and the service is frozen
 	haFencing                  // the fencing is not confirmed
-	haRecovery                 // fenced, without a new node
+	haRecovery                 // the node is fenced, and the service has no new node yet
 	haStarting                 // the service has a new node
 	haSuspended                // as haStarting, but HA was disarmed
 )
 
-// limit returns the time after which a failover in this phase has failed, 0 if there is none. In a normal failover, haLost
-// and haFencing last a minute each, and haRecovery one round of 10 s. A start that fails ends in the state error.
+// limit returns how long a failover may stay in this phase before it counts as failed, or 0 for no limit. Normally haLost and haFencing
+// last a minute each, and haRecovery lasts one round of the manager (10 s). haStarting needs no limit, because a start that fails ends in
+// the state "error".
 func (p haPhase) limit() time.Duration {
 	switch p {
 	case haStarting:
@@ -101,10 +107,11 @@ func (p haPhase) limit() time.Duration {
 }
 
 const (
-	haMaxGap       = 60 * time.Second // between two snapshots, for time limits to run
-	haMaxTimingGap = 30 * time.Second // between two snapshots, for the duration of a failover to be known
+	haMaxGap       = 60 * time.Second // a longer gap between two snapshots does not count towards time limits
+	haMaxTimingGap = 30 * time.Second // after a longer gap between two snapshots, the duration of a failover is unknown
 )
 
+// NewHATracker returns a tracker that has seen no snapshot yet.
 func NewHATracker() *HATracker {
 	return &HATracker{
 		nodes:      map[string]*haNode{},
@@ -121,7 +128,7 @@ func (t *HATracker) Counts() HACounts {
 	c.Failovers = maps.Clone(c.Failovers)
 	c.Failed = maps.Clone(c.Failed)
 	c.InProgress = maps.Clone(c.InProgress)
-	c.Conditions = t.conditions.list(maps.Keys(c.Fences)) // also of removed nodes, so that their alerts end
+	c.Conditions = t.conditions.list(maps.Keys(c.Fences)) // Fences keeps removed nodes, so their conditions end with a 0
 	c.Late = slices.Clone(c.Late)
 	c.Durations = slices.Clip(c.Durations)
 	return c

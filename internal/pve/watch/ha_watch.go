@@ -14,8 +14,8 @@ import (
 
 const (
 	haInterval             = 5 * time.Second  // half a round of the HA manager, so that no state is missed
-	haTimeout              = 4 * time.Second  // of a read in the background
-	haAbandonedReadTimeout = 30 * time.Second // of a read whose caller has left
+	haTimeout              = 4 * time.Second  // how long Run waits for a read
+	haAbandonedReadTimeout = 30 * time.Second // limits the read itself, which continues after its callers have stopped waiting
 )
 
 // An HAWatch reads the HA state, and counts fencing and failovers. It is safe for concurrent use.
@@ -23,7 +23,7 @@ type HAWatch struct {
 	read    pve.HAReadFunc
 	log     *slog.Logger
 	flight  *source.Flight[HAView]
-	tracker *HATracker // used by one read at a time
+	tracker *HATracker // needs no lock, because flight runs one read at a time
 	last    atomic.Pointer[HACounts]
 	readAt  atomic.Pointer[time.Time] // the start of the last successful read
 }
@@ -41,7 +41,7 @@ func NewHAWatch(read pve.HAReadFunc, stats *source.Stats, log *slog.Logger) *HAW
 	return w
 }
 
-// Run reads the HA state regularly until ctx ends. It logs when that begins to fail, and when it works again.
+// Run reads the HA state regularly until ctx ends. It logs once when the reads begin to fail, and once when they work again.
 func (w *HAWatch) Run(ctx context.Context) {
 	failing := false
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, haInterval) {
@@ -64,7 +64,7 @@ func (w *HAWatch) Run(ctx context.Context) {
 	}
 }
 
-// awaitDue waits until no scrape has read the state for haInterval.
+// awaitDue waits until the last successful read is haInterval ago. Scrapes read the state too, and each of them postpones the next read.
 func (w *HAWatch) awaitDue(ctx context.Context) error {
 	for {
 		at := w.readAt.Load()
@@ -77,7 +77,7 @@ func (w *HAWatch) awaitDue(ctx context.Context) error {
 	}
 }
 
-// HA reads the HA state. Beside an error, it returns the counts up to the last successful read.
+// HA reads the HA state. If that fails, it returns the error together with the counts up to the last successful read.
 func (w *HAWatch) HA(ctx context.Context) (HAView, error) {
 	v, err := w.flight.Do(ctx, func() (HAView, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haAbandonedReadTimeout)
@@ -97,7 +97,7 @@ func (w *HAWatch) HA(ctx context.Context) (HAView, error) {
 
 	if err != nil {
 		v = HAView{Counts: *w.last.Load()}
-		v.Counts.InProgress = nil // it is not current
+		v.Counts.InProgress = nil // the counters stay true, but the failovers in progress may have ended
 		return v, fmt.Errorf("read the HA state: %w", err)
 	}
 	return v, nil

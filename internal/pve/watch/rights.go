@@ -16,10 +16,10 @@ const (
 	rightsTimeout       = 10 * time.Second
 )
 
-// WatchRights logs which privileges the API token lacks, at the start and after each change. Most requests do not fail
-// without a privilege, but return fewer rows. It returns nil when ctx ends.
+// WatchRights logs which privileges the API token lacks, at the start and whenever that changes. The errors of other requests do not show
+// this: without a privilege, most requests succeed and return fewer rows. WatchRights returns nil when ctx ends.
 func WatchRights(ctx context.Context, c *pve.Client, log *slog.Logger) error {
-	logged := "" // nothing is missing
+	logged := "" // the last problem that was logged; "" if there is none
 	for {
 		limited, cancel := context.WithTimeout(ctx, rightsTimeout)
 		missing, err := c.MissingRights(limited)
@@ -31,7 +31,7 @@ func WatchRights(ctx context.Context, c *pve.Client, log *slog.Logger) error {
 			pause = rightsInterval
 			logged = logRights(log, missing, logged)
 		case pve.IsKind(err, pve.Unauthorized) && logged != err.Error():
-			// Proxmox VE needs 3 s for this answer, so a scrape may only see a timeout.
+			// Proxmox VE delays the rejection of a token by 3 s, so a scrape may only see a timeout. Log the real cause here.
 			logged = err.Error()
 			log.Warn("Proxmox VE rejects the API token: create a new one with `quorate setup --rotate-token`", "err", err)
 		}
@@ -41,7 +41,7 @@ func WatchRights(ctx context.Context, c *pve.Client, log *slog.Logger) error {
 	}
 }
 
-// logRights logs the missing privileges unless they are the logged ones, and returns them.
+// logRights logs the missing privileges if they differ from logged, the result of the previous call. It returns them as one text.
 func logRights(log *slog.Logger, missing []pve.Right, logged string) string {
 	var lines []string
 	for _, r := range missing {

@@ -15,11 +15,12 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
+// A NodeTask is an entry of the task lists of a node.
 type NodeTask struct {
 	UPID   string
 	Node   string
 	Type   pve.TaskType
-	ID     string // of the guest, or ""
+	ID     string // the VMID of the task's guest, or ""
 	Start  time.Time
 	End    time.Time // zero while it runs
 	Status string    // OK, "WARNINGS: n" or an error; "" while it runs
@@ -28,13 +29,14 @@ type NodeTask struct {
 // OK returns whether the task was successful. Warnings are no failure.
 func (t NodeTask) OK() bool { return pve.ResultOf(t.Status).Succeeded() }
 
-// ofGuest returns a task that has ended as one of its guest.
+// ofGuest converts the task to a pve.GuestTask, whose methods say what the task means for its guest.
 func (t NodeTask) ofGuest() pve.GuestTask {
 	return pve.GuestTask{Type: t.Type, Result: pve.ResultOf(t.Status), Start: t.Start, End: t.End}
 }
 
-// ParseTasks reads a task list of /var/log/pve/tasks: the files index and index.1 with lines "UPID ENDTIME STATUS", or the file
-// active with lines "UPID SAVED [ENDTIME STATUS]". It skips incomplete lines. A task that is kept does not keep text in memory.
+// ParseTasks parses a task list of /var/log/pve/tasks. The files index and index.1 have lines "UPID ENDTIME STATUS". The file active has
+// lines "UPID SAVED [ENDTIME STATUS]". Incomplete lines are skipped. Each line is copied, so that a caller that keeps one task does not
+// keep the whole text in memory.
 func ParseTasks(text string) (tasks []NodeTask) {
 	for line := range strings.Lines(text) {
 		line, complete := strings.CutSuffix(strings.Clone(line), "\n")
@@ -65,8 +67,8 @@ func ParseTasks(text string) (tasks []NodeTask) {
 // downtimeText is in the line "average migration speed: 40.3 MiB/s - downtime 33 ms".
 var downtimeText = regexp.MustCompile(` - downtime (\d+) ms`)
 
-// ParseTaskDowntime returns the downtime in the log of a live migration. QEMU measures it on the source; the pause of the
-// guest is longer. ok is false for an offline migration.
+// ParseTaskDowntime returns the downtime in the log of a live migration. QEMU measures it on the source node; the guest is paused for
+// longer than that. ok is false if the log has no downtime, as for an offline migration.
 func ParseTaskDowntime(log string) (downtime time.Duration, ok bool) {
 	found := downtimeText.FindStringSubmatch(log)
 	if found == nil {
@@ -76,7 +78,7 @@ func ParseTaskDowntime(log string) (downtime time.Duration, ok bool) {
 	return downtime, err == nil
 }
 
-// TaskFiles reads the task lists of the node on which it runs.
+// TaskFiles gives access to the task lists and task logs of the local node.
 type TaskFiles struct {
 	Root fs.FS // the file system, from "/"
 }
@@ -89,16 +91,16 @@ const TaskDir = "/" + taskFolder
 // A TaskList reads the tasks of a node, and parses the files only if one has changed. It is not safe for concurrent use.
 type TaskList struct {
 	texts taskTexts
-	tasks []NodeTask // of texts
+	tasks []NodeTask // parsed from texts
 }
 
-// taskTexts has the files active, index and index.1.
+// taskTexts has the contents of the files active, index and index.1, in this order.
 type taskTexts [3]string
 
 // Read returns all tasks, and whether the files differ from the last successful read. The caller must not change the tasks.
 func (l *TaskList) Read(files TaskFiles) (tasks []NodeTask, changed bool, err error) {
 	texts := l.texts
-	// This is the order in which a task passes the files, so a task that moves during the read is not missed.
+	// A task moves from active to index, and later to index.1. Reading in this order does not miss a task that moves during the read.
 	for i, name := range []string{"active", "index", "index.1"} {
 		name = path.Join(taskFolder, name)
 		if texts[i] != "" && hasText(files.Root, name, texts[i]) {
@@ -128,7 +130,7 @@ func (l *TaskList) Read(files TaskFiles) (tasks []NodeTask, changed bool, err er
 	return l.tasks, changed, nil
 }
 
-// hasText reports whether a file can be read and has this text. It compares in parts, which saves a copy of the file.
+// hasText reports whether a file can be read and has exactly this text. It compares block by block, to avoid a copy of the whole file.
 func hasText(fsys fs.FS, name, text string) bool {
 	file, err := fsys.Open(name)
 	if err != nil {
@@ -149,13 +151,14 @@ func hasText(fsys fs.FS, name, text string) bool {
 	}
 }
 
-// Log reads the log of a task, which Proxmox VE removes after a while.
+// Log reads the log of a task. That fails for an old task, because Proxmox VE removes logs after a while.
 func (f TaskFiles) Log(t NodeTask) (string, error) {
 	b, err := pve.ReadFile(f.Root, t.logFile())
 	return string(b), err
 }
 
-// logFile returns the path of the log. The last digit of the start time is its folder. Base keeps the path in this folder.
+// logFile returns the path of the task's log. Proxmox VE names its folder after the last hexadecimal digit of the start time. path.Base
+// keeps a UPID that contains slashes from leading out of that folder.
 func (t NodeTask) logFile() string {
 	lastHexDigit := fmt.Sprintf("%X", t.Start.Unix()&0xF)
 	return path.Join(taskFolder, lastHexDigit, path.Base(t.UPID))
@@ -164,31 +167,33 @@ func (t NodeTask) logFile() string {
 // clockTolerance is how far the time of a task may be ahead of our clock before it counts as being in the future.
 const clockTolerance = time.Minute
 
-// EndedTasks finds tasks that have ended since it was created, each once. It is not safe for concurrent use.
+// EndedTasks finds the tasks that end after the time begun, and returns each of them once, even if the task lists shrink, are rotated or
+// repeat a task. It is not safe for concurrent use.
 //
-// The lists may shrink, be rotated or repeated. A task that ended in the same second as the start or earlier does not count,
-// because an earlier exporter may have counted it, unless this one has seen it running.
+// A task that ended in the same second as begun or earlier is left out, because an earlier exporter may have counted it. The exception is a
+// task that Next has seen running.
 type EndedTasks struct {
-	begun   time.Time // tasks that ended until this second do not count
-	latest  time.Time // nor do those after this time
+	begun   time.Time // tasks that ended in this second or earlier do not count
+	latest  time.Time // tasks that ended after this time are in the future, and do not count
 	running map[string]bool
-	counted map[string]time.Time // end by UPID
+	counted map[string]time.Time // the end times of the tasks that Next has returned, by UPID
 }
 
+// NewEndedTasks returns an EndedTasks for the tasks that end after begun.
 func NewEndedTasks(begun time.Time) *EndedTasks {
 	return &EndedTasks{begun: begun, running: map[string]bool{}, counted: map[string]time.Time{}}
 }
 
-// Next returns the tasks of a list that have ended since the last call.
+// Next returns those of the tasks that have ended since the last call.
 //
-// Proxmox VE writes times of the wall clock, and NTP can change that by hours or years after a boot. So begun is converted to
-// the current clock, and a task that ended in the future is an old one.
+// Proxmox VE writes times of the wall clock, which NTP can change by hours or years after a boot. A task that seems to have ended in the
+// future is therefore from before such a change, and does not count.
 func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 	// Sub uses the monotonic clock, so this expresses begun in the current wall clock, even if that was set in the meantime.
 	e.begun = now.Add(e.begun.Sub(now))
 	e.latest = now.Add(clockTolerance)
 	if yesterday := now.Add(-24 * time.Hour); e.begun.Before(yesterday) {
-		e.begun = yesterday // limits the number of UPIDs
+		e.begun = yesterday // so that e.counted keeps only the tasks of one day
 	}
 	maps.DeleteFunc(e.counted, func(_ string, end time.Time) bool { return !end.After(e.begun.Truncate(time.Second)) })
 
@@ -207,7 +212,7 @@ func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 	return ended
 }
 
-// isOutOfRange returns whether a task with this end does not count.
+// isOutOfRange reports whether a task with this end time does not count, because it is not after e.begun or is in the future.
 func (e *EndedTasks) isOutOfRange(end time.Time) bool {
 	return !end.After(e.begun.Truncate(time.Second)) || end.After(e.latest)
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Backups are the backup tasks of this node that have saved a guest. The backups can have been deleted since.
+// Backups says when the backup tasks of this node have saved a guest. The backups themselves may have been deleted since.
 type Backups struct {
 	Last     time.Time
-	Interval time.Duration // between the last two; 0 if only one is known
+	Interval time.Duration // between the last two backups; 0 if only one is known
 }
 
 // A StoredGuest is a guest, such as qemu/100, and a storage with its backups.
@@ -31,8 +31,8 @@ var (
 	backupCommand = regexp.MustCompile(`(?m)^INFO: starting new backup job: vzdump(.*)`)
 )
 
-// addBackups reads the logs of the backup tasks that have ended since the last time. If a guest is destroyed or created, the backups
-// of its VMID until then are forgotten. A log that cannot be read is an error, and is read again the next time.
+// addBackups reads the logs of the backup tasks that have ended since the last call. It updates c.Backups, c.Stored, c.Replaced and the
+// result of BackupRuns. If a log cannot be read, it returns an error and tries that log again at the next call.
 func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 	var failed error
 	var runs []BackupRun
@@ -76,10 +76,10 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 	return failed
 }
 
-// BackupRunsVersion returns a number that has grown if the result of BackupRuns has changed.
+// BackupRunsVersion returns a number that increases whenever the result of BackupRuns may have changed.
 func (w *TaskWatch) BackupRunsVersion() uint64 { return w.runsVersion.Load() }
 
-// BackupRuns returns the backup tasks of the last read. It reads the tasks only if there was none.
+// BackupRuns returns the backup tasks that the last read has found. It reads the task lists itself only if they were never read.
 func (w *TaskWatch) BackupRuns(ctx context.Context) (BackupRuns, error) {
 	var err error
 	if w.runs.Load() == nil {
@@ -91,8 +91,8 @@ func (w *TaskWatch) BackupRuns(ctx context.Context) (BackupRuns, error) {
 	return BackupRuns{}, err
 }
 
-// backupLog returns the lines about backups in the log of a task. The whole log has no limit: it can list each file that was saved.
-// The result is empty if Proxmox VE has removed the log.
+// backupLog returns the command line and the lines about guests from the log of a backup task. It does not keep the whole log, which can be
+// very large because it can list each saved file. The result is empty if Proxmox VE has removed the log.
 func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 	file, err := f.Root.Open(t.logFile())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -106,7 +106,7 @@ func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 	var kept strings.Builder
 	lines := bufio.NewReaderSize(file, longestBackupLine)
 	for {
-		line, err := lines.ReadSlice('\n') // returns a longer line in parts
+		line, err := lines.ReadSlice('\n') // a line that exceeds the buffer comes in several parts
 		if bytes.HasPrefix(line, []byte("INFO: starting new")) || bytes.Contains(line, []byte("Backup of VM")) {
 			kept.Write(bytes.TrimSpace(line))
 			kept.WriteByte('\n')
@@ -120,10 +120,11 @@ func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 	}
 }
 
-// longestBackupLine allows for a command line with thousands of VMIDs.
+// longestBackupLine is the size of the line buffer. It is large enough for a command line with thousands of VMIDs.
 const longestBackupLine = 128 << 10
 
-// savedAt returns the time of the backups of a task. The end of a task that was killed can be weeks later.
+// savedAt returns the time at which the backups of a task count as made: usually its end. For a killed task it is the start, because
+// Proxmox VE sets the end only when it notices the kill, which can be weeks later.
 func savedAt(t NodeTask) time.Time {
 	if pve.ResultOf(t.Status) == pve.TaskKilled {
 		return t.Start
@@ -131,7 +132,7 @@ func savedAt(t NodeTask) time.Time {
 	return t.End
 }
 
-// guestOfTask returns the ID of the guest of a task whose type has a GuestKind.
+// guestOfTask returns the ID of the task's guest. The task must have a type that acts on one guest (see pve.TaskType.GuestKind).
 func guestOfTask(t NodeTask) pve.GuestID { return pve.GuestIDOfKind(t.Type.GuestKind(), t.ID) }
 
 // addBackup adds the guests that a backup task has saved.
@@ -157,7 +158,7 @@ func (c *TaskCounts) addBackup(t NodeTask, log string) {
 		}
 
 		before, known := c.Backups[guest]
-		if known && !at.After(before.Last) { // the log was read late, or again
+		if known && !at.After(before.Last) { // this backup or a newer one is known already
 			continue
 		}
 		b := Backups{Last: at}

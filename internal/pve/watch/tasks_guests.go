@@ -8,14 +8,15 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A shutdownDuringBackup is the last task of a VM, which began during a backup.
+// A shutdownDuringBackup identifies the shutdown task of a VM and a backup task that was running when the shutdown began.
 type shutdownDuringBackup struct {
 	vmid   string
 	end    time.Time
-	backup string // UPID
+	backup string // the UPID of the backup task
 }
 
-// addGuests notes the last start and stop of each guest. final is false if the log of a backup must be read again.
+// addGuests records the last start and stop of each guest. final is false if the log of a backup was unreadable or incomplete, and must be
+// read again.
 func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool) {
 	guests := map[pve.GuestID][]pve.GuestTask{}
 	var backups []NodeTask
@@ -44,7 +45,8 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 	}
 	w.shutdowns = known
 
-	// The guests that the last shutdown of the node has stopped must run again. That does not hold for the old copy of a guest.
+	// A guest that was stopped by the last shutdown of the node must run again, so forget that stop. Keep a stop by a migration: if the
+	// guest is still on this node, it has moved to another cluster, and its old copy here must stay off.
 	began := shutdownStart(tasks, boot)
 	for id, at := range c.Stopped {
 		duringShutdown := !at.Before(began) && !at.After(boot)
@@ -57,7 +59,8 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 	return final
 }
 
-// addLastTasks notes the last start and stop of a guest, unless later ones are known from before the lists have rotated.
+// addLastTasks records the last start and stop of a guest. It keeps later times from earlier reads, whose tasks may have been rotated out
+// of the lists.
 func (c *TaskCounts) addLastTasks(id string, all pve.GuestTasks) {
 	for _, t := range all {
 		switch {
@@ -65,13 +68,15 @@ func (c *TaskCounts) addLastTasks(id string, all pve.GuestTasks) {
 			c.Stopped[id] = t.End
 			c.LastStop[id] = t
 		case t.IsRefusedAfter(c.LastStop[id]) && c.Stopped[id].After(c.Started[id]):
+			// Each boot tries to start the old copy that a migration has left, and is refused. That does not count as a start.
 		case t.Starts() && t.End.After(c.Started[id]):
 			c.Started[id] = t.End
 		}
 	}
 }
 
-// forgetDestroyed forgets the starts and stops of the guests that had an ID before. It returns the tasks of the present one.
+// forgetDestroyed handles a VMID that was used by a guest that has been destroyed. It removes the start and stop of that guest from c, and
+// returns only the tasks that ended after it was destroyed.
 func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) []pve.GuestTask {
 	var destroyed time.Time
 	for _, t := range tasks {
@@ -91,11 +96,12 @@ func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) []pve.Gue
 	return slices.DeleteFunc(tasks, func(t pve.GuestTask) bool { return !t.End.After(destroyed) })
 }
 
-// maxShutdownDuration is longer than the shutdown of all guests of a node takes.
+// maxShutdownDuration is an upper limit for the time that a node needs to shut down all its guests.
 const maxShutdownDuration = 30 * time.Minute
 
-// shutdownStart returns the time from which stops can belong to the shutdown before a boot. Those guests must run again. A guest that was
-// stopped earlier stays off on purpose until a task starts it: the start after `quorate shutdown` leaves it out.
+// shutdownStart estimates when the shutdown of the node before boot began: maxShutdownDuration before the end of the last task before boot.
+// A guest that was stopped earlier is off on purpose until a task starts it, because the start of the cluster after `quorate shutdown`
+// leaves it out.
 func shutdownStart(tasks []NodeTask, boot time.Time) time.Time {
 	var last time.Time
 	for _, t := range tasks {
@@ -106,9 +112,12 @@ func shutdownStart(tasks []NodeTask, boot time.Time) time.Time {
 	return last.Add(-maxShutdownDuration)
 }
 
-// shutDownByBackup reports whether one of the backups has made the last task of a VM. It adds results that cannot change to
-// known, so that each log is read once.
-func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []NodeTask, known map[shutdownDuringBackup]bool) (byBackup, certain bool) {
+// shutDownByBackup reports whether the last task of a VM is a shutdown by one of the backups, as in mode "stop". certain is false if the
+// answer can still change, because a log is unreadable or its backup still runs. Answers that cannot change are added to known, so that
+// later reads need not open their logs.
+func (w *TaskWatch) shutDownByBackup(
+	vmid string, all pve.GuestTasks, backups []NodeTask, known map[shutdownDuringBackup]bool,
+) (byBackup, certain bool) {
 	certain = true
 	for _, b := range backups {
 		if !all.EndsWithShutdownDuring(b.Start, b.End) {
@@ -118,7 +127,9 @@ func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []
 		key := shutdownDuringBackup{vmid: vmid, end: all[len(all)-1].End, backup: b.UPID}
 		made, final := w.shutdowns[key]
 		if !final {
-			log, err := w.files.Log(b) // without the log, the rule of GuestDown still sees that the VM runs again
+			// If the log cannot be read, the shutdown counts as a stop by a user. The alert rule GuestDown still sees that the VM runs
+			// again.
+			log, err := w.files.Log(b)
 			made = pve.BackupShutsDown(log, vmid)
 			logIsComplete := err == nil && !b.End.IsZero()
 			final = made || logIsComplete

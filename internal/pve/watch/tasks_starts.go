@@ -6,13 +6,14 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A FailedStart is a task that could not start its guest. It has no text of the task.
+// A FailedStart is a task that could not start its guest. It keeps only the class of the error, and none of the task's text.
 type FailedStart struct {
 	End   time.Time
 	Class string // see pve.ClassOfStartError
 }
 
-// addFailedStarts notes the guests whose last start has failed. c must have the starts. A failure stays if the lists rotate.
+// addFailedStarts records the guests whose last start has failed. c.Started and c.Stopped must be up to date. A failure that is known from
+// an earlier read stays, even if its task was rotated out of the lists.
 func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 	before := c.FailedStarts
 	c.FailedStarts = map[string]FailedStart{}
@@ -36,11 +37,12 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 	}
 }
 
-// startErrorClass reads the log only if the status is too general, such as "QEMU exited with code 1".
+// startErrorClass returns the class of the error of a failed start. It reads the log only if the status of the task is too general, such as
+// "QEMU exited with code 1".
 func (w *TaskWatch) startErrorClass(t NodeTask) string {
 	class := pve.ClassOfStartError(t.Status)
 	if class == pve.OtherStartError {
-		log, _ := w.files.Log(t) // without the log, the class stays
+		log, _ := w.files.Log(t) // if the log cannot be read, the class stays OtherStartError
 		class = pve.ClassOfStartError(log)
 	}
 	return class

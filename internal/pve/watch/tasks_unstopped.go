@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// interruptedRetention is the time after a boot for which TaskCounts.Interrupted has guests.
+// interruptedRetention is how long after a boot TaskCounts.Interrupted and TaskCounts.StoppedBeforeBoot are reported.
 const interruptedRetention = 24 * time.Hour
 
-// addUnstopped notes the tasks that run, and the guests that have ended without a task. c must have the starts and stops.
+// addUnstopped counts the running tasks, and records the guests that have ended without a stop task: by a crash of the guest, or by a
+// failure of the node. c.Started must be up to date.
 func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 	ended := map[string]NodeTask{} // by UPID, because a task can be in two lists
 	for _, t := range tasks {
@@ -87,7 +88,8 @@ func sortedByStart(tasks map[string]NodeTask) []NodeTask {
 
 func isSuccessfulStart(t NodeTask) bool { return t.Type.Effect() == pve.Starts && t.OK() }
 
-// leavesOff reports whether a guest is certainly off after a task. A rollback, a restore and a backup can start it without a task.
+// leavesOff reports whether a guest is certainly off after task t. That is not certain after a rollback, a restore, or a shutdown during a
+// backup, because these can start the guest again without a task.
 func leavesOff(t NodeTask, backups []NodeTask) bool {
 	duringBackup := slices.ContainsFunc(backups, func(b NodeTask) bool {
 		endedEarlier := !b.End.IsZero() && b.End.Before(t.Start)

@@ -18,53 +18,59 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
+// TaskCounts is what a TaskWatch has found in the tasks of a node. Maps by guest have keys such as qemu/100.
 type TaskCounts struct {
 	Node                       string
-	Migrations, MigrationsFail uint64            // ended; failed
-	Total, Failed              map[string]uint64 // by type, see taskTypes
+	Migrations, MigrationsFail uint64            // the migrations that have ended, and those of them that have failed
+	Total, Failed              map[string]uint64 // the tasks that have ended, and those of them that have failed, for each of taskTypes
 
-	// Durations of successful migrations in whole seconds, and the downtimes of live ones. The slices only grow.
+	// Durations has the duration of each successful migration, in whole seconds. Downtimes has the downtime of each successful live
+	// migration. The slices only grow.
 	Durations, Downtimes []time.Duration
 
-	// Ends of the last tasks that started or stopped a guest, by its ID such as qemu/100. Stops of the node's last shutdown are
-	// left out: guests that start at boot run again after it. A start can have failed. A start follows the shutdown of a backup.
-	// A migration stops the guest on this node. See pve.GuestTask.Stops.
+	// Started and Stopped have, by guest, the end time of the last task that started or stopped it. A failed start counts as a start, and
+	// so does the restart by a backup in mode "stop". A migration counts as a stop on this node (see pve.GuestTask.Stops). The stops during
+	// the node's last shutdown are left out, because guests with "Start at boot" must run again after it.
 	Started, Stopped map[string]time.Time
-	// LastStop has the task of each time in Stopped.
+	// LastStop has, by guest, the task whose end time is in Stopped.
 	LastStop map[string]pve.GuestTask
 
-	Backups map[string]Backups        // by the same IDs
-	Stored  map[StoredGuest]time.Time // end of the last task that saved the guest there
+	Backups map[string]Backups        // by guest
+	Stored  map[StoredGuest]time.Time // the time of the last backup of each guest on each storage
 
-	// Replaced has the ends of the last tasks in the lists that destroyed or created a guest.
+	// Replaced has, by guest, the end time of the last task in the task lists that destroyed or created a guest with this ID.
 	Replaced map[string]time.Time
 
-	// NotMoved has the ends of the failed migrations of the last 10 minutes, by guest.
+	// NotMoved has, by guest, the end time of its last failed migration, if that was in the last 10 minutes.
 	NotMoved map[string]time.Time
-	// FailedMigrations has the ends of the failed migrations of the last hour, by guest and start, such as qemu/100@1795219962.
+	// FailedMigrations has the end times of the failed migrations of the last hour. The key is the guest and the start time of the task,
+	// such as qemu/100@1795219962.
 	FailedMigrations map[string]time.Time
 
 	// FailedStarts has the guests whose last start on this node has failed, unless a task has stopped them since.
 	FailedStarts map[string]FailedStart
 
+	// Running counts the running tasks that can lock a guest.
 	Running pve.LockingTasks
-	// Restarted has the end of the last start of a guest that followed another start, without any task between them.
+	// Restarted has, by guest, the end time of its last start that followed another start without a stop task between them. That shows that
+	// the guest had ended by itself, as in a crash.
 	Restarted map[string]time.Time
-	// Interrupted has the guests that were started before the node's last boot and not stopped, if the node was not shut down.
+	// Interrupted has the guests that were running when the node failed: they were started before its last boot, and neither a stop task
+	// nor a shutdown of the node followed.
 	Interrupted []string
 	// StoppedBeforeBoot has the guests whose last task has stopped them before the node's last boot.
 	StoppedBeforeBoot []string
-	// Boot is the last boot of the node, and ShutDown the last shutdown of all its guests before that.
+	// Boot is when the node last booted. ShutDown is the end of the last task before that boot which shut down all guests of the node.
 	Boot, ShutDown time.Time
 }
 
 // notMovedRetention is the time for which a failed migration stays in TaskCounts.NotMoved.
 const notMovedRetention = 10 * time.Minute
 
-// failedMigrationsRetention is the same for TaskCounts.FailedMigrations.
+// failedMigrationsRetention is the time for which a failed migration stays in TaskCounts.FailedMigrations.
 const failedMigrationsRetention = time.Hour
 
-// replicationType is the type for replication runs, which are not tasks.
+// replicationType is the key for replication runs in TaskCounts.Total and TaskCounts.Failed. Proxmox VE has no tasks for them.
 const replicationType = "replication"
 
 // taskTypes are the types in TaskCounts.Total: backups, starts of guests (also by the LRM), HA requests, and replication runs.
@@ -84,15 +90,15 @@ type TaskWatch struct {
 	last   atomic.Pointer[TaskCounts]
 	runs   atomic.Pointer[BackupRuns]
 
-	runsVersion atomic.Uint64 // grows after each change of runs
+	runsVersion atomic.Uint64 // is incremented each time that runs is stored
 
-	// One read at a time uses these.
+	// These fields need no lock, because only one read runs at a time.
 	list       TaskList
-	evaluated  bool // last has all that follows from the tasks and their logs
+	evaluated  bool // evaluate has processed the current task lists, and need not run again
 	ended      *EndedTasks
-	backups    map[string]BackupRun          // tasks whose logs were read
-	shutdowns  map[shutdownDuringBackup]bool // whether a backup has made them
-	replicated map[string]time.Time          // start of the last run that was counted, by job
+	backups    map[string]BackupRun          // the backup tasks whose logs were read, by UPID
+	shutdowns  map[shutdownDuringBackup]bool // true if the log of the backup shows that it shut the VM down
+	replicated map[string]time.Time          // the start of the last counted run, by replication job
 }
 
 // NewTaskWatch returns a TaskWatch for the tasks of node that end from now on.
@@ -135,7 +141,7 @@ func (w *TaskWatch) Run(ctx context.Context) {
 	}
 }
 
-// Tasks reads the tasks and returns the counts. Beside an error, it returns those of the last successful read.
+// Tasks reads the tasks and returns the counts. If that fails, it returns the error together with the last known counts.
 func (w *TaskWatch) Tasks(ctx context.Context) (TaskCounts, error) {
 	c, err := w.flight.Do(ctx, w.read)
 	if err != nil {
@@ -144,6 +150,7 @@ func (w *TaskWatch) Tasks(ctx context.Context) (TaskCounts, error) {
 	return c, nil
 }
 
+// read reads the task lists, counts the tasks that have ended since the last read, and stores the result in w.last.
 func (w *TaskWatch) read() (TaskCounts, error) {
 	tasks, changed, err := w.list.Read(w.files)
 	if err != nil {
@@ -185,10 +192,12 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	return c, err
 }
 
-// bootAccuracy is by how much the time of the boot can differ between two reads, unless the clock was set.
+// bootAccuracy is how much the boot time, which is computed from the uptime, can vary between two reads. A larger difference means that the
+// clock was set.
 const bootAccuracy = 100 * time.Millisecond
 
-// evaluate adds what follows from the tasks and the boot, whatever the time is. final is false if a log must be read again.
+// evaluate sets those fields of c that depend only on the tasks and the boot time, and not on the current time. final is false if a log was
+// unreadable or incomplete, so that the next read must evaluate the tasks again.
 func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool, err error) {
 	c.Started = maps.Clone(c.Started)
 	c.Stopped = maps.Clone(c.Stopped)
@@ -202,8 +211,9 @@ func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (f
 	return final && err == nil, err
 }
 
+// count adds a task that has just ended to the counters of c.
 func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
-	if t.Type.MigratesGuest() { // not hamigrate, which only starts one of them
+	if t.Type.MigratesGuest() { // this excludes hamigrate, which only requests the task that migrates the guest
 		c.Migrations++
 		if !t.OK() {
 			c.MigrationsFail++
@@ -216,7 +226,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 			c.Durations = append(c.Durations, d)
 		}
 		log, err := w.files.Log(t)
-		if err != nil { // it was removed: the migration counts without its downtime
+		if err != nil { // the log may have been removed; the migration then counts without a downtime
 			w.log.Warn("cannot read the downtime of a migration", "task", t.UPID, "err", err)
 		}
 		if d, ok := ParseTaskDowntime(log); ok {
@@ -236,8 +246,8 @@ func (c *TaskCounts) add(kind string, ok bool) {
 	}
 }
 
-// countReplications counts the finished runs of the replication jobs whose source is the node. Only the last run of a job can
-// be seen.
+// countReplications counts the finished runs of the replication jobs whose source is this node. The state file has only the last run of
+// each job, so of several runs between two reads only one counts.
 func (w *TaskWatch) countReplications(c *TaskCounts) error {
 	b, err := pve.ReadFileIfExists(w.files.Root, "var/lib/pve-manager/pve-replication-state.json")
 	if err != nil || len(bytes.TrimSpace(b)) == 0 {
@@ -253,10 +263,10 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 			var j struct {
 				LastTry   pve.Int  `json:"last_try"`
 				FailCount pve.Int  `json:"fail_count"`
-				PID       pve.Text `json:"pid" allow:"null"` // of a running job
+				PID       pve.Text `json:"pid" allow:"null"` // set while the job runs
 			}
 			if pve.UnmarshalStrict(text, &j) != nil {
-				continue // this run is neither a success nor a failure
+				continue // an entry that cannot be parsed counts neither as a success nor as a failure
 			}
 
 			job := guest + " " + target
@@ -272,7 +282,8 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 	return nil
 }
 
-// bootTime returns when the node booted, or the zero time. It has only the wall clock, like the times of tasks.
+// bootTime returns when the node booted, or the zero time if that is unknown. Round(0) removes the reading of the monotonic clock, so that
+// the result is a wall-clock time like the times of tasks.
 func (f TaskFiles) bootTime(now time.Time) time.Time {
 	text, _ := fs.ReadFile(f.Root, "proc/uptime")
 	var seconds float64
