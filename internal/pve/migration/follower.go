@@ -11,19 +11,20 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// MaxAge is the time after which the numbers of a migration are no longer shown.
+// MaxAge is how long the numbers of a migration are still shown after the last report of progress.
 const MaxAge = 15 * time.Second
 
-// Which migrations are shown after their end.
+// An overview shows a migration for endedRetention after its end, but at most maxEndedShown of them.
 const (
 	endedRetention = 2 * time.Minute
 	maxEndedShown  = 3
 )
 
-// maxParallelLogReads is the number of requests at the same time. The API of a node has three workers.
+// maxParallelLogReads is the number of task logs that are read at the same time. The API of a node has three workers.
 const maxParallelLogReads = 3
 
-// Current returns the tasks that an overview shows: the migrations that run, the oldest first, and then the last that have ended.
+// Current returns the migration tasks that an overview shows: first the running ones, oldest first, and then those that have just ended,
+// newest first.
 func Current(tasks []pve.Task, now time.Time) []pve.Task {
 	var running, ended []pve.Task
 	for _, t := range tasks {
@@ -43,14 +44,14 @@ func Current(tasks []pve.Task, now time.Time) []pve.Task {
 	return append(running, ended[:min(len(ended), maxEndedShown)]...)
 }
 
-// migratedAgain reports whether a later migration of the guest has made the result of a task outdated.
+// migratedAgain reports whether the guest of task t has a later migration, which makes the result of t outdated.
 func migratedAgain(t pve.Task, tasks []pve.Task) bool {
 	return slices.ContainsFunc(tasks, func(later pve.Task) bool {
 		return later.Type == t.Type && later.ID == t.ID && later.StartTime.V > t.StartTime.V
 	})
 }
 
-// A Cluster has the guests and nodes of migrations. cluster.State is one.
+// A Cluster looks up the guests and nodes of migrations. cluster.State implements it.
 type Cluster interface {
 	Guest(vmid int) (pve.Guest, bool)
 	IsKnownOffline(node string) bool
@@ -58,7 +59,7 @@ type Cluster interface {
 
 // A Follower reads the logs of migrations, each line once. It is not safe for concurrent use.
 type Follower struct {
-	API func(node string) pve.API // that reads the tasks of a node
+	API func(node string) pve.API // returns the API through which the tasks of a node are read
 	Now func() time.Time
 	// Sample returns what QEMU reports of a VM that sends its memory. It is called concurrently, and may be nil.
 	Sample func(ctx context.Context, vmid int, t pve.Task) (s Sample, found bool)
@@ -66,24 +67,25 @@ type Follower struct {
 	logs map[string]*taskLog // by UPID
 }
 
-// A taskLog is a log as far as it was read.
+// A taskLog is the log of one task, as far as it has been read.
 type taskLog struct {
 	parser
 	lines  int
-	readAt time.Time // by our clock
+	readAt time.Time // the last successful read, by our clock
 
-	clockOffset    time.Duration // the clock of the node, of ours
-	hasClockOffset bool          // the clocks
+	clockOffset    time.Duration // how far the clock of the task's node is ahead of ours
+	hasClockOffset bool          // clockOffset has been measured
 }
 
-// Read returns the progress of tasks, and forgets all others. A migration whose log cannot be read has the phase Unknown.
+// Read returns the progress of the given tasks, and forgets the logs of all other tasks. A migration whose log cannot be read has the phase
+// Unknown.
 func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Progress {
 	logs := map[string]*taskLog{}
 	var shown []pve.Task
 	for _, t := range tasks {
 		id := guestOf(t)
 		g, found := c.Guest(id.VMID)
-		// The tasks of a lost node stay in the list as running, also when HA has recovered the guest.
+		// The tasks of a lost node stay in the list as running, even after HA has restarted the guest elsewhere. Do not show those.
 		recovered := t.Runs() && c.IsKnownOffline(t.Node) && found && g.Node != t.Node
 		if recovered || id.VMID == 0 || logs[t.UPID] != nil {
 			continue
@@ -109,12 +111,13 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 		p.Source = t.Node
 		g, _ := c.Guest(p.Guest.VMID)
 		p.Name = g.Name
-		return p, nil // it has its own error
+		return p, nil // a failed read is in p, as the phase Unknown with a reason
 	})
 	return all
 }
 
-// withLostTarget names a target that is offline. The task of the source waits for it for minutes, and its log says nothing.
+// withLostTarget adds to p that its target node is offline, if it is. The log does not show that: the task on the source node waits for the
+// target for minutes, and writes nothing.
 func withLostTarget(p Progress, c Cluster) Progress {
 	if p.Target == "" || p.Phase == Done || !c.IsKnownOffline(p.Target) {
 		return p
@@ -134,6 +137,7 @@ func guestOf(t pve.Task) pve.GuestID {
 	return pve.GuestIDOfKind(pve.KindVM, string(t.ID))
 }
 
+// progress reads the new lines of a task's log, and returns the state of the migration. offline is true if the task's node is offline.
 func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progress {
 	log := f.logs[t.UPID]
 	var err error
@@ -145,8 +149,10 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 	age := nodeTime.Sub(log.reportedAt)
 	switch {
 	case log.progress.Ended():
-	case !t.Runs(): // a task that was killed has no last line
-		ended := log.parser // a copy, so that a log that was not readable is read again
+	case !t.Runs():
+		// The task has ended, but the log has no final line, as after a kill. Take the result from the task list. Apply it to a copy of the
+		// parser, so that the next call tries the log again if it was only unreadable.
+		ended := log.parser
 		ended.end(string(t.Status))
 		return ended.progress
 	case offline:
@@ -157,7 +163,7 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 		return log.progress.withoutNumbers(Unknown, "the task has reported no progress for "+human.RoundedDuration(age))
 	case log.progress.sendsMemory() && f.Sample != nil:
 		if s, found := f.Sample(ctx, guestOf(t).VMID, t); found {
-			if s.Pass > 1 { // stays true without the next sample
+			if s.Pass > 1 { // record the second pass in the log's state, so that the phase stays if the next sample is missing
 				log.enterChanges()
 			}
 			return s.refine(log.progress)
@@ -166,7 +172,8 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 	return log.progress
 }
 
-// readLines keeps the lines before an error, so that several calls read a log that is too long for the time of one.
+// readLines reads and parses the new lines of a log. It keeps the lines that it got before an error, so a log that is too long for the
+// timeout of one call is read in several calls.
 func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) error {
 	lines, err := pve.ReadTaskLines(ctx, f.API(t.Node), t.Node, t.UPID, log.lines)
 	now := f.Now()
@@ -183,7 +190,7 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 		f.compareClocks(ctx, t.Node, log)
 	}
 
-	// New lines were written since the last read, whatever their times are.
+	// A new progress line was written between the previous read and now, whatever its timestamp says. Keep reportedAt in that range.
 	if earliest := log.readAt.Add(log.clockOffset); log.reports > before && log.reportedAt.Before(earliest) {
 		log.reportedAt = earliest
 	}
@@ -194,7 +201,7 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 	return nil
 }
 
-// compareClocks reads the clock that has written the log. Until that succeeds, ours stands in for it.
+// compareClocks measures the offset of the clock of the node that writes the log. Until that succeeds, the offset is taken as 0.
 func (f *Follower) compareClocks(ctx context.Context, node string, log *taskLog) {
 	type nodeTime struct {
 		Time pve.Int `json:"time"`

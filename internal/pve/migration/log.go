@@ -15,8 +15,9 @@ import (
 
 const sizePattern = `(\d{1,4}(?:\.\d+)? (?:[KMGT]i)?B)`
 
-// The lines of PVE::QemuMigrate, PVE::QemuServer::BlockJob and PVE::LXC::Migrate. That of a disk comes each second, without a time.
-// That of the memory comes each second in which something was sent. Its rate counts pages, also empty and compressed ones.
+// The log lines of PVE::QemuMigrate, PVE::QemuServer::BlockJob and PVE::LXC::Migrate. diskLine comes each second and has no timestamp.
+// memoryLine comes in each second in which something was sent. Its rate is computed from the number of pages, so it counts empty and
+// compressed pages at their full size.
 var (
 	targetLine    = lazyregexp.New(`^starting migration of (?:VM|CT) \d+ to node '([^']+)'`)
 	diskLine      = lazyregexp.New(`^(?:drive|mirror)-(\S+): transferred ` + sizePattern + ` of ` + sizePattern + ` \([\d.]+%\) in ([^,]*)`)
@@ -27,17 +28,18 @@ var (
 	completedLine = lazyregexp.New(`^migration completed, transferred ` + sizePattern + ` VM-state`)
 )
 
-// A migration does not converge if a dirty rate in the last recentReports reaches dirtyShare of the present rate. The exporter has
-// the same margin. Lines without a dirty rate prove nothing: in a migration that never ends, both rates are equal to a few percent.
+// A migration counts as not converging if a dirty rate in the last recentReports lines exceeds dirtyShare of the current transfer rate. The
+// exporter uses the same margin. A line without a dirty rate does not show convergence: the log has the dirty rate only if it is above the
+// transfer rate, and in a migration that never ends the two differ by only a few percent.
 const (
 	recentReports = 10
 	dirtyShare    = 0.9
 )
 
-// A memoryReport is one line about the memory.
+// A memoryReport has the rates of one memoryLine, in bytes per second.
 type memoryReport struct {
 	rate      float64
-	dirtyRate float64 // the line has it only if it is above rate
+	dirtyRate float64 // 0 if the line has none; Proxmox VE logs it only if it is above rate
 }
 
 // A parser turns the lines of one log into a Progress.
@@ -46,18 +48,18 @@ type parser struct {
 	recent       []memoryReport
 	allowedPause float64 // in seconds
 
-	started    time.Time     // the task
-	zone       time.Duration // of the node; the log has local times
-	stampedAt  time.Time     // of the last line with a time
-	reportedAt time.Time     // of the last line with numbers
-	reports    int           // lines with numbers
+	started    time.Time     // the start of the task
+	zone       time.Duration // the offset of the node's time zone; the log has local times without a zone
+	stampedAt  time.Time     // the time of the last line that has a timestamp
+	reportedAt time.Time     // the time of the last line with the progress of a disk or the memory
+	reports    int           // the number of lines with such progress
 }
 
 func newParser(started time.Time) parser {
 	return parser{progress: Progress{Phase: Preparing}, started: started}
 }
 
-// Parse returns what a log says at its end. That has neither the guest nor the source.
+// Parse returns the progress at the end of a log. Guest and Source are not set in the result.
 func Parse(log []string) Progress {
 	p := newParser(time.Time{})
 	for _, line := range log {
@@ -66,6 +68,7 @@ func Parse(log []string) Progress {
 	return p.progress
 }
 
+// add parses the next line of the log.
 func (p *parser) add(line string) {
 	p.readTime(line)
 	text := pve.LogText(line)
@@ -127,7 +130,7 @@ func (p *parser) addValueLine(text string) bool {
 	return false
 }
 
-// readTime takes the zone from the first line with a time, which follows the start of the task closely.
+// readTime sets p.stampedAt from the timestamp at the start of a line, if it has one.
 func (p *parser) readTime(line string) {
 	timestamp := line[:min(len(line), len(time.DateTime))]
 	local, err := time.Parse(time.DateTime, timestamp)
@@ -148,7 +151,7 @@ func (p *parser) readTime(line string) {
 	p.stampedAt = local.Add(-p.zone)
 }
 
-// addStep reads a line without numbers.
+// addStep reads a line without numbers, which can start a new phase.
 func (p *parser) addStep(text string) {
 	begins := func(prefixes ...string) bool {
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
@@ -156,12 +159,12 @@ func (p *parser) addStep(text string) {
 	switch {
 	case begins("TASK OK", "TASK WARNINGS:", "TASK ERROR: "):
 		p.end(strings.TrimPrefix(strings.TrimPrefix(text, "TASK "), "ERROR: "))
-	case p.progress.Phase == Aborting: // its cleanup has the usual steps
+	case p.progress.Phase == Aborting: // the cleanup after an error logs the usual steps, which must not change the phase
 	case begins("aborting phase", "migration status error", "migration in status 'cancelling'", "ERROR: online migrate failure"):
 		p.progress = p.progress.withoutNumbers(Aborting, "")
 	case begins("migration status: completed", "start final cleanup", "migration finished successfully"):
 		p.finish(Finishing)
-	case begins("xbzrle: ") && p.progress.sendsMemory(): // QEMU uses it from the second pass on
+	case begins("xbzrle: ") && p.progress.sendsMemory(): // QEMU uses XBZRLE compression only from the second pass on
 		p.enterChanges()
 	case begins("copying local disk images", "replicating disk images", "found local volume"):
 		p.progress = p.progress.withoutNumbers(Volumes, "")
@@ -170,8 +173,9 @@ func (p *parser) addStep(text string) {
 	}
 }
 
+// addDisk records the progress of a disk mirror that has run for the time elapsed.
 func (p *parser) addDisk(name string, sent, total int64, elapsed time.Duration) {
-	if p.progress.Phase == Finishing || p.progress.Phase == Aborting { // the mirrors end after the memory
+	if p.progress.Phase == Finishing || p.progress.Phase == Aborting { // disk mirrors still log progress after the memory is sent
 		return
 	}
 	t := Transfer{Disk: name, Sent: sent, Total: total}
@@ -185,6 +189,7 @@ func (p *parser) addDisk(name string, sent, total int64, elapsed time.Duration) 
 	p.reports++
 }
 
+// addMemory records the progress of the memory, and decides whether the migration is still in its first pass.
 func (p *parser) addMemory(sent, total int64, report memoryReport) {
 	p.recent = append(p.recent, report)
 	if len(p.recent) > recentReports {
@@ -193,7 +198,8 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 	p.reportedAt = p.stampedAt
 	p.reports++
 
-	slowest := report.rate // empty pages make single rates far too high
+	// Estimate the time left with the slowest recent rate, because empty pages make single rates far too high.
+	slowest := report.rate
 	dirtyRate := 0.0
 	for _, r := range p.recent {
 		slowest = min(slowest, r.rate)
@@ -212,7 +218,7 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 		p.progress.Converges = new(false)
 	}
 
-	if p.progress.Phase == Changes || sent > total || dirtyRate > 0 { // QEMU has no dirty rate in the first pass
+	if p.progress.Phase == Changes || sent > total || dirtyRate > 0 { // a dirty rate shows a later pass: QEMU has none in the first
 		p.enterChanges()
 		return
 	}
@@ -225,7 +231,7 @@ func (p *parser) enterChanges() {
 	p.progress.Left = 0
 }
 
-// finish keeps only the amount of memory that was sent.
+// finish enters a phase after the transfer. Of the numbers, it keeps only the amount of memory that was sent.
 func (p *parser) finish(phase Phase) {
 	before := p.progress
 	p.progress = before.withoutNumbers(phase, "")
@@ -234,7 +240,7 @@ func (p *parser) finish(phase Phase) {
 	}
 }
 
-// end takes the final status of the task.
+// end sets the phase Done or Failed from the final status of the task.
 func (p *parser) end(status string) {
 	if pve.ResultOf(status).Succeeded() {
 		p.finish(Done)
@@ -243,7 +249,7 @@ func (p *parser) end(status string) {
 	}
 }
 
-// parseSize reads a match of sizePattern.
+// parseSize returns the bytes of a size that matches sizePattern, such as "1.5 GiB".
 func parseSize(text string) int64 {
 	number, unit, _ := strings.Cut(text, " ")
 	n, _ := strconv.ParseFloat(number, 64)
@@ -251,7 +257,7 @@ func parseSize(text string) int64 {
 	return int64(math.Ldexp(n, 10*power))
 }
 
-// secondsOf converts a match that has only digits.
+// secondsOf converts a number of milliseconds to seconds. The callers pass only digits, so parsing cannot fail.
 func secondsOf(milliseconds string) float64 {
 	n, _ := strconv.ParseFloat(milliseconds, 64)
 	return n / 1000

@@ -1,7 +1,8 @@
-// Package migration has the progress of a migration as data, and its one wording for commands and the status page.
+// Package migration describes the progress of a guest migration: as data, and in the words that the commands and the status page share.
 //
-// The data comes from the log of the task, which each node can read with Sys.Audit. A Follower reads it only when it is called, and
-// its goroutines end before it returns. The log does not have the memory that remains. Only QEMU on the source has that: see Sample.
+// The data comes from the log of the migration task, which each node can read with the privilege Sys.Audit. A Follower reads logs only
+// during a call of Read, and its goroutines end before Read returns. The log does not say how much memory remains to be sent. Only QEMU on
+// the source node knows that: see Sample.
 package migration
 
 import (
@@ -16,10 +17,10 @@ type Phase string
 // The phases. Only Disk, Memory and Changes have a rate.
 const (
 	Preparing Phase = "preparing"
-	Volumes   Phase = "volumes"   // copies disks that are not in use; the log has no common numbers for that
+	Volumes   Phase = "volumes"   // copies disks that are not in use; the log has no uniform progress for them
 	Disk      Phase = "disk"      // mirrors a local disk of a running VM
 	Memory    Phase = "memory"    // sends the memory, and nothing shows a second pass yet
-	Changes   Phase = "changes"   // sends the memory again that the VM has changed
+	Changes   Phase = "changes"   // resends the memory that the VM has changed since it was sent
 	Finishing Phase = "finishing" // all is sent
 	Aborting  Phase = "aborting"  // cleans up after an error
 	Done      Phase = "done"
@@ -38,7 +39,7 @@ type Progress struct {
 	Reason string      `json:"reason,omitempty"` // for Failed and Unknown
 	Transfer
 
-	// Downtime is the pause that QEMU has measured. The pause of the guest is longer.
+	// Downtime is the pause that QEMU has measured on the source node, in seconds. The guest is paused for longer than that.
 	Downtime *float64 `json:"qemuDowntimeSeconds,omitempty"`
 }
 
@@ -48,15 +49,17 @@ type Transfer struct {
 	// Sent can exceed Total, because changed memory is sent again. It can also end far below, because empty pages take no space.
 	Sent      int64   `json:"sentBytes,omitempty"`
 	Total     int64   `json:"totalBytes,omitempty"`
-	Remaining int64   `json:"remainingBytes,omitempty"` // in this pass; only from a Sample
+	Remaining int64   `json:"remainingBytes,omitempty"` // in the current pass over the memory; only known with a Sample
 	Rate      float64 `json:"bytesPerSecond,omitempty"`
-	// Left estimates the time until the end of this phase. For Memory, it is an upper limit at the recent rates.
+	// Left estimates the seconds until the end of this phase. For the phase Memory, it is an upper limit at the recent rates.
 	Left      float64 `json:"phaseSecondsLeft,omitempty"`
 	Converges *bool   `json:"converges,omitempty"`
-	// DirtyRate is the highest recent rate at which the VM has changed its memory. The log has only those that are above Rate.
+	// DirtyRate is the highest recent rate at which the VM has changed its memory. The log has a dirty rate only if it is above the
+	// transfer rate.
 	DirtyRate float64 `json:"dirtyBytesPerSecond,omitempty"`
-	// AllowedPause is the downtime that QEMU aims for. Proxmox VE doubles it at each sixth poll that finds more memory remaining
-	// than the poll before, or none (PVE::QemuMigrate). That shows many passes, but not whether the migration converges.
+	// AllowedPause is the downtime that QEMU aims for, in seconds. Proxmox VE polls QEMU, and counts the polls at which the remaining
+	// memory has grown or is 0. At each sixth of them, it doubles the allowed pause (PVE::QemuMigrate). So a raised pause shows that there
+	// were many passes, but not whether the migration converges.
 	AllowedPause float64 `json:"allowedPauseSeconds,omitempty"`
 	PauseRaised  bool    `json:"allowedPauseRaised,omitempty"`
 }
@@ -69,14 +72,15 @@ func (p Progress) Sending() bool { return p.Phase == Disk || p.sendsMemory() }
 
 func (p Progress) sendsMemory() bool { return p.Phase == Memory || p.Phase == Changes }
 
-// Troubled reports whether the migration fails, or can end with a longer pause than configured.
+// Troubled reports whether the migration has failed or is being aborted, or may end with a longer pause than configured.
 func (p Progress) Troubled() bool {
 	return p.Phase == Failed || p.Phase == Aborting || p.diverges() || p.PauseRaised
 }
 
 func (p Progress) diverges() bool { return p.Converges != nil && !*p.Converges }
 
-// Fraction returns the length of the bar, from 0 to 1. The bar is that of the disk or of the first pass: later passes have no total.
+// Fraction returns how much of the progress bar is filled, from 0 to 1. The bar shows the current disk or the first pass over the memory.
+// It stays full during later passes, because their total is unknown.
 func (p Progress) Fraction() float64 {
 	switch {
 	case p.Phase == Changes:
@@ -87,7 +91,7 @@ func (p Progress) Fraction() float64 {
 	return min(max(float64(p.Sent)/float64(p.Total), 0), 1)
 }
 
-// withoutNumbers returns the migration in a phase for which its last numbers do not hold.
+// withoutNumbers returns p in another phase and with an empty Transfer, because the last numbers do not apply to that phase.
 func (p Progress) withoutNumbers(phase Phase, reason string) Progress {
 	p.Phase = phase
 	p.Reason = reason
@@ -95,10 +99,10 @@ func (p Progress) withoutNumbers(phase Phase, reason string) Progress {
 	return p
 }
 
-// longestEstimate limits the time left. A longer one comes from a rate near zero, and is of no use.
+// longestEstimate is the longest time left that is reported. A longer estimate comes from a rate near zero, and is of no use.
 const longestEstimate = 7 * 24 * time.Hour
 
-// secondsFor returns the time to send some bytes, or 0 if it is unknown.
+// secondsFor returns the seconds needed to send bytes at rate. It returns 0, for unknown, if that exceeds longestEstimate.
 func secondsFor(bytes int64, rate float64) float64 {
 	if bytes <= 0 || float64(bytes) > rate*longestEstimate.Seconds() {
 		return 0

@@ -6,18 +6,18 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A Sample is what QEMU reports to the exporter on the source of a running migration.
+// A Sample is the state of a running migration as QEMU reports it to the exporter on the source node.
 type Sample struct {
 	VMID                   int
 	Source                 string
-	Pass                   int     // over the memory, from 1
+	Pass                   int     // the number of the current pass over the memory; the first is 1
 	Sent, Total, Remaining int64   // bytes
 	Rate, DirtyRate        float64 // bytes per second
 	Converges              *bool
 }
 
-// WithSamples adds what the logs do not have: the pass, the memory that remains, and that a migration converges. A migration without
-// a task gets all its numbers from the sample.
+// WithSamples returns the migrations with the facts that only a sample has: the pass, the memory that remains, and whether the migration
+// converges. A sample that belongs to none of the migrations is added as a new one.
 func WithSamples(all []Progress, samples []Sample, c Cluster) []Progress {
 	all = slices.Clone(all)
 	for _, s := range samples {
@@ -34,13 +34,14 @@ func WithSamples(all []Progress, samples []Sample, c Cluster) []Progress {
 	return all
 }
 
+// refine returns p, which comes from the task log, with the facts of the sample added.
 func (s Sample) refine(p Progress) Progress {
 	p.Remaining = s.Remaining
 	diverges := s.Converges != nil && !*s.Converges
-	if diverges || !p.Troubled() { // one good sample does not outweigh the log
+	if diverges || !p.Troubled() { // if the log shows trouble, a single sample that converges does not override it
 		p.Converges = s.Converges
 	}
-	if diverges && s.Rate <= 0 { // the log gets no line during a stall, so it keeps its last rate
+	if diverges && s.Rate <= 0 { // the transfer has stalled; the log gets no line then, so its last rate is outdated
 		p.Rate = 0
 		p.Left = 0
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// Metrics are those of one exporter.
+// Metrics gives access to the metrics of one exporter.
 type Metrics interface {
-	// By returns the values of a metric by the values of a label.
+	// By returns the value of each series of a metric, with the value of label as the key.
 	By(metric, label string) map[string]float64
 }
 
@@ -29,7 +29,8 @@ func Samples(node string, metrics Metrics) []Sample {
 	return all
 }
 
-// NewSample returns the running migration of a VM. lookup returns the value of a metric of this VM.
+// NewSample builds the Sample of a VM from its metrics. lookup returns the value of a metric for this VM. complete is false if the VM is
+// not migrating, or if a required metric is missing.
 func NewSample(vmid int, node string, lookup func(metric string) (v float64, known bool)) (s Sample, complete bool) {
 	active, _ := lookup(metricname.QEMUMigrationActive)
 	complete = active == 1

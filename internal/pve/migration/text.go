@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// String returns all in one line, without a bar.
+// String returns the title, the state and the outlook in one line, without a progress bar.
 func (p Progress) String() string {
 	return strings.TrimSuffix(p.Title()+": "+p.State()+", "+p.Outlook(), ", ")
 }
@@ -59,8 +59,8 @@ func (p Progress) rateText() string {
 	return ", " + human.Size(p.Rate) + "/s"
 }
 
-// Outlook has what is known of the convergence, the time left and the pause. A narrow terminal cuts its end. It is empty unless the
-// migration is Sending.
+// Outlook describes whether the migration converges, the time left and the allowed pause. The most important part is first, because a
+// narrow terminal cuts off the end. The result is empty unless p.Sending() is true.
 func (p Progress) Outlook() string {
 	if !p.Sending() {
 		return ""
@@ -69,20 +69,21 @@ func (p Progress) Outlook() string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
 }
 
-// convergenceText predicts no failure: at any dirty rate, QEMU finishes as soon as the rest fits into the allowed pause.
+// convergenceText compares the dirty rate with the transfer rate. It never predicts a failure: at any dirty rate, QEMU finishes as soon as
+// it can send the remaining memory within the allowed pause.
 func (p Progress) convergenceText() string {
 	switch {
 	case p.diverges() && p.Rate <= 0:
 		return "transfer recently stalled"
 	case p.diverges():
 		return "dirty rate near or above the transfer rate"
-	case p.Phase != Changes: // QEMU has no dirty rate yet
+	case p.Phase != Changes: // QEMU has no dirty rate before the second pass
 		return ""
 	case p.Converges != nil:
 		return "converging"
 	case p.DirtyRate > 0:
 		return "recent dirty rate " + human.Size(p.DirtyRate) + "/s"
-	case p.PauseRaised: // pauseText has this warning
+	case p.PauseRaised: // the raised pause is a warning in the log, and pauseText reports it
 		return ""
 	}
 	return "no recent warning in the task log"
@@ -120,7 +121,7 @@ func (p Progress) pauseText() string {
 // barWidth lets the bar and the state fit into 80 columns.
 const barWidth = 16
 
-// Lines returns the migration for a terminal, with a bar while it is Sending.
+// Lines returns the lines that show the migration in a terminal. They have a progress bar while a disk or memory is being sent.
 func (p Progress) Lines() []string {
 	if !p.Sending() {
 		return []string{p.String()}
