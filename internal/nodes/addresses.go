@@ -8,14 +8,15 @@ import (
 	"strings"
 )
 
-// ReadAddresses returns the addresses that a node has now, on interfaces that are up. The API lists only what is in
-// /etc/network/interfaces, one address of each family for an interface, and nothing of lo. It does not know the addresses from
-// included files, SDN, FRR, DHCP or keepalived.
+// ReadAddresses returns the addresses that the kernel of a node has on interfaces that are up. The API is not enough for this. It lists
+// only /etc/network/interfaces, with one IPv4 and one IPv6 address for each interface, and without lo. So it misses the addresses from
+// included files, SDN, FRR, DHCP and keepalived.
 func ReadAddresses(ctx context.Context, s Shell) Known[[]netip.Prefix] {
 	return runAndParse(ctx, s, parseAddresses, Query("ip", "-json", "address"))
 }
 
-// parseAddresses reads the output of `ip -json address`. It leaves out addresses at which other nodes cannot reach a daemon.
+// parseAddresses parses the output of `ip -json address`. It leaves out loopback, link-local and temporary addresses, because other nodes
+// cannot use them to reach a daemon.
 func parseAddresses(out string) ([]netip.Prefix, error) {
 	var links []struct {
 		Flags     []string `json:"flags"`
@@ -79,7 +80,7 @@ func (h Hosts) Addresses(name string) []netip.Addr {
 	return out
 }
 
-// OpenPorts returns those of some TCP ports of an address that accept a connection from a node.
+// OpenPorts returns those of the TCP ports at address that accept a connection from the node.
 func OpenPorts(ctx context.Context, s Shell, address netip.Addr, ports ...int) ([]int, error) {
 	shut := closedPorts(ctx, s, Probe{Addr: address, Ports: ports})
 	if err := shut.Err(); err != nil {

@@ -17,15 +17,17 @@ import (
 
 const apiDialTimeout = 5 * time.Second
 
+// A nodeAPI is the API of one node over HTTPS. It learns unknown certificates over SSH.
 type nodeAPI struct {
 	fleet  *Fleet
 	host   Host
-	client func() (*pve.Client, error) // is created at the first use
+	client func() (*pve.Client, error) // creates the client at the first call, and then returns the same one
 
-	learning   sync.Mutex // held while the certificates are read
-	learnCount atomic.Int64
+	learning   sync.Mutex   // held while the certificates are read
+	learnCount atomic.Int64 // how often the certificates have been read
 }
 
+// open creates the client, with the configured way to log in.
 func (a *nodeAPI) open() (*pve.Client, error) {
 	c := a.fleet.cfg
 	trust, err := a.tlsConfig()
@@ -61,7 +63,8 @@ func (a *nodeAPI) open() (*pve.Client, error) {
 	})
 }
 
-// dial connects to the API, through SSH if SSH needs a jump host. A name can be one that only SSH knows.
+// dial connects to the API. If SSH reaches the node through a jump host, dial tunnels through the SSH connection. Otherwise it connects
+// directly. If the host of the API is an alias from the SSH configuration, it uses the real host name from there.
 func (a *nodeAPI) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if s, ok := a.fleet.Shell(a.host.Name).(*sshShell); ok {
 		name, jumps := s.route(ctx)
@@ -75,6 +78,7 @@ func (a *nodeAPI) dial(ctx context.Context, network, address string) (net.Conn, 
 	return (&net.Dialer{Timeout: apiDialTimeout}).DialContext(ctx, network, address)
 }
 
+// tlsConfig returns how the certificate of the API is verified, according to FleetConfig.Pin.
 func (a *nodeAPI) tlsConfig() (pve.TLSConfig, error) {
 	known := func(s tls.ConnectionState) error { return a.fleet.cfg.Certificates.verify(a.host.Name, s) }
 	switch a.fleet.cfg.Pin {
@@ -90,7 +94,7 @@ func (a *nodeAPI) tlsConfig() (pve.TLSConfig, error) {
 			if pve.CheckPin(s, pin) == nil {
 				return nil
 			}
-			return known(s) // after a join, the node has another certificate
+			return known(s) // the pinned fingerprint is outdated after a join, which gives the node a new certificate
 		}}, nil
 	}
 	return pve.TLSConfig{Verify: known}, nil
@@ -105,7 +109,8 @@ func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 	reads := a.learnCount.Load()
 	err = c.Do(ctx, method, path, p, out)
 	if pve.IsKind(err, pve.TLS) && a.fleet.cfg.Pin != PinCA && ctx.Err() == nil {
-		// Nothing was sent. The node is unknown, or has a new certificate.
+		// The certificate is not known: this is the first contact, or the node has a new one. The request was not sent, so it is safe to
+		// repeat it.
 		if err := a.learnCertificates(ctx, reads); err != nil {
 			return err
 		}
@@ -113,8 +118,8 @@ func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 	}
 
 	if method != http.MethodGet && pve.IsKind(err, pve.Unauthorized) && ctx.Err() == nil {
-		// The write was not carried out, because its ticket was too old, or the node has joined a cluster with another key.
-		// The client logs in again, but repeats only reads.
+		// The ticket was too old, or the node has joined a cluster that signs tickets with another key. The write was not carried out. The
+		// client logs in again, but repeats only reads by itself, so repeat the write here.
 		err = c.Do(ctx, method, path, p, out)
 	}
 

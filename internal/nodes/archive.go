@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// PackFiles writes a compressed tar archive of files and directories, which need not exist. Paths are absolute. Options of tar,
-// such as --exclude, come before them.
+// PackFiles prints a compressed tar archive of files and directories, which need not exist. args are options of tar, such as --exclude,
+// followed by absolute paths.
 func PackFiles(args ...string) Command {
 	var relative []string
 	for _, arg := range args {
@@ -28,7 +28,8 @@ type PackedFile struct {
 // ErrArchiveTooLarge means that the files of an archive exceed the limit.
 var ErrArchiveTooLarge = errors.New("the archive is too large")
 
-// Unpack returns the files in the output of PackFiles, up to limit bytes. It returns what it has read also beside an error.
+// Unpack returns the regular files in the output of PackFiles. It fails with ErrArchiveTooLarge after limit uncompressed bytes. With any
+// error, it also returns the files that it has read until then.
 func Unpack(archive string, limit int64) (files []PackedFile, err error) {
 	unzipped, err := gzip.NewReader(strings.NewReader(archive))
 	if err != nil {
@@ -59,7 +60,8 @@ func Unpack(archive string, limit int64) (files []PackedFile, err error) {
 	}
 }
 
-// NotPacked returns an error if the error output of PackFiles names a file that exists, but could not be read. tar only warns of it.
+// NotPacked returns an error if the error output of PackFiles names a file that exists, but could not be read. The exit code does not show
+// that, because tar only prints a warning.
 func NotPacked(stderr string) error {
 	for line := range strings.Lines(stderr) {
 		notOpened := strings.Contains(line, "Cannot ") && !strings.Contains(line, noSuchFile)

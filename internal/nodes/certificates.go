@@ -20,10 +20,10 @@ import (
 	"github.com/quorate/quorate/internal/text/atomicfile"
 )
 
-// Certificates are the known certificates of the nodes of a cluster: their CAs, and certificates that replace those of
-// Proxmox VE.
+// Certificates are the trusted certificates of the nodes of a cluster: their CAs, their own certificates, and custom certificates that the
+// administrator has installed.
 //
-// A node that joins gets a new certificate from the CA of the cluster, which is that of the first node, and so known.
+// A node that joins gets a new certificate from the CA of the cluster. That is the CA of the first node, so it is trusted already.
 type Certificates struct {
 	mu   sync.Mutex
 	path string
@@ -44,6 +44,7 @@ func OpenCertificates(path string) (*Certificates, error) {
 	return c, nil
 }
 
+// add trusts the certificates, and rewrites the file if one of them is new.
 func (c *Certificates) add(certs ...*x509.Certificate) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -77,7 +78,7 @@ func (c *Certificates) verify(node string, s tls.ConnectionState) error {
 		return nil
 	}
 	for _, ca := range c.all {
-		// Not by Verify, because the clock of a fresh machine may be wrong.
+		// Check only the signature and the name. x509's Verify would also check the dates, but a new machine may have a wrong clock.
 		if leaf.CheckSignatureFrom(ca) == nil {
 			return leaf.VerifyHostname(node)
 		}
@@ -85,7 +86,7 @@ func (c *Certificates) verify(node string, s tls.ConnectionState) error {
 	return x509.UnknownAuthorityError{Cert: leaf}
 }
 
-// CertificateShown returns the certificate of the server at addr without a check.
+// CertificateShown returns the certificate that the server at addr presents. It does not verify the certificate.
 func CertificateShown(ctx context.Context, addr string) (*x509.Certificate, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -98,14 +99,15 @@ func CertificateShown(ctx context.Context, addr string) (*x509.Certificate, erro
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
-// The CA of a node, its own certificate, and a certificate that replaces its own.
+// The CA of a node, the certificate that Proxmox VE has issued for the node, and a custom certificate that the API presents instead.
 const (
 	caFile     = "/etc/pve/pve-root-ca.pem"
 	ownFile    = "/etc/pve/local/pve-ssl.pem"
 	customFile = "/etc/pve/local/pveproxy-ssl.pem"
 )
 
-// learnCertificates reads the certificates over SSH. If reads has changed, another request has just done that.
+// learnCertificates reads the certificates of the node over SSH, and trusts them. reads is the value that a.learnCount had before the
+// caller's request. If it has changed, a concurrent request has just read the certificates, and there is nothing to do.
 func (a *nodeAPI) learnCertificates(ctx context.Context, reads int64) error {
 	a.learning.Lock()
 	defer a.learning.Unlock()
@@ -123,8 +125,8 @@ func (a *nodeAPI) learnCertificates(ctx context.Context, reads int64) error {
 	return a.fleet.cfg.Certificates.add(certs...)
 }
 
-// readCertificates returns the CA of a node, and the certificates that its API can show. A failed join can replace the CA, so it
-// need not have issued them.
+// readCertificates returns the CA of a node, and the certificates that its API can present. The CA alone is not always enough: a failed
+// join can replace it, while the node keeps a certificate from its old CA.
 func readCertificates(ctx context.Context, shell Shell) ([]*x509.Certificate, error) {
 	ca, err := Read(ctx, shell, caFile)
 	if err != nil {
@@ -133,19 +135,19 @@ func readCertificates(ctx context.Context, shell Shell) ([]*x509.Certificate, er
 	all := pve.ParseCertificates([]byte(ca))
 	for _, file := range []string{ownFile, customFile} {
 		text, err := Read(ctx, shell, file)
-		if errors.Is(err, ErrNotMounted) { // after other errors, the CA is usually enough
+		if errors.Is(err, ErrNotMounted) { // ignore other errors, because the CA is usually enough
 			return nil, err
 		}
 		if chain := pve.ParseCertificates([]byte(text)); len(chain) > 0 {
-			all = append(all, chain[0]) // the others belong to its CA
+			all = append(all, chain[0]) // the rest of the chain are the certificates of its issuers
 		}
 	}
 	return all, nil
 }
 
-// HasCertificateOfOldCA reports whether the certificate of a member is from a CA of Proxmox VE that the cluster no longer has. It is
-// false for a missing certificate, and if the administrator has installed the certificate or the CA, whose key the cluster may lack.
-// shell is that of any member.
+// HasCertificateOfOldCA reports whether the certificate of a member was issued by a CA of Proxmox VE that is not the current CA of the
+// cluster. It is false if the certificate is missing. It is also false if the administrator has installed a custom certificate or a custom
+// CA, because the cluster may lack the key to issue a new certificate. shell can be that of any member.
 func HasCertificateOfOldCA(ctx context.Context, shell Shell, member string) (bool, error) {
 	const ofProxmox = "PVE Cluster Manager CA"
 	own, err := readCertificateFile(ctx, shell, "/etc/pve/nodes/"+member+"/pve-ssl.pem")
@@ -159,7 +161,7 @@ func HasCertificateOfOldCA(ctx context.Context, shell Shell, member string) (boo
 	return own[0].Issuer.String() != ca[0].Subject.String(), nil // each CA has a UUID in its name (PVE::Cluster::Setup)
 }
 
-// readCertificateFile returns nothing if the file does not exist.
+// readCertificateFile returns the certificates in a PEM file on a node. A file that does not exist has none, and is not an error.
 func readCertificateFile(ctx context.Context, shell Shell, file string) ([]*x509.Certificate, error) {
 	text, err := Read(ctx, shell, file)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -168,9 +170,10 @@ func readCertificateFile(ctx context.Context, shell Shell, file string) ([]*x509
 	return pve.ParseCertificates([]byte(text)), nil
 }
 
-// confirmCertificate asks a person whether the certificate of the API is correct, if SSH has never worked.
+// confirmCertificate is the fallback if the certificates cannot be read over SSH, with the error sshErr. It asks the user whether the
+// certificate that the API presents is correct. It does so only at the first contact, and not if the SSH host key is unknown or wrong.
 func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509.Certificate, error) {
-	if errors.Is(sshErr, ErrNotMounted) { // SSH works
+	if errors.Is(sshErr, ErrNotMounted) { // SSH works, so the certificates can be read when pmxcfs is back
 		return nil, sshErr
 	}
 	hostIsUntrusted := isError[*UnknownHostsError](sshErr) || isError[*HostKeyError](sshErr)
@@ -190,7 +193,7 @@ func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509
 	return []*x509.Certificate{cert}, nil
 }
 
-// withoutAddress removes the address, which the message contains already.
+// withoutAddress removes the prefix such as "dial tcp 192.0.2.1:22" from a network error, for a message that names the address itself.
 func withoutAddress(err error) error {
 	if op, ok := err.(*net.OpError); ok {
 		return op.Err

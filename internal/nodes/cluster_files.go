@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// ConcatClusterFiles returns the contents of those files in /etc/pve that exist, one after the other.
+// ConcatClusterFiles returns the contents of files in /etc/pve, one after the other. Files that do not exist are skipped.
 func ConcatClusterFiles(ctx context.Context, shell Shell, paths ...string) (string, error) {
 	out, err := shell.Run(ctx, Query(append([]string{"cat"}, paths...)...))
 	if err != nil && !MissingInCluster(err) {
@@ -16,19 +16,19 @@ func ConcatClusterFiles(ctx context.Context, shell Shell, paths ...string) (stri
 	return out.Stdout, nil
 }
 
-// ReplaceClusterFile replaces a file in /etc/pve as a whole, so that an interrupt leaves the old or the new content.
+// ReplaceClusterFile replaces a file in /etc/pve atomically: after an interruption, it has either the old or the new content.
 func ReplaceClusterFile(path string, data []byte) []Command {
 	return ReplaceClusterFileAs("quorate", path, data)
 }
 
-// ReplaceClusterFileAs is ReplaceClusterFile for a file with several writers at the same time. Each has a temporary file with
-// its own name.
+// ReplaceClusterFileAs is like ReplaceClusterFile, for a file that several programs can write at the same time. The temporary file is named
+// after writer, so that the writers do not share it.
 func ReplaceClusterFileAs(writer, path string, data []byte) []Command {
 	temporary := path + ".new-" + writer
 	return []Command{writeClusterFile(temporary, data), Change("mv", "-f", temporary, path)}
 }
 
-// writeClusterFile is WriteFile for /etc/pve, where modes cannot be changed.
+// writeClusterFile writes a file in /etc/pve. WriteFile does not work there, because pmxcfs does not allow setting the mode.
 func writeClusterFile(path string, data []byte) Command {
 	return Command{Argv: []string{"tee", path}, Stdin: data}
 }
@@ -36,7 +36,8 @@ func writeClusterFile(path string, data []byte) Command {
 // maxClusterFiles limits the unpacked size of files of /etc/pve. pmxcfs holds at most 128 MiB.
 const maxClusterFiles = 256 << 20
 
-// readClusterFiles returns files and the content of directories below /etc/pve, by their names there. Names need not exist.
+// readClusterFiles reads the named files, and all files in the named directories, with one command. The names and the keys of the result
+// are relative to /etc/pve. Names that do not exist are skipped.
 func readClusterFiles(ctx context.Context, shell Shell, names []string) (map[string]string, error) {
 	const root = "etc/pve/"
 	var args []string
@@ -48,7 +49,7 @@ func readClusterFiles(ctx context.Context, shell Shell, names []string) (map[str
 	if err != nil {
 		return nil, err
 	}
-	for line := range strings.Lines(out.Stderr) { // tar only warns of a file that it cannot read
+	for line := range strings.Lines(out.Stderr) { // tar only warns about an unreadable file, and still exits with 0
 		if strings.HasPrefix(line, "tar:") && !strings.Contains(line, noSuchFile) {
 			return nil, errors.New(strings.TrimSpace(line))
 		}

@@ -18,7 +18,7 @@ func InstallCeph(repository, release string) Command {
 	}
 }
 
-// CreateCephClient creates a client with caps, or shows the key of an existing one.
+// CreateCephClient creates a Ceph client with these capabilities, or shows the key of an existing one.
 func CreateCephClient(name string, caps ...string) Command {
 	return Change(append([]string{"ceph", "auth", "get-or-create", name}, caps...)...)
 }
@@ -28,7 +28,8 @@ func WriteFile(path, mode string, data []byte) Command {
 	return Command{Argv: []string{"install", "-D", "-m", mode, "/dev/stdin", path}, Stdin: data}
 }
 
-// ReplaceFile is WriteFile for a file that has the old or the new content after a power cut. It is not for /etc/pve.
+// ReplaceFile writes a file atomically: after a power cut, it has either the old or the new content. For files in /etc/pve, use
+// ReplaceClusterFile.
 func ReplaceFile(file, mode string, data []byte) []Command {
 	temporary := file + ".new"
 	return []Command{
@@ -39,7 +40,8 @@ func ReplaceFile(file, mode string, data []byte) []Command {
 	}
 }
 
-// JoinBySSH joins the node to the cluster of a member, which must accept the SSH key of root.
+// JoinBySSH joins the node to the cluster of member, which must accept the SSH key of the node's root. links has the node's address for
+// each corosync link.
 func JoinBySSH(member string, links map[int]string) Command {
 	argv := []string{"pvecm", "add", member, "--use_ssh"}
 	const maxCorosyncLinks = 8
@@ -51,10 +53,10 @@ func JoinBySSH(member string, links map[int]string) Command {
 	return Command{Argv: argv}
 }
 
-// MakeCertificate creates the certificate of a member that has none, and reloads the API.
+// MakeCertificate creates the API certificate of a cluster member that has none, and reloads the API.
 func MakeCertificate(node string) []Command {
 	return []Command{
-		RemoveFile("/etc/pve/nodes/" + node + "/pve-ssl.key"), // it would keep half a key
+		RemoveFile("/etc/pve/nodes/" + node + "/pve-ssl.key"), // pvecm would keep a key file that is only half written
 		Change("pvecm", "updatecerts"),
 		Change("systemctl", "reload-or-restart", "pvedaemon", "pveproxy"),
 	}
@@ -68,8 +70,8 @@ func RenewCertificate() []Command {
 	}
 }
 
-// TryRootLogin fails unless root of the node can log in to a host without any question. Like `pvecm qdevice setup`, it may use
-// any key of root.
+// TryRootLogin fails unless root on the node can log in to a host over SSH without a prompt. Like `pvecm qdevice setup`, it may use any key
+// of root.
 func TryRootLogin(address string) Command {
 	return Query("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=5", "-o", "UpdateHostKeys=no",
 		"root@"+address, "true")
@@ -88,6 +90,7 @@ func MakeRootKey() Command {
 	return Change("ssh-keygen", "-q", "-t", "rsa", "-b", "4096", "-N", "", "-f", strings.TrimSuffix(RootKey, ".pub"))
 }
 
+// AppendFile appends data to a file, and creates the file if it does not exist.
 func AppendFile(path string, data []byte) Command {
 	return Command{Argv: []string{"tee", "-a", path}, Stdin: data}
 }
@@ -104,7 +107,7 @@ func PackageVersion(name string) Command {
 func StartService(unit string) []Command {
 	return []Command{
 		Change("systemctl", "daemon-reload"),
-		Change("systemctl", "reenable", unit), // enable would keep links of the old unit
+		Change("systemctl", "reenable", unit), // "enable" would keep the links from the old version of the unit
 		Change("systemctl", "restart", unit),
 	}
 }
@@ -115,9 +118,10 @@ func RemoveFile(paths ...string) Command { return Change(append([]string{"rm", "
 // RemoveTree removes directories with their content, which need not exist.
 func RemoveTree(paths ...string) Command { return Change(append([]string{"rm", "-rf"}, paths...)...) }
 
+// DebVersion shows the version of the package in a .deb file.
 func DebVersion(path string) Command { return Query("dpkg-deb", "-f", path, "Version") }
 
-// InstallDeb installs a .deb file of the node, even if the same or a newer version is installed.
+// InstallDeb installs a .deb file that is on the node, even if the same or a newer version is installed.
 func InstallDeb(path string) Command {
 	return InstallPackages("--reinstall", "--allow-downgrades", path)
 }
@@ -132,6 +136,7 @@ func InstallPackages(names ...string) Command {
 	return Change(append(argv, names...)...)
 }
 
+// PurgePackage removes a Debian package with its configuration files.
 func PurgePackage(name string) Command {
 	return Change("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-y", "purge", name)
 }
@@ -141,7 +146,7 @@ func KeepStopped(services ...string) Command {
 	return Change(append([]string{"systemctl", "mask", "--runtime"}, services...)...)
 }
 
-// LeaveStopped allows services to be started again after KeepStopped, but does not enable them.
+// LeaveStopped undoes KeepStopped, so that the services can be started again. It disables them, so they do not start at boot.
 func LeaveStopped(services ...string) []Command {
 	return []Command{
 		{Argv: append([]string{"systemctl", "unmask", "--runtime"}, services...)},
@@ -149,22 +154,22 @@ func LeaveStopped(services ...string) []Command {
 	}
 }
 
-// Get returns the body at a URL, as the node gets it. It fails for a status that means an error.
+// Get requests a URL from the node, and shows the body. It fails for an HTTP status of 400 or more.
 func Get(url string) Command { return curl(url) }
 
-// curl requests a URL from the node itself, so never through its proxy.
+// curl requests a URL on the node. It ignores the node's HTTP proxy, so that the request comes from the node itself.
 func curl(url string, options ...string) Command {
 	always := []string{"curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "5"}
 	return Query(slices.Concat(always, options, []string{url})...)
 }
 
-// makeTicket prints a ticket for a user, created by the code of Proxmox VE. Only root can do that.
+// makeTicket prints an API ticket for a user. It calls the Perl module of Proxmox VE, which needs root but no password.
 func makeTicket(user string) Command {
 	return Query("perl", "-MPVE::AccessControl", "-e", "print PVE::AccessControl::assemble_ticket($ARGV[0])", user)
 }
 
-// OKToStop checks whether OSDs can stop at the same time. It exits with 16 if placement groups would become unavailable,
-// with 11 if the state of some is not known. Since Pacific, it prints the reason as JSON.
+// OKToStop checks whether OSDs can stop at the same time. It exits with 16 if placement groups would become unavailable, and with 11 if the
+// state of some placement groups is not known. Since Ceph Pacific, it prints the reason as JSON.
 func OKToStop(ids ...int) Command {
 	argv := []string{"ceph", "osd", "ok-to-stop"}
 	for _, id := range ids {
@@ -204,22 +209,22 @@ func StopGuest(kind string, vmid int) Command {
 
 // The network configuration of a node, and the timer that restores it.
 const (
-	interfacesFile   = "/etc/network/interfaces" // with the suffix .new: changes from the API that are not active yet
+	interfacesFile   = "/etc/network/interfaces" // the API writes changes that are not active yet to this name plus ".new"
 	interfacesBackup = "/etc/network/interfaces.quorate"
 	restoreUnit      = "quorate-network-restore"
 )
 
-// armRestore starts a timer that restores the copy after d. With --collect, systemd removes the units after a failure too.
-// Otherwise it would refuse the next timer with this name.
+// armRestore starts a timer that restores the network configuration from interfacesBackup after d. With --collect, systemd removes the
+// units even if they fail. A failed unit that remains would make systemd refuse the next timer with this name.
 func armRestore(d time.Duration) Command {
 	script := "cp --preserve " + interfacesBackup + " " + interfacesFile + " && ifreload -a"
 	return Change("systemd-run", "--collect", "--unit="+restoreUnit, "--on-active="+strconv.Itoa(int(d/time.Second)), "/bin/sh", "-c", script)
 }
 
-// RestoreArmed exits with 3 if no timer is running that restores the network.
+// RestoreArmed checks for the timer that restores the network configuration. It exits with 3 if that timer is not running.
 func RestoreArmed() Command { return Query("systemctl", "is-active", restoreUnit+".timer") }
 
-// ReadFile shows a file of the node. It is for lists of commands; Read also says whether the file exists.
+// ReadFile shows a file of the node. Use it where a Command is needed. Otherwise use Read, whose error says whether the file exists.
 func ReadFile(path string) Command { return Query("cat", path) }
 
 // LeaveCluster separates a node from its cluster, as pvecm(1) describes it.

@@ -12,26 +12,27 @@ import (
 // CephConfigFile exists on nodes with Ceph, and on its clients.
 const CephConfigFile = "/etc/ceph/ceph.conf"
 
-// NoteBackup writes the time of a backup to pve.BackupNote.
+// NoteBackup writes the time of a backup of the configuration to the file pve.BackupNote in /etc/pve.
 func NoteBackup(at time.Time) []Command {
 	return ReplaceClusterFile(pve.DefaultFilesRoot+"/"+pve.BackupNote, []byte(strconv.FormatInt(at.Unix(), 10)+"\n"))
 }
 
-// PackNodeFiles writes a tar archive of /etc without /etc/pve, the SSH keys of root, and crontabs.
+// PackNodeFiles prints a compressed tar archive of /etc (without /etc/pve), the SSH files of root, and the crontabs.
 func PackNodeFiles() Command {
 	return pack("--one-file-system", "--exclude=etc/udev/hwdb.bin", "etc", "root/.ssh", "var/spool/cron/crontabs")
 }
 
-// PackClusterFiles writes a compressed tar archive of /etc/pve, without the states of daemons.
+// PackClusterFiles prints a compressed tar archive of /etc/pve, without locks and without the status files of daemons.
 func PackClusterFiles() Command {
 	return pack("--exclude=etc/pve/.*", "--exclude=etc/pve/priv/lock", "--exclude=etc/pve/ha/manager_status", "--exclude=etc/pve/nodes/*/lrm_status", "etc/pve")
 }
 
+// pack prints a compressed tar archive. Paths in args are relative to /. Files that cannot be read only cause a warning.
 func pack(args ...string) Command {
 	return Query(append([]string{"tar", "--create", "--gzip", "--ignore-failed-read", "--directory=/"}, args...)...)
 }
 
-// NodeInventory returns commands that describe a machine, by the names of the files for their output.
+// NodeInventory returns commands that describe a machine. The key is the name of the file in which to save the output.
 func NodeInventory() map[string]Command {
 	return map[string]Command{
 		"versions":       Query("pveversion", "--verbose"),
@@ -41,7 +42,8 @@ func NodeInventory() map[string]Command {
 	}
 }
 
-// CephInventory returns commands by the names of their output files. Two write maps for crushtool(8) and ceph-mon(8).
+// CephInventory returns commands that describe Ceph. The key is the name of the file in which to save the output. "crushmap" and "monmap"
+// are binary maps for crushtool(8) and ceph-mon(8).
 func CephInventory() map[string]Command {
 	return map[string]Command{
 		"config.json":   Query("ceph", "config", "dump", "--format=json-pretty"),

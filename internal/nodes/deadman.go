@@ -6,19 +6,21 @@ import (
 	"time"
 )
 
-// DeadManTime is the time after which a node restores its old network.
+// DeadManTime is the time after ArmDeadMan at which a node restores its old network configuration.
 const DeadManTime = 120 * time.Second
 
-// A DeadMan is a timer on a node that restores its network unless Release is called. Proxmox VE has none.
+// A DeadMan is a timer on a node that restores the old network configuration unless Release is called. It makes the node reachable again
+// after a wrong change. Proxmox VE has no such rollback.
 type DeadMan struct{ shell Shell }
 
-// ArmDeadMan fails if a timer is running, because that one has the only copy of a working configuration.
+// ArmDeadMan copies the network configuration of the node, and starts the timer. It fails if such a timer is running already, because a new
+// copy would overwrite the only configuration that is known to work.
 func ArmDeadMan(ctx context.Context, s Shell) (*DeadMan, error) {
 	_, err := s.Run(ctx, RestoreArmed())
 	if err == nil {
 		return nil, fmt.Errorf("an earlier network change was interrupted: wait until the node has restored its old network, at most %s", DeadManTime)
 	}
-	if ExitedWith(err, 3, 4) { // no timer is running
+	if ExitedWith(err, 3, 4) { // systemctl is-active: the timer is inactive (3) or does not exist (4)
 		_, err = s.Run(ctx, Change("cp", "--preserve", interfacesFile, interfacesBackup))
 	}
 	if err == nil {
@@ -30,6 +32,7 @@ func ArmDeadMan(ctx context.Context, s Shell) (*DeadMan, error) {
 	return &DeadMan{s}, nil
 }
 
+// Release stops the timer, so that the new configuration stays. It fails if the timer has fired already.
 func (d *DeadMan) Release(ctx context.Context) error {
 	_, err := d.shell.Run(ctx, Change("systemctl", "stop", restoreUnit+".timer"))
 	switch {

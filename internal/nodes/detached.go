@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// DetachedAPI is the API of a node through pvesh, for a node whose pveproxy does not answer. pvesh would wait for the task of a
-// POST, so that runs as a unit of systemd and returns no result.
+// DetachedAPI returns the API of a node through pvesh, for a node whose pveproxy does not answer. pvesh waits until the task of a POST has
+// ended. To avoid that wait, a POST is started as a systemd unit, and returns no result.
 func DetachedAPI(shell Shell) pve.API { return detached{shell} }
 
 type detached struct{ shell Shell }

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// ReadDiskLinks returns the device of each link in /dev/disk/by-id, by the path of the link. A node need not have this folder.
+// ReadDiskLinks returns the device of each link in /dev/disk/by-id, by the path of the link. The result is empty if the node does not have
+// that directory.
 func ReadDiskLinks(ctx context.Context, s Shell) (map[string]string, error) {
 	found := runAndParse(ctx, s, parseDiskLinks,
 		Query("find", "/dev", "-xdev", "-ignore_readdir_race", "-path", "/dev/disk/by-id/*", "-type", "l", "-printf", `%p %l\n`))

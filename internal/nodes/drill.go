@@ -19,7 +19,7 @@ const (
 	drillUndo  = "quorate-drill-undo"
 )
 
-// DrillTime is the longest time that the failure of a drill lasts, even if the drill is interrupted.
+// DrillTime is the longest time for which a drill keeps up the failure that it has caused, even if the drill itself is interrupted.
 const DrillTime = 10 * time.Minute
 
 // ArmDrillUndo starts a timer on the node that runs a command after DrillTime.
@@ -42,11 +42,12 @@ const corosyncPort = 5405
 // QDevicePort is the TCP port of a quorum device. pvecm cannot set another one.
 const QDevicePort = "5403"
 
-// CutCorosync drops the packets that corosync receives on the node, on all links or on some. Without answers, both sides
-// consider a link dead. Outgoing packets are not dropped, because that would be an error for corosync.
+// CutCorosync drops the packets that corosync receives on the node, on the given links, or on all links if none is given. Without answers,
+// both sides consider a link dead. Outgoing packets are not dropped, because corosync would get a send error, unlike in a real failure of
+// the network.
 //
-// With all links, it also drops the packets to a quorum device. A device that both halves of a cluster reach votes for the one with
-// the lowest node ID, which can be this node.
+// If it cuts all links, it also drops the packets to a quorum device. A device that both partitions of a cluster reach votes for the
+// partition with the lowest node ID, which could be this node.
 func CutCorosync(links ...int) Command {
 	ports := "5404-5412"
 	device := "\tchain out { type filter hook output priority -300; tcp dport " + QDevicePort + " drop; }\n"
@@ -64,15 +65,18 @@ func CutCorosync(links ...int) Command {
 	return Command{Argv: []string{"nft", "-f", "-"}, Stdin: []byte(rules)}
 }
 
+// MendCorosync removes the firewall rules of CutCorosync.
 func MendCorosync() Command { return Change("nft", "delete", "table", "inet", drillTable) }
 
-// DisconnectTime is how long Disconnect lasts. HA fences a node earlier, and Ceph rebuilds its data only after 10 minutes.
+// DisconnectTime is how long Disconnect lasts. It is long enough for HA to fence the node, and shorter than the 10 minutes after which Ceph
+// begins to rebuild the node's data elsewhere.
 const DisconnectTime = 5 * time.Minute
 
 const disconnectTable = "quorate_drill_all"
 
-// disconnectRules drop all packets of the node and of its guests on Linux bridges, except those on lo. Corosync may send, as with
-// CutCorosync. A rule applies only while its set has elements, and the kernel removes these after DisconnectTime.
+// disconnectRules returns nftables rules that drop all packets of the node and of its guests on Linux bridges, except those on lo. Outgoing
+// packets of corosync pass, for the reason given at CutCorosync. The rules end by themselves: each matches only the elements of a set, and
+// the kernel removes those elements after DisconnectTime.
 func disconnectRules() []byte {
 	return fmt.Appendf(nil, `table inet %[1]s {
 	set blocked { type nf_proto; timeout %[2]ds; elements = { ipv4, ipv6 } }
@@ -94,19 +98,22 @@ func CheckDisconnect() Command {
 	return c
 }
 
-// Disconnect cuts the node off from all networks for DisconnectTime. Its reply may never arrive.
+// Disconnect cuts the node off from all networks for DisconnectTime. This includes the SSH connection, so the result of the command may
+// never arrive.
 func Disconnect() Command { return Command{Argv: []string{"nft", "-f", "-"}, Stdin: disconnectRules()} }
 
-// ArmReconnect starts a timer that removes the rules of Disconnect, which have then no effect any more.
+// ArmReconnect starts a timer that removes the rules of Disconnect after DisconnectTime. That is only a cleanup, because the rules end by
+// themselves at about the same time.
 func ArmReconnect() Command {
 	return Change("systemd-run", "--collect", "--unit=quorate-drill-reconnect", "--on-active="+strconv.Itoa(int(DisconnectTime/time.Second)),
 		"--timer-property=AccuracySec=1s", "/bin/sh", "-c", "nft delete table inet "+disconnectTable+" && nft delete table bridge "+disconnectTable)
 }
 
-// FindQEMU shows the process of a VM on the node, also if the VM belongs to another node. It exits with 1 if there is none.
+// FindQEMU shows the PID of the QEMU process of a VM on the node, even if the VM's configuration is on another node. It exits with 1 if
+// there is no such process.
 func FindQEMU(vmid int) Command { return Query("pgrep", "--full", qemuProcess(vmid)) }
 
-// EndQEMU ends that process.
+// EndQEMU ends the QEMU process of a VM on the node.
 func EndQEMU(vmid int) Command { return Change("pkill", "--full", qemuProcess(vmid)) }
 
 func qemuProcess(vmid int) string { return fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid) }
@@ -123,8 +130,8 @@ func ResetOSDStarts(id int) Command { return Change("systemctl", "reset-failed",
 // StartOSD starts an OSD on its node.
 func StartOSD(id int) Command { return Change("systemctl", "start", osdUnit(id)) }
 
-// ImageExtents lists as JSON the parts of an RBD image that have data, also those from a parent. All other parts read as zeros.
-// Here and below, image is POOL/NAME or POOL/NAMESPACE/NAME.
+// ImageExtents lists as JSON the parts of an RBD image that have data, including data from a parent image. All other parts read as zeros.
+// image is POOL/NAME or POOL/NAMESPACE/NAME, as for SumImage and FillImage.
 func ImageExtents(image string) Command { return Query("rbd", "diff", "--format", "json", image) }
 
 // SumImage shows the SHA-256 sum of an RBD image.
@@ -132,7 +139,8 @@ func SumImage(image string) Command {
 	return Query("bash", "-c", "rbd export --no-progress "+quote(image)+" - | sha256sum")
 }
 
-// FillImage writes data to an unused RBD image, at 1 MiB: https://docs.ceph.com/en/latest/dev/rbd-diff/
+// FillImage writes data to an RBD image that is not in use, at the offset 1 MiB. It passes the data to rbd as an incremental diff:
+// https://docs.ceph.com/en/latest/dev/rbd-diff/
 func FillImage(image string, data []byte) Command {
 	const offset = 1 << 20
 	diff := []byte("rbd diff v1\n")
@@ -144,11 +152,12 @@ func FillImage(image string, data []byte) Command {
 	return Command{Argv: []string{"rbd", "import-diff", "--no-progress", "-", image}, Stdin: diff}
 }
 
-// benchFile is written by a guest in its memory until the file benchFile.on is removed.
+// benchFile is the file that WriteGuestMemory rewrites in a guest. It is on a tmpfs, so writing it changes the guest's memory. The writing
+// goes on while a file with the same name plus ".on" exists.
 const benchFile = "/dev/shm/quorate-bench"
 
-// WriteGuestMemory makes a guest write rate MiB of its memory in each second, until StopWritingGuestMemory or for d. It runs
-// on the guest's node and needs the guest agent. The data is random, because QEMU does not send zeros.
+// WriteGuestMemory makes a guest rewrite rate MiB of its memory each second, until StopWritingGuestMemory or for at most d. It runs on the
+// guest's node and needs the guest agent. The data is random, because a migration does not send pages of zeros.
 func WriteGuestMemory(vmid, rate int, d time.Duration) Command {
 	script := fmt.Sprintf("f=%s; touch $f.on; timeout %d sh -c 'while test -e $0.on; do dd if=/dev/urandom of=$0 bs=1M count=%d conv=notrunc 2>/dev/null; sleep 1; done' $f; rm -f $f $f.on",
 		benchFile, int(d.Seconds()), rate)
@@ -158,6 +167,7 @@ func WriteGuestMemory(vmid, rate int, d time.Duration) Command {
 // AskGuestAgent fails if the agent of a VM on the node does not answer.
 func AskGuestAgent(vmid int) Command { return Query("qm", "guest", "cmd", strconv.Itoa(vmid), "ping") }
 
+// StopWritingGuestMemory ends the writing that WriteGuestMemory has started.
 func StopWritingGuestMemory(vmid int) Command {
 	return Change("qm", "guest", "exec", strconv.Itoa(vmid), "--", "rm", "-f", benchFile+".on")
 }

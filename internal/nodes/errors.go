@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// temporaryErrorTexts are texts of refusals that disappear by themselves. Proxmox VE answers permanent ones with HTTP 500 too, so only
-// the text shows the difference. Each is followed by its source.
+// temporaryErrorTexts identify the API errors that disappear by themselves. Proxmox VE answers with HTTP 500 for permanent errors too, so
+// only the text shows the difference. The comments name where each text comes from.
 var temporaryErrorTexts = []string{
 	"no quorum?", "no quorum!", // PVE::Cluster::check_cfs_quorum, cfs_lock
 	"got lock request timeout",          // PVE::Cluster::cfs_lock
@@ -20,19 +20,19 @@ var temporaryErrorTexts = []string{
 	"can't lock file",                   // PVE::Tools::lock_file
 	"error with cfs lock",               // PVE::Cluster::cfs_lock
 	"file changed by other user",        // PVE::Tools::assert_if_modified
-	"detected modified configuration",   // the same
+	"detected modified configuration",   // PVE::Tools::assert_if_modified
 	"is locked (",                       // PVE::QemuConfig::check_lock: a backup or migration is running
 	"ipcc_send_rec",                     // pmxcfs restarts
 	"Transport endpoint is not connect", // /etc/pve is being mounted again
 	"got timeout",                       // PVE::Tools::run_command
-	"rados_connect failed",              // monitors elect
-	"unable to connect to the cluster",  // the same, by librados
+	"rados_connect failed",              // during an election of the Ceph monitors
+	"unable to connect to the cluster",  // librados, during an election of the monitors
 	"connect to cluster failed",
 }
 
-// Passing returns whether err may disappear by itself: a node that does not answer, a lost reply, a lock, no quorum. Each
-// read that failed on the server is one of them, because it can be repeated. Before a write is repeated, the state must be
-// read again, because the write may have been carried out.
+// Passing reports whether err is temporary, so that it may disappear by itself: a node that does not answer, a lost reply, a lock, no
+// quorum. A server error for a GET request always counts as temporary, because repeating a read does no harm. Before repeating a write, the
+// caller must read the state again, because the write may have been carried out.
 func Passing(err error) bool {
 	e, ok := errors.AsType[*pve.Error](err)
 	switch {
@@ -44,7 +44,8 @@ func Passing(err error) bool {
 		return false
 	case slices.Contains([]pve.Kind{pve.Refused, pve.Dial, pve.Timeout, pve.Truncated, pve.NodeUnreachable, pve.NoQuorum}, e.Kind):
 		return true
-	case e.Kind == pve.Unauthorized: // for some seconds after a join, old workers of the API refuse the writes of a valid login
+	case e.Kind == pve.Unauthorized:
+		// For some seconds after a node has joined a cluster, old workers of its API reject the writes of a valid login in this way.
 		return strings.Contains(e.Text, "invalid csrf token")
 	case e.Kind == pve.Server:
 		gatewayErrors := []int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
@@ -54,16 +55,16 @@ func Passing(err error) bool {
 	return false
 }
 
-// Repeatable returns whether a provisioning step may be repeated after err, if nothing was changed. The step does not repeat
-// a read that the client has repeated already.
+// Repeatable reports whether a provisioning step that has changed nothing yet may be repeated after err. That is so for a temporary error,
+// unless the API client has already retried the request itself.
 func Repeatable(err error) bool {
 	e, isAPIError := errors.AsType[*pve.Error](err)
 	repeatedByClient := isAPIError && e.Repeated
 	return Passing(err) && !repeatedByClient
 }
 
-// Awaitable is Passing after a change that restarts services, or after a join. For a while, any read and any login can fail
-// then, with an old certificate or because a file does not exist yet.
+// Awaitable reports whether err may disappear by itself after a join, or after a change that restarts services. In addition to the errors
+// of Passing, any failed read or login counts, because for a while the API can have an old certificate or lack a file.
 func Awaitable(err error) bool {
 	e, isAPIError := errors.AsType[*pve.Error](err)
 	isRead := isAPIError && e.Method == http.MethodGet
@@ -71,9 +72,11 @@ func Awaitable(err error) bool {
 	return Passing(err) || isRead || isLogin
 }
 
-// Unreachable returns whether err means that there was no connection to a node, or no login.
+// Unreachable reports whether err means that the connection to a node or the login has failed.
 func Unreachable(err error) bool {
-	if isError[*LostError](err) || isError[*HostKeyError](err) || isError[*UnknownHostsError](err) || isError[*LoginError](err) || isError[*ShellError](err) {
+	hostIsUntrusted := isError[*HostKeyError](err) || isError[*UnknownHostsError](err)
+	loginFailed := isError[*LoginError](err) || isError[*ShellError](err)
+	if isError[*LostError](err) || hostIsUntrusted || loginFailed {
 		return true
 	}
 	e, ok := errors.AsType[*pve.Error](err)
@@ -81,12 +84,13 @@ func Unreachable(err error) bool {
 	return ok && slices.Contains(kinds, e.Kind)
 }
 
+// isError reports whether err is or wraps an error of type T.
 func isError[T error](err error) bool {
 	_, ok := errors.AsType[T](err)
 	return ok
 }
 
-// A LostError is a connection that could not be made or was lost.
+// A LostError means that a connection to a node could not be made, or was lost.
 type LostError struct {
 	Node string
 	What string
@@ -96,7 +100,7 @@ type LostError struct {
 func (e *LostError) Error() string { return e.Node + ": " + e.What + ": " + e.Err.Error() }
 func (e *LostError) Unwrap() error { return e.Err }
 
-// A LoginError is a refused SSH login. Another attempt can block this machine.
+// A LoginError means that the SSH login has failed. Further attempts can make the server block this machine.
 type LoginError struct {
 	Node, Addr string
 	Err        error

@@ -14,24 +14,24 @@ import (
 	"github.com/quorate/quorate/internal/secure"
 )
 
-// ExporterProcess shows the command line of the exporter on the node. It exits with 1 if the exporter does not run. The
-// brackets keep the pattern from matching its own command line.
+// ExporterProcess shows the command line of the exporter on the node. It exits with 1 if the exporter does not run. The brackets keep the
+// pattern from matching the command line of the shell that runs pgrep.
 func ExporterProcess() Command { return Query("pgrep", "--list-full", "--full", "quorate[ ]serve") }
 
 var listenFlag = regexp.MustCompile(`--web\.listen-address[= ](\S*):(\d+)`)
 
-// An Exporter is the exporter of a node, as root reads it there.
+// An Exporter reads from the exporter of a node by running curl as root on that node.
 type Exporter struct {
-	Secure bool // it has the certificate and the login of `quorate setup --secure`
+	Secure bool // the exporter uses the certificate and the login of `quorate setup --secure`
 
 	shell     Shell
 	address   string
-	listen    string // as in its flag
-	ownConfig bool   // it has a web configuration of the user
-	password  string // for that one
+	listen    string // the value of --web.listen-address
+	ownConfig bool   // the exporter uses the user's own --web.config.file
+	password  string // the pager's password, which is tried with ownConfig; "" if it is unknown
 }
 
-// FindExporter returns the exporter that runs with a command line.
+// FindExporter returns the Exporter for process, the command line that ExporterProcess shows.
 func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
 	e := Exporter{shell: shell, address: "localhost:9921", listen: ":9921", Secure: strings.Contains(process, secure.Flag)}
 	if found := listenFlag.FindStringSubmatch(process); found != nil {
@@ -41,7 +41,8 @@ func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
 	}
 	e.ownConfig = !e.Secure && strings.Contains(process, "--web.config.file")
 	if e.ownConfig {
-		// A single node has no authkey. If the exporter then requires a login, Read fails.
+		// The password is derived from corosync's authkey, which a standalone node does not have. If the exporter of such a node requires a
+		// login, Read fails.
 		if out, err := shell.Run(ctx, Query("sha256sum", secure.AuthkeyPath)); err == nil {
 			sum, _, _ := strings.Cut(out.Stdout, " ")
 			e.password = secure.PagerPassword(sum)
@@ -50,7 +51,8 @@ func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
 	return e
 }
 
-// URL returns the address at which a browser reaches the exporter of the node with an IP address, or "" if that is unknown.
+// URL returns the address at which a browser reaches the exporter. nodeIP is used if the exporter listens on all addresses. The result is
+// "" if the exporter listens only on loopback, or if the address or the scheme is unknown.
 func (e Exporter) URL(nodeIP string) string {
 	host, port, err := net.SplitHostPort(e.listen)
 	ip := net.ParseIP(host)
@@ -77,11 +79,13 @@ func (e Exporter) Read(ctx context.Context, collector string) (Output, error) {
 // ReadAll returns the metrics of all collectors.
 func (e Exporter) ReadAll(ctx context.Context) (Output, error) { return e.read(ctx, "/metrics") }
 
-// ReadPage returns a page that can take longer than the metrics.
+// ReadPage returns the page at path. It takes its own time limit, because a page can need longer than the metrics.
 func (e Exporter) ReadPage(ctx context.Context, path string, limit time.Duration) (Output, error) {
-	return e.read(ctx, path, "--max-time", strconv.Itoa(int(limit.Seconds()))) // curl takes the last of several
+	return e.read(ctx, path, "--max-time", strconv.Itoa(int(limit.Seconds()))) // overrides the earlier --max-time
 }
 
+// read requests path from the exporter. A web configuration of the user may or may not enable TLS, so read then tries HTTPS first, and HTTP
+// if the server does not use TLS.
 func (e Exporter) read(ctx context.Context, path string, options ...string) (Output, error) {
 	request := func(url string, more ...string) Command { return curl(url, slices.Concat(options, more)...) }
 	if e.Secure {
@@ -108,7 +112,8 @@ func (e Exporter) read(ctx context.Context, path string, options ...string) (Out
 	return out, err
 }
 
-// HasToken exits with 0 if an API token has a secret, and with 1 if not. Proxmox VE keeps the line "ID SECRET" for each token.
+// HasToken exits with 0 if the API token id exists and has this secret, and with 1 if not. Proxmox VE keeps a line "ID SECRET" for each
+// token in token.cfg.
 func HasToken(id, secret string) Command {
 	c := Query("grep", "--quiet", "--line-regexp", "--fixed-strings", "--file=-", "/etc/pve/priv/token.cfg")
 	c.Stdin = []byte(id + " " + secret + "\n")

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// ReadFailover adds what the forecast needs to a state that has its nodes and guests. It reads the configuration with one command
-// over SSH, and from the API if that fails.
+// ReadFailover sets s.Failover, the input of the forecast of where HA guests can restart. s must have its nodes and guests. The
+// configuration is read with one command over SSH, or from the API if that fails.
 func (r StateReader) ReadFailover(ctx context.Context, s *cluster.State) error {
 	api := r.Nodes.API(s.Reader)
 	config, err := readFailoverFiles(ctx, r.Nodes.Shell(s.Reader), s.NodeNames())
@@ -33,8 +33,8 @@ func (r StateReader) ReadFailover(ctx context.Context, s *cluster.State) error {
 	return nil
 }
 
-// ReadStarts adds what the forecast needs to say whether some guests, also those without HA, start on some nodes. limit is the time
-// limit for each part.
+// ReadStarts sets s.Failover, so that the forecast can say whether the given guests can start on the named nodes. The guests need not be
+// managed by HA. limit applies once to the read of the configuration over SSH, and once to all the rest.
 func (r StateReader) ReadStarts(ctx context.Context, s *cluster.State, guests []pve.Guest, names []string, limit time.Duration) error {
 	overSSH, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -53,6 +53,7 @@ func (r StateReader) ReadStarts(ctx context.Context, s *cluster.State, guests []
 	return ctx.Err()
 }
 
+// onlineOf returns those of the named nodes that are online.
 func onlineOf(s cluster.State, names []string) (online []string) {
 	for _, name := range names {
 		if n, _ := s.Node(name); n.Online {
@@ -62,7 +63,7 @@ func onlineOf(s cluster.State, names []string) (online []string) {
 	return online
 }
 
-// readOffers adds the answers of the nodes to the Failover of a state.
+// readOffers reads what the nodes in q provide for the guests, such as bridges and devices, and stores that in s.Failover.
 func (r StateReader) readOffers(ctx context.Context, s *cluster.State, q pve.Questions) {
 	s.Failover.Offers = pve.ReadOffers(ctx, r.Nodes.API(s.Reader), q)
 	offers, _ := parallel.Map(q.Nodes, func(node string) (pve.NodeOffer, error) {
@@ -77,7 +78,8 @@ func (r StateReader) readOffers(ctx context.Context, s *cluster.State, q pve.Que
 	}
 }
 
-// completeOffer reads over SSH what the API does not show. What cannot be read stays unknown.
+// completeOffer adds to the offer of a node what the API does not show: the state of the watchdog, USB devices and paths. It reads them
+// over SSH. What cannot be read stays unknown.
 func completeOffer(ctx context.Context, shell Shell, node string, config pve.FailoverConfig, q pve.Questions, offer *pve.NodeOffer) {
 	units, err := ReadUnits(ctx, shell, WatchdogUnit)
 	if err != nil && !isError[*CommandError](err) { // there is no usable answer over SSH, so the other commands would fail too
@@ -89,7 +91,7 @@ func completeOffer(ctx context.Context, shell Shell, node string, config pve.Fai
 	var names, paths []string
 	for _, n := range q.Needs {
 		has, known := offer.Has[n.Name]
-		// A bridge that the API does not list can be in another file than /etc/network/interfaces.
+		// The API lists only the bridges in /etc/network/interfaces. A bridge that it does not list may be defined in another file.
 		isUnlistedBridge := n.Kind == pve.NeedBridge && !has
 		needsCheck := !known || isUnlistedBridge
 		if path := config.HostPath(node, n); path != "" && needsCheck {
@@ -107,7 +109,7 @@ func completeOffer(ctx context.Context, shell Shell, node string, config pve.Fai
 	}
 }
 
-// readUSBFiles returns the pve.USBFiles of a node by name.
+// readUSBFiles returns the first line of each file on a node that matches the pattern pve.USBFiles, by the path of the file.
 func readUSBFiles(ctx context.Context, shell Shell) (map[string]string, error) {
 	const script = `shopt -s nullglob; for f in $1; do read -r id <"$f" || exit; echo "$f $id"; done`
 	out, err := shell.Run(ctx, Query("bash", "-c", script, "usb-ids", pve.USBFiles))
@@ -122,7 +124,8 @@ func readUSBFiles(ctx context.Context, shell Shell) (map[string]string, error) {
 	return files, nil
 }
 
-// readFailoverFiles reads the configuration of a cluster with these nodes. It has the HA guests, and those in moving.
+// readFailoverFiles reads the HA configuration and the configurations of the guests on these nodes from /etc/pve, with one command. The
+// result has the needs of the HA guests, and of the guests in moving, which are about to be migrated or started on another node.
 func readFailoverFiles(ctx context.Context, shell Shell, nodes []string, moving ...pve.Guest) (pve.FailoverConfig, error) {
 	names := pve.FailoverFileNames()
 	for _, node := range nodes {
@@ -165,7 +168,7 @@ func ReadAccepted(ctx context.Context, shell Shell) (pve.Accepted, error) {
 	return pve.ParseAccepted(files[pve.AcceptedFile]), err
 }
 
-// WriteAccepted replaces the accepted risks in one step.
+// WriteAccepted returns the commands that replace the file of the accepted risks atomically.
 func WriteAccepted(all pve.Accepted) []Command {
 	return ReplaceClusterFile(pve.DefaultFilesRoot+"/"+pve.AcceptedFile, []byte(all.String()))
 }

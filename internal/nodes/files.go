@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Sums returns the SHA-256 sums of files on a node, by path. Files that do not exist are missing. A file that cannot be read is
-// an error.
+// Sums returns the SHA-256 sums of files on a node, by path. A file that does not exist is left out. A file that exists but cannot be read
+// is an error.
 func Sums(ctx context.Context, shell Shell, paths ...string) (map[string]string, error) {
 	text, err := Run(ctx, shell, Query(append([]string{"sha256sum"}, paths...)...))
 	sums := map[string]string{}
@@ -34,7 +34,7 @@ func Sums(ctx context.Context, shell Shell, paths ...string) (map[string]string,
 	return sums, nil
 }
 
-// DiskUsage returns the bytes that a directory uses. The directory need not exist, and files can be removed while it is read.
+// DiskUsage returns the bytes that a directory uses, or 0 if it does not exist. Files that are removed during the count are not an error.
 func DiskUsage(ctx context.Context, shell Shell, dir string) (int64, error) {
 	text, err := Run(ctx, shell, Query("du", "--summarize", "--block-size=1", dir))
 	if err != nil && !strings.Contains(Stderr(err), noSuchFile) {

@@ -16,38 +16,42 @@ import (
 const (
 	PinCA          = "ca"
 	PinFingerprint = "fingerprint"
-	PinFirstUse    = "trust-on-first-use" // read over SSH, where the host keys are confirmed once
+	PinFirstUse    = "trust-on-first-use" // read the certificate over SSH; the user confirms only the SSH host key, once
 )
 
+// The transports for requests to the API of Proxmox VE: HTTPS, or pvesh over SSH.
 const (
 	ViaAPI = "api"
 	ViaSSH = "ssh"
 )
 
+// A Host has the addresses of a node, and the fingerprints that identify it.
 type Host struct {
 	Name        string
 	API         string // host:port
 	SSH         string // host:port
-	HostKey     string // SHA256:…, "" for that in known_hosts
+	HostKey     string // SHA256:…; with "", the key in known_hosts is used
 	Fingerprint string // of the API's certificate, for PinFingerprint
 }
 
+// A FleetConfig says how to reach the nodes and how to log in.
 type FleetConfig struct {
 	Hosts    []Host
 	Via      string // ViaAPI or ViaSSH
 	User     string // of the API: root@pam
 	Password pve.Secret
 	TokenID  string     // of an API token instead of user and password
-	Token    pve.Secret // its secret
-	Tickets  bool       // log in to the API with tickets that root creates over SSH, instead of these
-	Pin      string
-	CAFile   string
+	Token    pve.Secret // the secret of the API token
+	Tickets  bool       // log in to the API with tickets that root creates over SSH, instead of with Password
+	Pin      string     // PinCA, PinFingerprint or PinFirstUse
+	CAFile   string     // for PinCA
 	// Certificates are the known certificates; nil starts without any.
 	Certificates *Certificates
-	// Confirm returns an error unless unknown keys are correct. With nil, none is.
+	// Confirm asks whether unknown host keys or certificates are correct, and returns nil if they are. If Confirm is nil, all unknown keys
+	// are refused.
 	Confirm func([]HostKey) error
 	SSH     SSHConfig
-	Timeout time.Duration // of one request; default 60 s, because Proxmox VE first tries new storages
+	Timeout time.Duration // of one request; default 60 s, because Proxmox VE connects to a new storage before it answers
 	Now     func() time.Time
 	Log     *slog.Logger
 }
@@ -60,7 +64,7 @@ type Fleet struct {
 	unknownHosts sync.Once
 }
 
-// NewFleet checks c. It does not connect yet.
+// NewFleet checks the configuration and returns the Fleet. It does not connect yet.
 func NewFleet(c FleetConfig) (*Fleet, error) {
 	if c.Now == nil {
 		c.Now = time.Now
@@ -88,6 +92,7 @@ func NewFleet(c FleetConfig) (*Fleet, error) {
 	return f, nil
 }
 
+// API returns the API of a node. For a node that is not among the hosts, each request fails.
 func (f *Fleet) API(node string) pve.API {
 	if a := f.apis[node]; a != nil {
 		return a
@@ -95,6 +100,7 @@ func (f *Fleet) API(node string) pve.API {
 	return unknownNode(node)
 }
 
+// Shell returns the Shell of a node. For a node that is not among the hosts, each command fails.
 func (f *Fleet) Shell(node string) Shell {
 	if s := f.shells[node]; s != nil {
 		return s
@@ -108,11 +114,12 @@ func (f *Fleet) APIPassword() string { return f.cfg.Password.Reveal() }
 // SSHPassword returns the configured password of SSH, or "".
 func (f *Fleet) SSHPassword() string { return f.cfg.SSH.Password }
 
+// Close closes all connections. It always returns nil.
 func (f *Fleet) Close() error {
 	for name := range f.apis {
 		if a, ok := f.apis[name].(*nodeAPI); ok {
 			if c, err := a.client(); err == nil {
-				_ = c.Close() // always nil
+				_ = c.Close() // the error is always nil
 			}
 		}
 		if s, ok := f.shells[name].(*sshShell); ok {
@@ -122,7 +129,7 @@ func (f *Fleet) Close() error {
 	return nil
 }
 
-// An unknownNode returns an error for each call.
+// An unknownNode is the API and the Shell of a node that is not in the cluster file. Each call returns an error.
 type unknownNode string
 
 func (n unknownNode) err() error { return fmt.Errorf("node %s is not in the cluster file", string(n)) }

@@ -22,13 +22,13 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 )
 
-// A HostKey identifies a machine.
+// A HostKey is an SSH host key or an API certificate of a machine, for the user to confirm.
 type HostKey struct {
 	Node, Addr  string
-	Type        string // ssh-ed25519, …; "certificate" for that of the API
+	Type        string // ssh-ed25519, …; "certificate" for the TLS certificate of the API
 	Fingerprint string
 
-	name string // in known_hosts
+	name string // of the host in known_hosts
 	key  ssh.PublicKey
 }
 
@@ -55,7 +55,7 @@ func KeyTable(keys []HostKey) string {
 type HostKeyError struct {
 	Node, Addr string
 	Got, Want  string // SHA256:…
-	File       string // with the known key; "" if it is in the cluster file
+	File       string // the known_hosts file with the known key; "" if that key is in the cluster file
 }
 
 func (e *HostKeyError) Error() string {
@@ -63,23 +63,25 @@ func (e *HostKeyError) Error() string {
 	switch {
 	case e.File == "":
 		repair = "correct hostKey in the cluster file"
-	case strings.HasPrefix(e.File, "/etc/"): // Proxmox VE writes the keys of all nodes there
+	case strings.HasPrefix(e.File, "/etc/"): // Proxmox VE maintains the system-wide file, with the keys of all nodes
 		repair = "run `pvecm updatecerts` on it"
 	}
 	return fmt.Sprintf("%s: the SSH host key of %s has changed: it is %s, but %s is known. Another machine may have this address. If the machine was installed again, %s",
 		e.Node, e.Addr, e.Got, e.Want, repair)
 }
 
+// knownKeys are the entries for one host in the known_hosts files.
 type knownKeys struct {
 	host    Host
-	name    string // in the files
+	name    string // of the host in the files
 	keys    []ssh.PublicKey
-	file    string          // that has the first one
-	others  []ssh.PublicKey // of the same address on port 22, as ssh(1) accepts them too
+	file    string          // the file that has keys[0]
+	others  []ssh.PublicKey // the keys of the address without a port, which ssh(1) accepts for any port
 	revoked []ssh.PublicKey
 }
 
-// readKnownKeys ignores files that do not exist and lines that it does not understand, like ssh(1).
+// readKnownKeys returns the keys that the files have for a host. alias is the option HostKeyAlias, or "". Like ssh(1), it ignores files
+// that do not exist and lines that it cannot parse.
 func readKnownKeys(files []string, h Host, alias string) *knownKeys {
 	k := &knownKeys{host: h, name: cmp.Or(alias, knownhosts.Normalize(h.SSH))}
 	address, _, _ := net.SplitHostPort(h.SSH)
@@ -106,6 +108,8 @@ func readKnownKeys(files []string, h Host, alias string) *knownKeys {
 // A KnownHostsField is the field of a line in known_hosts that names hosts. It can be hashed.
 type KnownHostsField string
 
+// Matches reports whether the field applies to a host name. The field is a list of hashed names and patterns. If a pattern that starts with
+// "!" matches, the field does not apply.
 func (f KnownHostsField) Matches(name string) (matches bool) {
 	for entry := range strings.SplitSeq(string(f), ",") {
 		if salt, hash, isHashed := strings.Cut(strings.TrimPrefix(entry, "|1|"), "|"); isHashed {
@@ -135,7 +139,8 @@ func hashHostName(name, salt string) string {
 	return base64.StdEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// verify returns nil for a known key, and a *HostKeyError if another one is known. If none is known, confirm decides.
+// verify returns nil for a known key, and a *HostKeyError if the host is known with a different key. If the host has no known key, confirm
+// decides. A key in the cluster file takes precedence over known_hosts.
 func (k *knownKeys) verify(key ssh.PublicKey, confirm func(HostKey) error) error {
 	got := ssh.FingerprintSHA256(key)
 	in := func(all []ssh.PublicKey) bool {
@@ -156,8 +161,8 @@ func (k *knownKeys) verify(key ssh.PublicKey, confirm func(HostKey) error) error
 	return confirm(HostKey{Node: k.host.Name, Addr: k.host.SSH, Type: key.Type(), Fingerprint: got, name: k.name, key: key})
 }
 
-// algorithms returns the types of keys to request. A server has several keys, so the types of known keys are first. For an
-// unknown machine, the first one is Ed25519, because people compare that key.
+// algorithms returns the host key types to request, in the order of preference. A server has several keys and presents only one, so the
+// types of the known keys come first. For an unknown machine Ed25519 comes first, because the user is told to compare that key.
 func (k *knownKeys) algorithms() (types []string) {
 	all := []string{ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSA}
 	if k.host.HostKey == "" {
@@ -176,8 +181,9 @@ func (k *knownKeys) algorithms() (types []string) {
 	return slices.Insert(types, i, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256)
 }
 
-// confirmUnknownHosts connects, once, to all nodes whose host keys are not known. The connections wait until a person has
-// confirmed all keys at once: OpenSSH counts a connection that ends without a login as an attack (PerSourcePenalties).
+// confirmUnknownHosts connects to all nodes whose host keys are not known, and asks the user once for all their keys. Each connection waits
+// in its handshake for the answer. It is not closed and made again, because OpenSSH penalizes a client whose connection ends without a
+// login (PerSourcePenalties).
 func (f *Fleet) confirmUnknownHosts(ctx context.Context, connect func(s *sshShell, confirm func(HostKey) error)) {
 	var (
 		mu         sync.Mutex // protects keys
@@ -197,7 +203,7 @@ func (f *Fleet) confirmUnknownHosts(ctx context.Context, connect func(s *sshShel
 		pending.Add(1)
 		done := sync.OnceFunc(pending.Done)
 		all.Go(func() {
-			defer done() // if the machine has not sent a key
+			defer done() // in case the node is known or unreachable, and so sends no key to confirm
 			if s.hasKnownKey(ctx) {
 				return
 			}
@@ -221,7 +227,7 @@ func (f *Fleet) confirmUnknownHosts(ctx context.Context, connect func(s *sshShel
 	all.Wait()
 }
 
-// confirm asks whether keys are correct, and saves them.
+// confirm asks the user whether the keys are correct. If they are, it adds them to the first known_hosts file.
 func (f *Fleet) confirm(keys ...HostKey) error {
 	if f.cfg.Confirm == nil {
 		return &UnknownHostsError{keys}

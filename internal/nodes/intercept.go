@@ -72,7 +72,7 @@ func (e *WriteError) Error() string {
 	return fmt.Sprintf("%s: %s would change the cluster, but this command is read-only", e.Node, e.What)
 }
 
-// ReadOnly refuses changes.
+// ReadOnly returns a Set that refuses each change with a *WriteError.
 func ReadOnly(s Set) Set {
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
 		if !c.reads {
@@ -82,7 +82,8 @@ func ReadOnly(s Set) Set {
 	}}
 }
 
-// Observed calls begin before each call, with a name such as "pve1 (SSH)", and its result after the call.
+// Observed returns a Set that calls begin before each call, and the function that begin returns after the call. peer names what is being
+// waited for, such as "pve1 (SSH)" or "Ceph on pve1".
 func Observed(s Set, begin func(peer string) (done func())) Set {
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
 		peer := c.node + " (" + c.transport + ")"
@@ -95,14 +96,16 @@ func Observed(s Set, begin func(peer string) (done func())) Set {
 	}}
 }
 
-// Guard allows changes only while the lock is held.
+// Guard returns a Set that allows changes only while this run holds the lock.
 func (l *Lock) Guard(s Set) Set {
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
 		var err error
 		switch {
 		case c.reboots:
 			err = l.checkNow(ctx)
-		case !c.reads && c.transport == "API": // a shutdown has saved the states of guests and HA, and its start would undo the change
+		case !c.reads && c.transport == "API":
+			// `quorate shutdown` may have taken the lock over, and saved the states of the guests and of HA. The next start of the cluster
+			// restores these states, and would undo this change. So look for a takeover first.
 			l.noticeTakeOver(ctx)
 			err = l.Check(ctx)
 		case !c.reads:
@@ -115,17 +118,19 @@ func (l *Lock) Guard(s Set) Set {
 	}}
 }
 
+// Limits are the time limits of a Set from Limited: for one call that reads, and for one that changes something.
 type Limits struct {
 	Read, Write time.Duration
-	Report      func(string) // gets what the program waits for, and which nodes do not answer
+	Report      func(string) // gets messages for the user: what the program waits for, and which nodes do not answer
 }
 
 const (
 	reportAfter = 5 * time.Second // a shorter wait is not reported
-	shortWait   = 3 * time.Second // a failure after less time may be gone at the next call
+	shortWait   = 3 * time.Second // a call that fails faster does not make Limited skip the node: trying again is cheap
 )
 
-// Limited ends each call after its limit. A node that did not answer is not called again: the same error comes at once.
+// Limited returns a Set that cancels each call after its time limit. If a node has not answered, later calls to it are not sent, and return
+// the same error at once.
 func Limited(s Set, limits Limits) Set {
 	l := &callLimiter{limits: limits, failed: map[string]error{}}
 	return interceptor{s, l.do}
@@ -207,7 +212,7 @@ func (l *callLimiter) report(text string) {
 	l.limits.Report(text)
 }
 
-// shortened returns a command without most of its arguments.
+// shortened returns the first four words of a command, for messages.
 func shortened(what string) string {
 	if words := strings.Fields(what); len(words) > 4 {
 		return strings.Join(words[:4], " ") + " …`"
@@ -216,18 +221,21 @@ func shortened(what string) string {
 }
 
 var (
+	// slowRequest matches the requests whose replies Cached keeps.
 	slowRequest = regexp.MustCompile(`^GET .*(/apt/versions|/disks/list|/disks/list\?include-partitions=1)$`)
 	// changesSlow matches calls that may change the replies to slow requests.
 	changesSlow = regexp.MustCompile(`apt|dpkg|pveceph|disk|osd|ceph|lvm|zfs|wipe`)
 )
 
-// Cached keeps replies that take a node seconds. A call that may have changed packages or disks clears the cache.
+// Cached returns a Set that keeps the lists of packages and disks, for which a node needs seconds. A call that may have changed packages or
+// disks clears the cache.
 func Cached(s Set) Set {
 	var mu sync.Mutex
 	replies := map[string]func() (json.RawMessage, error){} // by node and request
 
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
-		// A task of another run ends unnoticed, but its caller reads its status.
+		// A task that another run has started can change packages or disks without a write through this Set. The only sign of it is that
+		// the caller reads the status of the task, so such a read counts as a change too.
 		maybeChanged := !c.reads || strings.Contains(c.what, "/tasks/")
 		if maybeChanged && changesSlow.MatchString(c.what) {
 			defer func() {

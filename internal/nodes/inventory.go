@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/nodelist"
 )
 
+// ErrNotRead is the error of a Known that nothing has tried to read.
 var ErrNotRead = errors.New("no data was read")
 
 // Known is a value, or the error that prevented reading it. The zero value has ErrNotRead.
@@ -23,14 +24,16 @@ type Known[T any] struct {
 	err   error
 }
 
+// Is returns a known value.
 func Is[T any](value T) Known[T] { return Known[T]{value: value, ok: true} }
 
+// Unknown returns a value that could not be read, for this reason.
 func Unknown[T any](reason error) Known[T] { return Known[T]{err: reason} }
 
 // Get returns the value. ok is false if it is not known.
 func (k Known[T]) Get() (value T, ok bool) { return k.value, k.ok }
 
-// Or returns the value, or instead if it is not known.
+// Or returns the value if it is known, and the argument otherwise.
 func (k Known[T]) Or(instead T) T {
 	if k.ok {
 		return k.value
@@ -38,7 +41,7 @@ func (k Known[T]) Or(instead T) T {
 	return instead
 }
 
-// Err returns nil for a known value.
+// Err returns why the value is unknown, or nil if it is known.
 func (k Known[T]) Err() error {
 	if !k.ok && k.err == nil {
 		return ErrNotRead
@@ -46,6 +49,7 @@ func (k Known[T]) Err() error {
 	return k.err
 }
 
+// known converts the two results of a read to a Known.
 func known[T any](value T, err error) Known[T] {
 	if err != nil {
 		return Unknown[T](err)
@@ -53,6 +57,7 @@ func known[T any](value T, err error) Known[T] {
 	return Is(value)
 }
 
+// knownFirst is like known, for a read that returns a list with exactly one element.
 func knownFirst[T any](all []T, err error) Known[T] {
 	if err != nil {
 		return Unknown[T](err)
@@ -62,11 +67,11 @@ func knownFirst[T any](all []T, err error) Known[T] {
 
 // An Inventory describes a cluster, or machines that will become one.
 type Inventory struct {
-	Nodes  []Machine // in the order of the request
+	Nodes  []Machine // in the order of the targets
 	Reader string    // the node from which the following values were read; "" if none answered
 
 	Members Known[pve.Members]
-	Ring    Known[map[string]nodelist.Node] // by name; empty outside of a cluster, as Totem and QDevice
+	Ring    Known[map[string]nodelist.Node] // by node name; Ring, Totem and QDevice are empty without a cluster
 	Totem   Known[pve.Totem]
 	QDevice Known[pve.Settings]
 	Options Known[pve.Options]
@@ -75,8 +80,8 @@ type Inventory struct {
 	Storages Known[[]pve.Storage]
 
 	HAResources Known[[]pve.HAResource]
-	HAGroups    Known[[]pve.HAGroup] // of Proxmox VE 8; on 9 there are none
-	HARules     Known[[]pve.HARule]  // of 9; on 8 there are none
+	HAGroups    Known[[]pve.HAGroup] // only Proxmox VE 8 has groups
+	HARules     Known[[]pve.HARule]  // only Proxmox VE 9 has rules
 
 	Guests     Known[[]pve.Guest]
 	VMs        map[int]Known[pve.VM] // by VMID, if Want.VMs requests them
@@ -86,13 +91,14 @@ type Inventory struct {
 
 // A CephFound describes Ceph. Without Ceph, all values are known and empty.
 type CephFound struct {
-	Global           Known[map[string]string] // of ceph.conf
+	Global           Known[map[string]string] // the section [global] of ceph.conf
 	Mons, Mgrs, MDSs Known[[]pve.CephDaemon]
 	Pools            Known[[]pve.Pool]
 	Config           Known[[]pve.CephSetting]
 	Filesystems      Known[[]pve.Filesystem]
 }
 
+// Node returns the machine with this name, and whether the inventory has it.
 func (i Inventory) Node(name string) (Machine, bool) {
 	for _, m := range i.Nodes {
 		if m.Name == name {
@@ -102,7 +108,7 @@ func (i Inventory) Node(name string) (Machine, bool) {
 	return Machine{}, false
 }
 
-// AllVMs are for Want.VMs.
+// AllVMs is the value for Want.VMs that selects each VM.
 func AllVMs(int) bool { return true }
 
 // A Target is a node to read. Shell may be nil.
@@ -112,6 +118,7 @@ type Target struct {
 	Shell Shell
 }
 
+// Targets returns a Target for each of the named nodes.
 func Targets(names []string, nodes Set) []Target {
 	var out []Target
 	for _, n := range names {
@@ -120,6 +127,7 @@ func Targets(names []string, nodes Set) []Target {
 	return out
 }
 
+// Want has the options of TakeInventory: what it reads in addition to the basic facts, and how many requests run in parallel.
 type Want struct {
 	// VMs selects the VMs whose configuration is read, with one request each; nil selects none.
 	VMs func(vmid int) bool
@@ -127,7 +135,7 @@ type Want struct {
 	Probes []Probe
 	// Parallel is the number of nodes that are read at the same time; 0 means 4.
 	Parallel int
-	// Now is the clock with which those of the nodes are compared; nil compares none.
+	// Now is the clock with which the clocks of the nodes are compared. If it is nil, System.Skew stays unknown.
 	Now func() time.Time
 }
 
@@ -154,7 +162,8 @@ func TakeInventory(ctx context.Context, targets []Target, want Want) Inventory {
 	return i
 }
 
-// pickReader prefers a node with quorum, then one in a cluster, then any node that answers.
+// pickReader returns the node from which the values of the whole cluster are read. It prefers a node with quorum, then any member of a
+// cluster, then any node that answers.
 func pickReader(ctx context.Context, targets []Target, machines []Machine) (Target, bool) {
 	var names []string
 	for _, t := range targets {
@@ -174,6 +183,7 @@ func pickReader(ctx context.Context, targets []Target, machines []Machine) (Targ
 	return Target{}, false
 }
 
+// read reads the values of the whole cluster, except Ceph and the configurations of VMs, from node t.
 func (i *Inventory) read(ctx context.Context, t Target) {
 	api := t.API
 	m, _ := i.Node(t.Name)
@@ -207,7 +217,7 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 	i.Users = known(pve.Read[[]pve.User](ctx, api, "/access/users?full=1"))
 }
 
-// readCeph reads Ceph from a member that has it, which not every node needs.
+// readCeph reads Ceph from the first member of the cluster on which it is set up, beginning with reader. Not every node needs to have Ceph.
 func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	var from Target
 	for _, t := range append([]Target{reader}, all...) {
@@ -247,6 +257,7 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	}
 }
 
+// readVMs reads the configurations of the VMs that want.VMs selects.
 func (i *Inventory) readVMs(ctx context.Context, t Target, want Want) {
 	var vms []pve.Guest
 	for _, g := range i.Guests.Or(nil) {
@@ -263,6 +274,7 @@ func (i *Inventory) readVMs(ctx context.Context, t Target, want Want) {
 	}
 }
 
+// A Machine has the facts about one node, which need not be in a cluster yet.
 type Machine struct {
 	Name string
 
@@ -273,7 +285,7 @@ type Machine struct {
 	Disks        Known[[]pve.Disk] // and their partitions
 	Hosts        Known[Hosts]
 	Repositories Known[Repositories]
-	Guests       Known[[]pve.Guest] // on it
+	Guests       Known[[]pve.Guest] // the guests on this node
 	Running      Known[[]pve.Task]
 
 	Host System
@@ -283,8 +295,9 @@ func readMachine(ctx context.Context, t Target, want Want) Machine {
 	m := Machine{Name: t.Name}
 	m.Version = known(pve.Read[pve.Version](ctx, t.API, "/version"))
 	m.Members = known(pve.ReadMembers(ctx, t.API))
+
 	if why := m.Version.Err(); why != nil && m.Members.Err() != nil {
-		// The other requests would have the same timeout.
+		// The node does not answer. Skip the other requests, each of which would wait for the same timeout.
 		m.Hardware = Unknown[Hardware](why)
 		m.Network = Unknown[pve.Network](why)
 		m.Disks = Unknown[[]pve.Disk](why)
@@ -307,6 +320,7 @@ func readMachine(ctx context.Context, t Target, want Want) Machine {
 	return m
 }
 
+// Hardware describes the CPUs and the memory of a node.
 type Hardware struct {
 	CPUs             int // threads; 0 if unknown
 	CPUModel, Vendor string
@@ -320,6 +334,7 @@ func (m Machine) Memory() Known[int64] { return m.positive(m.Hardware.value.Memo
 // CPUs returns the number of CPU threads.
 func (m Machine) CPUs() Known[int64] { return m.positive(int64(m.Hardware.value.CPUs)) }
 
+// positive returns n, a number from m.Hardware, as a Known. A number that is not positive is unknown.
 func (m Machine) positive(n int64) Known[int64] {
 	if n <= 0 {
 		return Unknown[int64](cmp.Or(m.Hardware.Err(), errors.New("the API reports no valid number")))
@@ -327,6 +342,7 @@ func (m Machine) positive(n int64) Known[int64] {
 	return Is(n)
 }
 
+// ReadHardware reads the CPUs and the memory of a node from the API.
 func ReadHardware(ctx context.Context, api pve.API, node string) (Hardware, error) {
 	r, err := pve.ReadStrict[struct {
 		CPU struct {
@@ -350,23 +366,25 @@ func ReadHardware(ctx context.Context, api pve.API, node string) (Hardware, erro
 	return h, err
 }
 
+// Hosts is the file /etc/hosts of a node, as the API returns it.
 type Hosts struct {
 	Data   string `json:"data"`
 	Digest string `json:"digest"`
 }
 
-// UnmarshalJSON refuses wrong values.
+// UnmarshalJSON rejects an unexpected null, which json.Unmarshal would read as an empty value (see pve.UnmarshalStrict).
 func (h *Hosts) UnmarshalJSON(text []byte) error { return pve.UnmarshalStrict(text, h) }
 
+// Repositories are the APT repositories of a node, as the API returns them.
 type Repositories struct {
 	Standard []struct {
 		Handle string   `json:"handle"`              // no-subscription, ceph-squid-enterprise, …
-		Status pve.Bool `json:"status" allow:"null"` // unknown if it is not configured
+		Status pve.Bool `json:"status" allow:"null"` // whether the repository is enabled; unknown if it is not configured
 	} `json:"standard-repos"`
 	Files []RepositoryFile `json:"files"`
 }
 
-// UnmarshalJSON refuses wrong values.
+// UnmarshalJSON rejects an unexpected null, which json.Unmarshal would read as an empty value (see pve.UnmarshalStrict).
 func (r *Repositories) UnmarshalJSON(text []byte) error { return pve.UnmarshalStrict(text, r) }
 
 // A RepositoryFile is a file below /etc/apt.
@@ -382,11 +400,12 @@ type Repository struct {
 	Components []string `json:"Components"`
 }
 
-// Enterprise returns whether the repository needs a subscription. Without one, it answers 401.
+// Enterprise reports whether the repository needs a subscription. Without a subscription, its server answers with HTTP 401.
 func (r Repository) Enterprise() bool {
 	return slices.ContainsFunc(r.URIs, func(u string) bool { return strings.Contains(u, "://enterprise.proxmox.com/") })
 }
 
+// On returns the enabled repositories of all files.
 func (r Repositories) On() []Repository {
 	var out []Repository
 	for _, f := range r.Files {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// LocateQDevice adds to the votes of a state whether the server of the quorum device is a node or a guest, and which nodes get
-// its vote.
+// LocateQDevice adds two facts about the quorum device to s.Votes: whether its server runs on a node or in a guest of this cluster, and
+// which nodes get its vote.
 func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 	readDeviceVotes(ctx, set, s)
 	if s.Votes == nil || s.Votes.Server.Host == "" {
@@ -38,7 +38,7 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 		return m, m.Network.Err()
 	})
 
-	v := *s.Votes // copies of the state share them
+	v := *s.Votes // change a copy, because other copies of the state share s.Votes
 	node, guest, err := Locate(ctx, set.Shell(s.Reader), v.Server.Host, machines, s.Guests)
 	v.Server.Node = node
 	if guest != nil {
@@ -50,13 +50,14 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 	s.Votes = &v
 }
 
-// readDeviceVotes corrects estimated votes. Each node has its own connection to the quorum device, and they have only that of the reader.
+// readDeviceVotes reads for each online node whether it gets the vote of the quorum device. This is needed only for votes that were
+// estimated from the API: each node has its own connection to the device, and the estimate knows only that of s.Reader.
 func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 	if s.Votes == nil || !s.Votes.Estimated || !s.Votes.QDevice {
 		return
 	}
 
-	v := *s.Votes // copies of the state share them
+	v := *s.Votes // change a copy, because other copies of the state share s.Votes
 	v.Members = maps.Clone(v.Members)
 	ofDevice := v.Expected // the quorum device has the expected votes that no node has
 	for _, votes := range v.Of {
@@ -79,7 +80,8 @@ func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 	s.Votes = &v
 }
 
-// Locate returns the node that is a host, or the guest and its node. The node is "" if it finds neither.
+// Locate finds out whether host, a name or an address, is one of the machines or guests. For a machine it returns its name. For a guest it
+// returns the name of its node and the guest. The name is "" if host is neither.
 func Locate(ctx context.Context, shell Shell, host string, machines []Machine, guests []pve.Guest) (string, *pve.Guest, error) {
 	addresses, err := Resolve(ctx, shell, host)
 	if err != nil {
@@ -102,7 +104,7 @@ func Locate(ctx context.Context, shell Shell, host string, machines []Machine, g
 	return "", nil, nil
 }
 
-// Resolve returns the addresses that a host name or an address has for a node.
+// Resolve returns the addresses of host, as the node resolves them. If host is an address already, it returns that.
 func Resolve(ctx context.Context, shell Shell, host string) (all []netip.Addr, err error) {
 	if address, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{address}, nil
@@ -116,8 +118,9 @@ func Resolve(ctx context.Context, shell Shell, host string) (all []netip.Addr, e
 	return all, err
 }
 
-// GuestAt returns the running guest with an address that a node has just used, or nil. It compares the MAC address. If the node
-// has none, as behind a router, it compares the static addresses of containers and of cloud-init.
+// GuestAt returns the running guest that has this address, or nil. The node of shell must have just contacted the address, so that its
+// neighbor table has the MAC address, which GuestAt looks for in the configurations of the guests. If the table has no MAC address, as
+// behind a router, GuestAt looks for the address among the static addresses of containers and of cloud-init.
 func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip.Addr) (*pve.Guest, error) {
 	neighbours, err := Run(ctx, shell, Query("ip", "neighbour", "show", address.String()))
 	if err != nil {
@@ -154,7 +157,8 @@ func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip
 	return nil, nil
 }
 
-// hasNetworkSetting reports whether a network setting of a guest contains a text in lower case. Snapshots do not count.
+// hasNetworkSetting reports whether a network setting in the configuration of a guest contains text, which must be in lower case. The
+// sections of snapshots are ignored.
 func hasNetworkSetting(config, text string) bool {
 	current, _, _ := strings.Cut(strings.ToLower(config), "\n[")
 	for line := range strings.Lines(current) {

@@ -20,9 +20,11 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// The lock is a directory in pmxcfs, like Proxmox VE's own locks. Only the node that created it can renew it, and pmxcfs
-// removes it on request if it was not renewed for 120 s. The directory must be empty, so a file beside it has the holder. A
-// second directory, the gate, protects changes of both, so that another node can replace the lock.
+// The lock is a directory in pmxcfs, like Proxmox VE's own locks. Only the node that created it can renew it, and pmxcfs removes it on
+// request if it was not renewed for 120 s. The directory must be empty, so a separate file names the holder.
+//
+// The gate is a second lock directory, which a run holds only while it creates or replaces the lock. It makes the changes to the directory
+// and the holder file one step. So a run can remove its lock and create it through another node, and no other run gets in between.
 const (
 	lockParent     = "/etc/pve/priv/lock"
 	lockDir        = lockParent + "/quorate"
@@ -33,22 +35,23 @@ const (
 
 const (
 	lockRenewInterval  = 20 * time.Second
-	lockLease          = 100 * time.Second // after a renewal; pmxcfs keeps the lock for 120 s
+	lockLease          = 100 * time.Second // how long a run relies on a renewal; pmxcfs keeps the lock for 120 s
 	lockExpiry         = 2 * time.Minute
-	lockCommandTimeout = 15 * time.Second // the limit of one command
-	lockRetryInterval  = 3 * time.Second  // between two attempts with LockRequest.Wait
-	lockRecheckTimeout = 3 * time.Second  // the limit of noticeTakeOver
+	lockCommandTimeout = 15 * time.Second
+	lockRetryInterval  = 3 * time.Second // between two attempts with LockRequest.Wait
+	lockRecheckTimeout = 3 * time.Second // the limit of noticeTakeOver
 	lockReleaseTimeout = 20 * time.Second
-	lockStaleAge       = 30 * time.Second // a running program has renewed the lock within this time
+	lockStaleAge       = 30 * time.Second // a lock that was not renewed for this long belongs to a run that has ended or hangs
 	gateTries          = 20
 	gatePause          = 500 * time.Millisecond
 )
 
+// A Holder describes the run that holds the lock. It is the content of the holder file.
 type Holder struct {
-	Who   string    `json:"who"` // anna
+	Who   string    `json:"who"` // the name of the user
 	Host  string    `json:"host"`
 	PID   int       `json:"pid"`
-	For   string    `json:"for"` // rolling-update
+	For   string    `json:"for"` // the command, such as rolling-update
 	Since time.Time `json:"since"`
 	Token string    `json:"token"` // unique for each lock
 }
@@ -60,7 +63,7 @@ func (h Holder) String() string {
 	return fmt.Sprintf("%s, started by %s on %s at %s", h.For, h.Who, h.Host, h.Since.UTC().Format("2006-01-02 15:04:05 MST"))
 }
 
-// hasExited returns whether the holder was a process of this machine that has ended.
+// hasExited reports whether the holder was a process on this machine that has ended. For a holder on another machine, it returns false.
 func (h Holder) hasExited() bool {
 	host, err := os.Hostname()
 	return err == nil && host == h.Host && h.PID > 0 && errors.Is(syscall.Kill(h.PID, 0), syscall.ESRCH)
@@ -69,7 +72,7 @@ func (h Holder) hasExited() bool {
 // A HeldError means that another run holds the lock.
 type HeldError struct {
 	Holder Holder
-	stale  bool // it was not renewed for lockStaleAge
+	stale  bool // the lock was not renewed for lockStaleAge, so it will probably expire
 }
 
 func (e *HeldError) Error() string {
@@ -82,17 +85,18 @@ var ErrLockLost = errors.New("the cluster lock was lost, so nothing more was cha
 // ErrNoQuorum means that no reachable node has quorum.
 var ErrNoQuorum = errors.New("no quorum")
 
+// A LockRequest has the options of TakeLock.
 type LockRequest struct {
 	Who  string // default: the user of this process
 	For  string // a command: "rolling-update"
-	Wait bool   // until no other run holds the lock
-	// TakeOver takes the lock from a run of another command, which stops at its next renewal, or before a reboot or a change
-	// through the API. It does not take it from a running one of the same command.
+	Wait bool   // wait until no other run holds the lock, instead of failing
+	// TakeOver takes the lock away from a run of another command. That run notices the loss and stops at its next renewal, or before a
+	// reboot or a change through the API. The lock of a live run of the same command is not taken.
 	TakeOver bool
 	// WithoutQuorum continues without the lock as long as there is no quorum, because pmxcfs is read-only then. It is for
 	// commands that can restore the quorum.
 	WithoutQuorum bool
-	Report        func(what, state string) // gets what TakeLock waits for
+	Report        func(what, state string) // gets progress messages while TakeLock waits; may be nil
 }
 
 // A Lock prevents other runs from changing the same nodes. It renews itself until Release.
@@ -102,11 +106,11 @@ type Lock struct {
 	holder   Holder
 	takeOver bool // LockRequest.TakeOver
 
-	// Until this time, in nanoseconds since 1970, no other run can have taken the lock. It is the time of day, because the
-	// monotonic clock stops while a laptop sleeps.
+	// certainUntil is the time, in nanoseconds since 1970, until which the lock cannot have expired. It uses the wall clock, because the
+	// monotonic clock stops while a laptop sleeps, and the lock expires on the cluster all the same.
 	certainUntil atomic.Int64
 
-	busy   chan struct{} // has an element while nodes are asked
+	busy   chan struct{} // a mutex for places and lost, as a channel so that a context can cancel the wait for it
 	places []*lockPlace
 	lost   error
 
@@ -114,13 +118,14 @@ type Lock struct {
 	ended chan struct{}
 }
 
-// A lockPlace is one pmxcfs: that of the cluster, or of a standalone node.
+// A lockPlace is a pmxcfs in which this run has a lock. A cluster has one. Before the cluster exists, each node has its own.
 type lockPlace struct {
 	cluster string // "" for a standalone node
-	node    string // that created the directory
+	node    string // the node that has created the lock directory
 }
 
-// TakeLock takes the lock of the cluster, or of each node before there is one. It fails with ErrNoQuorum or a *HeldError.
+// TakeLock takes the lock of the cluster. If the nodes are not a cluster yet, it takes a lock on each of them. The error is ErrNoQuorum if
+// no node has quorum, and a *HeldError if another run holds the lock.
 func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*Lock, error) {
 	host, err := os.Hostname()
 	if err != nil {
@@ -149,7 +154,7 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 			err = nil
 		}
 		if err == nil {
-			ctx, l.stop = context.WithCancel(context.WithoutCancel(ctx)) // until Release
+			ctx, l.stop = context.WithCancel(context.WithoutCancel(ctx)) // the renewals outlive ctx, until Release
 			go l.renew(ctx)
 			return l, nil
 		}
@@ -160,7 +165,8 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 		}
 
 		state := "waited " + time.Since(began).Round(time.Second).String()
-		// A lock without a holder gets one at once, or is the rest of an interrupted command and expires.
+		// If the lock has no holder file, another run is about to write that, or was interrupted and its lock will expire. Wait until that
+		// is clear, even without r.Wait.
 		undecided := held.Holder.Token == "" && !r.TakeOver && time.Since(began) < lockExpiry+lockStaleAge
 		switch {
 		case held.stale || held.Holder.hasExited(): // wait for such a lock to expire, even without r.Wait
@@ -179,7 +185,7 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 	}
 }
 
-// userName returns the user of this process. systemd and cron do not set USER.
+// userName returns the name of the user of this process. It does not use $USER, which systemd and cron do not set.
 func userName() string {
 	if u, err := user.Current(); err == nil {
 		return u.Username
@@ -187,7 +193,7 @@ func userName() string {
 	return fmt.Sprintf("user %d", os.Getuid())
 }
 
-// acquire takes the lock at all places or at none.
+// acquire takes the lock in each place. If that fails in one place, it releases the others.
 func (l *Lock) acquire(ctx context.Context) error {
 	began := time.Now()
 	places, err := l.findPlaces(ctx)
@@ -207,7 +213,7 @@ func (l *Lock) acquire(ctx context.Context) error {
 	return nil
 }
 
-// findPlaces returns a node with quorum, or all nodes if there is no cluster.
+// findPlaces returns where to take the lock: on one node with quorum, or on each node that answers if there is no cluster.
 func (l *Lock) findPlaces(ctx context.Context) (places []*lockPlace, err error) {
 	f := cluster.Find(ctx, "", l.names, func(ctx context.Context, n string) (pve.Members, error) {
 		m, _, err := l.read(ctx, n)
@@ -227,14 +233,14 @@ func (l *Lock) findPlaces(ctx context.Context) (places []*lockPlace, err error) 
 	for _, m := range f.Others {
 		places = append(places, &lockPlace{node: m.Node})
 	}
-	// All runs have the same order, so that one of two runs gets all places.
+	// All runs lock the nodes in the same order. Otherwise two runs could each get some of the locks, and both would fail.
 	slices.SortFunc(places, func(a, b *lockPlace) int { return strings.Compare(a.node, b.node) })
 	return places, nil
 }
 
-// read returns the members and the holder of the lock that a node sees. Without a lock, the holder is zero.
+// read returns the cluster members and the holder of the lock, as one node sees them. If there is no holder file, the holder is zero.
 func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, err error) {
-	out, _, err := l.run(ctx, node, Query("cat", membersFile, lockHolderFile)) // the second file can be missing
+	out, _, err := l.run(ctx, node, Query("cat", membersFile, lockHolderFile)) // cat fails if there is no holder file, which is no error
 	if err != nil {
 		return m, h, err
 	}
@@ -248,13 +254,14 @@ func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, 
 	if m, err = pve.ParseMembers(members); err != nil {
 		return m, h, fmt.Errorf("%s: %s: %w", node, membersFile, err)
 	}
-	if d.Decode(&h) != nil { // the file is being written
+	if d.Decode(&h) != nil { // the holder file is missing, or is being written
 		h = Holder{}
 	}
 	return m, h, nil
 }
 
-// run runs a command on a node. ok is false if it failed there. Without pmxcfs, its result shows nothing about the lock.
+// run runs a command on a node. If the command itself fails, ok is false and err is nil. err is set if the result says nothing about the
+// lock: the node cannot be reached, or pmxcfs was not mounted.
 func (l *Lock) run(ctx context.Context, node string, c Command) (stdout string, ok bool, err error) {
 	stdout, err = Run(ctx, WithTimeout(l.nodes.Shell(node), lockCommandTimeout), c)
 	if isError[*CommandError](err) && !errors.Is(err, ErrNotMounted) {
@@ -271,10 +278,9 @@ const (
 	replaceOwnLock
 )
 
-// acquireAt takes the lock by a node. With again, the file must have our token: then no other run has had the lock, even
-// if the directory is gone.
+// acquireAt creates the lock directory and the holder file through one node, while it holds the gate.
 func (l *Lock) acquireAt(ctx context.Context, node string, mode acquireMode) (err error) {
-	if _, _, err := l.run(ctx, node, makeDir(lockParent)); err != nil { // a fresh node may not have it
+	if _, _, err := l.run(ctx, node, makeDir(lockParent)); err != nil { // a new node may lack this directory
 		return err
 	}
 	if err := l.enterGate(ctx, node); err != nil {
@@ -292,7 +298,7 @@ func (l *Lock) acquireAt(ctx context.Context, node string, mode acquireMode) (er
 		if holder.Token != l.holder.Token {
 			return l.markLost(holder)
 		}
-		l.certainUntil.Store(0) // until the directory exists again
+		l.certainUntil.Store(0) // the lock is not certain until its directory exists again
 		if _, _, err := l.run(ctx, node, removeDir(lockDir)); err != nil {
 			return err
 		}
@@ -332,8 +338,8 @@ func (l *Lock) mayTakeOver(held *HeldError) bool {
 	return held.stale || held.Holder.hasExited() || held.Holder.For != l.holder.For
 }
 
-// removeOwnDir removes a directory that acquireAt has created, also after an interrupt. It tries again while pmxcfs restarts, because
-// the directory would block each run until it expires, also this one. A run that takes the lock over is urgent, and does not wait.
+// removeOwnDir removes a directory that acquireAt has created, even if ctx was cancelled. It retries while pmxcfs restarts, because a
+// directory that remains blocks all runs, including this one, until it expires. A run with TakeOver is urgent, and does not retry.
 func (l *Lock) removeOwnDir(ctx context.Context, node, dir string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockReleaseTimeout)
 	defer cancel()
@@ -345,23 +351,25 @@ func (l *Lock) removeOwnDir(ctx context.Context, node, dir string) error {
 	})
 }
 
-// makeLock creates a lock directory. An expired one is removed first.
+// makeLock creates a lock directory. If it exists, makeLock asks pmxcfs to remove it if it has expired, and tries once more. made is false
+// if the directory is still in use.
 func (l *Lock) makeLock(ctx context.Context, node, dir string) (made bool, err error) {
 	if _, made, err = l.run(ctx, node, makeDir(dir)); made || err != nil {
 		return made, err
 	}
-	// This time asks pmxcfs to remove an expired lock. The command always fails.
+	// Setting the modification time to 0 asks pmxcfs to remove the lock if it has expired. touch itself always fails.
 	if _, _, err = l.run(ctx, node, Change("touch", "-d", "@0", dir+"/.")); err != nil {
 		return false, err
 	}
-	if err = wait.Sleep(ctx, gatePause); err != nil { // until all nodes have removed it
+	if err = wait.Sleep(ctx, gatePause); err != nil { // give all nodes time to remove an expired lock
 		return false, err
 	}
 	_, made, err = l.run(ctx, node, makeDir(dir))
 	return made, err
 }
 
-// enterGate creates the gate. A run needs it for some commands only, unless it was killed there.
+// enterGate creates the gate directory. If that exists, it retries for some seconds: another run holds the gate only for a few commands,
+// unless it was killed meanwhile. If the gate stays taken, the error is a *HeldError.
 func (l *Lock) enterGate(ctx context.Context, node string) error {
 	for range gateTries {
 		if made, err := l.makeLock(ctx, node, lockGate); err != nil || made {
@@ -375,6 +383,7 @@ func (l *Lock) enterGate(ctx context.Context, node string) error {
 	return l.heldError(ctx, node, holder)
 }
 
+// heldError returns the error for a lock that holder has, and finds out whether that lock is stale.
 func (l *Lock) heldError(ctx context.Context, node string, holder Holder) *HeldError {
 	// find prints the directory only if its last renewal is longer ago than lockStaleAge.
 	out, _, err := l.run(ctx, node, Query("find", lockDir, "-maxdepth", "0", "-mmin", fmt.Sprintf("+%.2f", lockStaleAge.Minutes())))
@@ -382,7 +391,7 @@ func (l *Lock) heldError(ctx context.Context, node string, holder Holder) *HeldE
 	return &HeldError{Holder: holder, stale: isStale}
 }
 
-// markLost records that another run has had the lock.
+// markLost records that this run has lost the lock, and returns the error for that. holder is the current holder, or zero.
 func (l *Lock) markLost(holder Holder) error {
 	why := "another run took it, or it was removed"
 	if holder.Token != "" {
@@ -393,7 +402,7 @@ func (l *Lock) markLost(holder Holder) error {
 	return l.lost
 }
 
-// renew keeps the lock until ctx ends. Check returns the errors before the next change.
+// renew renews the lock until ctx ends. It ignores errors: if the lease runs out or the lock is lost, Check fails before the next change.
 func (l *Lock) renew(ctx context.Context) {
 	defer close(l.ended)
 	for wait.Sleep(ctx, lockRenewInterval) == nil {
@@ -401,10 +410,10 @@ func (l *Lock) renew(ctx context.Context) {
 	}
 }
 
-// isCertain returns whether no other run can have taken the lock.
+// isCertain reports whether the last renewal is so recent that the lock cannot have expired.
 func (l *Lock) isCertain() bool { return time.Now().UnixNano() < l.certainUntil.Load() }
 
-// Check returns an error unless this run holds the lock. It asks the nodes only if that is not certain.
+// Check returns an error unless this run holds the lock. It contacts the nodes only if the last renewal is too old to rely on.
 func (l *Lock) Check(ctx context.Context) error {
 	if l.isCertain() {
 		return nil
@@ -412,7 +421,8 @@ func (l *Lock) Check(ctx context.Context) error {
 	return l.checkNow(ctx)
 }
 
-// noticeTakeOver makes Check fail if another run has taken the lock since its renewal. Without an answer, the lease counts.
+// noticeTakeOver reads the holder of the lock. If another run has taken the lock over, it ends the lease, so that the next Check reads the
+// lock and fails. If the node does not answer in time, the lease from the last renewal stays valid.
 func (l *Lock) noticeTakeOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lockRecheckTimeout)
 	defer cancel()
@@ -431,7 +441,7 @@ func (l *Lock) noticeTakeOver(ctx context.Context) {
 	}
 }
 
-// checkNow is Check, but always reads the lock.
+// checkNow is like Check, but reads and renews the lock even if the last renewal is recent.
 func (l *Lock) checkNow(ctx context.Context) error {
 	err := l.confirm(ctx)
 	if err == nil || errors.Is(err, ErrLockLost) {
@@ -440,6 +450,8 @@ func (l *Lock) checkNow(ctx context.Context) error {
 	return fmt.Errorf("cannot renew the cluster lock, so nothing more was changed: %w", err)
 }
 
+// confirm checks that this run still holds the lock, and renews it in each place. If the run has started without quorum and has no lock
+// yet, confirm tries to take it.
 func (l *Lock) confirm(ctx context.Context) error {
 	select {
 	case l.busy <- struct{}{}:
@@ -469,7 +481,8 @@ func (l *Lock) confirm(ctx context.Context) error {
 	return nil
 }
 
-// mergePlaces keeps only the lock of the cluster after it was created. Its first node had one of the locks.
+// mergePlaces handles a run that has locked several standalone nodes, and has then created a cluster. The node that has created the cluster
+// keeps its pmxcfs, so its lock has become the lock of the cluster. The other places are dropped.
 func (l *Lock) mergePlaces(ctx context.Context) {
 	if len(l.places) == 1 {
 		return
@@ -484,7 +497,8 @@ func (l *Lock) mergePlaces(ctx context.Context) {
 	}
 }
 
-// tryNodes calls do with the nodes of a place, until one succeeds or the lock is lost.
+// tryNodes calls do with one node after the other, until a call succeeds or returns ErrLockLost. It starts with the node that has created
+// the lock. The other nodes are tried only if the place is a cluster.
 func (l *Lock) tryNodes(p *lockPlace, do func(node string) error) error {
 	nodes := []string{p.node}
 	if p.cluster != "" {
@@ -505,7 +519,8 @@ func (l *Lock) tryNodes(p *lockPlace, do func(node string) error) error {
 	return errors.Join(failed...)
 }
 
-// confirmAt renews the lock of a place. Only the node that created the directory can renew it. Another node replaces it.
+// confirmAt renews the lock in one place. Only the node that created the directory can renew it. Through another node, or after the lease
+// has run out, confirmAt removes the directory and creates it again.
 func (l *Lock) confirmAt(ctx context.Context, p *lockPlace) error {
 	return l.tryNodes(p, func(node string) error {
 		m, holder, err := l.read(ctx, node)
@@ -536,7 +551,7 @@ func (l *Lock) confirmAt(ctx context.Context, p *lockPlace) error {
 	})
 }
 
-// Release gives the lock back. If no node answers, it expires after 2 minutes.
+// Release stops the renewals and removes the lock. If no node answers, the lock expires after 2 minutes.
 func (l *Lock) Release(ctx context.Context) error {
 	l.stop()
 	<-l.ended
@@ -573,6 +588,7 @@ func (l *Lock) releaseAt(ctx context.Context, node string) error {
 func makeDir(dir string) Command   { return Change("mkdir", dir) }
 func removeDir(dir string) Command { return Change("rmdir", dir) }
 
+// OfLock reports whether c acts on the files of the lock. Such a command has their path as its last argument.
 func (c Command) OfLock() bool {
 	if len(c.Argv) == 0 {
 		return false

@@ -9,18 +9,18 @@ import (
 	"strings"
 )
 
-// ErrNoNeighbor means that an address does not even answer ARP or neighbor discovery. The firewall of Proxmox VE drops ping by
-// default, but lets these pass.
+// ErrNoNeighbor means that an address does not even answer ARP or neighbor discovery. The firewall of Proxmox VE cannot be the cause: it
+// drops ping by default, but lets these packets pass.
 var ErrNoNeighbor = errors.New("no machine answers")
 
-// ErrPingBlocked means that an address answers no ping, but other packets.
+// ErrPingBlocked means that an address does not answer ping, but does answer other packets.
 var ErrPingBlocked = errors.New("a firewall blocks ping")
 
-// errOldNeighbor lasts for up to 8 seconds.
+// errOldNeighbor means that the kernel is still checking an old entry of its neighbor table. That takes up to 8 seconds.
 var errOldNeighbor = errors.New("the kernel is checking its old entry for this neighbor")
 
-// NeighborAnswers reports whether an address that a node has just pinged has answered ARP or neighbor discovery. That is unknown
-// behind a router, and for some seconds while the kernel checks an old entry.
+// NeighborAnswers reports whether an address has answered ARP or neighbor discovery. The node must have just pinged the address. The result
+// is unknown for an address behind a router, and for some seconds while the kernel checks an old entry.
 func NeighborAnswers(ctx context.Context, s Shell, to netip.Addr) Known[bool] {
 	return runAndParse(ctx, s, parseNeighbor, Query("ip", "neighbor", "show", to.String()))
 }
@@ -37,11 +37,11 @@ func parseNeighbor(out string) (bool, error) {
 	return false, errors.New("the kernel has no current entry for this neighbor")
 }
 
-// whyNoPing explains why an address has answered no small ping.
+// whyNoPing returns an error that explains why an address has not answered pings of the default size.
 func whyNoPing(ctx context.Context, s Shell, to netip.Addr) error {
 	neighbor := NeighborAnswers(ctx, s, to)
 	for tries := 5; tries > 0 && errors.Is(neighbor.Err(), errOldNeighbor); tries-- {
-		ping(ctx, s, to.String(), "-c", "10") // takes 2 seconds, and keeps the entry in use
+		ping(ctx, s, to.String(), "-c", "10") // waits 2 seconds, and the traffic makes the kernel go on checking the entry
 		neighbor = NeighborAnswers(ctx, s, to)
 	}
 

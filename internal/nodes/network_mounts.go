@@ -2,11 +2,11 @@ package nodes
 
 import "strings"
 
-// Commands for the mounts of CephFS, NFS and CIFS when a cluster shuts down. They leave each mount in place until its node goes
-// off: a shutdown can be undone, and a mount that was made by hand cannot be made again.
+// Commands for the mounts of CephFS, NFS and CIFS when a cluster shuts down. They leave each mount in place until its node powers off,
+// because a shutdown can still be undone, and quorate could not restore a mount that the user has made by hand.
 
-// findNetworkMounts begins a script. It sets the arguments to the mount points, and ends the script if there are none. findmnt
-// writes a space as \x20.
+// findNetworkMounts is the first part of a bash script. It sets the positional parameters to the mount points of the network file systems,
+// and exits if there are none. `printf %b` decodes the escapes of findmnt, which writes a space as \x20.
 const findNetworkMounts = `types=ceph,fuse.ceph-fuse,nfs,nfs4,cifs; set --
 while read -r m; do set -- "$@" "$(printf %b "$m")"; done < <(findmnt --noheadings --raw --types $types --output TARGET)
 test $# -gt 0 || exit 0
@@ -21,9 +21,9 @@ exit 0`
 	return Change("bash", "-c", script, "flush")
 }
 
-// UnmountAtPowerOff starts a unit that detaches the network mounts when the node goes off, before systemd would wait for their servers.
-// With force, it also aborts their requests, unless a guest runs by then. The unit ends without a change when the command undone
-// succeeds.
+// UnmountAtPowerOff starts a systemd unit that detaches the network mounts when the node powers off. Otherwise systemd would wait for their
+// servers, which may be off by then. With force, the unit also aborts pending requests, unless a guest still runs. The unit runs the
+// command undone each second. If that succeeds, the shutdown was undone, and the unit ends without unmounting anything.
 func UnmountAtPowerOff(force bool, undone Command) Command {
 	options := "options=--lazy"
 	if force {
@@ -35,7 +35,8 @@ for m; do umount --no-canonicalize --internal-only $options "$m" & done; wait; e
 }
 trap unmount TERM
 until ` + undone.String() + `; do sleep 1 & wait; done`
-	// systemd stops a unit before those that it comes after. It would replace a single $ in a command by a variable.
+	// systemd stops units in the reverse order of their start, so After= makes it stop this unit before the mounts. Each $ in the script of
+	// the unit is doubled, because systemd would expand it as a variable.
 	script := findNetworkMounts + `systemctl is-active --quiet quorate-unmount.service && exit 0
 after=(); for m; do after+=("--property=After=$(systemd-escape --path --suffix=mount "$m")"); done
 systemd-run --collect --quiet --no-block --unit=quorate-unmount --description="Quorate: unmount network file systems at power-off" \

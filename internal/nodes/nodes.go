@@ -23,17 +23,20 @@ type Command struct {
 	reboots bool // made by Reboot
 }
 
-// query returns a command that changes nothing. All others count as changes.
+// Query returns a command that changes nothing. All other commands count as changes, which ReadOnly and Lock.Guard can refuse.
 func Query(argv ...string) Command { return Command{Argv: argv, reads: true} }
 
+// Change returns a command that may change the node or the cluster.
 func Change(argv ...string) Command { return Command{Argv: argv} }
 
-// Reboot returns the command that reboots a node. A Lock is read again before it, because a shutdown can have taken it over
-// since its last renewal, and the reboot would end that shutdown on this node.
+// Reboot returns the command that reboots a node. Lock.Guard reads the lock again before it runs this command: `quorate shutdown` may have
+// taken the lock over since its last renewal, and the reboot would bring back a node that must stay off.
 func Reboot() Command { return Command{Argv: []string{"systemctl", "reboot"}, reboots: true} }
 
+// Reads reports whether the command changes nothing.
 func (c Command) Reads() bool { return c.reads }
 
+// String returns the command as a line for a POSIX shell, without Stdin.
 func (c Command) String() string {
 	words := make([]string, len(c.Argv))
 	for i, w := range c.Argv {
@@ -59,8 +62,10 @@ func needsQuoting(r rune) bool {
 	return !strings.ContainsRune("_-./:=,@%+", r)
 }
 
+// Output is what a command has printed.
 type Output struct{ Stdout, Stderr string }
 
+// A CommandError means that a command has run on a node, and has failed.
 type CommandError struct {
 	Node    string
 	Command string
@@ -72,7 +77,7 @@ func (e *CommandError) Error() string {
 	return fmt.Sprintf("%s: `%s` failed with exit code %d: %s", e.Node, e.Command, e.Code, e.Message())
 }
 
-// Message returns the error output for people.
+// Message returns the error output of the command for display to the user, without MountedMark.
 func (e *CommandError) Message() string {
 	return cmp.Or(strings.TrimSpace(strings.ReplaceAll(e.Stderr, MountedMark, "")), "no error message")
 }
@@ -83,7 +88,7 @@ type Set interface {
 	Shell(node string) Shell
 }
 
-// MembersAt is ReadMembers with the node's name in the cluster file.
+// MembersAt reads the cluster members as one node sees them. Node in the result is always the given name, even after an error.
 func MembersAt(ctx context.Context, nodes Set, node string) (pve.Members, error) {
 	m, err := pve.ReadMembers(ctx, nodes.API(node))
 	m.Node = node

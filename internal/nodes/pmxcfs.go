@@ -9,15 +9,16 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// While pmxcfs restarts, /etc/pve is an empty directory. There, cat finds no file, `rm -f` succeeds, and tee creates a file that
-// keeps pmxcfs from mounting again. So a Shell runs each command that names a file in /etc/pve inside of mountGuard.
+// While pmxcfs restarts, /etc/pve is an empty directory. Commands then give wrong results: cat finds no file, `rm -f` succeeds, and tee
+// creates a file that keeps pmxcfs from mounting again. So a Shell wraps each command that names a file in /etc/pve in mountGuard.
 
-// ErrNotMounted means that pmxcfs was not mounted during the whole of a command. A change may have been made.
+// ErrNotMounted means that pmxcfs was not mounted at some time during a command. The command may still have made its change.
 var ErrNotMounted = errors.New("/etc/pve is not mounted")
 
 // What mountGuard adds to the result of a command.
 const (
-	// NotMountedCode and NotMountedText replace the exit code and the error output if pmxcfs was not mounted all the time.
+	// NotMountedCode and NotMountedText replace the exit code and the error output if pmxcfs was not mounted at some time during the
+	// command.
 	NotMountedCode = 75
 	NotMountedText = "/etc/pve is not mounted; check the service pve-cluster on this node\n"
 	// MountedMark is before and after the error output of a command that has failed although pmxcfs was mounted all the time.
@@ -25,9 +26,10 @@ const (
 	MountedMark = "quorate: /etc/pve is mounted\n"
 )
 
-// mountGuard runs its arguments between two checks. The working directory stays in the mount that it was in first, and nothing
-// can be opened there after that pmxcfs has ended. So the second check also notices a restart that is already complete. tee gets
-// its file by the working directory, so that it cannot write below the mount point.
+// mountGuard returns a bash script that runs its arguments as a command, and checks before and after it that pmxcfs is mounted.
+//
+// The script keeps /etc/pve as its working directory. If pmxcfs ends, that directory stays in the dead mount, where no file can be opened.
+// So the second check also detects a restart of pmxcfs that is already complete.
 func mountGuard() string {
 	// check ends the script unless the working directory is in the current mount of pmxcfs.
 	defineCheck := `check() { { : <.members && test . -ef /etc/pve; } 2>/dev/null && return; ` +
@@ -51,7 +53,7 @@ func mountGuard() string {
 // NeedsMount reports whether an argument of c is a path in /etc/pve, or one of the links that lead there.
 func (c Command) NeedsMount() bool {
 	return slices.ContainsFunc(c.Argv, func(arg string) bool {
-		absolute := "/" + strings.TrimPrefix(arg, "/") // the names of tar begin at the root
+		absolute := "/" + strings.TrimPrefix(arg, "/") // tar gets paths relative to /
 		inEtcPVE := strings.HasPrefix(absolute+"/", pve.DefaultFilesRoot+"/")
 		return inEtcPVE || absolute == AuthorizedKeys || absolute == CephConfigFile
 	})
@@ -62,20 +64,20 @@ func (c Command) Words() []string {
 	if !c.NeedsMount() {
 		return c.Argv
 	}
-	// Without --norc, bash reads .bashrc if it was started over SSH.
+	// Without --norc, a bash that is started over SSH reads .bashrc, which can print text.
 	return append([]string{"bash", "--norc", "-c", mountGuard(), "pmxcfs"}, c.Argv...)
 }
 
 // Line returns Words as a line for a POSIX shell.
 func (c Command) Line() string { return Command{Argv: c.Words()}.String() }
 
-// Is reports whether target is ErrNotMounted, and the command has failed for this reason.
+// Is makes errors.Is(e, ErrNotMounted) true if mountGuard has found that pmxcfs was not mounted.
 func (e *CommandError) Is(target error) bool {
 	return target == ErrNotMounted && e.Code == NotMountedCode && strings.Contains(e.Stderr, NotMountedText)
 }
 
-// MissingInCluster reports whether a command has failed only because files in /etc/pve do not exist. It needs the evidence that
-// pmxcfs was mounted.
+// MissingInCluster reports whether a command has failed only because files in /etc/pve do not exist. The error output must contain
+// MountedMark, because all files seem to be missing while pmxcfs is not mounted.
 func MissingInCluster(err error) bool {
 	failed, ok := errors.AsType[*CommandError](err)
 	if !ok {

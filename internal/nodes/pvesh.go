@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// pvesh is the API of a node through its command line tool. It needs no login.
+// pvesh implements the API of a node by running the tool pvesh there. That runs as root, and needs no login to the API.
 type pvesh struct{ shell Shell }
 
 // secretParams are sent on stdin, because all users of the node can read a command line.
@@ -36,7 +36,7 @@ func (p pvesh) Do(ctx context.Context, method, path string, params pve.Params, o
 		return nil
 	}
 
-	// A task writes its log before its UPID, which is the last line.
+	// For a task, pvesh prints the log of the task first. The JSON result, which is the UPID, is the last line.
 	text := strings.TrimSpace(o.Stdout)
 	if i := strings.LastIndexByte(text, '\n'); i >= 0 && !json.Valid([]byte(text)) {
 		text = text[i+1:]
@@ -52,6 +52,7 @@ func (p pvesh) Do(ctx context.Context, method, path string, params pve.Params, o
 	return nil
 }
 
+// pveshCommand returns the pvesh command for an API request. The query of path and the params become its options.
 func pveshCommand(verb, path string, params pve.Params) (Command, error) {
 	path, query, _ := strings.Cut(path, "?")
 	values, err := url.ParseQuery(query)
@@ -82,7 +83,7 @@ func pveshCommand(verb, path string, params pve.Params) (Command, error) {
 	return c, nil
 }
 
-// pveshWithStdin is pvesh with more arguments on stdin. It calls the same module as /usr/bin/pvesh.
+// pveshWithStdin runs pvesh with further arguments from stdin, separated by NUL bytes. It calls the same Perl module as /usr/bin/pvesh.
 var pveshWithStdin = []string{"perl", "-MPVE::CLI::pvesh", "-e", `push @ARGV, split /\0/, join "", <STDIN>; PVE::CLI::pvesh->run_cli_handler`}
 
 var (
@@ -90,13 +91,15 @@ var (
 	noSuchMethod    = regexp.MustCompile(`(?m)^No '\w+' handler defined for`)
 )
 
+// asAPIError converts a failed pvesh command to the *pve.Error that the same request would give over HTTPS. Other errors stay unchanged.
 func asAPIError(method, path string, err error) error {
 	ce, ok := errors.AsType[*CommandError](err)
 	if !ok {
 		return err
 	}
 
-	e := &pve.Error{Kind: pve.Server, Status: http.StatusInternalServerError, Method: method, Path: path, Text: strings.TrimSpace(ce.Stderr)}
+	text := strings.TrimSpace(ce.Stderr)
+	e := &pve.Error{Kind: pve.Server, Status: http.StatusInternalServerError, Method: method, Path: path, Text: text}
 	switch {
 	case missingProperty.MatchString(e.Text):
 		e.Kind = pve.Client4xx

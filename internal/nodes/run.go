@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Run runs commands until one fails. It returns the standard output of the last one that ran, also with an error.
+// Run runs the commands in order, and stops at the first one that fails. It returns the standard output of the last command that ran, even
+// if that one has failed.
 func Run(ctx context.Context, shell Shell, commands ...Command) (stdout string, err error) {
 	for _, c := range commands {
 		out, err := shell.Run(ctx, c)
@@ -21,7 +22,7 @@ func Run(ctx context.Context, shell Shell, commands ...Command) (stdout string, 
 	return stdout, nil
 }
 
-// WithTimeout returns a Shell that gives each command at most this time.
+// WithTimeout returns a Shell that cancels each command after limit.
 func WithTimeout(shell Shell, limit time.Duration) Shell { return limitedShell{shell, limit} }
 
 type limitedShell struct {
@@ -35,8 +36,8 @@ func (l limitedShell) Run(ctx context.Context, c Command) (Output, error) {
 	return l.shell.Run(ctx, c)
 }
 
-// RunsCommands reports whether a shell works, after a command has returned err. A timeout does not show whether the command hangs
-// or the connection, so it tries a command that cannot hang.
+// RunsCommands reports whether shell can run commands, given that a command has just returned err. An error such as a timeout does not show
+// whether the command or the connection hangs. In that case RunsCommands tries `true`, which cannot hang.
 func RunsCommands(ctx context.Context, shell Shell, err error) bool {
 	if err != nil && !isError[*CommandError](err) {
 		_, err = WithTimeout(shell, 5*time.Second).Run(ctx, Query("true"))
@@ -44,13 +45,13 @@ func RunsCommands(ctx context.Context, shell Shell, err error) bool {
 	return err == nil || isError[*CommandError](err)
 }
 
-// ExitedWith reports whether a command has run, and has ended with one of some exit codes.
+// ExitedWith reports whether err means that a command has run and has exited with one of the codes.
 func ExitedWith(err error, codes ...int) bool {
 	failed, ok := errors.AsType[*CommandError](err)
 	return ok && slices.Contains(codes, failed.Code)
 }
 
-// Read returns the content of a file on a node. The error is fs.ErrNotExist only if IsMissing is true.
+// Read returns the content of a file on a node. The error is fs.ErrNotExist only if the file certainly does not exist: see IsMissing.
 func Read(ctx context.Context, shell Shell, path string) (string, error) {
 	out, err := shell.Run(ctx, ReadFile(path))
 	if IsMissing(err, path) {
@@ -62,9 +63,9 @@ func Read(ctx context.Context, shell Shell, path string) (string, error) {
 	return out.Stdout, nil
 }
 
-// IsMissing reports whether a command has failed with the message that this file does not exist. The same message about another
-// file does not count, because it can come from the login shell. For a file in /etc/pve, pmxcfs must have been mounted during
-// the whole command.
+// IsMissing reports whether a command has failed because the file at path does not exist. The error message must name this path, because
+// the start files of the login shell can print the same message about another file. For a file in /etc/pve, pmxcfs must have been mounted
+// during the whole command.
 func IsMissing(err error, path string) bool {
 	if ReadFile(path).NeedsMount() {
 		return MissingInCluster(err)
@@ -82,5 +83,5 @@ func IsMissing(err error, path string) bool {
 	return false
 }
 
-// noSuchFile is in the message of a program about a file that does not exist. Commands run in the C locale.
+// noSuchFile is a part of the error message for a file that does not exist. It is never translated, because commands run in the C locale.
 const noSuchFile = "No such file"

@@ -17,18 +17,19 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// An SSHConfig has the ways to log in. With Command, that program is used instead of the built-in client.
+// An SSHConfig says how to log in over SSH. If Command is set, that program is used instead of the built-in client.
 type SSHConfig struct {
 	User       string
 	AgentSock  string // SSH_AUTH_SOCK, "" for none
 	Key        []byte // a private key, PEM
 	Passphrase string // of Key
 	Password   string
-	KnownHosts []string // files
+	KnownHosts []string // the paths of known_hosts files; new keys are added to the first one
 	Command    []string // such as ssh -J jump
-	// Client is ssh(1), whose configuration files apply: ports, jump hosts, keys. With nil, none apply.
+	// Client is the command line of ssh(1). The built-in client runs it to read the user's SSH configuration (ports, jump hosts, keys), and
+	// to connect through jump hosts. If Client is nil, no SSH configuration applies.
 	Client []string
-	// KeyFiles are tried if there is no Client, which would name them. They need not exist.
+	// KeyFiles are the private keys to try if Client is nil. Otherwise the SSH configuration names the keys. The files need not exist.
 	KeyFiles []string
 	// Ask asks the user for a password or passphrase. It is nil without a terminal.
 	Ask func(question string) (string, error)
@@ -37,28 +38,29 @@ type SSHConfig struct {
 const (
 	sshDialTimeout       = 10 * time.Second
 	sshKeepAliveInterval = 15 * time.Second
-	sshKeepAliveTimeout  = 60 * time.Second // without an answer, until a connection is closed
-	sshKillTimeout       = 5 * time.Second  // for a command to end after its context
-	sshMaxSessions       = 8                // at the same time; OpenSSH allows 10 (MaxSessions)
-	sshSessionTries      = 50               // to open another session
+	sshKeepAliveTimeout  = 60 * time.Second // the connection is closed if a keepalive gets no answer for this long
+	sshKillTimeout       = 5 * time.Second  // how long a cancelled command may take to end
+	sshMaxSessions       = 8                // at the same time on one connection; OpenSSH allows 10 (MaxSessions)
+	sshSessionTries      = 50               // attempts to open a session while the server refuses further ones
 	sshSessionPause      = 100 * time.Millisecond
 )
 
-// The pauses after a failed connection. During a pause, each command gets the same error, because OpenSSH refuses clients
-// that connect too often (PerSourcePenalties).
+// The pause after a failed connection doubles from sshFirstPause to sshMaxPause. During a pause, each command gets the last error without a
+// new attempt, because OpenSSH blocks clients that connect too often (PerSourcePenalties).
 const (
 	sshFirstPause = 2 * time.Second
 	sshMaxPause   = 15 * time.Second
 
-	sshRefusedPause = 20 * time.Second // longer than the penalty for all keys of a login
+	// sshRefusedPause is the pause after the server has refused all keys. It is longer than the penalty of OpenSSH for such a login.
+	sshRefusedPause = 20 * time.Second
 )
 
-// An sshShell is the SSH connection to a node. It is made at the first command, and again after it was lost.
+// An sshShell is the SSH connection to a node. It connects at the first command, and again after the connection was lost.
 type sshShell struct {
 	fleet                               *Fleet
 	name                                string
 	sessions                            chan struct{}
-	keepAliveInterval, keepAliveTimeout time.Duration // of keepalives
+	keepAliveInterval, keepAliveTimeout time.Duration
 
 	mu       sync.Mutex // held while connecting
 	host     Host
@@ -66,7 +68,7 @@ type sshShell struct {
 	client   *ssh.Client
 	dropped  error         // why the last connection was closed
 	failed   error         // of the last attempt to connect
-	pause    time.Duration // after it
+	pause    time.Duration // the length of the pause after that attempt
 	pauseEnd time.Time     // the end of the pause
 }
 
@@ -84,7 +86,7 @@ func (f *Fleet) newShell(h Host) Shell {
 	}
 }
 
-// Dial connects to a TCP address from a node, through the SSH connection.
+// Dial opens a TCP connection from a node to address, and tunnels it through the SSH connection to that node.
 func (f *Fleet) Dial(ctx context.Context, node, address string) (net.Conn, error) {
 	s, ok := f.Shell(node).(*sshShell)
 	if !ok {
@@ -121,7 +123,7 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 	select {
 	case err = <-done:
 	case <-ctx.Done():
-		_ = session.Signal(ssh.SIGTERM) // many servers ignore it; Close ends the session
+		_ = session.Signal(ssh.SIGTERM) // many servers ignore signals, so close the session too
 		_ = session.Close()
 		select {
 		case <-done:
@@ -142,16 +144,18 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 	return Output{Stderr: stderr.String()}, lost(s.drop(client, err))
 }
 
-// outputMark is a line before the output of each command. What the login shell prints before it is no output: many people
-// greet themselves in .bashrc, which bash also reads for a command over SSH.
+// outputMark is printed as a line before the output of each command. Text before the mark comes from the login shell and is discarded: many
+// users print a greeting in .bashrc, which bash also reads for a command over SSH.
 const outputMark = "quorate: output"
 
-// commandLine returns the text for the login shell of the node, which can also be zsh, fish or csh. Some outputs are translated,
-// so it sets the language.
+// commandLine returns the line that the login shell of the node runs for c. Its syntax must also work in zsh, fish and csh. It sets the
+// locale, because some programs translate their output.
 func commandLine(c Command) string {
 	return "echo " + quote(outputMark) + "; exec env LANGUAGE= LC_ALL=C.UTF-8 " + c.Line()
 }
 
+// commandResult converts what a commandLine has printed, and its exit code, to the result of Shell.Run. If outputMark is missing, the login
+// shell has not run the command.
 func commandResult(node string, c Command, stdout, stderr string, code int) (Output, error) {
 	before, after, ran := strings.Cut(stdout, outputMark+"\n")
 	out := Output{Stdout: after, Stderr: stderr}
@@ -165,17 +169,17 @@ func commandResult(node string, c Command, stdout, stderr string, code int) (Out
 	return out, nil
 }
 
-// session opens a session. A connection that was lost since its last use is replaced.
+// session opens a session for one command. If the connection was lost since its last use, it connects again, once.
 func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *ssh.Client, err error) {
 	for range 2 {
 		if client, err = s.open(ctx); err != nil {
 			return nil, nil, err
 		}
 
-		// NewSession has no context, and a node without power does not refuse it.
-		opened := client // a return sets client to nil while this function can still run
+		// NewSession takes no context, and hangs if the node has lost power. So close the connection when ctx ends.
+		opened := client // a copy for the callback, which can still run after a return has set client to nil
 		stop := context.AfterFunc(ctx, func() { s.drop(opened, nil) })
-		// A server counts a session for a moment after its end.
+		// The server can refuse a session although we are below its limit, because it still counts sessions that have just ended.
 		policy := wait.Policy{Tries: sshSessionTries, Pauses: []time.Duration{sshSessionPause}, Again: isError[*ssh.OpenChannelError]}
 		err = wait.Retry(ctx, policy, func(context.Context) (err error) {
 			session, err = client.NewSession()
@@ -196,7 +200,8 @@ func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *s
 	return nil, nil, &LostError{s.name, "open an SSH session", err}
 }
 
-// keepAlive closes the connection of a node that hangs. Otherwise a command would never end.
+// keepAlive sends keepalives until the connection is closed, and closes the connection if one is not answered. Without that, a command on a
+// node that hangs would never end.
 func (s *sshShell) keepAlive(client *ssh.Client) {
 	closed := make(chan struct{})
 	go func() {
@@ -213,11 +218,13 @@ func (s *sshShell) keepAlive(client *ssh.Client) {
 		late := time.AfterFunc(s.keepAliveTimeout, func() {
 			s.drop(client, fmt.Errorf("no answer for %s: the node hangs, or its network has failed", s.keepAliveTimeout))
 		})
-		_, _, _ = client.SendRequest("keepalive@openssh.com", true, nil) // a refusal is an answer too
+		_, _, _ = client.SendRequest("keepalive@openssh.com", true, nil) // even a refusal shows that the server is alive
 		late.Stop()
 	}
 }
 
+// open returns the connection, and connects if there is none. The first call in a Fleet first lets the user confirm the host keys of all
+// unknown nodes at once.
 func (s *sshShell) open(ctx context.Context) (*ssh.Client, error) {
 	s.fleet.unknownHosts.Do(func() {
 		s.fleet.confirmUnknownHosts(ctx, func(other *sshShell, confirm func(HostKey) error) {
@@ -234,7 +241,8 @@ func (s *sshShell) open(ctx context.Context) (*ssh.Client, error) {
 	return s.connect(ctx, func(key HostKey) error { return s.fleet.confirm(key) })
 }
 
-// connect makes the connection if there is none. s.mu is held.
+// connect returns the connection, and makes it if there is none. After a permanent error, and during the pause after another error, it
+// returns that error without a new attempt. The caller must hold s.mu.
 func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*ssh.Client, error) {
 	if s.client != nil {
 		return s.client, nil
@@ -248,7 +256,7 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 
 	client, err := s.dial(ctx, confirm)
 	if err != nil {
-		if ctx.Err() == nil { // else the node may be reachable
+		if ctx.Err() == nil { // an attempt that the caller has cancelled says nothing about the node
 			s.pause = min(max(2*s.pause, sshFirstPause), sshMaxPause)
 			if s.keyRefused(err) {
 				s.pause = sshRefusedPause
@@ -267,13 +275,13 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	return client, nil
 }
 
-// keyRefused reports whether a login without a password has failed. A node that boots refuses each key until /etc/pve is
-// mounted, because authorized_keys is there. A wrong password is not tried again.
+// keyRefused reports whether err is a failed login in which no password can have been tried. Such a login is tried again: a node that boots
+// refuses each key until /etc/pve is mounted, because authorized_keys is there. A login with a password is not tried again.
 func (s *sshShell) keyRefused(err error) bool {
 	return isError[*LoginError](err) && s.fleet.cfg.SSH.Password == "" && s.fleet.cfg.SSH.Ask == nil
 }
 
-// resolve reads the options for the node. s.host.SSH gets a port.
+// resolve reads the SSH options for the node, once. It replaces s.host.SSH by the host and port that these options give.
 func (s *sshShell) resolve(ctx context.Context) error {
 	if s.options != nil {
 		return nil
@@ -297,7 +305,8 @@ func (s *sshShell) route(ctx context.Context) (name string, jumps bool) {
 	return s.options.first("hostname"), s.options.proxy(s.fleet.cfg.SSH) != nil
 }
 
-// hasKnownKey returns whether a host key of the node is known, or whether this cannot be found out.
+// hasKnownKey reports whether known_hosts has a key for the node. It also returns true if the SSH options cannot be read, because there is
+// then no key for the user to confirm.
 func (s *sshShell) hasKnownKey(ctx context.Context) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -308,6 +317,7 @@ func (s *sshShell) hasKnownKey(ctx context.Context) bool {
 	return len(k.keys)+len(k.others) > 0
 }
 
+// dial connects to the node, checks its host key and logs in. It calls confirm if no host key of the node is known.
 func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.Client, error) {
 	if err := s.resolve(ctx); err != nil {
 		return nil, err
@@ -400,7 +410,8 @@ func (s *sshShell) dialServer(ctx context.Context) (net.Conn, error) {
 	return (&net.Dialer{Timeout: sshDialTimeout}).DialContext(ctx, "tcp", s.host.SSH)
 }
 
-// drop closes a connection that no longer works. It returns why it was dropped first: why, or the reason of keepAlive.
+// drop closes connection c, which has stopped working because of why. If the connection was dropped before with a reason, such as an
+// unanswered keepalive, drop returns that earlier reason. Otherwise it returns why.
 func (s *sshShell) drop(c *ssh.Client, why error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -419,7 +430,7 @@ func (s *sshShell) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.client != nil {
-		_ = s.client.Close() // it may be lost already
+		_ = s.client.Close() // an error only means that the connection was lost already
 		s.client = nil
 	}
 }

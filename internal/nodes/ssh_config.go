@@ -16,9 +16,10 @@ import (
 	"time"
 )
 
-// sshOptions are the options of ssh_config(5) for a node by their names in lower case, as `ssh -G` prints them.
+// sshOptions are the options of ssh_config(5) for one node, as `ssh -G` prints them. The keys are the names in lower case.
 type sshOptions map[string][]string
 
+// first returns the first value of an option, or "" if the option is not set or is "none".
 func (o sshOptions) first(name string) string {
 	if all := o[name]; len(all) > 0 && all[0] != "none" {
 		return all[0]
@@ -26,8 +27,7 @@ func (o sshOptions) first(name string) string {
 	return ""
 }
 
-// readOptions returns the options that ssh(1) would use for a node. Files of ssh_config(5) can name the node by its address or by
-// its name. The options for the name count if there are none for the address.
+// readOptions returns the options that ssh(1) would use for a node. The options "hostname" and "port" are always set.
 func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) {
 	host, port, err := net.SplitHostPort(h.SSH)
 	if err != nil {
@@ -74,7 +74,8 @@ func (c SSHConfig) printNodeOptions(ctx context.Context, name, address, port str
 	return c.printOptions(ctx, name, port)
 }
 
-// printOptions runs ssh -G. Its output contains no host name if that is the given one.
+// printOptions returns the output of `ssh -G` for a host. It removes the lines that only repeat the given host, so that the outputs for two
+// hosts are equal if the same options apply to them.
 func (c SSHConfig) printOptions(ctx context.Context, host, port string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, sshDialTimeout)
 	defer cancel()
@@ -118,6 +119,7 @@ func (o sshOptions) proxy(c SSHConfig) []string {
 	return nil
 }
 
+// files returns the paths in an option such as IdentityFile, with "~/" and tokens such as %h expanded.
 func (o sshOptions) files(name string) (paths []string) {
 	home, _ := os.UserHomeDir()
 	tokens := strings.NewReplacer("%d", home, "%h", o.first("hostname"), "%r", o.first("user"), "%%", "%")
@@ -140,13 +142,14 @@ type proxyConn struct {
 }
 
 func (c proxyConn) Close() error {
-	_ = c.program.Kill() // it may have ended
+	_ = c.program.Kill() // an error only means that the program has ended already
 	return c.Conn.Close()
 }
 
-// dialProxy starts a proxy. It ends when the connection is closed.
+// dialProxy starts a proxy command, and returns a connection to its standard input and output. Closing the connection ends the command.
 func dialProxy(command []string) (net.Conn, error) {
-	syscall.ForkLock.RLock() // no other program may inherit the sockets, because the connection would stay open
+	// Hold ForkLock until the sockets are close-on-exec. A program that starts in between would inherit them and keep the connection open.
+	syscall.ForkLock.RLock()
 	fds, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
 	if err == nil {
 		syscall.CloseOnExec(fds[0])
@@ -175,6 +178,6 @@ func dialProxy(command []string) (net.Conn, error) {
 		_ = conn.Close()
 		return nil, err
 	}
-	go func() { _ = cmd.Wait() }() // the connection ends with the program
+	go func() { _ = cmd.Wait() }() // only reaps the process: the connection itself shows when the proxy has ended
 	return proxyConn{conn, cmd.Process}, nil
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// An externalShell runs another SSH client, which also checks host keys.
+// An externalShell runs each command through the SSH client in SSHConfig.Command. That client checks the host keys itself.
 type externalShell struct {
 	cfg  SSHConfig
 	host Host
@@ -24,7 +24,7 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 	host, port, err := net.SplitHostPort(s.host.SSH)
 	if err == nil {
 		args = append(args, "-p", port)
-	} else { // the client chooses the port
+	} else { // the address has no port, so the client's configuration decides
 		host = s.host.SSH
 	}
 	args = append(args,

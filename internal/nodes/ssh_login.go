@@ -16,10 +16,10 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 )
 
-// maxKeys leaves one of the six attempts that OpenSSH allows (MaxAuthTries) for a password.
+// maxKeys is the number of keys that a login tries. OpenSSH allows six attempts (MaxAuthTries), so one is left for a password.
 const maxKeys = 5
 
-// auth returns the ways to log in, and a function that closes the connection to the agent.
+// auth returns the methods to log in, and a function that closes the connection to the ssh-agent.
 func (c SSHConfig) auth(o sshOptions) ([]ssh.AuthMethod, func(), error) {
 	inAgent, closeAgent := c.agentKeys(o)
 	signers, keyErr := c.fileKeys(o, inAgent)
@@ -80,7 +80,8 @@ func (c SSHConfig) answerQuestions(_, _ string, questions []string, _ []bool) (a
 	return answers, nil
 }
 
-// agentKeys returns the keys of the agent. There may be another way to log in, so it returns no error.
+// agentKeys returns the keys of the ssh-agent, and a function that closes the connection to it. An agent that cannot be reached is not an
+// error, because there may be another way to log in.
 func (c SSHConfig) agentKeys(o sshOptions) ([]ssh.Signer, func()) {
 	socket := c.AgentSock
 	// The option IdentityAgent can name another socket than SSH_AUTH_SOCK, or turn the agent off with "none".
@@ -99,8 +100,8 @@ func (c SSHConfig) agentKeys(o sshOptions) ([]ssh.Signer, func()) {
 	return signers, func() { _ = conn.Close() }
 }
 
-// fileKeys returns the key of the cluster file, or those of IdentityFile in ssh_config(5). held are the keys of the agent. Beside
-// an error, there may be keys that can be used.
+// fileKeys returns c.Key if it is set, and otherwise the keys that IdentityFile in ssh_config(5) names. If such a key is among the keys of
+// the ssh-agent, inAgent, the agent signs with it. If one file cannot be parsed, the other keys are returned together with the error.
 func (c SSHConfig) fileKeys(o sshOptions, inAgent []ssh.Signer) (all []ssh.Signer, err error) {
 	if len(c.Key) > 0 {
 		k, err := c.parseKey("the private key", c.Key, nil)
@@ -108,10 +109,10 @@ func (c SSHConfig) fileKeys(o sshOptions, inAgent []ssh.Signer) (all []ssh.Signe
 	}
 
 	for _, path := range o.files("identityfile") {
-		text, _ := os.ReadFile(path) // most of the default names do not exist
+		text, _ := os.ReadFile(path) // ssh lists default files, of which most do not exist
 		public, rerr := os.ReadFile(path + ".pub")
 		if rerr != nil {
-			public = text // IdentityFile can name the public key of one in the agent
+			public = text // IdentityFile can name a public key whose private key is in the agent
 		}
 		pub, _, _, _, _ := ssh.ParseAuthorizedKey(public)
 
@@ -133,7 +134,8 @@ func samePublicKey(key ssh.PublicKey) func(ssh.Signer) bool {
 	return func(s ssh.Signer) bool { return key != nil && bytes.Equal(s.PublicKey().Marshal(), key.Marshal()) }
 }
 
-// parseKey reads a private key. If it has a passphrase, the user is asked for it when a server accepts the key.
+// parseKey parses a private key. If the key needs a passphrase that is not configured, the user is asked for it, but only when a server has
+// accepted the public key. public may be nil.
 func (c SSHConfig) parseKey(name string, pem []byte, public ssh.PublicKey) (s ssh.Signer, err error) {
 	if c.Passphrase != "" && len(c.Key) > 0 {
 		s, err = ssh.ParsePrivateKeyWithPassphrase(pem, []byte(c.Passphrase))
@@ -165,7 +167,7 @@ func (c SSHConfig) parseKey(name string, pem []byte, public ssh.PublicKey) (s ss
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		return s.(ssh.AlgorithmSigner), nil // all private keys of the package are
+		return s.(ssh.AlgorithmSigner), nil // each signer that the package ssh parses implements this interface
 	}
 	return &lockedKey{public: public, open: sync.OnceValues(unlock)}, nil
 }
@@ -190,5 +192,5 @@ func (k *lockedKey) SignWithAlgorithm(rand io.Reader, data []byte, algorithm str
 	return s.SignWithAlgorithm(rand, data, algorithm)
 }
 
-// PasswordQuestion is what SSHConfig.Ask gets for the password of a user.
+// PasswordQuestion returns the prompt with which SSHConfig.Ask is called for the password of a user.
 func PasswordQuestion(user string) string { return "password of " + user + " for SSH" }

@@ -17,11 +17,11 @@ type StateReader struct {
 	Nodes Set
 	Names []string // of the nodes, in the order of the output
 	Now   func() time.Time
-	Limit time.Duration // for each part
+	Limit time.Duration // the time limit for each part of the state: HA, nodes, votes and Ceph
 	First bool          // stop at the first part that cannot be read
 }
 
-// Read reads the state from a node that sees the members m. A part that cannot be read has its error in Unread.
+// Read reads the state from the node m.Node, which has reported the members m. If a part cannot be read, its error is in State.Unread.
 func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 	s := cluster.State{At: r.Now(), Name: m.Name, Reader: m.Node, Quorate: &m.Quorate, Unread: map[cluster.Part]error{}}
 	for _, n := range m.Nodes {
@@ -61,6 +61,7 @@ func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 	return s
 }
 
+// readHA sets s.HA, and the HA state of each node.
 func (r StateReader) readHA(ctx context.Context, s *cluster.State) error {
 	ha, err := r.HA(ctx, s.Reader)
 	if err != nil {
@@ -77,8 +78,8 @@ func (r StateReader) readHA(ctx context.Context, s *cluster.State) error {
 	return nil
 }
 
-// HA reads the state of HA from a node. It leaves out removed nodes, which the manager lists as "gone" for an hour: no command may
-// wait for them.
+// HA reads the state of HA from a node. It leaves out the nodes that were removed from the cluster, so that no command waits for them. The
+// manager still lists such nodes as "gone" for an hour.
 func (r StateReader) HA(ctx context.Context, node string) (pve.HA, error) {
 	h, err := r.haByNodeClock(ctx, node)
 	h.LRMs = slices.DeleteFunc(h.LRMs, func(l pve.HALRM) bool {
@@ -88,13 +89,15 @@ func (r StateReader) HA(ctx context.Context, node string) (pve.HA, error) {
 	return h, err
 }
 
+// haByNodeClock reads the state of HA. If the manager seems to be in standby, it reads the state again with the clock of the node.
 func (r StateReader) haByNodeClock(ctx context.Context, node string) (pve.HA, error) {
 	api := r.Nodes.API(node)
 	h, err := pve.ReadHA(ctx, api, r.Now)
 	if err != nil || h.Arming != pve.HAStandby || h.Master == "" {
 		return h, err
 	}
-	// Before 9.1, only the age of the manager's timestamp shows whether a manager is active, and clocks may differ.
+	// Before Proxmox VE 9.1, only the age of the manager's timestamp shows whether the manager is active. If the clock of this machine
+	// differs from that of the cluster, an active manager can seem to be in standby.
 	clock, err := pve.Read[proxmox.NodeTime](ctx, api, pve.NodePath(node, "time"))
 	if err != nil {
 		return pve.HA{}, err
@@ -102,6 +105,7 @@ func (r StateReader) haByNodeClock(ctx context.Context, node string) (pve.HA, er
 	return pve.ReadHA(ctx, api, func() time.Time { return time.Unix(clock.Time, 0) })
 }
 
+// readResources sets the guests, the storages and the resource usage of the nodes from /cluster/resources.
 func (r StateReader) readResources(ctx context.Context, s *cluster.State) error {
 	rows, err := pve.ReadResources(ctx, r.Nodes.API(s.Reader))
 	if err != nil {
@@ -134,7 +138,7 @@ func (r StateReader) readResources(ctx context.Context, s *cluster.State) error 
 	return nil
 }
 
-// ReadCeph reads the state of Ceph from the first node that has it, beginning with s.Reader.
+// ReadCeph sets s.Ceph from the first online node on which Ceph is set up, beginning with s.Reader.
 func (r StateReader) ReadCeph(ctx context.Context, s *cluster.State) error {
 	ask := []string{s.Reader}
 	for _, n := range s.Nodes {
@@ -161,7 +165,7 @@ func (r StateReader) ReadCeph(ctx context.Context, s *cluster.State) error {
 	return nil
 }
 
-// readDaemons adds what is not in the status: flags, and the nodes of monitors and OSDs.
+// readDaemons converts the status of Ceph, and reads from node what the status lacks: the flags, and the nodes of the monitors and OSDs.
 func (r StateReader) readDaemons(ctx context.Context, node string, status pve.CephStatus) (*cluster.Ceph, error) {
 	api := r.Nodes.API(node)
 	flags, err := pve.ReadCephFlags(ctx, api, status)
@@ -199,7 +203,7 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 	for _, g := range status.PGMap.States {
 		v.CountPGs(g.Name, g.Count)
 	}
-	v.ToRecover = int((status.PGMap.Degraded + status.PGMap.Misplaced).Or(0)) // 0 is not shown
+	v.ToRecover = int((status.PGMap.Degraded + status.PGMap.Misplaced).Or(0)) // Ceph omits these counters if they are 0
 	v.RecoveryRate = status.PGMap.RecoveryRate.Or(0)
 
 	for _, code := range slices.Sorted(maps.Keys(status.Health.Checks)) {

@@ -16,20 +16,20 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A System has the values that can only be read over SSH. Without a Shell, they are unknown.
+// A System has the facts about a node that can only be read over SSH. They are unknown if the node has no Shell.
 type System struct {
 	MachineID   Known[string] // of /etc/machine-id
 	ProductUUID Known[string] // of the mainboard
 	HostKey     Known[string] // of SSH, Ed25519
 	Machine     Known[string] // the architecture of uname -m: x86_64
 	NTP         Known[bool]   // the clock is synchronised
-	// Skew is how far the clock of the node is ahead of this one, with an error of at most SkewError.
+	// Skew is how far the clock of the node is ahead of the clock of this machine. The measurement is wrong by at most SkewError.
 	Skew      Known[time.Duration]
 	SkewError time.Duration
-	Speeds    Known[map[string]int] // of interfaces in Mbit/s, without those that have no link
+	Speeds    Known[map[string]int] // in Mbit/s, by interface; interfaces without a link are left out
 	Addresses Known[[]netip.Prefix] // see ReadAddresses
 	Watchdog  Known[string]         // the kernel module that resets a node without quorum
-	Authkey   Known[bool]           // corosync has an authkey, which may be unused
+	Authkey   Known[bool]           // /etc/corosync/authkey exists, even if it is not in use
 	Probes    []ProbeResult
 }
 
@@ -41,7 +41,7 @@ func readSystem(ctx context.Context, t Target, network Known[pve.Network], want 
 		Machine:     runAndParse(ctx, t.Shell, parseNonEmpty, Query("uname", "-m")),
 		NTP:         runAndParse(ctx, t.Shell, parseYesNo, Query("timedatectl", "show", "--property=NTPSynchronized", "--value")),
 		Watchdog:    runAndParse(ctx, t.Shell, func(s string) (string, error) { return Watchdog(s), nil }, ReadFile(WatchdogFile)),
-		// Not by the exit status, because that can be the one of the SSH client.
+		// The result is printed, because a non-zero exit status could also come from the SSH client.
 		Authkey: runAndParse(ctx, t.Shell, parseYesNo, Query("bash", "-c", `if test -e "$0"; then echo yes; else echo no; fi`, "/etc/corosync/authkey")),
 		Speeds:  readSpeeds(ctx, t.Shell, network),
 	}
@@ -55,6 +55,7 @@ func readSystem(ctx context.Context, t Target, network Known[pve.Network], want 
 	return s
 }
 
+// runAndParse runs a command and converts its standard output. If either step fails, the result is unknown and has that error.
 func runAndParse[T any](ctx context.Context, s Shell, convert func(string) (T, error), c Command) Known[T] {
 	out, err := s.Run(ctx, c)
 	if err != nil {
@@ -84,7 +85,7 @@ func parseYesNo(s string) (bool, error) {
 	return false, fmt.Errorf("%.20q is neither yes nor no", s)
 }
 
-// parseHostKey removes the comment, which is the name of the host.
+// parseHostKey returns the type and the key from a public key file. It drops the comment, which is the name of the host.
 func parseHostKey(s string) (string, error) {
 	words := strings.Fields(s)
 	if len(words) < 2 {
@@ -93,12 +94,12 @@ func parseHostKey(s string) (string, error) {
 	return words[0] + " " + words[1], nil
 }
 
-// WatchdogFile names the kernel module that resets a node without quorum.
+// WatchdogFile is the file that selects the watchdog: the kernel module that resets a node without quorum.
 const WatchdogFile = "/etc/default/pve-ha-manager"
 
 var watchdogModule = regexp.MustCompile(`(?m)^\s*WATCHDOG_MODULE=\s*["']?([^"'\s]+)`)
 
-// Watchdog returns the module in the text of that file. The default is softdog.
+// Watchdog returns the kernel module that s, the content of WatchdogFile, selects. The default is softdog.
 func Watchdog(s string) string {
 	module := "softdog"
 	for _, set := range watchdogModule.FindAllStringSubmatch(s, -1) {
@@ -134,7 +135,7 @@ func parseSpeeds(out string) (map[string]int, error) {
 	return speeds, nil
 }
 
-// measureSkew compares the clock of a node with this one, which is read before and after it.
+// measureSkew returns how far the clock of a node is ahead of the clock now, and the maximum error of this measurement.
 func measureSkew(ctx context.Context, s Shell, now func() time.Time) (Known[time.Duration], time.Duration) {
 	if now == nil {
 		return Unknown[time.Duration](ErrNotRead), 0
@@ -161,21 +162,22 @@ func parseUnixTime(s string) (time.Time, error) {
 // A Probe is a measurement of the connection from one node to an address of another.
 type Probe struct {
 	From, To string
-	Network  string // for messages
+	Network  string // the name of the network, for messages
 	Addr     netip.Addr
-	MTU      int   // of a packet that must pass without fragmentation; 0 sends none
+	MTU      int   // the size of a packet that must pass without fragmentation; 0 skips this test
 	Latency  bool  // measure round-trip times
-	Ports    []int // that must be open
+	Ports    []int // TCP ports that must be open
 }
 
+// A ProbeResult has the results of a Probe. Those that the probe has not requested are unknown.
 type ProbeResult struct {
 	Probe
 	RTT       Known[Pings]
-	MTUPasses Known[bool]  // a packet of that size was answered
+	MTUPasses Known[bool]  // a ping with the size Probe.MTU was answered
 	Closed    Known[[]int] // ports that could not be reached
 }
 
-// With these values, a measurement takes four seconds.
+// 20 pings at an interval of 0.2 s: a measurement of the latency takes four seconds.
 const (
 	pingCount    = 20
 	pingInterval = "0.2"
@@ -195,7 +197,7 @@ func runProbe(ctx context.Context, s Shell, p Probe) ProbeResult {
 	return r
 }
 
-// smallPings is unknown if none is answered.
+// smallPings sends count pings of the default size. If none is answered, the result is unknown, and its error says why.
 func smallPings(ctx context.Context, s Shell, to netip.Addr, count int) Known[Pings] {
 	result := ping(ctx, s, to.String(), "-c", strconv.Itoa(count))
 	if pings, ok := result.Get(); ok && len(pings.RTT) == 0 {
@@ -204,7 +206,8 @@ func smallPings(ctx context.Context, s Shell, to netip.Addr, count int) Known[Pi
 	return result
 }
 
-// mtuPasses is false only if small packets are answered, and large ones are not.
+// mtuPasses reports whether a ping with the size p.MTU is answered. The result is false only if small pings are answered and large ones are
+// not. If neither are, it is unknown, because the MTU is then not the cause.
 func mtuPasses(ctx context.Context, s Shell, p Probe) Known[bool] {
 	headers := 28 // IPv4 and ICMP
 	if p.Addr.Is6() {
@@ -223,7 +226,7 @@ func mtuPasses(ctx context.Context, s Shell, p Probe) Known[bool] {
 	return known(false, smallPings(ctx, s, p.Addr, 2).Err())
 }
 
-// ping runs ping(8). It exits with 1 if packets were lost, so the output decides.
+// ping runs ping(8) on the node. It ignores the exit status if the output is complete, because ping exits with 1 if packets were lost.
 func ping(ctx context.Context, s Shell, to string, args ...string) Known[Pings] {
 	argv := slices.Concat([]string{"ping", "-n"}, args, []string{"-i", pingInterval, "-W", "1", to})
 	out, err := s.Run(ctx, Query(argv...))
@@ -234,7 +237,8 @@ func ping(ctx context.Context, s Shell, to string, args ...string) Known[Pings] 
 	return Is(pings)
 }
 
-// closedPorts connects to ports with bash, which each node has.
+// closedPorts returns those of p.Ports that accept no connection from the node. It connects with bash's /dev/tcp, because each node has
+// bash.
 func closedPorts(ctx context.Context, s Shell, p Probe) Known[[]int] {
 	const connect = `if timeout 3 bash -c '</dev/tcp/$0/$1' "$0" "$1" 2>/dev/null; then echo yes; else echo no; fi`
 	ports := []int{}
@@ -250,7 +254,7 @@ func closedPorts(ctx context.Context, s Shell, p Probe) Known[[]int] {
 	return Is(ports)
 }
 
-// Pings are round-trip times in the order of the measurement, without lost packets.
+// Pings is the result of one run of ping(8). RTT has the round-trip times of the answered packets, in the order of the output.
 type Pings struct {
 	Sent int
 	RTT  []time.Duration
@@ -276,7 +280,7 @@ func ParsePings(out string) (p Pings, err error) {
 	return p, err
 }
 
-// P99 returns the 99th percentile of the round-trip times. For less than 100, that is the largest.
+// P99 returns the 99th percentile of the round-trip times. With fewer than 100 replies, that is the longest time.
 func (p Pings) P99() time.Duration {
 	if len(p.RTT) == 0 {
 		return 0
@@ -289,7 +293,7 @@ func (p Pings) P99() time.Duration {
 // Lost returns the number of pings without a reply.
 func (p Pings) Lost() int { return max(p.Sent-len(p.RTT), 0) }
 
-// Measure adds the results of probes to the nodes of an inventory.
+// Measure runs each probe on its From node, and adds the result to that node in the inventory. The nodes measure in parallel.
 func (i *Inventory) Measure(ctx context.Context, set Set, probes []Probe) {
 	i.Nodes, _ = parallel.Map(i.Nodes, func(m Machine) (Machine, error) {
 		for _, p := range probes {

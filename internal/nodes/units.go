@@ -15,7 +15,7 @@ type Unit struct {
 	Enabled bool // it starts at boot
 }
 
-// ReadUnits returns the states of services by their names. One that does not exist is neither active nor enabled.
+// ReadUnits returns the states of services by their names. A service that does not exist is neither active nor enabled.
 func ReadUnits(ctx context.Context, shell Shell, names ...string) (map[string]Unit, error) {
 	c := Query(append([]string{"systemctl", "show", "--property=ActiveState,UnitFileState"}, names...)...)
 	out, err := shell.Run(ctx, c)

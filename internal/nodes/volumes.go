@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// An OSDVolume is a logical volume that ceph-volume has made for an OSD, of any Ceph cluster.
+// An OSDVolume is a logical volume that ceph-volume has made for an OSD. The OSD can belong to any Ceph cluster, not only to this one.
 type OSDVolume struct {
 	OSD     int
 	UUID    string   // of the OSD
@@ -45,7 +45,7 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 	}
 
 	var all []OSDVolume
-	index := map[string]int{} // a volume has a row for each of its segments
+	index := map[string]int{} // the position in all, by the UUID of the volume; lvs prints a row for each segment of a volume
 	for _, s := range answer.Report[0].Segments {
 		tags := map[string]string{}
 		for tag := range strings.SplitSeq(s.Tags, ",") {
@@ -53,7 +53,7 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 			tags[name] = value
 		}
 
-		if id := tags["ceph.osd_id"]; id == "" || id == "null" { // null: ceph-volume has not finished
+		if id := tags["ceph.osd_id"]; id == "" || id == "null" { // the ID is "null" if ceph-volume has not finished the OSD
 			continue
 		}
 		id, err := strconv.Atoi(tags["ceph.osd_id"])
@@ -77,7 +77,8 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 	return all, nil
 }
 
-// On returns whether the volume is on a disk. partition is what its device has behind the name of the disk: "", "3" or "p3".
+// On reports whether the volume is on disk or on one of its partitions. partition is the suffix of that partition's device after the name
+// of the disk, such as "3" or "p3". It is "" for the whole disk.
 func (v OSDVolume) On(disk string) (partition string, on bool) {
 	for _, device := range v.Devices {
 		rest, ok := strings.CutPrefix(device, disk)
@@ -110,7 +111,7 @@ func EraseOSD(uuid string) Command {
 	return Change("ceph-volume", "lvm", "zap", "--destroy", "--osd-fsid", uuid)
 }
 
-// EraseDisk erases a disk with its volumes. The API of Proxmox VE refuses a disk with active volumes.
+// EraseDisk erases a disk with its logical volumes. It uses ceph-volume, because the API of Proxmox VE refuses a disk with active volumes.
 func EraseDisk(device string) Command {
 	return Change("ceph-volume", "lvm", "zap", "--destroy", device)
 }

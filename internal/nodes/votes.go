@@ -9,16 +9,17 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 )
 
-// corosyncTimeout is the time limit for a tool of corosync, which waits without end if the daemon hangs.
+// corosyncTimeout limits the command-line tools of corosync, which wait forever if the daemon hangs.
 const corosyncTimeout = 10 * time.Second
 
 // QuorumStatus shows how a node sees the cluster, without the API.
 func QuorumStatus() Command { return Query("pvecm", "status") }
 
-// QuorumSettings shows the settings with which corosync runs. Most changes in corosync.conf need a restart.
+// QuorumSettings shows the quorum settings of the running corosync. They can differ from corosync.conf, because most changes in that file
+// need a restart.
 func QuorumSettings() Command { return Query("corosync-cmapctl", "quorum.", "runtime.votequorum.") }
 
-// ReadQuorumStatus returns the output of QuorumStatus. Without quorum its exit code is 2, which is no error.
+// ReadQuorumStatus returns the output of QuorumStatus. pvecm exits with 2 if the node has no quorum, which is not an error here.
 func ReadQuorumStatus(ctx context.Context, shell Shell) (string, error) {
 	text, err := Run(ctx, shell, QuorumStatus())
 	if _, known := votequorum.ParseQuorate(text); known && ExitedWith(err, 2) {
@@ -27,8 +28,8 @@ func ReadQuorumStatus(ctx context.Context, shell Shell) (string, error) {
 	return text, err
 }
 
-// readVotes reads the votes from the corosync of a node that sees the members m. If that fails, it estimates them from the API.
-// The estimate is unsure if corosync is the cause, and not a missing SSH access.
+// readVotes reads the votes from corosync on the node m.Node. If that fails, it estimates them from the API. The estimate is marked as
+// unsure if SSH works, because corosync itself is then the cause of the failure.
 func readVotes(ctx context.Context, set Set, m pve.Members) (pve.Votes, error) {
 	api := set.API(m.Node)
 	if m.Name == "" {
