@@ -153,45 +153,32 @@ func (p parser) module(section entry) (m Module, err error) {
 	}
 
 	var c credentials
-	texts := map[string]*string{"user": &c.user, "password": &c.password, "token_name": &c.tokenName, "token_value": &c.tokenValue}
 	for _, s := range settings {
-		key, value, problem := s.key.Value, s.value.Value, ""
-		switch key { // other settings of proxmoxer have no meaning here
-		case "user", "password", "token_name", "token_value":
-			_, err := strconv.ParseUint(value, 10, 63)
-			number := err == nil && (value == "0" || value[0] != '0') // of which YAML does not change the digits
-			if *texts[key] = value; s.value.Kind != yaml.ScalarNode || s.value.ShortTag() != "!!str" && !number {
-				problem = "expected a string: put the value in quotes"
-			}
+		var err error
+		switch key := s.key.Value; key { // the other settings of the Python client proxmoxer have no meaning here
+		case "user":
+			c.user, err = parseString(s.value)
+		case "password":
+			c.password, err = parseString(s.value)
+		case "token_name":
+			c.tokenName, err = parseString(s.value)
+		case "token_value":
+			c.tokenValue, err = parseString(s.value)
 		case "verify_ssl":
-			switch strings.ToLower(value) { // the truth values of YAML 1.1
-			case "true", "yes", "on", "1":
-			case "false", "no", "off", "0":
-				m.Insecure = true
-			default:
-				if m.CAFile = value; s.value.Kind != yaml.ScalarNode || !strings.HasPrefix(value, "/") {
-					problem = "verify_ssl: expected true, false or the path of a file with CA certificates"
-				}
-			}
+			m.Insecure, m.CAFile, err = parseVerifySSL(s.value)
 		case "port":
-			n, err := strconv.ParseUint(value, 10, 16)
-			if m.Port = uint16(n); err != nil || n == 0 {
-				problem = "port: expected a number from 1 to 65535"
-			}
+			m.Port, err = parsePortSetting(s.value)
 		case "timeout":
-			seconds, err := strconv.ParseFloat(value, 64)
-			if m.Timeout = time.Duration(seconds * float64(time.Second)); err != nil || !(seconds > 0 && seconds <= 3600) {
-				problem = "timeout: expected a number of seconds up to 3600"
-			}
-		case "backend", "service":
-			if only := map[string]string{"backend": "https", "service": "PVE"}[key]; value != only {
-				problem = "only " + only + " is supported"
-			}
+			m.Timeout, err = parseTimeoutSetting(s.value)
+		case "backend":
+			err = requireValue(s.value, "https")
+		case "service":
+			err = requireValue(s.value, "PVE")
 		default:
 			return m, p.at(s.key, "module %q: unknown key %q", shown(section.key.Value), shown(key))
 		}
-		if problem != "" {
-			return m, p.at(s.value, "%s", problem)
+		if err != nil {
+			return m, p.at(s.value, "%v", err)
 		}
 	}
 
@@ -199,4 +186,60 @@ func (p parser) module(section entry) (m Module, err error) {
 		return m, p.at(section.key, "module %q: %v", shown(section.key.Value), err)
 	}
 	return m, nil
+}
+
+// parseString accepts a YAML string, and an unquoted number that means the same when it is read as a string.
+func parseString(n *yaml.Node) (string, error) {
+	isText := n.ShortTag() == "!!str" || isPlainDecimal(n.Value)
+	if n.Kind != yaml.ScalarNode || !isText {
+		return "", errors.New("expected a string: put the value in quotes")
+	}
+	return n.Value, nil
+}
+
+// isPlainDecimal reports whether value is a whole number without a sign or a leading zero. YAML reads 010 as the octal number 8.
+func isPlainDecimal(value string) bool {
+	if _, err := strconv.ParseUint(value, 10, 63); err != nil {
+		return false
+	}
+	return value == "0" || value[0] != '0'
+}
+
+// parseVerifySSL reads verify_ssl, which is a truth value of YAML 1.1 or the absolute path of a CA file.
+func parseVerifySSL(n *yaml.Node) (insecure bool, caFile string, err error) {
+	switch strings.ToLower(n.Value) {
+	case "true", "yes", "on", "1":
+		return false, "", nil
+	case "false", "no", "off", "0":
+		return true, "", nil
+	}
+	if n.Kind != yaml.ScalarNode || !strings.HasPrefix(n.Value, "/") {
+		return false, "", errors.New("verify_ssl: expected true, false or the path of a file with CA certificates")
+	}
+	return false, n.Value, nil
+}
+
+func parsePortSetting(n *yaml.Node) (uint16, error) {
+	port, err := strconv.ParseUint(n.Value, 10, 16)
+	if err != nil || port == 0 {
+		return 0, errors.New("port: expected a number from 1 to 65535")
+	}
+	return uint16(port), nil
+}
+
+func parseTimeoutSetting(n *yaml.Node) (time.Duration, error) {
+	seconds, err := strconv.ParseFloat(n.Value, 64)
+	inRange := seconds > 0 && seconds <= 3600 // false for NaN
+	if err != nil || !inRange {
+		return 0, errors.New("timeout: expected a number of seconds up to 3600")
+	}
+	return time.Duration(seconds * float64(time.Second)), nil
+}
+
+// requireValue checks a setting of which only one value is supported.
+func requireValue(n *yaml.Node, supported string) error {
+	if n.Value != supported {
+		return fmt.Errorf("only %s is supported", supported)
+	}
+	return nil
 }

@@ -265,5 +265,8 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bo
 // may have no rights on it.
 func aboutOneGuest(err error) bool {
 	e, ok := errors.AsType[*pve.Error](err)
-	return ok && (e.Kind == pve.Forbidden || e.Kind == pve.Server || e.Kind == pve.Client4xx || e.Kind == pve.Type)
+	if !ok {
+		return false
+	}
+	return e.Kind == pve.Forbidden || e.Kind == pve.Server || e.Kind == pve.Client4xx || e.Kind == pve.Type
 }

@@ -51,12 +51,14 @@ func parseTarget(s string) (t target, err error) {
 	}
 
 	addr, err := netip.ParseAddr(host)
+	isAddress := err == nil
+	bracketsFit := !brackets || addr.Is6() // only an IPv6 address may stand in brackets
 	switch {
-	case err == nil && addr.Zone() != "":
+	case isAddress && addr.Zone() != "":
 		return t, errors.New("addresses with a zone are not supported")
-	case err == nil && (addr.Is6() || !brackets):
+	case isAddress && bracketsFit:
 		t.host = addr.Unmap().String()
-	case err != nil && !brackets && isHostName(host):
+	case !isAddress && !brackets && isHostName(host):
 		t.host = strings.ToLower(host)
 	default:
 		return t, errors.New("expected HOST, HOST:PORT or [ADDRESS]:PORT")
@@ -104,7 +106,9 @@ func (l Targets) allow(module string, t target, defaultPort uint16) (target, boo
 		t.port = defaultPort
 	}
 	for _, m := range []string{module, anyModule} {
-		if l.allowed[login{m, t}] || t.port == defaultPort && l.allowed[login{m, target{host: t.host}}] {
+		listedWithPort := l.allowed[login{m, t}]
+		listedWithoutPort := t.port == defaultPort && l.allowed[login{m, target{host: t.host}}]
+		if listedWithPort || listedWithoutPort {
 			return t, true
 		}
 	}

@@ -53,7 +53,8 @@ func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
 	res, own, err := p.get(ctx, key, read, r, source.StepDown(limit))
-	if !own && ctx.Err() == nil && (err != nil || res.code >= http.StatusInternalServerError) {
+	failed := err != nil || res.code >= http.StatusInternalServerError
+	if failed && !own && ctx.Err() == nil {
 		// The response was begun for an earlier request and ran out of that one's time.
 		res, _, err = p.get(ctx, key, read, r, source.StepDown(limit))
 	}

@@ -44,7 +44,10 @@ func (s *subquery) reserve() float64 { return maxSteps*s.step - s.span }
 
 // tighter returns the subquery with less reserve. Each can be nil.
 func tighter(a, b *subquery) *subquery {
-	if a == nil || b != nil && b.reserve() < a.reserve() {
+	if a == nil {
+		return b
+	}
+	if b != nil && b.reserve() < a.reserve() {
 		return b
 	}
 	return a
