@@ -60,7 +60,8 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 
 // ownBackups returns when this node last saved each of its guests. A backup of an earlier guest with the same ID does not count.
 func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
-	saved, replaced := f.By(metricname.GuestBackupTimestamp, "id"), f.By(metricname.GuestReplacedTimestamp, "id")
+	saved := f.By(metricname.GuestBackupTimestamp, "id")
+	replaced := f.By(metricname.GuestReplacedTimestamp, "id")
 	created := f.By(metricname.GuestCreatedTimestamp, "id")
 	own := map[string]float64{}
 	for _, g := range s.Guests {
@@ -75,14 +76,20 @@ func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history.Replication {
 	jobs := map[string]history.Replication{}
 	maps.Copy(jobs, latest.Replication)
-	synced, failures := f.By(metricname.PVEReplicationLastSyncTimestamp, "id"), f.By(metricname.PVEReplicationFailedSyncs, "id")
+	synced := f.By(metricname.PVEReplicationLastSyncTimestamp, "id")
+	failures := f.By(metricname.PVEReplicationFailedSyncs, "id")
 	for job := range f.Each(metricname.PVEReplicationInfo) {
 		id := job.Label("id")
-		jobs[id] = history.Replication{Target: strings.TrimPrefix(job.Label("target"), "node/"), Synced: synced[id], Failures: int(failures[id])}
+		jobs[id] = history.Replication{
+			Target:   strings.TrimPrefix(job.Label("target"), "node/"),
+			Synced:   synced[id],
+			Failures: int(failures[id]),
+		}
 	}
+
 	byGuest := map[int][]history.Replication{}
 	for _, id := range slices.Sorted(maps.Keys(jobs)) {
-		guest, _, _ := strings.Cut(id, "-")
+		guest, _, _ := strings.Cut(id, "-") // the ID of a job is VMID-NUMBER
 		if vmid, err := strconv.Atoi(guest); err == nil {
 			byGuest[vmid] = append(byGuest[vmid], jobs[id])
 		}
@@ -101,7 +108,8 @@ func (b backups) tile() cluster.Tile {
 			}
 		}
 		t.Severity = cluster.Info
-		if withJob > 0 && withJob == len(b.guests) && b.state.Pager != nil && b.state.HasQuorum() {
+		allHaveJob := withJob > 0 && withJob == len(b.guests)
+		if allHaveJob && b.state.Pager != nil && b.state.HasQuorum() {
 			t.Severity = cluster.OK
 		}
 		t.Value = fmt.Sprintf("%d of %d", withJob, len(b.guests))

@@ -51,6 +51,7 @@ func (l *connLimiter) update(conn net.Conn, state http.ConnState) (excess net.Co
 		return nil
 	}
 
+	// The connection is new or idle.
 	l.open[conn] = l.idle.PushBack(conn)
 	if len(l.open) <= l.max {
 		return nil
@@ -79,6 +80,7 @@ func (l *connErrorLog) Write(line []byte) (int, error) {
 		return len(line), nil
 	}
 	l.log.Warn("connection failed", "err", strings.TrimSpace(string(line)), "suppressed", l.suppressed)
-	l.last, l.suppressed = time.Now(), 0
+	l.last = time.Now()
+	l.suppressed = 0
 	return len(line), nil
 }

@@ -101,7 +101,11 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 		b.Ceph = append(b.Ceph, mark{Name: osdName(o), Condition: s.OSDCondition(o), table: "#osds", column: "OSD"})
 	}
 
-	d := diagram{Dense: len(guests) > namedGuests || len(boxes) > namedNodes, CephUnknown: cephIsUnknown(s), GuestsUnknown: s.Guests == nil}
+	d := diagram{
+		Dense:         len(guests) > namedGuests || len(boxes) > namedNodes,
+		CephUnknown:   cephIsUnknown(s),
+		GuestsUnknown: s.Guests == nil,
+	}
 	for _, name := range slices.SortedFunc(maps.Keys(boxes), compareNames) {
 		d.Boxes = append(d.Boxes, boxes[name])
 	}

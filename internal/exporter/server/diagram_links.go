@@ -31,26 +31,32 @@ func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
 	for _, number := range slices.Sorted(maps.Keys(numbers)) {
 		d.Lines++
 		for _, b := range d.Boxes {
-			end := link{Name: "link " + number}
-			l := cluster.Link{Peer: b.Name, Number: number}
-			switch up, read := connected[l]; {
-			case read:
-				end.Condition = s.LinkCondition(l)
-				if up {
-					end.Text = probeFigures(s.Probes[l])
-				}
-			case b.IsReader:
-				own, _ := ownNetwork(s, cluster.CorosyncNetwork+number)
-				end.Text = strings.Join(own.Ports, ", ")
-				if own.Fault != "" {
-					end.Condition = cluster.Condition{Severity: cluster.Warning, Text: "down"}
-				}
-			case b.IsNode:
-				end.Condition = cluster.Condition{Severity: cluster.Unknown, Text: "unknown"}
-			}
-			b.Links = append(b.Links, end)
+			b.Links = append(b.Links, link{Name: "link " + number, Condition: linkCondition(s, b, number, connected)})
 		}
 	}
+}
+
+// linkCondition returns the state of a box on the corosync link with a number. connected has the links that corosync reports.
+func linkCondition(s cluster.State, b *box, number string, connected map[cluster.Link]bool) cluster.Condition {
+	toPeer := cluster.Link{Peer: b.Name, Number: number}
+	up, reported := connected[toPeer]
+	switch {
+	case reported:
+		c := s.LinkCondition(toPeer)
+		if up {
+			c.Text = probeFigures(s.Probes[toPeer])
+		}
+		return c
+	case b.IsReader: // this node has no link to itself, so its box shows the network ports
+		own, _ := ownNetwork(s, cluster.CorosyncNetwork+number)
+		if own.Fault != "" {
+			return cluster.Condition{Severity: cluster.Warning, Text: "down"}
+		}
+		return cluster.Condition{Text: strings.Join(own.Ports, ", ")}
+	case b.IsNode:
+		return cluster.Condition{Severity: cluster.Unknown, Text: "unknown"}
+	}
+	return cluster.Condition{}
 }
 
 // probeFigures returns the round-trip time and the loss of a link that is up.

@@ -46,16 +46,16 @@ func newHome(cfg Config) (home, error) {
 	sum := sha256.Sum256([]byte(homeScript))
 	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	return home{cfg, page, policy, newMigrationReader(cfg, time.Now)}, nil
+	return home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now)}, nil
 }
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
 	return "", func(ctx context.Context) http.Handler {
 		var day history.Day
-		var err error
-		var wg sync.WaitGroup
-		wg.Go(func() { day, err = h.cfg.History.Read(ctx) })
+		var historyErr error
 		var running operations
+		var wg sync.WaitGroup
+		wg.Go(func() { day, historyErr = h.cfg.History.Read(ctx) })
 		wg.Go(func() { running = h.readOperations(ctx) })
 		state, facts := h.cfg.readState(ctx)
 		migrations := h.migrations.read(ctx, state, facts)
@@ -67,7 +67,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			v.Version = h.cfg.Version
 			v.Operations = running
 			v.Migrations = migrations
-			v.addHistory(day, err)
+			v.addHistory(day, historyErr)
 			h.write(w, v)
 		}))
 	}, nil

@@ -164,7 +164,9 @@ func guestCell(s cluster.State, g cluster.GuestCondition, tab string) cell {
 // compareNames puts pve2 before pve10.
 func compareNames(a, b string) int {
 	const digits = "0123456789"
-	return cmp.Or(cmp.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b), cmp.Compare(a, b))
+	byPrefix := cmp.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits))
+	byLength := len(a) - len(b) // with equal prefixes, the longer name has the larger number
+	return cmp.Or(byPrefix, byLength, cmp.Compare(a, b))
 }
 
 func storageTable(s cluster.State, latest history.Latest) table {
@@ -221,7 +223,8 @@ func osdTable(f collector.Facts, s cluster.State) table {
 		t.Unknown = true
 	}
 
-	used, total := f.By(metricname.CephOSDStatBytesUsed, "ceph_daemon"), f.By(metricname.CephOSDStatBytes, "ceph_daemon")
+	used := f.By(metricname.CephOSDStatBytesUsed, "ceph_daemon")
+	total := f.By(metricname.CephOSDStatBytes, "ceph_daemon")
 	classes := map[string]string{}
 	for m := range f.Each(metricname.CephOSDMetadata) {
 		classes[m.Label("ceph_daemon")] = m.Label("device_class")

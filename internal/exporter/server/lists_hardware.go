@@ -20,7 +20,15 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 		if d.Wear.Known {
 			wear = share(d.Wear.V, 1, "")
 		}
-		t.Rows = append(t.Rows, []cell{plain(d.Device), plain("disk"), condition(diskCondition(d)), plain(d.Use), temperature, wear, plain(d.Model)})
+		t.Rows = append(t.Rows, []cell{
+			plain(d.Device),
+			plain("disk"),
+			condition(diskCondition(d)),
+			plain(d.Use),
+			temperature,
+			wear,
+			plain(d.Model),
+		})
 	}
 
 	names := map[string]string{}

@@ -52,6 +52,7 @@ func eventRow(events []history.Event, now time.Time) []cell {
 	cause, effects := events[0], events[1:]
 	text := plain(cause.Text)
 	var alert cell
+	// The row lasts as long as any of its events, and has the worst of their severities.
 	for _, e := range events {
 		text.Lasts = text.Lasts || e.Lasts
 		if severity := cluster.Severity(e.Severity); urgency(severity) < urgency(alert.Severity) {

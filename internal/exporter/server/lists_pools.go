@@ -21,9 +21,12 @@ func poolTable(f collector.Facts, s cluster.State) table {
 	}
 
 	by := func(metric string) map[string]float64 { return f.By(metric, "pool_id") }
-	copies, needed := by(metricname.CephPoolCopies), by(metricname.CephPoolMinCopies)
-	ratios, stored := by(metricname.CephPoolPercentUsed), by(metricname.CephPoolStored)
-	available, quotas := by(metricname.CephPoolMaxAvail), by(metricname.CephPoolQuotaBytes)
+	copies := by(metricname.CephPoolCopies)
+	needed := by(metricname.CephPoolMinCopies)
+	ratios := by(metricname.CephPoolPercentUsed)
+	stored := by(metricname.CephPoolStored)
+	available := by(metricname.CephPoolMaxAvail)
+	quotas := by(metricname.CephPoolQuotaBytes)
 
 	for pool := range f.Each(metricname.CephPoolMetadata) {
 		id := pool.Label("pool_id")

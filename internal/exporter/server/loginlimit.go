@@ -51,13 +51,15 @@ func newLoginLimiter() *loginLimiter {
 func (l *loginLimiter) before(check http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := r.Header.Get("Authorization")
-		// With several listeners, exporter-toolkit puts one check in front of the other.
-		if header == "" || r.Context().Value(l) != nil {
+		// With several listeners, the handler is wrapped once for each of them. Only the outermost wrapper limits a request.
+		alreadyLimited := r.Context().Value(l) != nil
+		if header == "" || alreadyLimited {
 			check.ServeHTTP(w, r)
 			return
 		}
 
-		login, release := loginHash(sha256.Sum256([]byte(header))), func(time.Duration) {}
+		login := loginHash(sha256.Sum256([]byte(header)))
+		release := func(time.Duration) {}
 		if !l.wasAccepted(login) {
 			var err error
 			if release, err = l.wait(r); err != nil {
@@ -66,7 +68,9 @@ func (l *loginLimiter) before(check http.Handler) http.Handler {
 			}
 		}
 
-		begun, accepted := time.Now(), false
+		// The handler behind the password check finds accept in the context and calls it. No call means that the login is wrong.
+		begun := time.Now()
+		accepted := false
 		accept := func() {
 			accepted = true
 			l.record(login, true)
@@ -113,55 +117,70 @@ func (l *loginLimiter) record(login loginHash, accepted bool) {
 // check.
 func (l *loginLimiter) wait(r *http.Request) (release func(pause time.Duration), err error) {
 	address := clientNetwork(r)
+	q, err := l.joinQueue(address)
+	if err != nil {
+		return nil, err
+	}
+
+	// Become the first in the queue of the address, then wait until no other password is being checked.
+	ctx, cancel := context.WithTimeout(r.Context(), maxWait)
+	defer cancel()
+	releaseFirst, err := acquire(ctx, q.first)
+	if err != nil {
+		l.leaveQueue(address, q)
+		return nil, errManyLogins
+	}
+	releaseCheck, err := acquire(ctx, l.checking)
+	if err != nil {
+		releaseFirst()
+		l.leaveQueue(address, q)
+		return nil, errManyLogins
+	}
+
+	releaseAll := func() {
+		releaseCheck()
+		releaseFirst()
+		l.leaveQueue(address, q)
+	}
+	return func(pause time.Duration) {
+		if pause == 0 {
+			releaseAll()
+			return
+		}
+		time.AfterFunc(pause, releaseAll)
+	}, nil
+}
+
+// joinQueue adds a login to the queue of an address. It returns an error if the queue is full.
+func (l *loginLimiter) joinQueue(address netip.Prefix) (*loginQueue, error) {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	q := l.queues[address]
 	if q == nil {
 		q = &loginQueue{first: make(chan struct{}, 1)}
 		l.queues[address] = q
 	}
 	if q.length == maxQueue {
-		l.mu.Unlock()
 		return nil, errManyLogins
 	}
 	q.length++
-	l.mu.Unlock()
+	return q, nil
+}
 
-	leave := func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if q.length--; q.length == 0 {
-			delete(l.queues, address)
-		}
+func (l *loginLimiter) leaveQueue(address netip.Prefix, q *loginQueue) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	q.length--
+	if q.length == 0 {
+		delete(l.queues, address)
 	}
-
-	ctx, cancel := context.WithTimeout(r.Context(), maxWait)
-	defer cancel()
-	first, err := acquire(ctx, q.first)
-	if err != nil {
-		leave()
-		return nil, errManyLogins
-	}
-	checked, err := acquire(ctx, l.checking)
-	if err != nil {
-		first()
-		leave()
-		return nil, errManyLogins
-	}
-
-	all := func() { checked(); first(); leave() }
-	return func(pause time.Duration) {
-		if pause == 0 {
-			all()
-			return
-		}
-		time.AfterFunc(pause, all)
-	}, nil
 }
 
 // clientNetwork is the client's IPv4 address or its IPv6 network (/64), of which one machine can use all addresses.
 func clientNetwork(r *http.Request) netip.Prefix {
 	at, _ := netip.ParseAddrPort(r.RemoteAddr)
-	addr, bits := at.Addr().Unmap().WithZone(""), 64
+	addr := at.Addr().Unmap().WithZone("")
+	bits := 64
 	if addr.Is4() {
 		bits = 32
 	}
@@ -171,11 +190,13 @@ func clientNetwork(r *http.Request) netip.Prefix {
 
 // acquire puts an element into a semaphore, or returns an error when ctx ends first.
 func acquire(ctx context.Context, semaphore chan struct{}) (release func(), err error) {
+	// A free place is taken even if ctx has ended. A single select would choose between the two at random.
 	select {
 	case semaphore <- struct{}{}:
 		return func() { <-semaphore }, nil
 	default:
 	}
+
 	select {
 	case semaphore <- struct{}{}:
 		return func() { <-semaphore }, nil

@@ -66,7 +66,8 @@ func (s *Server) timeout(r *http.Request) (time.Duration, error) {
 		return s.cfg.DefaultTimeout - s.cfg.Offset, nil // the same limit as with a header, so that both share a response
 	}
 	seconds, err := strconv.ParseFloat(text, 64)
-	if err != nil || !(seconds > 0) || seconds > time.Hour.Seconds() {
+	inRange := seconds > 0 && seconds <= time.Hour.Seconds() // false for NaN
+	if err != nil || !inRange {
 		return 0, fmt.Errorf("header %s: %q is not a valid number of seconds", timeoutHeader, text)
 	}
 	asked := time.Duration(seconds * float64(time.Second))
@@ -89,8 +90,10 @@ func (m mergedGatherer) Gather() ([]*dto.MetricFamily, error) {
 	var errs []error
 	for _, g := range m {
 		families, err := g.Gather()
-		all, errs = append(all, families...), append(errs, err)
+		all = append(all, families...)
+		errs = append(errs, err)
 	}
+
 	slices.SortStableFunc(all, func(a, b *dto.MetricFamily) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	all = slices.CompactFunc(all, func(a, b *dto.MetricFamily) bool {
 		if a.GetName() != b.GetName() {

@@ -115,6 +115,8 @@ func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migr
 	defer cancel()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
+	// Ask the API only if a migration may run, or if the last list has a running one whose end is still to be read.
 	if s.MayMigrate() || slices.ContainsFunc(r.tasks, pve.Task.Runs) {
 		tasks, err := pve.Read[[]pve.Task](ctx, r.api, "/cluster/tasks")
 		if err != nil {

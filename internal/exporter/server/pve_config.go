@@ -36,12 +36,22 @@ func Load(file string, text []byte, env func(string) (string, bool)) (Modules, e
 		v, _ := env(name)
 		return v
 	}
-	auth, err := credentials{get("PVE_USER"), get("PVE_PASSWORD"), get("PVE_TOKEN_NAME"), get("PVE_TOKEN_VALUE")}.auth()
+
+	given := credentials{
+		user:       get("PVE_USER"),
+		password:   get("PVE_PASSWORD"),
+		tokenName:  get("PVE_TOKEN_NAME"),
+		tokenValue: get("PVE_TOKEN_VALUE"),
+	}
+	auth, err := given.auth()
 	if err != nil {
 		return nil, fmt.Errorf("environment PVE_*: %w", err)
 	}
+
 	verify := strings.ToLower(get("PVE_VERIFY_SSL"))
-	return Modules{cmp.Or(get("PVE_MODULE"), defaultModule): {Auth: auth, Insecure: verify == "false" || verify == "0"}}, nil
+	insecure := verify == "false" || verify == "0"
+	name := cmp.Or(get("PVE_MODULE"), defaultModule)
+	return Modules{name: {Auth: auth, Insecure: insecure}}, nil
 }
 
 const defaultModule = "default"

@@ -58,12 +58,16 @@ type targetClient struct {
 func NewPVEPage(c PVEConfig) (*PVEPage, error) {
 	h := &PVEPage{cfg: c, clients: map[login]*targetClient{}}
 	for l := range c.Targets.allowed {
-		if _, ok := c.Modules[l.module]; !ok && l.module != anyModule && l.module != defaultModule {
+		_, exists := c.Modules[l.module]
+		isImplicit := l.module == anyModule || l.module == defaultModule
+		if !exists && !isImplicit {
 			return nil, fmt.Errorf("--pve.dropin.target uses module %q, which is not in the configuration", l.module)
 		}
 	}
+
+	// Creating a client checks the settings of its module. The client does not connect, so any target will do.
 	for name := range c.Modules {
-		api, err := h.open(login{name, target{"localhost", 1}})
+		api, err := h.open(login{name, target{host: "localhost", port: 1}})
 		if err != nil {
 			return nil, err
 		}
@@ -112,8 +116,9 @@ func (h *PVEPage) client(l login) (*targetClient, error) {
 		}
 		log := h.cfg.Log.With("target", l.target.String(), "module", l.module)
 		one = &targetClient{
-			Client: api, pages: make(chan struct{}, pagesOfTarget),
-			log: source.NewChangeLog(log, "scrape of /pve is incomplete", "scrape of /pve is complete again"),
+			Client: api,
+			pages:  make(chan struct{}, pagesOfTarget),
+			log:    source.NewChangeLog(log, "scrape of /pve is incomplete", "scrape of /pve is complete again"),
 		}
 		h.clients[l] = one
 	}
@@ -167,8 +172,9 @@ func (h *PVEPage) Prepare(query url.Values) (string, func(context.Context) http.
 		return "", nil, fmt.Errorf("target %q: %w", shown(name), err)
 	}
 	if q.target, ok = h.cfg.Targets.allow(q.module, t, m.defaultPort()); !ok {
+		flagValue := strings.TrimPrefix(q.module+"="+q.target.String(), defaultModule+"=")
 		return "", nil, forbiddenError{fmt.Errorf("target %s is not allowed for module %q, because the exporter would send its login there. "+
-			"To allow it, start the exporter with --pve.dropin.target=%s", q.target, q.module, strings.TrimPrefix(q.module+"="+q.target.String(), defaultModule+"="))}
+			"To allow it, start the exporter with --pve.dropin.target=%s", q.target, q.module, flagValue)}
 	}
 
 	return fmt.Sprint(q), func(ctx context.Context) http.Handler { return h.read(ctx, q) }, nil
@@ -182,21 +188,22 @@ func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 		})
 	}
 
-	one, err := h.client(q.login)
+	client, err := h.client(q.login)
 	if err != nil {
 		return unavailable(err)
 	}
-	leave, err := acquire(ctx, one.pages)
+	release, err := acquire(ctx, client.pages)
 	if err != nil {
 		return unavailable(err)
 	}
-	defer leave()
+	defer release()
 
-	page, err := collector.ReadPVEPage(ctx, reader{one.Client}, q.cluster, q.node)
+	page, readErr := collector.ReadPVEPage(ctx, reader{client.Client}, q.cluster, q.node)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		families, dropped := page.Gather(one.Status())
-		err := errors.Join(err, dropped)
-		one.log.Report(err)
+		families, gatherErr := page.Gather(client.Status())
+		err := errors.Join(readErr, gatherErr)
+		client.log.Report(err)
+
 		ofTarget := func(f *dto.MetricFamily) bool { return strings.HasPrefix(f.GetName(), "pve_") } // others are about the API client
 		if err != nil && !slices.ContainsFunc(families, ofTarget) {
 			status := http.StatusBadGateway
@@ -208,7 +215,8 @@ func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 		}
 
 		gathered := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) { return families, nil })
-		compressed(promhttp.HandlerFor(gathered, promhttp.HandlerOpts{ErrorLog: errorLog{h.cfg.Log}, DisableCompression: true})).ServeHTTP(w, r)
+		options := promhttp.HandlerOpts{ErrorLog: errorLog{h.cfg.Log}, DisableCompression: true}
+		compressed(promhttp.HandlerFor(gathered, options)).ServeHTTP(w, r)
 	})
 }
 
@@ -247,7 +255,8 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bo
 			}
 			err := r.Get(ctx, pve.NodePath(node, g.ID().Label()+"/config"), &configs[i])
 			if aboutOneGuest(err) {
-				skipped[i], err = err, nil
+				skipped[i] = err
+				return nil
 			}
 			return err
 		})

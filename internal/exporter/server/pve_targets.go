@@ -40,14 +40,17 @@ func isHostName(name string) bool {
 func parseTarget(s string) (t target, err error) {
 	brackets := strings.HasPrefix(s, "[")
 	host, port, err := net.SplitHostPort(s)
-	if err == nil {
+	switch hasPort := err == nil; {
+	case hasPort:
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 {
 			return t, errors.New("the port must be a number from 1 to 65535")
 		}
 		t.port = uint16(n)
-	} else if host = s; brackets && strings.HasSuffix(s, "]") { // without a port
+	case brackets && strings.HasSuffix(s, "]"):
 		host = s[1 : len(s)-1]
+	default:
+		host = s
 	}
 
 	addr, err := netip.ParseAddr(host)

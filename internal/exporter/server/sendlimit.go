@@ -78,11 +78,12 @@ func (l *sendLimiter) begin(a *response, client *http.ResponseController) {
 		l.bytes += a.body.Len()
 	}
 	a.readers[client] = true
+
 	for l.bytes > l.most && l.all.Len() > 1 {
 		oldest, _ := l.all.Front().Value.(*response)
 		l.forget(oldest)
-		for late := range oldest.readers {
-			_ = late.SetWriteDeadline(time.Unix(1, 0))
+		for slow := range oldest.readers {
+			_ = slow.SetWriteDeadline(expiredDeadline())
 		}
 	}
 }

@@ -80,10 +80,16 @@ const (
 
 // New returns a Server that is not ready until SetReady.
 func New(cfg Config) (*Server, error) {
-	s := &Server{cfg: cfg, sends: sendLimiter{most: maxSending}, logins: newLoginLimiter(), writing: make(chan struct{}, cfg.MaxRequests)}
+	s := &Server{
+		cfg:     cfg,
+		sends:   sendLimiter{most: maxSending},
+		logins:  newLoginLimiter(),
+		writing: make(chan struct{}, cfg.MaxRequests),
+	}
+
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", s.recordScrape(s.share(metricsPage{cfg, "", cfg.Self})))
-	mux.Handle("GET /ceph", s.share(metricsPage{cfg, "ceph", nil}))
+	mux.Handle("GET /metrics", s.recordScrape(s.share(metricsPage{cfg: cfg, self: cfg.Self})))
+	mux.Handle("GET /ceph", s.share(metricsPage{cfg: cfg, only: "ceph"}))
 	mux.HandleFunc("GET /-/healthy", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "healthy")
 	})
@@ -137,7 +143,7 @@ func ignoreBody(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		until := time.Time{} // no limit: the response may take longer than the request
 		if r.ContentLength != 0 {
-			until = time.Unix(1, 0)
+			until = expiredDeadline()
 			w.Header().Set("Connection", "close")
 		}
 		// Not every ResponseWriter has deadlines; the server's has.
@@ -146,6 +152,10 @@ func ignoreBody(h http.Handler) http.Handler {
 	})
 }
 
+// expiredDeadline returns a deadline in the past, with which reads or writes on a connection fail at once.
+func expiredDeadline() time.Time { return time.Unix(1, 0) }
+
+// Handler returns the routes, without the TLS and the password check that Serve adds.
 func (s *Server) Handler() http.Handler { return s.http.Handler }
 
 // SetReady sets whether the status of /-/ready is 200.
@@ -164,8 +174,8 @@ func (s *Server) recordScrape(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get(timeoutHeader) != "" {
 			host, _, _ := net.SplitHostPort(r.RemoteAddr)
-			now := time.Now().UTC().Format(time.RFC3339) + " " + host
-			s.lastScrape.Store(&now)
+			timeAndHost := time.Now().UTC().Format(time.RFC3339) + " " + host
+			s.lastScrape.Store(&timeAndHost)
 			if s.cfg.Alerts != nil {
 				s.cfg.Alerts.ScrapedBy(host)
 			}

@@ -52,11 +52,12 @@ func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
-	res, own, err := p.get(ctx, key, read, r, source.StepDown(limit))
+	sharedLimit := source.StepDown(limit) // rounded down, so that requests with similar limits share a response
+	res, own, err := p.get(ctx, key, read, r, sharedLimit)
 	failed := err != nil || res.code >= http.StatusInternalServerError
 	if failed && !own && ctx.Err() == nil {
 		// The response was begun for an earlier request and ran out of that one's time.
-		res, _, err = p.get(ctx, key, read, r, source.StepDown(limit))
+		res, _, err = p.get(ctx, key, read, r, sharedLimit)
 	}
 
 	switch {
@@ -76,7 +77,9 @@ func errorStatus(err error) int {
 }
 
 // get returns the response that is being made for key, or makes a new one within limit. own is true for a new one.
-func (p *sharedPage) get(ctx context.Context, key string, read func(context.Context) http.Handler, r *http.Request, limit time.Duration) (res *response, own bool, err error) {
+func (p *sharedPage) get(
+	ctx context.Context, key string, read func(context.Context) http.Handler, r *http.Request, limit time.Duration,
+) (res *response, own bool, err error) {
 	var began atomic.Bool
 	made := p.responses.DoChan(fmt.Sprint(key, "\x00", limit), func() (any, error) {
 		began.Store(true)

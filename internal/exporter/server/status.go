@@ -75,6 +75,7 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 	state, facts := cfg.readState(ctx)
 	wg.Wait()
 
+	// The answer always names the node of the pager. In the state, that name is empty for the pager of this node.
 	if state.Pager != nil && state.Pager.Node == "" && cfg.Prometheus != "" {
 		own := *state.Pager // other requests share it
 		own.Node = state.Reader
@@ -87,7 +88,8 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 	if !state.HasQuorum() { // the list is from the time when quorum was lost
 		tasks = nil
 	}
-	state.Migrations = migration.WithSamples(p.readMigrations(ctx, tasks, state), migration.Samples(state.Reader, facts), state)
+	fromLogs := p.readMigrations(ctx, tasks, state)
+	state.Migrations = migration.WithSamples(fromLogs, migration.Samples(state.Reader, facts), state)
 
 	answer := newStatus(state, accept)
 	answer.Gaps = statusGaps(state, facts, cfg.Started)
@@ -120,7 +122,8 @@ func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clus
 	defer cancel()
 
 	reader := newMigrationReader(p.home.cfg, time.Now)
-	return reader.follow(ctx, slices.DeleteFunc(migration.Current(tasks, s.At), pve.Task.Failed), s)
+	notFailed := slices.DeleteFunc(migration.Current(tasks, s.At), pve.Task.Failed)
+	return reader.follow(ctx, notFailed, s)
 }
 
 // canJudge returns an error if the setup of the exporter hides faults that `quorate status` finds when it asks each node.

@@ -142,6 +142,7 @@ func parseBrackets(brackets string) (*subquery, error) {
 	if !isSubquery {
 		return nil, nil
 	}
+
 	span, hasSpan := parseSeconds(rangeText)
 	step, hasStep := parseSeconds(stepText)
 	if stepText == "" {
