@@ -25,8 +25,8 @@ type backups struct {
 	taskFailed  bool // on this node
 	alerts      []cluster.Alert
 
-	withoutJob, failed, saved map[string]float64            // by the label of a guest
-	replicas                  map[int][]history.Replication // by VMID
+	withoutJob, failed, lastBackup map[string]float64            // by the label of a guest
+	replicas                       map[int][]history.Replication // by VMID
 }
 
 func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondition, latest history.Latest) backups {
@@ -38,13 +38,13 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 		taskFailed:  f.Is(metricname.NodeBackupFailed, 1),
 		withoutJob:  f.By(metricname.PVENotBackedUpInfo, "id"),
 		failed:      f.By(metricname.GuestBackupFailed, "id"),
-		saved:       ownBackups(f, s),
+		lastBackup:  ownBackups(f, s),
 		replicas:    replicasByGuest(f, latest),
 	}
 	_, b.jobsKnown = f.One(metricname.PVENotBackedUpTotal)
 	maps.Copy(b.failed, latest.BackupFailed)
 	for id, at := range latest.Backup {
-		b.saved[id] = max(b.saved[id], at)
+		b.lastBackup[id] = max(b.lastBackup[id], at)
 	}
 
 	if s.Pager != nil {
@@ -155,7 +155,7 @@ func (b backups) failures() (lines []cluster.Line) {
 		if b.failed[g.ID().Label()] > 0 && !inHead[g.Node] {
 			unsaved = append(unsaved, g.Guest.String())
 		}
-		if c := b.replication(g); isFault(c.Severity) && !b.replicationInHead(g) {
+		if c := b.replication(g); isFault(c.Severity) && !b.hasReplicationAlert(g) {
 			add(g.Guest.String(), "replication "+c.Text)
 		}
 	}
@@ -210,7 +210,7 @@ func (b backups) hasJob(g cluster.GuestCondition) bool {
 }
 
 // replicationInHead reports whether the head of the page has an alert about a replication job of a guest.
-func (b backups) replicationInHead(g cluster.GuestCondition) bool {
+func (b backups) hasReplicationAlert(g cluster.GuestCondition) bool {
 	return slices.ContainsFunc(b.alerts, func(a cluster.Alert) bool {
 		return a.Code == cluster.ReplicationFailed && !a.Inhibited && strings.HasPrefix(a.Detail, strconv.Itoa(g.VMID)+"-")
 	})
@@ -229,7 +229,7 @@ func (b backups) job(g cluster.GuestCondition) cell {
 func (b backups) lastTask(g cluster.GuestCondition) cell {
 	id := g.ID().Label()
 	c := notKnown()
-	if at, known := b.saved[id]; known {
+	if at, known := b.lastBackup[id]; known {
 		c = ago(at, b.state.At)
 	}
 	if b.failed[id] > 0 {
@@ -243,7 +243,7 @@ func (b backups) lastTask(g cluster.GuestCondition) cell {
 }
 
 func (b backups) replication(g cluster.GuestCondition) (c cell) {
-	hasAlert := b.replicationInHead(g)
+	hasAlert := b.hasReplicationAlert(g)
 	if len(b.replicas) == 0 && !hasAlert {
 		return c
 	}
@@ -281,7 +281,7 @@ func (b backups) replication(g cluster.GuestCondition) (c cell) {
 func notKnown() cell { return cell{Text: "unknown", Severity: cluster.Info} }
 
 func ago(timestamp float64, now time.Time) cell {
-	c := lasted(max(float64(now.Unix())-timestamp, 1))
+	c := durationCell(max(float64(now.Unix())-timestamp, 1))
 	c.Text += " ago"
 	return c
 }

@@ -22,8 +22,8 @@ type diagram struct {
 
 // Limits of a diagram with names.
 const (
-	namedGuests = 60
-	namedNodes  = 6
+	maxNamedGuests = 60
+	maxNamedNodes  = 6
 )
 
 // A box is a node, or a machine with daemons of Ceph that is no node.
@@ -102,7 +102,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 	}
 
 	d := diagram{
-		Dense:         len(guests) > namedGuests || len(boxes) > namedNodes,
+		Dense:         len(guests) > maxNamedGuests || len(boxes) > maxNamedNodes,
 		CephUnknown:   cephIsUnknown(s),
 		GuestsUnknown: s.Guests == nil,
 	}

@@ -53,7 +53,7 @@ func (l loads) cpuCell(id string) cell {
 	} else if n > 0 {
 		note = "of " + strconv.FormatFloat(n, 'g', -1, 64) + " CPUs"
 	}
-	return share(l.cpu[id], 1, note)
+	return percentCell(l.cpu[id], 1, note)
 }
 
 // ofNode returns empty cells unless the values are current.
@@ -62,7 +62,7 @@ func (l loads) ofNode(name string, state cluster.Condition) (cpu, memory cell) {
 	if !l.areCurrent(id, state) {
 		return cell{}, cell{}
 	}
-	return l.cpuCell(id), fullness(l.memory[id], l.memorySize[id])
+	return l.cpuCell(id), fullnessCell(l.memory[id], l.memorySize[id])
 }
 
 func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest history.Latest) table {
@@ -83,9 +83,9 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 
 		var root, running, uptime cell
 		if n.Online {
-			root = fullness(float64(n.RootUsed), float64(n.RootSize))
+			root = fullnessCell(float64(n.RootUsed), float64(n.RootSize))
 			root.Severity = verdict.RootSeverity(n.Name)
-			uptime = lasted(float64(n.Uptime))
+			uptime = durationCell(float64(n.Uptime))
 		}
 		if b, known := s.LastBoot(n); known {
 			uptime.Note = "last boot: " + b.Why.Sentence()
@@ -102,8 +102,8 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 			root,
 			running,
 			plain(n.HA),
-			formatted(latest.Temperature, n.Name, "%.0f °C"),
-			formatted(latest.Updates, n.Name, "%.0f"),
+			formattedCell(latest.Temperature, n.Name, "%.0f °C"),
+			formattedCell(latest.Updates, n.Name, "%.0f"),
 			uptime,
 		})
 	}
@@ -130,11 +130,11 @@ func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]
 		}
 
 		var cpu, memory, uptime cell
-		disk := size(load.diskSize[id])
+		disk := sizeCell(load.diskSize[id])
 		if g.IsOn() && load.areCurrent(id, g.Condition) {
 			cpu = load.cpuCell(id)
-			memory = amount(load.memory[id], load.memorySize[id])
-			uptime = lasted(load.uptime[id])
+			memory = usedBytesCell(load.memory[id], load.memorySize[id])
+			uptime = durationCell(load.uptime[id])
 			if used := load.disk[id]; used > 0 { // Proxmox VE does not read the file systems of VMs
 				disk.Note = human.Size(used) + " used"
 			}
@@ -177,7 +177,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 	}
 
 	for _, v := range s.StorageConditions() {
-		used := fullness(float64(v.Used), float64(v.Size))
+		used := fullnessCell(float64(v.Used), float64(v.Size))
 		var free cell
 		if used.Bar {
 			left := float64(max(v.Size-v.Used, 0))
@@ -195,7 +195,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 			condition(v.Condition),
 			used,
 			free,
-			lasted(latest.Full[v.Node+"/"+v.Name]),
+			durationCell(latest.Full[v.Node+"/"+v.Name]),
 		})
 	}
 	return t
@@ -237,7 +237,7 @@ func osdTable(f collector.Facts, s cluster.State) table {
 			plain(classes[name]),
 			plain(o.Node),
 			condition(s.OSDCondition(o)),
-			fullness(used[name], total[name]),
+			fullnessCell(used[name], total[name]),
 		})
 	}
 	return t

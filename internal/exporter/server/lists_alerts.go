@@ -38,7 +38,7 @@ func alertTable(s cluster.State) table {
 		var since, duration cell
 		if !a.Since.IsZero() {
 			since = number(a.Since.In(s.At.Location()).Format(time.DateTime), float64(a.Since.Unix()))
-			duration = lasted(s.At.Sub(a.Since).Seconds())
+			duration = durationCell(s.At.Sub(a.Since).Seconds())
 		}
 		t.Rows = append(t.Rows, []cell{
 			{Text: string(a.Code), Link: a.Code.Runbook()},

@@ -18,7 +18,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 			temperature = celsius(d.Celsius.V)
 		}
 		if d.Wear.Known {
-			wear = share(d.Wear.V, 1, "")
+			wear = percentCell(d.Wear.V, 1, "")
 		}
 		t.Rows = append(t.Rows, []cell{
 			plain(d.Device),

@@ -37,14 +37,14 @@ func poolTable(f collector.Facts, s cluster.State) table {
 			clean.Note = "clean"
 		}
 		if ratio, known := ratios[id]; known {
-			used = share(ratio, 1, size(stored[id]).Text)
+			used = percentCell(ratio, 1, sizeCell(stored[id]).Text)
 		}
 		if bytes, known := available[id]; known {
 			free = number(human.Size(bytes), bytes)
 		}
 
-		kept := formatted(copies, id, "%.0f")
-		kept.Note = formatted(needed, id, "configured, %.0f needed").Text
+		kept := formattedCell(copies, id, "%.0f")
+		kept.Note = formattedCell(needed, id, "configured, %.0f needed").Text
 		t.Rows = append(t.Rows, []cell{
 			plain(pool.Label("name")).at(placeOfNode(s, s.Reader, poolsTab)),
 			plain(pool.Label("type")),
@@ -53,7 +53,7 @@ func poolTable(f collector.Facts, s cluster.State) table {
 			clean,
 			used,
 			free,
-			size(quotas[id]),
+			sizeCell(quotas[id]),
 		})
 	}
 

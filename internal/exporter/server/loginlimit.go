@@ -48,7 +48,7 @@ func newLoginLimiter() *loginLimiter {
 }
 
 // before wraps the handler that checks passwords. That handler must call the one of after if the login is right.
-func (l *loginLimiter) before(check http.Handler) http.Handler {
+func (l *loginLimiter) limitChecks(check http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := r.Header.Get("Authorization")
 		// With several listeners, the handler is wrapped once for each of them. Only the outermost wrapper limits a request.
@@ -85,7 +85,7 @@ func (l *loginLimiter) before(check http.Handler) http.Handler {
 }
 
 // after wraps the handler of requests whose login was accepted.
-func (l *loginLimiter) after(h http.Handler) http.Handler {
+func (l *loginLimiter) reportAccepted(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if accept, ok := r.Context().Value(l).(func()); ok {
 			accept()

@@ -22,9 +22,9 @@ const checkTime = 50 * time.Millisecond
 // checked is a door with a check behind it that takes its time, one after the other, as the toolkit's.
 func checked(busy *atomic.Int64) http.Handler {
 	d := newLoginLimiter()
-	in := d.after(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "in") }))
+	in := d.reportAccepted(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "in") }))
 	one := make(chan struct{}, 1)
-	return d.before(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return d.limitChecks(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		one <- struct{}{}
 		time.Sleep(checkTime)
 		busy.Add(int64(checkTime))

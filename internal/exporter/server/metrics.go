@@ -32,7 +32,7 @@ type metricsPage struct {
 }
 
 func (p metricsPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
-	filter := collector.Filter{Collect: names(query["collect[]"]), Exclude: names(query["exclude[]"])}
+	filter := collector.Filter{Collect: sortedUnique(query["collect[]"]), Exclude: sortedUnique(query["exclude[]"])}
 	if p.only != "" {
 		filter = collector.Filter{Collect: []string{p.only}}
 	}
@@ -57,7 +57,7 @@ func (p metricsPage) Prepare(query url.Values) (string, func(context.Context) ht
 	}, nil
 }
 
-func names(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
+func sortedUnique(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
 
 // timeout returns the time limit of a request: the scraper's timeout minus the offset.
 func (s *Server) timeout(r *http.Request) (time.Duration, error) {

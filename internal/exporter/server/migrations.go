@@ -19,7 +19,7 @@ import (
 var migrationsText string
 
 // migrationsLimit is the time by which a source that does not answer can delay the page.
-const migrationsLimit = 2 * time.Second
+const migrationsTimeout = 2 * time.Second
 
 // migrations are those of all nodes, as the page shows them.
 type migrations struct {
@@ -72,11 +72,11 @@ const sampleQuery = `{__name__=~"qemu_migration_.+", vmid="%d", status=""}
 	and on (cluster, instance) quorate:instance_node{node=%q}`
 
 // sampleLimit leaves most of migrationsLimit for the logs.
-const sampleLimit = migrationsLimit / 4
+const sampleTimeout = migrationsTimeout / 4
 
 // querySample reads QEMU's numbers from Prometheus. Without them, the page shows those of the task log.
 func (r *migrationReader) querySample(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
-	ctx, cancel := context.WithTimeout(ctx, sampleLimit)
+	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	found, err := r.history.Pager.Query(ctx, fmt.Sprintf(sampleQuery, vmid, t.StartTime.V, t.Node), time.Time{})
 	if err != nil {
@@ -111,7 +111,7 @@ func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migr
 	if r.api == nil {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, migrationsLimit)
+	ctx, cancel := context.WithTimeout(ctx, migrationsTimeout)
 	defer cancel()
 	r.mu.Lock()
 	defer r.mu.Unlock()

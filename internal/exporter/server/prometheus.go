@@ -21,11 +21,11 @@ const (
 	// maxQueries is half of the queries that the pager's Prometheus runs at a time. The rules wait in the same queue.
 	maxQueries   = 4
 	maxQuerySize = 1 << 20 // bytes
-	queryLimit   = 30 * time.Second
+	queryTimeout = 30 * time.Second
 )
 
 // readingPaths are the parts of the API of Prometheus that Grafana needs. None of them changes anything, or shows the configuration.
-var readingPaths = regexp.MustCompile(`^/api/v1/(query|query_range|query_exemplars|series|labels|label/\w+/values|metadata|rules|alerts|status/buildinfo)$`)
+var allowedAPIPaths = regexp.MustCompile(`^/api/v1/(query|query_range|query_exemplars|series|labels|label/\w+/values|metadata|rules|alerts|status/buildinfo)$`)
 
 // A prometheusProxy lets a Grafana on another machine read the Prometheus of the pager, which listens only on the loopback address.
 type prometheusProxy struct {
@@ -65,7 +65,7 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !p.hasLogin():
 		http.Error(w, "the data of the pager is only served with a login: run `quorate setup --secure`", http.StatusForbidden)
 		return
-	case !readingPaths.MatchString(strings.TrimPrefix(r.URL.Path, PrometheusPath)):
+	case !allowedAPIPaths.MatchString(strings.TrimPrefix(r.URL.Path, PrometheusPath)):
 		http.Error(w, "only queries are passed to Prometheus", http.StatusNotFound)
 		return
 	case r.Method != http.MethodGet && r.Method != http.MethodPost:
@@ -85,7 +85,7 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // not every ResponseWriter has deadlines; the server's has
-	ctx, cancel := context.WithTimeout(r.Context(), queryLimit)
+	ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
 	defer cancel()
 	release, err := acquire(ctx, p.running)
 	if err != nil {

@@ -118,7 +118,7 @@ func Parse(file string, text []byte) (Modules, error) {
 
 type parser struct{ file string }
 
-func (p parser) at(n *yaml.Node, format string, args ...any) error {
+func (p parser) errorAt(n *yaml.Node, format string, args ...any) error {
 	return fmt.Errorf("%s:%d: %s", p.file, n.Line, fmt.Sprintf(format, args...))
 }
 
@@ -128,9 +128,9 @@ type entry struct{ key, value *yaml.Node }
 func (p parser) mapping(n *yaml.Node, want string) ([]entry, error) {
 	switch {
 	case n.Kind != yaml.MappingNode:
-		return nil, p.at(n, "expected %s", want)
+		return nil, p.errorAt(n, "expected %s", want)
 	case len(n.Content) == 0:
-		return nil, p.at(n, "empty section: expected %s", want)
+		return nil, p.errorAt(n, "empty section: expected %s", want)
 	}
 
 	var all []entry
@@ -138,10 +138,10 @@ func (p parser) mapping(n *yaml.Node, want string) ([]entry, error) {
 	for i := 0; i < len(n.Content); i += 2 {
 		key := n.Content[i]
 		if key.Kind != yaml.ScalarNode {
-			return nil, p.at(key, "a key must be a string")
+			return nil, p.errorAt(key, "a key must be a string")
 		}
 		if seen[key.Value] {
-			return nil, p.at(key, "duplicate key %q", shown(key.Value))
+			return nil, p.errorAt(key, "duplicate key %q", shorten(key.Value))
 		}
 		seen[key.Value] = true
 		all = append(all, entry{key, n.Content[i+1]})
@@ -149,7 +149,7 @@ func (p parser) mapping(n *yaml.Node, want string) ([]entry, error) {
 	return all, nil
 }
 
-func shown(s string) string {
+func shorten(s string) string {
 	if len(s) > 40 {
 		return s[:40] + "…"
 	}
@@ -185,15 +185,15 @@ func (p parser) module(section entry) (m Module, err error) {
 		case "service":
 			err = requireValue(s.value, "PVE")
 		default:
-			return m, p.at(s.key, "module %q: unknown key %q", shown(section.key.Value), shown(key))
+			return m, p.errorAt(s.key, "module %q: unknown key %q", shorten(section.key.Value), shorten(key))
 		}
 		if err != nil {
-			return m, p.at(s.value, "%v", err)
+			return m, p.errorAt(s.value, "%v", err)
 		}
 	}
 
 	if m.Auth, err = c.auth(); err != nil {
-		return m, p.at(section.key, "module %q: %v", shown(section.key.Value), err)
+		return m, p.errorAt(section.key, "module %q: %v", shorten(section.key.Value), err)
 	}
 	return m, nil
 }

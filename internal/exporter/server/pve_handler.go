@@ -117,7 +117,7 @@ func (h *PVEPage) client(l login) (*targetClient, error) {
 		log := h.cfg.Log.With("target", l.target.String(), "module", l.module)
 		one = &targetClient{
 			Client: api,
-			pages:  make(chan struct{}, pagesOfTarget),
+			pages:  make(chan struct{}, maxPagesPerTarget),
 			log:    source.NewChangeLog(log, "scrape of /pve is incomplete", "scrape of /pve is complete again"),
 		}
 		h.clients[l] = one
@@ -139,7 +139,7 @@ func (h *PVEPage) Close() error {
 
 // pagesOfTarget is the limit of pages that are made at the same time for one target. So a target that hangs only
 // delays its own scrapes.
-const pagesOfTarget = 2
+const maxPagesPerTarget = 2
 
 type pveQuery struct {
 	login
@@ -163,13 +163,13 @@ func (h *PVEPage) Prepare(query url.Values) (string, func(context.Context) http.
 	q.module = get("module", defaultModule)
 	m, ok := h.cfg.Modules[q.module]
 	if !ok {
-		return "", nil, fmt.Errorf("Module %q not found in config", shown(q.module))
+		return "", nil, fmt.Errorf("Module %q not found in config", shorten(q.module))
 	}
 
 	name := get("target", "localhost")
 	t, err := parseTarget(name)
 	if err != nil {
-		return "", nil, fmt.Errorf("target %q: %w", shown(name), err)
+		return "", nil, fmt.Errorf("target %q: %w", shorten(name), err)
 	}
 	if q.target, ok = h.cfg.Targets.allow(q.module, t, m.defaultPort()); !ok {
 		flagValue := strings.TrimPrefix(q.module+"="+q.target.String(), defaultModule+"=")
@@ -198,7 +198,7 @@ func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 	}
 	defer release()
 
-	page, readErr := collector.ReadPVEPage(ctx, reader{client.Client}, q.cluster, q.node)
+	page, readErr := collector.ReadPVEPage(ctx, pvePageReader{client.Client}, q.cluster, q.node)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		families, gatherErr := page.Gather(client.Status())
 		err := errors.Join(readErr, gatherErr)
@@ -232,14 +232,14 @@ func isTrue(s string) bool {
 }
 
 // reader reads the values of the page with an API client.
-type reader struct{ *pve.Client }
+type pvePageReader struct{ *pve.Client }
 
 // configReaders is the number of guest configurations that are read at the same time. A node has only three workers for API
 // requests.
 const configReaders = 2
 
 // OnBoot implements collector.PVEPageAPI. It stops after an error, unless the error is about one guest.
-func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bool, error) {
+func (r pvePageReader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bool, error) {
 	guests, err := pve.ReadNodeGuests(ctx, r, node)
 	configs := make([]struct {
 		OnBoot pve.Bool `json:"onboot"`
@@ -254,7 +254,7 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bo
 				return ctx.Err()
 			}
 			err := r.Get(ctx, pve.NodePath(node, g.ID().Label()+"/config"), &configs[i])
-			if aboutOneGuest(err) {
+			if isAboutOneGuest(err) {
 				skipped[i] = err
 				return nil
 			}
@@ -272,7 +272,7 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bo
 
 // aboutOneGuest returns whether the next guest can probably be read. This guest may have moved to another node, or the user
 // may have no rights on it.
-func aboutOneGuest(err error) bool {
+func isAboutOneGuest(err error) bool {
 	e, ok := errors.AsType[*pve.Error](err)
 	if !ok {
 		return false

@@ -13,7 +13,7 @@ import (
 )
 
 // writeTime is the time limit for sending a response. The connection of a slower client is closed.
-const writeTime = 10 * time.Second
+const sendTimeout = 10 * time.Second
 
 // maxSending limits the memory of the responses that are being sent. It is five times the page of 2,000 guests.
 const maxSending = 12 << 20
@@ -38,7 +38,7 @@ func (a *response) Write(b []byte) (int, error) { return a.body.Write(b) }
 // A sendLimiter has the responses that are being sent. If they take too much memory, it stops sending the oldest one,
 // so that slow clients only affect themselves.
 type sendLimiter struct {
-	most int
+	maxBytes int
 
 	mu    sync.Mutex
 	bytes int
@@ -50,7 +50,7 @@ type sendLimiter struct {
 func (l *sendLimiter) send(a *response, w http.ResponseWriter, zipped bool) {
 	client := http.NewResponseController(w)
 	// Not every ResponseWriter has deadlines; the server's has.
-	_ = client.SetWriteDeadline(time.Now().Add(writeTime))
+	_ = client.SetWriteDeadline(time.Now().Add(sendTimeout))
 	l.begin(a, client)
 	defer l.end(a, client)
 
@@ -79,7 +79,7 @@ func (l *sendLimiter) begin(a *response, client *http.ResponseController) {
 	}
 	a.readers[client] = true
 
-	for l.bytes > l.most && l.all.Len() > 1 {
+	for l.bytes > l.maxBytes && l.all.Len() > 1 {
 		oldest, _ := l.all.Front().Value.(*response)
 		l.forget(oldest)
 		for slow := range oldest.readers {

@@ -82,7 +82,7 @@ const (
 func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg:     cfg,
-		sends:   sendLimiter{most: maxSending},
+		sends:   sendLimiter{maxBytes: maxSending},
 		logins:  newLoginLimiter(),
 		writing: make(chan struct{}, cfg.MaxRequests),
 	}
@@ -126,7 +126,7 @@ func New(cfg Config) (*Server, error) {
 		all.Handle(PrometheusPath+"/", proxy)
 	}
 
-	s.http.Handler = s.logins.after(all)
+	s.http.Handler = s.logins.reportAccepted(all)
 	s.http.MaxHeaderBytes = maxHeader
 	s.http.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreams}
 	s.http.ReadHeaderTimeout = 10 * time.Second
@@ -185,7 +185,7 @@ func (s *Server) recordScrape(h http.Handler) http.Handler {
 }
 
 // stopTime is the time that running requests have when the program stops.
-const stopTime = 2 * time.Second
+const shutdownTimeout = 2 * time.Second
 
 // Serve listens on the addresses of flags until ctx ends, then waits up to stopTime for running scrapes. It returns
 // an error if it cannot listen or if the web configuration is wrong.
@@ -196,7 +196,7 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 
 	s.http.BaseContext = func(net.Listener) context.Context { // called after exporter-toolkit has replaced the handler
 		if *flags.WebConfigFile != "" {
-			s.http.Handler = s.logins.before(s.http.Handler)
+			s.http.Handler = s.logins.limitChecks(s.http.Handler)
 		}
 		if s.cfg.Listening != nil {
 			s.cfg.Listening()
@@ -213,7 +213,7 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 	}
 
 	s.SetReady(false)
-	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
+	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 	if s.http.Shutdown(stop) != nil {
 		_ = s.http.Close()

@@ -22,16 +22,16 @@ import (
 
 const (
 	// startupTime is the time after its start in which the exporter may not have read all of its sources.
-	startupTime = time.Minute
+	startupPeriod = time.Minute
 	// tasksLimit is the time by which an API that does not answer can delay the status.
-	tasksLimit = 1500 * time.Millisecond
+	tasksTimeout = 1500 * time.Millisecond
 )
 
 // statusPage is the answer for `quorate status` on this node.
 type statusPage struct{ home home }
 
 func (p statusPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
-	accept := names(query[nodestatus.AcceptParameter])
+	accept := sortedUnique(query[nodestatus.AcceptParameter])
 	return fmt.Sprintf("%q", accept), func(ctx context.Context) http.Handler {
 		answer, err := p.read(ctx, accept)
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -81,7 +81,7 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 		own.Node = state.Reader
 		state.Pager = &own
 	}
-	if err := canJudge(state, facts); err != nil {
+	if err := checkSetup(state, facts); err != nil {
 		return nodestatus.Answer{}, err
 	}
 
@@ -111,14 +111,14 @@ func (p statusPage) readTasks(ctx context.Context) ([]pve.Task, error) {
 		return nil, errors.New("the exporter has no access to the API; run `quorate check`")
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, tasksLimit)
+	ctx, cancel := context.WithTimeout(ctx, tasksTimeout)
 	defer cancel()
 	return pve.Read[[]pve.Task](ctx, p.home.cfg.API, "/cluster/tasks")
 }
 
 // readMigrations leaves out those that have failed, because they are among the tasks.
 func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
-	ctx, cancel := context.WithTimeout(ctx, migrationsLimit)
+	ctx, cancel := context.WithTimeout(ctx, migrationsTimeout)
 	defer cancel()
 
 	reader := newMigrationReader(p.home.cfg, time.Now)
@@ -127,7 +127,7 @@ func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clus
 }
 
 // canJudge returns an error if the setup of the exporter hides faults that `quorate status` finds when it asks each node.
-func canJudge(s cluster.State, f collector.Facts) error {
+func checkSetup(s cluster.State, f collector.Facts) error {
 	ran := f.By(metricname.ScrapeCollectorSuccess, "collector")
 	// The verdict takes a collector that is off for a cluster without its subject.
 	for _, name := range []string{"corosync", "ceph", "ha", "pve", "tasks", "forecast", "migration", "faults"} {
@@ -165,10 +165,10 @@ func newStatus(s cluster.State, accept []string) nodestatus.Answer {
 
 // statusGaps returns the reasons why the verdict can lack a problem now.
 func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []string) {
-	if s.At.Sub(started) < startupTime {
+	if s.At.Sub(started) < startupPeriod {
 		gaps = append(gaps, "the exporter has just started")
 	}
-	for _, l := range unread(f).Lines {
+	for _, l := range unreadTile(f).Lines {
 		gaps = append(gaps, l.Name+": "+l.Text)
 	}
 	if s.Pager == nil { // the verdict has that as a problem

@@ -42,11 +42,11 @@ func TestAnExporterWithoutAPagerHasNoVerdictForStatus(t *testing.T) {
 	facts := told(t, text)
 	s := facts.ClusterState(time.Now())
 
-	if err := canJudge(s, facts); err == nil || !strings.Contains(err.Error(), "without a pager") {
+	if err := checkSetup(s, facts); err == nil || !strings.Contains(err.Error(), "without a pager") {
 		t.Errorf("without a pager: %v", err)
 	}
 	s.Unread[cluster.PartPager] = errors.New("no route")
-	if err := canJudge(s, facts); err != nil {
+	if err := checkSetup(s, facts); err != nil {
 		t.Errorf("with a pager that does not answer: %v", err)
 	}
 }

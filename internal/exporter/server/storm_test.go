@@ -111,7 +111,7 @@ func (s *slow) Write([]byte) (int, error) {
 
 func TestSlowReadersCostThemselvesOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := sendLimiter{most: 3000}
+		o := sendLimiter{maxBytes: 3000}
 		begun := time.Now()
 		var late atomic.Int64
 		for range 10 {
@@ -121,7 +121,7 @@ func TestSlowReadersCostThemselvesOnly(t *testing.T) {
 				client := &slow{ResponseWriter: httptest.NewRecorder()}
 				client.over, client.end = context.WithCancel(t.Context())
 				o.send(a, client, true)
-				if time.Since(begun) < writeTime {
+				if time.Since(begun) < sendTimeout {
 					late.Add(1)
 				}
 			}()
@@ -135,7 +135,7 @@ func TestSlowReadersCostThemselvesOnly(t *testing.T) {
 		if bytes, _ := kept(); late.Load() != 7 || bytes != 3000 {
 			t.Errorf("%d were given up, %d bytes are kept", late.Load(), bytes)
 		}
-		time.Sleep(writeTime)
+		time.Sleep(sendTimeout)
 		synctest.Wait()
 		if bytes, answers := kept(); bytes != 0 || answers != 0 {
 			t.Errorf("%d bytes of %d answers are left over", bytes, answers)

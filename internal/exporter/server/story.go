@@ -19,7 +19,7 @@ type storyPage struct{ cfg Config }
 func (p storyPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
 	return query.Encode(), func(ctx context.Context) http.Handler {
 		state, facts := p.cfg.readState(ctx)
-		story := p.tell(ctx, state, facts, client.AlertOfStory(query))
+		story := p.story(ctx, state, facts, client.AlertOfStory(query))
 
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
@@ -29,11 +29,11 @@ func (p storyPage) Prepare(query url.Values) (string, func(context.Context) http
 }
 
 // storyMigrationsLimit is the time by which a running migration can delay a story. The relay waits only 2 s for all of it.
-const storyMigrationsLimit = 500 * time.Millisecond
+const storyMigrationsTimeout = 500 * time.Millisecond
 
 // tell returns the story of a state, with the migrations that the status page shows too.
-func (p storyPage) tell(ctx context.Context, state cluster.State, facts collector.Facts, about cluster.Alert) cluster.Story {
-	ctx, cancel := context.WithTimeout(ctx, storyMigrationsLimit)
+func (p storyPage) story(ctx context.Context, state cluster.State, facts collector.Facts, about cluster.Alert) cluster.Story {
+	ctx, cancel := context.WithTimeout(ctx, storyMigrationsTimeout)
 	defer cancel()
 
 	state.Migrations = newMigrationReader(p.cfg, time.Now).read(ctx, state, facts).progress()

@@ -40,14 +40,14 @@ type subquery struct {
 }
 
 // reserve returns by how many seconds the span can grow within the limit.
-func (s *subquery) reserve() float64 { return maxSteps*s.step - s.span }
+func (s *subquery) headroom() float64 { return maxSteps*s.step - s.span }
 
 // tighter returns the subquery with less reserve. Each can be nil.
 func tighter(a, b *subquery) *subquery {
 	if a == nil {
 		return b
 	}
-	if b != nil && b.reserve() < a.reserve() {
+	if b != nil && b.headroom() < a.headroom() {
 		return b
 	}
 	return a
@@ -81,16 +81,16 @@ func checkSubqueries(r *http.Request, body []byte) error {
 			s.span += span
 		}
 
-		if s.reserve() < 0 {
+		if s.headroom() < 0 {
 			return fmt.Errorf("the subquery %.60s has %.0f steps in this query, and the pager allows %d: use a step of at least %s after the colon, "+
-				"or a shorter time range", s.brackets, math.Ceil(s.span/s.step), maxSteps, leastStep(s.span))
+				"or a shorter time range", s.brackets, math.Ceil(s.span/s.step), maxSteps, smallestStep(s.span))
 		}
 	}
 	return nil
 }
 
 // leastStep returns a round step for a span of seconds.
-func leastStep(span float64) model.Duration {
+func smallestStep(span float64) model.Duration {
 	step := math.Ceil(span / maxSteps)
 	if step > 60 {
 		step = math.Ceil(step/60) * 60

@@ -155,7 +155,7 @@ func TestSubqueriesAreFoundAsByPrometheus(t *testing.T) {
 		got := math.Inf(1)
 		s, err := tightestSubquery(query)
 		if s != nil {
-			got = s.reserve()
+			got = s.headroom()
 		}
 		if err != nil || got != want {
 			t.Fatalf("%q: reserve %v, error %v, want %v", query, got, err, want)

@@ -215,7 +215,7 @@ func condition(c cluster.Condition) cell {
 }
 
 // share returns a part of a whole in percent. It is empty if the whole is not known.
-func share(part, whole float64, note string) cell {
+func percentCell(part, whole float64, note string) cell {
 	if whole <= 0 {
 		return cell{}
 	}
@@ -228,13 +228,13 @@ func share(part, whole float64, note string) cell {
 }
 
 // fullness returns used bytes in percent, followed by the bytes.
-func fullness(used, size float64) cell {
-	return share(used, size, human.Size(used)+" of "+human.Size(size))
+func fullnessCell(used, size float64) cell {
+	return percentCell(used, size, human.Size(used)+" of "+human.Size(size))
 }
 
 // amount returns used bytes, followed by the percentage.
-func amount(used, size float64) cell {
-	c := share(used, size, "")
+func usedBytesCell(used, size float64) cell {
+	c := percentCell(used, size, "")
 	if c.Bar {
 		c.Note = c.Text + " of " + human.Size(size)
 		c.Text = human.Size(used)
@@ -243,14 +243,14 @@ func amount(used, size float64) cell {
 	return c
 }
 
-func size(bytes float64) cell {
+func sizeCell(bytes float64) cell {
 	if bytes <= 0 {
 		return cell{}
 	}
 	return number(human.Size(bytes), bytes)
 }
 
-func formatted(values map[string]float64, key, format string) cell {
+func formattedCell(values map[string]float64, key, format string) cell {
 	v, is := values[key]
 	if !is {
 		return cell{}
@@ -258,7 +258,7 @@ func formatted(values map[string]float64, key, format string) cell {
 	return number(fmt.Sprintf(format, v), v)
 }
 
-func lasted(seconds float64) cell {
+func durationCell(seconds float64) cell {
 	if seconds <= 0 {
 		return cell{}
 	}

@@ -56,7 +56,7 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
 	v.Affected = cluster.AffectedGuests(v.Problems, guests)
-	v.Tiles = append(s.Tiles(v.Problems, guests), saved.tile(), failovers(f), unread(f))
+	v.Tiles = append(s.Tiles(v.Problems, guests), saved.tile(), failoverTile(f), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t cluster.Tile) bool { return t.Value == "" })
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
 
@@ -99,7 +99,7 @@ func (v *view) addHistory(day history.Day, err error) {
 }
 
 // failovers is empty until a node is fenced.
-func failovers(f collector.Facts) cluster.Tile {
+func failoverTile(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Failovers", Severity: cluster.Info}}
 	if n := f.Sum(metricname.PVEHAFenceTotal); n > 0 {
 		t.Value = human.Count(f.Sum(metricname.PVEHAFailoverTotal), "guest")
@@ -112,7 +112,7 @@ func failovers(f collector.Facts) cluster.Tile {
 }
 
 // unread names what the exporter cannot read now. What matters for the state of the cluster is a problem as well.
-func unread(f collector.Facts) cluster.Tile {
+func unreadTile(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
 	for _, kind := range []struct{ metric, label, name string }{
 		{metricname.SourceUp, "source", "sources that cannot be read"},
