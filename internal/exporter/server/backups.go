@@ -15,17 +15,17 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// backups is what this node and its pager have about backups and storage replication.
+// backups has the data of this node and its pager about backups and storage replication.
 type backups struct {
 	state       cluster.State
 	guests      []cluster.GuestCondition
 	jobsKnown   bool
-	allTasks    bool // else only those of this node were read
-	allReplicas bool // the same for replication jobs
-	taskFailed  bool // on this node
+	allTasks    bool // the pager supplied the backup tasks of all nodes, not only those of this node
+	allReplicas bool // the pager supplied the replication jobs of all nodes
+	taskFailed  bool // a backup task failed on this node
 	alerts      []cluster.Alert
 
-	withoutJob, failed, lastBackup map[string]float64            // by the label of a guest
+	withoutJob, failed, lastBackup map[string]float64            // by guest ID, such as qemu/100; lastBackup is a Unix time
 	replicas                       map[int][]history.Replication // by VMID
 }
 
@@ -58,7 +58,8 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 	return b
 }
 
-// ownBackups returns when this node last saved each of its guests. A backup of an earlier guest with the same ID does not count.
+// ownBackups returns the Unix time of the last backup that this node made of each of its guests. It ignores a backup that is older than the
+// guest, because that backup belongs to an earlier guest with the same ID.
 func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 	saved := f.By(metricname.GuestBackupTimestamp, "id")
 	replaced := f.By(metricname.GuestReplacedTimestamp, "id")
@@ -72,7 +73,8 @@ func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 	return own
 }
 
-// replicasByGuest prefers the values of this node, because those of the pager can be a minute old.
+// replicasByGuest returns the replication jobs by VMID. If both this node and the pager have a job, this node's values are used, because
+// those of the pager can be a minute old.
 func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history.Replication {
 	jobs := map[string]history.Replication{}
 	maps.Copy(jobs, latest.Replication)
@@ -97,7 +99,8 @@ func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history
 	return byGuest
 }
 
-// tile is green only with quorum and a pager, which has the failed and missed backups of all nodes.
+// tile returns the summary of the backups. It is green only with quorum and a pager, because only the pager has the failed and missed
+// backups of all nodes.
 func (b backups) tile() cluster.Tile {
 	t := cluster.UnknownTile("Backups", "jobs were not read")
 	if b.jobsKnown && b.state.Guests != nil {
@@ -138,7 +141,7 @@ func (b backups) tile() cluster.Tile {
 	return t
 }
 
-// failures are those that the head of the page does not have as an alert.
+// failures returns a line for each failed backup or replication that the page header does not already show as an alert.
 func (b backups) failures() (lines []cluster.Line) {
 	add := func(name, text string) {
 		lines = append(lines, cluster.Line{Severity: cluster.Warning, Name: name, Text: text})
@@ -204,12 +207,13 @@ func (b backups) alertSeverity(code cluster.Code, g cluster.GuestCondition) clus
 	return ""
 }
 
-// hasJob also needs the alert: the list of guests without a job lacks those whose schedule has ended.
+// hasJob reports whether a backup job covers a guest. Proxmox VE's list of guests without a job misses a guest whose job has no next run,
+// so the alert GuestNotBackedUp is checked as well.
 func (b backups) hasJob(g cluster.GuestCondition) bool {
 	return b.withoutJob[g.ID().Label()] == 0 && b.alertSeverity(cluster.GuestNotBackedUp, g) == ""
 }
 
-// replicationInHead reports whether the head of the page has an alert about a replication job of a guest.
+// hasReplicationAlert reports whether the page header shows an alert about a replication job of a guest.
 func (b backups) hasReplicationAlert(g cluster.GuestCondition) bool {
 	return slices.ContainsFunc(b.alerts, func(a cluster.Alert) bool {
 		return a.Code == cluster.ReplicationFailed && !a.Inhibited && strings.HasPrefix(a.Detail, strconv.Itoa(g.VMID)+"-")
@@ -242,6 +246,7 @@ func (b backups) lastTask(g cluster.GuestCondition) cell {
 	return c
 }
 
+// replication returns the cell with the state of a guest's replication jobs. The cell is empty if the guest has no job.
 func (b backups) replication(g cluster.GuestCondition) (c cell) {
 	hasAlert := b.hasReplicationAlert(g)
 	if len(b.replicas) == 0 && !hasAlert {
@@ -263,7 +268,7 @@ func (b backups) replication(g cluster.GuestCondition) (c cell) {
 		texts = append(texts, text)
 	}
 
-	if hasAlert && c.Severity == "" { // the job is behind its schedule, or was not read
+	if hasAlert && c.Severity == "" { // no failed run explains the alert: the job is late, or was not read
 		c.Severity = cluster.Warning
 		texts = append(texts, "alert "+string(cluster.ReplicationFailed))
 	}
@@ -277,7 +282,7 @@ func (b backups) replication(g cluster.GuestCondition) (c cell) {
 	return c
 }
 
-// notKnown is a missing value that is no fault.
+// notKnown returns the cell for a missing value that does not count as a fault.
 func notKnown() cell { return cell{Text: "unknown", Severity: cluster.Info} }
 
 func ago(timestamp float64, now time.Time) cell {

@@ -19,7 +19,7 @@ type connLimiter struct {
 	max int
 
 	mu   sync.Mutex
-	open map[net.Conn]*list.Element // the place in idle; nil while a request is answered
+	open map[net.Conn]*list.Element // each connection's element in idle; nil if it is active or being closed
 	idle list.List                  // of net.Conn, the longest idle first
 }
 
@@ -34,7 +34,7 @@ func (l *connLimiter) connState(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// update records the state of conn, and returns the connection to close.
+// update records the state of conn. If there are too many connections, it returns the one to close, else nil.
 func (l *connLimiter) update(conn net.Conn, state http.ConnState) (excess net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -57,7 +57,7 @@ func (l *connLimiter) update(conn net.Conn, state http.ConnState) (excess net.Co
 		return nil
 	}
 	excess, _ = l.idle.Remove(l.idle.Front()).(net.Conn)
-	l.open[excess] = nil // it counts until the server has closed it
+	l.open[excess] = nil // the connection counts as open until the server reports it closed
 	return excess
 }
 

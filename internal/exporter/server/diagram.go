@@ -14,36 +14,36 @@ import (
 // A diagram is the picture of the cluster: a box for each node, and a line for each corosync link and each network of Ceph.
 type diagram struct {
 	Boxes         []*box
-	Dense         bool // guests and OSDs are squares without names
-	Lines         int  // number of links of each box
+	Dense         bool // the cluster is large, so guests and OSDs are drawn as squares without names
+	Lines         int  // number of network lines below the boxes
 	CephUnknown   bool
 	GuestsUnknown bool
 }
 
-// Limits of a diagram with names.
+// With more guests or nodes than this, a diagram is dense.
 const (
 	maxNamedGuests = 60
 	maxNamedNodes  = 6
 )
 
-// A box is a node, or a machine with daemons of Ceph that is no node.
+// A box shows a node, or a host that runs Ceph daemons but is not a Proxmox VE node.
 type box struct {
 	Name        string
 	State       cluster.Condition
-	Severity    cluster.Severity // of the frame: the worst of the state and of the node's problems
+	Severity    cluster.Severity // color of the frame: the worst of State and of the node's problems
 	Place       place
 	HasPage     bool
-	IsLost      bool // the problems name its guests and daemons, so they are squares
+	IsLost      bool // the node is offline; its guests and daemons are squares, because the problems name them
 	IsNode      bool
-	IsReader    bool
-	IsMaster    bool // of HA
+	IsReader    bool // the node that serves this page
+	IsMaster    bool // the node is the HA master
 	Links       []link
 	CPU, Memory cell
 	Guests      marks
 	Ceph        marks
 }
 
-// Urgency is that of the worst fault in the box.
+// Urgency returns the sort rank of the worst fault of the node, its guests and its daemons. The worst fault has the lowest rank.
 func (b *box) Urgency() int {
 	worst := urgency(b.Severity)
 	for _, m := range slices.Concat(b.Guests, b.Ceph) {
@@ -56,12 +56,12 @@ func (b *box) Urgency() int {
 type mark struct {
 	Name string
 	cluster.Condition
-	table, column string // in which the name has a row; "" for none
+	table, column string // the link's target: the table and the column that list Name; "" for no link
 }
 
 type marks []mark
 
-// HTML returns the marks. As in table.Body, a template would be too slow.
+// HTML returns the marks as HTML. They are written by hand, because a template would be too slow for hundreds of guests.
 func (all marks) HTML() template.HTML {
 	var b strings.Builder
 	for _, m := range all {
@@ -109,7 +109,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 	for _, name := range slices.SortedFunc(maps.Keys(boxes), compareNames) {
 		d.Boxes = append(d.Boxes, boxes[name])
 	}
-	if d.Dense { // not all boxes fit on a screen
+	if d.Dense { // not all boxes fit on the screen, so those with a fault come first
 		slices.SortStableFunc(d.Boxes, func(a, b *box) int { return a.Urgency() - b.Urgency() })
 	}
 

@@ -19,7 +19,8 @@ type link struct {
 	cluster.Condition
 }
 
-// addLinks gives each node an end of each link. Corosync reports only the links from this node to its peers.
+// addLinks adds a line for each corosync link, with the state of each box on it. The states are as seen from this node, because corosync
+// reports only the links from this node to its peers.
 func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
 	connected := map[cluster.Link]bool{}
 	numbers := map[string]bool{}
@@ -95,6 +96,7 @@ func (d *diagram) addCephNetwork(s cluster.State, problems []cluster.Problem, ne
 	}
 }
 
+// ownNetwork returns the network with a name as this node sees it, and whether this node uses it.
 func ownNetwork(s cluster.State, name string) (cluster.Network, bool) {
 	for _, n := range s.Networks {
 		if n.Node == s.Reader && n.Name == name {

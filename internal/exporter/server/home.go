@@ -29,7 +29,7 @@ var homeScript string
 type home struct {
 	cfg    Config
 	page   *template.Template
-	policy string // lets the browser load and run only what is in the page
+	policy string // Content-Security-Policy: the browser may load and run only what is inside the page
 
 	migrations *migrationReader
 }
@@ -82,10 +82,10 @@ func (h home) write(w http.ResponseWriter, v view) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", h.policy)
 	w.Header().Set("Cache-Control", "no-store")
-	_, _ = w.Write(b.Bytes()) // to memory
+	_, _ = w.Write(b.Bytes()) // w is a buffer, so the write cannot fail
 }
 
-// alertsPage has the alerts of this node's pager, for the status pages of nodes without one.
+// alertsPage serves the alerts of this node's pager as JSON. The exporters of nodes without a pager read them.
 type alertsPage struct{ finder *client.Finder }
 
 func (p alertsPage) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// shownTables leaves out the tables and columns of what the cluster does not have, and moves the faults up.
+// shownTables drops empty tables and empty columns, and moves the rows with a fault to the top of each table.
 func shownTables(all ...table) []table {
 	all = slices.DeleteFunc(all, func(t table) bool { return len(t.Rows) == 0 && t.Note == "" })
 	for i := range all {
@@ -24,7 +24,7 @@ func shownTables(all ...table) []table {
 	return all
 }
 
-// loads has what nodes and guests use, by ID.
+// loads has the resource usage of nodes and guests, by their ID, such as node/pve1 or qemu/100.
 type loads struct{ cpu, cpus, memory, memorySize, disk, diskSize, uptime map[string]float64 }
 
 func newLoads(f collector.Facts) loads {
@@ -39,8 +39,8 @@ func newLoads(f collector.Facts) loads {
 	}
 }
 
-// areCurrent reports whether there are values, and the state says that they are current: Proxmox VE repeats the last ones for five
-// minutes.
+// areCurrent reports whether the usage of a node or guest is known and current. If its state is critical or unknown, the values may be
+// stale: Proxmox VE repeats the last ones for five minutes.
 func (l loads) areCurrent(id string, state cluster.Condition) bool {
 	_, known := l.cpu[id]
 	return known && state.Severity != cluster.Critical && state.Severity != cluster.Unknown
@@ -56,7 +56,7 @@ func (l loads) cpuCell(id string) cell {
 	return percentCell(l.cpu[id], 1, note)
 }
 
-// ofNode returns empty cells unless the values are current.
+// ofNode returns the CPU and memory cells of a node. Both are empty if the values are not current.
 func (l loads) ofNode(name string, state cluster.Condition) (cpu, memory cell) {
 	id := "node/" + name
 	if !l.areCurrent(id, state) {
@@ -110,10 +110,11 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 	return t
 }
 
-// mayHavePage reports whether a link to the status page of a node can work. Without quorum, the nodes that are not reached may run.
+// mayHavePage reports whether a link to the status page of a node can work. If this node has no quorum, a node that looks offline from here
+// may still be running.
 func mayHavePage(s cluster.State, n cluster.Node) bool { return n.Online || !s.HasQuorum() }
 
-// guestTable has the guests, grouped by node. ha are their HA states by ID.
+// guestTable lists the guests, grouped by node. ha has the HA state of each guest, by guest ID.
 func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]string, load loads) table {
 	t := table{
 		Title:   "Guests",
@@ -135,7 +136,7 @@ func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]
 			cpu = load.cpuCell(id)
 			memory = usedBytesCell(load.memory[id], load.memorySize[id])
 			uptime = durationCell(load.uptime[id])
-			if used := load.disk[id]; used > 0 { // Proxmox VE does not read the file systems of VMs
+			if used := load.disk[id]; used > 0 { // always 0 for a VM, because Proxmox VE does not read its file systems
 				disk.Note = human.Size(used) + " used"
 			}
 		}
@@ -161,7 +162,7 @@ func guestCell(s cluster.State, g cluster.GuestCondition, tab string) cell {
 	return number(g.Guest.String(), float64(g.VMID)).at(placeOf(s, g.Node, g.ID().Label(), tab))
 }
 
-// compareNames puts pve2 before pve10.
+// compareNames orders names by their trailing number, so that pve2 comes before pve10.
 func compareNames(a, b string) int {
 	const digits = "0123456789"
 	byPrefix := cmp.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits))
@@ -201,7 +202,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 	return t
 }
 
-// osdsByID returns the OSDs, or nil if Ceph does not answer.
+// osdsByID returns the OSDs sorted by ID, or nil if Ceph does not answer.
 func osdsByID(s cluster.State) []pve.OSD {
 	if !s.Ceph.Runs() {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// alertTable has each alert of the pager, also those that the problems leave out. The newest are first.
+// alertTable lists all alerts of the pager, newest first, including those that the verdict does not show as a problem.
 func alertTable(s cluster.State) table {
 	t := table{
 		Title:   "Alerts",

@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/internal/pager/history"
 )
 
-// shownEvents is the number of rows of the history before the fold.
+// shownEvents is the number of history rows that are visible until the user asks for more.
 const shownEvents = 15
 
-// historyTable has a row for each event that is no effect, newest first. events are in the order of history.Read, and err is its error.
+// historyTable has one row for each event together with its effects, newest first. events and err come from history.Read, which returns the
+// oldest event first and puts the effects of an event directly after it.
 func historyTable(events []history.Event, err error, now time.Time) table {
 	t := table{
 		Title:   "History",
@@ -47,7 +48,7 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 	return t
 }
 
-// eventRow is the row of an event that is followed by its effects.
+// eventRow returns the row for events[0]. The other events are its effects, which the row shows as collapsed lines.
 func eventRow(events []history.Event, now time.Time) []cell {
 	cause, effects := events[0], events[1:]
 	text := plain(cause.Text)

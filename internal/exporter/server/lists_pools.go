@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// poolTable has the pools of Ceph. Sizes are without the copies, as in `ceph df`.
+// poolTable lists the Ceph pools. Sizes count the data once, not each replica, like STORED and MAX AVAIL in `ceph df`.
 func poolTable(f collector.Facts, s cluster.State) table {
 	t := table{Title: "Pools", Columns: []string{"Pool", "Type", "State", "Copies", "Placement groups", "Used", "Free", "Quota"}}
 	if cephIsUnknown(s) {

@@ -33,11 +33,11 @@ type loginQueue struct {
 }
 
 const (
-	maxQueue    = 16 // logins from one address; the others are refused
+	maxQueue    = 16 // waiting logins from one address; further ones are refused
 	maxWait     = 10 * time.Second
 	maxAccepted = 1000
-	// After a wrong password the next check starts after this many times the duration of the last one. So
-	// guessing takes at most a tenth of a CPU.
+	// After a wrong password, the next check waits pauseFactor times as long as the failed check took. So guessing passwords takes at most
+	// a tenth of a CPU.
 	pauseFactor = 9
 )
 
@@ -47,7 +47,8 @@ func newLoginLimiter() *loginLimiter {
 	return &loginLimiter{checking: make(chan struct{}, 1), accepted: map[loginHash]bool{}, queues: map[netip.Prefix]*loginQueue{}}
 }
 
-// before wraps the handler that checks passwords. That handler must call the one of after if the login is right.
+// limitChecks wraps check, the handler that checks passwords. For a correct login, check must call a handler that is wrapped by
+// reportAccepted.
 func (l *loginLimiter) limitChecks(check http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := r.Header.Get("Authorization")
@@ -84,7 +85,8 @@ func (l *loginLimiter) limitChecks(check http.Handler) http.Handler {
 	})
 }
 
-// after wraps the handler of requests whose login was accepted.
+// reportAccepted wraps the handler behind the password check. For each request that gets there, it tells limitChecks that the login is
+// correct.
 func (l *loginLimiter) reportAccepted(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if accept, ok := r.Context().Value(l).(func()); ok {
@@ -107,7 +109,7 @@ func (l *loginLimiter) record(login loginHash, accepted bool) {
 		delete(l.accepted, login)
 		return
 	}
-	if len(l.accepted) >= maxAccepted { // without basic_auth_users, every login is accepted
+	if len(l.accepted) >= maxAccepted { // without basic_auth_users every login is accepted, so clients could fill the map
 		clear(l.accepted)
 	}
 	l.accepted[login] = true
@@ -176,7 +178,8 @@ func (l *loginLimiter) leaveQueue(address netip.Prefix, q *loginQueue) {
 	}
 }
 
-// clientNetwork is the client's IPv4 address or its IPv6 network (/64), of which one machine can use all addresses.
+// clientNetwork returns the client's IPv4 address or its IPv6 /64 network. One machine can use all addresses of a /64, so they count as one
+// client.
 func clientNetwork(r *http.Request) netip.Prefix {
 	at, _ := netip.ParseAddrPort(r.RemoteAddr)
 	addr := at.Addr().Unmap().WithZone("")

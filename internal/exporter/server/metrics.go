@@ -24,11 +24,11 @@ import (
 // timeoutHeader is the header in which Prometheus sends its scrape timeout, in seconds.
 const timeoutHeader = "X-Prometheus-Scrape-Timeout-Seconds"
 
-// metricsPage is the page with the metrics of the chosen collectors and of self.
+// metricsPage serves the metrics of the collectors that a request selects.
 type metricsPage struct {
 	cfg  Config
-	only string // the only collector of the page; "" means all
-	self prometheus.Gatherer
+	only string              // the only collector of the page; "" means all
+	self prometheus.Gatherer // metrics about this process; may be nil
 }
 
 func (p metricsPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
@@ -52,7 +52,7 @@ func (p metricsPage) Prepare(query url.Values) (string, func(context.Context) ht
 		return compressed(promhttp.HandlerFor(gather, promhttp.HandlerOpts{
 			ErrorHandling:      promhttp.ContinueOnError,
 			ErrorLog:           errorLog{p.cfg.Log},
-			DisableCompression: true, // compressed does it
+			DisableCompression: true, // the wrapper around this handler compresses
 		}))
 	}, nil
 }
@@ -63,7 +63,8 @@ func sortedUnique(all []string) []string { return slices.Compact(slices.Sorted(s
 func (s *Server) timeout(r *http.Request) (time.Duration, error) {
 	text := r.Header.Get(timeoutHeader)
 	if text == "" {
-		return s.cfg.DefaultTimeout - s.cfg.Offset, nil // the same limit as with a header, so that both share a response
+		// Subtract here too, so that requests with and without the header share a response.
+		return s.cfg.DefaultTimeout - s.cfg.Offset, nil
 	}
 	seconds, err := strconv.ParseFloat(text, 64)
 	inRange := seconds > 0 && seconds <= time.Hour.Seconds() // false for NaN
@@ -71,17 +72,17 @@ func (s *Server) timeout(r *http.Request) (time.Duration, error) {
 		return 0, fmt.Errorf("header %s: %q is not a valid number of seconds", timeoutHeader, text)
 	}
 	asked := time.Duration(seconds * float64(time.Second))
-	// A timeout about as short as the offset leaves half of itself.
+	// If the timeout is too short for the whole offset, keep half of the timeout.
 	return max(asked-s.cfg.Offset, asked/2), nil
 }
 
-// errorLog is the logger that promhttp needs.
+// errorLog adapts slog to the logger interface of promhttp.
 type errorLog struct{ log *slog.Logger }
 
 func (l errorLog) Println(v ...any) { l.log.Error("cannot write a response", "err", fmt.Sprint(v...)) }
 
-// mergedGatherer gathers from several gatherers without a common metric name. prometheus.Gatherers would check and
-// sort each metric again.
+// mergedGatherer joins gatherers that have no metric name in common. It replaces prometheus.Gatherers, which would spend CPU time on
+// checking and sorting each metric again.
 type mergedGatherer []prometheus.Gatherer
 
 // Gather implements prometheus.Gatherer. If a name exists twice, the first family is exported.
@@ -105,11 +106,11 @@ func (m mergedGatherer) Gather() ([]*dto.MetricFamily, error) {
 	return all, errors.Join(errs...)
 }
 
-// compressed compresses the responses of h with gzip for clients that accept it. Metrics shrink to a twentieth at
-// every level; this one takes a third of the default level's time.
+// compressed compresses the responses of h with gzip for clients that accept it. It uses the fastest level, which needs a third of the
+// default level's time: metrics shrink to a twentieth at every level.
 func compressed(h http.Handler) http.Handler {
 	wrap, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed))
-	if err != nil { // the level is a constant that exists
+	if err != nil { // only for an invalid level, and the level is a constant
 		panic(err)
 	}
 	return wrap(h)

@@ -18,16 +18,16 @@ import (
 //go:embed migrations.html
 var migrationsText string
 
-// migrationsLimit is the time by which a source that does not answer can delay the page.
+// migrationsTimeout limits the read of the migrations, so that a source that does not answer does not block the page.
 const migrationsTimeout = 2 * time.Second
 
-// migrations are those of all nodes, as the page shows them.
+// migrations are the current migrations of all nodes, as the status page shows them.
 type migrations struct {
 	All    []migrationRow
-	Unread string // why they are unknown
+	Unread string // error text if the migrations could not be read
 }
 
-// progress returns them for the verdict.
+// progress returns the migrations in the form that cluster.State needs for the verdict.
 func (m migrations) progress() (all []migration.Progress) {
 	for _, row := range m.All {
 		all = append(all, row.Progress)
@@ -50,14 +50,14 @@ func (m migrationRow) Severity() cluster.Severity {
 // Percent is the length of the bar.
 func (m migrationRow) Percent() int { return int(100 * m.Fraction()) }
 
-// A migrationReader asks the API only for a page, and only while a migration may run.
+// A migrationReader reads the progress of migrations. It calls the API only when a page is requested and a migration may be running.
 type migrationReader struct {
 	api     pve.API         // may be nil
 	history *history.Recent // may be nil
 
 	mu       sync.Mutex
 	follower migration.Follower
-	tasks    []pve.Task // of the last page
+	tasks    []pve.Task // the migration tasks from the last read
 }
 
 func newMigrationReader(cfg Config, now func() time.Time) *migrationReader {
@@ -66,15 +66,17 @@ func newMigrationReader(cfg Config, now func() time.Time) *migrationReader {
 	return r
 }
 
-// sampleQuery selects one series of each metric of a VM, from a recent scrape that is not older than its task.
+// sampleQuery selects the qemu_migration_* metrics of one VM on its source node. The scrape must be at most 30 s old and later than the
+// start of the task. The arguments are the VMID, the start time of the task and the node.
 const sampleQuery = `{__name__=~"qemu_migration_.+", vmid="%d", status=""}
 	and on (cluster, instance, vmid) (timestamp(qemu_migration_active) > %d > time() - 30)
 	and on (cluster, instance) quorate:instance_node{node=%q}`
 
-// sampleLimit leaves most of migrationsLimit for the logs.
+// sampleTimeout limits a query to Prometheus. It leaves most of migrationsTimeout for reading the task logs.
 const sampleTimeout = migrationsTimeout / 4
 
-// querySample reads QEMU's numbers from Prometheus. Without them, the page shows those of the task log.
+// querySample reads QEMU's progress of a migration from the pager's Prometheus. If that fails, the page shows the progress from the task
+// log.
 func (r *migrationReader) querySample(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
@@ -86,7 +88,7 @@ func (r *migrationReader) querySample(ctx context.Context, vmid int, t pve.Task)
 	for _, s := range found {
 		values[string(s.Metric["__name__"])] = float64(s.Value)
 	}
-	if len(values) != len(found) { // several clusters have this node and this VM
+	if len(values) != len(found) { // a metric came twice: Prometheus scrapes several clusters with this node and VMID
 		return migration.Sample{}, false
 	}
 	return migration.NewSample(vmid, t.Node, func(metric string) (float64, bool) {
@@ -107,6 +109,7 @@ func (r *migrationReader) read(ctx context.Context, s cluster.State, f collector
 	return shown
 }
 
+// readLogs returns the progress of the current migrations, according to their task logs.
 func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migration.Progress, error) {
 	if r.api == nil {
 		return nil, nil
@@ -131,7 +134,7 @@ func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migr
 // follow returns the progress of tasks. It is not safe for concurrent use.
 func (r *migrationReader) follow(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
 	r.follower.Sample = func(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
-		if r.history == nil || t.Node == s.Reader { // its own metrics are newer
+		if r.history == nil || t.Node == s.Reader { // for this node's migrations, the current scrape is newer than Prometheus
 			return migration.Sample{}, false
 		}
 		return r.querySample(ctx, vmid, t)

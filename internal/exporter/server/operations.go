@@ -7,13 +7,13 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// operations are the long operations, as the top of the page shows them.
+// operations are the long-running commands, such as a rolling update, that the header of the status page shows.
 type operations struct {
 	All    []progress.Operation
-	Unread string // why they are unknown
+	Unread string // error text if the operations could not be read
 }
 
-// readOperations returns nothing on a machine that is no node.
+// readOperations reads the progress of the operations. The result is empty on a machine that is not a Proxmox VE node.
 func (h home) readOperations(ctx context.Context) operations {
 	if h.cfg.Operations == nil {
 		return operations{}

@@ -6,13 +6,14 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// A place is the fragment of a URL in the web interface of Proxmox VE. The script of the page adds the host.
+// A place is the URL fragment that opens a resource in the web interface of Proxmox VE. The script of the status page adds the host.
 //
-// PVE.StateProvider of pve-manager defines its fields: the version, the view, the selected resource, and then the tab of the log, of a
-// node, a storage, an SDN zone, a pool, a VM and a container. A text begins with "=". 0 is the server view, and 4 the list of tasks.
+// PVE.StateProvider in pve-manager defines the fields, which are separated by colons: the version, the view, the selected resource, and
+// then the selected tab of each panel: log, node, storage, SDN zone, pool, VM and container. A field is either a number that stands for a
+// known name, or "=" and the name. View 0 is the server view, and log tab 4 is the task list.
 type place string
 
-// Tabs of a place.
+// Suffixes of a place that select a tab of the resource.
 const (
 	anyTab    = ""
 	poolsTab  = ":4:=ceph-pools"
@@ -20,7 +21,8 @@ const (
 	backupTab = ":4:::::=backup:=backup"
 )
 
-// placeOf returns the place of a resource, such as qemu/100. It is "" if its node is offline: the interface would only wait for it.
+// placeOf returns the place of a resource, such as qemu/100. It returns "" if the resource's node is offline, because the web interface
+// would hang while it waits for that node.
 func placeOf(s cluster.State, node, resource, tab string) place {
 	if n, _ := s.Node(node); !n.Online {
 		return ""

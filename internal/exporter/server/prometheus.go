@@ -14,24 +14,26 @@ import (
 	"time"
 )
 
-// PrometheusPath is where an exporter that requires a login passes queries to the Prometheus of its node.
+// PrometheusPath is the path at which the exporter passes queries to the Prometheus of its node. It works only if the exporter requires a
+// login.
 const PrometheusPath = "/prometheus"
 
 const (
-	// maxQueries is half of the queries that the pager's Prometheus runs at a time. The rules wait in the same queue.
+	// maxQueries limits the concurrent queries to half of what the pager's Prometheus runs at a time. The other half stays free for its
+	// alert rules, which wait in the same queue.
 	maxQueries   = 4
 	maxQuerySize = 1 << 20 // bytes
 	queryTimeout = 30 * time.Second
 )
 
-// readingPaths are the parts of the API of Prometheus that Grafana needs. None of them changes anything, or shows the configuration.
+// allowedAPIPaths are the parts of Prometheus's API that Grafana needs. None of them changes anything or shows the configuration.
 var allowedAPIPaths = regexp.MustCompile(`^/api/v1/(query|query_range|query_exemplars|series|labels|label/\w+/values|metadata|rules|alerts|status/buildinfo)$`)
 
 // A prometheusProxy lets a Grafana on another machine read the Prometheus of the pager, which listens only on the loopback address.
 type prometheusProxy struct {
 	hasLogin func() bool
 	proxy    *httputil.ReverseProxy
-	running  chan struct{} // has an element for each query
+	running  chan struct{} // semaphore of size maxQueries
 }
 
 func newPrometheusProxy(address string, hasLogin func() bool) (*prometheusProxy, error) {
@@ -47,7 +49,7 @@ func newPrometheusProxy(address string, hasLogin func() bool) (*prometheusProxy,
 			r.Out.URL.RawPath = ""
 			r.SetURL(target)
 			r.Out.Header.Del("Authorization")
-			r.Out.Header.Del("Origin") // else Prometheus allows every web site to read the answer
+			r.Out.Header.Del("Origin") // with this header, Prometheus lets every web site read the answer (CORS)
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			text := "Prometheus does not answer: " + err.Error()
@@ -73,7 +75,7 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	// The body is read before the query waits, because the time limit of the server for that is shorter.
+	// Read the body before waiting for a free query slot, because the server's read timeout could expire during that wait.
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQuerySize))
 	if err != nil {
 		http.Error(w, "cannot read the query: "+err.Error(), http.StatusBadRequest)
@@ -84,7 +86,8 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // not every ResponseWriter has deadlines; the server's has
+	// The query may take longer than the server's read timeout. The call fails only for a ResponseWriter without deadlines.
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
 	defer cancel()
 	release, err := acquire(ctx, p.running)

@@ -26,8 +26,8 @@ type Module struct {
 	Timeout  time.Duration // 0 means pve.DefaultTimeout
 }
 
-// Load returns the module of the environment if it has PVE_USER, else the modules of a pve.yml. prometheus-pve-exporter
-// does the same.
+// Load returns the modules for /pve. As in prometheus-pve-exporter, the environment defines the only module if PVE_USER is set. Otherwise
+// the modules come from text, which is the content of a pve.yml.
 func Load(file string, text []byte, env func(string) (string, bool)) (Modules, error) {
 	if _, ok := env("PVE_USER"); !ok {
 		return Parse(file, text)
@@ -68,7 +68,7 @@ func (c credentials) auth() (pve.Auth, error) {
 		return pve.Auth{}, errors.New("token_value is missing")
 	case c.tokenName == "" && c.tokenValue != "":
 		return pve.Auth{}, errors.New("token_name is missing")
-	case c.tokenName != "": // wins over a password
+	case c.tokenName != "": // if both a token and a password are set, the token is used
 		if strings.ContainsAny(c.user+c.tokenName, "!= \r\n\t") {
 			return pve.Auth{}, errors.New("user or token_name has an invalid character; token_name is the part after the ! of the token ID")
 		}
@@ -125,6 +125,7 @@ func (p parser) errorAt(n *yaml.Node, format string, args ...any) error {
 // An entry is a key of a mapping and its value.
 type entry struct{ key, value *yaml.Node }
 
+// mapping returns the entries of a YAML mapping. want describes the expected content, for the error message.
 func (p parser) mapping(n *yaml.Node, want string) ([]entry, error) {
 	switch {
 	case n.Kind != yaml.MappingNode:
@@ -149,6 +150,7 @@ func (p parser) mapping(n *yaml.Node, want string) ([]entry, error) {
 	return all, nil
 }
 
+// shorten cuts a name from the user to a length that fits into an error message.
 func shorten(s string) string {
 	if len(s) > 40 {
 		return s[:40] + "…"

@@ -25,6 +25,7 @@ import (
 // maxReply limits the memory for an API response, in bytes. The response for 2,000 guests has less than 1 MiB.
 const maxReply = 3 << 20
 
+// PVEConfig has the settings of a PVEPage.
 type PVEConfig struct {
 	Modules Modules
 	Targets Targets
@@ -33,15 +34,16 @@ type PVEConfig struct {
 	Log      *slog.Logger
 }
 
+// A PVEPage serves /pve, the drop-in replacement for prometheus-pve-exporter.
 type PVEPage struct {
 	cfg PVEConfig
 
 	mu      sync.Mutex
-	clients map[login]*targetClient // only targets on the list of the user get one, so their number is limited
+	clients map[login]*targetClient // cannot grow without limit, because only allowed targets get a client
 	closed  bool
 }
 
-// A login is a module, which has the credentials, and the target that receives them.
+// A login is a pair of a module, which has the credentials, and the target to which they are sent.
 type login struct {
 	module string
 	target target
@@ -50,11 +52,11 @@ type login struct {
 // A targetClient is the API client for a target, with its connections, ticket and counters.
 type targetClient struct {
 	*pve.Client
-	pages chan struct{} // limits the pages that are made at the same time
+	pages chan struct{} // semaphore of size maxPagesPerTarget
 	log   *source.ChangeLog
 }
 
-// NewPVEPage returns a PVEPage. It sends nothing. A module that can never work is an error.
+// NewPVEPage returns a PVEPage without contacting any target. It returns an error if a module is missing or has invalid settings.
 func NewPVEPage(c PVEConfig) (*PVEPage, error) {
 	h := &PVEPage{cfg: c, clients: map[login]*targetClient{}}
 	for l := range c.Targets.allowed {
@@ -100,7 +102,7 @@ func (h *PVEPage) open(l login) (*pve.Client, error) {
 	return c, nil
 }
 
-// client returns the client for a target.
+// client returns the API client for a module and a target. It creates the client at the first call.
 func (h *PVEPage) client(l login) (*targetClient, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -137,13 +139,13 @@ func (h *PVEPage) Close() error {
 	return errors.Join(errs...)
 }
 
-// pagesOfTarget is the limit of pages that are made at the same time for one target. So a target that hangs only
-// delays its own scrapes.
+// maxPagesPerTarget limits the concurrent reads of one target. The limit is per target, so that a target that hangs delays only its own
+// scrapes.
 const maxPagesPerTarget = 2
 
 type pveQuery struct {
 	login
-	cluster, node bool // parts of the page
+	cluster, node bool // whether the request asks for the cluster's and the node's metrics
 }
 
 // A forbiddenError is the response to a request for a target that is not allowed.
@@ -180,7 +182,7 @@ func (h *PVEPage) Prepare(query url.Values) (string, func(context.Context) http.
 	return fmt.Sprint(q), func(ctx context.Context) http.Handler { return h.read(ctx, q) }, nil
 }
 
-// read reads from the target. It returns the page, or an error as a page.
+// read reads from the target. The handler that it returns writes the metrics, or the error with its HTTP status.
 func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 	unavailable := func(err error) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -204,7 +206,8 @@ func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 		err := errors.Join(readErr, gatherErr)
 		client.log.Report(err)
 
-		ofTarget := func(f *dto.MetricFamily) bool { return strings.HasPrefix(f.GetName(), "pve_") } // others are about the API client
+		// Only the pve_* metrics come from the target. The others describe the API client and exist even if nothing was read.
+		ofTarget := func(f *dto.MetricFamily) bool { return strings.HasPrefix(f.GetName(), "pve_") }
 		if err != nil && !slices.ContainsFunc(families, ofTarget) {
 			status := http.StatusBadGateway
 			if source.Reason(err) == "timeout" {
@@ -231,14 +234,15 @@ func isTrue(s string) bool {
 	return true
 }
 
-// reader reads the values of the page with an API client.
+// pvePageReader adapts an API client to collector.PVEPageAPI.
 type pvePageReader struct{ *pve.Client }
 
 // configReaders is the number of guest configurations that are read at the same time. A node has only three workers for API
 // requests.
 const configReaders = 2
 
-// OnBoot implements collector.PVEPageAPI. It stops after an error, unless the error is about one guest.
+// OnBoot implements collector.PVEPageAPI. It reads the onboot setting of each guest of a node. An error that concerns only one guest skips
+// that guest, and any other error stops the reads. The values that were read are returned with the error.
 func (r pvePageReader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bool, error) {
 	guests, err := pve.ReadNodeGuests(ctx, r, node)
 	configs := make([]struct {
@@ -270,8 +274,8 @@ func (r pvePageReader) OnBoot(ctx context.Context, node string) (map[pve.GuestID
 	return all, err
 }
 
-// aboutOneGuest returns whether the next guest can probably be read. This guest may have moved to another node, or the user
-// may have no rights on it.
+// isAboutOneGuest reports whether err probably concerns only the guest that was read, so that other guests can still be read. For example,
+// the guest has moved to another node, or the user has no rights on it.
 func isAboutOneGuest(err error) bool {
 	e, ok := errors.AsType[*pve.Error](err)
 	if !ok {

@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// A target is a host with a Proxmox VE API. The same host always gives the same value.
+// A target is a host with a Proxmox VE API. It is normalized, so different spellings of one name or address compare equal.
 type target struct {
 	host string // an address in its shortest form, or a name in lower case
-	port uint16 // 0 if the text has none
+	port uint16 // 0 if no port was given
 }
 
 func (t target) String() string {
@@ -72,11 +72,11 @@ func parseTarget(s string) (t target, err error) {
 // Targets are the allowed targets of each module.
 type Targets struct{ allowed map[login]bool }
 
-// anyModule stands for every module.
+// anyModule is the module name of a Targets entry that is valid for all modules.
 const anyModule = ""
 
-// ParseTargets parses entries [MODULE=]TARGET. An entry without a module is for the module "default". An entry without a
-// port allows only the port of the module, or pve.DefaultPort. An empty list allows this machine.
+// ParseTargets parses entries of the form [MODULE=]TARGET. An entry without a module is for the module "default". An entry without a port
+// allows only the port of the module, or pve.DefaultPort. An empty list allows only the loopback addresses, for all modules.
 func ParseTargets(list []string) (Targets, error) {
 	t := Targets{map[login]bool{}}
 	if len(list) == 0 {
@@ -103,7 +103,7 @@ func ParseTargets(list []string) (Targets, error) {
 	return t, nil
 }
 
-// allow returns t with its port, and whether module may be used for it.
+// allow reports whether the credentials of module may be sent to t. It also returns t, with defaultPort filled in if t had no port.
 func (l Targets) allow(module string, t target, defaultPort uint16) (target, bool) {
 	if t.port == 0 {
 		t.port = defaultPort

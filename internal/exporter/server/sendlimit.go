@@ -12,13 +12,13 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// writeTime is the time limit for sending a response. The connection of a slower client is closed.
+// sendTimeout is the time limit for sending a response. The connection of a slower client is closed.
 const sendTimeout = 10 * time.Second
 
-// maxSending limits the memory of the responses that are being sent. It is five times the page of 2,000 guests.
+// maxSending limits the total bytes of the responses that are being sent. It is five times the size of the page for 2,000 guests.
 const maxSending = 12 << 20
 
-// A response is held in memory until all clients have read it.
+// A response is a page that was rendered into memory. It is kept until it has been sent to all clients that share it.
 type response struct {
 	header http.Header
 	code   int
@@ -35,8 +35,8 @@ func (a *response) WriteHeader(code int) { a.code = code }
 
 func (a *response) Write(b []byte) (int, error) { return a.body.Write(b) }
 
-// A sendLimiter has the responses that are being sent. If they take too much memory, it stops sending the oldest one,
-// so that slow clients only affect themselves.
+// A sendLimiter tracks the responses that are being sent. If they take more than maxBytes, it aborts sending the oldest one, so that slow
+// clients only affect themselves.
 type sendLimiter struct {
 	maxBytes int
 
@@ -45,11 +45,11 @@ type sendLimiter struct {
 	all   list.List // of *response, the oldest first
 }
 
-// send writes the response to a client. Responses are stored with gzip, which takes a tenth of the memory, and
-// unpacked for clients that do not accept it.
+// send writes a response to a client. zipped says whether the client accepts gzip. Responses are stored with gzip, which takes a tenth of
+// the memory, and are unpacked for the other clients.
 func (l *sendLimiter) send(a *response, w http.ResponseWriter, zipped bool) {
 	client := http.NewResponseController(w)
-	// Not every ResponseWriter has deadlines; the server's has.
+	// This fails only for a ResponseWriter without deadlines. That of net/http has them.
 	_ = client.SetWriteDeadline(time.Now().Add(sendTimeout))
 	l.begin(a, client)
 	defer l.end(a, client)
@@ -64,11 +64,13 @@ func (l *sendLimiter) send(a *response, w http.ResponseWriter, zipped bool) {
 	w.Header().Del("Content-Encoding")
 	w.Header().Del("Content-Length")
 	w.WriteHeader(a.code)
-	if text, err := gzip.NewReader(bytes.NewReader(a.body.Bytes())); err == nil { // we made it
+	// Cannot fail, because the exporter compressed the body itself.
+	if text, err := gzip.NewReader(bytes.NewReader(a.body.Bytes())); err == nil {
 		_, _ = io.Copy(w, text)
 	}
 }
 
+// begin registers a client as a reader of a response. Above the memory limit, it aborts the clients of the oldest responses.
 func (l *sendLimiter) begin(a *response, client *http.ResponseController) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -97,7 +99,7 @@ func (l *sendLimiter) end(a *response, client *http.ResponseController) {
 	}
 }
 
-// forget removes a from the list. l.mu is held.
+// forget removes a response from the list and from the byte count. The caller holds l.mu.
 func (l *sendLimiter) forget(a *response) {
 	if a.place != nil {
 		l.all.Remove(a.place)

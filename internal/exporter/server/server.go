@@ -1,15 +1,3 @@
-// Package server is the HTTP server of the exporter: /metrics, /ceph, /pve, /prometheus, /-/healthy, /-/ready, /-/status,
-// /runbooks/, /docs/ and the status page at /.
-//
-// The way of a scrape: Server.New routes it to a sharedPage, which reads the time limit of the request and renders
-// the page once for all requests that want the same at the same time. metricsPage runs the collectors and writes
-// their metrics. A sendLimiter sends the response. TLS, basic authentication and socket activation are those of
-// exporter-toolkit.
-//
-// /pve?target=&module=&cluster=&node= works as in prometheus-pve-exporter and reads its pve.yml, so that its users
-// only change an address in Prometheus. Three things differ. Targets must be on a list, because the exporter sends
-// its API token to them. If a part of the data cannot be read, the response contains the rest, not status 500. And a
-// scrape ends at the time limit of its request.
 package server
 
 import (
@@ -36,30 +24,32 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
+// Config has the data sources and the limits of a Server.
 type Config struct {
 	Scraper *collector.Exporter
 	Self    prometheus.Gatherer // metrics about this process, in /metrics only
-	PVE     Page                // at /pve; nil leaves it out
-	History *history.Recent     // of the status page
-	Alerts  *client.Finder      // of the status page; nil leaves them out
-	API     pve.API             // for the migrations on the status page; nil leaves out those of other nodes
+	PVE     Page                // served at /pve; nil disables that path
+	History *history.Recent     // events and charts for the status page
+	Alerts  *client.Finder      // reads the alerts of a pager; with nil, no page shows alerts
+	API     pve.API             // for tasks and migrations; with nil, only this node's migrations are shown
 
-	Operations func(context.Context) ([]progress.Record, error) // of the status page; nil leaves them out
+	Operations func(context.Context) ([]progress.Record, error) // running operations for the status page; may be nil
 
-	Prometheus string      // URL of the pager's Prometheus, for PrometheusPath; "" leaves that out
-	HasLogin   func() bool // whether requests need a login now; required with Prometheus
+	Prometheus string      // URL of the pager's Prometheus, served at PrometheusPath; "" disables that path
+	HasLogin   func() bool // reports whether requests need a login now; required if Prometheus is set
 
-	DefaultTimeout time.Duration // of a request without a timeout of its own
+	DefaultTimeout time.Duration // for a request that has no timeout header
 	Offset         time.Duration // subtracted from the timeout, because sending the response takes time too
 	MaxRequests    int           // limit of responses that are written at the same time; others wait
 
 	Listening func() // called for each address when the server accepts connections; may be nil
 
-	Started time.Time // of the exporter
+	Started time.Time // start time of the exporter
 	Version string
 	Log     *slog.Logger
 }
 
+// A Server serves the metrics and pages of the exporter.
 type Server struct {
 	cfg    Config
 	http   http.Server
@@ -67,15 +57,15 @@ type Server struct {
 	sends  sendLimiter
 	logins *loginLimiter
 
-	writing chan struct{} // has an element for each response that is being written
+	writing chan struct{} // semaphore that limits the responses being written to Config.MaxRequests
 
-	lastScrape atomic.Pointer[string] // time and address of the client
+	lastScrape atomic.Pointer[string] // time and client address of the last scrape by a Prometheus
 }
 
-// Limits of a request. The headers of Prometheus take a tenth of maxHeader, those of a browser behind a proxy a half.
+// Limits for clients. Prometheus sends about a tenth of maxHeader bytes of headers, and a browser behind a proxy about half.
 const (
 	maxHeader  = 16 << 10
-	maxStreams = 8 // requests at the same time on one connection of HTTP/2
+	maxStreams = 8 // concurrent requests on one HTTP/2 connection
 )
 
 // New returns a Server that is not ready until SetReady.
@@ -130,23 +120,24 @@ func New(cfg Config) (*Server, error) {
 	s.http.MaxHeaderBytes = maxHeader
 	s.http.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreams}
 	s.http.ReadHeaderTimeout = 10 * time.Second
-	s.http.ReadTimeout = 10 * time.Second // for requests that exporter-toolkit refuses
+	s.http.ReadTimeout = 10 * time.Second // applies if exporter-toolkit refuses a request; the handlers set their own deadline
 	s.http.IdleTimeout = 2 * time.Minute
-	s.http.WriteTimeout = 2 * time.Minute // see also sendLimiter.send
+	s.http.WriteTimeout = 2 * time.Minute // sendLimiter.send sets a shorter deadline for the pages
 	s.http.ConnState = newConnLimiter(maxConns).connState
 	s.http.ErrorLog = log.New(&connErrorLog{log: cfg.Log}, "", 0)
 	return s, nil
 }
 
-// ignoreBody does not wait for the body of a request, because no page reads one.
+// ignoreBody keeps the server from waiting for a request body, which no page reads. A request with a body gets its response, and then its
+// connection is closed.
 func ignoreBody(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		until := time.Time{} // no limit: the response may take longer than the request
+		until := time.Time{} // no deadline: making the response may take longer than the server's ReadTimeout
 		if r.ContentLength != 0 {
 			until = expiredDeadline()
 			w.Header().Set("Connection", "close")
 		}
-		// Not every ResponseWriter has deadlines; the server's has.
+		// This fails only for a ResponseWriter without deadlines. That of net/http has them.
 		_ = http.NewResponseController(w).SetReadDeadline(until)
 		h.ServeHTTP(w, r)
 	})
@@ -169,7 +160,7 @@ func (s *Server) serveReady(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintln(w, "ready")
 }
 
-// recordScrape records the last request with the timeout header that Prometheus sends.
+// recordScrape records the time and the client of each scrape by a Prometheus, which it recognizes by the timeout header.
 func (s *Server) recordScrape(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get(timeoutHeader) != "" {
@@ -184,17 +175,19 @@ func (s *Server) recordScrape(h http.Handler) http.Handler {
 	})
 }
 
-// stopTime is the time that running requests have when the program stops.
+// shutdownTimeout is how long running requests may continue when the program stops.
 const shutdownTimeout = 2 * time.Second
 
-// Serve listens on the addresses of flags until ctx ends, then waits up to stopTime for running scrapes. It returns
-// an error if it cannot listen or if the web configuration is wrong.
+// Serve listens on the addresses of flags until ctx ends, then waits up to shutdownTimeout for running scrapes. It returns an error if it
+// cannot listen or if the web configuration is wrong.
 func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 	if err := web.Validate(*flags.WebConfigFile); err != nil {
 		return fmt.Errorf("web configuration %s: %w", *flags.WebConfigFile, err)
 	}
 
-	s.http.BaseContext = func(net.Listener) context.Context { // called after exporter-toolkit has replaced the handler
+	// The login limiter must wrap the password check, which exporter-toolkit installs just before it serves. BaseContext is used as a hook
+	// for that, because net/http calls it afterwards and before the first request.
+	s.http.BaseContext = func(net.Listener) context.Context {
 		if *flags.WebConfigFile != "" {
 			s.http.Handler = s.logins.limitChecks(s.http.Handler)
 		}

@@ -17,14 +17,15 @@ import (
 
 // A Page makes responses that take time and memory.
 type Page interface {
-	// Prepare reads the parameters of a request. Requests with the same key may get the same response. read reads the
-	// data, within the time limit of its context. The handler that it returns writes the response as text. Only a limited
-	// number of these handlers run at the same time, because they take memory and CPU time. So a daemon that hangs does
-	// not block other requests.
+	// Prepare checks the parameters of a request. Requests with the same key may get the same response.
+	//
+	// The work has two stages. First read collects the data, within the time limit of its context. Then the handler that read returns
+	// renders the response. Only the second stage counts against Config.MaxRequests, because it takes the memory and the CPU time. So a
+	// read that waits for a hung daemon does not block other requests.
 	Prepare(query url.Values) (key string, read func(context.Context) http.Handler, err error)
 }
 
-// A sharedPage makes a response once for all requests that want the same at the same time.
+// A sharedPage renders a Page once for all concurrent requests with the same key and a similar time limit.
 type sharedPage struct {
 	server    *Server
 	page      Page
@@ -56,7 +57,8 @@ func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	res, own, err := p.get(ctx, key, read, r, sharedLimit)
 	failed := err != nil || res.code >= http.StatusInternalServerError
 	if failed && !own && ctx.Err() == nil {
-		// The response was begun for an earlier request and ran out of that one's time.
+		// The shared response was started by an earlier request, and may have failed because that request's time ran out. This request has
+		// time left, so try again.
 		res, _, err = p.get(ctx, key, read, r, sharedLimit)
 	}
 
@@ -76,7 +78,7 @@ func errorStatus(err error) int {
 	return http.StatusBadRequest
 }
 
-// get returns the response that is being made for key, or makes a new one within limit. own is true for a new one.
+// get waits for the response that is being made for key, or makes a new one within limit. own reports whether this call started it.
 func (p *sharedPage) get(
 	ctx context.Context, key string, read func(context.Context) http.Handler, r *http.Request, limit time.Duration,
 ) (res *response, own bool, err error) {
@@ -87,7 +89,8 @@ func (p *sharedPage) get(
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 		defer cancel()
 		r := r.Clone(ctx)
-		r.Header.Set("Accept", "text/plain;escaping=allow-utf-8") // every client accepts text, and no name needs to be escaped
+		// All clients share the response, so use the text format, which each of them accepts. No metric name needs escaping.
+		r.Header.Set("Accept", "text/plain;escaping=allow-utf-8")
 		r.Header.Set("Accept-Encoding", "gzip")
 
 		return source.Protect(func() (any, error) {

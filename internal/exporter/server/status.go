@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	// startupTime is the time after its start in which the exporter may not have read all of its sources.
+	// startupPeriod is how long after its start the exporter may still lack the first values of some sources.
 	startupPeriod = time.Minute
-	// tasksLimit is the time by which an API that does not answer can delay the status.
+	// tasksTimeout limits the read of the task list, so that an API that does not answer does not block the status.
 	tasksTimeout = 1500 * time.Millisecond
 )
 
-// statusPage is the answer for `quorate status` on this node.
+// statusPage serves the JSON that `quorate status` reads from the exporter of its own node.
 type statusPage struct{ home home }
 
 func (p statusPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
@@ -42,12 +42,13 @@ func (p statusPage) Prepare(query url.Values) (string, func(context.Context) htt
 
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
-			_ = json.NewEncoder(w).Encode(answer) // to memory; the command refuses an empty answer
+			_ = json.NewEncoder(w).Encode(answer) // w is a buffer; if encoding fails, `quorate status` refuses the empty answer
 		})
 	}, nil
 }
 
-// onlyLocal refuses other machines. The tasks have names of users and error texts, which the other pages do not show.
+// onlyLocal refuses requests from other machines. The status contains tasks with user names and error texts, which the other pages do not
+// show.
 func onlyLocal(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		peer, _, _ := net.SplitHostPort(r.RemoteAddr)
@@ -63,7 +64,7 @@ func onlyLocal(h http.Handler) http.Handler {
 	})
 }
 
-// read reads the same sources as the status page, and the tasks.
+// read reads the sources of the status page and the task list. accept has the Ceph health checks that do not count as problems.
 func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answer, error) {
 	cfg := p.home.cfg
 	var tasks []pve.Task
@@ -77,7 +78,7 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 
 	// The answer always names the node of the pager. In the state, that name is empty for the pager of this node.
 	if state.Pager != nil && state.Pager.Node == "" && cfg.Prometheus != "" {
-		own := *state.Pager // other requests share it
+		own := *state.Pager // change a copy, because other requests share the original
 		own.Node = state.Reader
 		state.Pager = &own
 	}
@@ -85,7 +86,7 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 		return nodestatus.Answer{}, err
 	}
 
-	if !state.HasQuorum() { // the list is from the time when quorum was lost
+	if !state.HasQuorum() { // without quorum, the task list is frozen at the time of the loss
 		tasks = nil
 	}
 	fromLogs := p.readMigrations(ctx, tasks, state)
@@ -116,7 +117,7 @@ func (p statusPage) readTasks(ctx context.Context) ([]pve.Task, error) {
 	return pve.Read[[]pve.Task](ctx, p.home.cfg.API, "/cluster/tasks")
 }
 
-// readMigrations leaves out those that have failed, because they are among the tasks.
+// readMigrations returns the progress of current migrations. It omits failed ones, because the status lists them as failed tasks.
 func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
 	ctx, cancel := context.WithTimeout(ctx, migrationsTimeout)
 	defer cancel()
@@ -126,10 +127,11 @@ func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clus
 	return reader.follow(ctx, notFailed, s)
 }
 
-// canJudge returns an error if the setup of the exporter hides faults that `quorate status` finds when it asks each node.
+// checkSetup returns an error if this exporter lacks a collector or a pager. Its verdict would then miss faults that `quorate status
+// --direct` finds by asking each node.
 func checkSetup(s cluster.State, f collector.Facts) error {
 	ran := f.By(metricname.ScrapeCollectorSuccess, "collector")
-	// The verdict takes a collector that is off for a cluster without its subject.
+	// If a collector is off, the verdict assumes that the cluster lacks its subject, for example that it has no Ceph.
 	for _, name := range []string{"corosync", "ceph", "ha", "pve", "tasks", "forecast", "migration", "faults"} {
 		if _, on := ran[name]; !on {
 			return fmt.Errorf("the collector %s does not run on this node; use `quorate status --direct`", name)
@@ -163,7 +165,7 @@ func newStatus(s cluster.State, accept []string) nodestatus.Answer {
 	return answer
 }
 
-// statusGaps returns the reasons why the verdict can lack a problem now.
+// statusGaps returns the reasons why the verdict may currently miss a problem. started is the start time of the exporter.
 func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []string) {
 	if s.At.Sub(started) < startupPeriod {
 		gaps = append(gaps, "the exporter has just started")
@@ -171,7 +173,7 @@ func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []s
 	for _, l := range unreadTile(f).Lines {
 		gaps = append(gaps, l.Name+": "+l.Text)
 	}
-	if s.Pager == nil { // the verdict has that as a problem
+	if s.Pager == nil { // the verdict itself reports a pager that cannot be read
 		return gaps
 	}
 

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-// storyPage has the verdict of the status page as the lines of a message, for the relays.
+// storyPage serves the current problems as lines of text, which a pager's relay adds to the notification about an alert.
 type storyPage struct{ cfg Config }
 
 func (p storyPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
@@ -23,15 +23,15 @@ func (p storyPage) Prepare(query url.Values) (string, func(context.Context) http
 
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			_ = json.NewEncoder(w).Encode(story) // to memory
+			_ = json.NewEncoder(w).Encode(story) // w is a buffer, so the write cannot fail
 		})
 	}, nil
 }
 
-// storyMigrationsLimit is the time by which a running migration can delay a story. The relay waits only 2 s for all of it.
+// storyMigrationsTimeout limits the read of running migrations. It is short, because the relay waits only 2 s for the whole response.
 const storyMigrationsTimeout = 500 * time.Millisecond
 
-// tell returns the story of a state, with the migrations that the status page shows too.
+// story adds the running migrations to state, and returns the lines for the notification about an alert.
 func (p storyPage) story(ctx context.Context, state cluster.State, facts collector.Facts, about cluster.Alert) cluster.Story {
 	ctx, cancel := context.WithTimeout(ctx, storyMigrationsTimeout)
 	defer cancel()

@@ -15,12 +15,13 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Prometheus reserves memory for all steps of a subquery in each series, also where it has no data. --query.max-samples does not
-// count that. This file finds the subqueries without the parser of Prometheus, which each exporter would carry for this one check.
+// For a subquery, Prometheus allocates memory for every step of every series, even where it has no data, and --query.max-samples does not
+// count that memory. So the proxy refuses subqueries with too many steps. It finds them with a small tokenizer, because the PromQL parser
+// of Prometheus is too large a dependency for this one check.
 const (
 	// maxSteps is the limit that Prometheus itself has for a range query.
 	maxSteps = 11000
-	// defaultStep is the evaluation_interval of the pager, in seconds.
+	// defaultStep is the step of a subquery that names none, in seconds: the evaluation_interval of the pager's Prometheus.
 	defaultStep = 15
 )
 
@@ -29,20 +30,20 @@ var (
 	promQLToken = regexp.MustCompile(`(?s)^(?:\s+|#[^\r\n]*|"(?:\\.|[^"\\])*"?|'(?:\\.|[^'\\])*'?|` + "`[^`]*`?" +
 		`|\[(?:#[^\r\n]*|[^\]])*\]?|\w+|.)`)
 	promQLComment = regexp.MustCompile(`#[^\r\n]*`)
-	plainNumber   = regexp.MustCompile(`^(0|[1-9]\d*)(\.\d+)?$`) // 010 is octal in PromQL
+	plainNumber   = regexp.MustCompile(`^(0|[1-9]\d*)(\.\d+)?$`) // no leading zero, because PromQL reads 010 as octal
 )
 
-// A subquery is evaluated at each step of its span. Both are seconds.
+// A subquery is a PromQL expression with [RANGE:STEP]. Prometheus evaluates it span/step times. step and span are in seconds.
 type subquery struct {
 	brackets string
 	step     float64
-	span     float64 // its own range, and those of all queries around it
+	span     float64 // the subquery's own range plus the ranges of all queries that contain it
 }
 
-// reserve returns by how many seconds the span can grow within the limit.
+// headroom returns by how many seconds the span can grow until the subquery has maxSteps steps. It is negative above the limit.
 func (s *subquery) headroom() float64 { return maxSteps*s.step - s.span }
 
-// tighter returns the subquery with less reserve. Each can be nil.
+// tighter returns the subquery with less headroom. a and b can be nil.
 func tighter(a, b *subquery) *subquery {
 	if a == nil {
 		return b
@@ -53,7 +54,8 @@ func tighter(a, b *subquery) *subquery {
 	return a
 }
 
-// checkSubqueries returns an error if a request has a subquery with too many steps. If a parameter is given twice, the worse value counts.
+// checkSubqueries returns an error if a request has a subquery with too many steps. If the request repeats the parameter query, start or
+// end, the values that give the most steps count.
 func checkSubqueries(r *http.Request, body []byte) error {
 	form := r.Clone(r.Context())
 	form.Body = io.NopCloser(bytes.NewReader(body))
@@ -89,7 +91,7 @@ func checkSubqueries(r *http.Request, body []byte) error {
 	return nil
 }
 
-// leastStep returns a round step for a span of seconds.
+// smallestStep returns the smallest step with which span seconds stay within maxSteps, rounded up to whole seconds or minutes.
 func smallestStep(span float64) model.Duration {
 	step := math.Ceil(span / maxSteps)
 	if step > 60 {
@@ -98,9 +100,11 @@ func smallestStep(span float64) model.Duration {
 	return model.Duration(time.Duration(step) * time.Second)
 }
 
-// tightestSubquery returns the subquery of an expression with the least reserve, or nil. Prometheus reports wrong syntax.
+// tightestSubquery returns the subquery of an expression with the least headroom, or nil if it has none. It does not check the syntax of
+// the expression, because Prometheus does.
 func tightestSubquery(query string) (*subquery, error) {
-	// A level is the inside of a pair of parentheses. Brackets apply to its last operand.
+	// A level is the inside of one pair of parentheses. operand is the tightest subquery in the operand that is being read, to which a
+	// following [RANGE:STEP] applies. earlier is the tightest subquery in the operands before that one.
 	type level struct{ earlier, operand *subquery }
 	var outer []level
 	var this level
@@ -110,7 +114,7 @@ func tightestSubquery(query string) (*subquery, error) {
 		query = query[len(token):]
 		switch {
 		case strings.TrimSpace(token) == "", token[0] == '#':
-		case strings.EqualFold(token, "by"), strings.EqualFold(token, "without"): // the operand goes on: sum(…) by (…)[1h:]
+		case strings.EqualFold(token, "by"), strings.EqualFold(token, "without"): // still the same operand, as in sum(…) by (…)[1h:]
 		case token == "(":
 			outer = append(outer, this)
 			this = level{}
@@ -164,9 +168,9 @@ func parseSeconds(text string) (seconds float64, ok bool) {
 	return duration.Truncate(time.Millisecond).Seconds(), err == nil && duration >= time.Millisecond
 }
 
-// spanOf returns the seconds from the first to the last of some times of the API of Prometheus.
+// spanOf returns the seconds between the earliest and the latest of times. Each is a Unix time or in RFC 3339, as in Prometheus's API.
 func spanOf(times []string) (float64, error) {
-	const latest = 1e12 // excludes NaN, and numbers that are no time
+	const latest = 1e12 // Unix time; the comparison with it also rejects NaN and Inf
 	first, last := math.Inf(1), math.Inf(-1)
 	for _, text := range times {
 		seconds, err := strconv.ParseFloat(text, 64)

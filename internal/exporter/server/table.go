@@ -16,12 +16,12 @@ import (
 // A table is a tab of the status page. The script of the page sorts and filters its rows.
 type table struct {
 	Title   string
-	Note    string // is above the rows, or says why there are none
-	Unknown bool   // rows may be missing
+	Note    string // text above the rows, or the reason why there are no rows
+	Unknown bool   // a source could not be read, so rows may be missing
 	Columns []string
-	Filters []string // columns whose values can be selected
+	Filters []string // columns by whose values the user can filter the rows
 	Rows    [][]cell
-	Shown   int // number of rows before the fold; 0 folds only a very long table
+	Shown   int // rows that are visible until the user asks for more; 0 means the script's default
 }
 
 // A cell is a text with a severity, and can have a bar.
@@ -29,29 +29,30 @@ type cell struct {
 	Text     string
 	Note     string // follows the text
 	Severity cluster.Severity
-	Order    pve.Float // by which the column sorts; if it is not known, by the text
+	Order    pve.Float // sort key; if it is unknown, the column sorts by Text
 	Bar      bool
 	Percent  int    // length of the bar
 	Link     string // URL
-	Node     string // whose status page the cell links to
-	Place    place  // in Proxmox VE
-	Lasts    bool   // its row is never behind the fold
+	Node     string // node whose status page the cell links to
+	Place    place  // target of a link into the web interface of Proxmox VE
+	Lasts    bool   // the event has not ended, so its row stays visible beyond table.Shown
 	Folded   *folded
 }
 
-// folded are lines below the text of a cell, which the reader can open.
+// folded holds collapsed lines below the text of a cell, which the user can expand.
 type folded struct {
-	ID    string // stays the same from one refresh to the next
+	ID    string // stable across refreshes, so that the script can keep the lines expanded
 	Lines []string
 }
 
 // ID is the fragment of the table's URL.
 func (t table) ID() string { return strings.ToLower(t.Title) }
 
-// HasFilter reports whether the values of a column can be selected.
+// HasFilter reports whether the user can filter the rows by the values of a column.
 func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters, column) }
 
-// Fault is the severity with which the tab is marked, or "". A table with Shown lists past events, so it has no fault.
+// Fault returns the severity with which the table's tab is marked, or "" for no mark. Only the history table sets Shown. Its rows are past
+// events, so they do not mark the tab.
 func (t table) Fault() cluster.Severity {
 	worst := cluster.Info
 	if t.Unknown {
@@ -68,7 +69,7 @@ func (t table) Fault() cluster.Severity {
 	return worst
 }
 
-// Body returns the rows as HTML. A template would need most of the CPU time of the page for 500 guests.
+// Body returns the rows as HTML. They are written by hand, because with 500 guests a template would take most of the page's CPU time.
 func (t table) Body() template.HTML {
 	var b strings.Builder
 	for _, row := range t.Rows {
@@ -142,7 +143,7 @@ func (c cell) at(p place) cell {
 	return c
 }
 
-// prose returns a text as HTML in which the parts between backticks are code. Our sentences mark commands in that way.
+// prose escapes text for HTML and wraps the parts between backticks in <code>. Quorate's messages put commands in backticks.
 func prose(text string) template.HTML {
 	text = template.HTMLEscapeString(text)
 	for range strings.Count(text, "`") / 2 {
@@ -159,7 +160,7 @@ func writeAttribute(b *strings.Builder, name, value string) {
 	}
 }
 
-// urgency orders severities, the worst first.
+// urgency returns the sort rank of a severity. The worst severity has the lowest rank.
 func urgency(s cluster.Severity) int {
 	switch s {
 	case cluster.Critical:
@@ -189,7 +190,7 @@ func (t *table) faultsFirst() {
 	slices.SortStableFunc(t.Rows, func(a, b []cell) int { return urgency(worstOf(a)) - urgency(worstOf(b)) })
 }
 
-// dropEmptyColumns removes what the cluster does not have or the exporter does not know, for example HA states.
+// dropEmptyColumns removes the columns in which no cell has text, for example the HA column of a cluster without HA.
 func (t *table) dropEmptyColumns() {
 	for i := len(t.Columns) - 1; i >= 0; i-- {
 		if slices.ContainsFunc(t.Rows, func(row []cell) bool { return row[i].Text != "" }) {
@@ -204,17 +205,19 @@ func (t *table) dropEmptyColumns() {
 
 func plain(s string) cell { return cell{Text: s} }
 
+// number returns a cell that shows text and sorts by v.
 func number(text string, v float64) cell {
 	return cell{Text: text, Order: pve.Float{V: v, Known: true}}
 }
 
+// condition returns a cell that shows a state in the color of its severity, and sorts worst first.
 func condition(c cluster.Condition) cell {
 	state := number(c.Text, float64(urgency(c.Severity)))
 	state.Severity = c.Severity
 	return state
 }
 
-// share returns a part of a whole in percent. It is empty if the whole is not known.
+// percentCell shows part as a percentage of whole, with a bar. The cell is empty if whole is unknown (0).
 func percentCell(part, whole float64, note string) cell {
 	if whole <= 0 {
 		return cell{}
@@ -227,12 +230,12 @@ func percentCell(part, whole float64, note string) cell {
 	return c
 }
 
-// fullness returns used bytes in percent, followed by the bytes.
+// fullnessCell shows used as a percentage of size, followed by both in bytes.
 func fullnessCell(used, size float64) cell {
 	return percentCell(used, size, human.Size(used)+" of "+human.Size(size))
 }
 
-// amount returns used bytes, followed by the percentage.
+// usedBytesCell shows used in bytes, followed by its percentage of size.
 func usedBytesCell(used, size float64) cell {
 	c := percentCell(used, size, "")
 	if c.Bar {
@@ -250,6 +253,7 @@ func sizeCell(bytes float64) cell {
 	return number(human.Size(bytes), bytes)
 }
 
+// formattedCell shows values[key] in a format of fmt. The cell is empty if the key is missing.
 func formattedCell(values map[string]float64, key, format string) cell {
 	v, is := values[key]
 	if !is {

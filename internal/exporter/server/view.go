@@ -22,15 +22,16 @@ type view struct {
 	Operations    operations
 	Migrations    migrations
 	Problems      []cluster.Problem
-	Risks         []cluster.Problem // without those that follow from how the cluster was built
+	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
 	Affected      []cluster.Line    // guests that do not work, and that no problem names
 	Tiles         []cluster.Tile
-	Interface     string // node whose web interface of Proxmox VE the links open; "" for no links
+	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
 	Diagram       diagram
 	Charts        []history.Chart
 	Lists         []table
 }
 
+// Worst returns the highest severity among the problems.
 func (v view) Worst() cluster.Severity {
 	worst := cluster.OK
 	for _, p := range v.Problems {
@@ -39,7 +40,7 @@ func (v view) Worst() cluster.Severity {
 	return worst
 }
 
-// newView makes the page of one scrape. The metrics are for the values that no verdict needs.
+// newView builds the status page from one scrape. The metrics in f supply values that the state does not have, such as CPU usage.
 func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	verdict := s.Verdict()
 	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: verdict.Problems}
@@ -48,7 +49,7 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 			v.Risks = append(v.Risks, p)
 		}
 	}
-	if s.Guests != nil { // the API answers, and so does the interface
+	if s.Guests != nil { // the API answered, so the web interface on the same port works too
 		v.Interface = s.Reader
 	}
 
@@ -73,7 +74,7 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	return v
 }
 
-// Details are the tiles that have lines. The worst tiles and the worst lines are first.
+// Details returns the tiles that have detail lines, for the section that lists those lines. Tiles and lines are sorted worst first.
 func (v view) Details() (all []cluster.Tile) {
 	worstFirst := func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) }
 	for _, t := range v.Tiles {
@@ -98,7 +99,7 @@ func (v *view) addHistory(day history.Day, err error) {
 	v.Lists = append(v.Lists, events)
 }
 
-// failovers is empty until a node is fenced.
+// failoverTile counts the failovers since the exporter started. Until a node is fenced it has no value, so the page hides it.
 func failoverTile(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Failovers", Severity: cluster.Info}}
 	if n := f.Sum(metricname.PVEHAFenceTotal); n > 0 {
@@ -111,7 +112,7 @@ func failoverTile(f collector.Facts) cluster.Tile {
 	return t
 }
 
-// unread names what the exporter cannot read now. What matters for the state of the cluster is a problem as well.
+// unreadTile lists the sources and collectors that currently fail. The verdict also reports those that affect the cluster's health.
 func unreadTile(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
 	for _, kind := range []struct{ metric, label, name string }{
