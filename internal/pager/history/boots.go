@@ -15,12 +15,18 @@ type bootKey struct {
 }
 
 // boots reports each boot with its reason, also that of a node that was back before the cluster missed it.
-func (b *builder) boots() {
-	read := func(metric string) []span {
+func (b *builder) boots() error {
+	read := func(metric string) ([]span, error) {
 		return b.queryEach(b.whileRunning("max by (cluster, node, reason, before, journal) (" + metric + " unless on (cluster, job, instance) (up == 0))"))
 	}
-	times := read(metricname.BootTimestamp)
-	b.bootIDs = read(metricname.BootID)
+	times, err := read(metricname.BootTimestamp)
+	if err != nil {
+		return err
+	}
+	b.bootIDs, err = read(metricname.BootID)
+	if err != nil {
+		return err
+	}
 
 	b.bootTimes = map[bootKey]time.Time{}
 	reported := map[bootKey]int{} // index in b.events
@@ -47,28 +53,49 @@ func (b *builder) boots() {
 		}
 		b.bootTimes[key] = b.events[reported[key]].Start
 	}
+	return nil
 }
 
 // incidents reports near resets by the watchdog, and guests that the kernel has killed.
-func (b *builder) incidents() {
-	for _, s := range b.moments("max by (cluster, node) (" + metricname.WatchdogNearMissTimestamp + ")") {
+func (b *builder) incidents() error {
+	nearMisses, err := b.moments("max by (cluster, node) (" + metricname.WatchdogNearMissTimestamp + ")")
+	if err != nil {
+		return err
+	}
+	for _, s := range nearMisses {
 		b.addMoment("boot", s, "the HA watchdog of "+s.label("node")+" nearly expired")
 	}
-	for _, s := range b.moments("max by (cluster, node, id) (" + metricname.GuestOOMKillTimestamp + ")") {
-		b.addMoment("guest", s, "the kernel of "+s.label("node")+" killed "+b.nameOf(guestOf(s), s)+" for lack of memory")
+
+	kills, err := b.moments("max by (cluster, node, id) (" + metricname.GuestOOMKillTimestamp + ")")
+	if err != nil {
+		return err
 	}
+	for _, s := range kills {
+		name, err := b.nameOf(guestOf(s), s)
+		if err != nil {
+			return err
+		}
+		b.addMoment("guest", s, "the kernel of "+s.label("node")+" killed "+name+" for lack of memory")
+	}
+	return nil
 }
 
 // moments returns the values of timestamps in the period, each once. They can differ by a second if the clock is adjusted.
-func (b *builder) moments(expr string) (all []span) {
-	for _, s := range b.queryEach(expr) {
+func (b *builder) moments(expr string) ([]span, error) {
+	runs, err := b.queryEach(expr)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []span
+	for _, s := range runs {
 		s.from = time.Unix(int64(s.value), 0)
 		known := slices.ContainsFunc(all, func(o span) bool { return o.around(s.from, 2*time.Second) && o.labels.Equal(s.labels) })
 		if !known && !s.from.Before(b.from) {
 			all = append(all, s)
 		}
 	}
-	return all
+	return all, nil
 }
 
 func (b *builder) addMoment(kind string, s span, text string) {

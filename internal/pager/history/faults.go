@@ -17,16 +17,15 @@ type fault struct {
 }
 
 // readFault returns the times in which any pager had a fault in the last scrape of a target that answered.
-func (b *builder) readFault(f fault) []span {
-	if b.err != nil {
-		return nil
-	}
+func (b *builder) readFault(f fault) ([]span, error) {
 	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) {
 		r.steady = nil
 		return r.faultRuns(b.ctx, f, len(b.pagers) > 1)
 	})
-	b.err = client.OneLine(err)
-	return b.join(slices.Concat(found...))
+	if err != nil {
+		return nil, client.OneLine(err)
+	}
+	return b.join(slices.Concat(found...)), nil
 }
 
 // faultRuns returns the runs of a fault on one pager.

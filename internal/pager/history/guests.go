@@ -74,17 +74,23 @@ func compareVMIDs(a, b absence) int {
 }
 
 // guests reports the guests of each cluster by itself, because clusters can have the same VMIDs and names of nodes.
-func (b *builder) guests() {
+func (b *builder) guests() error {
+	scraped, err := b.readNodes(`group by (cluster) (up{job="proxmox"})`)
+	if err != nil {
+		return err
+	}
 	clusters := map[string]bool{}
-	for _, s := range b.readNodes(`group by (cluster) (up{job="proxmox"})`) {
+	for _, s := range scraped {
 		clusters[s.label("cluster")] = true
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
-		if b.err == nil {
-			b.cluster = name
-			b.err = b.guestsOfCluster()
+		b.cluster = name
+		if err := b.guestsOfCluster(); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // guestsOfCluster reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
@@ -129,18 +135,23 @@ func (b *builder) guestsOfCluster() error {
 			}
 
 			// For some minutes, Proxmox VE reports the guests of a lost node as running.
-			off = slices.DeleteFunc(off, func(s span) bool {
+			var unrelated []span
+			for _, s := range off {
 				if !facts.continues(a, s) {
-					return false
+					unrelated = append(unrelated, s)
+					continue
 				}
 				if mayBeOff {
-					s = b.untilNextStatus(s, &facts)
+					s, err = b.untilNextStatus(s, &facts)
+					if err != nil {
+						return err
+					}
 				}
 				if s.to.After(a.to) {
 					a.to, a.lasts = s.to, s.lasts
 				}
-				return true
-			})
+			}
+			off = unrelated
 
 			if !a.moved.IsZero() {
 				a.after = stays[id].at(a.to) // HA tries a further node if the start fails
@@ -153,10 +164,16 @@ func (b *builder) guestsOfCluster() error {
 	}
 
 	for i, s := range off {
-		off[i] = b.untilNextStatus(s, &facts)
+		off[i], err = b.untilNextStatus(s, &facts)
+		if err != nil {
+			return err
+		}
 	}
 	told := slices.Clone(all)
-	silent := b.readNodes(`group by (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))`)
+	silent, err := b.readNodes(`group by (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))`)
+	if err != nil {
+		return err
+	}
 	for _, s := range bridged(off, facts.stayedOff) {
 		id := s.label("id")
 		a := absence{span: s, id: id, name: names[id], before: stays[id].at(s.from.Add(-b.step))}
@@ -166,9 +183,11 @@ func (b *builder) guestsOfCluster() error {
 		}
 	}
 
-	b.otherAbsences(told)
+	if err := b.otherAbsences(told); err != nil {
+		return err
+	}
 	b.moves(stays, names, all)
-	return b.err
+	return nil
 }
 
 // stayedOff reports whether only the status of a guest was missing between two times in which it was off. After a longer pause, it is a
@@ -214,47 +233,78 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 
 // otherAbsences reports the guests that were off for the rules, and that have no event yet: those that did not start after a stop
 // on purpose, or that lost their node while they moved.
-func (b *builder) otherAbsences(told []absence) {
+func (b *builder) otherAbsences(told []absence) error {
 	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
-	for _, s := range b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`) {
+	off, err := b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`)
+	if err != nil {
+		return err
+	}
+
+	for _, s := range off {
 		known := slices.ContainsFunc(told, func(a absence) bool { return a.id == s.label("id") && a.overlaps(s) })
 		if known || !s.lasts && s.to.Sub(s.from) < time.Minute || during(b.switchedOff, s, together) {
 			continue
 		}
-		name := b.nameOf(guestOf(s), s)
-		if node := b.nodeOfOffGuest(s); b.mayHaveRunApart(node, s) {
+
+		name, err := b.nameOf(guestOf(s), s)
+		if err != nil {
+			return err
+		}
+		node, err := b.nodeOfOffGuest(s)
+		if err != nil {
+			return err
+		}
+
+		if b.mayHaveRunApart(node, s) {
 			b.add("guest", s, "%s on %s was off or unreachable", name, node)
 		} else {
 			b.add("guest", s, "%s did not run", name)
 		}
 		b.events[len(b.events)-1].alone = true
 	}
+	return nil
 }
 
 // nodeOfOffGuest returns the node that the rule quorate:guest_off names at the start of a span.
-func (b *builder) nodeOfOffGuest(s span) string {
-	if b.err != nil {
-		return ""
-	}
+func (b *builder) nodeOfOffGuest(s span) (string, error) {
 	found, err := b.vector(b.ctx, fmt.Sprintf(`quorate:guest_off{cluster=%q, id=%q}`, s.label("cluster"), s.label("id")), s.from)
-	b.err = err
-	if len(found) == 0 {
-		return ""
+	if err != nil {
+		return "", err
 	}
-	return string(found[0].Metric["node"])
+	if len(found) == 0 {
+		return "", nil
+	}
+	return string(found[0].Metric["node"]), nil
 }
 
 // halted reports VMs that QEMU did not run, although they had a process.
-func (b *builder) halted() {
-	halted := fault{selector: metricname.QEMUVMHalted + `{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"}
-	for _, s := range b.readFault(halted) {
-		b.add("guest", s, "QEMU had stopped %s with the status %s", b.nameOf(guestOf(s), s), s.label("status"))
+func (b *builder) halted() error {
+	halted, err := b.readFault(fault{selector: metricname.QEMUVMHalted + `{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"})
+	if err != nil {
+		return err
+	}
+	for _, s := range halted {
+		name, err := b.nameOf(guestOf(s), s)
+		if err != nil {
+			return err
+		}
+		b.add("guest", s, "QEMU had stopped %s with the status %s", name, s.label("status"))
 		b.events[len(b.events)-1].alone = true
 	}
-	for _, s := range b.read(`group by (cluster, vmid) (ALERTS{alertname="VMPausedAfterMigration"})`) {
-		b.add("guest", s, "%s stayed paused after its migration", b.nameOf(guestOf(s), s))
+
+	paused, err := b.read(`group by (cluster, vmid) (ALERTS{alertname="VMPausedAfterMigration"})`)
+	if err != nil {
+		return err
+	}
+	for _, s := range paused {
+		name, err := b.nameOf(guestOf(s), s)
+		if err != nil {
+			return err
+		}
+		b.add("guest", s, "%s stayed paused after its migration", name)
 		b.events[len(b.events)-1].alone = true
 	}
+	return nil
 }
 
 // lost reports the guests that went down with their node.

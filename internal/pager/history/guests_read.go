@@ -291,15 +291,14 @@ func guestOf(s span) pve.GuestID {
 }
 
 // nameOf returns a guest for people, with its name at the start of a span.
-func (b *builder) nameOf(id pve.GuestID, s span) string {
-	if b.err != nil {
-		return id.String()
-	}
+func (b *builder) nameOf(id pve.GuestID, s span) (string, error) {
 	expr := fmt.Sprintf(`group by (name) (last_over_time(pve_guest_info{cluster=%q, id=%q, name!=""}[1h]))`, s.label("cluster"), id.Label())
 	found, err := b.vector(b.ctx, expr, s.from)
-	b.err = err
-	if len(found) == 0 {
-		return id.String()
+	if err != nil {
+		return "", err
 	}
-	return id.Named(string(found[0].Metric["name"]))
+	if len(found) == 0 {
+		return id.String(), nil
+	}
+	return id.Named(string(found[0].Metric["name"])), nil
 }

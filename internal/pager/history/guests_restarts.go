@@ -15,35 +15,45 @@ const restartsQuery = `max by (cluster, node, id) (
 )`
 
 // restarts reports the guests that HA has started again on the same node. That takes seconds, so often no scrape shows them as off.
-func (b *builder) restarts() {
-	starts := b.moments(restartsQuery)
+func (b *builder) restarts() error {
+	starts, err := b.moments(restartsQuery)
+	if err != nil {
+		return err
+	}
 	slices.SortStableFunc(starts, func(x, y span) int { return x.from.Compare(y.from) })
 	for i := range starts {
 		starts[i].to = starts[i].from
 	}
 
 	for _, s := range bridged(starts, func(pause span) bool { return pause.length() <= restartLoopPause }) {
-		if !b.wasUnderHA(s) {
+		underHA, err := b.wasUnderHA(s)
+		if err != nil {
+			return err
+		}
+		if !underHA {
 			continue
+		}
+		name, err := b.nameOf(guestOf(s), s)
+		if err != nil {
+			return err
 		}
 
 		text := "HA restarted %s on %s after it had ended without a task"
 		if s.length() > 0 {
 			text = "HA restarted %s on %s several times after it had ended without a task"
 		}
-		b.add("ha", s, text, b.nameOf(guestOf(s), s), s.label("node"))
+		b.add("ha", s, text, name, s.label("node"))
 		b.events[len(b.events)-1].alone = true
 	}
+	return nil
 }
 
 // wasUnderHA reports whether HA had to keep the guest of a span running at its start.
-func (b *builder) wasUnderHA(s span) bool {
-	if b.err != nil {
-		return false
-	}
-
+func (b *builder) wasUnderHA(s span) (bool, error) {
 	expr := fmt.Sprintf(`max_over_time(pve_ha_requested_state{cluster=%q, id=%q, state="started"}[5m]) == 1`, s.label("cluster"), s.label("id"))
 	found, err := b.vector(b.ctx, expr, earlier(s.from.Add(time.Minute), b.to))
-	b.err = err
-	return len(found) > 0
+	if err != nil {
+		return false, err
+	}
+	return len(found) > 0, nil
 }

@@ -82,23 +82,39 @@ func readEvents(ctx context.Context, apis []*member, from, to time.Time) ([]Even
 		return nil, err
 	}
 
-	b.gaps()
-	b.quorum()
-	b.shutdowns()
-	b.boots()
-	b.nodes()
-	b.incidents()
-	b.maintenance()
-	b.guests()
-	b.restarts()
-	b.halted()
-	b.links()
-	b.networks()
-	b.ceph()
-	b.tasks()
+	// After an error, the status page shows the events that were read until then.
+	err = b.addEvents()
 	b.markLate()
-	b.alerts()
-	return ordered(b.withoutShutdownEffects()), b.err
+	return ordered(b.withoutShutdownEffects()), err
+}
+
+// addEvents adds the events of each kind, and stops at the first error. The order matters: a step uses what earlier steps have read.
+func (b *builder) addEvents() error {
+	steps := []func() error{
+		b.gaps,
+		b.silentClusters,
+		b.quorum,
+		b.shutdowns,
+		b.boots,
+		b.nodes,
+		b.fences,
+		b.incidents,
+		b.maintenance,
+		b.guests,
+		b.restarts,
+		b.halted,
+		b.links,
+		b.networks,
+		b.ceph,
+		b.tasks,
+		b.alerts,
+	}
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ordered returns the events in the order of their start. The effects of a lost node follow it, also if Prometheus saw them first.
@@ -180,11 +196,10 @@ func lossBehind(e Event, events []Event) (Event, bool) {
 // independent are the kinds of events that are not effects of a lost node.
 var independent = []string{"data", "quorum", "shutdown", "node", "maintenance", "migration", "task"}
 
-// A builder collects events. After an error, it reads nothing more.
+// A builder collects events.
 type builder struct {
 	reader
 	ctx           context.Context
-	err           error
 	events        []Event
 	online        []span // in which a node was in the cluster
 	outages       []span // of nodes
@@ -203,26 +218,32 @@ type builder struct {
 }
 
 // query returns the runs of an expression in the whole period.
-func (b *builder) query(expr string) (runs []span) {
-	if b.err == nil {
-		runs, b.err = b.runs(b.ctx, expr)
-	}
-	return runs
+func (b *builder) query(expr string) ([]span, error) {
+	return b.runs(b.ctx, expr)
 }
 
 // queryNodes is query for an expression that reads only the metrics of the rule quorate:history_steady:nodes. It is much faster.
-func (b *builder) queryNodes(expr string) (runs []span) {
-	if b.err == nil {
-		r := b.reader
-		r.steady = b.steadyNodes
-		runs, b.err = r.runs(b.ctx, expr)
-	}
-	return runs
+func (b *builder) queryNodes(expr string) ([]span, error) {
+	r := b.reader
+	r.steady = b.steadyNodes
+	return r.runs(b.ctx, expr)
 }
 
-func (b *builder) readNodes(expr string) []span { return b.join(b.queryNodes(expr)) }
+func (b *builder) readNodes(expr string) ([]span, error) {
+	runs, err := b.queryNodes(expr)
+	if err != nil {
+		return nil, err
+	}
+	return b.join(runs), nil
+}
 
-func (b *builder) read(expr string) []span { return b.join(b.query(expr)) }
+func (b *builder) read(expr string) ([]span, error) {
+	runs, err := b.query(expr)
+	if err != nil {
+		return nil, err
+	}
+	return b.join(runs), nil
+}
 
 // add adds an event that lasted as long as s.
 func (b *builder) add(kind string, s span, format string, args ...any) {
@@ -239,10 +260,15 @@ func newEvent(kind string, s span, text string) Event {
 	return e
 }
 
-func (b *builder) gaps() {
-	at := b.from
+func (b *builder) gaps() error {
 	// Without a new value, Prometheus would repeat the last one for 5 minutes.
-	for _, s := range b.readNodes(fmt.Sprintf(`group(present_over_time(up{job="proxmox"}[%ds]))`, int((2 * b.step).Seconds()))) {
+	scraped, err := b.readNodes(fmt.Sprintf(`group(present_over_time(up{job="proxmox"}[%ds]))`, int((2 * b.step).Seconds())))
+	if err != nil {
+		return err
+	}
+
+	at := b.from
+	for _, s := range scraped {
 		b.unseen = append(b.unseen, span{from: at, to: s.from})
 		if s.from.Sub(at) > together {
 			text := "no data: Prometheus did not run, or had no targets"
@@ -262,9 +288,14 @@ func (b *builder) gaps() {
 
 	// A node that belongs to no cluster has only the second series.
 	recorded := fmt.Sprintf("group(present_over_time(quorate:node_up[%ds]) or present_over_time(quorate:instance_node[%[1]ds]))", int((2 * b.step).Seconds()))
-	if len(b.readNodes(recorded)) == 0 && b.err == nil {
-		b.err = errNoRules
+	evaluated, err := b.readNodes(recorded)
+	if err != nil {
+		return err
 	}
+	if len(evaluated) == 0 {
+		return errNoRules
+	}
+	return nil
 }
 
 // unseenBetween reports whether Prometheus did not run for about the whole time between two moments.
@@ -284,30 +315,70 @@ func (b *builder) seenFrom(t time.Time) time.Time {
 	return t
 }
 
-func (b *builder) quorum() {
-	for _, s := range b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`) {
-		// A Prometheus that has just started has not scraped each node yet.
-		isStart := func(gap span) bool {
-			return gap.to.Sub(gap.from) > together && s.to.Sub(gap.to).Abs() < together && s.around(gap.to, together)
-		}
-		if s.lasts || !slices.ContainsFunc(b.unseen, isStart) && b.failedTwice(s) {
-			b.add("quorum", s, "no node answered")
-		}
+// silentClusters reports the times in which no exporter of a cluster answered.
+func (b *builder) silentClusters() error {
+	silent, err := b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`)
+	if err != nil {
+		return err
 	}
 
-	b.withoutQuorum = b.readNodes("quorate:cluster_quorate == 0")
-	if len(b.withoutQuorum) == 0 {
-		return
+	for _, s := range silent {
+		if !s.lasts {
+			// A Prometheus that has just started has not scraped each node yet.
+			isStart := func(gap span) bool {
+				return gap.to.Sub(gap.from) > together && s.to.Sub(gap.to).Abs() < together && s.around(gap.to, together)
+			}
+			if slices.ContainsFunc(b.unseen, isStart) {
+				continue
+			}
+
+			twice, err := b.failedTwice(s)
+			if err != nil {
+				return err
+			}
+			if !twice {
+				continue
+			}
+		}
+		b.add("quorum", s, "no node answered")
 	}
-	b.withQuorum = b.readHealthy("quorate:cluster_quorate")
+	return nil
+}
+
+func (b *builder) quorum() error {
+	var err error
+	b.withoutQuorum, err = b.readNodes("quorate:cluster_quorate == 0")
+	if err != nil {
+		return err
+	}
+	if len(b.withoutQuorum) == 0 {
+		return nil
+	}
+	b.withQuorum, err = b.readHealthy("quorate:cluster_quorate")
+	if err != nil {
+		return err
+	}
 
 	// If most nodes do not answer, they can have quorum among themselves.
-	mostAnswered := b.readNodes(`avg by (cluster) (up{job="proxmox"}) > 0.5 unless on (cluster) (pve_cluster_quorum == 1 unless up == 0)`)
+	mostAnswered, err := b.readNodes(`avg by (cluster) (up{job="proxmox"}) > 0.5 unless on (cluster) (pve_cluster_quorum == 1 unless up == 0)`)
+	if err != nil {
+		return err
+	}
 	const answers = `quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1`
-	b.answered = b.join(b.queryEach(b.whileRunning(answers)))
-	lacked := b.join(b.queryEach(b.whileRunning(answers + " unless on (cluster, instance) pve_cluster_quorum == 1")))
+	b.answered, err = b.readEach(b.whileRunning(answers))
+	if err != nil {
+		return err
+	}
+	lacked, err := b.readEach(b.whileRunning(answers + " unless on (cluster, instance) pve_cluster_quorum == 1"))
+	if err != nil {
+		return err
+	}
+	losses, err := b.withExactStarts(b.withoutQuorum, quorumLoss, b.withQuorum)
+	if err != nil {
+		return err
+	}
 
-	for _, l := range b.withExactStarts(b.withoutQuorum, quorumLoss, b.withQuorum) {
+	for _, l := range losses {
 		b.quorumLosses = append(b.quorumLosses, l.span)
 		text := "no node that answered had quorum"
 		if some := overlapping(lacked, b.middle(l.seen)); some != nil {
@@ -321,16 +392,16 @@ func (b *builder) quorum() {
 		}
 		b.add("quorum", l.span, "%s", text)
 	}
+	return nil
 }
 
 // failedTwice reports whether each target has missed two scrapes at the end of a span. One is missed at each restart of an exporter.
-func (b *builder) failedTwice(s span) bool {
-	if b.err != nil {
-		return false
-	}
+func (b *builder) failedTwice(s span) (bool, error) {
 	once, err := b.vector(b.ctx, fmt.Sprintf(`idelta(up{job="proxmox", cluster=%q}[135s]) < 0`, s.label("cluster")), s.to.Add(-b.step))
-	b.err = err
-	return len(once) == 0
+	if err != nil {
+		return false, err
+	}
+	return len(once) == 0, nil
 }
 
 // overlapping returns the spans of the same cluster that overlap s.
@@ -353,9 +424,14 @@ func (b *builder) middle(s span) span {
 
 // shutdowns reports `quorate shutdown`. The value of the metric is the start, which is the same before and after the time without
 // data.
-func (b *builder) shutdowns() {
+func (b *builder) shutdowns() error {
+	parts, err := b.read(`max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})`)
+	if err != nil {
+		return err
+	}
+
 	byStart := map[float64]int{}
-	for _, s := range b.read(`max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})`) {
+	for _, s := range parts {
 		i, known := byStart[s.value]
 		if !known {
 			s.from = time.Unix(int64(s.value), 0)
@@ -377,44 +453,98 @@ func (b *builder) shutdowns() {
 		}
 		b.switchedOff = append(b.switchedOff, s)
 	}
+	return nil
 }
 
 // cephUnreadQuery has a value while no exporter can read Ceph.
 const cephUnreadQuery = `max by (cluster) (` + metricname.SourceUp + `{source="ceph"}) == 0`
 
 // cephUnread reports why no exporter could read Ceph.
-func (b *builder) cephUnread() {
-	report := func(expr, text string) {
-		for _, s := range b.readNodes(expr) {
+func (b *builder) cephUnread() error {
+	report := func(expr, text string) error {
+		spans, err := b.readNodes(expr)
+		if err != nil {
+			return err
+		}
+		for _, s := range spans {
 			if s.to.Sub(s.from) > 2*b.step { // the monitors do not answer during an election
 				b.add("ceph", s, "%s", text)
 			}
 		}
+		return nil
 	}
-	report(cephUnreadQuery+" unless quorate:ceph_no_login", "Ceph did not answer")
-	report(cephUnreadQuery+" and quorate:ceph_no_login", "the exporters could not log in to Ceph")
+
+	if err := report(cephUnreadQuery+" unless quorate:ceph_no_login", "Ceph did not answer"); err != nil {
+		return err
+	}
+	return report(cephUnreadQuery+" and quorate:ceph_no_login", "the exporters could not log in to Ceph")
 }
 
-func (b *builder) ceph() {
-	silent := b.readNodes(cephUnreadQuery)
-	// A state that exists only while Ceph is silent is from before a restart of Prometheus. The rules lag by a step.
-	down := func(rule string) []span {
-		faults := slices.DeleteFunc(b.readNodes(rule+" == 0"), func(s span) bool {
-			return slices.ContainsFunc(overlapping(silent, s), func(o span) bool { return !s.from.Before(o.from) && s.to.Sub(o.to) <= b.step })
-		})
-		return b.untilSeenOver(faults, slices.Concat(silent, b.withoutData(rule, faults, b.readNodes)))
+func (b *builder) ceph() error {
+	silent, err := b.readNodes(cephUnreadQuery)
+	if err != nil {
+		return err
+	}
+	if len(silent) > 0 {
+		if err := b.cephUnread(); err != nil {
+			return err
+		}
 	}
 
-	if len(silent) > 0 {
-		b.cephUnread()
+	if err := b.cephMonitors(silent); err != nil {
+		return err
 	}
-	for _, group := range groups(down("ceph_daemon:ceph_mon_quorum_status:max"), "cluster") {
+	if err := b.cephOSDs(silent); err != nil {
+		return err
+	}
+	if err := b.cephPGs("cluster:ceph_pg_inactive:sum", "Ceph: guests could not use a part of the data", silent); err != nil {
+		return err
+	}
+	return b.cephPGs("cluster:ceph_pg_degraded:sum", "Ceph: a part of the data had too few copies", silent)
+}
+
+// readDaemonsDown returns the times in which a rule with one series for each Ceph daemon was 0. silent are the times in which no exporter
+// could read Ceph.
+func (b *builder) readDaemonsDown(rule string, silent []span) ([]span, error) {
+	faults, err := b.readNodes(rule + " == 0")
+	if err != nil {
+		return nil, err
+	}
+	// A state that exists only while Ceph is silent is from before a restart of Prometheus. The rules lag by a step.
+	faults = slices.DeleteFunc(faults, func(s span) bool {
+		return slices.ContainsFunc(overlapping(silent, s), func(o span) bool { return !s.from.Before(o.from) && s.to.Sub(o.to) <= b.step })
+	})
+
+	gaps, err := b.withoutData(rule, faults, b.readNodes)
+	if err != nil {
+		return nil, err
+	}
+	return b.untilSeenOver(faults, slices.Concat(silent, gaps)), nil
+}
+
+// cephMonitors reports monitors that were not in quorum. silent are the times in which no exporter could read Ceph.
+func (b *builder) cephMonitors(silent []span) error {
+	down, err := b.readDaemonsDown("ceph_daemon:ceph_mon_quorum_status:max", silent)
+	if err != nil {
+		return err
+	}
+
+	for _, group := range groups(down, "cluster") {
 		b.add("ceph", whole(group), "Ceph: %s not in quorum", names(group, "ceph_daemon"))
 		// Proxmox VE names a monitor after its node.
 		b.events[len(b.events)-1].node = strings.TrimPrefix(names(group, "ceph_daemon"), "mon.")
 	}
+	return nil
+}
 
-	for _, group := range groups(down("ceph_daemon:ceph_osd_up:max"), "node") {
+// cephOSDs reports OSDs that were down. silent are the times in which no exporter could read Ceph.
+func (b *builder) cephOSDs(silent []span) error {
+	down, err := b.readDaemonsDown("ceph_daemon:ceph_osd_up:max", silent)
+	if err != nil {
+		return err
+	}
+
+	for _, group := range groups(down, "node") {
 		switch s := whole(group); {
 		case s.label("node") != "":
 			b.add("ceph", s, "Ceph: %s on %s down", names(group, "ceph_daemon"), s.label("node"))
@@ -423,30 +553,50 @@ func (b *builder) ceph() {
 			b.events[len(b.events)-1].alone = true
 		}
 	}
-
-	for _, part := range []struct{ rule, text string }{
-		{"cluster:ceph_pg_inactive:sum", "Ceph: guests could not use a part of the data"},
-		{"cluster:ceph_pg_degraded:sum", "Ceph: a part of the data had too few copies"},
-	} {
-		// Placement groups are inactive for a moment after each change.
-		faults := slices.DeleteFunc(b.read(part.rule+" > 0"), func(s span) bool { return s.length() <= 2*b.step })
-		for _, s := range b.untilSeenOver(faults, slices.Concat(silent, b.withoutData(part.rule, faults, b.read))) {
-			b.add("ceph", s, "%s", part.text)
-		}
-	}
+	return nil
 }
 
-func (b *builder) tasks() {
-	failed := rises(b.queryNodes(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
-		or label_replace(max by (cluster, node) (pve_vm_migrate_failed_total), "type", "migrate", "", "")`))
-	running := b.readNodes("max by (cluster, node, vmid) (qemu_migration_active * on (cluster, instance) group_left (node) quorate:instance_node) == 1")
+// cephPGs adds an event with text for each time in which a rule that counts placement groups was above 0. silent are the times in which
+// no exporter could read Ceph.
+func (b *builder) cephPGs(rule, text string, silent []span) error {
+	faults, err := b.read(rule + " > 0")
+	if err != nil {
+		return err
+	}
+	// Placement groups are inactive for a moment after each change.
+	faults = slices.DeleteFunc(faults, func(s span) bool { return s.length() <= 2*b.step })
 
-	for _, r := range failed {
+	gaps, err := b.withoutData(rule, faults, b.read)
+	if err != nil {
+		return err
+	}
+	for _, s := range b.untilSeenOver(faults, slices.Concat(silent, gaps)) {
+		b.add("ceph", s, "%s", text)
+	}
+	return nil
+}
+
+func (b *builder) tasks() error {
+	counters, err := b.queryNodes(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
+		or label_replace(max by (cluster, node) (pve_vm_migrate_failed_total), "type", "migrate", "", "")`)
+	if err != nil {
+		return err
+	}
+	running, err := b.readNodes("max by (cluster, node, vmid) (qemu_migration_active * on (cluster, instance) group_left (node) quorate:instance_node) == 1")
+	if err != nil {
+		return err
+	}
+
+	for _, r := range rises(counters) {
 		node, kind := string(r.labels["node"]), string(r.labels["type"])
 		text := fmt.Sprintf("the task %s failed on %s", kind, node)
 		switch pve.TaskType(kind) {
 		case pve.TaskStartVM, pve.TaskStartContainer:
-			if guests := b.notStarted(r); guests != nil {
+			guests, err := b.notStarted(r)
+			if err != nil {
+				return err
+			}
+			if guests != nil {
 				text = fmt.Sprintf("the start of %s failed on %s", human.ShortList(guests), node)
 			}
 		case pve.TaskBackup:
@@ -459,25 +609,30 @@ func (b *builder) tasks() {
 			text = "a migration from " + node + " failed or was cancelled"
 			for _, s := range running {
 				if s.label("node") == node && s.from.Before(r.at) && r.at.Sub(s.to) < together {
-					text = fmt.Sprintf("the migration of %s from %s failed or was cancelled", b.nameOf(guestOf(s), s), node)
+					name, err := b.nameOf(guestOf(s), s)
+					if err != nil {
+						return err
+					}
+					text = fmt.Sprintf("the migration of %s from %s failed or was cancelled", name, node)
 				}
 			}
 		}
 		b.events = append(b.events, Event{Start: r.at, Kind: "task", Cluster: string(r.labels["cluster"]), Text: text, late: r.late})
 	}
+	return nil
 }
 
 // notStarted returns the guests whose start has failed on a node right before its counter rose.
-func (b *builder) notStarted(failure rise) []string {
-	if b.err != nil {
-		return nil
-	}
+func (b *builder) notStarted(failure rise) ([]string, error) {
 	failed := fmt.Sprintf("%s{cluster=%q, node=%q}", metricname.GuestStartFailedTimestamp, failure.labels["cluster"], failure.labels["node"])
 	// After a boot, the series of an old failure is new too.
 	expr := fmt.Sprintf(`group by (cluster, id) (%[1]s > time() - %[2]d unless %[1]s == %[1]s offset %[3]ds)`,
 		failed, (together+b.step)/time.Second, 2*b.step/time.Second)
 	found, err := b.vector(b.ctx, expr, failure.at)
-	b.err = err
+	if err != nil {
+		return nil, err
+	}
+
 	var guests []span
 	for _, g := range found {
 		guests = append(guests, span{labels: g.Metric, from: failure.at})
@@ -487,9 +642,18 @@ func (b *builder) notStarted(failure rise) []string {
 
 // alerts reports the alerts. If the relay of the pager reports its messages, alerts without one are left out: they are only
 // effects of another.
-func (b *builder) alerts() {
-	sent := b.times(b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")"))
-	for _, group := range groups(b.firing(), "alertname") {
+func (b *builder) alerts() error {
+	timestamps, err := b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")")
+	if err != nil {
+		return err
+	}
+	sent := b.times(timestamps)
+	firing, err := b.firing()
+	if err != nil {
+		return err
+	}
+
+	for _, group := range groups(firing, "alertname") {
 		s := whole(group)
 		name := s.label("alertname")
 		var services []string
@@ -503,8 +667,12 @@ func (b *builder) alerts() {
 			continue
 		}
 
+		guests, err := b.guestsOf(group)
+		if err != nil {
+			return err
+		}
 		text := "alert " + name
-		if guests := b.guestsOf(group); guests != nil {
+		if guests != nil {
 			text += " for " + human.ShortList(guests)
 		}
 		if services != nil {
@@ -517,6 +685,7 @@ func (b *builder) alerts() {
 		e.sent = services != nil
 		b.events = append(b.events, e)
 	}
+	return nil
 }
 
 // severityOf returns the highest severity of some alerts.
@@ -528,23 +697,39 @@ func severityOf(alerts []span) string {
 }
 
 // firing returns the times in which alerts fired. After a restart of Prometheus an alert is pending again, which is no end.
-func (b *builder) firing() (all []span) {
+func (b *builder) firing() ([]span, error) {
 	// A loss of quorum resets the pagers, so its alert often has no end mark.
 	const alerts = `(ALERTS{severity=~"critical|warning", alertname!="PagerTest"}
 		unless (ALERTS{alertname="ClusterQuorumLost"} and on (cluster) quorate:cluster_quorate == 1))`
 	// Prometheus repeats an alert for 5 minutes if it has ended during a restart. Quorate's alerts, which have a subject, are
 	// stored at least once a minute.
 	old := fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (together-time.Second)/time.Second)
-	read := func(expr string) []span { return b.read("max without (alertstate) (" + expr + ")") }
-	repeats := read(old)
+	read := func(expr string) ([]span, error) { return b.read("max without (alertstate) (" + expr + ")") }
+	repeats, err := read(old)
+	if err != nil {
+		return nil, err
+	}
 	if len(repeats) > 0 { // whileRunning reads each step of each node
 		old = b.whileRunning(old)
-		repeats = read(old)
+		repeats, err = read(old)
+		if err != nil {
+			return nil, err
+		}
 	}
-	active := bridged(read(alerts+" unless ("+old+")"), func(pause span) bool { return isBrief(pause) && !b.sawEnd(pause, repeats) })
 
+	active, err := read(alerts + " unless (" + old + ")")
+	if err != nil {
+		return nil, err
+	}
+	active = bridged(active, func(pause span) bool { return isBrief(pause) && !b.sawEnd(pause, repeats) })
+	firing, err := read(alerts + ` and ALERTS{alertstate="firing"} unless (` + old + ")")
+	if err != nil {
+		return nil, err
+	}
+
+	var all []span
 	last := map[int]int{} // index in all, by index in active
-	for _, s := range read(alerts + ` and ALERTS{alertstate="firing"} unless (` + old + ")") {
+	for _, s := range firing {
 		within := slices.IndexFunc(active, func(a span) bool { return a.overlaps(s) && a.labels.Equal(s.labels) })
 		if i, again := last[within]; again && within >= 0 {
 			all[i] = whole([]span{all[i], s})
@@ -563,7 +748,7 @@ func (b *builder) firing() (all []span) {
 			}
 		}
 	}
-	return all
+	return all, nil
 }
 
 // sawEnd reports whether a pause of an alert is a real end. It is not if Prometheus has only stopped to write the alert, or if the data
@@ -579,18 +764,22 @@ func (b *builder) sawEnd(pause span, repeats []span) bool {
 }
 
 // guestsOf returns the names of the guests that alerts are about.
-func (b *builder) guestsOf(alerts []span) (names []string) {
+func (b *builder) guestsOf(alerts []span) (names []string, err error) {
 	const lookedUp = 5 // human.ShortList shows no more
 	for _, s := range alerts {
 		switch id := guestOf(s); {
 		case id.Kind == "":
 		case len(names) < lookedUp:
-			names = append(names, b.nameOf(id, s))
+			name, err := b.nameOf(id, s)
+			if err != nil {
+				return nil, err
+			}
+			names = append(names, name)
 		default:
 			names = append(names, id.String())
 		}
 	}
-	return names
+	return names, nil
 }
 
 func isBrief(s span) bool { return s.length() <= together }

@@ -27,7 +27,7 @@ func (b *builder) untilSeenOver(faults, unknown []span) []span {
 }
 
 // withoutData returns the times in which the cluster of a fault had no series of a rule. read is b.read or b.readNodes.
-func (b *builder) withoutData(rule string, faults []span, read func(expr string) []span) (gaps []span) {
+func (b *builder) withoutData(rule string, faults []span, read func(expr string) ([]span, error)) ([]span, error) {
 	next := map[string]time.Time{} // by cluster: the start of its next gap
 	for _, s := range faults {
 		if !s.lasts {
@@ -35,15 +35,20 @@ func (b *builder) withoutData(rule string, faults []span, read func(expr string)
 		}
 	}
 	if len(next) == 0 {
-		return nil
+		return nil, nil
+	}
+	withData, err := read("group by (cluster) (" + rule + ")")
+	if err != nil {
+		return nil, err
 	}
 
+	var gaps []span
 	add := func(cluster string, to time.Time) {
 		if from, isWanted := next[cluster]; isWanted && from.Before(to) {
 			gaps = append(gaps, span{labels: model.Metric{"cluster": model.LabelValue(cluster)}, from: from, to: to})
 		}
 	}
-	for _, s := range read("group by (cluster) (" + rule + ")") {
+	for _, s := range withData {
 		if cluster := s.label("cluster"); !next[cluster].IsZero() {
 			add(cluster, s.from)
 			next[cluster] = s.to
@@ -52,7 +57,7 @@ func (b *builder) withoutData(rule string, faults []span, read func(expr string)
 	for cluster := range next {
 		add(cluster, b.to.Add(b.step))
 	}
-	return gaps
+	return gaps, nil
 }
 
 // untilQuorum extends the outage of a node until the cluster has quorum, because no guest starts before that.
@@ -68,32 +73,48 @@ func (b *builder) untilQuorum(outage span) span {
 
 // untilNextStatus extends a time in which a guest did not run, if no node with quorum has answered at its end. It then lasts until the
 // next status of the guest.
-func (b *builder) untilNextStatus(s span, facts *guestFacts) span {
+func (b *builder) untilNextStatus(s span, facts *guestFacts) (span, error) {
 	if s.lasts {
-		return s
+		return s, nil
+	}
+	next, found := facts.nextStatus(s.label("id"), s.to)
+	if found && next.Equal(s.to) {
+		return s, nil
 	}
 
-	next, found := facts.nextStatus(s.label("id"), s.to)
-	switch {
-	case found && next.Equal(s.to), b.hasStatusAt(s.to, facts):
-	case found:
+	listedAtEnd, err := b.hasStatusAt(s.to, facts)
+	if err != nil {
+		return span{}, err
+	}
+	if listedAtEnd {
+		return s, nil
+	}
+	if found {
 		s.to = next
-	case !b.hasStatusAt(b.to, facts): // else the guest was removed
+		return s, nil
+	}
+
+	listedNow, err := b.hasStatusAt(b.to, facts)
+	if err != nil {
+		return span{}, err
+	}
+	if !listedNow { // else the guest was removed
 		s.to = b.to.Add(b.step)
 		s.lasts = true
 	}
-	return s
+	return s, nil
 }
 
 // hasStatusAt reports whether a node with quorum has listed the nodes and guests of the cluster at a time.
-func (b *builder) hasStatusAt(at time.Time, facts *guestFacts) bool {
-	listed, known := facts.listed[at.Unix()]
-	if known || b.err != nil {
-		return listed
+func (b *builder) hasStatusAt(at time.Time, facts *guestFacts) (bool, error) {
+	if listed, known := facts.listed[at.Unix()]; known {
+		return listed, nil
 	}
 
 	found, err := b.vector(b.ctx, "group("+fromQuorum(inLastScrape(fmt.Sprintf("pve_up{cluster=%q}", b.cluster)))+")", at)
-	b.err = err
+	if err != nil {
+		return false, err
+	}
 	facts.listed[at.Unix()] = len(found) > 0
-	return len(found) > 0
+	return len(found) > 0, nil
 }

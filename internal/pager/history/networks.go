@@ -8,14 +8,17 @@ import (
 
 // networks reports networks without a working port, nodes that were cut off from a network of Ceph in another way, and the ports
 // that bonds lost. Only a node that runs reports these, so the loss of a node explains none of them.
-func (b *builder) networks() {
+func (b *builder) networks() error {
 	add := func(s span, format string, args ...any) {
 		b.add("network", s, format, args...)
 		b.events[len(b.events)-1].alone = true
 	}
 
-	down := fault{selector: metricname.NetworkFaultInfo, value: 1, by: "cluster, node, network, text"}
-	for _, group := range groups(b.readFault(down), "network") {
+	down, err := b.readFault(fault{selector: metricname.NetworkFaultInfo, value: 1, by: "cluster, node, network, text"})
+	if err != nil {
+		return err
+	}
+	for _, group := range groups(down, "network") {
 		s := whole(group)
 		nodes := names(group, "node")
 		why := names(group, "text")
@@ -25,8 +28,11 @@ func (b *builder) networks() {
 		add(s, "the network %s of %s was down: %s", s.label("network"), nodes, why)
 	}
 
-	const silent = "quorate:ceph_network_down unless on (cluster, node, network) (quorate:network_up == 0)"
-	for _, group := range groups(b.read(silent), "network") {
+	silent, err := b.read("quorate:ceph_network_down unless on (cluster, node, network) (quorate:network_up == 0)")
+	if err != nil {
+		return err
+	}
+	for _, group := range groups(silent, "network") {
 		switch s := whole(group); {
 		case s.to.Sub(s.from) <= 2*b.step: // the probes notice a lost node before its scrape fails
 		case slices.ContainsFunc(group, func(other span) bool { return !sameNode(other, s) }): // one of them can be healthy
@@ -36,8 +42,12 @@ func (b *builder) networks() {
 		}
 	}
 
-	lostPort := fault{selector: metricname.NetworkPortUp + `{bond!=""}`, value: 0, by: "cluster, node, device, bond"}
-	for _, s := range b.readFault(lostPort) {
+	lostPorts, err := b.readFault(fault{selector: metricname.NetworkPortUp + `{bond!=""}`, value: 0, by: "cluster, node, device, bond"})
+	if err != nil {
+		return err
+	}
+	for _, s := range lostPorts {
 		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))
 	}
+	return nil
 }

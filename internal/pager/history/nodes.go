@@ -23,15 +23,41 @@ func current(series string) string {
 	return fmt.Sprintf("%s and present_over_time(%[1]s[20s])", series)
 }
 
-func (b *builder) nodes() {
-	b.online = b.readHealthy("quorate:node_up")
-	b.missed = b.readNodes("quorate:node_up == 0")
-	maintenance := b.read(current("quorate:node_maintenance"))
-	corosyncDown := b.read(current("quorate:node_corosync_down"))
-	left := b.read(current("quorate:node_left"))
-	crashes := b.crashes()
+func (b *builder) nodes() error {
+	var err error
+	b.online, err = b.readHealthy("quorate:node_up")
+	if err != nil {
+		return err
+	}
+	b.missed, err = b.readNodes("quorate:node_up == 0")
+	if err != nil {
+		return err
+	}
 
-	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), seenLoss, b.online) {
+	maintenance, err := b.read(current("quorate:node_maintenance"))
+	if err != nil {
+		return err
+	}
+	corosyncDown, err := b.read(current("quorate:node_corosync_down"))
+	if err != nil {
+		return err
+	}
+	left, err := b.read(current("quorate:node_left"))
+	if err != nil {
+		return err
+	}
+
+	outages, err := b.readNodes(outagesQuery)
+	if err != nil {
+		return err
+	}
+	losses, err := b.withExactStarts(outages, seenLoss, b.online)
+	if err != nil {
+		return err
+	}
+
+	crashes := b.crashes()
+	for _, l := range losses {
 		if reset, found := b.resetBehind(l, crashes); found {
 			l.from = l.seen.from
 			l.before = false
@@ -75,8 +101,17 @@ func (b *builder) nodes() {
 		b.add("node", l.span, text, s.label("node"))
 	}
 	b.unseenCrashes(crashes)
+	return nil
+}
 
-	for _, s := range b.read(`cluster_node_state:pve_ha_state:max{state="fence"} == 1`) {
+// fences reports the times in which the HA state of a node was "fence".
+func (b *builder) fences() error {
+	fences, err := b.read(`cluster_node_state:pve_ha_state:max{state="fence"} == 1`)
+	if err != nil {
+		return err
+	}
+
+	for _, s := range fences {
 		text := "HA fenced %s"
 		if s.lasts {
 			text = "HA waits until %s is fenced"
@@ -85,6 +120,7 @@ func (b *builder) nodes() {
 		}
 		b.add("ha", s, text, s.label("node"))
 	}
+	return nil
 }
 
 // clusterMissed reports whether nodes with quorum have seen a part of an outage.
@@ -111,16 +147,26 @@ func (b *builder) isJoining(outage span) bool {
 }
 
 // maintenance reports the times in maintenance mode. At a shutdown, HA can set this mode by itself.
-func (b *builder) maintenance() {
-	for _, s := range b.read(`cluster_node_state:pve_ha_state:max{state="maintenance"} == 1`) {
+func (b *builder) maintenance() error {
+	spans, err := b.read(`cluster_node_state:pve_ha_state:max{state="maintenance"} == 1`)
+	if err != nil {
+		return err
+	}
+
+	for _, s := range spans {
 		if !during(b.switchedOff, s, together) {
 			b.add("maintenance", s, "%s was in maintenance mode", s.label("node"))
 		}
 	}
+	return nil
 }
 
-func (b *builder) links() {
-	down := slices.DeleteFunc(b.readNodes("quorate:link_down:share > 0.5"), func(l span) bool {
+func (b *builder) links() error {
+	down, err := b.readNodes("quorate:link_down:share > 0.5")
+	if err != nil {
+		return err
+	}
+	down = slices.DeleteFunc(down, func(l span) bool {
 		return slices.ContainsFunc(b.outages, func(node span) bool {
 			if sameNode(node, l) && l.to.Sub(l.from) <= 2*b.step && l.around(node.to, 2*b.step) {
 				return true // the node is back, and some scrapes are older than that
@@ -133,7 +179,10 @@ func (b *builder) links() {
 	})
 
 	// The links of a node are known only while it is in the cluster. Their rule can see its loss first.
-	unknown := b.withoutData("quorate:link_down:share", down, b.readNodes)
+	unknown, err := b.withoutData("quorate:link_down:share", down, b.readNodes)
+	if err != nil {
+		return err
+	}
 	for _, s := range b.missed {
 		s.from = s.from.Add(-2 * b.step)
 		unknown = append(unknown, s)
@@ -141,26 +190,31 @@ func (b *builder) links() {
 
 	for _, group := range groups(bridged(b.untilSeenOver(down, unknown), isBrief), "link") {
 		s := whole(group)
+		n, err := b.timesDown(s)
+		if err != nil {
+			return err
+		}
 		what := "was down"
-		if n := b.timesDown(s); n > 1 {
+		if n > 1 {
 			what = fmt.Sprintf("went down %d times", n)
 		}
 		b.add("link", s, "corosync link %s of %s %s", s.label("link"), names(group, "node"), what)
 	}
+	return nil
 }
 
 // timesDown returns how often the other nodes saw a link go down around a span. That can be more often than there are scrapes.
-func (b *builder) timesDown(s span) int {
-	if b.err != nil {
-		return 0
-	}
+func (b *builder) timesDown(s span) (int, error) {
 	from := s.from.Add(-together)
 	to := s.to.Add(min(together, b.to.Sub(s.to)))
 	counter := fmt.Sprintf("%s{cluster=%q, peer=%q, link=%q}",
 		metricname.CorosyncLinkDownTotal, s.label("cluster"), s.label("node"), s.label("link"))
 	counts, err := b.vector(b.ctx, fmt.Sprintf("min(%s - %[1]s offset %ds >= 0)", counter, to.Sub(from)/time.Second), to)
-	if b.err = err; len(counts) == 0 {
-		return 0
+	if err != nil {
+		return 0, err
 	}
-	return int(counts[0].Value)
+	if len(counts) == 0 {
+		return 0, nil
+	}
+	return int(counts[0].Value), nil
 }

@@ -170,12 +170,13 @@ func hasBestView(own, best []int) []bool {
 
 // queryEach is queryNodes on each pager. It is for facts that have their own time: only the pager on a node that is cut off has those
 // of this node.
-func (b *builder) queryEach(expr string) (runs []span) {
-	if b.err != nil {
-		return nil
-	}
+func (b *builder) queryEach(expr string) ([]span, error) {
 	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) { return r.runs(b.ctx, expr) })
-	b.err = client.OneLine(err)
+	if err != nil {
+		return nil, client.OneLine(err)
+	}
+
+	var runs []span
 	for i, own := range found {
 		for _, run := range own {
 			run.pager = i
@@ -183,5 +184,14 @@ func (b *builder) queryEach(expr string) (runs []span) {
 		}
 	}
 	slices.SortStableFunc(runs, func(a, b span) int { return a.from.Compare(b.from) })
-	return runs
+	return runs, nil
+}
+
+// readEach returns the spans in which an expression had a value on any pager. The expression has the limits of queryNodes.
+func (b *builder) readEach(expr string) ([]span, error) {
+	runs, err := b.queryEach(expr)
+	if err != nil {
+		return nil, err
+	}
+	return b.join(runs), nil
 }

@@ -20,11 +20,16 @@ const quorumLoss = `max by (cluster) (quorate:quorum_lost:start and quorate:quor
 
 // withExactStarts gives spans the start from the values of a rule with the same labels. Parts of one loss on both sides of a time
 // without data become one. healthy are the times in which the subject was known to work.
-func (b *builder) withExactStarts(spans []span, rule string, healthy []span) (all []loss) {
+func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]loss, error) {
 	if len(spans) == 0 {
-		return nil
+		return nil, nil
 	}
-	values := b.query(rule)
+	values, err := b.query(rule)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []loss
 	for _, s := range spans {
 		l := loss{span: s, seen: s}
 		if !s.before {
@@ -46,7 +51,7 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) (al
 			all[i].span = whole([]span{all[i].span, s})
 		}
 	}
-	return all
+	return all, nil
 }
 
 // recovered reports whether the subject of two spans began to work between them.
@@ -90,12 +95,18 @@ func (b *builder) follows(l loss, healthy []span) bool {
 
 // readHealthy returns the times in which a rule has recorded a 1. Right after a restart of Prometheus, rules read the values
 // from before it, so a 1 that ends at once does not count.
-func (b *builder) readHealthy(rule string) []span {
-	return slices.DeleteFunc(b.readNodes(rule+" == 1 and present_over_time("+rule+"[30s])"), func(h span) bool {
+func (b *builder) readHealthy(rule string) ([]span, error) {
+	healthy, err := b.readNodes(rule + " == 1 and present_over_time(" + rule + "[30s])")
+	if err != nil {
+		return nil, err
+	}
+
+	isFromBeforeRestart := func(h span) bool {
 		return slices.ContainsFunc(b.unseen, func(gap span) bool {
 			return gap.from.After(b.from) && !h.from.Before(gap.from) && h.to.Sub(gap.to) <= skewSteps*scrapeInterval
 		})
-	})
+	}
+	return slices.DeleteFunc(healthy, isFromBeforeRestart), nil
 }
 
 // markLate marks the moves and failed tasks that were first seen after a time without data or quorum. They can be from any moment of it.
