@@ -129,20 +129,33 @@ func (v *following) poll(ctx context.Context) (result Result, ended bool, err er
 
 // checkUnit counts how often the unit neither runs nor waits for its start.
 func (v *following) checkUnit(ctx context.Context) error {
-	var states []string
-	for _, c := range []nodes.Command{nodes.SystemState(), nodes.Query("systemctl", "is-active", v.dir.unit())} {
-		state, err := run(ctx, v.Shell, c)
-		if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
-			return err
-		}
-		states = append(states, strings.TrimSpace(state))
+	systemState, err := v.readState(ctx, nodes.SystemState())
+	if err != nil {
+		return err
 	}
+	unitState, err := v.readState(ctx, nodes.Query("systemctl", "is-active", v.dir.unit()))
+	if err != nil {
+		return err
+	}
+
 	v.checked = time.Now()
-	v.dead++
-	if slices.Contains([]string{"initializing", "starting", "stopping"}, states[0]) || states[1] != "inactive" && states[1] != "failed" {
+	bootsOrShutsDown := slices.Contains([]string{"initializing", "starting", "stopping"}, systemState)
+	isStopped := unitState == "inactive" || unitState == "failed"
+	if isStopped && !bootsOrShutsDown {
+		v.dead++
+	} else {
 		v.dead = 0
 	}
 	return nil
+}
+
+// readState returns the state that a systemctl command prints. An exit code is no error, because systemctl fails for most states.
+func (v *following) readState(ctx context.Context, c nodes.Command) (string, error) {
+	state, err := run(ctx, v.Shell, c)
+	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
+		return "", err
+	}
+	return strings.TrimSpace(state), nil
 }
 
 func (v *following) readEvents(ctx context.Context) error {

@@ -104,7 +104,9 @@ func (p *publisher) announce(ctx context.Context, again bool) error {
 			return err
 		case current != nil && current.ID != p.record.ID:
 			return errReplaced
-		case current != nil && current.Ended || p.isAskedToStop(ctx):
+		case current != nil && current.Ended:
+			return context.Canceled
+		case p.isAskedToStop(ctx):
 			return context.Canceled
 		}
 	}
@@ -139,7 +141,10 @@ func (p *publisher) publish(ctx context.Context) {
 		return
 	}
 	current, err := p.current(ctx)
-	if err != nil || !p.isPlaced() && p.place(ctx, current) != nil {
+	if err != nil {
+		return
+	}
+	if !p.isPlaced() && p.place(ctx, current) != nil {
 		return
 	}
 	p.mu.Lock()
