@@ -84,8 +84,10 @@ func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, place stri
 		return "", "", err
 	}
 	for _, s := range all {
-		external := s.Rest["monhost"] != ""
-		if s.Type == "rbd" && !external && !s.Disabled.V && slices.Contains(s.Content, "images") && (id == "" || s.ID < id) {
+		isOwnCeph := s.Type == "rbd" && s.Rest["monhost"] == "" // monhost names the monitors of an external Ceph
+		takesImages := !s.Disabled.V && slices.Contains(s.Content, "images")
+		isFirstByName := id == "" || s.ID < id
+		if isOwnCeph && takesImages && isFirstByName {
 			id = s.ID
 			place = path.Join(cmp.Or(s.Pool, "rbd"), s.Namespace)
 		}

@@ -112,12 +112,22 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.Loss(node)
 	reasons = reasons.with(Unaccepted(loss.Reasons, accept))
-	// A known reason hides what is unknown, also if that reason is accepted.
-	if unknown := s.ClusterUnknown(node); unknown != "" && (len(reasons) == 0 || len(loss.Reasons) == 0) {
-		reasons = append(reasons, unknownLoss(node, unknown))
-	} else if unknown := cmp.Or(loss.Unknown, loss.AlsoUnknown); loss.Unknown != "" || unknown != "" && len(reasons) == 0 {
+
+	// A known reason of the forecast hides what is unknown. If the user has accepted all reasons, the unknown must refuse the operation.
+	hasNoRefusal := len(reasons) == 0
+	clusterUnknown := s.ClusterUnknown(node)
+	showsClusterUnknown := hasNoRefusal || len(loss.Reasons) == 0
+	failoverUnknown := loss.Unknown
+	if hasNoRefusal {
+		failoverUnknown = cmp.Or(loss.Unknown, loss.AlsoUnknown)
+	}
+
+	switch {
+	case clusterUnknown != "" && showsClusterUnknown:
+		reasons = append(reasons, unknownLoss(node, clusterUnknown))
+	case failoverUnknown != "":
 		reasons = append(reasons, UnlessAccepted(accept, cluster.AcceptFailover, LossUnknown,
-			"it is unknown whether the HA guests of %s start on other nodes: %s", node, unknown)...)
+			"it is unknown whether the HA guests of %s start on other nodes: %s", node, failoverUnknown)...)
 	}
 	return reasons, loss, nil
 }

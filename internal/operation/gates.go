@@ -111,7 +111,8 @@ func IsCeph(subject string) bool { return subject == "Ceph" }
 func (c *Cluster) TaskReasons(ctx context.Context, s cluster.State, node string, accept []string) (reasons Reasons, err error) {
 	tasks, err := c.ClusterTasks(ctx, s.Reader)
 	for _, t := range tasks {
-		if t.Runs() && (t.Node == node || IsMigration(t)) && !IsHarmless(t) {
+		canAffectNode := t.Node == node || IsMigration(t)
+		if t.Runs() && canAffectNode && !IsHarmless(t) {
 			task := s.NamedTask(string(t.Type), string(t.ID)) + " on " + t.Node
 			reasons = append(reasons, UnlessAccepted(accept, AcceptTasks, TaskRunning, "a task is running: %s; wait until it ends", task)...)
 		}

@@ -156,7 +156,11 @@ func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
 func (t Tasks) Resume(ctx context.Context, names []string, report Reporter, types ...string) error {
 	for _, n := range names {
 		err := t.resumeOn(ctx, n, report, types)
-		if err != nil && (ctx.Err() != nil || !nodes.Passing(err) && !nodes.Unreachable(err)) {
+		if err == nil {
+			continue
+		}
+		canSkipNode := nodes.Passing(err) || nodes.Unreachable(err)
+		if ctx.Err() != nil || !canSkipNode {
 			return err
 		}
 	}
