@@ -29,8 +29,8 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 	}
 
 	node, exists := s.Node(m.Node)
-	canDisable := exists && (node.Online || m.Force)
-	if !canDisable {
+	lacksForce := !node.Online && !m.Force
+	if !exists || lacksForce {
 		return nil, operation.Refuse(what, operation.OfflineReasons(s, m.Node))
 	}
 

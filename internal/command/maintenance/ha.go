@@ -89,7 +89,8 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 		if moving != nil {
 			lastMove = c.Clock.Now()
 		}
-		done := moving == nil && (away == nil || c.Clock.Now().Sub(lastMove) >= movesPause)
+		expectsMoreMoves := away != nil && c.Clock.Now().Sub(lastMove) < movesPause
+		done := moving == nil && !expectsMoreMoves
 		state := "moving: " + strings.Join(moving, ", ")
 		if moving == nil {
 			state = strings.Join(away, ", ")

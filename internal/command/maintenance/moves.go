@@ -67,7 +67,8 @@ func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pv
 	w.follow(tasks, first)
 
 	for _, t := range tasks {
-		if t.Runs() && (operation.IsMigration(t) || t.Type == pve.TaskBackup) {
+		delaysGuests := operation.IsMigration(t) || t.Type == pve.TaskBackup
+		if t.Runs() && delaysGuests {
 			w.active = w.c.Clock.Now()
 		}
 		if t.Failed() && operation.IsMigration(t) && w.concerns(t) && !w.known[t.UPID] {
