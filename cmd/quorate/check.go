@@ -29,8 +29,9 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		overSSH := *all || *f.host != "" || *f.file != defaultFile
+		hasExporterFlags := overSSH || len(*flags) > 0
 		switch {
-		case *prometheus != "" && (overSSH || len(*flags) > 0):
+		case *prometheus != "" && hasExporterFlags:
 			return exitSyntax, errors.New("--prometheus checks no exporter: leave out --all, --host, --file and the flags of quorate serve")
 		case *prometheus != "":
 			return f.checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager), *testAlert)

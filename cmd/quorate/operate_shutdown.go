@@ -30,7 +30,10 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 	yes := yesFlag(c)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		if (*undo || *resume) && (*plan || *stay || *limit != 0) || *limit < 0 {
+		isNewShutdown := !*undo && !*resume
+		hasShutdownFlags := *plan || *stay || *limit != 0
+		hasConflict := hasShutdownFlags && !isNewShutdown
+		if hasConflict || *limit < 0 {
 			return exitSyntax, errors.New("--undo cannot be used with --within, --stay-on or --plan, and --within must be positive")
 		}
 		if *skip && !*undo {

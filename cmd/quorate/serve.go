@@ -27,9 +27,11 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}}
 	for _, spec := range collector.Specs() {
 		help := fmt.Sprintf("Enable the collector %s (scope: %s). %s", spec.Name, spec.Scope, withoutLinks(spec.Help))
-		is := &exporter.Switch{}
-		p.Collectors[spec.Name] = is
-		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(spec.On && (withCgo || !spec.Cgo))).IsSetByUser(&is.Asked).BoolVar(&is.On)
+		isInBuild := withCgo || !spec.Cgo
+		onByDefault := spec.On && isInBuild
+		setting := &exporter.Switch{}
+		p.Collectors[spec.Name] = setting
+		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(onByDefault)).IsSetByUser(&setting.Asked).BoolVar(&setting.On)
 	}
 
 	durationVar(c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape.").Default("3s"), &p.Timeout)

@@ -32,13 +32,16 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 		if !withCgo && *deb == "" && !*undo {
 			return exitSyntax, errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: download the Debian package of quorate, and add --package=FILE")
 		}
-		if secureGiven && (*f.nodes != "" || *undo) {
+		installsAllNodes := *f.nodes == "" && !*undo
+		if secureGiven && !installsAllNodes {
 			return exitSyntax, errors.New("--secure and --no-secure change all nodes: use them without --nodes and --undo")
 		}
 		if *rotateCA && *dropOldCA {
 			return exitSyntax, errors.New("use --rotate-ca first, and --drop-old-ca when your browsers and your own Prometheus have the new CA")
 		}
-		if (*rotateCA || *dropOldCA) && (*f.nodes != "" || *undo || secureGiven) {
+		changesCA := *rotateCA || *dropOldCA
+		canChangeCA := installsAllNodes && !secureGiven
+		if changesCA && !canChangeCA {
 			return exitSyntax, errors.New("--rotate-ca and --drop-old-ca change all nodes of a secure cluster: use them without --nodes, --undo, --secure and --no-secure")
 		}
 
