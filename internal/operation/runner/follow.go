@@ -56,11 +56,13 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 	}
 
 	answered := time.Now()
-	asked := false
+	askedToStop := false
 	for {
 		select {
 		case <-f.Stop:
-			asked = asked || v.askToStop(ctx) == nil
+			if !askedToStop { // a request that fails is repeated in the next round
+				askedToStop = v.askToStop(ctx) == nil
+			}
 		default:
 		}
 
@@ -70,7 +72,7 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 			_ = v.dir.create(ctx, seenFile) // else `quorate status` shows the result for a day
 			return result, nil
 		case ctx.Err() != nil:
-			return Result{}, v.left(ctx, asked)
+			return Result{}, v.left(ctx, askedToStop)
 		case err == nil && v.dead >= deadChecks:
 			_, _ = run(ctx, f.Shell, nodes.RemoveFile(v.dir.inputFile())) // of a unit that never started; else a boot removes it
 			return Result{}, operation.Unfinished(fmt.Errorf("the operation on %s has ended without a result", f.Node),
@@ -92,9 +94,9 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 }
 
 // left is the error of a command that ends before its operation.
-func (v *following) left(ctx context.Context, asked bool) error {
+func (v *following) left(ctx context.Context, askedToStop bool) error {
 	state := "the operation continues on " + v.Node
-	if asked {
+	if askedToStop {
 		state = "the operation on " + v.Node + " was asked to stop, and has not stopped yet"
 	}
 	return operation.Unfinished(ctx.Err(), state, v.nextStep("`quorate operation follow` shows it, and `quorate operation stop` stops it"))
@@ -166,6 +168,8 @@ func (v *following) readEvents(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// The unit can be in the middle of a line. The next call reads that line from its start.
 	text = text[:strings.LastIndexByte(text, '\n')+1]
 	v.offset += len(text)
 	for line := range strings.Lines(text) {

@@ -53,7 +53,8 @@ func ChooseHost(ctx context.Context, c *operation.Cluster, avoid string) (Host, 
 		}
 		return 1
 	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), strings.Compare(a, b)) })
+	byRankThenName := func(a, b string) int { return cmp.Or(rank(a)-rank(b), strings.Compare(a, b)) }
+	slices.SortFunc(names, byRankThenName)
 	return FindHost(ctx, c.Nodes, names, nodes.ProgramPaths(), ExactVersion())
 }
 

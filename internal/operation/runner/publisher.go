@@ -72,27 +72,38 @@ func (p *publisher) state() (r progress.Record, announced bool) {
 
 // observe keeps the last change as the step.
 func (p *publisher) observe(e ui.Event) {
-	if e.Event == ui.EventChange {
-		text := strings.TrimPrefix(e.Text, e.Node+": ")
-		p.update(func() { p.record.Step = p.redact.Clean(strings.TrimPrefix(e.Node+": "+text, ": ")) })
+	if e.Event != ui.EventChange {
+		return
 	}
+
+	// The step begins with the node of the event, but only once, and only if the event has a node.
+	prefix := e.Node + ": "
+	step := prefix + strings.TrimPrefix(e.Text, prefix)
+	step = strings.TrimPrefix(step, ": ")
+	p.update(func() { p.record.Step = p.redact.Clean(step) })
 }
 
 func (p *publisher) waiting(w progress.Wait) (done func()) {
 	w.For = p.redact.Clean(w.For)
 	p.update(func() { p.waits = append(p.waits, &w) })
+
+	isThisWait := func(other *progress.Wait) bool { return other == &w }
 	return func() {
-		p.update(func() { p.waits = slices.DeleteFunc(p.waits, func(other *progress.Wait) bool { return other == &w }) })
+		p.update(func() { p.waits = slices.DeleteFunc(p.waits, isThisWait) })
 	}
 }
 
 // current reads the record of the kind. It returns nil for a missing or damaged record.
 func (p *publisher) current(ctx context.Context) (*progress.Record, error) {
 	text, err := readRecordFiles(ctx, p.shell, p.record.Kind)
-	if all, _ := progress.Parse([]byte(text)); err == nil && len(all) > 0 {
-		return &all[0], nil
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	records, _ := progress.Parse([]byte(text))
+	if len(records) == 0 {
+		return nil, nil
+	}
+	return &records[0], nil
 }
 
 // announce begins to publish. With again, the operation has published before, and must not have been replaced or stopped since.
@@ -121,10 +132,13 @@ func (p *publisher) resume(ctx context.Context) {
 	if _, announced := p.state(); announced || !p.resumes {
 		return
 	}
-	if current, err := p.current(ctx); err == nil && current != nil && current.ID == p.record.ID && !current.Ended {
+	if current, _ := p.current(ctx); p.isOwn(current) && !current.Ended { // after an error, the next round reads the record again
 		p.update(func() { p.announced = true })
 	}
 }
+
+// isOwn reports whether a record belongs to the operation of this publisher. r may be nil.
+func (p *publisher) isOwn(r *progress.Record) bool { return r != nil && r.ID == p.record.ID }
 
 // isPlaced reports whether the record has replaced that of the operation before.
 func (p *publisher) isPlaced() bool {
@@ -140,6 +154,7 @@ func (p *publisher) publish(ctx context.Context) {
 	if _, announced := p.state(); !announced {
 		return
 	}
+
 	current, err := p.current(ctx)
 	if err != nil {
 		return
@@ -147,11 +162,15 @@ func (p *publisher) publish(ctx context.Context) {
 	if !p.isPlaced() && p.place(ctx, current) != nil {
 		return
 	}
+
 	p.mu.Lock()
 	p.changed = false
 	p.written = time.Now()
 	p.mu.Unlock()
-	if r, _ := p.state(); current == nil || current.ID == r.ID || current.Serial < r.Serial {
+
+	r, _ := p.state()
+	isReplaced := current != nil && current.ID != r.ID && current.Serial >= r.Serial
+	if !isReplaced {
 		_ = writeRecord(ctx, p.shell, r) // repeated at the next heartbeat
 	}
 }
@@ -192,10 +211,12 @@ func (p *publisher) isAskedToStop(ctx context.Context) bool {
 func (p *publisher) start(ctx context.Context) (end func()) {
 	return every(context.WithoutCancel(ctx), publishEvery, func(ctx context.Context) {
 		p.resume(ctx)
+
 		p.mu.Lock()
 		announced := p.announced
 		due := p.changed || time.Since(p.written) >= progress.Heartbeat-publishEvery
 		p.mu.Unlock()
+
 		if due {
 			p.publish(ctx)
 		}
@@ -214,10 +235,15 @@ func (p *publisher) finish(ctx context.Context, result Result, seen bool) {
 		p.record.Error = result.Error
 		p.record.Seen = seen
 	})
-	if result.Exit != operation.ExitPreflight || p.before == nil {
+
+	wasRefused := result.Exit == operation.ExitPreflight
+	if !wasRefused || p.before == nil {
 		p.publish(ctx)
-	} else if current, err := p.current(ctx); err == nil && current != nil && current.ID == p.record.ID {
-		_ = writeRecord(ctx, p.shell, *p.before) // else this record gets old
+		return
+	}
+	// If the read or the write fails, the record of this operation stays. It gets old, and then does not count as running.
+	if current, _ := p.current(ctx); p.isOwn(current) {
+		_ = writeRecord(ctx, p.shell, *p.before)
 	}
 }
 

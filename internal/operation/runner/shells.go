@@ -24,6 +24,7 @@ func (s LocalShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, err
 	cmd.Stdin = bytes.NewReader(c.Stdin)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
+
 	done := make(chan error, 1)
 	go func() { done <- cmd.Run() }()
 	select {
@@ -60,8 +61,10 @@ func (a *anyNode) Run(ctx context.Context, c nodes.Command) (nodes.Output, error
 		if err == nil || nodes.MissingInCluster(err) {
 			return out, err
 		}
+
 		a.first.Store(int32(at + 1))
-		if errs = append(errs, err); ctx.Err() != nil {
+		errs = append(errs, err)
+		if ctx.Err() != nil {
 			break
 		}
 	}

@@ -26,7 +26,7 @@ func ReadyText(version string) string { return "ready: " + version + "\n" }
 // FindHost returns the first of the nodes that has one of the programs in this version, and that can log in to the other nodes
 // without a person. The error is the reason of the first node.
 func FindHost(ctx context.Context, set nodes.Set, names, programs []string, version string) (Host, error) {
-	first := errors.New("no node is online")
+	firstErr := errors.New("no node is online")
 	for i, node := range names {
 		h := Host{Node: node, Shell: set.Shell(node)}
 		var err error
@@ -34,10 +34,10 @@ func FindHost(ctx context.Context, set nodes.Set, names, programs []string, vers
 			return h, nil
 		}
 		if i == 0 {
-			first = err
+			firstErr = err
 		}
 	}
-	return Host{}, first
+	return Host{}, firstErr
 }
 
 func (h Host) findProgram(ctx context.Context, programs []string, version string) (string, error) {
@@ -48,10 +48,11 @@ func (h Host) findProgram(ctx context.Context, programs []string, version string
 	if err != nil {
 		return "", err
 	}
-	if !exist[0] {
+	hasSystemd, hasProgram := exist[0], exist[1:]
+	if !hasSystemd {
 		return "", fmt.Errorf("systemd does not run on %s", h.Node)
 	}
-	i := slices.Index(exist[1:], true)
+	i := slices.Index(hasProgram, true)
 	if i < 0 {
 		return "", fmt.Errorf("quorate is not installed on %s; `quorate setup` installs it", h.Node)
 	}
@@ -108,16 +109,7 @@ func Start(ctx context.Context, h Host, r Request) error {
 	d := directory{h.Shell, r.ID}
 	r.HasInput = len(r.Input) > 0
 
-	var err error
-	if r.Made, err = nodeTime(ctx, h.Shell); err == nil {
-		err = d.write(ctx, requestFile, r)
-	}
-	if err == nil {
-		_, err = run(ctx, h.Shell, d.installCommands(h.Program, r)...)
-	}
-	if err == nil && r.HasInput {
-		err = d.writeInput(ctx, r.Input)
-	}
+	err := d.install(ctx, h.Program, r)
 	if err == nil {
 		// From here on, the unit can run although the reply is lost. Follow finds that out.
 		_, err = run(ctx, h.Shell, nodes.Change("systemctl", "start", "--no-block", d.unit()))
@@ -133,6 +125,24 @@ func Start(ctx context.Context, h Host, r Request) error {
 	return fmt.Errorf("cannot start a unit on %s: %w", h.Node, err)
 }
 
+// install writes all that a unit needs to its node: the request, the unit file and the input.
+func (d directory) install(ctx context.Context, program string, r Request) (err error) {
+	if r.Made, err = nodeTime(ctx, d.shell); err != nil {
+		return err
+	}
+	if err := d.write(ctx, requestFile, r); err != nil {
+		return err
+	}
+	if _, err := run(ctx, d.shell, d.installCommands(program, r)...); err != nil {
+		return err
+	}
+	if r.HasInput {
+		return d.writeInput(ctx, r.Input)
+	}
+	return nil
+}
+
+// installCommands returns the commands that create the unit. They also enable a unit that has to continue after a boot.
 func (d directory) installCommands(program string, r Request) []nodes.Command {
 	var commands []nodes.Command
 	written := []string{d.unitFile(r)}
@@ -145,8 +155,10 @@ func (d directory) installCommands(program string, r Request) []nodes.Command {
 	if !r.AtBoot {
 		return commands
 	}
-	return append(commands, nodes.Change("systemctl", "enable", d.unit()),
-		nodes.Change(append([]string{"sync", "/etc/systemd/system/multi-user.target.wants"}, written...)...))
+
+	// sync makes sure that the unit is still there after a power cut.
+	syncWords := append([]string{"sync", "/etc/systemd/system/multi-user.target.wants"}, written...)
+	return append(commands, nodes.Change("systemctl", "enable", d.unit()), nodes.Change(syncWords...))
 }
 
 func (d directory) removeUnit(ctx context.Context, r Request) error {

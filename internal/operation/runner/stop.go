@@ -31,13 +31,17 @@ func Choose(records []progress.Record, now time.Time) (_ progress.Record, found 
 
 // Stop asks an operation to stop. One that does not report is given up: it does not continue if its node comes back.
 func Stop(ctx context.Context, set nodes.Set, cluster nodes.Shell, r progress.Record, now time.Time) error {
-	err := askToStop(ctx, cluster, r.Kind, r.ID)
-	if err != nil && r.Unit != "" && (directory{set.Shell(r.Host), r.ID}).create(ctx, stopFile) == nil { // this needs no quorum
-		return nil
-	}
-	if err != nil {
+	if err := askToStop(ctx, cluster, r.Kind, r.ID); err != nil {
+		// Without quorum, /etc/pve is read-only. The stop file in the local directory of a unit can still be written.
+		if r.Unit != "" {
+			dir := directory{set.Shell(r.Host), r.ID}
+			if dir.create(ctx, stopFile) == nil {
+				return nil
+			}
+		}
 		return fmt.Errorf("cannot ask `quorate %s` to stop: %w", r.Command, err)
 	}
+
 	if r.State(now) != progress.Silent {
 		return nil
 	}

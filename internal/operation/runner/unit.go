@@ -110,6 +110,7 @@ func (u Unit) Serve(ctx context.Context) error {
 		return v.finish(ctx, result)
 	}
 
+	// systemd stops the unit. If the operation continues after the boot, it only gets some time to release the cluster lock.
 	if v.continuesAtBoot(ctx) {
 		v.pause(ctx)
 		cancel()
@@ -138,8 +139,11 @@ func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 		return false, err
 	}
 	if !found || hasResult {
-		return true, v.dir.removeUnit(ctx, Request{AtBoot: v.request.AtBoot || !found})
+		// Without a request, it is unknown whether the unit file is in /etc or in /run. Only one in /etc would outlast the next boot.
+		atBoot := v.request.AtBoot || !found
+		return true, v.dir.removeUnit(ctx, Request{AtBoot: atBoot})
 	}
+
 	if _, err := readFile(ctx, v.dir, startsFile, "count", &v.starts); err != nil {
 		return false, err
 	}
@@ -171,12 +175,15 @@ func (v *unitRun) send(e ui.Event) {
 	}
 	e = v.Redact.CleanEvent(e)
 	v.OnEvent(e)
+
 	if e.IfLost != "" {
 		v.ifLost.Store(&e.IfLost)
 	} else if advice := v.ifLost.Load(); advice != nil {
 		e.IfLost = *advice
 	}
-	if line, err := json.Marshal(e); err == nil { // a power cut can leave half a line before it
+
+	// A line break also precedes the event, because a power cut can have left half a line at the end of the file.
+	if line, err := json.Marshal(e); err == nil {
 		_, _ = run(context.Background(), v.Shell, nodes.AppendFile(v.dir.path(eventsFile), fmt.Appendf(nil, "\n%s\n", line)))
 	}
 }
@@ -185,18 +192,10 @@ func (v *unitRun) send(e ui.Event) {
 // resumed one does not get the lock.
 func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 	resumed := v.starts.Count > 1
-	if v.starts.Count > maxStarts {
-		return nil, v.unfinished(fmt.Errorf("the operation was started %d times and never ended; see `journalctl -u %s` on %s",
-			maxStarts, v.dir.unit(), v.Node))
+	if err := v.checkStart(resumed); err != nil {
+		return nil, err
 	}
-	if !resumed && time.Since(v.request.Made) > firstStartLimit { // the command was killed, and a boot has started the unit
-		return nil, errors.New("the operation did not start in time; nothing was changed")
-	}
-
 	if v.request.HasInput {
-		if resumed {
-			return nil, v.unfinished(fmt.Errorf("the operation was killed or has crashed; see `journalctl -u %s` on %s", v.dir.unit(), v.Node))
-		}
 		var err error
 		if v.input, err = v.dir.takeInput(ctx); err != nil {
 			return nil, err
@@ -226,6 +225,21 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 		return nil, v.unfinished(fmt.Errorf("the operation has reached its --timeout of %s", v.request.Timeout.Round(time.Minute)))
 	}
 	return nil, v.unfinished(ctx.Err())
+}
+
+// checkStart returns an error if this start of the unit must not run the operation.
+func (v *unitRun) checkStart(resumed bool) error {
+	switch {
+	case v.starts.Count > maxStarts:
+		return v.unfinished(fmt.Errorf("the operation was started %d times and never ended; see `journalctl -u %s` on %s",
+			maxStarts, v.dir.unit(), v.Node))
+	case !resumed && time.Since(v.request.Made) > firstStartLimit:
+		// The client was killed after it had enabled the unit, and a later boot has started the unit.
+		return errors.New("the operation did not start in time; nothing was changed")
+	case resumed && v.request.HasInput: // the first start has removed the input
+		return v.unfinished(fmt.Errorf("the operation was killed or has crashed; see `journalctl -u %s` on %s", v.dir.unit(), v.Node))
+	}
+	return nil
 }
 
 // attempt calls the operation once. locked reports whether it has got the lock.
@@ -289,20 +303,33 @@ func (v *unitRun) finish(ctx context.Context, result Result) error {
 	}
 	publish(false)
 
-	// Without a result, another start would repeat the operation. So no error is returned from here on.
-	errs := []error{v.dir.write(ctx, resultFile, result), v.dir.removeUnit(ctx, v.request)}
-	seen := wait.Poll{Every: 250 * time.Millisecond, Limit: seenLimit}.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		seen, _ := v.dir.has(ctx, seenFile) // after an error, the next call reads it again
-		return seen, "", nil
-	})
-	if seen == nil {
+	// Errors are only warnings from here on: after an error, systemd would start the unit again, and without a result file that
+	// start would repeat the operation.
+	writeErr := v.dir.write(ctx, resultFile, result)
+	removeErr := v.dir.removeUnit(ctx, v.request)
+	if v.waitSeen(ctx) {
 		publish(true)
 	}
 
-	_, err := run(ctx, v.Shell, nodes.Change("find", operationsDir, "-mindepth", "1", "-maxdepth", "1", "-mtime", "+90", "-exec", "rm", "-rf", "{}", "+"))
-	errs = append(errs, err)
-	if err := errors.Join(errs...); err != nil {
+	if err := errors.Join(writeErr, removeErr, v.removeOldOperations(ctx)); err != nil {
 		v.OnEvent(ui.Event{Time: time.Now(), Node: v.Node, Event: ui.EventWarning, Text: v.Redact.Clean(err.Error())})
 	}
 	return nil
+}
+
+// waitSeen reports whether a client reads the result within seenLimit.
+func (v *unitRun) waitSeen(ctx context.Context) bool {
+	poll := wait.Poll{Every: 250 * time.Millisecond, Limit: seenLimit}
+	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		seen, _ := v.dir.has(ctx, seenFile) // after an error, the next round reads the file again
+		return seen, "", nil
+	})
+	return err == nil
+}
+
+// removeOldOperations removes the directories of operations that are older than 90 days.
+func (v *unitRun) removeOldOperations(ctx context.Context) error {
+	find := nodes.Change("find", operationsDir, "-mindepth", "1", "-maxdepth", "1", "-mtime", "+90", "-exec", "rm", "-rf", "{}", "+")
+	_, err := run(ctx, v.Shell, find)
+	return err
 }
