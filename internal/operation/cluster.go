@@ -46,22 +46,23 @@ func NewCluster(name string, names []string, set nodes.Set, clock wait.Clock) *C
 // Members returns the members that a node with quorum sees. It does not ask the nodes in except. The error wraps
 // nodes.ErrNoQuorum if nodes answer and none of them has quorum.
 func (c *Cluster) Members(ctx context.Context, except ...string) (pve.Members, error) {
-	names := slices.DeleteFunc(slices.Clone(c.Names), func(n string) bool { return slices.Contains(except, n) })
-	f := cluster.Find(ctx, c.Name, names, func(ctx context.Context, n string) (pve.Members, error) {
-		return nodes.MembersAt(ctx, c.Nodes, n)
+	asked := slices.DeleteFunc(slices.Clone(c.Names), func(node string) bool { return slices.Contains(except, node) })
+	found := cluster.Find(ctx, c.Name, asked, func(ctx context.Context, node string) (pve.Members, error) {
+		return nodes.MembersAt(ctx, c.Nodes, node)
 	})
-	if f.Quorate.Node != "" || ctx.Err() != nil {
-		return f.Quorate, ctx.Err()
+	if found.Quorate.Node != "" || ctx.Err() != nil {
+		return found.Quorate, ctx.Err()
 	}
-	if len(f.Without) > 0 {
-		var names []string
-		for _, m := range f.Without {
-			names = append(names, m.Node)
+
+	if len(found.Without) > 0 {
+		var withoutQuorum []string
+		for _, m := range found.Without {
+			withoutQuorum = append(withoutQuorum, m.Node)
 		}
-		where := strings.Join(names, ", ")
+		where := strings.Join(withoutQuorum, ", ")
 		return pve.Members{}, fmt.Errorf("%w on %s; `pvecm status` on a node shows which votes are missing", nodes.ErrNoQuorum, where)
 	}
-	return pve.Members{}, c.NotFound(f)
+	return pve.Members{}, c.NotFound(found)
 }
 
 // NotFound is the error if no node of the cluster answers.
@@ -92,10 +93,11 @@ func (c *Cluster) ReadState(ctx context.Context, except ...string) (cluster.Stat
 	if err != nil {
 		return cluster.State{}, err
 	}
-	r := c.StateReader()
-	r.First = true
-	s := r.Read(ctx, m)
-	for _, err := range s.Unread {
+
+	reader := c.StateReader()
+	reader.First = true // stop at the first part that cannot be read
+	s := reader.Read(ctx, m)
+	for _, err := range s.Unread { // the error of any part fails the whole read
 		return cluster.State{}, err
 	}
 	return s, nil

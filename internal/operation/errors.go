@@ -90,11 +90,13 @@ func Unfinished(err error, state, next string) error {
 	if errors.As(err, &refused) {
 		err = errors.New("cannot " + refused.What + ": " + strings.Join(refused.Reasons, "; "))
 	}
-	var part *UnfinishedError
-	if errors.As(err, &part) {
-		state = part.Left + "; " + state
-		if part.Do != RunAgain {
-			next = part.Do + "; then " + next
+
+	// If err is from an inner operation, such as a migration within a maintenance, its state and its next step come first.
+	var inner *UnfinishedError
+	if errors.As(err, &inner) {
+		state = inner.Left + "; " + state
+		if inner.Do != RunAgain {
+			next = inner.Do + "; then " + next
 		}
 	}
 	return &UnfinishedError{Err: err, Left: state, Do: next, text: Cause(err)}

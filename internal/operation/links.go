@@ -36,10 +36,10 @@ func parseLinks(text string, names map[string]string) (links []CorosyncLink) {
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line)
 		switch {
-		case len(words) < 3 || words[2] == "localhost":
-		case words[0] == "LINK":
+		case len(words) < 3 || words[2] == "localhost": // neither a link nor a peer
+		case words[0] == "LINK": // "LINK ID 0 udp"
 			number = words[2]
-		case words[0] == "nodeid:" && number != "":
+		case words[0] == "nodeid:" && number != "": // "nodeid: 2: connected"
 			link := cluster.Link{Peer: names[strings.TrimSuffix(words[1], ":")], Number: number}
 			links = append(links, CorosyncLink{Link: link, Connected: words[2] == "connected"})
 		}

@@ -1,7 +1,6 @@
 package operation
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -41,7 +40,10 @@ func WriteSaved[T any](ctx context.Context, c *Cluster, file string, value T) er
 	}
 	return onNodeWithQuorum(ctx, c, "write "+file, func(ctx context.Context, node string) error {
 		for _, command := range nodes.ReplaceClusterFile(file, text) {
-			if err := cmp.Or(c.Run(ctx, node, command), ctx.Err()); err != nil {
+			if err := c.Run(ctx, node, command); err != nil {
+				return err
+			}
+			if err := ctx.Err(); err != nil {
 				return err
 			}
 		}
@@ -58,11 +60,12 @@ func RemoveSaved(ctx context.Context, c *Cluster, file string) error {
 
 // onNodeWithQuorum calls do, and repeats it if the node has just failed or lost quorum.
 func onNodeWithQuorum(ctx context.Context, c *Cluster, what string, do func(ctx context.Context, node string) error) error {
-	again := func(err error) bool {
+	canRetry := func(err error) bool {
 		_, refused := errors.AsType[*nodes.CommandError](err)
 		return refused || Passing(err)
 	}
-	policy := wait.Policy{Clock: c.Clock, Tries: 4, Pauses: []time.Duration{2 * PollEvery}, Again: again}
+	policy := wait.Policy{Clock: c.Clock, Tries: 4, Pauses: []time.Duration{2 * PollEvery}, Again: canRetry}
+
 	err := wait.Retry(ctx, policy, func(ctx context.Context) error {
 		return Within(ctx, time.Minute, func(ctx context.Context) error {
 			m, err := c.Members(ctx)

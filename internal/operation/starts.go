@@ -17,8 +17,11 @@ func (c *Cluster) ReadStarts(ctx context.Context, s *cluster.State, guests []pve
 // StartOn returns the forecast for a guest on another node. It is an error if that is unknown because a request has failed.
 func StartOn(s cluster.State, g pve.Guest, node string) (cluster.StartForecast, error) {
 	start := s.StartOn(g, node)
-	unread := cmp.Or(s.Failover.Nodes[node].Unread, s.Failover.Nodes[g.Node].Unread)
-	if s.Failover.Nodes[g.Node].CPU.Architecture == "" { // that of an offline node follows from other answers
+	source := s.Failover.Nodes[g.Node]
+	target := s.Failover.Nodes[node]
+	unread := cmp.Or(target.Unread, source.Unread)
+	// The CPU architecture of an offline node is derived from other requests. If it is missing, their error is the cause.
+	if source.CPU.Architecture == "" {
 		unread = cmp.Or(unread, s.Failover.Unread)
 	}
 

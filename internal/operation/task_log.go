@@ -15,26 +15,32 @@ var cephKey = regexp.MustCompile(`AQ[A-Za-z0-9+/]{36}==`)
 
 // A LogReader reads the log of a task. Each Read continues where the last one ended.
 type LogReader struct {
-	t          Tasks
-	upid       string
-	read, keep int // lines
-	last       []string
+	tasks     Tasks
+	upid      string
+	linesRead int
+	keep      int      // maximum number of lines in last
+	last      []string // the newest lines
 }
 
 // Log returns a reader that keeps the last lines of a log.
-func (t Tasks) Log(upid string, keep int) *LogReader { return &LogReader{t: t, upid: upid, keep: keep} }
+func (t Tasks) Log(upid string, keep int) *LogReader {
+	return &LogReader{tasks: t, upid: upid, keep: keep}
+}
 
 // Read reads the new lines, and returns the last lines of the log, without keys of Ceph.
 func (l *LogReader) Read(ctx context.Context) ([]string, error) {
 	node := NodeOf(l.upid)
-	lines, err := pve.ReadTaskLines(ctx, l.t.Nodes.API(node), node, l.upid, l.read)
+	lines, err := pve.ReadTaskLines(ctx, l.tasks.Nodes.API(node), node, l.upid, l.linesRead)
 	if err != nil {
 		return nil, err
 	}
 	for _, line := range lines {
 		l.last = append(l.last, cephKey.ReplaceAllString(line, "(hidden)"))
 	}
-	l.read += len(lines)
-	l.last = l.last[max(0, len(l.last)-l.keep):]
+	l.linesRead += len(lines)
+	l.last = lastLines(l.last, l.keep)
 	return l.last, nil
 }
+
+// lastLines returns at most n lines from the end.
+func lastLines(lines []string, n int) []string { return lines[max(0, len(lines)-n):] }

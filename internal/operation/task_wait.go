@@ -74,12 +74,16 @@ func taskName(upid string) string {
 // noAnswerLimit ends the wait for a task whose node is dead. The task itself may take hours.
 const noAnswerLimit = 20 * time.Minute
 
+// logDelay is how long a task runs before Wait begins to read its log. Shorter tasks cost no extra requests.
+const logDelay = 3 * time.Second
+
 // Wait returns when a task has ended, and shows the last line of its log until then. The error is a *TaskError if the task failed.
 func (t Tasks) Wait(ctx context.Context, upid string, report Reporter) error {
 	log := t.Log(upid, 1)
 	began := t.Clock.Now()
 	return t.WaitWith(ctx, upid, report, func(ctx context.Context, status TaskStatus) string {
-		if status.Status != "" && !status.Ended() && t.Clock.Now().Sub(began) > 3*time.Second {
+		isRunning := status.Status != "" && !status.Ended() // the status is empty if it could not be read
+		if isRunning && t.Clock.Now().Sub(began) > logDelay {
 			if lines, err := log.Read(ctx); err == nil && len(lines) > 0 {
 				return pve.LogText(lines[0])
 			}
@@ -113,7 +117,11 @@ func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, descr
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("task %s is still running on %s: %w", upid, node, ctx.Err())
 	case err != nil:
-		return &Advice{Node: node, Err: fmt.Errorf("task %s: %w", upid, err), Do: "the task may still be running: check its log, then run the same command again"}
+		return &Advice{
+			Node: node,
+			Err:  fmt.Errorf("task %s: %w", upid, err),
+			Do:   "the task may still be running: check its log, then run the same command again",
+		}
 	case last.Result().Succeeded():
 		t.Warn(ctx, upid, last.Exit, report)
 		return nil
@@ -132,7 +140,8 @@ func (t Tasks) Warn(ctx context.Context, upid, exit string, report Reporter) {
 	log, _ := t.Log(upid, 1000).Read(ctx) // without the log, the report still says that there are warnings
 	warnings := slices.DeleteFunc(log, func(l string) bool { return !strings.HasPrefix(l, "WARN") })
 	node := NodeOf(upid)
-	report.Warning(node, upid, fmt.Sprintf("the task ended with %q; see `pvesh get /nodes/%s/tasks/%s/log`", exit, node, upid), warnings[max(0, len(warnings)-logLines):])
+	text := fmt.Sprintf("the task ended with %q; see `pvesh get /nodes/%s/tasks/%s/log`", exit, node, upid)
+	report.Warning(node, upid, text, lastLines(warnings, logLines))
 }
 
 // causeWidth is the maximum number of characters from one line of a log in an error.
@@ -144,7 +153,7 @@ func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
 	if err != nil {
 		log = []string{"(the log of the task cannot be read: " + err.Error() + ")"}
 	}
-	e := &TaskError{Node: NodeOf(upid), UPID: upid, Status: exit, Log: log[max(0, len(log)-logLines):]}
+	e := &TaskError{Node: NodeOf(upid), UPID: upid, Status: exit, Log: lastLines(log, logLines)}
 	for _, line := range pve.CauseInLog(log) {
 		e.cause = append(e.cause, plaintext.Cut(plaintext.Line(line), causeWidth))
 	}
