@@ -28,37 +28,7 @@ func Begin(ctx context.Context, c *operation.Cluster, command, what string) (*op
 		return c.Begin(ctx, command, what)
 	}
 
-	var locked *operation.Cluster
-	var unlock func()
-	noShutdown := func(ctx context.Context) (bool, error) {
-		m, err := c.Members(ctx)
-		if err != nil {
-			return false, err
-		}
-		began, err := shutdown.Began(ctx, c, m.Node)
-		return err == nil && began.IsZero(), err
-	}
-
-	poll := wait.Poll{
-		Clock: c.Clock, What: "the start after `quorate shutdown`", Every: startPollEvery, Limit: startLimit,
-		Again: operation.Passing, Show: c.Log("lock").ShowWait(""),
-	}
-	done := c.Waiting(progress.Wait{For: poll.What, Until: c.Clock.Now().Add(poll.Limit)})
-	err := poll.Until(ctx, func(ctx context.Context) (free bool, state string, err error) {
-		state = "the cluster is shut down, or starts"
-
-		if free, err = noShutdown(ctx); !free {
-			return false, state, err
-		}
-		if locked, unlock, err = c.Lock(ctx, what, nodes.LockRequest{For: command, Wait: true}); err != nil {
-			return false, state, err
-		}
-		if free, err = noShutdown(ctx); !free { // a shutdown releases the lock before the nodes go off
-			unlock()
-		}
-		return free, state, err
-	})
-	done()
+	locked, unlock, err := lockAfterClusterStart(ctx, c, command, what)
 	if err != nil {
 		return nil, cluster.State{}, nil, err
 	}
@@ -68,4 +38,47 @@ func Begin(ctx context.Context, c *operation.Cluster, command, what string) (*op
 		unlock()
 	}
 	return locked, s, unlock, err
+}
+
+// lockAfterClusterStart takes the cluster lock as soon as no `quorate shutdown`, and no start after one, is in progress.
+func lockAfterClusterStart(
+	ctx context.Context, c *operation.Cluster, command, what string,
+) (locked *operation.Cluster, unlock func(), err error) {
+	poll := wait.Poll{
+		Clock: c.Clock,
+		What:  "the start after `quorate shutdown`",
+		Every: startPollEvery,
+		Limit: startLimit,
+		Again: operation.Passing,
+		Show:  c.Log("lock").ShowWait(""),
+	}
+	done := c.Waiting(progress.Wait{For: poll.What, Until: c.Clock.Now().Add(poll.Limit)})
+	defer done()
+
+	err = poll.Until(ctx, func(ctx context.Context) (isUp bool, state string, err error) {
+		state = "the cluster is shut down, or starts"
+		if isUp, err = hasNoShutdown(ctx, c); !isUp {
+			return false, state, err
+		}
+		if locked, unlock, err = c.Lock(ctx, what, nodes.LockRequest{For: command, Wait: true}); err != nil {
+			return false, state, err
+		}
+
+		// A shutdown releases the lock before the nodes go off. So one can be in progress although the lock was free.
+		if isUp, err = hasNoShutdown(ctx, c); !isUp {
+			unlock()
+		}
+		return isUp, state, err
+	})
+	return locked, unlock, err
+}
+
+// hasNoShutdown reports whether it is certain that no `quorate shutdown`, and no start after one, is in progress.
+func hasNoShutdown(ctx context.Context, c *operation.Cluster) (bool, error) {
+	m, err := c.Members(ctx)
+	if err != nil {
+		return false, err
+	}
+	began, err := shutdown.Began(ctx, c, m.Node)
+	return err == nil && began.IsZero(), err
 }

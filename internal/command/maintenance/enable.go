@@ -1,7 +1,6 @@
 package maintenance
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -30,7 +29,8 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	}
 
 	began := c.Clock.Now()
-	e := &enableRun{c: c, s: s, m: m, log: c.Log("maintenance"), report: &Report{Cluster: c.Name, Node: m.Node, On: true, guests: s.Guests}}
+	report := &Report{Cluster: c.Name, Node: m.Node, On: true, guests: s.Guests}
+	e := &enableRun{c: c, s: s, m: m, log: c.Log("maintenance"), report: report}
 	e.node, _ = s.Node(m.Node)
 
 	if err := e.read(ctx); err != nil {
@@ -53,7 +53,10 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	}
 
 	reasons, err := e.reasons(ctx)
-	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := operation.Refuse(what, reasons); err != nil {
 		return nil, err
 	}
 
@@ -193,9 +196,11 @@ func (e *enableRun) staying() (sentences []string) {
 				"before a reboot, run `ha-manager set %s --state stopped`", e.m.Node, g, g.SID()))
 		}
 	}
-	if others := slices.DeleteFunc(slices.Clone(e.leaving), e.s.UnderHA); e.m.NoWait && len(others) > 0 {
+
+	withoutHA := slices.DeleteFunc(slices.Clone(e.leaving), e.s.UnderHA)
+	if e.m.NoWait && len(withoutHA) > 0 {
 		sentences = append(sentences, fmt.Sprintf("not moved, because not under HA: %s; run this command without --no-wait to move them",
-			cluster.WithMemory(others)))
+			cluster.WithMemory(withoutHA)))
 	}
 	return sentences
 }

@@ -26,10 +26,11 @@ func evacuate(
 ) (moved []MovedGuest, err error) {
 	began := c.Clock.Now()
 	watch := watchMoves(ctx, c, reader, log, func(t pve.Task) bool { return t.Node == m.Node })
-	tries := map[int]int{} // of this run, by VMID
-	reported := -1         // guests that have moved
+	tries := map[int]int{} // migrations that this run has started, by VMID
+	shownCount := -1       // guests that had moved at the last progress event
 
-	empty := func(ctx context.Context, s cluster.State) (bool, string, error) {
+	// moveNext is one round of the wait. It migrates at most one guest without HA, and reports whether the node is empty.
+	moveNext := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		if n, _ := s.Node(m.Node); !n.Online {
 			return false, "", wentOffline(m.Node)
 		}
@@ -41,28 +42,31 @@ func evacuate(
 		gone := max(len(all)-len(guests), 0)
 		log.Percent = 100 * gone / max(len(all), 1)
 		state := fmt.Sprintf("%d of %d guests moved after %s", gone, len(all), c.Clock.Now().Sub(began).Round(time.Second))
-		if gone != reported {
+		if gone != shownCount {
 			log.Progress(m.Node, state)
-			reported = gone
+			shownCount = gone
 		}
 
-		left := busyServices(s, m)
+		pending := busyServices(s, m)
 		for _, g := range guests {
 			switch {
-			case s.UnderHA(g):
+			case s.UnderHA(g): // the HA manager moves the guest
 			case g.Lock.IsOfMigration(): // an interrupted run has started this migration
-				left = append(left, g.String()+" is locked for a migration")
+				pending = append(pending, g.String()+" is locked for a migration")
 			default:
 				err := moveAway(ctx, c, s, g, m.Accept, watch)
-				if tries[g.VMID]++; operation.Passing(err) && ctx.Err() == nil && tries[g.VMID] >= maxFailures {
-					err = fmt.Errorf("the migration of %s has failed %d times: %s", g, maxFailures, err.Error()) // no longer passing
+				tries[g.VMID]++
+				wouldRetry := operation.Passing(err) && ctx.Err() == nil
+				if wouldRetry && tries[g.VMID] >= maxFailures {
+					// The new error does not wrap err, so it is not temporary and ends the wait.
+					err = fmt.Errorf("the migration of %s has failed %d times: %s", g, maxFailures, err.Error())
 				}
 				return false, "", err
 			}
 		}
 
-		if len(guests)+len(left) > 0 {
-			waiting := cmp.Or(strings.Join(left, ", "), cluster.WithMemory(guests))
+		if len(guests)+len(pending) > 0 {
+			waiting := cmp.Or(strings.Join(pending, ", "), cluster.WithMemory(guests))
 			return false, waiting + "; " + state, watch.check(ctx, s, "still on the node: "+waiting)
 		}
 
@@ -75,7 +79,7 @@ func evacuate(
 		return true, "", nil
 	}
 
-	err = c.ShownIn(log, m.Node).WaitState(ctx, "guests to leave "+m.Node, operation.PollEvery, movesLimit, empty)
+	err = c.ShownIn(log, m.Node).WaitState(ctx, "guests to leave "+m.Node, operation.PollEvery, movesLimit, moveNext)
 	return moved, err
 }
 

@@ -70,7 +70,7 @@ func (l *GuestList) save(ctx context.Context) (err error) {
 	}
 
 	switch {
-	case reflect.DeepEqual(l.maintenanceGuests, l.saved):
+	case reflect.DeepEqual(l.maintenanceGuests, l.saved): // the file is up to date
 	case reflect.ValueOf(l.maintenanceGuests).IsZero():
 		err = operation.RemoveSaved(ctx, l.c, maintenanceFile(l.node))
 	default:
@@ -80,6 +80,11 @@ func (l *GuestList) save(ctx context.Context) (err error) {
 		l.saved = l.maintenanceGuests
 	}
 	return err
+}
+
+// staysOnNode reports whether a guest is in Left or Off.
+func (l *GuestList) staysOnNode(vmid int) bool {
+	return slices.Contains(l.Left, vmid) || slices.Contains(l.Off, vmid)
 }
 
 // All returns the guests that have to run after the maintenance.
@@ -131,7 +136,7 @@ func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) er
 		}
 	}
 
-	l.Left = operation.Union(left, nil)
+	l.Left = operation.Union(left, nil) // sorts the VMIDs
 	l.Moving = operation.Union(l.Moving, moving)
 	for _, id := range ids {
 		l.Off = withoutID(l.Off, id)
@@ -157,7 +162,8 @@ func (l *GuestList) rememberReturn(ctx context.Context, s cluster.State, guests 
 
 // checkMoved returns a sentence for each guest that does not run, and that has moved or has gone off with the node.
 func (l *GuestList) checkMoved(ctx context.Context) ([]string, error) {
-	lost := slices.DeleteFunc(slices.Clone(l.Off), func(id int) bool { return slices.Contains(l.HAStopped, id) })
+	isStoppedOnPurpose := func(id int) bool { return slices.Contains(l.HAStopped, id) }
+	lost := slices.DeleteFunc(slices.Clone(l.Off), isStoppedOnPurpose)
 	sentences, err := l.waitRunning(ctx, slices.Concat(l.Moving, lost))
 	if err != nil {
 		return nil, err
@@ -175,10 +181,12 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 		return err
 	}
 
+	// The node first starts the guests with "Start at boot" itself, in its task startall. Only those that are off afterwards count.
 	var off, names []string
+	isRunningStartAll := func(t pve.Task) bool { return t.Node == l.node && t.Type == pve.TaskStartAll && t.Runs() }
 	afterBoot := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		tasks, err := l.c.ClusterTasks(ctx, s.Reader)
-		if err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == l.node && t.Type == pve.TaskStartAll && t.Runs() }) {
+		if err != nil || slices.ContainsFunc(tasks, isRunningStartAll) {
 			return false, "its task startall runs", err
 		}
 
@@ -208,7 +216,7 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 // startAll starts guests of a node in their order. A start that fails is a warning.
 func (l *GuestList) startAll(ctx context.Context, node string, vmids []string, log *operation.EventLog) error {
 	defer l.c.Waiting(progress.Wait{For: "guests to start on " + node, Until: l.c.Clock.Now().Add(guestStartLimit)})()
-	params := pve.Params{"vms": strings.Join(vmids, ","), "force": true}
+	params := pve.Params{"vms": strings.Join(vmids, ","), "force": true} // force: also guests without "Start at boot"
 	err := l.c.Tasks(guestStartLimit).Start(ctx, node, "POST", pve.NodePath(node, "startall"), params, log.Reporter)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, nodes.ErrLockLost) {
 		log.Warning(node, "", err.Error(), nil)

@@ -73,19 +73,7 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 		}
 		progress(s)
 
-		var moving, away []string
-		for _, v := range s.HA.Services {
-			starts := v.State == pve.HAServiceStarted && !v.Running
-			if starts || v.State.Phase() == pve.HAMoving || v.State == pve.HAServiceRequestStartBalance {
-				moving = append(moving, named(s.Guests, v.SID))
-			}
-			home := m.Services[v.SID].Home
-			n, _ := s.Node(home)
-			if n.Online && !m.Requested(home) {
-				away = append(away, named(s.Guests, v.SID)+" is not back on "+home)
-			}
-		}
-
+		moving, away := pendingReturns(s, m)
 		if moving != nil {
 			lastMove = c.Clock.Now()
 		}
@@ -104,6 +92,24 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 	}
 
 	return c.ShownIn(watch.log, "").WaitState(ctx, "HA migrations", operation.PollEvery, limit, finished)
+}
+
+// pendingReturns returns the HA guests that move or start now. away has a sentence for each guest that is not back on its node,
+// although that node is online and its maintenance has ended.
+func pendingReturns(s cluster.State, manager HAManager) (moving, away []string) {
+	for _, service := range s.HA.Services {
+		name := named(s.Guests, service.SID)
+		isStarting := service.State == pve.HAServiceStarted && !service.Running
+		if isStarting || service.State.Phase() == pve.HAMoving || service.State == pve.HAServiceRequestStartBalance {
+			moving = append(moving, name)
+		}
+
+		home := manager.Services[service.SID].Home
+		if n, _ := s.Node(home); n.Online && !manager.Requested(home) {
+			away = append(away, name+" is not back on "+home)
+		}
+	}
+	return moving, away
 }
 
 // busyServices are the HA guests that the HA manager still has to move away from a node.

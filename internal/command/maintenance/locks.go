@@ -54,23 +54,9 @@ func (l *GuestList) readVolumes(ctx context.Context, s cluster.State, g pve.Gues
 // guest there (PVE::QemuMigrate, phase3_cleanup). Its local disks are intact too, but the configuration can have the names that
 // their copies have on the target. On this node, these names are those of other disks, or of none.
 func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operation.EventLog) (stale []pve.Guest, err error) {
-	if n, _ := s.Node(l.node); !n.Online || len(l.Moving) == 0 {
-		return nil, nil
-	}
-
-	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
-	if err != nil {
+	guests, err := l.lockedMovingGuests(ctx, s)
+	if err != nil || len(guests) == 0 {
 		return nil, err
-	}
-	for _, g := range s.Guests {
-		if n, _ := s.Node(g.Node); n.Online && g.Node != l.node && s.UnderHA(g) { // on its way back
-			guests = append(guests, g)
-		}
-	}
-
-	guests = slices.DeleteFunc(guests, func(g pve.Guest) bool { return !g.Lock.IsOfMigration() || !slices.Contains(l.Moving, g.VMID) })
-	if len(guests) == 0 {
-		return nil, nil
 	}
 
 	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
@@ -82,27 +68,11 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		if !failed {
 			continue
 		}
-
-		taskLog, err := pve.ReadTaskLog(ctx, l.c.Nodes.API(s.Reader), task.Node, task.UPID)
+		isSafe, err := l.isSafeToUnlock(ctx, s, g, task, log)
 		if err != nil {
 			return nil, err
 		}
-		if strings.Contains(taskLog, toAnotherCluster) {
-			log.Warning(g.Node, task.UPID, fmt.Sprintf("%s stays locked: its last migration was to another cluster, and it can run there", g), nil)
-			continue
-		}
-
-		volumes, err := l.readVolumes(ctx, s, g)
-		if err != nil {
-			return nil, err
-		}
-		before, known := l.Volumes[g.VMID]
-		if !known {
-			before = "unknown"
-		}
-		if volumes != before {
-			log.Warning(g.Node, "", fmt.Sprintf("%s stays locked: its disks are %q, and were %q before its migration; "+
-				"check its configuration, then run `%s` on %s", g, volumes, before, operation.UnlockGuest(g), g.Node), nil)
+		if !isSafe {
 			continue
 		}
 
@@ -115,6 +85,64 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		}
 	}
 	return stale, nil
+}
+
+// lockedMovingGuests returns the guests of Moving that have the lock of a migration. It returns none while the node is offline.
+func (l *GuestList) lockedMovingGuests(ctx context.Context, s cluster.State) ([]pve.Guest, error) {
+	if n, _ := s.Node(l.node); !n.Online || len(l.Moving) == 0 {
+		return nil, nil
+	}
+
+	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
+	if err != nil {
+		return nil, err
+	}
+	// An HA guest on another node can have the lock of its migration back to this node.
+	for _, g := range s.Guests {
+		if n, _ := s.Node(g.Node); n.Online && g.Node != l.node && s.UnderHA(g) {
+			guests = append(guests, g)
+		}
+	}
+
+	var locked []pve.Guest
+	for _, g := range guests {
+		if g.Lock.IsOfMigration() && slices.Contains(l.Moving, g.VMID) {
+			locked = append(locked, g)
+		}
+	}
+	return locked, nil
+}
+
+// isSafeToUnlock reports whether a guest can run on its node after its migration has failed. If not, a warning gives the reason.
+//
+// The local disks of the guest are intact. But its configuration can already have the names that the copies of these disks have on
+// the target. On this node, those names belong to other disks, or to none. So the volumes must be the same as before the migration.
+func (l *GuestList) isSafeToUnlock(
+	ctx context.Context, s cluster.State, g pve.Guest, task pve.Task, log *operation.EventLog,
+) (bool, error) {
+	taskLog, err := pve.ReadTaskLog(ctx, l.c.Nodes.API(s.Reader), task.Node, task.UPID)
+	if err != nil {
+		return false, err
+	}
+	if strings.Contains(taskLog, toAnotherCluster) {
+		log.Warning(g.Node, task.UPID, fmt.Sprintf("%s stays locked: its last migration was to another cluster, and it can run there", g), nil)
+		return false, nil
+	}
+
+	volumes, err := l.readVolumes(ctx, s, g)
+	if err != nil {
+		return false, err
+	}
+	before, known := l.Volumes[g.VMID]
+	if !known {
+		before = "unknown"
+	}
+	if volumes != before {
+		log.Warning(g.Node, "", fmt.Sprintf("%s stays locked: its disks are %q, and were %q before its migration; "+
+			"check its configuration, then run `%s` on %s", g, volumes, before, operation.UnlockGuest(g), g.Node), nil)
+		return false, nil
+	}
+	return true, nil
 }
 
 // toAnotherCluster is in the log of such a migration (pve-guest-common, src/PVE/Tunnel.pm). Its task can still fail when the guest
@@ -134,7 +162,9 @@ func failedMigration(tasks []pve.Task, g pve.Guest) (task pve.Task, failed bool)
 		return pve.Task{}, false
 	}
 
-	return own[0], own[0].Node == g.Node && own[0].Failed() && !slices.ContainsFunc(own, pve.Task.Runs)
+	newest := own[0]
+	anyRuns := slices.ContainsFunc(own, pve.Task.Runs)
+	return newest, newest.Node == g.Node && newest.Failed() && !anyRuns
 }
 
 // removeStaleLocks unlocks the guests of staleLocks, and starts those that are off. It returns the guests that it has unlocked.
@@ -143,6 +173,7 @@ func (l *GuestList) removeStaleLocks(ctx context.Context, s cluster.State, log *
 	if err != nil || len(stale) == 0 {
 		return nil, err
 	}
+
 	for _, g := range stale {
 		if !g.IsOn() && !s.UnderHA(g) {
 			l.Off = operation.Union(l.Off, []int{g.VMID})
@@ -151,6 +182,7 @@ func (l *GuestList) removeStaleLocks(ctx context.Context, s cluster.State, log *
 	if err := l.save(ctx); err != nil { // without its lock, nothing else shows that the guest has to start
 		return nil, err
 	}
+
 	for i, g := range stale {
 		if err := l.unlock(ctx, g, log); err != nil {
 			return stale[:i], err

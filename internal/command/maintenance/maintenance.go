@@ -30,10 +30,11 @@ const (
 
 // MayStay returns the guests of leave that the HA manager does not move.
 func MayStay(rules []pve.HARule, s cluster.State, leave []int) []int {
-	return slices.DeleteFunc(slices.Clone(leave), func(id int) bool {
+	isMovedByHA := func(id int) bool {
 		g, _ := s.Guest(id)
 		return s.UnderHA(g) && migrate.Pinned(rules, s, g) == ""
-	})
+	}
+	return slices.DeleteFunc(slices.Clone(leave), isMovedByHA)
 }
 
 // maintenanceReasons are the reasons why a node cannot go into maintenance mode. Guests that cannot move are a reason also
@@ -90,16 +91,26 @@ func cannotMove(g pve.Guest, why string) operation.Reasons {
 
 // stillInMaintenance adds the state of the node and the next step to an error.
 func stillInMaintenance(ctx context.Context, c *operation.Cluster, m Request, err error) error {
-	state := m.Node + " is in maintenance mode"
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
-	if s, serr := c.ReadState(ctx); serr == nil {
-		if n, _ := s.Node(m.Node); !n.Online {
-			state = m.Node + " is offline, and its maintenance mode is still requested"
-		} else if guests, gerr := LeavingGuests(ctx, c, s, m); gerr == nil && len(guests) > 0 {
-			state += ", and these guests still run on it: " + cluster.WithMemory(guests)
-		}
+	next := fmt.Sprintf("run this command again to continue, or end the maintenance with `quorate maintenance disable %s`", m.Node)
+	return operation.Unfinished(err, describeMaintenance(ctx, c, m), next)
+}
+
+// describeMaintenance returns the current state of a node in maintenance mode, with as many details as can be read.
+func describeMaintenance(ctx context.Context, c *operation.Cluster, m Request) string {
+	state := m.Node + " is in maintenance mode"
+	s, err := c.ReadState(ctx)
+	if err != nil {
+		return state
 	}
-	return operation.Unfinished(err, state,
-		fmt.Sprintf("run this command again to continue, or end the maintenance with `quorate maintenance disable %s`", m.Node))
+	if n, _ := s.Node(m.Node); !n.Online {
+		return m.Node + " is offline, and its maintenance mode is still requested"
+	}
+
+	guests, err := LeavingGuests(ctx, c, s, m)
+	if err != nil || len(guests) == 0 {
+		return state
+	}
+	return state + ", and these guests still run on it: " + cluster.WithMemory(guests)
 }

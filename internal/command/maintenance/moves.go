@@ -121,7 +121,8 @@ func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) er
 		if g.Lock.IsOfBackup() { // that ends by itself
 			continue
 		}
-		if w.failures[string(t.ID)]++; w.failures[string(t.ID)] >= maxFailures {
+		w.failures[string(t.ID)]++
+		if w.failures[string(t.ID)] >= maxFailures {
 			return fmt.Errorf("the migration of %s from %s has failed %d times: %s", g, t.Node, maxFailures, why)
 		}
 	}

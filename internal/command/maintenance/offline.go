@@ -19,7 +19,7 @@ func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, request
 	r.Changed = requested || len(l.HAStopped) > 0
 	if requested {
 		l.EndedOffline = slices.ContainsFunc(s.Guests, func(g pve.Guest) bool {
-			return !s.UnderHA(g) && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID)
+			return !s.UnderHA(g) && l.staysOnNode(g.VMID)
 		})
 		l.EndedAt = l.c.Clock.Now().Unix()
 	}
@@ -60,7 +60,7 @@ func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences
 	}
 
 	for _, g := range guests {
-		if s.UnderHA(g) || !slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
+		if s.UnderHA(g) || !l.staysOnNode(g.VMID) {
 			continue
 		}
 		ran, err := l.canHaveRun(ctx, s, g, l.EndedAt)
@@ -88,7 +88,9 @@ func (l *GuestList) canHaveRun(ctx context.Context, s cluster.State, g pve.Guest
 	}
 	query := fmt.Sprintf("tasks?vmid=%d&source=all&since=%d&limit=1000", g.VMID, since)
 	tasks, err := pve.Read[[]pve.Task](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(g.Node, query))
-	return slices.ContainsFunc(tasks, func(t pve.Task) bool {
-		return t.Type.StartsGuest() && !t.Failed() && string(t.ID) == strconv.Itoa(g.VMID) && int64(t.StartTime.V) >= since
-	}), err
+	isLaterStart := func(t pve.Task) bool {
+		isOfGuest := string(t.ID) == strconv.Itoa(g.VMID)
+		return isOfGuest && t.Type.StartsGuest() && !t.Failed() && int64(t.StartTime.V) >= since
+	}
+	return slices.ContainsFunc(tasks, isLaterStart), err
 }

@@ -43,7 +43,8 @@ func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, nod
 		return nil, err
 	}
 	for _, g := range all {
-		if v, _ := s.HA.Service(g.SID()); !g.IsOff() || g.Template || v.Requested == pve.HARequestStarted {
+		service, _ := s.HA.Service(g.SID())
+		if !g.IsOff() || g.Template || service.Requested == pve.HARequestStarted {
 			continue
 		}
 		config, err := pve.Read[struct {
@@ -72,8 +73,9 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 
 	var stop []pve.Guest
 	for _, g := range s.Guests {
-		v, _ := s.HA.Service(g.SID())
-		if g.Node == l.node && s.UnderHA(g) && v.Requested == pve.HARequestStarted && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
+		service, _ := s.HA.Service(g.SID())
+		isStartedByHA := s.UnderHA(g) && service.Requested == pve.HARequestStarted
+		if g.Node == l.node && isStartedByHA && l.staysOnNode(g.VMID) {
 			stop = append(stop, g)
 			l.HAStopped = operation.Union(l.HAStopped, []int{g.VMID})
 		}
@@ -123,11 +125,14 @@ func mayRunOn(s cluster.State, vmid int, node string) bool {
 	if g.IsOn() || g.IsOff() {
 		return g.Node == node && g.IsOn()
 	}
-	v := operation.HAServiceOf(s.HA, vmid)
-	if v.Known {
-		return v.Node == node && v.State != pve.HAServiceStopped
+
+	service := operation.HAServiceOf(s.HA, vmid)
+	if service.Known {
+		return service.Node == node && service.State != pve.HAServiceStopped
 	}
-	return g.Node == node || v.Requested != ""
+
+	// The HA state is unknown too. If the guest is configured under HA, it can be on any node.
+	return g.Node == node || service.Requested != ""
 }
 
 // setOnBoot only warns if Proxmox VE refuses the change, as it does for a locked guest.
@@ -152,7 +157,8 @@ func (l *GuestList) requestHAState(ctx context.Context, s cluster.State, g pve.G
 // restoreHAStates lets HA start the guests that PrepareReboot has stopped. The node can be offline.
 func (l *GuestList) restoreHAStates(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	for _, g := range s.Guests {
-		if v, _ := s.HA.Service(g.SID()); slices.Contains(l.HAStopped, g.VMID) && v.Requested == pve.HARequestStopped {
+		service, _ := s.HA.Service(g.SID())
+		if slices.Contains(l.HAStopped, g.VMID) && service.Requested == pve.HARequestStopped {
 			log.Change(l.node, fmt.Sprintf("let HA start %s again", g))
 			if err := l.requestHAState(ctx, s, g, pve.HARequestStarted); err != nil {
 				return err

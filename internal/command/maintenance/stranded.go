@@ -24,14 +24,19 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 	}
 
 	s, stranded, err := l.stranded(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	var tried []int
-	backupsEnd := l.c.Clock.Now().Add(backupLimit)
-	for err == nil {
+	backupDeadline := l.c.Clock.Now().Add(backupLimit)
+	for {
 		for _, id := range stranded {
 			if slices.Contains(tried, id) {
 				continue
 			}
-			if g, _ := s.Guest(id); l.c.Clock.Now().Before(backupsEnd) && l.backupLocks(ctx, s, g) { // its only start would fail
+			// Each guest gets only one start, and that start would fail while a backup locks the guest.
+			if g, _ := s.Guest(id); l.c.Clock.Now().Before(backupDeadline) && l.backupLocks(ctx, s, g) {
 				l.c.Log("maintenance").Progress(g.Node, wait.Line("the backup of "+g.String()+" to end", "the guest starts after it"))
 				continue
 			}
@@ -41,22 +46,25 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 			}
 		}
 
-		var sentences []string
-		if sentences, err = operation.WaitRunning(ctx, l.c, vmids); err != nil {
-			break
+		sentences, err := operation.WaitRunning(ctx, l.c, vmids)
+		if err != nil {
+			return nil, err
 		}
 		if len(sentences) == 0 {
 			l.Moving = nil
 			return nil, nil
 		}
 
-		s, stranded, err = l.stranded(ctx) // HA can have given up during the wait
-		if err == nil && len(operation.Union(tried, stranded)) == len(tried) {
+		// HA can have given up on more guests during the wait. They get their start in the next round.
+		if s, stranded, err = l.stranded(ctx); err != nil {
+			return nil, err
+		}
+		isUntried := func(id int) bool { return !slices.Contains(tried, id) }
+		if !slices.ContainsFunc(stranded, isUntried) {
 			l.Moving = stranded
 			return sentences, nil
 		}
 	}
-	return nil, err
 }
 
 // backupLocks reports whether a guest has the lock of a backup that may still run.
@@ -65,7 +73,8 @@ func (l *GuestList) backupLocks(ctx context.Context, s cluster.State, g pve.Gues
 		return false
 	}
 	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
-	return err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == g.Node && t.Type == pve.TaskBackup && t.Runs() })
+	isRunningBackup := func(t pve.Task) bool { return t.Node == g.Node && t.Type == pve.TaskBackup && t.Runs() }
+	return err != nil || slices.ContainsFunc(tasks, isRunningBackup)
 }
 
 // StrandedGuests returns the guests that are still off because the maintenance of any node has failed to move them.
@@ -227,29 +236,38 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 	}
 
 	var reset operation.HAReset
-	requested := func(ctx context.Context, s cluster.State) (bool, string, error) {
-		v := operation.HAServiceOf(s.HA, l.HADisabled)
-		if v.Requested == pve.HARequestDisabled && v.State != pve.HAServiceError {
-			g, listed := s.Guest(l.HADisabled)
-			if !listed {
-				g = pve.Guest{VMID: l.HADisabled, Node: v.Node}
-			}
-			if n, _ := s.Node(g.Node); n.Online {
-				if ran, err := l.canHaveRun(ctx, s, g, l.HADisabledAt); ran || err != nil { // then a person has disabled it
-					return err == nil, "", err
-				}
+	requestStart := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		service := operation.HAServiceOf(s.HA, l.HADisabled)
+		isReadyForStart := service.Requested == pve.HARequestDisabled && service.State != pve.HAServiceError
+		if isReadyForStart {
+			disabledByPerson, err := l.hasRunSinceHAReset(ctx, s, service)
+			if disabledByPerson || err != nil {
+				return err == nil, "", err
 			}
 			l.repaired = true
 		}
-		return reset.Finish(ctx, l.c.Nodes.API(s.Reader), v, namedList(s, []int{l.HADisabled}))
+		return reset.Finish(ctx, l.c.Nodes.API(s.Reader), service, namedList(s, []int{l.HADisabled}))
 	}
 
 	what := fmt.Sprintf("guest %d to leave the HA state error", l.HADisabled)
-	if err := l.c.WaitState(ctx, what, operation.PollEvery, haStateLimit, requested); err != nil {
+	if err := l.c.WaitState(ctx, what, operation.PollEvery, haStateLimit, requestStart); err != nil {
 		return err
 	}
 
 	l.HADisabled = 0
 	l.HADisabledAt = 0
 	return l.save(ctx)
+}
+
+// hasRunSinceHAReset reports whether the guest HADisabled can have been started since its HA reset began. If it is disabled
+// nevertheless, a person has disabled it again. The answer is false if the node of the guest is offline.
+func (l *GuestList) hasRunSinceHAReset(ctx context.Context, s cluster.State, service pve.HAService) (bool, error) {
+	g, listed := s.Guest(l.HADisabled)
+	if !listed {
+		g = pve.Guest{VMID: l.HADisabled, Node: service.Node}
+	}
+	if n, _ := s.Node(g.Node); !n.Online {
+		return false, nil
+	}
+	return l.canHaveRun(ctx, s, g, l.HADisabledAt)
 }
