@@ -41,7 +41,8 @@ func archiveFlags(c *kingpin.CmdClause) func() (backup.Backup, error) {
 
 func newBackupCreate(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("create", "Create an archive of the cluster configuration now. If a node does not answer, the archive is incomplete.")
-	read, f := archiveFlags(c), newLivingFlags(c, provision.FormatText, provision.FormatJSON)
+	read := archiveFlags(c)
+	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		b, err := read()
 		if err != nil {
@@ -56,7 +57,8 @@ func newBackupCreate(parent *kingpin.CmdClause) subcommand {
 func newBackupTimer(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("timer", "Create an archive every day. Installs a systemd timer on a node. An alert fires if the newest archive is too old.")
 	node := c.Arg("node", "Node for the timer and the archives. quorate must be installed on it, see `quorate setup`.").Required().String()
-	read, f := archiveFlags(c), newLivingFlags(c, provision.FormatText)
+	read := archiveFlags(c)
+	f := newLivingFlags(c, provision.FormatText)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		b, err := read()
 		if err != nil {

@@ -106,7 +106,7 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 	config := filepath.Join(dir, "prometheus.yml")
 	text, err := os.ReadFile(config)
 	switch {
-	case !hasNodes:
+	case !hasNodes: // there is nothing to scrape yet
 	case errors.Is(err, fs.ErrNotExist):
 		if err := packaging.ReplaceFile(config, []byte(bundle.ComposePrometheus), 0o644); err != nil {
 			return err
@@ -117,15 +117,15 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 		say(stdout, "%s: to scrape these nodes, replace its jobs for Quorate with `scrape_config_files: [%s]`\n", config, bundle.ScrapeFile)
 	}
 
-	yours, err := packaging.BeginBundle(dir, []packaging.Part{{Files: packaging.Examples(), Pattern: "*/*.yml"}})
+	created, err := packaging.BeginBundle(dir, []packaging.Part{{Files: packaging.Examples(), Pattern: "*/*.yml"}})
 	if err != nil {
 		return err
 	}
-	for _, name := range yours {
+	for _, name := range created {
 		say(stdout, "%s/%s: complete this file; later runs do not overwrite it\n", dir, name)
 	}
 
-	if len(yours) > 0 {
+	if len(created) > 0 {
 		say(stdout, "Then run `docker compose up -d` in %s.\n", dir)
 	} else {
 		say(stdout, "To load changes, run `docker compose up -d --force-recreate` in %s.\n", dir)

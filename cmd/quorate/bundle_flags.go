@@ -87,7 +87,8 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 		s.JobLabels = list(f.jobs.value)
 	}
 
-	if !f.cluster.given && !f.nodes.given && !f.caFile.given && !f.passwordFile.given && !f.severity.given && len(f.labels) == 0 {
+	changesCluster := f.nodes.given || f.caFile.given || f.passwordFile.given || f.severity.given || len(f.labels) > 0
+	if !f.cluster.given && !changesCluster {
 		return s, s.Validate()
 	}
 	if !f.cluster.given {
@@ -101,7 +102,12 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 		s.Clusters = append(s.Clusters, bundle.Cluster{Name: f.cluster.value})
 	}
 
-	c := &s.Clusters[i]
+	f.applyToCluster(&s.Clusters[i])
+	return s, s.Validate()
+}
+
+// applyToCluster changes the settings of the cluster that --cluster names.
+func (f *bundleFlags) applyToCluster(c *bundle.Cluster) {
 	if f.nodes.given {
 		c.Nodes = list(f.nodes.value)
 	}
@@ -115,5 +121,4 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 		maps.DeleteFunc(labels, func(_, value string) bool { return value == "" })
 		c.Labels = labels
 	}
-	return s, s.Validate()
 }

@@ -59,7 +59,7 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 	}
 
 	switch {
-	case merged.Settings.NameFlags() == settings.NameFlags():
+	case merged.Settings.NameFlags() == settings.NameFlags(): // the rules of the bundle fit the printed jobs
 	case settings.ChooseNames: // with the printed jobs, no rule of a new bundle would have data
 		if err := updateBundleNames(stderr, f.BundleDir, settings, merged.Settings); err != nil {
 			return err

@@ -105,15 +105,19 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		return exitFailed, err
 	}
 
-	redact, terminal := &engine.Redactor{}, &provision.Terminal{In: os.Stdin, Out: stderr, Stop: stop.Done()}
+	redact := &engine.Redactor{}
+	terminal := &provision.Terminal{In: os.Stdin, Out: stderr, Stop: stop.Done()}
 	level := slog.LevelWarn
 	if *f.verbose {
 		level = slog.LevelInfo
 	}
 	how := provision.Connection{
-		Via: *f.via, AgentSock: os.Getenv("SSH_AUTH_SOCK"), StateDir: dir, Now: time.Now,
-		Confirm: terminal.HostKeys(*f.accept),
-		Log:     slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level})),
+		Via:       *f.via,
+		AgentSock: os.Getenv("SSH_AUTH_SOCK"),
+		StateDir:  dir,
+		Now:       time.Now,
+		Confirm:   terminal.HostKeys(*f.accept),
+		Log:       slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level})),
 	}
 
 	c := f.machines
@@ -124,7 +128,8 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	}
 
 	fleet, err := provision.Connect(ctx, c, terminal, redact, how)
-	if errors.Is(err, spec.ErrNotSet) && f.host != nil && c.File() == defaultFile { // the command needs no file
+	// If a secret of ./cluster.yaml is missing, a command that needs no cluster file can log in as root of this node instead.
+	if errors.Is(err, spec.ErrNotSet) && f.host != nil && c.File() == defaultFile {
 		if err = useLoginOfNode(ctx, c, provision.OnThisNode(), dir, err); err == nil {
 			how.Tickets = true
 			fleet, err = provision.Connect(ctx, c, terminal, redact, how)
@@ -135,7 +140,7 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	}
 	defer fleet.Close()
 
-	return do(ctx, connection{c, fleet, terminal, redact, dir, stop, how})
+	return do(ctx, connection{spec: c, fleet: fleet, terminal: terminal, redact: redact, dir: dir, stop: stop, how: how})
 }
 
 // cluster reads the cluster file. Without one, it reads the list of nodes from the cluster, over SSH as root.
@@ -145,11 +150,15 @@ func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Termi
 		c, err := provision.FileFromNode(ctx, *f.host, terminal, redact, *how)
 		return c, exitUnreachable, err
 	}
+
 	c, text, err := readSpecAndText(*f.file)
-	if f.host == nil || *f.file != defaultFile || describesCluster(*f.file) {
+	needsFile := f.host == nil
+	if needsFile || *f.file != defaultFile || describesCluster(*f.file) {
 		f.text = text
 		return c, exitFailed, err
 	}
+
+	// There is neither --host nor a cluster file, so this machine has to be a node.
 	how.Tickets = true
 	c, err = provision.FileFromCluster(ctx, provision.OnThisNode(), how.StateDir)
 	if _, serr := os.Stat(pve.DefaultFilesRoot); err != nil && errors.Is(serr, fs.ErrNotExist) {

@@ -70,8 +70,9 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 		isSame := func(other cli.Flag) bool {
 			return other.Name == f.Name && other.Help == f.Help && other.Value == f.Value
 		}
-		isSubject := f.Name == "file" && clause.GetFlag("host") == nil
-		f.Common = slices.ContainsFunc(common, isSame) && !isSubject
+		// A command without --host works on the cluster file itself, so its help lists --file among its own flags.
+		isRequiredFile := f.Name == "file" && clause.GetFlag("host") == nil
+		f.Common = slices.ContainsFunc(common, isSame) && !isRequiredFile
 		c.Flags = append(c.Flags, f)
 	}
 	slices.SortStableFunc(c.Flags, func(a, b cli.Flag) int { return flagRank(a) - flagRank(b) })
@@ -103,7 +104,8 @@ func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
 	}
 
 	f.Value = m.FormatPlaceHolder()
-	f.IsPath = slices.ContainsFunc([]string{"FILE", "DIR", ".json", `"/`}, func(sign string) bool { return strings.Contains(f.Value, sign) })
+	pathMarks := []string{"FILE", "DIR", ".json", `"/`} // in the placeholder, or in the quoted default value
+	f.IsPath = slices.ContainsFunc(pathMarks, func(mark string) bool { return strings.Contains(f.Value, mark) })
 	if value, ok := m.Value.(kingpin.Getter); ok {
 		switch value.Get().(type) {
 		case int, int64, uint16, float64:

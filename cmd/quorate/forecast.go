@@ -78,8 +78,10 @@ func newAcceptCommand(app *kingpin.Application) subcommand {
 	undo := c.Flag("undo", "End the acceptance.").Bool()
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		a := pve.Acceptance{Risk: *risk, Subject: strings.Join(strings.Fields(strings.Join(*subject, " ")), " "), Comment: *comment}
-		if err := audit.CheckAcceptance(a); err != nil && !*undo { // the file can have a name of another release
+		subjects := strings.Fields(strings.Join(*subject, " ")) // one argument can contain several
+		a := pve.Acceptance{Risk: *risk, Subject: strings.Join(subjects, " "), Comment: *comment}
+		// --undo takes any name, because another release can have stored a risk that this one does not know.
+		if err := audit.CheckAcceptance(a); err != nil && !*undo {
 			return exitSyntax, err
 		}
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*audit.AcceptReport, error) {

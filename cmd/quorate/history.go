@@ -57,8 +57,10 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			code, err = readOne(*prometheus)
 		} else {
 			code, err = f.withConnection(stderr, readAll)
-			// The pager of this node needs neither root nor SSH.
-			if here := pager.Local(pager.PrometheusPort); err != nil && *f.host == "" && *f.file == defaultFile && listens(here) {
+			// If the nodes cannot be read, try the pager of this node, which needs neither root nor SSH.
+			here := pager.Local(pager.PrometheusPort)
+			namesCluster := *f.host != "" || *f.file != defaultFile
+			if err != nil && !namesCluster && listens(here) {
 				fmt.Fprintf(stderr, "Only the pager of this node is read, so events can be missing: %v\n", err)
 				code, err = readOne("http://" + here)
 			}
@@ -72,7 +74,8 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		}
 
 		if *f.format == provision.FormatJSON {
-			return 0, writeCompactJSON(stdout, map[string]any{"from": from, "to": to, "events": append([]history.Event{}, report.Events...)})
+			events := append([]history.Event{}, report.Events...) // without events, JSON must have [] and not null
+			return 0, writeCompactJSON(stdout, map[string]any{"from": from, "to": to, "events": events})
 		}
 		var text strings.Builder
 		if err := history.Write(&text, report.Events, from, to); err != nil {

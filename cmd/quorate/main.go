@@ -83,10 +83,12 @@ func newApplication() (*kingpin.Application, []subcommand) {
 		}
 		return p.Help(cmp.Or(p.Root.Find(selected.FullCommand), p.Root))
 	}
+
 	app.UsageTemplate("{{Help .Context.SelectedCommand}}").UsageFuncs(template.FuncMap{"Help": help})
 	app.HelpFlag.Short('h').Help("Show the help of quorate or of a command.")
 	app.Version(versionText())
 	app.VersionFlag.Short('V').Help("Show the version.")
+
 	log := &promslog.Config{}
 	promslogflag.AddFlags(app, log)
 	app.GetFlag(promslogflag.LevelFlagName).Help("Lowest level to log: debug, info, warn or error.")
@@ -96,11 +98,28 @@ func newApplication() (*kingpin.Application, []subcommand) {
 
 // addCommands adds all commands to app.
 func addCommands(app *kingpin.Application, log *promslog.Config) []subcommand {
-	all := slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
-		newOperateCommands(app), newOSDCommands(app), newNodeCommands(app), newProvisionCommand(app))
+	all := slices.Concat(
+		[]subcommand{newSetupCommand(app), newCheckCommand(app)},
+		newPagerCommands(app),
+		newSilenceCommands(app),
+		newOperateCommands(app),
+		newOSDCommands(app),
+		newNodeCommands(app),
+		newProvisionCommand(app),
+	)
+
 	serve, _ := newServeCommand(app, log)
-	return append(all, serve, newRunbookCommand(app), newBundleCommand(app), newBundlePrometheusCommand(app), newBundleKubernetesCommand(app),
-		newBundleAlertmanagerCommand(app), newBundleRemoveCommand(app), newCompletionCommand(app), newVersionCommand(app))
+	return append(all,
+		serve,
+		newRunbookCommand(app),
+		newBundleCommand(app),
+		newBundlePrometheusCommand(app),
+		newBundleKubernetesCommand(app),
+		newBundleAlertmanagerCommand(app),
+		newBundleRemoveCommand(app),
+		newCompletionCommand(app),
+		newVersionCommand(app),
+	)
 }
 
 // run of a subcommand returns the exit code; with an error, 0 means exitFailed. The error may have several lines, one for each

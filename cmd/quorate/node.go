@@ -25,7 +25,8 @@ func nodeFlags(c *kingpin.CmdClause) *replacement {
 func newNodeRemove(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("remove", "Remove a living or a dead node from the cluster. Moves its guests and the data of its OSDs, replaces its Ceph monitor and its pager, and removes its keys. Shows the changes first and asks. After an interruption, run it again. If only its boot disk is dead, use `quorate node add` instead. docs/08-recover.md describes it.")
 	node := c.Arg("node", "Name of the node.").Required().String()
-	r, f := nodeFlags(c), newJobFlags(c)
+	r := nodeFlags(c)
+	f := newJobFlags(c)
 	rotateCA := rotateCAFlag(c)
 	accept := c.Flag("accept", "Migrate guests in spite of these risks (separated by commas), as `quorate migrate` does.").PlaceHolder("RISK,…").String()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -40,17 +41,19 @@ func newNodeAdd(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("add", "Add a new machine, or one that was installed again. It gets the networks, the Ceph release and the monitoring of the other nodes. A machine with the name of a dead member keeps its OSDs and its guests. Shows the changes first and asks. After an interruption, run it again. The password of root is read from "+rootPassword+", or asked for. docs/08-recover.md describes it.")
 	address := c.Arg("address", "IP address of the machine, or ADDRESS:PORT if SSH does not use port 22.").Required().String()
 	chosen := c.Flag("nic", "Give the machine this address in a network of the cluster, and this port. Repeat the flag for each network. The default follows the other nodes.").PlaceHolder("ADDRESS[=PORT]").Strings()
-	r, f := nodeFlags(c), newJobFlags(c)
+	r := nodeFlags(c)
+	f := newJobFlags(c)
 	rotateCA := rotateCAFlag(c)
 	f.ignore = ignoreFlag(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		nics, err := parseNICs(*chosen)
-		if err == nil {
-			_, err = provision.FileForMachines(spec.Secret{}, []string{*address})
-		}
 		if err != nil {
 			return exitSyntax, err
 		}
+		if _, err := provision.FileForMachines(spec.Secret{}, []string{*address}); err != nil { // only checks the address
+			return exitSyntax, err
+		}
+
 		r.Address = *address
 		r.NICs = nics
 		r.RotateCA = *rotateCA

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,7 +101,13 @@ func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, s
 	cluster.OwnNode = runner.OwnNode(ctx, localMembers, name, names)
 
 	d := &display{
-		connection: l, cluster: cluster, interruptible: interruptible, printer: printer, stdout: stdout, stderr: stderr, format: *f.format,
+		connection:    l,
+		cluster:       cluster,
+		interruptible: interruptible,
+		printer:       printer,
+		stdout:        stdout,
+		stderr:        stderr,
+		format:        *f.format,
 	}
 	return d, func() {
 		endRefresh()
@@ -174,8 +179,12 @@ func confirm(ctx context.Context, stderr io.Writer, plan runner.Report, question
 		return errors.New("cannot ask for confirmation without a terminal; add --yes")
 	}
 	terminal := &provision.Terminal{In: os.Stdin, Out: stderr, Stop: ctx.Done()}
-	if yes, err := terminal.Confirm(question); err != nil || !yes {
-		return cmp.Or(err, operation.ErrNotConfirmed)
+	yes, err := terminal.Confirm(question)
+	if err != nil {
+		return err
+	}
+	if !yes {
+		return operation.ErrNotConfirmed
 	}
 	return nil
 }

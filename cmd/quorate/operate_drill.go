@@ -60,7 +60,8 @@ func nodeDown(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithBundleNames()
 			d.Pager = &own
 		}
-		d.Probe, d.Accept = prober(*probe), list(*accept)
+		d.Probe = prober(*probe)
+		d.Accept = list(*accept)
 
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*drill.DrillReport, error) {
 			return drill.RunNodeDown(ctx, cluster, d)

@@ -21,10 +21,11 @@ func newMaintenanceCommands(app *kingpin.Application) []subcommand {
 	parent := app.Command("maintenance", "Put a node into maintenance mode, or end it.")
 	enable := parent.Command("enable", "Move all guests away from a node. Puts the node into maintenance mode, moves the guests without HA too, and waits until no guest runs on the node.")
 	disable := parent.Command("disable", "End the maintenance mode of a node. Waits until the HA manager has moved the HA guests back.")
+	accept := acceptFlag(enable)
+	leave := enable.Flag("leave", "Guests that stay on the node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node shuts down.").PlaceHolder("GUEST,…").String()
 	return []subcommand{
-		newMaintenance(enable, enableMaintenanceOperation(), acceptFlag(enable),
-			enable.Flag("leave", "Guests that stay on the node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node shuts down.").PlaceHolder("GUEST,…").String()),
-		newMaintenance(disable, disableMaintenanceOperation(), new(string), new(string)),
+		newMaintenance(enable, enableMaintenanceOperation(), accept, leave),
+		newMaintenance(disable, disableMaintenanceOperation(), new(string), new(string)), // disable has neither --accept nor --leave
 	}
 }
 
@@ -46,8 +47,8 @@ func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	c.GetFlag("timeout").Default("5h") // the guests get 4 hours to move
 	node := c.Arg("node", "Name of the node.").Required().String()
-	f.wait = new(bool)
-	wait := c.Flag("wait", "Wait until the guests have moved. If you give --wait, the command also waits for another run that is changing the cluster.").Default("true").IsSetByUser(f.wait).Bool()
+	var waitGiven bool
+	wait := c.Flag("wait", "Wait until the guests have moved. If you give --wait, the command also waits for another run that is changing the cluster.").Default("true").IsSetByUser(&waitGiven).Bool()
 	force := c.Flag("force", "Continue even if the cluster may lose quorum or access to data.").Bool()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -56,12 +57,14 @@ func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request
 			return exitSyntax, err
 		}
 
-		*f.wait = *f.wait && *wait
+		waitsForOtherRuns := waitGiven && *wait // by default, the command waits only for the guests
+		f.wait = &waitsForOtherRuns
 		m := maintenance.Request{Node: *node, Accept: list(*accept), Force: *force, NoWait: !*wait}
 		call := runner.Call[maintenance.Request]{Attached: m.NoWait, Avoid: m.Node}
 		call.Prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ maintenance.Request, err error) {
 			m.Leave, err = cluster.VMIDs(ctx, guests)
-			return o.Name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept), m, err
+			command = o.Name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept)
+			return command, m, err
 		}
 		return runLongOperation(f, stdout, stderr, o, call)
 	}}

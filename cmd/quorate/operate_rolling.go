@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -40,6 +41,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 				if o.Leave, err = cluster.VMIDs(ctx, guests); err != nil {
 					return nil, err
 				}
+				// The order of the nodes depends on the node that would run the update, so the plan is made as that node would make it.
 				if host, err := runner.ChooseHost(ctx, cluster, ""); err == nil {
 					cluster.OwnNode = host.Node
 					cluster.Job.AtBoot = true
@@ -108,11 +110,12 @@ func rollingOperation() runner.Operation[rollingOptions] {
 
 // listFlag returns a flag with its values, "" if there are none.
 func listFlag[T string | int](flag string, values []T) string {
-	text := ""
-	before := " " + flag + " "
-	for _, v := range values {
-		text += before + fmt.Sprint(v)
-		before = ","
+	if len(values) == 0 {
+		return ""
 	}
-	return text
+	var words []string
+	for _, v := range values {
+		words = append(words, fmt.Sprint(v))
+	}
+	return " " + flag + " " + strings.Join(words, ",")
 }

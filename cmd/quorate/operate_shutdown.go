@@ -50,44 +50,68 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 			})
 		}
 
-		// It runs in this process, because it must not depend on another one. The units of the nodes continue it if this one ends.
-		call := runner.Call[struct{}]{Command: "shutdown --undo", Attached: true}
-		do := func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
-			return runner.ReportOf(shutdown.Start(ctx, cluster, shutdown.StartOptions{SkipMissing: *skip}))
-		}
+		// With an earlier release, pve-guests.service runs --undo at boot. That has to act as --resume.
+		isUndoAtBoot := *undo && os.Getenv("PVE_LOG_ID") == "pve-guests"
+		var call shutdownCall
+		var do shutdownFunc
 		switch {
-		case *resume, *undo && os.Getenv("PVE_LOG_ID") == "pve-guests": // an earlier release runs --undo in pve-guests.service
+		case *resume || isUndoAtBoot:
 			call.Command = "shutdown --resume"
 			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
 				return runner.ReportOf(shutdown.Resume(ctx, cluster, cluster.OwnNode))
 			}
-		case !*undo:
-			call.Command = "shutdown"
-			if *limit > 0 {
-				call.Command += " --within " + limit.String()
+		case *undo:
+			call.Command = "shutdown --undo"
+			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
+				return runner.ReportOf(shutdown.Start(ctx, cluster, shutdown.StartOptions{SkipMissing: *skip}))
 			}
+		default:
+			call = newShutdownCall(d, *yes, stderr)
 			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
 				return runner.ReportOf(shutdown.Run(ctx, cluster, d))
 			}
-			if !*yes {
-				call.Confirm = func(ctx context.Context, cluster *operation.Cluster, _ *struct{}) error {
-					plan, err := status.PlanShutdown(ctx, cluster, d)
-					if err != nil {
-						return err
-					}
-					return confirm(ctx, stderr, plan, "Switch the cluster off?")
-				}
-			}
 		}
 
-		o := runner.Operation[struct{}]{
-			Kind: progress.Shutdown,
-			Name: "shutdown",
-			Do: func(ctx context.Context, cluster *operation.Cluster, _ struct{}) (runner.Report, error) {
-				signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // the way to the terminal often leads through a guest
-				return do(ctx, cluster)
-			},
-		}
-		return runLongOperation(f, stdout, stderr, o, call)
+		// A shutdown must not depend on another process, so it runs in this one. If this process ends, the shutdown units of the
+		// nodes continue the work.
+		call.Attached = true
+		return runLongOperation(f, stdout, stderr, shutdownOperation(do), call)
 	}}
+}
+
+// A shutdownCall has no options, because a shutdown always runs in the process of the command.
+type shutdownCall = runner.Call[struct{}]
+
+// A shutdownFunc shuts the cluster down, or starts it again.
+type shutdownFunc func(context.Context, *operation.Cluster) (runner.Report, error)
+
+// newShutdownCall returns the call that switches the cluster off. Without yes, it first shows the plan and asks.
+func newShutdownCall(d shutdown.Shutdown, yes bool, stderr io.Writer) shutdownCall {
+	call := shutdownCall{Command: "shutdown"}
+	if d.Within > 0 {
+		call.Command += " --within " + d.Within.String()
+	}
+	if !yes {
+		call.Confirm = func(ctx context.Context, cluster *operation.Cluster, _ *struct{}) error {
+			plan, err := status.PlanShutdown(ctx, cluster, d)
+			if err != nil {
+				return err
+			}
+			return confirm(ctx, stderr, plan, "Switch the cluster off?")
+		}
+	}
+	return call
+}
+
+// shutdownOperation returns an operation that continues without its terminal. The connection to that terminal often leads through
+// a guest, such as a VPN, which the shutdown stops.
+func shutdownOperation(do shutdownFunc) runner.Operation[struct{}] {
+	return runner.Operation[struct{}]{
+		Kind: progress.Shutdown,
+		Name: "shutdown",
+		Do: func(ctx context.Context, cluster *operation.Cluster, _ struct{}) (runner.Report, error) {
+			signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
+			return do(ctx, cluster)
+		},
+	}
 }

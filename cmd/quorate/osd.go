@@ -38,7 +38,10 @@ const jobParallel = 4
 func newJobFlags(c *kingpin.CmdClause) *provisionFlags {
 	f := &provisionFlags{
 		connectionFlags: newLivingFlags(c, "text", "json", "jsonl"),
-		target:          new(string), nodes: new(string), ignore: new(string), parallel: new(jobParallel),
+		target:          new(string),
+		nodes:           new(string),
+		ignore:          new(string),
+		parallel:        new(jobParallel),
 	}
 	f.addApplyFlags(c)
 	c.GetFlag("timeout").Default("72h")

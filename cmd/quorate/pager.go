@@ -51,8 +51,9 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		flags := settings()
-		// The label can be for a URL that the cluster has stored.
-		if _, err := (install.Settings{RemoteWrite: "stored"}).With(install.SettingFlags(flags), provision.OSFiles{}.Read); err != nil {
+		// Check the flags before connecting. A replica label needs a URL for remote write, which the cluster can have stored already.
+		assumed := install.Settings{RemoteWrite: "stored"}
+		if _, err := assumed.With(install.SettingFlags(flags), provision.OSFiles{}.Read); err != nil {
 			return exitSyntax, err
 		}
 
@@ -77,7 +78,8 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 			}
 			p.Heartbeat = cmp.Or(*heartbeat, p.Heartbeat)
 
-			s.Preflight, s.Options.Target = false, []string{"pager"}
+			s.Preflight = false
+			s.Options.Target = []string{"pager"}
 			s.Pager = flags
 			s.Next = "run `quorate pager test" + f.where() + "` and check that the messages arrive"
 
@@ -202,7 +204,15 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		}
 
 		sender, proxy := relay.ReadDatacenter(*datacenter)
-		r := relay.New(relay.Config{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: relay.NewClient(proxy), State: *state, Shutdown: shutdown.MetricsFile})
+		r := relay.New(relay.Config{
+			Notify:   to,
+			Now:      time.Now,
+			Log:      log,
+			Sender:   sender,
+			Client:   relay.NewClient(proxy),
+			State:    *state,
+			Shutdown: shutdown.MetricsFile,
+		})
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
 		r.Alertmanager = fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
 		r.Exporters = relay.NewExporterClient(*credentials+"/"+install.ExportersCredential, install.CAFile)

@@ -97,17 +97,19 @@ func newProvisionImport(parent *kingpin.CmdClause) subcommand {
 			}
 
 			text, err := spec.Marshal(cluster)
-			if err == nil {
-				_, err = stdout.Write(text)
+			if err != nil {
+				return 0, err
 			}
-			if err == nil {
-				next := "It must show no changes."
-				if cluster.Metadata.Name == spec.NoCluster {
-					next = "It creates a cluster: write its name in metadata:, and add the other nodes."
-				}
-				say(stderr, "\nNext: save this text as %s, then run `quorate provision plan`. %s\n", defaultFile, next)
+			if _, err := stdout.Write(text); err != nil {
+				return 0, err
 			}
-			return 0, err
+
+			next := "It must show no changes."
+			if cluster.Metadata.Name == spec.NoCluster {
+				next = "It creates a cluster: write its name in metadata:, and add the other nodes."
+			}
+			say(stderr, "\nNext: save this text as %s, then run `quorate provision plan`. %s\n", defaultFile, next)
+			return 0, nil
 		})
 	}}
 }
@@ -130,31 +132,38 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 		}
 
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
-			s.AllowWipe, s.Prune, s.RotateToken, s.RepairJoin = *wipe, *prune, *rotate, *repair
+			s.AllowWipe = *wipe
+			s.Prune = *prune
+			s.RotateToken = *rotate
+			s.RepairJoin = *repair
 			s.RotateCA = *rotateCA
-			s.Next = afterApply(s.Spec, f.where(), len(s.Options.Target)+len(s.Options.Nodes) > 0)
+
+			isPartial := len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0
+			s.Next = afterApply(s.Spec, f.where(), isPartial)
 			return s.Apply(ctx, want)
 		})
 	}}
 }
 
-// afterApply says what to do with a cluster after apply; in part is a run with --target or --nodes.
-func afterApply(c *spec.Cluster, in string, part bool) string {
+// afterApply returns the next step for the user after `provision apply`. clusterFlags are the flags with which another command finds
+// the cluster. isPartial is true for a run with --target or --nodes.
+func afterApply(c *spec.Cluster, clusterFlags string, isPartial bool) string {
 	exporter := c.Spec.Monitoring.Exporter
 	switch {
-	case part:
-		return "`quorate provision plan" + in + "` shows the changes that are left"
+	case isPartial:
+		return "`quorate provision plan" + clusterFlags + "` shows the changes that are left"
 	case !exporter.Install:
-		return "if the cluster has no monitoring yet, `quorate setup" + in + "` installs it"
+		return "if the cluster has no monitoring yet, `quorate setup" + clusterFlags + "` installs it"
 	case len(c.Spec.Monitoring.Pager.Nodes) > 0:
-		return "`quorate pager test" + in + "` sends a test alert"
+		return "`quorate pager test" + clusterFlags + "` sends a test alert"
 	}
-	return afterSetup(c, in)
+	return afterSetup(c, clusterFlags)
 }
 
-func afterSetup(c *spec.Cluster, in string) string {
-	at := net.JoinHostPort(c.Spec.Nodes[0].Host(), strconv.Itoa(c.Spec.Monitoring.Exporter.Port))
-	return "open the status page http://" + at + "/, then run `quorate pager install" + in + " --notify ADDRESS` to receive alerts"
+// afterSetup returns the next step for the user of a cluster that has exporters, but no pager.
+func afterSetup(c *spec.Cluster, clusterFlags string) string {
+	address := net.JoinHostPort(c.Spec.Nodes[0].Host(), strconv.Itoa(c.Spec.Monitoring.Exporter.Port))
+	return "open the status page http://" + address + "/, then run `quorate pager install" + clusterFlags + " --notify ADDRESS` to receive alerts"
 }
 
 func readPlan(name string) (*engine.Plan, error) {

@@ -37,7 +37,8 @@ func newSetupFlags(c *kingpin.CmdClause, connection *connectionFlags) *provision
 		connectionFlags: connection,
 		nodes:           c.Flag("nodes", "Change only these nodes (separated by commas).").PlaceHolder("NODE,…").String(),
 		parallel:        c.Flag("parallel", "Change at most this number of nodes at the same time.").Default("4").Int(),
-		target:          new(string), ignore: new(string),
+		target:          new(string),
+		ignore:          new(string),
 	}
 }
 
@@ -71,14 +72,31 @@ func (f *provisionFlags) session(stdout, stderr io.Writer, l connection) *provis
 	if *f.format == provision.FormatText {
 		stdout = provision.Screen(stdout)
 	}
+
 	s := &provisionSession{
-		Spec: l.spec, Nodes: l.fleet, Clock: wait.WallClock{}, Resolver: l.terminal, Files: provision.OSFiles{}, Program: steps.RunningProgram(), Redact: l.redact, StateDir: l.dir,
-		Preflight: true, Ignore: list(*f.ignore),
-		Out: stdout, Err: stderr, Terminal: isTerminal(stderr), Colour: f.colour(stdout), Verbose: *f.verbose, Format: *f.format,
-		Flags:   steps.Flags{BySSH: *f.via == nodes.ViaSSH},
-		Options: engine.Options{Target: list(*f.target), Nodes: list(*f.nodes), Parallel: *f.parallel, Stop: l.stop.Done()},
+		Spec:     l.spec,
+		Nodes:    l.fleet,
+		Clock:    wait.WallClock{},
+		Resolver: l.terminal,
+		Files:    provision.OSFiles{},
+		Program:  steps.RunningProgram(),
+		Redact:   l.redact,
+		StateDir: l.dir,
+
+		Out:      stdout,
+		Err:      stderr,
+		Terminal: isTerminal(stderr),
+		Colour:   f.colour(stdout),
+		Verbose:  *f.verbose,
+		Format:   *f.format,
+
+		Preflight: true,
+		Ignore:    list(*f.ignore),
+		Flags:     steps.Flags{BySSH: *f.via == nodes.ViaSSH},
+		Options:   engine.Options{Target: list(*f.target), Nodes: list(*f.nodes), Parallel: *f.parallel, Stop: l.stop.Done()},
 	}
-	if f.yes != nil {
+
+	if f.yes != nil { // the command changes the cluster
 		s.Wait = *f.wait
 		if !*f.yes {
 			s.Confirm = l.terminal.Confirm

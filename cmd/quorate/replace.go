@@ -57,7 +57,11 @@ func (r *replacement) run(ctx context.Context, l connection, session func(connec
 	case r.Address == "":
 		return session(l).RemoveNode(ctx, r.nodeChange(l.terminal), r.Accept)
 	}
+	return r.addNode(ctx, l, session)
+}
 
+// addNode finds the new machine, and then runs `node add` over a second connection, which includes that machine.
+func (r *replacement) addNode(ctx context.Context, l connection, session func(connection) *provisionSession) (int, error) {
 	if ssh := &l.spec.Spec.Access.SSH; ssh.Password.IsZero() && os.Getenv(rootPassword) != "" {
 		ssh.Password = spec.SecretEnv(rootPassword)
 	}
@@ -92,7 +96,9 @@ func (f *provisionFlags) runReplacement(stdout, stderr io.Writer, r *replacement
 		if d.format == provision.FormatJSON {
 			d.cluster.OnEvent = func(ui.Event) {} // as `provision apply`
 		}
-		return r.run(ctx, l, func(l connection) *provisionSession {
+
+		// `node add` calls newSession again with a connection that includes the new machine. The display must use that one too.
+		newSession := func(l connection) *provisionSession {
 			d.connection = l
 			d.cluster.Nodes = l.fleet
 			s := f.session(stdout, stderr, l)
@@ -101,7 +107,8 @@ func (f *provisionFlags) runReplacement(stdout, stderr io.Writer, r *replacement
 			s.RotateCA = r.RotateCA
 			s.Runner = &replacementStarter{display: d, call: r, session: s, fileText: f.text, files: files}
 			return s
-		})
+		}
+		return r.run(ctx, l, newSession)
 	})
 }
 
@@ -121,15 +128,20 @@ func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 	if s.cluster.OwnNode == s.call.Node {
 		s.cluster.OwnNode = ""
 	}
+
 	changes := p.Changes(engine.Create, engine.Update)
-	if i := slices.IndexFunc(changes, steps.WritesLocalFile); i >= 0 && s.cluster.OwnNode == "" {
-		s.client().WarnAttached("only this machine can " + changes[i].Text + "; to avoid that, run the command on a node that stays")
-	} else if len(changes) > 0 {
+	if len(changes) == 0 {
+		return
+	}
+
+	// A unit on a node cannot write a file on the user's machine.
+	localWrite := slices.IndexFunc(changes, steps.WritesLocalFile)
+	if localWrite >= 0 && s.cluster.OwnNode == "" {
+		s.client().WarnAttached("only this machine can " + changes[localWrite].Text + "; to avoid that, run the command on a node that stays")
+	} else {
 		s.host = s.client().ChooseHost("")
 	}
-	if len(changes) > 0 {
-		s.showCriticalProblems(ctx)
-	}
+	s.showCriticalProblems(ctx)
 }
 
 // showCriticalProblems completes the plan or the result. It writes to stderr, so that the JSON of both stays as it is.
@@ -174,10 +186,13 @@ func (s *replacementStarter) input(confirmed *engine.Plan) (_ []byte, err error)
 	if in.ProgramPath, err = os.Executable(); err != nil {
 		return nil, err
 	}
-	if s.call.Address != "" {
+
+	if s.call.Address != "" { // only `node add` needs passwords
 		in.APIPassword = s.fleet.APIPassword()
 		in.Password = cmp.Or(s.fleet.SSHPassword(), s.terminal.Answered(nodes.PasswordQuestion("root")))
 	}
+
+	// A unit on another machine gets copies of the files that the plan has read. A unit on this node reads the files itself.
 	if s.cluster.OwnNode == "" {
 		in.Files = s.files.Recorded()
 	} else {

@@ -44,21 +44,24 @@ type replacementInput struct {
 // replacementWork returns the operation of a unit. The command has made a plan, so an error before this unit has the same plan is
 // probably one of this node. The unit then leaves the work to the command.
 func (n nodeConnector) replacementWork(r runner.Request) runner.Work {
-	return func(asked context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
-		deadline, _ := asked.Deadline()
-		ctx, cancel := context.WithDeadline(context.WithoutCancel(asked), deadline) // a change that has begun is completed
+	return func(stoppable context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
+		// A change that has begun must be completed. So ctx ends only at the deadline, and not with a request to stop.
+		deadline, _ := stoppable.Deadline()
+		ctx, cancel := context.WithDeadline(context.WithoutCancel(stoppable), deadline)
 		defer cancel()
+
 		u := &replacementUnit{request: r}
-		u.do = func(work runner.Work) (runner.Report, error) { return work(asked, job, onEvent) }
+		u.do = func(work runner.Work) (runner.Report, error) { return work(stoppable, job, onEvent) }
 		c, err := n.describe(ctx, r.Transport)
 		if err == nil {
 			err = u.plan(ctx, c)
 		}
+
 		switch {
 		case u.report != nil:
 			return u.report, nil
-		case asked.Err() != nil:
-			return nil, fmt.Errorf("%w: nothing was changed", asked.Err())
+		case stoppable.Err() != nil:
+			return nil, fmt.Errorf("%w: nothing was changed", stoppable.Err())
 		}
 		return runner.Rendered{Result: runner.Result{Declined: true, Exit: exitFailed, Error: n.redact.Clean(plain(err))}}, nil
 	}
@@ -81,10 +84,12 @@ func (u *replacementUnit) plan(ctx context.Context, c connection) (err error) {
 	if err := os.Chdir(cmp.Or(u.in.WorkDir, ".")); err != nil {
 		return err
 	}
+
 	u.node = runner.OwnNode(ctx, localMembers, c.spec.Metadata.Name, c.spec.NodeNames())
 	if c.spec, err = u.in.clusterFile(c.spec); err != nil {
 		return err
 	}
+
 	c.redact.Add(u.in.APIPassword)
 	c.how.SSHPassword = u.in.Password
 	c.how.Confirm = u.in.confirmHostKeys
@@ -99,16 +104,28 @@ func (u *replacementUnit) plan(ctx context.Context, c connection) (err error) {
 // session has no output: the command has shown the plan, and gets the events and the result from the runner.
 func (u *replacementUnit) session(c connection) *provisionSession {
 	s := &provisionSession{
-		Spec: c.spec, Nodes: c.fleet, Clock: wait.WallClock{}, Resolver: c.terminal, Redact: c.redact,
-		Files: provision.OSFiles{}, StateDir: u.in.StateDir, RecordDir: filepath.Join(c.dir, "operations", u.request.ID),
-		Ignore: u.in.Ignore, Wait: u.request.Wait, Out: io.Discard, Err: io.Discard, Runner: u,
-		Flags:   steps.Flags{BySSH: c.how.Via == nodes.ViaSSH, RotateCA: u.in.Call.RotateCA, JoinPassword: pve.NewSecret(u.in.APIPassword)},
-		Options: engine.Options{Parallel: jobParallel},
+		Spec:      c.spec,
+		Nodes:     c.fleet,
+		Clock:     wait.WallClock{},
+		Resolver:  c.terminal,
+		Redact:    c.redact,
+		Files:     provision.OSFiles{},
+		StateDir:  u.in.StateDir,
+		RecordDir: filepath.Join(c.dir, "operations", u.request.ID),
+		Ignore:    u.in.Ignore,
+		Wait:      u.request.Wait,
+		Out:       io.Discard,
+		Err:       io.Discard,
+		Runner:    u,
+		Flags:     steps.Flags{BySSH: c.how.Via == nodes.ViaSSH, RotateCA: u.in.Call.RotateCA, JoinPassword: pve.NewSecret(u.in.APIPassword)},
+		Options:   engine.Options{Parallel: jobParallel},
 	}
-	if s.StateDir == "" {
+	if s.StateDir == "" { // the command runs on another machine
 		s.StateDir = c.dir
 		s.Files = runner.NewFileCopies(u.in.Files)
 	}
+
+	// The plan must equal that of the command, so it uses the path of the command's program, and not that of the unit.
 	own := steps.RunningProgram()
 	s.Program = func() (steps.Program, error) {
 		p, err := own()

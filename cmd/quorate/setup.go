@@ -48,7 +48,8 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			if *undo {
 				s.Next = "`quorate setup" + f.where() + "` installs the exporters again"
-				s.Spec.Spec.Monitoring, s.Undo = provision.Exporters(s.TokenFile(), true), steps.Undo
+				s.Spec.Spec.Monitoring = provision.Exporters(s.TokenFile(), true)
+				s.Undo = steps.Undo
 				return s.Apply(ctx, nil)
 			}
 
@@ -62,24 +63,11 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 				s.Secure = secured
 			}
 
-			s.Next = afterSetup(s.Spec, f.where())
-			if len(s.Spec.Spec.Monitoring.Pager.Nodes) > 0 {
-				s.Next = "`quorate pager test" + f.where() + "` sends a test alert"
-			}
-			on, err := s.IsSecure(ctx)
+			isSecure, err := s.IsSecure(ctx)
 			if err != nil {
 				return exitUnreachable, err
 			}
-			if on {
-				s.Next = strings.Replace(s.Next, "http://", "https://", 1) +
-					fmt.Sprintf(". The status page needs the user %s and the password in %s", secure.User, secure.PasswordFile)
-			}
-			if *rotateCA {
-				s.Next = "copy " + secure.CAFile + " from a node to your browsers, your own Prometheus and Grafana. Then run `quorate setup --drop-old-ca" + f.where() + "`"
-			}
-			if *dropOldCA {
-				s.Next = "remove the old Quorate CA from your browsers, and copy " + secure.CAFile + " again to your own Prometheus and Grafana: it now has only the new CA"
-			}
+			s.Next = nextAfterSetup(s, f.where(), isSecure)
 
 			code, err := s.Apply(ctx, nil)
 			if err == nil && len(s.Spec.Spec.Nodes) > 1 && s.Format == provision.FormatText {
@@ -91,6 +79,28 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
+// nextAfterSetup returns the next step for the user after `quorate setup`. clusterFlags are the flags with which another command finds
+// the cluster.
+func nextAfterSetup(s *provisionSession, clusterFlags string, isSecure bool) string {
+	switch {
+	case s.DropOldCA:
+		return "remove the old Quorate CA from your browsers, and copy " + secure.CAFile + " again to your own Prometheus and Grafana: it now has only the new CA"
+	case s.RotateCA:
+		return "copy " + secure.CAFile + " from a node to your browsers, your own Prometheus and Grafana. Then run `quorate setup --drop-old-ca" + clusterFlags + "`"
+	}
+
+	next := afterSetup(s.Spec, clusterFlags)
+	if len(s.Spec.Spec.Monitoring.Pager.Nodes) > 0 {
+		next = "`quorate pager test" + clusterFlags + "` sends a test alert"
+	}
+	if isSecure {
+		next = strings.Replace(next, "http://", "https://", 1) +
+			fmt.Sprintf(". The status page needs the user %s and the password in %s", secure.User, secure.PasswordFile)
+	}
+	return next
+}
+
+// sayFirewall writes the advice about the firewall for the port of the exporter. A failed check does not fail the command.
 func sayFirewall(ctx context.Context, w io.Writer, s *provisionSession) {
 	ctx, cancel := context.WithTimeout(ctx, auditLimit)
 	defer cancel()

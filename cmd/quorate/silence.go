@@ -61,7 +61,8 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 	}
 
 	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-		failures := []error{errors.New("no pager answers: install it with `quorate pager install`, or use --alertmanager")}
+		advice := errors.New("no pager answers: install it with `quorate pager install`, or use --alertmanager")
+		var failures []error
 		for _, node := range l.spec.NodeNames() {
 			chain := remote.FindPager(ctx, l.fleet, node)
 			if chain == nil {
@@ -72,10 +73,10 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 			if err == nil {
 				return 0, do(ctx, *chain, all)
 			}
-			failures[0] = errors.New("no pager answers: check `journalctl -u quorate-alertmanager` on its nodes")
+			advice = errors.New("no pager answers: check `journalctl -u quorate-alertmanager` on its nodes")
 			failures = append(failures, fmt.Errorf("%s: %w", node, err))
 		}
-		return exitUnreachable, errors.Join(failures...)
+		return exitUnreachable, errors.Join(advice, errors.Join(failures...))
 	})
 }
 
@@ -101,11 +102,16 @@ func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {
 
 func (f selectorFlags) parse() (s silence.Selection, err error) {
 	var guest string
-	for _, flag := range []struct {
+	singleValued := []struct {
 		name   string
 		values []string
 		into   *string
-	}{{"alert", *f.alert, &s.Alert}, {"node", *f.node, &s.Node}, {"guest", *f.guest, &guest}} {
+	}{
+		{"alert", *f.alert, &s.Alert},
+		{"node", *f.node, &s.Node},
+		{"guest", *f.guest, &guest},
+	}
+	for _, flag := range singleValued {
 		switch {
 		case len(flag.values) == 0:
 		case len(flag.values) > 1:

@@ -20,6 +20,7 @@ func (s subcommand) runWithNotice(stdout, stderr io.Writer) (int, error) {
 	if !slices.Contains(reading, s.clause.FullCommand()) && s.flagValue("plan") != "true" {
 		return s.run(stdout, stderr)
 	}
+
 	after := 5 * time.Second
 	switch {
 	case isTerminal(stderr):
@@ -27,6 +28,7 @@ func (s subcommand) runWithNotice(stdout, stderr io.Writer) (int, error) {
 	case s.flagValue("output") != provision.FormatText: // a script may read both outputs as one
 		after = 30 * time.Second
 	}
+
 	notice := ui.NewWaitNotice(stderr, isTerminal(stderr), after)
 	stop := refresh(context.Background(), notice)
 	defer stop()
