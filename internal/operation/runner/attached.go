@@ -10,15 +10,15 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// An Attached is an operation that runs in the process of the command, and ends with it.
+// An Attached runs an operation in the process of the command instead of in a unit. The operation ends with that process.
 type Attached struct {
 	Host    string      // the name of this machine
-	Cluster nodes.Shell // reaches the cluster file system
+	Cluster nodes.Shell // runs commands on any node, to read and write /etc/pve
 	Redact  *ui.Redactor
 	OnEvent func(ui.Event)
 }
 
-// Run runs the operation and publishes its record.
+// Run runs the operation, and keeps its record up to date so that `quorate status` shows it.
 func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -45,5 +45,6 @@ func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 	return result
 }
 
-// ErrHangup is the cause of a context that has ended because the terminal was closed. The result then stays unread.
+// ErrHangup is the cause of a context that has ended because the terminal was closed. Nobody has then read the result of the operation,
+// so `quorate status` shows it.
 var ErrHangup = fmt.Errorf("the terminal was closed: %w", context.Canceled)

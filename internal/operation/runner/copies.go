@@ -13,7 +13,8 @@ type Files interface {
 	Remove(path string) error
 }
 
-// A FileRecorder keeps a copy of each file that is read, for a unit on another machine.
+// A FileRecorder keeps a copy of each file that a command reads for its plan. A unit on another machine gets these copies, so that it
+// can make the same plan.
 type FileRecorder struct {
 	Files
 	copies FileCopies
@@ -28,20 +29,21 @@ func (r *FileRecorder) Read(path string) ([]byte, error) {
 	return data, r.copies.Write(path, data, 0)
 }
 
-// Recorded returns the files by path.
+// Recorded returns the content of each file that was read, by path.
 func (r *FileRecorder) Recorded() map[string][]byte {
 	r.copies.mu.Lock()
 	defer r.copies.mu.Unlock()
 	return maps.Clone(r.copies.files)
 }
 
-// FileCopies are Files in memory. A path of another machine must not reach the files of the node.
+// FileCopies are Files in memory. A unit uses them for a command on another machine, so that a path of that machine never reads or
+// changes a file of the node.
 type FileCopies struct {
 	mu    sync.Mutex
 	files map[string][]byte
 }
 
-// NewFileCopies takes the result of FileRecorder.Recorded.
+// NewFileCopies returns Files with the contents that FileRecorder.Recorded has returned.
 func NewFileCopies(files map[string][]byte) *FileCopies { return &FileCopies{files: files} }
 
 // Read implements Files.

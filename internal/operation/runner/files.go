@@ -19,18 +19,18 @@ import (
 // operationsDir has a directory for each operation that a node has run.
 const operationsDir = "/var/lib/quorate/operations"
 
-// The files in such a directory.
+// The files in the directory of an operation.
 const (
 	requestFile = "request.json"
 	startsFile  = "starts.json"
 	eventsFile  = "events.jsonl"
 	resultFile  = "result.json"
-	stopFile    = "stop"    // the command asks the unit to stop
-	seenFile    = "seen"    // the command has read the result
-	programFile = "quorate" // a copy of a program that is not installed
+	stopFile    = "stop"    // the client creates it to ask the unit to stop
+	seenFile    = "seen"    // the client creates it when it has read the result
+	programFile = "quorate" // a copy of quorate, if the program of the client is not in an installed path
 )
 
-// commandLimit is the time limit of each command.
+// commandLimit is the time limit of each shell command that this package runs on a node.
 const commandLimit = 15 * time.Second
 
 // run runs commands until one fails, each within commandLimit.
@@ -38,7 +38,7 @@ func run(ctx context.Context, shell nodes.Shell, commands ...nodes.Command) (std
 	return nodes.Run(ctx, nodes.WithTimeout(shell, commandLimit), commands...)
 }
 
-// A directory has the files of one operation.
+// A directory is the local directory of one operation on the node that runs its unit.
 type directory struct {
 	shell nodes.Shell
 	id    string
@@ -46,9 +46,10 @@ type directory struct {
 
 func (d directory) path(name string) string { return path.Join(operationsDir, d.id, name) }
 
+// unit returns the name of the systemd unit of the operation.
 func (d directory) unit() string { return "quorate-operation-" + d.id + ".service" }
 
-// has reports whether a file exists. After an error, that is unknown.
+// has reports whether a file exists. With an error, false means that this is unknown.
 func (d directory) has(ctx context.Context, name string) (bool, error) {
 	_, err := nodes.Read(ctx, nodes.WithTimeout(d.shell, commandLimit), d.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -57,12 +58,13 @@ func (d directory) has(ctx context.Context, name string) (bool, error) {
 	return err == nil, err
 }
 
+// create writes an empty file.
 func (d directory) create(ctx context.Context, name string) error {
 	_, err := run(ctx, d.shell, nodes.WriteFile(d.path(name), "0600", nil))
 	return err
 }
 
-// readFile reads a JSON file, which must have a key.
+// readFile reads a JSON file of an operation. A file that lacks the JSON key named by key is damaged, which is an error.
 func readFile[T any](ctx context.Context, d directory, name, key string, into *T) (found bool, err error) {
 	text, err := nodes.Read(ctx, nodes.WithTimeout(d.shell, commandLimit), d.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -77,7 +79,7 @@ func readFile[T any](ctx context.Context, d directory, name, key string, into *T
 	return true, nil
 }
 
-// write replaces a file. After a power cut, it has the old or the new content.
+// write replaces a file with value as JSON. After a power cut, the file has either the old or the new content.
 func (d directory) write(ctx context.Context, name string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -87,14 +89,17 @@ func (d directory) write(ctx context.Context, name string, value any) error {
 	return err
 }
 
+// recordFile returns the path in /etc/pve of the record for a kind of operation.
 func recordFile(k progress.Kind) string { return path.Join(pve.DefaultFilesRoot, k.File()) }
 
-// stopRequestFile has the ID of an operation that has to stop. It also reaches an operation whose node reboots.
+// stopRequestFile returns the path of the file with the ID of an operation that has to stop. The file is in /etc/pve, so it can also be
+// written while the node of that operation reboots.
 func stopRequestFile(k progress.Kind) string {
 	return strings.TrimSuffix(recordFile(k), ".json") + ".stop"
 }
 
-// writeRecord replaces a record as a whole. Each operation has a temporary file of its own.
+// writeRecord replaces a record atomically. The temporary file is named after the operation, because two operations of one kind can
+// write at the same time.
 func writeRecord(ctx context.Context, shell nodes.Shell, r progress.Record) error {
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -114,7 +119,7 @@ func readRecordFiles(ctx context.Context, shell nodes.Shell, kinds ...progress.K
 	return nodes.ConcatClusterFiles(ctx, shell, paths...)
 }
 
-// ReadRecords returns the records of all kinds, and the time of the node. Without records, the time is zero.
+// ReadRecords returns the records of all kinds of operations, and the current time of the node. Without records, the time is zero.
 func ReadRecords(ctx context.Context, shell nodes.Shell) ([]progress.Record, time.Time, error) {
 	text, err := readRecordFiles(ctx, shell, progress.Kinds()...)
 	if err != nil || text == "" {

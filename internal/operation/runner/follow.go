@@ -19,32 +19,34 @@ import (
 
 // Times of a Follower.
 const (
-	followEvery   = 500 * time.Millisecond
-	checkEvery    = 5 * time.Second // whether the unit runs
-	deadChecks    = 3               // in a row, because systemd starts a unit some time after the request
-	noAnswerLimit = 2 * time.Minute // of a node whose operation does not continue after a boot
+	followEvery = 500 * time.Millisecond
+	checkEvery  = 5 * time.Second // between two checks whether the unit runs
+	// A unit counts as dead only after this many checks in a row, because systemd starts a unit some time after the request.
+	deadChecks = 3
+	// How long a node may not answer, if its operation does not continue after a boot.
+	noAnswerLimit = 2 * time.Minute
 )
 
 // A Follower shows the progress of a unit.
 type Follower struct {
 	ID      string
 	Kind    progress.Kind
-	AtBoot  bool // wait for the node if it does not answer
+	AtBoot  bool // the operation continues after a boot, so wait longer for a node that does not answer
 	Node    string
-	Shell   nodes.Shell     // of that node
-	Cluster nodes.Shell     // reaches the cluster file system
-	Stop    <-chan struct{} // is closed to stop the operation
+	Shell   nodes.Shell     // runs commands on Node
+	Cluster nodes.Shell     // runs commands on any node, to read and write /etc/pve
+	Stop    <-chan struct{} // the caller closes it to stop the operation
 	OnEvent func(ui.Event)
 }
 
-// A following is a Follower at work.
+// A following is the state of one call of Follow.
 type following struct {
 	Follower
 	dir     directory
-	offset  int       // in the file of events
-	checked time.Time // the unit
-	dead    int       // checks in a row
-	ifLost  string    // the advice of the last event for the loss of the node
+	offset  int       // bytes of the events file that were passed on
+	checked time.Time // time of the last check whether the unit runs
+	dead    int       // checks in a row that have found the unit stopped
+	ifLost  string    // what to do if the node is lost, from the last event
 }
 
 // Follow passes on all events of the operation, and returns its result. If ctx ends, the operation continues.
@@ -69,12 +71,13 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 		result, ended, err := v.poll(ctx)
 		switch {
 		case ended:
-			_ = v.dir.create(ctx, seenFile) // else `quorate status` shows the result for a day
+			_ = v.dir.create(ctx, seenFile) // after an error, `quorate status` shows the result for a day
 			return result, nil
 		case ctx.Err() != nil:
 			return Result{}, v.left(ctx, askedToStop)
 		case err == nil && v.dead >= deadChecks:
-			_, _ = run(ctx, f.Shell, nodes.RemoveFile(v.dir.inputFile())) // of a unit that never started; else a boot removes it
+			// A unit that never started has left its input, which can have secrets. After an error, the next boot removes the file.
+			_, _ = run(ctx, f.Shell, nodes.RemoveFile(v.dir.inputFile()))
 			return Result{}, operation.Unfinished(fmt.Errorf("the operation on %s has ended without a result", f.Node),
 				fmt.Sprintf("`quorate status` shows what it has left, and `journalctl -u %s` on %s why it ended", v.dir.unit(), f.Node),
 				operation.RunAgain)
@@ -93,7 +96,7 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 	}
 }
 
-// left is the error of a command that ends before its operation.
+// left returns the error of a client that stops following while the operation still runs.
 func (v *following) left(ctx context.Context, askedToStop bool) error {
 	state := "the operation continues on " + v.Node
 	if askedToStop {
@@ -102,6 +105,7 @@ func (v *following) left(ctx context.Context, askedToStop bool) error {
 	return operation.Unfinished(ctx.Err(), state, v.nextStep("`quorate operation follow` shows it, and `quorate operation stop` stops it"))
 }
 
+// nextStep returns first, followed by the operation's advice for the loss of its node, if it has given any.
 func (v *following) nextStep(first string) string {
 	if v.ifLost == "" {
 		return first
@@ -109,6 +113,7 @@ func (v *following) nextStep(first string) string {
 	return first + "; " + v.ifLost
 }
 
+// askToStop creates the stop file on the node of the unit. If that fails, it writes the request to /etc/pve on another node.
 func (v *following) askToStop(ctx context.Context) error {
 	if v.dir.create(ctx, stopFile) == nil {
 		return nil
@@ -116,7 +121,8 @@ func (v *following) askToStop(ctx context.Context) error {
 	return askToStop(ctx, v.Cluster, v.Kind, v.ID)
 }
 
-// poll reads the result before the events, so that no event is missing at the end.
+// poll passes on the new events, and returns the result if there is one. It reads the result first, so that no event before the result
+// is missed.
 func (v *following) poll(ctx context.Context) (result Result, ended bool, err error) {
 	if time.Since(v.checked) >= checkEvery {
 		if err := v.checkUnit(ctx); err != nil {
@@ -129,7 +135,8 @@ func (v *following) poll(ctx context.Context) (result Result, ended bool, err er
 	return result, ended, v.readEvents(ctx)
 }
 
-// checkUnit counts how often the unit neither runs nor waits for its start.
+// checkUnit counts the checks in a row that find the unit stopped. While the node boots or shuts down, a stopped unit does not count,
+// because systemd can still start it.
 func (v *following) checkUnit(ctx context.Context) error {
 	systemState, err := v.readState(ctx, nodes.SystemState())
 	if err != nil {
@@ -160,6 +167,7 @@ func (v *following) readState(ctx context.Context, c nodes.Command) (string, err
 	return strings.TrimSpace(state), nil
 }
 
+// readEvents passes on the events that the unit has added since the last call. It skips lines that are not valid JSON.
 func (v *following) readEvents(ctx context.Context) error {
 	text, err := run(ctx, v.Shell, nodes.Query("tail", "-c", "+"+strconv.Itoa(v.offset+1), v.dir.path(eventsFile)))
 	if nodes.IsMissing(err, v.dir.path(eventsFile)) {

@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// ErrNoNode means that no node has answered with quorum. The operation reports why.
+// ErrNoNode means that no node with quorum has answered. It has no details, because the operation then fails with its own error.
 var ErrNoNode = errors.New("no node answers")
 
-// ChooseHost returns the node for the unit. On a node, that is this one. Otherwise the node of the HA manager is preferred, because
-// a rolling update takes it last anyway.
+// ChooseHost returns the node that runs the unit. If the client runs on a node, only that node is tried. Otherwise the HA master is
+// preferred, because a rolling update updates that node last anyway, and the node avoid is tried last.
 func ChooseHost(ctx context.Context, c *operation.Cluster, avoid string) (Host, error) {
 	if c.OwnNode != "" {
 		program, err := os.Executable()

@@ -7,10 +7,10 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 )
 
-// inputLimit is the time to send the input of a request, which can contain a Debian package.
+// inputLimit is the time limit for sending Request.Input. It is long because the input can contain a Debian package.
 const inputLimit = 5 * time.Minute
 
-// inputFile is in memory, in a directory that only root can write.
+// inputFile returns the path of Request.Input. The input has secrets, so it is in /run, which is in memory and writable only by root.
 func (d directory) inputFile() string { return "/run/quorate-operation-" + d.id + ".input" }
 
 func (d directory) writeInput(ctx context.Context, input []byte) error {

@@ -15,8 +15,8 @@ import (
 // A MembersReader reads the members of the cluster as this node sees them, within a time limit.
 type MembersReader func(ctx context.Context, limit time.Duration) (pve.Members, error)
 
-// OwnNode returns the node of the cluster on which this program runs, "" on another machine. The host name is not enough: a node
-// of another cluster can have the same one.
+// OwnNode returns the node on which this program runs, if that is one of the nodes in names and belongs to the cluster clusterName.
+// Otherwise it returns "". The host name alone is not enough: a node of another cluster can have the same name.
 func OwnNode(ctx context.Context, localMembers MembersReader, clusterName string, names []string) string {
 	m, isNode := ThisNode(ctx, localMembers)
 	isOtherCluster := m.Name != clusterName && !m.NameOnly
@@ -29,7 +29,7 @@ func OwnNode(ctx context.Context, localMembers MembersReader, clusterName string
 // LocalMembers are the members of the cluster as this node sees them.
 type LocalMembers struct {
 	pve.Members
-	NameOnly bool // pmxcfs is stopped or hangs, so only Node is known
+	NameOnly bool // pmxcfs is stopped or hangs, so only Node is known, from the host name
 }
 
 // ThisNode returns the node on which this program runs. isNode is false on another machine.
@@ -42,7 +42,7 @@ func ThisNode(ctx context.Context, localMembers MembersReader) (m LocalMembers, 
 		return m, false
 	}
 
-	host, _ := os.Hostname() // "" is no node
+	host, _ := os.Hostname() // after an error, the name is "", which matches no node
 	m.Node, _, _ = strings.Cut(host, ".")
 	m.NameOnly = true
 	return m, true

@@ -15,29 +15,30 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// publishEvery is how often a change of the record is written, and how often the request to stop is read.
+// publishEvery is how often a publisher writes the record if it has changed, and reads whether the operation has to stop.
 const publishEvery = 2 * time.Second
 
-// errReplaced ends a resumed operation. The newer request of a person counts.
+// errReplaced ends a resumed operation if a person has started another one of its kind in the meantime. The newer request wins.
 var errReplaced = errors.New("a newer command has replaced this operation")
 
-// A publisher keeps the record of one operation up to date. A failure to write it does not stop the operation: the record gets
-// old, and is then not shown as running.
+// A publisher keeps the record of one operation in /etc/pve up to date. If a write fails, the operation continues. Its record then gets
+// old, and `quorate status` no longer shows it as running.
 type publisher struct {
 	shell   nodes.Shell
 	redact  *ui.Redactor
 	stop    func() // is called when a person asks the operation to stop
 	resumes bool   // an earlier start of the unit has published the record
 
-	writing chan struct{} // has an element while the file is read and written
+	writing chan struct{} // a mutex: holds an element while publish reads and writes the record file
 
-	mu        sync.Mutex // for the rest
-	record    progress.Record
-	waits     []*progress.Wait
+	mu     sync.Mutex // guards the fields below
+	record progress.Record
+	waits  []*progress.Wait
+	// announced is true once the operation may publish its record: it has the cluster lock, or it resumes its own record.
 	announced bool
 	placed    bool             // the record has its serial number
-	before    *progress.Record // that this one has replaced
-	skew      time.Duration    // of the clock of the nodes
+	before    *progress.Record // the record of the previous operation, which this one has replaced
+	skew      time.Duration    // how far the clock of the nodes is ahead of the clock of this machine
 	changed   bool
 	written   time.Time
 }
@@ -47,6 +48,7 @@ func newPublisher(shell nodes.Shell, r Request, host, unit string, redact *ui.Re
 	return &publisher{shell: shell, redact: redact, stop: stop, writing: make(chan struct{}, 1), record: record}
 }
 
+// update calls change with the mutex locked, and notes that the record has to be written.
 func (p *publisher) update(change func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,7 +56,8 @@ func (p *publisher) update(change func()) {
 	p.changed = true
 }
 
-// state returns a copy of the record, and whether the operation was announced.
+// state returns the record as it is to be written now, with its times by the clock of the nodes, and whether the operation was
+// announced.
 func (p *publisher) state() (r progress.Record, announced bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,7 +73,7 @@ func (p *publisher) state() (r progress.Record, announced bool) {
 	return r, p.announced
 }
 
-// observe keeps the last change as the step.
+// observe stores the text of a change event as the current step in the record. It ignores other events.
 func (p *publisher) observe(e ui.Event) {
 	if e.Event != ui.EventChange {
 		return
@@ -83,6 +86,7 @@ func (p *publisher) observe(e ui.Event) {
 	p.update(func() { p.record.Step = p.redact.Clean(step) })
 }
 
+// waiting adds a wait to the record, until done is called.
 func (p *publisher) waiting(w progress.Wait) (done func()) {
 	w.For = p.redact.Clean(w.For)
 	p.update(func() { p.waits = append(p.waits, &w) })
@@ -93,7 +97,8 @@ func (p *publisher) waiting(w progress.Wait) (done func()) {
 	}
 }
 
-// current reads the record of the kind. It returns nil for a missing or damaged record.
+// current reads the record in /etc/pve for this kind of operation, which can be that of another operation. It returns nil if the file
+// is missing or damaged.
 func (p *publisher) current(ctx context.Context) (*progress.Record, error) {
 	text, err := readRecordFiles(ctx, p.shell, p.record.Kind)
 	if err != nil {
@@ -106,7 +111,8 @@ func (p *publisher) current(ctx context.Context) (*progress.Record, error) {
 	return &records[0], nil
 }
 
-// announce begins to publish. With again, the operation has published before, and must not have been replaced or stopped since.
+// announce begins to publish the record. again is true if the operation has published before. announce then fails if a newer operation
+// has replaced this one, or if this one has ended or was asked to stop.
 func (p *publisher) announce(ctx context.Context, again bool) error {
 	if again {
 		current, err := p.current(ctx)
@@ -126,8 +132,8 @@ func (p *publisher) announce(ctx context.Context, again bool) error {
 	return nil
 }
 
-// resume publishes again before the operation has the lock, if the record is still its own. So a resumed operation shows what it
-// waits for, and can be stopped.
+// resume lets a resumed operation publish before it has the cluster lock again, if the record in /etc/pve is still its own. So the
+// operation shows what it waits for, and can be stopped during that wait.
 func (p *publisher) resume(ctx context.Context) {
 	if _, announced := p.state(); announced || !p.resumes {
 		return
@@ -140,7 +146,7 @@ func (p *publisher) resume(ctx context.Context) {
 // isOwn reports whether a record belongs to the operation of this publisher. r may be nil.
 func (p *publisher) isOwn(r *progress.Record) bool { return r != nil && r.ID == p.record.ID }
 
-// isPlaced reports whether the record has replaced that of the operation before.
+// isPlaced reports whether the record has got its serial number, which orders it after the record of the previous operation.
 func (p *publisher) isPlaced() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -171,11 +177,12 @@ func (p *publisher) publish(ctx context.Context) {
 	r, _ := p.state()
 	isReplaced := current != nil && current.ID != r.ID && current.Serial >= r.Serial
 	if !isReplaced {
-		_ = writeRecord(ctx, p.shell, r) // repeated at the next heartbeat
+		_ = writeRecord(ctx, p.shell, r) // after an error, the next heartbeat writes the record again
 	}
 }
 
-// place gives the record its place after the current one.
+// place sets the serial number and the start time of the record, and measures the clock skew. current is the record in /etc/pve, or
+// nil.
 func (p *publisher) place(ctx context.Context, current *progress.Record) error {
 	now, err := nodeTime(ctx, p.shell)
 	if err != nil {
@@ -191,7 +198,7 @@ func (p *publisher) place(ctx context.Context, current *progress.Record) error {
 		case current.ID == p.record.ID:
 			p.record.Serial = current.Serial
 			p.record.Began = current.Began
-		case p.resumes: // it was replaced just now, so it keeps a lower serial number
+		case p.resumes: // a newer operation has just replaced this one, so its record must keep a lower serial number
 		default:
 			p.record.Serial = current.Serial + 1
 			p.before = current
@@ -207,7 +214,7 @@ func (p *publisher) isAskedToStop(ctx context.Context) bool {
 	return err == nil && strings.TrimSpace(id) == p.record.ID
 }
 
-// start publishes in the background, until the returned function is called.
+// start publishes the record and watches for a request to stop, in the background. It does so until end is called, even if ctx ends.
 func (p *publisher) start(ctx context.Context) (end func()) {
 	return every(context.WithoutCancel(ctx), publishEvery, func(ctx context.Context) {
 		p.resume(ctx)
@@ -226,7 +233,8 @@ func (p *publisher) start(ctx context.Context) (end func()) {
 	})
 }
 
-// finish publishes the result. An operation that has changed nothing puts the record back that it has replaced.
+// finish publishes the result. seen is true if a person has read it. An operation that was refused has changed nothing, so it restores
+// the record of the previous operation instead.
 func (p *publisher) finish(ctx context.Context, result Result, seen bool) {
 	p.resume(ctx)
 	p.update(func() {
@@ -247,7 +255,7 @@ func (p *publisher) finish(ctx context.Context, result Result, seen bool) {
 	}
 }
 
-// every calls do after each pause, until the returned function is called. That function waits for do.
+// every calls do after each pause, in the background, until end is called. end waits until a running call of do has returned.
 func every(ctx context.Context, pause time.Duration, do func(context.Context)) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})

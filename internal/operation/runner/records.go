@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// ClusterShell reaches the cluster file system, first on this node.
+// ClusterShell returns a shell for the files in /etc/pve that can use any node of the cluster. It tries this node first.
 func ClusterShell(c *operation.Cluster) nodes.Shell {
 	names := slices.Clone(c.Names)
 	if i := slices.Index(names, c.OwnNode); i > 0 {
@@ -20,7 +20,8 @@ func ClusterShell(c *operation.Cluster) nodes.Shell {
 	return AnyNode(c.Nodes, names)
 }
 
-// ChooseRecord returns the operation that the user means, and the time of the nodes. A node without quorum has old records.
+// ChooseRecord returns the record that Choose selects, and the current time of the nodes. It reads from a node with quorum if there is
+// one, because a node without quorum can have old records.
 func ChooseRecord(ctx context.Context, c *operation.Cluster) (r progress.Record, now time.Time, found bool, err error) {
 	shell := ClusterShell(c)
 	if m, err := c.Members(ctx); err == nil {
@@ -31,7 +32,7 @@ func ChooseRecord(ctx context.Context, c *operation.Cluster) (r progress.Record,
 	return r, now, found, err
 }
 
-// ForgetResults ends the display of all results in `quorate status`.
+// ForgetResults marks the results of all ended operations as seen, so that `quorate status` no longer shows them.
 func ForgetResults(ctx context.Context, shell nodes.Shell) error {
 	records, _, err := ReadRecords(ctx, shell)
 	for _, r := range records {

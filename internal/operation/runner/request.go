@@ -14,22 +14,24 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// A Request is a confirmed operation. Only Input can have secrets: the unit logs in to the nodes with the SSH key of root.
+// A Request is an operation that the user has confirmed, as the client sends it to a unit. It is stored on the node, so only Input may
+// contain secrets. It needs no login data: the unit logs in to the nodes with the SSH key of root.
 type Request struct {
 	ID        string          `json:"id"`
 	Kind      progress.Kind   `json:"kind"`
-	Name      string          `json:"name"`    // of the function that does the work
-	Command   string          `json:"command"` // for people: maintenance enable pve2
+	Name      string          `json:"name"`    // selects the function that does the work, see Operation.Name
+	Command   string          `json:"command"` // as messages show it: maintenance enable pve2
 	Options   json.RawMessage `json:"options"`
 	Nodes     []string        `json:"nodes"` // in the order of the cluster file
 	Transport string          `json:"transport"`
 	Who       string          `json:"who,omitempty"`
-	Wait      bool            `json:"wait,omitempty"`   // for another run that has the lock
+	Wait      bool            `json:"wait,omitempty"`   // wait if another run has the cluster lock
 	AtBoot    bool            `json:"atBoot,omitempty"` // continue after a boot of the node
 	Made      time.Time       `json:"made"`             // set by Start, by the clock of the node
 	Timeout   time.Duration   `json:"timeout"`
 
-	// Input never reaches a disk. Only the first start of the unit gets it, so such an operation is not resumed.
+	// Input is data with secrets, and is never written to a disk. The first start of the unit reads and removes it, so an operation
+	// with Input cannot be resumed.
 	Input    []byte `json:"-"`
 	HasInput bool   `json:"hasInput,omitempty"` // set by Start
 }
@@ -45,7 +47,7 @@ type Report interface {
 	OK() bool
 }
 
-// Work is an operation. It can return a nil report.
+// Work is a function that carries out an operation, and passes its progress to onEvent. It can return a nil report.
 type Work func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (Report, error)
 
 // A Result is what the command prints at the end, in each format, and its exit code.
@@ -56,11 +58,12 @@ type Result struct {
 	Exit     int    `json:"exit"`
 	Error    string `json:"error,omitempty"`
 
-	Note     string `json:"note,omitempty"`     // for stderr beside JSON, which does not have this part of Text
+	Note     string `json:"note,omitempty"`     // a part of Text that JSON lacks; with JSON output, it goes to stderr
 	Declined bool   `json:"declined,omitempty"` // the unit has changed nothing, and the command can do the work itself
 }
 
-// A Rendered is the report of an operation that has its own formats and exit codes. It must have no secrets.
+// A Rendered is a Report that already contains its finished Result, for an operation with its own output formats and exit codes. The
+// Result is passed on unchanged, so it must contain no secrets.
 type Rendered struct{ Result Result }
 
 // Text implements Report.
@@ -69,6 +72,7 @@ func (r Rendered) Text() string { return r.Result.Text }
 // OK implements Report.
 func (r Rendered) OK() bool { return r.Result.Exit == operation.ExitOK }
 
+// resultOf renders the report of an operation in each format, and converts its error to an exit code and a text without secrets.
 func resultOf(report Report, err error, redact *ui.Redactor) Result {
 	if rendered, ok := report.(Rendered); ok && err == nil {
 		return rendered.Result

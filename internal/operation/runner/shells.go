@@ -15,7 +15,8 @@ import (
 // LocalShell runs commands on this machine. The unit uses it for its own files, because SSH ends early when a node shuts down.
 type LocalShell struct{ Node string }
 
-// Run runs a command. It does not wait for one that hangs in the cluster file system after ctx has ended.
+// Run runs a command. It returns as soon as ctx ends, without waiting for the process: one that hangs in /etc/pve may not end when it
+// is killed.
 func (s LocalShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
 	words := c.Words()
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
@@ -38,16 +39,18 @@ func (s LocalShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, err
 	}
 }
 
-// AnyNode returns a shell for the files of the cluster file system. It tries the nodes in turn, and keeps the one that works.
+// AnyNode returns a shell for the files in /etc/pve, which are the same on all nodes. It tries the nodes in turn, and begins the next
+// command with the node that has worked.
 func AnyNode(set nodes.Set, names []string) nodes.Shell { return &anyNode{set: set, names: names} }
 
 type anyNode struct {
 	set   nodes.Set
 	names []string
+	// first is the index in names of the node that the next command tries first.
 	first atomic.Int32
 }
 
-// nodeLimit is the time for one node, so that some is left for the others.
+// nodeLimit is the time limit of anyNode for one node, so that a node that hangs leaves time to try the others.
 const nodeLimit = 5 * time.Second
 
 func (a *anyNode) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {

@@ -17,14 +17,14 @@ type Host struct {
 	Program string // path of quorate on the node
 }
 
-// systemdMark exists if systemd runs (sd_booted(3)).
+// systemdMark is the directory for units that last until the next boot. It exists only if systemd runs (sd_booted(3)).
 const systemdMark = "/run/systemd/system"
 
 // ReadyText is the output of `quorate operation check` on a node that can log in to the others.
 func ReadyText(version string) string { return "ready: " + version + "\n" }
 
-// FindHost returns the first of the nodes that has one of the programs in this version, and that can log in to the other nodes
-// without a person. The error is the reason of the first node.
+// FindHost returns the first of the nodes that can run a unit. Such a node has quorate in this version at one of the paths in programs,
+// and can log in to the other nodes without a person. If no node can, the error is the reason of the first node.
 func FindHost(ctx context.Context, set nodes.Set, names, programs []string, version string) (Host, error) {
 	firstErr := errors.New("no node is online")
 	for i, node := range names {
@@ -40,6 +40,8 @@ func FindHost(ctx context.Context, set nodes.Set, names, programs []string, vers
 	return Host{}, firstErr
 }
 
+// findProgram returns the first of programs that exists on the node, if `quorate operation check` of that program succeeds and prints
+// this version.
 func (h Host) findProgram(ctx context.Context, programs []string, version string) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, commandLimit)
 	defer cancel()
@@ -73,7 +75,11 @@ func (h Host) findProgram(ctx context.Context, programs []string, version string
 // ExitNotReady is the exit code of `quorate operation check` if a login fails.
 const ExitNotReady = 3
 
-// unitText has no text of a user. systemd stops a unit before those in After, so the operation can publish that its node reboots.
+// unitText is the template of the unit file. Its arguments are the kind of the operation, the program and the ID, but never free text
+// of the user.
+//
+// At a shutdown, systemd stops this unit before the units in After. So pmxcfs still runs when the operation publishes that its node
+// reboots.
 const unitText = `# Written by quorate, which removes this file when the operation has ended.
 [Unit]
 Description=Quorate operation %[1]s
@@ -96,7 +102,7 @@ TimeoutStopSec=45
 WantedBy=multi-user.target
 `
 
-// unitFile is in /run if the operation must not continue after a boot.
+// unitFile returns the path of the unit file: in /etc if the operation continues after a boot, and otherwise in /run.
 func (d directory) unitFile(r Request) string {
 	if r.AtBoot {
 		return "/etc/systemd/system/" + d.unit()
@@ -111,7 +117,8 @@ func Start(ctx context.Context, h Host, r Request) error {
 
 	err := d.install(ctx, h.Program, r)
 	if err == nil {
-		// From here on, the unit can run although the reply is lost. Follow finds that out.
+		// If only the reply to this command is lost, the unit can be running. So only a refusal by systemctl is an error here, and
+		// Follow finds out whether the unit runs.
 		_, err = run(ctx, h.Shell, nodes.Change("systemctl", "start", "--no-block", d.unit()))
 		if _, refused := errors.AsType[*nodes.CommandError](err); !refused {
 			return nil
@@ -121,7 +128,7 @@ func Start(ctx context.Context, h Host, r Request) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandLimit)
 	defer cancel()
 	_ = d.removeUnit(ctx, r)
-	_, _ = run(ctx, h.Shell, nodes.RemoveTree(d.path(""))) // the first error is the cause
+	_, _ = run(ctx, h.Shell, nodes.RemoveTree(d.path(""))) // errors of the cleanup would hide the cause in err
 	return fmt.Errorf("cannot start a unit on %s: %w", h.Node, err)
 }
 
@@ -146,7 +153,7 @@ func (d directory) install(ctx context.Context, program string, r Request) (err 
 func (d directory) installCommands(program string, r Request) []nodes.Command {
 	var commands []nodes.Command
 	written := []string{d.unitFile(r)}
-	if !slices.Contains(nodes.ProgramPaths(), program) { // a file in /tmp is gone after a boot
+	if !slices.Contains(nodes.ProgramPaths(), program) { // copy a program that is not installed: one in /tmp is gone after a boot
 		commands = append(commands, nodes.Change("cp", "--preserve", program, d.path(programFile)))
 		program = d.path(programFile)
 		written = append(written, program)
@@ -161,6 +168,7 @@ func (d directory) installCommands(program string, r Request) []nodes.Command {
 	return append(commands, nodes.Change("systemctl", "enable", d.unit()), nodes.Change(syncWords...))
 }
 
+// removeUnit removes the unit, the copy of the program and the input. The request, the events and the result stay.
 func (d directory) removeUnit(ctx context.Context, r Request) error {
 	link := "/etc/systemd/system/multi-user.target.wants/" + d.unit()
 	files := []string{link, d.unitFile(r), d.path(programFile)}

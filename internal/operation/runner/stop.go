@@ -11,12 +11,13 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
+// askToStop writes the ID of an operation to the file in /etc/pve that its publisher watches.
 func askToStop(ctx context.Context, cluster nodes.Shell, k progress.Kind, id string) error {
 	_, err := run(ctx, cluster, nodes.ReplaceClusterFile(stopRequestFile(k), []byte(id+"\n"))...)
 	return err
 }
 
-// Choose returns the record that a person most likely means: one that runs, else one that has not ended, else the newest.
+// Choose returns the record that a person most likely means: a running operation, or else one that has not ended, or else the newest.
 func Choose(records []progress.Record, now time.Time) (_ progress.Record, found bool) {
 	for _, state := range []progress.State{progress.Running, progress.Rebooting, progress.Silent} {
 		if i := slices.IndexFunc(records, func(r progress.Record) bool { return r.State(now) == state }); i >= 0 {
@@ -29,7 +30,8 @@ func Choose(records []progress.Record, now time.Time) (_ progress.Record, found 
 	return slices.MaxFunc(records, func(a, b progress.Record) int { return a.Alive.Compare(b.Alive) }), true
 }
 
-// Stop asks an operation to stop. One that does not report is given up: it does not continue if its node comes back.
+// Stop asks an operation to stop. If the operation has not updated its record for too long, Stop also marks it as ended, so that it
+// does not continue if its node comes back.
 func Stop(ctx context.Context, set nodes.Set, cluster nodes.Shell, r progress.Record, now time.Time) error {
 	if err := askToStop(ctx, cluster, r.Kind, r.ID); err != nil {
 		// Without quorum, /etc/pve is read-only. The stop file in the local directory of a unit can still be written.
@@ -50,7 +52,8 @@ func Stop(ctx context.Context, set nodes.Set, cluster nodes.Shell, r progress.Re
 	return MarkSeen(ctx, cluster, r)
 }
 
-// MarkSeen ends the display of a result in `quorate status`, unless a newer operation has replaced the record.
+// MarkSeen marks a result as seen, so that `quorate status` no longer shows it. It does nothing if a newer operation has replaced the
+// record.
 func MarkSeen(ctx context.Context, cluster nodes.Shell, r progress.Record) error {
 	records, _, err := ReadRecords(ctx, cluster)
 	if err != nil {

@@ -14,7 +14,8 @@ func explainTimeout(ctx context.Context, err error) error {
 	return timeoutError{err}
 }
 
-// A timeoutError replaces the text of the context's error, which people would see as "no answer in time".
+// A timeoutError is an error after --timeout has passed. Its text avoids "context deadline exceeded", which the program would show as
+// "no answer in time", as if a node had failed.
 type timeoutError struct{ err error }
 
 func (e timeoutError) Error() string {

@@ -18,25 +18,26 @@ import (
 
 // Limits of a unit.
 const (
-	maxStarts       = 10               // after crashes and boots; then it gives up
-	firstStartLimit = 10 * time.Minute // after the request
-	rebootLimit     = 20 * time.Minute // for its node
+	maxStarts       = 10               // starts of a unit, including those after crashes and boots
+	firstStartLimit = 10 * time.Minute // from the request until the first start of the unit
+	rebootLimit     = 20 * time.Minute // for a reboot of the node that runs the unit
 	resumeLimit     = 30 * time.Minute // until a resumed operation has the lock again
-	resumePause     = 10 * time.Second
-	pauseLimit      = 10 * time.Second // for the operation to release the lock when the node shuts down
-	finishLimit     = 10 * time.Second // for the last record
-	seenLimit       = 3 * time.Second  // for the command to read the result
+	// resumePause is the pause between two attempts of a resumed operation.
+	resumePause = 10 * time.Second
+	pauseLimit  = 10 * time.Second // for the operation to release the lock when the node shuts down
+	finishLimit = 10 * time.Second // for writing the last record
+	seenLimit   = 3 * time.Second  // for the client to read the result
 )
 
 // A Unit is the process that systemd runs for an operation.
 type Unit struct {
 	ID     string
 	Node   string
-	Shell  nodes.Shell // of this node
+	Shell  nodes.Shell // runs commands on this node
 	Redact *ui.Redactor
 	// Work returns the operation of a request. It is called again for each attempt.
 	Work    func(Request) Work
-	OnEvent func(ui.Event) // for the journal
+	OnEvent func(ui.Event) // writes each event to the journal of systemd
 }
 
 // LocalUnit returns the Unit with this ID on the node that runs this process. The caller sets Redact, Work and OnEvent.
@@ -49,10 +50,11 @@ func LocalUnit(id string) (Unit, error) {
 	return Unit{ID: id, Node: node, Shell: LocalShell{Node: node}}, nil
 }
 
-// starts is what a unit knows about its earlier starts.
+// starts is the content of startsFile: what a unit has saved about its earlier starts.
 type starts struct {
 	Count     int  `json:"count"`
-	Announced bool `json:"announced"` // it has had the lock, so it may have changed the cluster
+	Announced bool `json:"announced"` // the operation has had the cluster lock, so it may have changed the cluster
+	// Published is true if the record of the operation has got its serial number.
 	Published bool `json:"published"`
 }
 
@@ -61,12 +63,13 @@ type unitRun struct {
 	Unit
 	dir       directory
 	request   Request
-	input     []byte // of the request
+	input     []byte // Request.Input, which is not in the request file
 	starts    starts
 	publisher *publisher
-	paused    atomic.Bool // the node shuts down
+	paused    atomic.Bool // the node shuts down, so no more events are sent
 
-	// ifLost is the last advice for the loss of the node. Each later event in the file repeats it, until this process ends.
+	// ifLost is the operation's last advice on what to do if this node is lost. send adds it to each later event in the events file,
+	// because the client keeps only the advice of the last event. It is not saved, so it ends with this process.
 	ifLost atomic.Pointer[string]
 }
 
@@ -103,7 +106,9 @@ func (u Unit) Serve(ctx context.Context) error {
 	case <-terminated:
 	case result := <-results:
 		endPublishing()
-		if result.Error != "" && v.continuesAtBoot(ctx) { // other services have stopped before this one
+		// When the node shuts down, other services can stop before this unit. An error that results from that is not the result of the
+		// operation.
+		if result.Error != "" && v.continuesAtBoot(ctx) {
 			v.pause(ctx)
 			return nil
 		}
@@ -121,14 +126,16 @@ func (u Unit) Serve(ctx context.Context) error {
 		return nil
 	}
 
-	_ = v.dir.create(ctx, stopFile) // for the next boot, if systemd kills this process before it has a result
+	// If systemd kills this process before it has a result, the stop file keeps the next boot from continuing the operation.
+	_ = v.dir.create(ctx, stopFile)
 	cancel()
 	result := <-results
 	endPublishing()
 	return v.finish(ctx, result)
 }
 
-// load reads the request, and counts this start.
+// load reads the request, and counts this start. If there is no request, or there is already a result, it removes the unit and ended is
+// true.
 func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 	found, err := readFile(ctx, v.dir, requestFile, "id", &v.request)
 	if err != nil {
@@ -153,11 +160,11 @@ func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 
 // continuesAtBoot reports whether the node shuts down, and the operation continues afterwards.
 func (v *unitRun) continuesAtBoot(ctx context.Context) bool {
-	state, _ := run(ctx, v.Shell, nodes.SystemState()) // it fails for each state but running
+	state, _ := run(ctx, v.Shell, nodes.SystemState()) // ignore the error: the command fails for each state except "running"
 	return v.request.AtBoot && strings.TrimSpace(state) == "stopping"
 }
 
-// pause publishes that the node reboots.
+// pause tells the client and `quorate status` that the node reboots, and that the operation continues afterwards.
 func (v *unitRun) pause(ctx context.Context) {
 	v.send(ui.Event{Time: time.Now(), Step: string(v.request.Kind), Node: v.Node, Event: ui.EventChange,
 		Text: "the node shuts down; the operation continues after its boot, and `quorate operation follow` shows it"})
@@ -168,7 +175,7 @@ func (v *unitRun) pause(ctx context.Context) {
 	v.publisher.publish(ctx)
 }
 
-// send adds an event to the file that the command reads. An event that cannot be written is still in the journal.
+// send writes an event to the journal, and adds it to the file that the client reads. An error of that file is ignored.
 func (v *unitRun) send(e ui.Event) {
 	if v.paused.Load() {
 		return
@@ -188,8 +195,9 @@ func (v *unitRun) send(e ui.Event) {
 	}
 }
 
-// attempts calls the operation. It calls it again if it has lost the lock, which a shutdown of the cluster takes, and while a
-// resumed one does not get the lock.
+// attempts calls the operation until it has a result. It calls the operation again in two cases:
+//   - The operation continues after boots, and has lost the cluster lock. `quorate shutdown` takes that lock over.
+//   - The operation is resumed, and has failed before it got the lock, for example without quorum. This is repeated for resumeLimit.
 func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 	resumed := v.starts.Count > 1
 	if err := v.checkStart(resumed); err != nil {
@@ -242,7 +250,7 @@ func (v *unitRun) checkStart(resumed bool) error {
 	return nil
 }
 
-// attempt calls the operation once. locked reports whether it has got the lock.
+// attempt calls the operation once. locked reports whether the operation has got the cluster lock in this call.
 func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked bool, _ error) {
 	job := operation.Job{
 		ID:      v.ID,
@@ -262,7 +270,7 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 		locked = true
 		v.starts.Announced = true
 		v.starts.Published = v.starts.Published || v.publisher.isPlaced()
-		_ = v.dir.write(ctx, startsFile, v.starts) // without it, a resumed operation checks less
+		_ = v.dir.write(ctx, startsFile, v.starts) // after an error, a resumed operation does not check whether it was replaced
 		return nil
 	}
 
@@ -275,6 +283,7 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 	return report, locked, err
 }
 
+// unfinishedIf applies unfinished to the error of a resumed operation, unless the error already has a state and a next step.
 func (v *unitRun) unfinishedIf(resumed bool, err error) error {
 	if _, has := errors.AsType[*operation.UnfinishedError](err); has || !resumed {
 		return err
@@ -282,7 +291,8 @@ func (v *unitRun) unfinishedIf(resumed bool, err error) error {
 	return v.unfinished(err)
 }
 
-// unfinished says that an earlier start may have changed the cluster, although this one has not.
+// unfinished adds to an error that the operation is not finished, if any start of the unit has had the cluster lock. That start may
+// have changed the cluster, even if err says that nothing was changed.
 func (v *unitRun) unfinished(err error) error {
 	if !v.starts.Announced {
 		return err
@@ -294,7 +304,7 @@ func (v *unitRun) unfinished(err error) error {
 	return operation.Unfinished(err, "the operation is not finished; `quorate status` shows what it has left", next)
 }
 
-// finish delivers the result, and removes the unit.
+// finish writes the result to the record and to the result file, and removes the unit.
 func (v *unitRun) finish(ctx context.Context, result Result) error {
 	publish := func(seen bool) {
 		ctx, cancel := context.WithTimeout(ctx, finishLimit)
