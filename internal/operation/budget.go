@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A Budget is how long things may take, by the name of what is measured: downtime, duration, recovery, …
+// A Budget has the longest allowed durations, by the name of the measurement: downtime, duration, recovery, …
 type Budget map[string]time.Duration
 
-// ParseBudget reads "downtime=500ms,duration=10m".
+// ParseBudget parses a text such as "downtime=500ms,duration=10m". known are the allowed names; there must be at least one.
 func ParseBudget(text string, known ...string) (Budget, error) {
 	b := Budget{}
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
@@ -28,7 +28,7 @@ func ParseBudget(text string, known ...string) (Budget, error) {
 	return b, nil
 }
 
-// Exceeded says what took too long. This includes what was not measured.
+// Exceeded returns a line for each measurement that took longer than its budget, or that has a budget but was not measured.
 func Exceeded(b Budget, measured map[string]*Seconds) (out []string) {
 	for _, name := range slices.Sorted(maps.Keys(b)) {
 		switch took := measured[name]; {

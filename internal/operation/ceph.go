@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// ReadNeeded asks Ceph whether all OSDs of a node can stop.
+// ReadNeeded asks Ceph whether placement groups would go offline if all OSDs of a node stopped. It stores the answer in ceph.Needed, or
+// in ceph.Unsure why Ceph does not know.
 func (c *Cluster) ReadNeeded(ctx context.Context, ceph *cluster.Ceph, node string) error {
 	ids := ceph.UpOSDs(node)
 	if len(ids) == 0 {
@@ -34,8 +35,9 @@ func (c *Cluster) ReadNeeded(ctx context.Context, ceph *cluster.Ceph, node strin
 // osdDownLimit is the time in which Ceph marks the OSDs of a dead node down.
 const osdDownLimit = time.Minute
 
-// WaitLostOSDs waits until Ceph has marked the OSDs of offline nodes down, and returns the newest state. It waits only if offline nodes
-// are accepted. If the OSDs stay up, that is no error: LossReasons reports it.
+// WaitLostOSDs waits until Ceph has marked the OSDs of offline nodes down, and returns the newest state. It waits only if the user has
+// accepted offline nodes, because they refuse the operation otherwise. If the OSDs stay up, that is no error here: LossReasons reports
+// it.
 func (c *Cluster) WaitLostOSDs(ctx context.Context, s cluster.State, accept []string) (cluster.State, error) {
 	if !s.HasUnreachedOSD() || !slices.Contains(accept, cluster.AcceptNodes) {
 		return s, nil
@@ -57,7 +59,8 @@ const (
 	cephAgain = 11 // EAGAIN: the state of some placement groups is unknown
 )
 
-// OKToStop asks Ceph whether OSDs can stop together. needed says why not, and unsure why Ceph does not know.
+// OKToStop runs `ceph osd ok-to-stop` on a node. If the OSDs cannot stop together, needed has Ceph's reason. If Ceph does not know,
+// unsure has its reason. Both are "" if the OSDs can stop.
 func (c *Cluster) OKToStop(ctx context.Context, node string, ids []int) (needed, unsure string, err error) {
 	_, err = c.Nodes.Shell(node).Run(ctx, nodes.OKToStop(ids...))
 	var refused *nodes.CommandError
@@ -76,8 +79,8 @@ func (c *Cluster) OKToStop(ctx context.Context, node string, ids []int) (needed,
 	return "", "", err
 }
 
-// RBDStorage is the first storage that is a pool of the cluster's own Ceph. place is what stands before the name of one of its images
-// in a command of rbd: POOL, or POOL/NAMESPACE.
+// RBDStorage returns the first storage by name that holds VM images in the cluster's own Ceph. place is the prefix of its images in an
+// rbd command: POOL or POOL/NAMESPACE. reader is the node whose API is asked.
 func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, place string, err error) {
 	all, err := pve.Storages().List(ctx, c.Nodes.API(reader))
 	if err != nil {

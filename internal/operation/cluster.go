@@ -16,29 +16,32 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A Cluster is the one that a command works on. NewCluster creates it.
+// A Cluster is the access to the cluster that a command works on, with the options of this run. NewCluster creates it.
 type Cluster struct {
-	Name    string   // as the cluster file has it
-	Names   []string // of its nodes, in the order of the file
+	Name    string   // the name of the cluster, as in the cluster file
+	Names   []string // the names of the nodes, in the order of the cluster file
 	Nodes   nodes.Set
 	Clock   wait.Clock
 	OnEvent func(ui.Event) // gets the progress; may be nil
-	Wait    bool           // wait until another run has ended that changes the cluster; else refuse the operation
+	Wait    bool           // if another run is changing the cluster, wait for its end instead of refusing the operation
 	Limit   time.Duration  // replaces TaskLimit if it is not 0
 	OwnNode string         // the node on which this program runs, "" on another machine
 	Job     Job
 
-	Processes Processes // of the machine on which this program runs; nil for LocalProcesses
+	Processes Processes // those of the machine on which this program runs; nil means LocalProcesses
 
-	Prometheus string // URL of the user's Prometheus; "": the status has the alerts of the pagers
+	Prometheus string // URL of the user's Prometheus; if it is "", the status reads the alerts from the pagers
 
-	Unguarded    nodes.Set // Nodes without the check of the lock; nil if this run does not have the lock
-	LockOptional bool      // continue if the lock cannot be taken because there is no SSH
+	// While this run has the cluster lock, Nodes refuses changes once that lock is lost. Unguarded is the same set of nodes without
+	// that check. It is nil if this run does not have the lock.
+	Unguarded nodes.Set
+	// LockOptional lets the operation continue with a warning if the lock cannot be taken because there is no SSH.
+	LockOptional bool
 
-	show func(line string) // see ShownIn
+	show func(line string) // reports the progress of a wait; ShownIn sets it
 }
 
-// NewCluster returns a cluster with all that each read needs. The other fields are options, whose zero values are valid.
+// NewCluster returns a Cluster with the required fields. The other fields are options, whose zero values are valid.
 func NewCluster(name string, names []string, set nodes.Set, clock wait.Clock) *Cluster {
 	return &Cluster{Name: name, Names: names, Nodes: set, Clock: clock}
 }
@@ -65,7 +68,8 @@ func (c *Cluster) Members(ctx context.Context, except ...string) (pve.Members, e
 	return pve.Members{}, c.NotFound(found)
 }
 
-// NotFound is the error if no node of the cluster answers.
+// NotFound returns the error for a search in which no node of this cluster has answered. It names the nodes that belong to another
+// cluster, or else the error of each node.
 func (c *Cluster) NotFound(f cluster.Found) error {
 	var others []string
 	for _, m := range f.Others {
@@ -82,7 +86,7 @@ func (c *Cluster) NotFound(f cluster.Found) error {
 	return fmt.Errorf("no node answers:\n%w", errors.Join(f.Failed...)) // each error names its node
 }
 
-// StateReader reads the state of the cluster from the API.
+// StateReader returns a reader for the state of the cluster, which uses the Proxmox VE API.
 func (c *Cluster) StateReader() nodes.StateReader {
 	return nodes.StateReader{Nodes: c.Nodes, Names: c.Names, Now: c.Clock.Now, Limit: time.Minute}
 }
@@ -106,13 +110,14 @@ func (c *Cluster) ReadState(ctx context.Context, except ...string) (cluster.Stat
 // PollEvery is how often the state is read while an operation waits.
 const PollEvery = 5 * time.Second
 
-// Passing reports whether an error can disappear by itself while an operation waits: nodes restart, and quorum forms again.
+// Passing reports whether an error is temporary, so that a wait continues after it: a node can restart, and quorum can form again.
 func Passing(err error) bool { return nodes.Passing(err) || errors.Is(err, nodes.ErrNoQuorum) }
 
-// A StateCheck reports whether a wait is over. If not, state says what is still missing.
+// A StateCheck reports whether a wait is over. If it is not, state describes what is still missing, for the progress line.
 type StateCheck func(context.Context, cluster.State) (done bool, state string, err error)
 
-// WaitState reads the state until check returns true, and shows what is missing. It does not ask the nodes in except.
+// WaitState reads the state of the cluster until check reports done, and shows the progress. what completes "waiting for …". Temporary
+// errors do not end the wait. The nodes in except are not asked.
 func (c *Cluster) WaitState(ctx context.Context, what string, every, limit time.Duration, check StateCheck, except ...string) error {
 	p := wait.Poll{Clock: c.Clock, What: what, Every: every, Limit: limit, Again: Passing, Show: c.showWait()}
 	defer c.Waiting(progress.Wait{For: what, Until: c.Clock.Now().Add(limit)})()
@@ -142,12 +147,12 @@ func Within(ctx context.Context, limit time.Duration, do func(context.Context) e
 // undo a change.
 const cleanupLimit = 30 * time.Second
 
-// AfterEnd returns a context for this.
+// AfterEnd returns a context for the cleanup after an interrupt or a timeout. It does not end with ctx, but after cleanupLimit.
 func AfterEnd(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), cleanupLimit)
 }
 
-// ReadStateWithin reads the state, and waits for nodes that restart their API.
+// ReadStateWithin reads the state. After a temporary error, such as a restart of the API, it tries again until limit has passed.
 func ReadStateWithin(ctx context.Context, c *Cluster, limit time.Duration) (s cluster.State, err error) {
 	keep := func(_ context.Context, now cluster.State) (bool, string, error) {
 		s = now

@@ -1,8 +1,13 @@
-// Package operation has what all operations on a running cluster share: the Cluster with its reads and its lock, events, the
-// gates that refuse an operation, errors and exit codes, budgets and probes.
+// Package operation has what all operations on a running cluster share: the Cluster with its reads and its lock, events, the checks
+// that refuse an operation, errors and exit codes, time budgets and probes.
 //
-// An operation calls Cluster.Begin, which takes the lock and reads the state. It collects Reasons from the gates, and returns the
-// error of Refuse before its first change. After that change, it wraps each error with Unfinished.
+// An operation calls Cluster.Begin, which takes the cluster lock and reads the state. It collects Reasons from its checks, and returns
+// the error of Refuse before its first change. After that change, it wraps each error with Unfinished.
 //
-// Only a probe has goroutines. They end with the function that its Watch returns.
+// The words of this package:
+//   - A reader is the node whose API answers a request. It is usually a node with quorum, cluster.State.Reader.
+//   - The forecast is the judgement of internal/cluster on what happens if a node or an OSD fails.
+//   - An accepted risk is one that the user has named with --accept, so that it does not refuse the operation.
+//
+// Only a probe keeps goroutines after a call has returned. They end with the function that its Watch returns.
 package operation

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// ErrNotConfirmed is the error if Confirm returns false.
+// ErrNotConfirmed is the error if the user does not confirm the plan of an operation.
 var ErrNotConfirmed = errors.New("not confirmed; nothing was changed")
 
 // ErrInterrupted means that the user stopped the run.
@@ -22,17 +22,18 @@ func (e *UsageError) Error() string { return e.Text }
 // A TaskError is a task of Proxmox VE that failed. Tasks.Failure creates it.
 type TaskError struct {
 	Node, UPID string
-	Status     string   // exitstatus
-	Log        []string // last lines
+	Status     string   // the exitstatus of the task
+	Log        []string // the last lines of its log
 
-	cause []string // the lines of the log that can have it
+	cause []string // the lines of the log that can explain the failure
 }
 
 func (e *TaskError) Error() string {
 	return fmt.Sprintf("the task ended with %q%s", pve.LogText(e.Status), e.details())
 }
 
-// Reason is the text for a sentence that already says what has failed: the status, the cause in the log, and the task.
+// Reason returns the status, the cause in the log, and the command that shows the log. Unlike Error, it is for a sentence that already
+// says what has failed.
 func (e *TaskError) Reason() string { return pve.LogText(e.Status) + e.details() }
 
 func (e *TaskError) details() string {
@@ -43,7 +44,7 @@ func (e *TaskError) details() string {
 	return "; log: " + strings.Join(e.cause, " | ") + see
 }
 
-// An Advice is an error with what to do next.
+// An Advice is an error with a hint in Do on what the user should do next.
 type Advice struct {
 	Node string
 	Err  error
@@ -77,14 +78,14 @@ type UnfinishedError struct {
 	Left string // the current state: "pve2 is in maintenance"
 	Do   string // the next step
 
-	text string // of Err, without the state and the next step of an inner operation
+	text string // the text of Err, without the state and the next step of an inner *UnfinishedError
 }
 
-// RunAgain is the next step if nothing else has to be done.
+// RunAgain is the usual next step of an *UnfinishedError, if no special action is needed.
 const RunAgain = "correct the cause, then run this command again"
 
-// Unfinished returns an *UnfinishedError with the current state and the next step. If a part of the operation was refused, err is
-// no longer a *RefusedError, because the operation has changed something.
+// Unfinished returns an *UnfinishedError with the current state and the next step. If err is a *RefusedError of a later part of the
+// operation, only its reasons are kept, because its text "nothing was changed" would be false.
 func Unfinished(err error, state, next string) error {
 	var refused *RefusedError
 	if errors.As(err, &refused) {
@@ -102,7 +103,7 @@ func Unfinished(err error, state, next string) error {
 	return &UnfinishedError{Err: err, Left: state, Do: next, text: Cause(err)}
 }
 
-// Cause returns the text of an error without the state and the next step of an *UnfinishedError in it.
+// Cause returns the text of err. If err wraps an *UnfinishedError, the lines with the current state and the next step are left out.
 func Cause(err error) string {
 	if part, ok := errors.AsType[*UnfinishedError](err); ok {
 		return strings.Replace(err.Error(), part.Error(), part.cause(), 1)

@@ -6,10 +6,10 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// A Reporter makes events from the progress of a change. Its methods can be called at the same time.
+// A Reporter sends the progress of a change as events. Its methods are safe for concurrent use.
 type Reporter struct {
 	Send func(ui.Event)
-	Keep func(name string, data []byte) // saves data before it is changed
+	Keep func(name string, data []byte) // saves a backup copy of data before it is changed
 }
 
 // Task reports a task of Proxmox VE that runs.
@@ -31,7 +31,8 @@ func (r Reporter) ShowWait(node string) func(line string) {
 	}
 }
 
-// Warning reports a task that was successful, but has warnings. log contains them.
+// Warning reports a problem that does not stop the operation. For a task that has succeeded with warnings, upid is the task and log has
+// the lines with these warnings. Both can be empty.
 func (r Reporter) Warning(node, upid, text string, log []string) {
 	r.Send(ui.Event{Event: ui.EventWarning, Node: node, UPID: upid, Text: text, Log: log})
 }
@@ -42,10 +43,10 @@ type EventLog struct {
 	c       *Cluster
 	step    string
 	began   time.Time
-	Percent int // of the operation that is done
+	Percent int // how much of the operation is done; each event gets this value
 }
 
-// Log returns the log of an operation. Its times count from now.
+// Log returns a new EventLog. Its events have step as their Step, and their Seconds count from this call.
 func (c *Cluster) Log(step string) *EventLog {
 	l := &EventLog{c: c, step: step, began: c.Clock.Now()}
 	l.Send = l.send
@@ -63,12 +64,12 @@ func (l *EventLog) send(e ui.Event) {
 	}
 }
 
-// Change announces a change.
+// Change reports a change that the operation is about to make on a node.
 func (l *EventLog) Change(node, text string) {
 	l.send(ui.Event{Event: ui.EventChange, Node: node, Text: text})
 }
 
-// ShownIn returns a copy of the cluster that shows its waits in the log of an operation.
+// ShownIn returns a copy of the cluster whose waits send their progress to log, as events of node.
 func (c *Cluster) ShownIn(log *EventLog, node string) *Cluster {
 	shown := *c
 	shown.show = log.ShowWait(node)

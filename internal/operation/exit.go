@@ -11,14 +11,17 @@ const (
 	ExitError       = 1
 	ExitChanges     = 2 // the plan has changes, and --detailed-exitcode is set
 	ExitUnreachable = 3 // a node does not answer, or refuses the login
-	ExitPreflight   = 4
-	ExitPartial     = 5 // the run failed after some changes
+	// ExitPreflight means that a check has refused the operation, and nothing was changed.
+	ExitPreflight = 4
+	ExitPartial   = 5 // the run failed after some changes
+	// ExitVerify means that the command ran to its end, and found a problem.
 	ExitVerify      = 6
 	ExitUsage       = 64
 	ExitInterrupted = 130
 )
 
-// ExitCode returns the exit code of the program for an error.
+// ExitCode returns the exit code of the program for an error. unreachable reports whether an error means that a node does not answer;
+// it may be nil.
 func ExitCode(err error, unreachable func(error) bool) int {
 	var (
 		refused    *RefusedError

@@ -15,10 +15,11 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
-// forecastLimit is the time limit for each part of what a forecast reads.
+// forecastLimit is the time limit for each kind of data that is read for a forecast.
 const forecastLimit = 30 * time.Second
 
-// ReadFailover adds what the forecast of the guests needs. If that fails, the state has the error, and the forecast is unknown.
+// ReadFailover adds the data to s from which the forecast derives where HA guests can start. If the read fails, the error is stored in
+// s.Unread, and that forecast is unknown.
 func (c *Cluster) ReadFailover(ctx context.Context, s *cluster.State) {
 	err := Within(ctx, forecastLimit, func(ctx context.Context) error { return c.StateReader().ReadFailover(ctx, s) })
 	if err != nil {
@@ -26,10 +27,12 @@ func (c *Cluster) ReadFailover(ctx context.Context, s *cluster.State) {
 	}
 }
 
-// parallelCeph is the number of commands for Ceph that run at the same time. An SSH connection has at most ten sessions.
+// parallelCeph is the number of Ceph commands that run at the same time. They share one SSH connection, for which sshd allows ten
+// sessions by default.
 const parallelCeph = 5
 
-// ReadAllNeeded asks Ceph for each node whether its OSDs can stop. What it cannot say is in Unsure.
+// ReadAllNeeded asks Ceph for each node whether placement groups would go offline without the OSDs of that node. It stores the answers
+// in s.Ceph.Needed. If an answer is unknown, s.Ceph.Unsure has the reason.
 func (c *Cluster) ReadAllNeeded(ctx context.Context, s cluster.State) {
 	if !s.Ceph.Runs() {
 		return
@@ -46,7 +49,8 @@ func (c *Cluster) ReadAllNeeded(ctx context.Context, s cluster.State) {
 	}
 }
 
-// AskCeph returns the failure with the answer of Ceph: whether placement groups would go offline.
+// AskCeph asks Ceph whether placement groups would go offline in a failure. It returns f with the answer in Needed, or with the reason
+// for a missing answer in Unsure.
 func (c *Cluster) AskCeph(ctx context.Context, state *cluster.Ceph, f cluster.Failure) cluster.Failure {
 	ids := state.LostOSDs(f)
 	if len(ids) == 0 {
@@ -64,12 +68,13 @@ func (c *Cluster) AskCeph(ctx context.Context, state *cluster.Ceph, f cluster.Fa
 	return f
 }
 
-// cephAnswers are the answers of Ceph by the prefixes of the commands. It implements ceph.Commander.
+// cephAnswers are outputs of Ceph commands that were run over SSH, by the prefix of the command. The type implements ceph.Commander, so
+// that the parser of the exporter can read these outputs.
 type cephAnswers map[string]string
 
 func (a cephAnswers) Send(c ceph.Command) ([]byte, error) { return []byte(a[c.Prefix]), nil }
 
-// ReadLayout adds the OSDs and rules of Ceph, if there is one.
+// ReadLayout adds the OSDs and the CRUSH rules to state. It does nothing if Ceph does not run.
 func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 	if !state.Runs() {
 		return nil
@@ -100,8 +105,8 @@ func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 	return nil
 }
 
-// CrashReasons are the reasons why a node must not fail now. Unlike for LossReasons, its guests are not migrated first. It also
-// returns the forecast.
+// CrashReasons returns the reasons why a node must not fail now, with its guests still on it, and the forecast for that failure.
+// LossReasons is for a node whose guests are migrated first.
 func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string, accept ...string) (Reasons, cluster.Loss, error) {
 	if reasons := OfflineReasons(s, node); reasons != nil {
 		return reasons, cluster.Loss{}, nil
@@ -113,7 +118,8 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	loss := s.Loss(node)
 	reasons = reasons.with(Unaccepted(loss.Reasons, accept))
 
-	// A known reason of the forecast hides what is unknown. If the user has accepted all reasons, the unknown must refuse the operation.
+	// The forecast can be partly unknown. That needs no mention beside a reason of the forecast that refuses the operation anyway. But
+	// if the user has accepted all reasons, the unknown part must refuse the operation.
 	hasNoRefusal := len(reasons) == 0
 	clusterUnknown := s.ClusterUnknown(node)
 	showsClusterUnknown := hasNoRefusal || len(loss.Reasons) == 0
@@ -132,7 +138,7 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	return reasons, loss, nil
 }
 
-// OSDLossReasons are the reasons why an OSD that is up must not stop now.
+// OSDLossReasons returns the reasons why an OSD that is up must not stop now.
 func (c *Cluster) OSDLossReasons(ctx context.Context, s cluster.State, id int, accept ...string) (Reasons, error) {
 	if slices.Contains(accept, AcceptOfflineOSDs) {
 		s.TrustOfflineOSDs()
@@ -155,7 +161,8 @@ func (c *Cluster) OSDLossReasons(ctx context.Context, s cluster.State, id int, a
 	return reasons, nil
 }
 
-// readLoss adds what the forecast for a node needs.
+// readLoss adds the data to s that the forecast for the loss of a node needs: Ceph's answer, the quorum device and, if the node has HA
+// guests, where these can start.
 func (c *Cluster) readLoss(ctx context.Context, s *cluster.State, node string, accept []string) error {
 	if slices.Contains(accept, AcceptOfflineOSDs) {
 		s.TrustOfflineOSDs()

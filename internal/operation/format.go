@@ -15,7 +15,7 @@ func SecondsOf(d time.Duration) *Seconds {
 	return &s
 }
 
-// Duration is s in milliseconds.
+// Duration converts s to a time.Duration, rounded to milliseconds.
 func (s Seconds) Duration() time.Duration {
 	return time.Duration(float64(s) * float64(time.Second)).Round(time.Millisecond)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// Names of risks that people can accept, beside those of internal/cluster and the codes of Ceph's health checks. A problem
-// has such a name only if the cluster keeps quorum and data, and Proxmox VE allows the change.
+// Names of risks that the user can accept with --accept, beside those of internal/cluster and the codes of Ceph's health checks. A risk
+// can be accepted only if the cluster keeps its quorum and its data, and Proxmox VE allows the change.
 const (
 	AcceptLocalDisks = "local-disks" // disks are copied to another node while their guest runs
 	AcceptCPU        = "cpu"         // a running VM gets another CPU
@@ -36,8 +36,8 @@ func Acceptable() []string {
 	}
 }
 
-// LossReasons are the reasons why a node must not go down after its guests were migrated. Another node must not be offline, and
-// Ceph must be healthy, except for the risks in accept.
+// LossReasons returns the reasons why a node must not go down, even after its guests were migrated. For example, no other node may be
+// offline, and Ceph must be healthy. The risks in accept are no reason.
 func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string, accept ...string) (Reasons, error) {
 	if reasons := OfflineReasons(s, node); reasons != nil {
 		return reasons, nil
@@ -48,7 +48,9 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.PlannedLoss(node)
 	reasons = reasons.with(Unaccepted(loss.Reasons, accept))
-	if len(reasons) == 0 { // a known reason hides what is unknown, also if it is accepted
+	// A known problem in the forecast hides what is unknown, even if the user has accepted that problem. So ask again for the unknown
+	// part if nothing else refuses the operation.
+	if len(reasons) == 0 {
 		loss.Unknown = s.ClusterUnknown(node)
 	}
 	if loss.Unknown != "" {
@@ -57,8 +59,11 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	return reasons, nil
 }
 
-// obstacleReasons are the reasons against a failure on purpose, beside those of the forecast. Each health check that stops operations is
-// one of them or is accepted. So these are muted in the state that it returns, and the forecast does not repeat them.
+// obstacleReasons returns the current problems of the cluster that forbid causing the failure f on purpose. concerns selects their
+// subjects.
+//
+// It also returns a copy of s for the forecast, in which Ceph's blocking health checks are muted. Each of these checks is either among
+// the returned reasons or accepted, so the forecast must not report it again.
 func obstacleReasons(s cluster.State, f cluster.Failure, accept []string, concerns func(subject string) bool) (Reasons, cluster.State) {
 	reasons := ProblemReasons(s, accept, concerns)
 	if !s.Ceph.Runs() {
@@ -67,7 +72,7 @@ func obstacleReasons(s cluster.State, f cluster.Failure, accept []string, concer
 	return append(reasons, Unaccepted(s.RecoveryObstacles(f), accept)...), s.Accept(s.Ceph.BlockingCodes())
 }
 
-// unknownLoss is the reason if it is unknown whether the cluster survives the loss of a node.
+// unknownLoss returns the reason for a refusal because it is unknown whether the cluster survives the loss of a node or an OSD.
 func unknownLoss(node, why string) Reason {
 	p := cluster.Problem{Text: fmt.Sprintf("it is unknown whether the cluster survives the loss of %s: %s", node, why)}
 	if why == cluster.OfflineOSDsAreUp {
@@ -77,7 +82,7 @@ func unknownLoss(node, why string) Reason {
 	return Reason{Code: LossUnknown, Text: p.Reason()}
 }
 
-// OfflineReasons is a reason if a node does not exist or is offline.
+// OfflineReasons returns a reason if a node does not exist or is offline, and otherwise nil.
 func OfflineReasons(s cluster.State, node string) Reasons {
 	switch n, ok := s.Node(node); {
 	case !ok:
@@ -88,12 +93,13 @@ func OfflineReasons(s cluster.State, node string) Reasons {
 	return nil
 }
 
-// NoSuchNodeText is the text of a reason or an error.
+// NoSuchNodeText returns the sentence for a node name that the cluster does not have. all are the names that it has.
 func NoSuchNodeText(node string, all []string) string {
 	return fmt.Sprintf("the cluster has no node %s; its nodes are %s", node, strings.Join(all, ", "))
 }
 
-// ProblemReasons are the problems of some subjects that block operations and are not accepted.
+// ProblemReasons returns the problems that block operations and are not accepted. It considers only the subjects for which concerns is
+// true.
 func ProblemReasons(s cluster.State, accept []string, concerns func(subject string) bool) Reasons {
 	var blocking []cluster.Problem
 	for _, p := range s.Accept(accept).Obstacles() {
@@ -107,7 +113,7 @@ func ProblemReasons(s cluster.State, accept []string, concerns func(subject stri
 // IsCeph reports whether the subject of a problem is Ceph.
 func IsCeph(subject string) bool { return subject == "Ceph" }
 
-// TaskReasons are the tasks that run on a node, and the migrations on other nodes.
+// TaskReasons returns a reason for each running task that the loss of a node could break: the tasks on that node, and all migrations.
 func (c *Cluster) TaskReasons(ctx context.Context, s cluster.State, node string, accept []string) (reasons Reasons, err error) {
 	tasks, err := c.ClusterTasks(ctx, s.Reader)
 	for _, t := range tasks {

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// RunningOn are the guests that run on a node. Unlike /cluster/resources, which is up to 10 s old, the list is current.
+// RunningOn returns the guests that run on a node, read through the API of reader. Unlike /cluster/resources, which is up to 10 s old,
+// this list is current.
 func (c *Cluster) RunningOn(ctx context.Context, reader, node string) ([]pve.Guest, error) {
 	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(reader), node)
 	return slices.DeleteFunc(all, func(g pve.Guest) bool { return !g.IsOn() }), err
@@ -23,15 +24,16 @@ func (c *Cluster) RunningOn(ctx context.Context, reader, node string) ([]pve.Gue
 // A GuestStatus is the current status of a guest, as its node reports it.
 type GuestStatus struct {
 	pve.Guest
-	QEMU pve.GuestStatus // "" for containers
+	QEMU pve.GuestStatus // the qmpstatus of a VM; "" for containers
 }
 
-// Paused reports whether a VM has a process that does not run the guest now, for any reason.
+// Paused reports whether a VM has a QEMU process that does not execute the guest now, for any reason.
 func (g GuestStatus) Paused() bool {
 	return g.QEMU != "" && g.IsOn() && g.QEMU != pve.StatusRunning
 }
 
-// Exact returns the guest with the status of its QEMU, as the list of all guests has it.
+// Exact returns the guest with QEMU's own status, such as "paused", in place of "running". /cluster/resources reports a VM in the same
+// way.
 func (g GuestStatus) Exact() pve.Guest {
 	g.Status = cmp.Or(g.QEMU, g.Status)
 	return g.Guest
@@ -49,7 +51,7 @@ func (g GuestStatus) String() string {
 	return text
 }
 
-// GuestStatus asks the node of a guest. The list of all guests is up to 10 s old.
+// GuestStatus reads the current status of a guest from its node. The status in /cluster/resources is up to 10 s old.
 func (c *Cluster) GuestStatus(ctx context.Context, g pve.Guest) (GuestStatus, error) {
 	now, err := pve.ReadStrict[struct {
 		Name   string          `json:"name" allow:"wrong"`
@@ -62,12 +64,12 @@ func (c *Cluster) GuestStatus(ctx context.Context, g pve.Guest) (GuestStatus, er
 		g.Name = now.Name
 		g.Status = now.Status
 		g.Lock = now.Lock
-		g.Memory = cmp.Or(g.Memory, int64(now.Memory.Or(0))) // the list has no numbers of a new guest
+		g.Memory = cmp.Or(g.Memory, int64(now.Memory.Or(0))) // /cluster/resources has no memory size yet for a new guest
 	}
 	return GuestStatus{Guest: g, QEMU: now.QEMU}, err
 }
 
-// FindGuest returns the status of a guest that may have moved.
+// FindGuest returns the current status of a guest. It first looks up the node, because the guest may have moved.
 func (c *Cluster) FindGuest(ctx context.Context, vmid int) (g GuestStatus, err error) {
 	m, err := c.Members(ctx)
 	if err != nil {
@@ -85,7 +87,8 @@ func (c *Cluster) FindGuest(ctx context.Context, vmid int) (g GuestStatus, err e
 	return g, err
 }
 
-// A ServiceCheck reports whether the wait for an HA guest is over. If state is empty, the HA state of the guest is shown.
+// A ServiceCheck reports whether the wait for an HA guest is over. state is the text for the progress line; if it is empty, the line
+// has the HA state of the guest.
 type ServiceCheck func(context.Context, pve.HAService) (done bool, state string, err error)
 
 // WaitService reads the HA state of a guest until check returns true. verb is what HA has to do with it, such as "start".
@@ -106,8 +109,8 @@ func (c *Cluster) WaitService(ctx context.Context, verb string, g pve.Guest, lim
 	})
 }
 
-// VMIDs returns the VMIDs of guests that a person has typed. A bare VMID is not looked up. The error is a *UsageError if the cluster
-// has no such guest, or several with that name.
+// VMIDs returns the VMIDs of the guests that the user has named, such as "vm:100" or "mail". A bare number is returned without a check.
+// The error is a *UsageError if the cluster has no such guest, or several with that name.
 func (c *Cluster) VMIDs(ctx context.Context, selectors []pve.GuestSelector) ([]int, error) {
 	readGuests := sync.OnceValues(func() ([]pve.Guest, error) {
 		m, err := c.Members(ctx)

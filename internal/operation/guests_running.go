@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// runAgainLimit is the time that guests get to run again at the end of an operation. The HA manager may still start them.
+// runAgainLimit is how long the end of an operation waits for guests to run again, because the HA manager may still be starting them.
 const runAgainLimit = 2 * time.Minute
 
 // nodesAtOnce is the number of nodes whose guests are read at the same time.
@@ -31,7 +31,8 @@ func RunningGuests(ctx context.Context, c *Cluster, s cluster.State) ([]pve.Gues
 	return slices.Concat(all...), err
 }
 
-// InUse returns the VMIDs of running guests. For a backup, Proxmox VE starts a paused QEMU for a VM that is off. Such a VM is left out.
+// InUse returns the VMIDs of the guests in running, except VMs that only seem to run: to back up a VM that is off, Proxmox VE starts a
+// paused QEMU process.
 func InUse(ctx context.Context, c *Cluster, running []pve.Guest) ([]int, error) {
 	var ids []int
 	for _, g := range running {
@@ -49,7 +50,7 @@ func InUse(ctx context.Context, c *Cluster, running []pve.Guest) ([]int, error) 
 	return ids, nil
 }
 
-// InUseOf returns those of some guests that run, and not only for a backup.
+// InUseOf returns those of vmids that run now. A VM that is off and has a QEMU process only for its backup does not count.
 func InUseOf(ctx context.Context, c *Cluster, s cluster.State, vmids []int) ([]int, error) {
 	running, err := RunningGuests(ctx, c, s)
 	if err != nil {
@@ -59,7 +60,7 @@ func InUseOf(ctx context.Context, c *Cluster, s cluster.State, vmids []int) ([]i
 	return InUse(ctx, c, slices.DeleteFunc(running, isOther))
 }
 
-// Union returns the numbers of both lists, sorted.
+// Union returns the numbers of both lists, sorted and without duplicates.
 func Union(a, b []int) []int {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }

@@ -12,7 +12,8 @@ func RequestHAState(ctx context.Context, api pve.API, sid string, state pve.HARe
 	return api.Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": string(state)}, nil)
 }
 
-// HAServiceOf returns the HA service of a guest, or the zero value. It does not need the list of guests, which can be incomplete.
+// HAServiceOf returns the HA service of a guest, or the zero value. It tries both vm:VMID and ct:VMID, so that it does not depend on
+// the list of guests, which can be incomplete.
 func HAServiceOf(h *pve.HA, vmid int) pve.HAService {
 	for _, kind := range []string{pve.KindVM, pve.KindContainer} {
 		if v, ok := h.Service(pve.Guest{Kind: kind, VMID: vmid}.SID()); ok {
@@ -25,19 +26,23 @@ func HAServiceOf(h *pve.HA, vmid int) pve.HAService {
 // missesUntilRemoved is the number of replies in a row that must lack an HA resource before it counts as removed.
 const missesUntilRemoved = 3
 
-// An HAReset ends the HA state error of a guest, and lets HA start it. In that state, Proxmox VE accepts only the request
-// "disabled". The start can be requested after the HA manager has processed it.
+// An HAReset takes a guest out of the HA state "error", and lets HA start it. This needs two requests. In the state "error", Proxmox VE
+// accepts only "disabled". "started" can be requested after the HA manager has processed that request.
 type HAReset struct {
+	// misses counts the replies in a row that lacked the HA resource.
 	misses int
 }
 
-// BeginHAReset disables a resource. HAReset.Finish must follow, in this run or a later one.
+// BeginHAReset requests the state "disabled" for an HA resource. HAReset.Finish must follow, in this run or a later one, or the guest
+// stays off.
 func BeginHAReset(ctx context.Context, api pve.API, sid string) error {
 	return RequestHAState(ctx, api, sid, pve.HARequestDisabled)
 }
 
-// Finish requests the start if that is possible now. Call it with each new reading of the service until done is true. v is the
-// zero value if the reply lacks the service. state describes what the reset waits for; name is the guest in that text.
+// Finish requests the state "started" as soon as the guest has left the state "error". Call it with each new reading of the service
+// until done is true. v is the zero value if the reply lacks the service.
+//
+// state describes what the reset still waits for, and names the guest with name.
 func (r *HAReset) Finish(ctx context.Context, api pve.API, v pve.HAService, name string) (done bool, state string, err error) {
 	if v.Requested == "" {
 		r.misses++

@@ -6,10 +6,11 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// A Job connects an operation with the program that runs it. The zero value is a single call that publishes nothing.
+// A Job connects an operation with the runner that calls it, which can call it again after a crash or a boot. The zero value is for a
+// single call that `quorate status` does not show.
 type Job struct {
 	ID      string // the same for all calls that belong to one request
-	Who     string // has made the request; default: the user of this process
+	Who     string // the user who has made the request; default: the user of this process
 	AtBoot  bool   // the operation is called again after a boot of Cluster.OwnNode
 	Resumed bool   // an earlier call with this ID has not ended
 
@@ -17,8 +18,8 @@ type Job struct {
 	Waiting  func(progress.Wait) (done func()) // see Cluster.Waiting
 }
 
-// Announce makes this operation the one of its kind that `quorate status` shows. Lock calls it. It fails if the operation is
-// resumed although a newer one has replaced it.
+// Announce publishes this operation, so that `quorate status` shows it in place of the previous operation of its kind. Lock calls
+// Announce. It fails for a resumed operation that a newer one has replaced, or that was stopped.
 func (c *Cluster) Announce(ctx context.Context) error {
 	if c.Job.Announce == nil {
 		return nil

@@ -30,7 +30,7 @@ func (c *Cluster) ReadLinks(ctx context.Context, node string) ([]CorosyncLink, e
 	return parseLinks(out.Stdout, names), err
 }
 
-// parseLinks reads the output of corosync-cfgtool -s (corosync 3.1). names are those of the nodes by their ID.
+// parseLinks parses the output of corosync-cfgtool -s (corosync 3.1). names has the name of each node by its node ID.
 func parseLinks(text string, names map[string]string) (links []CorosyncLink) {
 	number := ""
 	for line := range strings.Lines(text) {

@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// Begin takes the cluster lock, so that what an operation has checked stays true while it changes the cluster, and reads the
-// state.
+// Begin takes the cluster lock, and then reads the state. The lock keeps other runs of Quorate from changing what the operation has
+// checked. command is shown to these runs, and what names the operation in a refusal, such as "take pve2 down".
+//
+// The operation must use locked in place of c, and call unlock at its end.
 func (c *Cluster) Begin(ctx context.Context, command, what string) (locked *Cluster, s cluster.State, unlock func(), err error) {
 	if locked, unlock, err = c.Lock(ctx, what, nodes.LockRequest{For: command, Wait: c.Wait}); err != nil {
 		return nil, s, nil, err
@@ -24,8 +26,10 @@ func (c *Cluster) Begin(ctx context.Context, command, what string) (locked *Clus
 	return locked, s, unlock, err
 }
 
-// Lock takes the cluster lock. An operation that is part of another one uses the lock of that one. The error is a *RefusedError
-// if another run has the lock and r.Wait is not set, or if there is no quorum.
+// Lock takes the cluster lock, and returns a copy of c that refuses changes once the lock is lost. If c already has the lock, as in a
+// migration within a maintenance, Lock returns c and an unlock that does nothing.
+//
+// The error is a *RefusedError if another run has the lock and r.Wait is not set, or if there is no quorum.
 func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (locked *Cluster, unlock func(), err error) {
 	if c.Unguarded != nil {
 		return c, func() {}, nil
@@ -62,7 +66,8 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 	return c, func() {}, nil
 }
 
-// takeLock tries again while pmxcfs restarts, which takes some seconds. A request that takes the lock over is urgent, and gets one try.
+// takeLock takes the lock, and retries while /etc/pve is not mounted, because a restart of pmxcfs takes some seconds. A request that
+// takes the lock over from another run is urgent, so it is not retried.
 func (c *Cluster) takeLock(ctx context.Context, r nodes.LockRequest) (lock *nodes.Lock, err error) {
 	restarts := func(err error) bool { return errors.Is(err, nodes.ErrNotMounted) && !r.TakeOver }
 	policy := wait.Policy{Clock: c.Clock, Tries: 6, Pauses: []time.Duration{2 * time.Second}, Again: restarts}

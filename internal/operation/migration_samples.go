@@ -12,13 +12,13 @@ import (
 	"github.com/quorate/quorate/internal/text/promtext"
 )
 
-// sampleRetry is the pause after a node had no exporter that answers.
+// sampleRetry is how long a node is not asked again after its exporter has not answered.
 const sampleRetry = 30 * time.Second
 
-// sampleLimit leaves most of progressLimit for the task logs.
+// sampleLimit is the time limit for reading an exporter. It is short, so that most of progressLimit is left for the task logs.
 const sampleLimit = 2 * time.Second
 
-// A migrationSampler reads QEMU's numbers from the exporters of source nodes.
+// A migrationSampler reads QEMU's statistics of a running migration from the exporter on the source node.
 type migrationSampler struct {
 	c *Cluster
 
@@ -31,7 +31,8 @@ func newMigrationSampler(c *Cluster) *migrationSampler {
 	return &migrationSampler{c: c, exporters: map[string]nodes.Exporter{}, retryAt: map[string]time.Time{}}
 }
 
-// sample has no error, because the task log is enough to show a migration.
+// sample returns the statistics of the migration of a VM, or false if there are none. It returns no error, because the task log is
+// enough to show the progress.
 func (m *migrationSampler) sample(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

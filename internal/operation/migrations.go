@@ -11,17 +11,18 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// progressLimit is the time by which reading the progress can delay one round of a wait.
+// progressLimit is the time limit for reading the progress of migrations, so that this cannot hold up the wait that shows it.
 const progressLimit = 5 * time.Second
 
-// A MigrationReporter sends the progress of migrations as events. No decision depends on it, so it has no errors.
+// A MigrationReporter sends the progress of migrations as events. It returns no errors, because no decision of an operation depends on
+// it.
 type MigrationReporter struct {
 	cluster  *Cluster
 	report   Reporter
 	follower migration.Follower
 	ended    map[string]bool // by UPID
 
-	nodes     []cluster.Node // for ReportTask; nil if they are unknown
+	nodes     []cluster.Node // the nodes as ReportTask has last read them; nil if they are unknown
 	nodesRead time.Time
 }
 
@@ -29,14 +30,14 @@ type MigrationReporter struct {
 func (c *Cluster) MigrationReporter(log *EventLog) *MigrationReporter {
 	return &MigrationReporter{
 		cluster:   c,
-		nodesRead: c.Clock.Now(), // the checks before a migration have seen its nodes online
+		nodesRead: c.Clock.Now(), // no read is due yet: the checks before the migration have just seen its nodes online
 		report:    log.Reporter,
 		follower:  migration.Follower{API: c.Nodes.API, Now: c.Clock.Now, Sample: newMigrationSampler(c).sample},
 		ended:     map[string]bool{},
 	}
 }
 
-// Report sends an event for each of the tasks. It sends the end of a migration once.
+// Report sends a progress event for each of the migration tasks. A migration that has ended gets only one such event.
 func (m *MigrationReporter) Report(ctx context.Context, tasks []pve.Task, s cluster.State) {
 	limited, cancel := context.WithTimeout(ctx, progressLimit)
 	defer cancel()
@@ -51,7 +52,8 @@ func (m *MigrationReporter) Report(ctx context.Context, tasks []pve.Task, s clus
 	}
 }
 
-// ReportTask is Report for one task of a guest. It ignores a task that only asks the HA manager.
+// ReportTask is Report for one task of a guest. It ignores a task that does not migrate the guest itself, such as hamigrate, which only
+// sends a request to the HA manager.
 func (m *MigrationReporter) ReportTask(ctx context.Context, upid string, status TaskStatus, g pve.Guest) {
 	id, err := pve.ParseUPID(upid)
 	if err != nil || !id.Type.MigratesGuest() {
@@ -72,7 +74,8 @@ func (m *MigrationReporter) ReportTask(ctx context.Context, upid string, status 
 // nodesInterval is the time between two reads of the nodes during a migration.
 const nodesInterval = 10 * time.Second
 
-// readNodes reads which nodes are online for the source of a migration. Without quorum, that is unknown.
+// readNodes asks the source node of a migration which nodes are online, at most once in nodesInterval. If that node has no quorum or
+// does not answer, m.nodes becomes nil.
 func (m *MigrationReporter) readNodes(ctx context.Context, source string) {
 	if m.cluster.Clock.Now().Sub(m.nodesRead) < nodesInterval {
 		return

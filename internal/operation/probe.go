@@ -12,7 +12,7 @@ import (
 
 // A Prober checks whether a guest answers.
 type Prober interface {
-	String() string // its address
+	String() string // the address of the guest
 	Probe(ctx context.Context) error
 	// Watch probes until stop is called. It returns the longest time without an answer, and the number of answers.
 	Watch(ctx context.Context) (stop func() (gap time.Duration, answers int))
@@ -20,8 +20,8 @@ type Prober interface {
 
 const (
 	probeEvery = 100 * time.Millisecond
-	// probeLimit is less than a second. After a second, the kernel would repeat the request, and its answer would hide the
-	// gap.
+	// probeLimit is the time limit of one probe. It is less than a second, because the kernel repeats an unanswered SYN after one
+	// second. The answer to that repeat would make a lost probe count as answered.
 	probeLimit = 900 * time.Millisecond
 )
 
@@ -31,7 +31,7 @@ type TCPProbe struct {
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// NewTCPProbe probes an address. The default port is 22.
+// NewTCPProbe returns a probe for HOST or HOST:PORT. The default port is 22.
 func NewTCPProbe(address string) TCPProbe {
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		address = net.JoinHostPort(address, "22")
@@ -101,8 +101,7 @@ type ProbeResult struct {
 	Answers int      `json:"probeAnswers,omitempty"`
 }
 
-// WatchProbe probes until stop is called, which writes the result to r. It probes also after an interrupt.
-// Without a Prober it does nothing.
+// WatchProbe probes until stop is called, even if ctx ends before. stop writes the result to r. If p is nil, WatchProbe does nothing.
 func WatchProbe(ctx context.Context, p Prober, r *ProbeResult) (stop func()) {
 	if p == nil {
 		return func() {}
@@ -128,14 +127,14 @@ const (
 	AnswerAfter  = 15 * time.Second
 )
 
-// AwaitAnswer returns when the guest has answered.
+// AwaitAnswer probes until the guest answers. It returns an error if there is no answer within limit.
 func AwaitAnswer(ctx context.Context, p Prober, limit time.Duration) error {
 	return Within(ctx, limit, func(ctx context.Context) error {
 		return wait.Retry(ctx, wait.Policy{Tries: int(limit / probeEvery), Pauses: []time.Duration{probeEvery}}, p.Probe)
 	})
 }
 
-// ProbeReasons is a reason if the guest does not answer before the operation.
+// ProbeReasons returns a reason if the guest does not answer the probe before the operation. p may be nil.
 func ProbeReasons(ctx context.Context, p Prober) Reasons {
 	if p == nil {
 		return nil

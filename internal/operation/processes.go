@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// Processes are those of one machine.
+// Processes gives access to the process IDs of one machine. Tests replace it with a simulation.
 type Processes interface {
 	// Own returns the ID of this process.
 	Own() int

@@ -7,7 +7,8 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 )
 
-// LocateQDevice adds with which node the quorum device fails, and which nodes get its vote.
+// LocateQDevice adds two facts about the quorum device to s: the node whose failure would also take the device down, and the nodes that
+// get its vote.
 func (c *Cluster) LocateQDevice(ctx context.Context, s *cluster.State) {
 	ctx, cancel := context.WithTimeout(ctx, forecastLimit)
 	defer cancel()

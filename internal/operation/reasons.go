@@ -20,7 +20,7 @@ const (
 	TaskRunning        cluster.Code = "TaskRunning"
 	ProbeUnanswered    cluster.Code = "ProbeUnanswered"
 
-	// Of migrations and the maintenance mode.
+	// Reasons against a migration or a maintenance.
 	GuestLocked      cluster.Code = "GuestLocked"
 	GuestNotRunning  cluster.Code = "GuestNotRunning"
 	GuestOnOtherNode cluster.Code = "GuestOnOtherNode"
@@ -33,13 +33,13 @@ const (
 	OtherCPU         cluster.Code = "OtherCPU"
 	TargetNotAllowed cluster.Code = "TargetNotAllowed"
 
-	// Of rolling updates.
+	// Reasons against a rolling update.
 	PackagesWouldBeRemoved cluster.Code = "PackagesWouldBeRemoved"
 	NewMajorVersion        cluster.Code = "NewMajorVersion"
 	MonitorDown            cluster.Code = "MonitorDown"
 	OSDDown                cluster.Code = "OSDDown"
 
-	// Of drills.
+	// Reasons against a drill.
 	NoObserver      cluster.Code = "NoObserver"
 	OwnNode         cluster.Code = "OwnNode"
 	NoSSH           cluster.Code = "NoSSH"
@@ -58,10 +58,10 @@ type Reason struct {
 	Text string // for people: what is wrong, and what to do
 }
 
-// Reasons are the result of a gate. There are none if the operation may continue.
+// Reasons are the result of a check before an operation. There are none if the operation may continue.
 type Reasons []Reason
 
-// Because returns one reason.
+// Because returns a list with one reason, whose text is formatted as by fmt.Sprintf.
 func Because(code cluster.Code, format string, args ...any) Reasons {
 	return Reasons{{Code: code, Text: fmt.Sprintf(format, args...)}}
 }
@@ -71,7 +71,7 @@ func (all *Reasons) Add(code cluster.Code, format string, args ...any) {
 	*all = append(*all, Because(code, format, args...)...)
 }
 
-// with returns the reasons, and those of more that they do not have yet.
+// with appends those reasons of more that the list does not contain yet.
 func (all Reasons) with(more Reasons) Reasons {
 	for _, r := range more {
 		if !slices.Contains(all, r) {
@@ -102,7 +102,7 @@ func (all Reasons) Texts() []string {
 // String returns all texts in one line.
 func (all Reasons) String() string { return strings.Join(all.Texts(), "; ") }
 
-// Unaccepted returns the problems that accept does not name, as reasons.
+// Unaccepted returns a reason for each problem, except for those whose risk the user has named in accept.
 func Unaccepted(all []cluster.Problem, accept []string) Reasons {
 	var reasons Reasons
 	for _, p := range all {

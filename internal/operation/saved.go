@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// ReadSaved reads what an operation has saved in the cluster file system. Without a file, the value is zero. A file that
-// lacks one of the keys is damaged.
+// ReadSaved reads a JSON file in /etc/pve in which an operation has saved its state. If the file does not exist, the value is zero. A
+// file that lacks one of the JSON keys in keys is damaged, which is an error.
 func ReadSaved[T any](ctx context.Context, c *Cluster, file string, keys ...string) (value T, err error) {
 	err = onNodeWithQuorum(ctx, c, "read "+file, func(ctx context.Context, node string) error {
 		text, err := nodes.Read(ctx, c.Nodes.Shell(node), file)
@@ -32,7 +32,8 @@ func ReadSaved[T any](ctx context.Context, c *Cluster, file string, keys ...stri
 	return value, err
 }
 
-// WriteSaved replaces such a file as a whole, so that an interrupt cannot leave half of it.
+// WriteSaved saves the state of an operation as a JSON file in /etc/pve. It replaces the file atomically, so that an interrupt cannot
+// leave half of it.
 func WriteSaved[T any](ctx context.Context, c *Cluster, file string, value T) error {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -51,14 +52,15 @@ func WriteSaved[T any](ctx context.Context, c *Cluster, file string, value T) er
 	})
 }
 
-// RemoveSaved removes such a file.
+// RemoveSaved removes a file that WriteSaved has written.
 func RemoveSaved(ctx context.Context, c *Cluster, file string) error {
 	return onNodeWithQuorum(ctx, c, "remove "+file, func(ctx context.Context, node string) error {
 		return c.Run(ctx, node, nodes.RemoveFile(file))
 	})
 }
 
-// onNodeWithQuorum calls do, and repeats it if the node has just failed or lost quorum.
+// onNodeWithQuorum calls do with a node that has quorum. After a failed command or a temporary error, it chooses a node again and
+// retries, because the first node can just have failed or lost quorum. what is the prefix of the error.
 func onNodeWithQuorum(ctx context.Context, c *Cluster, what string, do func(ctx context.Context, node string) error) error {
 	canRetry := func(err error) bool {
 		_, refused := errors.AsType[*nodes.CommandError](err)

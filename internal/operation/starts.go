@@ -9,18 +9,20 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// ReadStarts adds what StartOn needs for some guests and nodes. It replaces what ReadFailover has added.
+// ReadStarts adds the data to s that StartOn needs for these guests and nodes. It overwrites the data that ReadFailover has added.
 func (c *Cluster) ReadStarts(ctx context.Context, s *cluster.State, guests []pve.Guest, nodes []string) error {
 	return c.StateReader().ReadStarts(ctx, s, guests, nodes, forecastLimit)
 }
 
-// StartOn returns the forecast for a guest on another node. It is an error if that is unknown because a request has failed.
+// StartOn returns the forecast of whether a guest can start on another node. It also returns an error if the forecast is unknown
+// because a request to the API has failed.
 func StartOn(s cluster.State, g pve.Guest, node string) (cluster.StartForecast, error) {
 	start := s.StartOn(g, node)
 	source := s.Failover.Nodes[g.Node]
 	target := s.Failover.Nodes[node]
 	unread := cmp.Or(target.Unread, source.Unread)
-	// The CPU architecture of an offline node is derived from other requests. If it is missing, their error is the cause.
+	// If the CPU architecture of the source is missing, as for an offline node, it has to follow from other requests. So a failure of
+	// these can also be the cause.
 	if source.CPU.Architecture == "" {
 		unread = cmp.Or(unread, s.Failover.Unread)
 	}

@@ -7,10 +7,10 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// causeLines is the number of lines in which the cause of a failure is searched.
+// causeLines is the number of lines at the end of a task log in which the cause of a failure is searched.
 const causeLines = 5000
 
-// cephKey matches a key of Ceph. ceph-volume logs that of a new OSD.
+// cephKey matches a secret key of Ceph, which must not be shown. ceph-volume writes the key of a new OSD to the task log.
 var cephKey = regexp.MustCompile(`AQ[A-Za-z0-9+/]{36}==`)
 
 // A LogReader reads the log of a task. Each Read continues where the last one ended.
@@ -22,7 +22,7 @@ type LogReader struct {
 	last      []string // the newest lines
 }
 
-// Log returns a reader that keeps the last lines of a log.
+// Log returns a reader for the log of a task. It keeps only the last keep lines.
 func (t Tasks) Log(upid string, keep int) *LogReader {
 	return &LogReader{tasks: t, upid: upid, keep: keep}
 }

@@ -19,7 +19,7 @@ import (
 type Tasks struct {
 	Nodes nodes.Set
 	Clock wait.Clock
-	Limit time.Duration // for one task
+	Limit time.Duration // time limit for one task
 }
 
 // A TaskStatus is the state of a task.
@@ -37,7 +37,7 @@ func (s TaskStatus) Result() pve.TaskResult { return pve.ResultOf(s.Exit) }
 // Failed reports whether the task has ended without success.
 func (s TaskStatus) Failed() bool { return s.Ended() && !s.Result().Succeeded() }
 
-// NodeOf returns the node of a task, UPID:NODE:…, or "".
+// NodeOf returns the node in a task ID of the form UPID:NODE:…, or "" for any other text.
 func NodeOf(upid string) string {
 	if f := strings.SplitN(upid, ":", 3); len(f) == 3 && f[0] == "UPID" {
 		return f[1]
@@ -71,7 +71,8 @@ func taskName(upid string) string {
 	return "task " + pve.Task{Type: t.Type, ID: pve.Text(t.ID), Node: t.Node}.String()
 }
 
-// noAnswerLimit ends the wait for a task whose node is dead. The task itself may take hours.
+// noAnswerLimit is how long the node of a task may not answer before the wait gives up. It is separate from Tasks.Limit, because the
+// task itself may take hours.
 const noAnswerLimit = 20 * time.Minute
 
 // logDelay is how long a task runs before Wait begins to read its log. Shorter tasks cost no extra requests.
@@ -92,7 +93,8 @@ func (t Tasks) Wait(ctx context.Context, upid string, report Reporter) error {
 	})
 }
 
-// WaitWith is Wait with the caller's description of the task. It calls describe after each read of the status, also a failed one.
+// WaitWith is like Wait, but describe returns the text of the progress line. It is called after each read of the status, also after a
+// read that has failed.
 func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, describe func(context.Context, TaskStatus) string) error {
 	node := NodeOf(upid)
 	if node == "" {
@@ -132,7 +134,7 @@ func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, descr
 // logLines is the maximum number of lines from the log of a task in a report.
 const logLines = 20
 
-// Warn reports the warnings in the log of a task that was successful.
+// Warn reports the warnings in the log of a task that has ended with warnings. For any other exit status, it does nothing.
 func (t Tasks) Warn(ctx context.Context, upid, exit string, report Reporter) {
 	if pve.ResultOf(exit) != pve.TaskWarned {
 		return
@@ -147,7 +149,7 @@ func (t Tasks) Warn(ctx context.Context, upid, exit string, report Reporter) {
 // causeWidth is the maximum number of characters from one line of a log in an error.
 const causeWidth = 1000
 
-// Failure returns the error of a failed task, with the cause from its log. It also serves for tasks that HA has started.
+// Failure returns the error of a failed task, with the cause from its log. The task can also be one that HA has started.
 func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
 	log, err := t.Log(upid, causeLines).Read(ctx)
 	if err != nil {
@@ -160,8 +162,9 @@ func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
 	return e
 }
 
-// Resume waits for running tasks of some types. An interrupted run can leave them behind, and their result is not visible
-// yet. A node that does not answer several times is skipped: its API restarts during its join.
+// Resume waits for the running tasks of the given types on the nodes in names. An interrupted run can have left such tasks, and the
+// cluster does not show their result yet. A node that does not answer after several tries is skipped, because its API restarts while it
+// joins the cluster.
 func (t Tasks) Resume(ctx context.Context, names []string, report Reporter, types ...string) error {
 	for _, n := range names {
 		err := t.resumeOn(ctx, n, report, types)
@@ -195,7 +198,8 @@ func (t Tasks) resumeOn(ctx context.Context, node string, report Reporter, types
 		report.Task(node, r.UPID)
 		report.Progress(node, wait.Line(taskName(r.UPID), "it began before this run"))
 		err := t.Wait(ctx, r.UPID, report)
-		if _, failed := errors.AsType[*TaskError](err); err != nil && !failed { // after a failed task, the step does the work again
+		// A failed task is no error here, because the caller then finds its work undone and repeats it.
+		if _, failed := errors.AsType[*TaskError](err); err != nil && !failed {
 			return err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Tasks starts tasks of Proxmox VE, and waits for them.
+// Tasks returns a Tasks with this time limit for each task. If limit is TaskLimit, a Cluster.Limit that is set replaces it.
 func (c *Cluster) Tasks(limit time.Duration) Tasks {
 	if limit == TaskLimit && c.Limit > 0 {
 		limit = c.Limit
@@ -20,13 +20,13 @@ func (c *Cluster) Tasks(limit time.Duration) Tasks {
 // TaskLimit is the time limit of short tasks.
 const TaskLimit = 15 * time.Minute
 
-// IsHarmless reports whether a task does not keep its node from going down.
+// IsHarmless reports whether a node may go down while this task runs on it.
 func IsHarmless(t pve.Task) bool { return t.Type.Effect() == pve.Harmless }
 
 // IsMigration reports whether a task migrates a VM or a container.
 func IsMigration(t pve.Task) bool { return t.Type.MigratesGuest() }
 
-// ClusterTasks are the tasks of all nodes, the newest first.
+// ClusterTasks returns the running and the recent tasks of all nodes, the newest first. reader is the node whose API is asked.
 func (c *Cluster) ClusterTasks(ctx context.Context, reader string) ([]pve.Task, error) {
 	rows, err := pve.Read[[]pve.Task](ctx, c.Nodes.API(reader), "/cluster/tasks")
 	if err != nil {
@@ -36,7 +36,7 @@ func (c *Cluster) ClusterTasks(ctx context.Context, reader string) ([]pve.Task, 
 	return rows, nil
 }
 
-// causeLimit is the time to read why a start has failed.
+// causeLimit is the time limit for reading why the start of a guest has failed.
 const causeLimit = 15 * time.Second
 
 // WhyNotStarted returns the error of the last start task of a guest on a node. The text begins with "; ", so that it can be appended
