@@ -15,14 +15,14 @@ import (
 // startLimit is how long a resumed operation waits for the start of a cluster that was shut down.
 const startLimit = 2 * time.Hour
 
-// startPollEvery is how often a resumed operation checks for that start.
+// startPollEvery is how often a resumed operation checks whether the cluster has started after a shutdown.
 const startPollEvery = 15 * time.Second
 
-// servicesLimit is how long it then waits for the services of the nodes.
+// servicesLimit is how long a resumed operation waits for the API of the nodes, after it has got the cluster lock.
 const servicesLimit = 15 * time.Minute
 
-// Begin takes the cluster lock and reads the state. A resumed operation lets the start after a shutdown go first, and waits for
-// services that are still starting.
+// Begin takes the cluster lock and reads the state, as operation.Cluster.Begin does. An operation that is resumed, for example after a
+// boot, first waits until a cluster that was shut down has started. It also waits for services that are still starting.
 func Begin(ctx context.Context, c *operation.Cluster, command, what string) (*operation.Cluster, cluster.State, func(), error) {
 	if !c.Job.Resumed || c.Unguarded != nil {
 		return c.Begin(ctx, command, what)

@@ -100,15 +100,15 @@ func (d *disableRun) endOffline(ctx context.Context) error {
 	return nil
 }
 
-// hasEnded reports whether the HA manager has nothing left of the maintenance, and no guest waits for its start since the
-// maintenance was ended while the node was offline.
+// hasEnded reports whether the maintenance is already over for the HA manager. A maintenance that was ended while the node was offline
+// does not count, because its guests still have to be started.
 func (d *disableRun) hasEnded(node cluster.Node) bool {
 	return !d.requested && node.HA != pve.HANodeMaintenance && d.away == nil && !d.list.EndedOffline
 }
 
-// completeEarlierRun handles a maintenance that has already ended. An interrupted run can have left the saved list of guests, so
-// their settings are restored and their state is checked. Guests that a reboot has stopped are not started: a person can have ended
-// the maintenance by other means, and can want them off.
+// completeEarlierRun handles a maintenance that has already ended. An interrupted run can have left the GuestList, so the settings of
+// its guests are restored and their state is checked. Guests that a reboot has stopped are not started, because a person can have ended
+// the maintenance by other means.
 func (d *disableRun) completeEarlierRun(ctx context.Context) (err error) {
 	d.report.Changed = len(d.list.Describe(d.s)) > 0
 	if err := d.list.restoreSettings(ctx, d.s, d.log); err != nil {

@@ -15,7 +15,7 @@ import (
 // guests. The others are migrated one after the other.
 func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
 	what := "put " + m.Node + " into maintenance mode"
-	byPerson := c.Unguarded == nil // a rolling update has the lock already
+	byPerson := c.Unguarded == nil // a rolling update calls Enable with the lock already taken
 	c, s, unlock, err := Begin(ctx, c, "maintenance enable "+m.Node, what)
 	if err != nil {
 		return nil, err
@@ -81,19 +81,20 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 // An enableRun is one call of Enable.
 type enableRun struct {
 	c      *operation.Cluster
-	s      cluster.State // at its start
+	s      cluster.State // read once, at the start of the run
 	m      Request
 	node   cluster.Node
 	log    *operation.EventLog
 	report *Report
 
 	rules     []pve.HARule
-	requested bool // the HA manager had the request before this run
+	requested bool // the maintenance was already requested before this run
 	list      *GuestList
 	leaving   []pve.Guest
 }
 
-// read reads the HA manager, its rules and the saved list of guests. Guests that HA moves cannot stay.
+// read reads the status and the rules of the HA manager, and the GuestList. It removes the guests from Leave that HA moves away in any
+// case.
 func (e *enableRun) read(ctx context.Context) error {
 	manager, err := ReadHAManager(ctx, e.c, e.s.Reader)
 	if err != nil {
@@ -105,15 +106,15 @@ func (e *enableRun) read(ctx context.Context) error {
 	}
 	e.m.Leave = MayStay(e.rules, e.s, e.m.Leave)
 	e.list = &GuestList{c: e.c, node: e.m.Node}
-	if e.node.Name != "" { // it exists, so its name can be part of a path
+	if e.node.Name != "" { // only the name of an existing node is safe as part of a file path
 		e.list, err = ReadGuestList(ctx, e.c, e.m.Node)
 	}
 	return err
 }
 
-// cleanUp removes what earlier runs have left: old entries of the list, and the locks of failed migrations.
+// cleanUp removes what earlier runs have left: outdated entries of the GuestList, and the locks of failed migrations.
 func (e *enableRun) cleanUp(ctx context.Context) (err error) {
-	if !e.requested && !e.list.EndedOffline { // the last maintenance was ended by other means
+	if !e.requested && !e.list.EndedOffline { // the list is outdated: its maintenance was ended by other means
 		e.list.forget()
 	}
 	if e.report.Stay, err = e.list.dropStarted(ctx, e.s); err != nil {
@@ -140,7 +141,7 @@ func (e *enableRun) isComplete() bool {
 	return e.requested && e.node.HA == pve.HANodeMaintenance && len(e.leaving) == 0 && len(busyServices(e.s, e.m)) == 0
 }
 
-// recheck updates the list of a maintenance that is complete, and checks that its guests run.
+// recheck handles a node that is already empty and in maintenance mode. It updates the GuestList, and checks that the moved guests run.
 func (e *enableRun) recheck(ctx context.Context) (err error) {
 	if e.node.Online {
 		if err := e.list.remember(ctx, e.s, e.m); err != nil {
@@ -151,7 +152,8 @@ func (e *enableRun) recheck(ctx context.Context) (err error) {
 	return err
 }
 
-// reasons are the reasons to refuse the maintenance.
+// reasons returns the reasons to refuse the maintenance. If it was already requested, the guests that HA rules allow on no other node
+// are still a reason, because the wait for them would not end.
 func (e *enableRun) reasons(ctx context.Context) (operation.Reasons, error) {
 	reasons, err := maintenanceReasons(ctx, e.c, e.s, e.m, e.leaving, e.requested)
 	if err != nil || !e.requested || e.m.NoWait {
@@ -165,7 +167,7 @@ func (e *enableRun) reasons(ctx context.Context) (operation.Reasons, error) {
 	return reasons, nil
 }
 
-// request saves the guests of the node, and sends the request to the HA manager.
+// request saves the guests of the node in the GuestList, and then asks the HA manager for the maintenance mode.
 func (e *enableRun) request(ctx context.Context) error {
 	if err := e.list.remember(ctx, e.s, e.m); err != nil {
 		return err
@@ -177,7 +179,8 @@ func (e *enableRun) request(ctx context.Context) error {
 			return err
 		}
 	}
-	e.list.EndedOffline = false // only now: without the request, the next run would forget the guests
+	// EndedOffline is cleared only after the request. With neither of the two, the next run would discard the list as outdated.
+	e.list.EndedOffline = false
 	if err := e.list.save(ctx); err != nil {
 		return stillInMaintenance(ctx, e.c, e.m, err)
 	}

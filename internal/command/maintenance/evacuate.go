@@ -14,13 +14,14 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// LeavingGuests are the guests that run on a node and are not to stay there.
+// LeavingGuests returns the guests that run on the node of the request now, except those in m.Leave.
 func LeavingGuests(ctx context.Context, c *operation.Cluster, s cluster.State, m Request) ([]pve.Guest, error) {
 	guests, err := c.RunningOn(ctx, s.Reader, m.Node)
 	return slices.DeleteFunc(guests, func(g pve.Guest) bool { return slices.Contains(m.Leave, g.VMID) }), err
 }
 
-// evacuate waits until no guest runs on a node in maintenance mode, and moves the guests without HA.
+// evacuate waits until no guest runs on a node in maintenance mode, except those in m.Leave. It migrates the guests without HA itself,
+// one after the other. all are the guests that had to move at the start; moved has their new nodes.
 func evacuate(
 	ctx context.Context, c *operation.Cluster, reader string, m Request, all []pve.Guest, log *operation.EventLog,
 ) (moved []MovedGuest, err error) {
@@ -94,7 +95,7 @@ func moveAway(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.
 	}
 	return operation.Within(ctx, movesLimit, func(ctx context.Context) error {
 		move := migrate.Move{VMID: g.VMID, Target: target, Accept: accept}
-		// The HA manager migrates other guests at the same time.
+		// The HA manager migrates other guests at the same time, so show the progress of all migrations, not only of this one.
 		_, err := migrate.RunWithProgress(ctx, c, move, func(ctx context.Context, _ string, _ operation.TaskStatus, _ pve.Guest) {
 			watch.report(ctx, s)
 		})

@@ -19,20 +19,26 @@ import (
 // guestStartLimit is the time limit for the start of the guests of a node, with their delays.
 const guestStartLimit = 30 * time.Minute
 
-// maintenanceGuests are the guests that ran on a node before its maintenance. They are saved before the first change.
+// maintenanceGuests is the content of the file of a GuestList: the VMIDs of the guests that ran on a node before its maintenance, and
+// what the maintenance has changed about them. It is saved before the first change.
 type maintenanceGuests struct {
-	Moving []int  `json:"moving,omitempty"` // until they run on other nodes
-	Left   []int  `json:"left,omitempty"`   // on the node, during the boot with BootID
+	// Moving are the guests that move away or back. A guest stays in this list until it is known to run again.
+	Moving []int `json:"moving,omitempty"`
+	// Left are the guests that stay on the node. They ran during the boot of the node that has the ID BootID.
+	Left   []int  `json:"left,omitempty"`
 	BootID string `json:"bootID,omitempty"`
-	Off    []int  `json:"off,omitempty"` // a reboot has stopped them on the node
-	// Volumes are those that each guest of Moving had before its migration.
+	// Off are the guests on the node that have to be started again, because a reboot or a failed migration has stopped them.
+	Off []int `json:"off,omitempty"`
+	// Volumes has the volumes that each guest of Moving had before its migration, by VMID, in the format of readVolumes.
 	Volumes map[int]string `json:"volumes,omitempty"`
-	// EndedOffline is true if the maintenance was ended while the node was offline. Left and Off still have to start.
+	// EndedOffline is true if the maintenance was ended while the node was offline. The guests in Left and Off still have to be started
+	// when the node is back.
 	EndedOffline bool  `json:"endedOffline,omitempty"`
-	EndedAt      int64 `json:"endedAt,omitempty"` // with EndedOffline, as Unix time
-	// HADisabled is a guest whose requested HA state is disabled, only to end its state error.
+	EndedAt      int64 `json:"endedAt,omitempty"` // when the maintenance was ended offline, as Unix time
+	// HADisabled is the VMID of a guest whose requested HA state was set to "disabled", only to take it out of the HA state "error". It
+	// still has to be set to "started".
 	HADisabled   int   `json:"haDisabled,omitempty"`
-	HADisabledAt int64 `json:"haDisabledAt,omitempty"` // as Unix time
+	HADisabledAt int64 `json:"haDisabledAt,omitempty"` // when "disabled" was requested, as Unix time
 	rebootSettings
 }
 
@@ -41,11 +47,12 @@ func maintenanceFile(node string) string {
 	return "/etc/pve/priv/quorate-maintenance-" + node + ".json"
 }
 
-// A GuestList is the maintenanceGuests of a node, and what its file has.
+// A GuestList has the guests of one node that have to run again after its maintenance. It is kept in a file in /etc/pve.
 type GuestList struct {
 	maintenanceGuests
-	c     *operation.Cluster
-	node  string
+	c    *operation.Cluster
+	node string
+	// saved is the current content of the file.
 	saved maintenanceGuests
 
 	repaired bool // this run has unlocked or started a guest after its move
@@ -57,7 +64,7 @@ func ReadGuestList(ctx context.Context, c *operation.Cluster, node string) (*Gue
 	return &GuestList{maintenanceGuests: saved, c: c, node: node, saved: saved}, err
 }
 
-// save writes the list if it has changed.
+// save writes the list to its file if it has changed. For an empty list, it removes the file.
 func (l *GuestList) save(ctx context.Context) (err error) {
 	if len(l.Left) == 0 {
 		l.BootID = ""
@@ -90,7 +97,7 @@ func (l *GuestList) staysOnNode(vmid int) bool {
 // All returns the guests that have to run after the maintenance.
 func (l *GuestList) All() []int { return slices.Concat(l.Moving, l.Left, l.Off) }
 
-// forget empties the list. Settings that were not restored stay in it.
+// forget empties the list, except for the settings of guests that were changed and still have to be restored.
 func (l *GuestList) forget() {
 	l.maintenanceGuests = maintenanceGuests{rebootSettings: l.rebootSettings, HADisabled: l.HADisabled, HADisabledAt: l.HADisabledAt}
 }
@@ -109,8 +116,8 @@ func (l *GuestList) noticeReboot(ctx context.Context) error {
 	return nil
 }
 
-// remember saves the guests that run on the node now. A guest that a person has stopped since the last call is no longer left,
-// and one that runs again is no longer off.
+// remember saves the guests that run on the node now: in Left if they stay, and otherwise in Moving. A guest that a person has stopped
+// since the last call is removed from Left, and one that runs again is removed from Off.
 func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) error {
 	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
 	if err != nil {
@@ -147,7 +154,7 @@ func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) er
 	return l.save(ctx)
 }
 
-// rememberReturn saves the HA guests that are going to move back.
+// rememberReturn adds the HA guests that are going to move back to Moving, with their volumes, and saves the list.
 func (l *GuestList) rememberReturn(ctx context.Context, s cluster.State, guests []pve.Guest) error {
 	var readable []pve.Guest
 	for _, g := range guests {
@@ -156,11 +163,13 @@ func (l *GuestList) rememberReturn(ctx context.Context, s cluster.State, guests 
 			readable = append(readable, g)
 		}
 	}
-	_ = l.rememberVolumes(ctx, s, readable) // without them, a lock is only named
+	// After an error here, the lock of a failed migration is only reported and not removed, because the volumes are unknown.
+	_ = l.rememberVolumes(ctx, s, readable)
 	return l.save(ctx)
 }
 
-// checkMoved returns a sentence for each guest that does not run, and that has moved or has gone off with the node.
+// checkMoved returns a sentence for each guest of Moving and Off that does not run. It leaves out the HA guests that PrepareReboot has
+// stopped on purpose.
 func (l *GuestList) checkMoved(ctx context.Context) ([]string, error) {
 	isStoppedOnPurpose := func(id int) bool { return slices.Contains(l.HAStopped, id) }
 	lost := slices.DeleteFunc(slices.Clone(l.Off), isStoppedOnPurpose)
@@ -171,8 +180,8 @@ func (l *GuestList) checkMoved(ctx context.Context) ([]string, error) {
 	return sentences, l.save(ctx)
 }
 
-// startStopped starts the guests that a reboot of the node has stopped, in their order. HA starts its guests itself. A start that
-// fails is a warning, because the caller checks which guests run.
+// startStopped starts the guests of Off in their configured start order, except HA guests, which HA starts itself. A start that fails
+// is only a warning, because the caller checks which guests run.
 func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) error {
 	if len(l.Left)+len(l.Off) == 0 {
 		return nil
@@ -213,7 +222,8 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 	return l.startAll(ctx, l.node, off, log)
 }
 
-// startAll starts guests of a node in their order. A start that fails is a warning.
+// startAll starts guests of a node in their configured start order. A start that fails is only a warning; an interrupt or the loss of
+// the cluster lock is an error.
 func (l *GuestList) startAll(ctx context.Context, node string, vmids []string, log *operation.EventLog) error {
 	defer l.c.Waiting(progress.Wait{For: "guests to start on " + node, Until: l.c.Clock.Now().Add(guestStartLimit)})()
 	params := pve.Params{"vms": strings.Join(vmids, ","), "force": true} // force: also guests without "Start at boot"
@@ -225,7 +235,7 @@ func (l *GuestList) startAll(ctx context.Context, node string, vmids []string, l
 	return err
 }
 
-// AfterReboot starts the guests that a reboot has stopped, and restores their settings.
+// AfterReboot starts the guests that a reboot has stopped, and restores the settings that PrepareReboot has changed.
 func (l *GuestList) AfterReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	if err := l.startStopped(ctx, log); err != nil {
 		return err
@@ -236,8 +246,8 @@ func (l *GuestList) AfterReboot(ctx context.Context, s cluster.State, log *opera
 	return l.noticeStarts(ctx, s)
 }
 
-// noticeStarts moves the guests that run from Off to Left, so that they are not started a second time after a person has stopped
-// them.
+// noticeStarts moves the guests that run again from Off to Left. If a person then stops such a guest, a later run does not start it a
+// second time.
 func (l *GuestList) noticeStarts(ctx context.Context, s cluster.State) error {
 	if len(l.Off) == 0 {
 		return nil
@@ -255,7 +265,8 @@ func (l *GuestList) noticeStarts(ctx context.Context, s cluster.State) error {
 	return l.save(ctx)
 }
 
-// finish returns a sentence for each guest of the list that does not run. Only stranded guests stay in the list.
+// finish ends a maintenance: it returns a sentence for each guest of the list that does not run, and empties the list. Only stranded
+// guests stay in it, so that a later run tries again to start them.
 func (l *GuestList) finish(ctx context.Context) ([]string, error) {
 	if err := l.unlockAfterReturn(ctx); err != nil {
 		return nil, err
@@ -270,7 +281,7 @@ func (l *GuestList) finish(ctx context.Context) ([]string, error) {
 	return sentences, l.save(ctx)
 }
 
-// withoutID returns the list without one number. It is nil if none is left.
+// withoutID returns a sorted copy of all without id. It is nil if no number is left, so that an empty list counts as the zero value.
 func withoutID(all []int, id int) []int {
 	return operation.Union(slices.DeleteFunc(slices.Clone(all), func(other int) bool { return other == id }), nil)
 }

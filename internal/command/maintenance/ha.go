@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// An HAManager is a part of the status of the HA manager that pve.HA does not have.
+// An HAManager has the parts of the HA manager's status that concern the maintenance mode. pve.HA does not contain them.
 type HAManager struct {
 	Requests map[string]struct {
 		Maintenance pve.Int `json:"maintenance"`
@@ -34,12 +34,12 @@ func ReadHAManager(ctx context.Context, c *operation.Cluster, reader string) (HA
 	return reply.Manager, err
 }
 
-// setMaintenance sends a request to the HA manager. A second request has no effect.
+// setMaintenance asks the HA manager to switch the maintenance mode of a node on or off. Repeating the request does no harm.
 func setMaintenance(ctx context.Context, c *operation.Cluster, s cluster.State, node string, on bool) error {
 	return c.Run(ctx, s.Reader, nodes.NodeMaintenance(node, on))
 }
 
-// waitHAState waits until a node has a state in the HA manager.
+// waitHAState waits until the HA manager reports the state want for a node.
 func waitHAState(ctx context.Context, c *operation.Cluster, node, want string, log *operation.EventLog) error {
 	what := fmt.Sprintf("the HA state %q of %s", want, node)
 	c = c.ShownIn(log, node)
@@ -62,8 +62,8 @@ func WaitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration) 
 	return waitReturn(ctx, c, limit, watch, func(cluster.State) {})
 }
 
-// waitReturn waits until the HA manager has moved all guests back that have left their node for maintenance. Its rules can
-// prefer another node for a guest, so it also ends when the HA manager has moved nothing for some time.
+// waitReturn waits until the HA manager has moved back all guests that have left their node for a maintenance. An HA rule can keep a
+// guest on another node, so the wait also ends when no guest has moved for movesPause. progress is called with each new state.
 func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, watch *moveWatch, progress func(cluster.State)) error {
 	lastMove := c.Clock.Now()
 	finished := func(ctx context.Context, s cluster.State) (bool, string, error) {
@@ -112,7 +112,7 @@ func pendingReturns(s cluster.State, manager HAManager) (moving, away []string) 
 	return moving, away
 }
 
-// busyServices are the HA guests that the HA manager still has to move away from a node.
+// busyServices returns a sentence for each HA guest that the HA manager still has to move away from the node of the request.
 func busyServices(s cluster.State, m Request) (out []string) {
 	for _, v := range s.HA.Services {
 		id, _ := pve.ParseGuestID(v.SID)

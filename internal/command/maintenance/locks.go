@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// rememberVolumes adds the volumes of the guests that are going to move. Those from before an earlier try stay.
+// rememberVolumes adds the volumes of those guests to the list that are in Moving. Volumes that are already in the list stay, because
+// an earlier migration that has failed can have changed the configuration since.
 func (l *GuestList) rememberVolumes(ctx context.Context, s cluster.State, guests []pve.Guest) (err error) {
 	all := map[int]string{}
 	maps.Copy(all, l.Volumes)
@@ -49,10 +50,11 @@ func (l *GuestList) readVolumes(ctx context.Context, s cluster.State, g pve.Gues
 	return strings.Join(volumes, " "), nil
 }
 
-// staleLocks returns the guests that this maintenance was moving, and whose failed migration has left its lock. That happens if the
-// node crashes or loses quorum. Such a guest does not run on the target: Proxmox VE moves the configuration before it resumes the
-// guest there (PVE::QemuMigrate, phase3_cleanup). Its local disks are intact too, but the configuration can have the names that
-// their copies have on the target. On this node, these names are those of other disks, or of none.
+// staleLocks returns the guests that this maintenance was moving, that are still locked by a failed migration, and that are safe to
+// unlock. A migration leaves its lock if the source node crashes or loses quorum.
+//
+// A guest whose configuration is still on the source does not run on the target: Proxmox VE moves the configuration before it resumes
+// the guest there (PVE::QemuMigrate, phase3_cleanup).
 func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operation.EventLog) (stale []pve.Guest, err error) {
 	guests, err := l.lockedMovingGuests(ctx, s)
 	if err != nil || len(guests) == 0 {
@@ -145,12 +147,14 @@ func (l *GuestList) isSafeToUnlock(
 	return true, nil
 }
 
-// toAnotherCluster is in the log of such a migration (pve-guest-common, src/PVE/Tunnel.pm). Its task can still fail when the guest
-// has moved, and the configuration stays here in any case.
+// toAnotherCluster is a line in the task log of a migration to another cluster (pve-guest-common, src/PVE/Tunnel.pm). That task can
+// fail after the guest has moved, and the configuration stays on the source in any case. So the guest can run in the other cluster.
 const toAnotherCluster = "remote: started tunnel worker"
 
-// failedMigration returns the last migration of a guest if it has failed on its node, and none runs. The newest task is the
-// first. A migration to another cluster that succeeds leaves its lock on purpose.
+// failedMigration returns the last migration of a guest. failed is true if that migration has failed on the current node of the guest,
+// and no other one runs. tasks must be sorted with the newest first.
+//
+// A lock alone does not prove a failure: a successful migration to another cluster leaves its lock on purpose.
 func failedMigration(tasks []pve.Task, g pve.Guest) (task pve.Task, failed bool) {
 	var own []pve.Task
 	for _, t := range tasks {
@@ -179,7 +183,8 @@ func (l *GuestList) removeStaleLocks(ctx context.Context, s cluster.State, log *
 			l.Off = operation.Union(l.Off, []int{g.VMID})
 		}
 	}
-	if err := l.save(ctx); err != nil { // without its lock, nothing else shows that the guest has to start
+	// Save before unlocking: once the lock is gone, only the list shows that the guest has to be started.
+	if err := l.save(ctx); err != nil {
 		return nil, err
 	}
 
@@ -191,6 +196,7 @@ func (l *GuestList) removeStaleLocks(ctx context.Context, s cluster.State, log *
 	return stale, l.startUnlocked(ctx, s, log)
 }
 
+// startUnlocked starts the guests that removeStaleLocks has added to Off.
 func (l *GuestList) startUnlocked(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	if err := l.startStopped(ctx, log); err != nil {
 		return err
@@ -222,14 +228,14 @@ func (l *GuestList) unlock(ctx context.Context, g pve.Guest, log *operation.Even
 	return l.c.Run(ctx, g.Node, operation.UnlockGuest(g))
 }
 
-// afterFailedMove removes the locks that failed migrations have left. If there was one, the result no longer has the state and the
-// next step of the migration.
+// afterFailedMove removes the locks that failed migrations have left, and returns the error to report for failure. If it has removed a
+// lock, the error says so, and omits the state and the next step of the migration, which are outdated then.
 func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *operation.EventLog) error {
 	if ctx.Err() != nil {
 		return failure
 	}
 
-	// What has broken the migration, such as a restart of pmxcfs, can still last.
+	// The cause of the failed migration, such as a restart of pmxcfs, can still last. So the unlock is tried several times.
 	var unlocked []pve.Guest
 	offBefore := len(l.Off)
 	retries := wait.Policy{Clock: l.c.Clock, Tries: 4, Pauses: []time.Duration{5 * time.Second}}
@@ -249,7 +255,7 @@ func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *ope
 		return nil
 	})
 
-	if err != nil { // the next run tries it again
+	if err != nil { // only a warning, because the next run tries the unlock again
 		log.Warning(l.node, "", err.Error(), nil)
 	}
 	if len(unlocked) == 0 {

@@ -16,19 +16,21 @@ import (
 type Request struct {
 	Node   string
 	Leave  []int    // VMIDs of guests that stay on the node, unless the HA manager moves them
-	Force  bool     // skip the checks of the cluster
+	Force  bool     // continue even if the cluster may lose quorum or access to data
 	NoWait bool     // only request the change from the HA manager
-	Accept []string // risks, see operation.Acceptable
+	Accept []string // the names of risks that the user accepts, see operation.Acceptable
 }
 
 // Time limits of a maintenance. The HA manager works in rounds of 10 s.
 const (
+	// haStateLimit is for the HA manager to carry out a request.
 	haStateLimit = 3 * time.Minute
 	movesLimit   = 4 * time.Hour    // until the last guest has moved
-	movesPause   = 25 * time.Second // without a migration, the HA manager has ended its migrations
+	movesPause   = 25 * time.Second // after this time without a migration, the HA manager is assumed to start no more
 )
 
-// MayStay returns the guests of leave that the HA manager does not move.
+// MayStay returns those guests of leave that can stay on a node in maintenance mode: guests without HA, and HA guests that their rules
+// allow on no other node. The HA manager moves all others away.
 func MayStay(rules []pve.HARule, s cluster.State, leave []int) []int {
 	isMovedByHA := func(id int) bool {
 		g, _ := s.Guest(id)
@@ -37,8 +39,8 @@ func MayStay(rules []pve.HARule, s cluster.State, leave []int) []int {
 	return slices.DeleteFunc(slices.Clone(leave), isMovedByHA)
 }
 
-// maintenanceReasons are the reasons why a node cannot go into maintenance mode. Guests that cannot move are a reason also
-// with Force. If the maintenance was requested already, the guests are moving, so the cluster is not checked.
+// maintenanceReasons returns the reasons why a node cannot go into maintenance mode. Force skips the checks of the cluster, but not the
+// check that each guest can move. If the maintenance is already requested, the guests are moving, so the node only has to be online.
 func maintenanceReasons(
 	ctx context.Context, c *operation.Cluster, s cluster.State, m Request, guests []pve.Guest, requested bool,
 ) (reasons operation.Reasons, err error) {
@@ -58,15 +60,15 @@ func maintenanceReasons(
 	return append(reasons, moves...), err
 }
 
-// MemoryReasons is a reason if the other nodes do not have the memory for all these guests.
+// MemoryReasons returns a reason if the other nodes do not have enough memory for these guests of the node.
 func MemoryReasons(s cluster.State, m Request, guests []pve.Guest) operation.Reasons {
-	if len(s.Homeless(s.HAGuests(m.Node), m.Node)) > 0 { // the loss of the node has that reason already
+	if len(s.Homeless(s.HAGuests(m.Node), m.Node)) > 0 { // LossReasons already reports that the HA guests alone do not fit
 		return nil
 	}
 	return operation.Unaccepted(s.Memory(guests, m.Node, "stop a guest, or use --leave"), m.Accept)
 }
 
-// MoveReasons are the guests that no other node can take.
+// MoveReasons returns a reason for each of the guests that no other node can take.
 func MoveReasons(
 	ctx context.Context, c *operation.Cluster, s cluster.State, m Request, guests []pve.Guest,
 ) (reasons operation.Reasons, err error) {
@@ -83,13 +85,14 @@ func MoveReasons(
 	return reasons, nil
 }
 
-// cannotMove is the reason if a guest has no other node.
+// cannotMove returns the reason for a refusal because no other node can take a guest.
 func cannotMove(g pve.Guest, why string) operation.Reasons {
 	return operation.Because(operation.GuestCannotMove,
 		"%s cannot move: %s (use --leave %d to keep it on the node until the node shuts down)", g, why, g.VMID)
 }
 
-// stillInMaintenance adds the state of the node and the next step to an error.
+// stillInMaintenance wraps an error that leaves the node in maintenance mode. It adds the current state and the next step, and reads
+// that state even after an interrupt.
 func stillInMaintenance(ctx context.Context, c *operation.Cluster, m Request, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()

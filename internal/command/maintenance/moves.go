@@ -12,28 +12,32 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// When a wait for migrations is given up.
+// The limits at which a wait for migrations gives up.
 const (
-	maxFailures = 3                // of one guest
+	maxFailures = 3                // failed migrations of one guest
 	stallLimit  = 10 * time.Minute // without a migration, a backup or any other progress
 )
 
-// A moveWatch ends a wait for guests that do not move. The HA manager repeats a migration that fails for ever, without a message.
+// A moveWatch shows the progress of migrations, and gives up if a guest fails to move too often or nothing moves for too long. This is
+// needed because the HA manager repeats a failing migration for ever, without a message.
 type moveWatch struct {
-	c        *operation.Cluster
-	log      *operation.EventLog
+	c   *operation.Cluster
+	log *operation.EventLog
+	// concerns selects the tasks that belong to this wait.
 	concerns func(pve.Task) bool
-	known    map[string]bool // failed tasks; nil before the first read
-	failures map[string]int  // by VMID
-	state    string
-	active   time.Time
+	known    map[string]bool // UPIDs of the failed migrations that were seen; nil before the first read
+	failures map[string]int  // number of failed migrations, by VMID
+	// state is the description of what had not moved at the last check.
+	state string
+	// active is the last time at which state changed, or a migration or a backup ran.
+	active time.Time
 
 	progress *operation.MigrationReporter
-	followed map[string]bool // by UPID; false for migrations that had ended before the first read
-	moves    []pve.Task      // that are followed
+	followed map[string]bool // whether the progress of a migration is shown, by UPID; not if it had ended before the first read
+	moves    []pve.Task      // the migrations whose progress is shown, the oldest first
 }
 
-// newMoveWatch returns a watch that counts from its first check.
+// newMoveWatch returns a watch that has not read the tasks yet. Migrations that fail before its first check do not count.
 func newMoveWatch(c *operation.Cluster, log *operation.EventLog, concerns func(pve.Task) bool) *moveWatch {
 	return &moveWatch{
 		c:        c,
@@ -46,14 +50,15 @@ func newMoveWatch(c *operation.Cluster, log *operation.EventLog, concerns func(p
 	}
 }
 
-// watchMoves begins to count the failed migrations that concern the caller.
+// watchMoves returns a watch that counts the migrations that fail from now on. concerns selects the tasks.
 func watchMoves(ctx context.Context, c *operation.Cluster, reader string, log *operation.EventLog, concerns func(pve.Task) bool) *moveWatch {
 	w := newMoveWatch(c, log, concerns)
-	_, _ = w.newFailures(ctx, reader) // after an error, the next read has the old failures
+	_, _ = w.newFailures(ctx, reader) // after an error, the first check takes the place of this read
 	return w
 }
 
-// newFailures returns the migrations that have failed since the last call. It also notes tasks that guests wait for.
+// newFailures returns the migrations that have failed since the last call; the first call returns none. It also counts each running
+// migration or backup as progress, because guests can be waiting for it.
 func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pve.Task, err error) {
 	tasks, err := w.c.ClusterTasks(ctx, reader)
 	if err != nil {
@@ -81,7 +86,7 @@ func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pv
 	return failed, nil
 }
 
-// follow selects the migrations whose progress is shown.
+// follow selects the migrations whose progress is shown. At the first read of the tasks, it leaves out those that have already ended.
 func (w *moveWatch) follow(tasks []pve.Task, first bool) {
 	w.moves = nil
 	for _, t := range slices.Backward(tasks) {
@@ -97,15 +102,16 @@ func (w *moveWatch) follow(tasks []pve.Task, first bool) {
 	}
 }
 
-// report shows the progress without a check.
+// report shows the progress of the migrations. Unlike check, it counts no failures.
 func (w *moveWatch) report(ctx context.Context, s cluster.State) {
-	if tasks, err := w.c.ClusterTasks(ctx, s.Reader); err == nil { // else the logs of the known ones have their state
+	if tasks, err := w.c.ClusterTasks(ctx, s.Reader); err == nil { // after an error, only the known migrations are shown
 		w.follow(tasks, w.known == nil)
 	}
 	w.progress.Report(ctx, w.moves, s)
 }
 
-// check shows the progress, and warns of failed migrations. It returns an error if the wait is in vain. state describes what has not moved yet.
+// check shows the progress, and warns of failed migrations. It returns an error if a guest has failed to move maxFailures times, or if
+// nothing has happened for stallLimit. state describes what has not moved yet.
 func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) error {
 	failed, err := w.newFailures(ctx, s.Reader)
 	if err != nil {
@@ -118,7 +124,7 @@ func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) er
 		vmid, _ := strconv.Atoi(string(t.ID))
 		g, _ := s.Guest(vmid)
 		w.log.Warning(t.Node, t.UPID, fmt.Sprintf("migration of %s failed: %s", namedList(s, []int{vmid}), why), nil)
-		if g.Lock.IsOfBackup() { // that ends by itself
+		if g.Lock.IsOfBackup() { // the failure does not count, because the lock of a backup ends by itself
 			continue
 		}
 		w.failures[string(t.ID)]++

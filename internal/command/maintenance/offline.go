@@ -13,7 +13,8 @@ import (
 )
 
 // disableOffline ends the maintenance of a node that is offline. It does not wait, because the HA manager keeps such a node in the
-// state "maintenance" until it is back (PVE::HA::NodeStatus). What needs the node stays in the list for a later run.
+// state "maintenance" until it is back (PVE::HA::NodeStatus). Starting its guests and restoring "Start at boot" need the node, so these
+// stay in the list for a later run.
 func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, requested bool, r *Report) error {
 	log := l.c.Log("maintenance")
 	r.Changed = requested || len(l.HAStopped) > 0
@@ -44,11 +45,13 @@ func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, request
 	return err
 }
 
-// lateStartLimit is how long after a fault guests are still started. Proxmox VE forgets old tasks.
+// lateStartLimit is how long after a fault a guest is still started again. Later, it is unknown whether a person has started and
+// stopped the guest in between, because Proxmox VE forgets old tasks.
 const lateStartLimit = 7 * 24 * time.Hour
 
-// dropStarted removes the guests from the list of a maintenance that was ended offline, if they can have run since: a person may
-// have stopped them. It returns a sentence for each of them that is off.
+// dropStarted cleans the list of a maintenance that was ended while the node was offline. It removes each guest that can have been
+// started since: if that guest is off now, a person may have stopped it, and it must stay off. It returns a sentence for each removed
+// guest that is off.
 func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences []string, err error) {
 	if n, _ := s.Node(l.node); !l.EndedOffline || !n.Online {
 		return nil, nil
@@ -81,7 +84,8 @@ func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences
 	return sentences, nil
 }
 
-// canHaveRun reports whether a guest was started on its node since a Unix time, or whether that is too long ago to know.
+// canHaveRun reports whether a guest was started on its node after the Unix time since. It is also true if that time is too long ago to
+// know.
 func (l *GuestList) canHaveRun(ctx context.Context, s cluster.State, g pve.Guest, since int64) (bool, error) {
 	if l.c.Clock.Now().Sub(time.Unix(since, 0)) > lateStartLimit {
 		return true, nil

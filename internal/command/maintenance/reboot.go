@@ -17,14 +17,15 @@ import (
 
 // rebootSettings are the settings of guests that were changed for the reboot of their node, and that have to be restored.
 type rebootSettings struct {
-	// HAStopped are HA guests that stay on the node. In maintenance mode, the LRM delays the reboot as long as one of them is started
-	// (PVE::HA::LRM, state maintenance).
+	// HAStopped are the HA guests that stay on the node, and whose requested HA state was set to "stopped". In maintenance mode, the
+	// LRM would delay the reboot as long as one of them is started (PVE::HA::LRM, state maintenance).
 	HAStopped []int `json:"haStopped,omitempty"`
-	// NoBoot are guests that are off and have "Start at boot". The boot would start them.
+	// NoBoot are the guests whose "Start at boot" was switched off. They were off before the reboot, and the boot would have started
+	// them.
 	NoBoot []int `json:"noBoot,omitempty"`
 }
 
-// Describe returns the changed settings, for the state in an error.
+// Describe returns a sentence for each kind of setting that is still changed.
 func (r rebootSettings) Describe(s cluster.State) (state []string) {
 	if len(r.HAStopped) > 0 {
 		state = append(state, "the requested HA state of "+namedList(s, r.HAStopped)+" is stopped")
@@ -35,8 +36,8 @@ func (r rebootSettings) Describe(s cluster.State) (state []string) {
 	return state
 }
 
-// offWithBoot returns the guests of a node that are off, and that its boot would start. The boot also starts an HA guest while HA
-// ignores it, as during a shutdown of the cluster.
+// offWithBoot returns the guests of a node that are off and have "Start at boot", except those that HA has to start. Other HA guests
+// are included, because the boot also starts an HA guest while HA ignores it, as during a shutdown of the cluster.
 func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
 	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.Reader), node)
 	if err != nil {
@@ -102,7 +103,8 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 	return l.waitHAStopped(ctx)
 }
 
-// waitHAStopped waits before the reboot. The LRM would delay that too, but the HA manager can end before it has passed the request on.
+// waitHAStopped waits until HA has stopped the guests of HAStopped. The LRM alone would delay the reboot until then. But the HA manager
+// can stop with the reboot before it has passed the request on to the LRM.
 func (l *GuestList) waitHAStopped(ctx context.Context) error {
 	if len(l.HAStopped) == 0 {
 		return nil
@@ -135,7 +137,8 @@ func mayRunOn(s cluster.State, vmid int, node string) bool {
 	return g.Node == node || service.Requested != ""
 }
 
-// setOnBoot only warns if Proxmox VE refuses the change, as it does for a locked guest.
+// setOnBoot switches "Start at boot" of a guest on or off. If Proxmox VE refuses to switch it off, as it does for a locked guest, that
+// is only a warning, and the guest is removed from NoBoot.
 func (l *GuestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *operation.EventLog) error {
 	value := "0"
 	if on {
@@ -169,7 +172,7 @@ func (l *GuestList) restoreHAStates(ctx context.Context, s cluster.State, log *o
 	return l.save(ctx)
 }
 
-// restoreSettings takes PrepareReboot back. The node has to be online.
+// restoreSettings restores the settings that PrepareReboot has changed. The node has to be online.
 func (l *GuestList) restoreSettings(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	if err := l.restoreHAStates(ctx, s, log); err != nil || len(l.NoBoot) == 0 {
 		return err
@@ -189,8 +192,9 @@ func (l *GuestList) restoreSettings(ctx context.Context, s cluster.State, log *o
 	return l.save(ctx)
 }
 
-// waitBooted waits until the node has started its guests, which it does after a configurable delay. Another unit that never
-// finishes its start does not stop the operation.
+// waitBooted waits until systemd has finished the boot of the node. That includes the start of the guests with "Start at boot", which
+// can have a configured delay. A timeout is only a warning, because any other unit that never finishes its start also keeps the boot
+// from ending.
 func (l *GuestList) waitBooted(ctx context.Context) error {
 	booted := func(ctx context.Context, _ cluster.State) (bool, string, error) {
 		out, err := l.c.Nodes.Shell(l.node).Run(ctx, nodes.SystemState())

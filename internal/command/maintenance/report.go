@@ -16,7 +16,7 @@ import (
 type Report struct {
 	Cluster  string             `json:"cluster"`
 	Node     string             `json:"node"`
-	On       bool               `json:"maintenance"` // as requested
+	On       bool               `json:"maintenance"` // true for Enable, false for Disable
 	Changed  bool               `json:"changed"`
 	Waited   bool               `json:"waited"`
 	Moved    []MovedGuest       `json:"moved"`
@@ -25,8 +25,8 @@ type Report struct {
 	// NotRunning has a sentence for each guest that ran before and does not run now.
 	NotRunning []string `json:"notRunning,omitempty"`
 
-	offline bool        // the node, at the end of a maintenance
-	guests  []pve.Guest // of the cluster, for their names
+	offline bool        // the maintenance was ended while the node was offline
+	guests  []pve.Guest // all guests of the cluster, to show their names
 }
 
 // A MovedGuest is a guest and its new node.
@@ -84,7 +84,8 @@ func (r *Report) Text() string {
 	return b.String()
 }
 
-// named returns a guest with its name, or only its ID if it is not one of guests.
+// named returns the ID and the name of the guest with the service ID sid, such as "vm:100 (dns)". If that guest is not in guests, it
+// returns sid.
 func named(guests []pve.Guest, sid string) string {
 	for _, g := range guests {
 		if g.SID() == sid {
@@ -94,7 +95,7 @@ func named(guests []pve.Guest, sid string) string {
 	return sid
 }
 
-// namedList returns guests with their names. A guest that was removed has only its VMID.
+// namedList returns the IDs and names of guests, separated by commas. For a guest that no longer exists, it has only the VMID.
 func namedList(s cluster.State, vmids []int) string {
 	var names []string
 	for _, id := range vmids {

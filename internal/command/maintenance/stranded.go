@@ -16,8 +16,9 @@ import (
 // backupLimit is how long the start of a stranded guest waits for its backup.
 const backupLimit = 30 * time.Minute
 
-// waitRunning returns a sentence for each of these guests that does not run. A guest that its move has left off first gets one more
-// start. Only such guests stay in Moving, so that the next run tries it again.
+// waitRunning waits until these guests run, and returns a sentence for each that does not. It first tries once to start each stranded
+// guest, which is one that a failed move has left off. Afterwards, Moving has only the guests that are still stranded, so that the next
+// run tries them again.
 func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, error) {
 	if err := l.endHAReset(ctx); err != nil {
 		return nil, l.afterFailedHAReset(ctx, err)
@@ -95,7 +96,8 @@ func StrandedGuests(ctx context.Context, c *operation.Cluster) (vmids []int, unc
 	return vmids, unchecked, ctx.Err()
 }
 
-// stranded returns the guests of Moving that a fault has left off, and not a person.
+// stranded returns the guests of Moving that are off because of a fault, and not because a person has stopped them. It also returns the
+// state of the cluster that it has read, which is empty if Moving is.
 func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int, err error) {
 	if len(l.Moving) == 0 {
 		return s, nil, nil
@@ -132,28 +134,30 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 	return s, vmids, err
 }
 
-// isStranded reports whether a guest is off because HA has given it up, or because its migration has stopped it and then failed.
+// isStranded reports whether a guest is off because of its move. For an HA guest, that is the HA state "error". For a container without
+// HA, it is a migration that has stopped the container and then failed.
 func (l *GuestList) isStranded(ctx context.Context, s cluster.State, tasks []pve.Task, g pve.Guest) (bool, error) {
 	if s.UnderHA(g) {
 		v, _ := s.HA.Service(g.SID())
 		return v.State == pve.HAServiceError && v.Requested == pve.HARequestStarted, nil
 	}
-	if g.Kind != "lxc" { // the memory of a VM can be on the other node
+	if g.Kind != "lxc" { // a VM is never started again, because its memory can be on the other node
 		return false, nil
 	}
 	migration, off := offSinceFailedMigration(tasks, g.VMID)
-	if !off || migration.Node != l.node { // one from another node is not of this maintenance
+	if !off || migration.Node != l.node { // a migration from another node does not belong to this maintenance
 		return false, nil
 	}
 	if n, _ := s.Node(g.Node); !n.Online {
 		return true, nil
 	}
-	ran, err := l.canHaveRun(ctx, s, g, int64(migration.StartTime.V)) // the cluster lists only the newest tasks of each node
+	// tasks can lack a later start, because /cluster/tasks has only the newest tasks of each node. So ask the node itself.
+	ran, err := l.canHaveRun(ctx, s, g, int64(migration.StartTime.V))
 	return !ran, err
 }
 
-// offSinceFailedMigration reports whether the last migration of a guest has failed, and no task has started or stopped it since.
-// The newest task is the first.
+// offSinceFailedMigration reports whether the last migration of a guest has failed, and no task has started or stopped the guest since.
+// tasks must be sorted with the newest first.
 func offSinceFailedMigration(tasks []pve.Task, vmid int) (migration pve.Task, off bool) {
 	for _, t := range tasks {
 		switch {
@@ -195,13 +199,14 @@ func (l *GuestList) restart(ctx context.Context, s cluster.State, vmid int) erro
 	return nil
 }
 
-// afterFailedHAReset ends the reset after an interrupt, because a disabled guest looks as if a person wanted it off. If the reset
-// has not ended, the result names the guest.
+// afterFailedHAReset returns the error to report for an HA reset that has failed. After an interrupt, it first tries to complete the
+// reset, because a disabled guest looks as if a person wanted it off. If the guest can still be disabled, the error names it, with the
+// command that starts it.
 func (l *GuestList) afterFailedHAReset(ctx context.Context, failure error) error {
 	if ctx.Err() != nil {
 		ctx, cancel := operation.AfterEnd(ctx)
 		defer cancel()
-		_ = l.endHAReset(ctx) // HADisabled shows the result
+		_ = l.endHAReset(ctx) // on success, HADisabled becomes 0
 	}
 	if l.HADisabled == 0 {
 		return failure
@@ -210,8 +215,9 @@ func (l *GuestList) afterFailedHAReset(ctx context.Context, failure error) error
 		fmt.Sprintf("run `ha-manager set %d --state started`", l.HADisabled))
 }
 
-// restartContainer starts a container whose migration has failed. Its configuration moves after its disks, and is unlocked only
-// then (PVE::LXC::Migrate), so it is complete on the target. For a lock on the source, see staleLocks.
+// restartContainer starts a container whose migration has failed. If the container is on the target, it is complete there and is
+// unlocked: its configuration moves only after its disks, and is unlocked after that (PVE::LXC::Migrate). A container with a lock on
+// the source is not started here; staleLocks judges that case.
 func (l *GuestList) restartContainer(ctx context.Context, g pve.Guest, log *operation.EventLog) error {
 	now, err := l.c.GuestStatus(ctx, g)
 	switch {
@@ -229,7 +235,8 @@ func (l *GuestList) restartContainer(ctx context.Context, g pve.Guest, log *oper
 	return l.startAll(ctx, g.Node, []string{strconv.Itoa(g.VMID)}, log)
 }
 
-// endHAReset requests the start of the guest HADisabled, when it has left the state error.
+// endHAReset completes an HA reset: it waits until the guest HADisabled has left the HA state "error", and then requests its start. It
+// does nothing if no reset is in progress.
 func (l *GuestList) endHAReset(ctx context.Context) error {
 	if l.HADisabled == 0 {
 		return nil

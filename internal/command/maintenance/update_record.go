@@ -9,18 +9,21 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// UpdateFile has the record of a rolling update. Its key "current" says what the update has changed for a node and not undone yet.
+// UpdateFile is the saved state of a rolling update. Its key "current" says what the update has changed for one node and not undone
+// yet.
 const UpdateFile = "/etc/pve/priv/quorate-rolling-update.json"
 
-// takeFromUpdate is called when a person begins or ends the maintenance of a node. An interrupted rolling update must then leave
-// that maintenance, and each later one, alone. An error is only a warning, so that a damaged record prevents no maintenance.
+// takeFromUpdate notes in UpdateFile that a person has begun or ended the maintenance of a node. An interrupted rolling update then no
+// longer treats the maintenance of that node as its own, and does not end it. An error is only a warning, so that a damaged file
+// prevents no maintenance.
 func takeFromUpdate(ctx context.Context, c *operation.Cluster, s cluster.State, node string) {
 	if err := editUpdateRecord(ctx, c, s, node); err != nil && ctx.Err() == nil {
 		c.Log("maintenance").Warning(node, "", "cannot check whether a rolling update has left this node unfinished: "+err.Error(), nil)
 	}
 }
 
-// editUpdateRecord removes the maintenance of a node from the record, and also noout if that is no longer set. All other keys stay.
+// editUpdateRecord sets "maintenance" to false in UpdateFile, if the update was interrupted at this node. It does the same with "noout"
+// if Ceph no longer has that flag. All other keys stay as they are.
 func editUpdateRecord(ctx context.Context, c *operation.Cluster, s cluster.State, node string) error {
 	record, err := operation.ReadSaved[map[string]json.RawMessage](ctx, c, UpdateFile)
 	if err != nil || record["current"] == nil {
