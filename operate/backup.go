@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/command/backup"
 )
 
-// A Backup is where the configuration of a cluster is saved, and who can read it.
+// A Backup describes a backup of the cluster's configuration: where the archives are saved, and who can decrypt them.
 type Backup = backup.Backup
 
 // A BackupReport is the result of a Backup.
@@ -23,7 +23,7 @@ type ArchiveFile = backup.ArchiveFile
 // BackupDir is the default directory for archives.
 const BackupDir = backup.DefaultDir
 
-// ParseBackup checks the arguments of a backup. recipients are public keys: age1…
+// ParseBackup checks the arguments of a backup. keep is the number of archives to keep, and recipients are public keys of age: age1…
 func ParseBackup(dir string, keep int, recipients []string) (Backup, error) {
 	return backup.Parse(dir, keep, recipients)
 }
@@ -56,8 +56,8 @@ func CompareArchives(older, newer string, identities []age.Identity) (*ArchiveRe
 	return backup.CompareArchives(older, newer, identities)
 }
 
-// ExtractArchive writes files of an archive to a new or empty directory, and returns their number. names are files or
-// directories of the archive; none means all. It sets their modes, but not their owners, because people copy the files later.
+// ExtractArchive writes files of an archive to a new or empty directory, and returns their number. names are files or directories of
+// the archive; none means all. The files get their modes but not their owners, because a person copies them to their place later.
 func ExtractArchive(name, dir string, identities []age.Identity, names ...string) (n int, err error) {
 	return backup.ExtractArchive(name, dir, identities, names...)
 }

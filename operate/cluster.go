@@ -11,24 +11,25 @@ import (
 
 // A Report is the result of an operation.
 type Report interface {
-	Text() string // for people
-	OK() bool     // whether there is no problem; else the exit code is 6
+	Text() string // the report as text for people
+	OK() bool     // false if there is a problem; the program then exits with 6
 }
 
-// A Cluster is the one that a command works on.
+// A Cluster is the access to the cluster that the operations work on, with their options.
 type Cluster struct {
-	Name    string   // as the cluster file has it
-	Names   []string // of its nodes, in the order of the file
+	Name    string   // the name of the cluster, as in the cluster file
+	Names   []string // the names of the nodes, in the order of the cluster file
 	Nodes   nodes.Set
 	Clock   wait.Clock
 	OnEvent func(ui.Event) // gets the progress; may be nil
-	Wait    bool           // wait until another run has ended that changes the cluster; else refuse the operation
-	Limit   time.Duration  // of a short task of Proxmox VE; default 15 minutes
-	// Here is the node on which this program runs, "" on another machine. A rolling update takes it last, and a drill refuses it.
+	Wait    bool           // if another run is changing the cluster, wait for its end instead of refusing the operation
+	Limit   time.Duration  // time limit of a short task of Proxmox VE; default 15 minutes
+	// Here is the node on which this program runs, "" on another machine. A rolling update updates this node last, and a drill refuses
+	// to take it down.
 	Here string
 	// Job is only for Quorate's own code, which runs long operations as systemd units. Other programs leave it empty.
 	Job operation.Job
-	// Prometheus is the URL from which Status reads the alerts. If it is "", Status reads those of the pagers.
+	// Prometheus is the URL from which Status reads the alerts. If it is "", Status reads the alerts from the pagers on the nodes.
 	Prometheus string
 
 	// Deprecated: Use OnEvent.
@@ -47,7 +48,8 @@ func (c *Cluster) core() *operation.Cluster {
 	return core
 }
 
-// Names of risks that people can accept, beside those of the state of the cluster and the codes of Ceph's health checks.
+// Names of risks that the user can accept, so that they do not refuse an operation. Acceptable has more names, and the code of a Ceph
+// health check is also one.
 const (
 	AcceptLocalDisks = operation.AcceptLocalDisks // disks are copied to another node while their guest runs
 	AcceptCPU        = operation.AcceptCPU        // a running VM gets another CPU

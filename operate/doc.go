@@ -2,12 +2,11 @@
 // all nodes, tests failures, switches the cluster off and saves its configuration. Each operation first checks that the cluster
 // tolerates it, and reports what it measured.
 //
-// An operation that was interrupted can be started again, because it reads the cluster anew: from the API of a node with quorum,
-// and over SSH where Proxmox VE has no API. internal/cluster judges what was read.
+// An operation that was interrupted can be started again, because it reads the cluster anew: from the API of a node with quorum, and
+// over SSH where Proxmox VE has no API.
 //
-// This package has only the exported names. Each command has a package below internal/command, and internal/operation has what
-// all of them share.
+// This package has only the exported names. Each command has a package below internal/command, and internal/operation has what all of
+// them share. internal/cluster judges the state that they read.
 //
-// Status reads from nodes in goroutines that end before it does. The measurements of a drill and of a migration end with
-// them.
+// The goroutines of Status, and those that measure a drill or a migration, end before the call returns.
 package operate

@@ -11,13 +11,13 @@ import (
 // A NodeDown is a drill that takes a node down.
 type NodeDown = drill.NodeDown
 
-// A DrillReport is the result of a drill. All times count from the failure, except those of Made and Move.
+// A DrillReport is the result of a drill. Its times count from the failure, except for the fields Made and Move.
 type DrillReport = drill.DrillReport
 
 // A DrillRow is a line of a DrillReport.
 type DrillRow = drill.Row
 
-// A Phase is an effect of a failure.
+// A Phase is one effect of the failure in a drill, with its time.
 type Phase = drill.Phase
 
 // A Service is an HA guest that the failure affected.
@@ -26,19 +26,19 @@ type Service = drill.Service
 // A DrillAlert is an alert that Alertmanager received during a drill.
 type DrillAlert = drill.DrillAlert
 
-// DrillWrites are what a client of Ceph has felt during a drill.
+// DrillWrites describe how long the writes of a Ceph client have waited during a drill.
 type DrillWrites = drill.Writes
 
 // Latencies describe how long writes have waited.
 type Latencies = drill.Latencies
 
-// A Latency is a time in seconds, exact to a microsecond.
+// A Latency is a time in seconds, with a precision of one microsecond.
 type Latency = drill.Latency
 
 // A StorageDrill measures the latency of a storage at rest and under a limited load.
 type StorageDrill = drill.Storage
 
-// A DrillLoad is the load of a StorageDrill, as it was written.
+// A DrillLoad is the load that a StorageDrill has really written.
 type DrillLoad = drill.LoadResult
 
 // Ways to take a node down.
@@ -99,7 +99,7 @@ func (c *Cluster) DrillStorage(ctx context.Context, s StorageDrill) (*DrillRepor
 	return drill.RunStorage(ctx, c.core(), s)
 }
 
-// FindPager returns the pager of a node that stays online, or nil if there is none.
+// FindPager returns the pager, that is Prometheus and Alertmanager, of a node other than except. It returns nil if there is none.
 func (c *Cluster) FindPager(ctx context.Context, except string) *client.Pager {
 	return drill.PagerBeside(ctx, c.core(), except)
 }

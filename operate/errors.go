@@ -8,10 +8,11 @@ type RefusedError = operation.RefusedError
 // An UnfinishedError is the error of an operation that stopped after it had changed something.
 type UnfinishedError = operation.UnfinishedError
 
-// ErrNotConfirmed is the error if Confirm returns false.
+// ErrNotConfirmed is the error if the Confirm function of an operation returns false.
 var ErrNotConfirmed = operation.ErrNotConfirmed
 
-// ExitCode returns the exit code of the program for an error.
+// ExitCode returns the exit code of the program for an error. unreachable reports whether an error means that a node does not answer;
+// it may be nil.
 func ExitCode(err error, unreachable func(error) bool) int {
 	return operation.ExitCode(err, unreachable)
 }

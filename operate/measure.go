@@ -2,10 +2,10 @@ package operate
 
 import "github.com/quorate/quorate/internal/operation"
 
-// A Budget is how long things may take, by the name of what is measured: downtime, duration, recovery, …
+// A Budget has the longest allowed durations, by the name of the measurement: downtime, duration, recovery, …
 type Budget = operation.Budget
 
-// ParseBudget reads "downtime=500ms,duration=10m".
+// ParseBudget parses a text such as "downtime=500ms,duration=10m". known are the allowed names; there must be at least one.
 func ParseBudget(text string, known ...string) (Budget, error) {
 	return operation.ParseBudget(text, known...)
 }
@@ -19,7 +19,7 @@ type Prober = operation.Prober
 // A TCPProbe opens a TCP connection from the machine that the program runs on.
 type TCPProbe = operation.TCPProbe
 
-// NewTCPProbe probes an address. The default port is 22.
+// NewTCPProbe returns a probe for HOST or HOST:PORT. The default port is 22.
 func NewTCPProbe(address string) TCPProbe { return operation.NewTCPProbe(address) }
 
 // A ProbeResult is what a Prober measured during an operation.

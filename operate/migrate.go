@@ -23,7 +23,7 @@ const (
 const (
 	MoveLive    = migrate.MoveLive
 	MoveOffline = migrate.MoveOffline // the guest does not run
-	MoveRestart = migrate.MoveRestart // containers cannot migrate while they run
+	MoveRestart = migrate.MoveRestart // stop, move and start, because a container cannot migrate while it runs
 )
 
 // Migrate moves a guest. The error is a *RefusedError if nothing was changed, and an *UnfinishedError if the guest may not

@@ -6,9 +6,9 @@ import (
 	"github.com/quorate/quorate/internal/command/rolling"
 )
 
-// When a node reboots after its update.
+// The values of RollingUpdate.Reboot, which says whether a node reboots after its update.
 const (
-	RebootAuto   = rolling.RebootAuto // if that starts another kernel
+	RebootAuto   = rolling.RebootAuto // only if the reboot would start another kernel
 	RebootAlways = rolling.RebootAlways
 	RebootNever  = rolling.RebootNever
 )
@@ -22,10 +22,10 @@ type RollingReport = rolling.Report
 // A NodeUpdate is the result or the plan for one node.
 type NodeUpdate = rolling.NodeUpdate
 
-// A Host are the packages and kernels of a node.
+// A Host describes the packages and kernels of a node.
 type Host = rolling.Host
 
-// A Package is one that apt would install or update.
+// A Package is a Debian package that apt would install or update.
 type Package = rolling.Package
 
 // PlanRollingUpdate returns what RollingUpdate would do, from the current package lists. It changes nothing.
@@ -33,8 +33,8 @@ func (c *Cluster) PlanRollingUpdate(ctx context.Context, u RollingUpdate) (*Roll
 	return rolling.Plan(ctx, c.core(), u)
 }
 
-// RollingUpdate updates the nodes. It checks all of them before its first change, and stops at the first one that fails.
-// Another run continues with this node.
+// RollingUpdate updates the nodes. It checks all of them before its first change, and stops at the first node that fails. The next call
+// continues with that node.
 func (c *Cluster) RollingUpdate(ctx context.Context, u RollingUpdate) (*RollingReport, error) {
 	return rolling.Run(ctx, c.core(), u)
 }

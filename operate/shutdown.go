@@ -19,10 +19,11 @@ type ShutdownGuest = shutdown.Guest
 // A StartReport is the result of UndoShutdown.
 type StartReport = shutdown.StartReport
 
-// ShutdownMetrics is a file on each node with the state of the last shutdown. The relay of the pager exports it.
+// ShutdownMetrics is the path of a file on each node that has the state of the last shutdown as Prometheus metrics. The service
+// quorate-relay exports them.
 const ShutdownMetrics = shutdown.MetricsFile
 
-// Shutdown switches the cluster off. With a time limit, a part that fails or takes too long does not stop it.
+// Shutdown switches the cluster off. If d.Within is set, the shutdown continues after a step that fails or takes too long.
 func (c *Cluster) Shutdown(ctx context.Context, d Shutdown) (*ShutdownReport, error) {
 	return shutdown.Run(ctx, c.core(), d)
 }
@@ -45,8 +46,9 @@ func (c *Cluster) StartAfterShutdown(ctx context.Context, o StartOptions) (*Star
 	return shutdown.Start(ctx, c.core(), o)
 }
 
-// ResumeShutdown continues a Shutdown or the start after it, whichever was asked for last, if no other program does. The node
-// Here calls it during a shutdown and after its next boot. It returns when that node has nothing left to do.
+// ResumeShutdown continues a Shutdown or the start after it, whichever was requested last, unless another process is doing that. It is
+// meant to run on each node during a shutdown and after the next boot, so c.Here must be set. It returns when that node has nothing
+// left to do.
 func (c *Cluster) ResumeShutdown(ctx context.Context) (*StartReport, error) {
 	return shutdown.Resume(ctx, c.core(), c.Here)
 }

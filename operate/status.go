@@ -24,11 +24,11 @@ type StatusDrill = status.Drill
 // A DrillRun is one run of a drill.
 type DrillRun = status.DrillRun
 
-// A StatusOperation is a rolling update, a maintenance or a shutdown, and what it waits for.
+// A StatusOperation is a long operation, such as a rolling update, a maintenance or a shutdown, with what it waits for.
 type StatusOperation = status.Operation
 
-// Status reads the state of the cluster. It fails only if no node answers, or if the nodes belong to another cluster. The Ceph
-// health checks in accept are no problem.
+// Status reads the state of the cluster. It fails only if no node answers, or if the nodes belong to another cluster. The Ceph health
+// checks whose codes are in accept do not count as problems.
 func (c *Cluster) Status(ctx context.Context, accept ...string) (*Status, error) {
 	return status.Read(ctx, c.core(), accept...)
 }
