@@ -31,7 +31,7 @@ func newBackupKey(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// archiveFlags adds the flags for new archives, and returns a function that reads them.
+// archiveFlags adds the flags for new archives. The returned function checks their values, after the command line was parsed.
 func archiveFlags(c *kingpin.CmdClause) func() (backup.Backup, error) {
 	dir := c.Flag("to", "Directory for the archives.").Default(backup.DefaultDir).String()
 	keep := c.Flag("keep", "Number of archives to keep. 0 keeps all.").Default("30").Int()

@@ -39,7 +39,8 @@ func hasComposeFile(dir string) bool {
 	return err == nil
 }
 
-// writeBundleFiles writes the generated files and the settings.
+// writeBundleFiles writes the generated files of a bundle and its settings into dir. force also overwrites files that the user has
+// changed, and compose adds a compose.yaml.
 func writeBundleFiles(stdout io.Writer, dir string, settings bundle.Settings, force, compose bool) (content bundle.Content, r packaging.Report, err error) {
 	if content, err = bundle.Render(settings); err != nil {
 		return content, r, err
@@ -64,10 +65,11 @@ func writeBundleFiles(stdout io.Writer, dir string, settings bundle.Settings, fo
 	return content, r, settings.Write(dir)
 }
 
+// writeBundle is `quorate bundle write`: it writes the bundle, and prints what has changed and what to do next.
 func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings, force, compose bool) error {
 	compose = compose || hasComposeFile(dir)
 	if compose {
-		settings.ChooseNames = false // its prometheus.yml has no other jobs
+		settings.ChooseNames = false // the Prometheus of compose.yaml has no other jobs, so the default names cause no conflict
 	}
 	content, r, err := writeBundleFiles(stdout, dir, settings, force, compose)
 	if err != nil {
@@ -101,7 +103,8 @@ func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings,
 	return nil
 }
 
-// beginCompose writes the configuration files beside compose.yaml, unless they exist.
+// beginCompose creates the configuration files that the containers of compose.yaml need, and prints how to start them. It does not
+// overwrite a file that exists.
 func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 	config := filepath.Join(dir, "prometheus.yml")
 	text, err := os.ReadFile(config)

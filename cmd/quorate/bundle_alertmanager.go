@@ -26,6 +26,7 @@ func newBundleAlertmanagerCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
+// mergeAlertmanager adds the bundle to the user's alertmanager.yml. With write, it replaces the file; otherwise it prints the result.
 func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Choice, write bool) error {
 	text, err := yamledit.ReadFile(file, stdout)
 	if err != nil {
@@ -68,7 +69,8 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 	return nil
 }
 
-// replaceConfig writes the configuration file of a service, and says what to do next.
+// replaceConfig replaces the configuration file of a service if the text differs, keeps a backup, and tells the user to reload the
+// service.
 func replaceConfig(stdout io.Writer, service, file string, text []byte) error {
 	backup, err := yamledit.WriteFile(file, text)
 	switch {

@@ -17,7 +17,7 @@ import (
 type settingFlag struct {
 	value  string
 	given  bool
-	isPath bool // it is stored as an absolute path
+	isPath bool // the value is a path, and is stored as an absolute one
 }
 
 // Set implements kingpin.Value.
@@ -38,7 +38,7 @@ func (f *settingFlag) update(setting *string) {
 	}
 }
 
-// bundleFlags change bundle.Settings.
+// bundleFlags are the flags of `quorate bundle write` that change the stored bundle.Settings.
 type bundleFlags struct {
 	cluster, nodes, caFile, passwordFile, runbookURL, alertsFile settingFlag
 	jobs, metricPrefix, mountedAt, severity                      settingFlag
@@ -68,7 +68,7 @@ func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
 
 // apply returns the stored settings with the changes of the flags.
 func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
-	// A bundle with settings keeps its choice, also that of no file.
+	// Only a new bundle gets the default file with alert thresholds. An existing bundle keeps its setting, even if that is empty.
 	if !s.Stored {
 		if _, err := os.ReadFile(alertconfig.Path); err == nil {
 			s.AlertsFile = alertconfig.Path

@@ -31,7 +31,8 @@ func printKubernetesObjects(stdout, stderr io.Writer, dir string, labels map[str
 		return fmt.Errorf("%s has no bundle with nodes: first run `quorate bundle write` with --cluster and --nodes", dir)
 	}
 
-	content, err := bundle.Render(settings.BesideOthers()) // a Prometheus in Kubernetes has node_exporter
+	// A Prometheus in Kubernetes also scrapes node_exporter, so the bundle needs names that cause no conflict with other exporters.
+	content, err := bundle.Render(settings.BesideOthers())
 	if err != nil {
 		return err
 	}

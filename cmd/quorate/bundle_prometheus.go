@@ -23,6 +23,8 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
+// mergePrometheus adds the bundle in dir to the user's prometheus.yml. With write, it replaces the file; otherwise it prints the
+// result. The merge can choose other job and metric names, which the rules of the bundle then have to use too.
 func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (err error) {
 	var f bundle.PrometheusFile
 	if f.Text, err = yamledit.ReadFile(file, stdout); err != nil {
@@ -60,7 +62,7 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 
 	switch {
 	case merged.Settings.NameFlags() == settings.NameFlags(): // the rules of the bundle fit the printed jobs
-	case settings.ChooseNames: // with the printed jobs, no rule of a new bundle would have data
+	case settings.ChooseNames: // a new bundle is updated even without --write, or its rules would not read the printed jobs
 		if err := updateBundleNames(stderr, f.BundleDir, settings, merged.Settings); err != nil {
 			return err
 		}
@@ -73,7 +75,8 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 	return err
 }
 
-// updateBundleNames gives a bundle the names that a merge has chosen.
+// updateBundleNames stores the job names and the metric prefix that a merge has chosen. If they differ from those before, it also
+// generates the rules and dashboards again.
 func updateBundleNames(stdout io.Writer, dir string, before, after bundle.Settings) error {
 	if after.NameFlags() == before.NameFlags() {
 		if after.ChooseNames == before.ChooseNames {

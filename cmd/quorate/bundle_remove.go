@@ -24,13 +24,14 @@ func newBundleRemoveCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// A restoredConfig is a configuration file without the bundle.
+// A restoredConfig is the text of a configuration file after the bundle was removed from it.
 type restoredConfig struct {
 	service string
 	text    []byte
 }
 
-// removeBundle changes no file if it must refuse one.
+// removeBundle removes the bundle from configuration files, or prints the result without write. It processes all files before it writes
+// the first, so that an error in one leaves all of them unchanged.
 func removeBundle(stdout io.Writer, files []string, write bool) error {
 	var all []restoredConfig
 	for _, file := range files {
@@ -58,6 +59,8 @@ func removeBundle(stdout io.Writer, files []string, write bool) error {
 	return nil
 }
 
+// restoreConfig removes the bundle from the text of a prometheus.yml or an alertmanager.yml, which it recognizes by the key "route".
+// original is the backup from before the bundle was added, or nil.
 func restoreConfig(text, original []byte) (restoredConfig, error) {
 	root, err := yamledit.Theirs(text)
 	if err != nil {

@@ -52,6 +52,7 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 			*flags = check.ServiceFlags(ctx)
 		}
 
+		// Parse the flags of the exporter with the parser of `quorate serve`, to check exactly what that exporter would read.
 		serve := kingpin.New("quorate", "")
 		log := &promslog.Config{}
 		promslogflag.AddFlags(serve, log)
@@ -68,10 +69,11 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
+// checkPrometheus is `quorate check --prometheus`. It prints each progress line once, and then the report.
 func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pager, testAlert bool) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
-	p.Timeout = 20 * time.Second // some rules read weeks of data
+	p.Timeout = 20 * time.Second // queries can be slow, because some rules read weeks of data
 	shown := ""
 	r, err := promcheck.Run(ctx, p, testAlert, func(line string) {
 		if line != shown {
@@ -85,7 +87,7 @@ func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pag
 	return f.writeChecks(stdout, r.Text(), r)
 }
 
-// writeChecks writes reports as JSON, or else their text.
+// writeChecks writes the reports as JSON, or text in the text format. The exit code is exitVerify if a report has a problem.
 func (f *connectionFlags) writeChecks(w io.Writer, text string, all ...check.Report) (code int, _ error) {
 	var verdicts []ui.Highlight
 	for _, r := range all {

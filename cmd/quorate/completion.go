@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/manual/completion"
 )
 
-// completeWord is the first argument if a completion script runs the program. The words that the user has typed follow it.
+// completeWord is the first argument when a shell's completion script calls the program. The words that the user has typed follow it.
 const completeWord = "__complete"
 
 func newCompletionCommand(app *kingpin.Application) subcommand {

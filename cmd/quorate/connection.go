@@ -26,12 +26,14 @@ type connectionFlags struct {
 	file, via, state, format *string
 	timeout                  *time.Duration
 	plain, verbose, accept   *bool
-	wait                     *bool         // for other runs; nil for a command that changes nothing
-	host                     *string       // nil for a command that needs a cluster file
-	machines                 *spec.Cluster // new machines, which have no cluster yet
-	text                     []byte        // of the cluster file, if the connection uses one
+	wait                     *bool         // --wait: wait for another run that changes the cluster; nil for a command that changes nothing
+	host                     *string       // --host; nil for a command that needs a cluster file
+	machines                 *spec.Cluster // set by `provision init`: connect to these new machines, and read no cluster file
+	text                     []byte        // the content of the cluster file, if the connection uses one
 }
 
+// newConnectionFlags adds the flags of a command that needs a cluster file. formats are the values of --output, the first being the
+// default; without formats, there is no such flag.
 func newConnectionFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
 	f := &connectionFlags{
 		file:    specFlag(c),
@@ -57,13 +59,14 @@ func hostFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("host", "Connect to this node over SSH as root, and read the list of nodes there. Not needed on a node of the cluster.").PlaceHolder("NODE").String()
 }
 
+// newLivingFlags adds the connection flags and --host, for commands that work on a running cluster and need no cluster file.
 func newLivingFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
 	f := newConnectionFlags(c, formats...)
 	f.host = hostFlag(c)
 	return f
 }
 
-// newWritingFlags adds --wait, for commands that change the cluster.
+// newWritingFlags adds the flags of newLivingFlags and --wait, for commands that change the cluster.
 func newWritingFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
 	f := newLivingFlags(c, formats...)
 	f.wait = waitFlag(c)
@@ -74,13 +77,14 @@ func waitFlag(c *kingpin.CmdClause) *bool {
 	return c.Flag("wait", "If another run is changing the cluster, wait until it ends.").Bool()
 }
 
+// A connection is the access of a command to all nodes of a cluster.
 type connection struct {
 	spec     *spec.Cluster
 	fleet    *nodes.Fleet
 	terminal *provision.Terminal
 	redact   *engine.Redactor
-	dir      string          // of records
-	stop     context.Context // ends at the first interrupt; the second ends the context of the command
+	dir      string          // the state directory, for the records of runs
+	stop     context.Context // ends at the first SIGINT or SIGTERM; the second signal ends the context of the command
 	how      provision.Connection
 }
 
@@ -95,6 +99,8 @@ func (f *connectionFlags) where() string {
 	return " -f " + *f.file
 }
 
+// withConnection finds the cluster, prepares the connections to its nodes, and calls do. The context of do ends at --timeout or at the
+// second signal. It returns the exit code and the error of the command.
 func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Context, connection) (int, error)) (code int, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
@@ -143,7 +149,9 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	return do(ctx, connection{spec: c, fleet: fleet, terminal: terminal, redact: redact, dir: dir, stop: stop, how: how})
 }
 
-// cluster reads the cluster file. Without one, it reads the list of nodes from the cluster, over SSH as root.
+// cluster returns the description of the cluster, from the first of these: the node of --host, the cluster file, or the node on which
+// the command runs. Without a file, it sets how.Tickets, so that root logs in to the API over SSH. The exit code applies only if there
+// is an error.
 func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Terminal, redact *engine.Redactor, how *provision.Connection) (*spec.Cluster, int, error) {
 	if f.host != nil && *f.host != "" {
 		how.Tickets = true

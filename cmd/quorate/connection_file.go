@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// describesCluster returns false if the file does not exist, is empty, or is the unchanged template of `provision init`. The shell
-// creates an empty file for `import > cluster.yaml`.
+// describesCluster returns false if the file does not exist, is empty, or is the unchanged template of `provision init`. An empty file
+// must not count, because the shell creates one before it runs `quorate provision import > cluster.yaml`.
 func describesCluster(name string) bool {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -27,13 +27,16 @@ func describesCluster(name string) bool {
 	return err != nil || !bytes.Equal(text, template)
 }
 
-// useLoginOfNode replaces the logins of a cluster file by that of root on this node. noSecret is why those of the file cannot be
-// used. It fails unless this node is in the cluster of the file: the command must not act on another one.
+// useLoginOfNode replaces the logins in a cluster file with the login of root on this node. noSecret is the error that says why the
+// logins of the file cannot be used.
+//
+// If this machine is not a node of the cluster in the file, it returns noSecret with a hint, because the command must not act on
+// another cluster.
 func useLoginOfNode(ctx context.Context, file *spec.Cluster, read provision.ClusterFile, stateDir string, noSecret error) error {
 	own, err := provision.FileFromCluster(ctx, read, stateDir)
 	other := "to connect without it, use --host NODE"
 	switch {
-	case err != nil: // this machine is no node
+	case err != nil: // this machine is not a node
 	case own.Metadata.Name == file.Metadata.Name:
 		file.Spec.Access = own.Spec.Access
 		return nil

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/ui/cli"
 )
 
-// describe returns what the help, the man pages, the reference and the completion are made from.
+// describe converts the commands and flags of the parser to a cli.Program. The help, the man pages, the reference and the shell
+// completion are generated from it.
 func describe(app *kingpin.Application) cli.Program {
 	p := cli.Program{
 		Root:         &cli.Command{Path: app.Name, Help: app.Help, Examples: examples()[""]},
@@ -31,20 +32,21 @@ func describe(app *kingpin.Application) cli.Program {
 	}
 
 	for _, c := range model.Commands {
-		if c.Name != "help" { // the parser adds it at its first run
+		if c.Name != "help" { // kingpin adds its own help command when it first parses
 			p.Root.Commands = append(p.Root.Commands, describeCommand(app.GetCommand(c.Name), p.CommonFlags))
 		}
 	}
 	return p
 }
 
-// commonFlags returns those of a command that has only a connection.
+// commonFlags returns the flags for the connection to a cluster, which many commands share.
 func commonFlags() []cli.Flag {
 	c := kingpin.New("quorate", "").Command("any", "")
 	newLivingFlags(c)
 	return describeCommand(c, nil).Flags
 }
 
+// describeCommand converts a command and its subcommands. A flag that equals one in common is marked as Common.
 func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command {
 	model := clause.Model()
 	c := &cli.Command{Path: "quorate " + model.FullCommand, Help: model.Help, Hidden: model.Hidden, Examples: examples()[model.FullCommand]}
@@ -83,14 +85,15 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 	return c
 }
 
-// flagRank puts the flags that many commands have after the others.
+// flagRank is the sort key of a flag in the help. The flags that many commands have come last; all others have the rank -1.
 func flagRank(f cli.Flag) int {
 	return slices.Index([]string{"parallel", "yes", "wait", "output"}, f.Name)
 }
 
 func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
 	f := cli.Flag{Name: m.Name, Help: m.HelpWithEnvar(), Required: m.Required, Hidden: m.Hidden}
-	// kingpin also completes mere examples, such as the default address. It does not export the types of its enums.
+	// Only an enum has real choices: for other flags, kingpin offers examples such as the default value. kingpin does not export its
+	// enum types, so they are recognized by their name.
 	if strings.HasPrefix(fmt.Sprintf("%T", m.Value), "*kingpin.enum") {
 		f.Choices = choices
 	}
@@ -115,7 +118,8 @@ func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
 	return f
 }
 
-// argumentChoices returns the values that are known without a cluster: the Tab key must not wait for one.
+// argumentChoices returns the values that the shell completion offers for an argument, such as "runbook name". It has only values that
+// are known without a cluster, because the Tab key must not wait for a connection.
 func argumentChoices(commandAndArgument string) (names []string) {
 	switch commandAndArgument {
 	case "completion shell":

@@ -16,7 +16,7 @@ func durationFlag(flag *kingpin.FlagClause) *time.Duration {
 	return target
 }
 
-// durationVar is durationFlag for a variable that exists.
+// durationVar is like durationFlag, but stores the value in target.
 func durationVar(flag *kingpin.FlagClause, target *time.Duration) {
 	flag.SetValue(durationValue{flag: flag.Model().Name, target: target})
 }

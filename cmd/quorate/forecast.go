@@ -50,10 +50,11 @@ func runAudit(ctx context.Context, cluster *operation.Cluster) (*audit.Report, e
 	return audit.Run(ctx, cluster, report.State())
 }
 
-// auditLimit is the time that `quorate setup` has for counting the risks.
+// auditLimit is the time limit for each of the checks at the end of `quorate setup`: the firewall and the count of risks.
 const auditLimit = 2 * time.Minute
 
-// sayRisks writes the number of risks. If they cannot be counted, that is no failure of the command that has just ended.
+// sayRisks writes the number of risks that an audit finds, at the end of `quorate setup`. If the audit fails, it only says so, because
+// the setup has succeeded. where are the flags with which another command finds the cluster.
 func sayRisks(ctx context.Context, w io.Writer, s *provisionSession, where string) {
 	ctx, cancel := context.WithTimeout(ctx, auditLimit)
 	defer cancel()

@@ -13,7 +13,8 @@ const introduction = "The exporter runs on each node, and serves metrics and a s
 	"On a node, run commands as root. On another machine, name a node with `--host`, or a cluster file with `--file`.\n\n" +
 	"Results go to the standard output; progress, questions and errors go to the standard error. In scripts, use `--output=json` and the exit code."
 
-// commandGroups has the commands by what a user wants to do. A parent stands for its subcommands, so that the help fits on a screen.
+// commandGroups returns the commands of the main help, grouped by what a user wants to do. Most subcommands are listed only by their
+// parent, so that the help fits on a screen.
 func commandGroups() []cli.Group {
 	return []cli.Group{
 		{Title: "Set up monitoring", Commands: []string{"setup", "pager install", "pager test", "check", "silence", "bundle", "serve"}},
@@ -42,7 +43,7 @@ func sharedExitCodes() []cli.Entry {
 	}
 }
 
-// specialExitCodes has the codes with a meaning of their own, by command.
+// specialExitCodes returns, by command, the exit code that has a special meaning for that command.
 func specialExitCodes() map[string]cli.Entry {
 	found := func(meaning string) cli.Entry { return exitCode(exitVerify, meaning) }
 	drill := found("The drill failed, for example because the cluster did not recover or a write was lost, or a time of `--budget` was exceeded.")
@@ -76,7 +77,7 @@ func specialExitCodes() map[string]cli.Entry {
 	}
 }
 
-// examples has command lines by command. "" is the program.
+// examples returns example command lines by command. Those with the key "" are for the main help.
 func examples() map[string][]cli.Entry {
 	return map[string][]cli.Entry{
 		"": {

@@ -24,7 +24,7 @@ const exitFailed = 1
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
-// run is main with its surroundings passed in. It returns the exit code.
+// run is main with the arguments and the outputs as parameters, so that tests can call it. It returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
 	app, all := newApplication()
 	switch {
@@ -36,7 +36,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		}
 		fmt.Fprint(stdout, describe(app).Complete(words))
 		return 0
-	case slices.Contains(args, "--help-man"): // the parser's own page has a broken title
+	case slices.Contains(args, "--help-man"): // kingpin's own man page has a broken title
 		fmt.Fprint(stdout, describe(app).MainManPage())
 		return 0
 	case args[0] == "help":
@@ -44,10 +44,10 @@ func run(args []string, stdout, stderr io.Writer) int {
 	}
 
 	app.UsageWriter(stdout).ErrorWriter(stderr)
-	exit := -1 // set by --help and --version
+	exit := -1 // stays -1 unless kingpin handles --help or --version
 	app.Terminate(func(code int) {
 		exit = code
-		app.UsageWriter(io.Discard) // kingpin would also complain that there is no command
+		app.UsageWriter(io.Discard) // kingpin continues, and would print the usage for a missing command
 	})
 
 	command, err := app.Parse(args)
@@ -122,8 +122,8 @@ func addCommands(app *kingpin.Application, log *promslog.Config) []subcommand {
 	)
 }
 
-// run of a subcommand returns the exit code; with an error, 0 means exitFailed. The error may have several lines, one for each
-// mistake in a file.
+// A subcommand is a command of the parser with the function that runs it. run returns the exit code; with an error, the code 0 becomes
+// exitFailed. The error may have several lines, one for each mistake in a file.
 type subcommand struct {
 	clause *kingpin.CmdClause
 	run    func(stdout, stderr io.Writer) (int, error)
@@ -131,10 +131,10 @@ type subcommand struct {
 
 // say writes lines for people, wrapped for their terminal.
 func say(w io.Writer, format string, args ...any) {
-	_, _ = io.WriteString(provision.Screen(w), plaintext.Lines(fmt.Sprintf(format, args...))) // the reader may have closed the output
+	_, _ = io.WriteString(provision.Screen(w), plaintext.Lines(fmt.Sprintf(format, args...))) // ignore the error: the reader may have closed the pipe
 }
 
-// plain returns the text of an error, in which it replaces the errors of contexts.
+// plain returns the text of an error for the user, with plain words in place of Go's texts such as "context deadline exceeded".
 func plain(err error) string {
 	return ui.PlainError(err.Error())
 }

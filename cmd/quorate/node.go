@@ -14,7 +14,7 @@ func newNodeCommands(app *kingpin.Application) []subcommand {
 	return []subcommand{newNodeAdd(c), newNodeRemove(c)}
 }
 
-// nodeFlags adds the flags of both commands.
+// nodeFlags adds the flags that `node add` and `node remove` share, and returns the replacement that gets their values.
 func nodeFlags(c *kingpin.CmdClause) *replacement {
 	r := &replacement{}
 	c.Flag("stays-off", "Confirm by the name of the node that its dead system is off and never starts again. Without this flag, the command asks for the name.").PlaceHolder("NODE").StringVar(&r.StaysOff)

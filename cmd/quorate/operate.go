@@ -35,8 +35,8 @@ func newOperateCommands(app *kingpin.Application) []subcommand {
 	)
 }
 
-// withCluster runs an operation, shows its progress and writes its report. After an interrupt, the operation stops waiting,
-// but tasks of Proxmox VE continue.
+// withCluster connects to the cluster, runs an operation in this process, shows its progress and writes its report. After an interrupt,
+// the operation stops waiting, but its tasks of Proxmox VE continue.
 func withCluster[R interface {
 	comparable
 	runner.Report
@@ -62,7 +62,7 @@ func withCluster[R interface {
 	})
 }
 
-// A display is a connection to a cluster whose events are shown.
+// A display is a connection to a cluster together with the output of a command: the progress events and the result.
 type display struct {
 	connection
 	cluster       *operation.Cluster
@@ -73,7 +73,7 @@ type display struct {
 	format        string
 }
 
-// withDisplay connects to the cluster. The context of do ends at the second interrupt.
+// withDisplay connects to the cluster, and calls do with a display. The context of do ends at --timeout or at the second interrupt.
 func withDisplay(f *connectionFlags, stdout, stderr io.Writer, do func(context.Context, *display) (int, error)) (int, error) {
 	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
 		d, end := newDisplay(ctx, f, l, stdout, stderr, false)
@@ -82,13 +82,14 @@ func withDisplay(f *connectionFlags, stdout, stderr io.Writer, do func(context.C
 	})
 }
 
-// newDisplay shows events until end is called. With percent, each line begins with the progress of the run.
+// newDisplay returns a display that shows events until end is called. If percent is true, each line begins with the percentage of the
+// run that is done.
 func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, stderr io.Writer, percent bool) (_ *display, end func()) {
 	interruptible, cancel := context.WithCancel(ctx)
 	context.AfterFunc(l.stop, cancel)
 
 	printer := &engine.Printer{Out: l.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose, Percent: percent}
-	endRefresh := refresh(ctx, printer) // also after the first interrupt: the cleanup has waits too
+	endRefresh := refresh(ctx, printer) // ctx outlasts the first interrupt, so the waits of the cleanup are shown too
 	onEvent := printer.Print
 	if *f.format == provision.FormatJSONL {
 		onEvent = engine.JSONLines(l.redact.Writer(stdout))
@@ -115,7 +116,7 @@ func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, s
 	}
 }
 
-// refresh keeps the current state of a printer visible, until stop is called.
+// refresh runs the Refresh loop of a printer in the background, which keeps the current wait visible, until stop is called.
 func refresh(ctx context.Context, printer interface{ Refresh(context.Context) }) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -126,13 +127,13 @@ func refresh(ctx context.Context, printer interface{ Refresh(context.Context) })
 	}
 }
 
-// fail returns the exit code of an error, and the error without secrets.
+// fail clears the progress line. It returns the exit code for err, and err without secrets.
 func (d *display) fail(err error) (int, error) {
 	d.printer.Close()
 	return operation.ExitCode(err, nodes.Unreachable), errors.New(d.redact.Clean(err.Error()))
 }
 
-// writeText writes a result for people, on a terminal with its verdicts in color.
+// writeText writes a result for people. On a terminal with colors, it highlights the parts of the text that verdicts name.
 func (f *connectionFlags) writeText(w io.Writer, text string, verdicts []ui.Highlight) error {
 	text = plaintext.Lines(text)
 	if f.colour(w) {
@@ -142,7 +143,7 @@ func (f *connectionFlags) writeText(w io.Writer, text string, verdicts []ui.High
 	return err
 }
 
-// writeCompactJSON writes one line for a program, and indented JSON on a terminal.
+// writeCompactJSON writes v as indented JSON on a terminal, and otherwise as one line.
 func writeCompactJSON(w io.Writer, v any) error {
 	if isTerminal(w) {
 		return ui.WriteJSON(w, v)
@@ -150,6 +151,7 @@ func writeCompactJSON(w io.Writer, v any) error {
 	return ui.WriteJSONLine(w, v)
 }
 
+// writeResult writes a report in the format of --output. A report that does not support that format is written as JSON.
 func (f *connectionFlags) writeResult(w io.Writer, r runner.Report) error {
 	switch *f.format {
 	case provision.FormatText:
@@ -158,7 +160,7 @@ func (f *connectionFlags) writeResult(w io.Writer, r runner.Report) error {
 			verdicts = v.Highlights()
 		}
 		return f.writeText(w, r.Text(), verdicts)
-	case provision.FormatJSONL: // after the events, and like them one object a line
+	case provision.FormatJSONL: // the report is the last line, after one line for each event
 		return ui.WriteJSONLine(w, r)
 	case provision.FormatJUnit:
 		if j, ok := r.(interface{ WriteJUnit(io.Writer) error }); ok {
@@ -189,7 +191,7 @@ func confirm(ctx context.Context, stderr io.Writer, plan runner.Report, question
 	return nil
 }
 
-// A number is a kingpin.Value with a plain error.
+// A number is a kingpin.Value for an integer argument. Its error names the argument, unlike that of kingpin's own Int.
 type number struct {
 	name string
 	to   *int

@@ -27,6 +27,7 @@ func newDrillCommands(app *kingpin.Application) []subcommand {
 	}
 }
 
+// nodeDown adds the flags of the drills that take a node down. d has the settings that are fixed for the command.
 func nodeDown(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 	c.Arg("node", "Node to take down.").Required().StringVar(&d.Node)
 	confirmed := c.Flag("i-understand", "Confirm with the name of the node: the command really takes it down.").Required().PlaceHolder("NODE").String()
@@ -73,6 +74,7 @@ func probeFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("probe", "Address and TCP port of a service in the guest. The command connects to it every 100 ms and shows the longest time without an answer. Default port: 22.").PlaceHolder("ADDRESS[:PORT]").String()
 }
 
+// prober returns the probe for the value of --probe, or nil if that is empty.
 func prober(address string) operation.Prober {
 	if address == "" {
 		return nil
@@ -127,7 +129,8 @@ func newDrillStorage(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// smallDrill adds the flag --accept to a drill, and parses its --budget.
+// smallDrill adds the flags that the drills of an OSD, a link and a storage share. Its subcommand parses budget, in which known are the
+// allowed names, and calls do.
 func smallDrill(c *kingpin.CmdClause, budget *string, known []string, do func(context.Context, *operation.Cluster, operation.Budget, []string) (*drill.DrillReport, error)) subcommand {
 	accept := acceptFlag(c)
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)

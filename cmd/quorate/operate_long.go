@@ -22,7 +22,7 @@ func runLongOperation[O any](f *connectionFlags, stdout, stderr io.Writer, o run
 	})
 }
 
-// client returns what starts and follows long operations over the connection of the display.
+// client returns a runner.Client, which starts and follows long operations, for the connection of the display.
 func (d *display) client() runner.Client {
 	return runner.Client{
 		Cluster:       d.cluster,
@@ -34,7 +34,7 @@ func (d *display) client() runner.Client {
 	}
 }
 
-// write writes the result of an operation, and returns its exit code and its error.
+// write writes the result of a long operation in the format of --output, and returns the exit code and the error of that operation.
 func (d *display) write(r runner.Result) (int, error) {
 	d.printer.Close()
 	if d.format != provision.FormatText {

@@ -43,9 +43,11 @@ func disableMaintenanceOperation() runner.Operation[maintenance.Request] {
 	return runner.Operation[maintenance.Request]{Kind: progress.Maintenance, Name: "maintenance disable", AtBoot: true, Do: do}
 }
 
+// newMaintenance adds the flags that `maintenance enable` and `maintenance disable` share. accept and leave point to the values of
+// --accept and --leave.
 func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request], accept, leave *string) subcommand {
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
-	c.GetFlag("timeout").Default("5h") // the guests get 4 hours to move
+	c.GetFlag("timeout").Default("5h") // longer than the 4 hours that the guests get to move
 	node := c.Arg("node", "Name of the node.").Required().String()
 	var waitGiven bool
 	wait := c.Flag("wait", "Wait until the guests have moved. If you give --wait, the command also waits for another run that is changing the cluster.").Default("true").IsSetByUser(&waitGiven).Bool()
@@ -70,12 +72,12 @@ func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request
 	}}
 }
 
-// acceptFlag adds --accept. It only applies to risks that the user can judge.
+// acceptFlag adds --accept, with which the user names risks that must not refuse the operation.
 func acceptFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("accept", "Risks to accept, separated by commas. Names: "+strings.Join(operation.Acceptable(), ", ")+", or the code of a Ceph health check.").PlaceHolder("NAME,…").String()
 }
 
-// numbers parses the value of a flag. what describes it in the error.
+// numbers parses the list of integers in text, which is the value of flag. what describes the expected values in the error.
 func numbers(flag, text, what string) (out []int, err error) {
 	for _, w := range list(text) {
 		n, err := strconv.Atoi(w)
@@ -90,7 +92,7 @@ func numbers(flag, text, what string) (out []int, err error) {
 // leftGuests parses the value of --leave.
 func leftGuests(text string) (guests []pve.GuestSelector, err error) {
 	for _, part := range strings.Split(text, ",") {
-		if g, err := pve.ParseGuestSelector(part); err == nil { // it can contain a space: vm:100 (mail)
+		if g, err := pve.ParseGuestSelector(part); err == nil { // first try the whole part, because one guest can contain a space: vm:100 (mail)
 			guests = append(guests, g)
 			continue
 		}

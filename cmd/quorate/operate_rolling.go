@@ -64,10 +64,10 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// confirmRollingUpdate shows the plan and asks. It restricts the options to the reboots of this plan.
+// confirmRollingUpdate shows the plan and asks. It changes o so that the update reboots no node that has no reboot in this plan.
 func confirmRollingUpdate(ctx context.Context, cluster *operation.Cluster, o *rollingOptions, stderr io.Writer) error {
 	makePlan := rolling.RefreshAndPlan
-	if !provision.IsTerminal(os.Stdin) { // the command cannot ask, so it changes nothing
+	if !provision.IsTerminal(os.Stdin) { // the confirmation will fail, so do not even refresh the package lists
 		makePlan = rolling.Plan
 	}
 	plan, err := makePlan(ctx, cluster, o.update())
@@ -78,21 +78,21 @@ func confirmRollingUpdate(ctx context.Context, cluster *operation.Cluster, o *ro
 	return confirm(ctx, stderr, plan, "Update these nodes?")
 }
 
-// rollingOptions are the flags of a rolling update.
+// rollingOptions are the flags of a rolling update, as they are sent to its unit.
 type rollingOptions struct {
 	Nodes  []string `json:"nodes,omitempty"`
 	Reboot string   `json:"reboot"`
 	Leave  []int    `json:"leave,omitempty"`
 	Accept []string `json:"accept,omitempty"`
 
-	NoReboot []string `json:"noReboot,omitempty"` // from the confirmed plan
+	NoReboot []string `json:"noReboot,omitempty"` // the nodes that have no reboot in the confirmed plan
 }
 
 func (o rollingOptions) update() rolling.Update {
 	return rolling.Update{Nodes: o.Nodes, Reboot: o.Reboot, Leave: o.Leave, Accept: o.Accept, NoReboot: o.NoReboot}
 }
 
-// command returns the command that a person types to continue.
+// command returns the command line, without "quorate", with which a person continues this update.
 func (o rollingOptions) command() string {
 	text := "rolling-update" + listFlag("--nodes", o.Nodes)
 	if o.Reboot != rolling.RebootAuto {
@@ -108,7 +108,7 @@ func rollingOperation() runner.Operation[rollingOptions] {
 	return runner.Operation[rollingOptions]{Kind: progress.RollingUpdate, Name: "rolling-update", AtBoot: true, Do: do}
 }
 
-// listFlag returns a flag with its values, "" if there are none.
+// listFlag returns a flag for a command line, such as " --nodes pve1,pve2", or "" if there are no values.
 func listFlag[T string | int](flag string, values []T) string {
 	if len(values) == 0 {
 		return ""

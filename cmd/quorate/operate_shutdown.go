@@ -41,7 +41,8 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 		}
 
 		d := shutdown.Shutdown{Within: *limit, StayOn: *stay}
-		if _, err := os.Stat("/lib/systemd/system/pve-guests.service"); err == nil { // only a real node may get the files of a shutdown
+		// A shutdown writes files through Local. That must happen only on a real Proxmox VE node, which has this unit.
+		if _, err := os.Stat("/lib/systemd/system/pve-guests.service"); err == nil {
 			d.Local = runner.LocalShell{Node: "this node"}
 		}
 		if *plan {

@@ -33,7 +33,8 @@ func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 			code, err := d.write(d.client().Watch(ctx, r))
 
 			if r.Ended && code == r.Exit {
-				_ = runner.MarkSeen(d.interruptible, runner.ClusterShell(d.cluster), r) // else `quorate status` shows the result for a day
+				// After an error, `quorate status` shows the result for a day.
+				_ = runner.MarkSeen(d.interruptible, runner.ClusterShell(d.cluster), r)
 			}
 			return code, err
 		})
@@ -69,7 +70,7 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// newUnitCommand is what the unit of an operation runs.
+// newUnitCommand adds the hidden command `operation run`, which the systemd unit of an operation runs.
 func newUnitCommand(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("run", "Run an operation as a unit of systemd.").Hidden()
 	id := c.Arg("id", "ID of the operation.").Required().String()
@@ -108,7 +109,8 @@ func unitOperations() []runner.AnyOperation {
 	}
 }
 
-// newUnitCheckCommand tells a command whether a unit on this node could do its work.
+// newUnitCheckCommand adds the hidden command `operation check`. A client runs it over SSH to find out whether this node can run the
+// unit of an operation.
 func newUnitCheckCommand(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("check", "Show the version, if this node can log in to the others without a person.").Hidden()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {

@@ -34,7 +34,8 @@ func newOSDCommands(app *kingpin.Application) []subcommand {
 // jobParallel is how many nodes a replacement changes at the same time.
 const jobParallel = 4
 
-// newJobFlags adds the flags of commands that replace a disk or a node. They cannot run in part, and data can move for days.
+// newJobFlags adds the flags of commands that replace a disk or a node. These commands have neither --target nor --nodes, because they
+// cannot run in part. Their --timeout is long, because Ceph can move data for days.
 func newJobFlags(c *kingpin.CmdClause) *provisionFlags {
 	f := &provisionFlags{
 		connectionFlags: newLivingFlags(c, "text", "json", "jsonl"),

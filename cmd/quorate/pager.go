@@ -88,14 +88,15 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 				return code, err
 			}
 			if yes, err := s.Confirm("Send a test message to each address now?"); err != nil || !yes {
-				return code, nil // the pager is installed
+				return code, nil // no error: the installation has succeeded, and the test is optional
 			}
 			return testPagers(ctx, stdout, s.Spec, s.Nodes)
 		})
 	}}
 }
 
-// pagerSettingFlags adds the flags that the cluster stores. The function returns their values.
+// pagerSettingFlags adds the flags whose values the cluster stores for later runs. The returned function gives their values, after the
+// command line was parsed.
 func pagerSettingFlags(c *kingpin.CmdClause) func() steps.PagerFlags {
 	var f steps.PagerFlags
 	c.Flag("retention", "Keep the data for this time, such as 90d (default: auto, which is 30d). Later runs keep this setting and the next five.").PlaceHolder("TIME|auto").StringVar(&f.Retention)
@@ -131,7 +132,7 @@ func newPagerTest(parent *kingpin.CmdClause) subcommand {
 
 // testPagers runs `pager test --here` on every node that has a pager, at the same time.
 func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set nodes.Set) (int, error) {
-	var mu sync.Mutex // of stdout and tested
+	var mu sync.Mutex // guards stdout and tested
 	var tested []string
 	err := parallel.Each(c.NodeNames(), func(node string) error {
 		program, err := remote.ProgramOf(ctx, set.Shell(node))
@@ -171,13 +172,14 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 	return 0, nil
 }
 
-// newPagerRelay is what quorate-relay.service runs.
+// newPagerRelay adds the hidden command that quorate-relay.service runs.
 func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("relay", "Send the messages of Alertmanager to their addresses. The service quorate-relay runs this.").Hidden()
 	file := c.Flag("notify", "Read the addresses from this file, one in each line.").Required().String()
 	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(relay.DatacenterConfig).String()
 	state := c.Flag("state", "Write the receivers that get no messages to this file.").String()
-	// The unit has no flags for these, so that it also starts an earlier version of the program.
+	// The unit passes these two values as environment variables and not as flags, so that it can also start an earlier version of the
+	// program, which lacks these flags.
 	stateDir := c.Flag("state-dir", "Keep critical messages that were not sent yet in this directory.").Envar("STATE_DIRECTORY").String()
 	credentials := c.Flag("credentials-dir", "Read the password for the exporters from this directory.").Envar("CREDENTIALS_DIRECTORY").String()
 
@@ -216,7 +218,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
 		r.Alertmanager = fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
 		r.Exporters = relay.NewExporterClient(*credentials+"/"+install.ExportersCredential, install.CAFile)
-		host, _ := os.Hostname() // a message is right without it
+		host, _ := os.Hostname() // after an error, messages only lack the name of this node
 		r.Node, _, _ = strings.Cut(host, ".")
 		if *stateDir != "" {
 			r.Storage = relay.OpenStateDir(*stateDir)
@@ -229,7 +231,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// newPagerTargets is what quorate-targets.service runs.
+// newPagerTargets adds the hidden command that quorate-targets.service runs.
 func newPagerTargets(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("targets", "Keep the list of exporters equal to the nodes of the cluster. The service quorate-targets runs this.").Hidden()
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {
@@ -242,7 +244,7 @@ func newPagerTargets(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// stopWhenReplaced calls stop after an upgrade of this program. systemd then starts the new one.
+// stopWhenReplaced calls stop when the file of this program has been replaced by an upgrade. systemd then starts the new version.
 func stopWhenReplaced(ctx context.Context, stop func()) {
 	tick := time.NewTicker(10 * time.Second)
 	defer tick.Stop()

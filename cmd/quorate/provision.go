@@ -16,9 +16,9 @@ import (
 
 // The exit codes of commands that work on a cluster, beside 0 and exitFailed. The manual lists them.
 const (
-	exitUnreachable = 3  // a node does not answer, or refuses us
-	exitPreflight   = 4  // a check found an error
-	exitVerify      = 6  // a check of the cluster failed
+	exitUnreachable = 3  // a node does not answer, or refuses the login
+	exitPreflight   = 4  // a check before the first change found an error
+	exitVerify      = 6  // the command ran to its end, and found a problem
 	exitSyntax      = 64 // wrong flags
 )
 
@@ -166,6 +166,7 @@ func afterSetup(c *spec.Cluster, clusterFlags string) string {
 	return "open the status page http://" + address + "/, then run `quorate pager install" + clusterFlags + " --notify ADDRESS` to receive alerts"
 }
 
+// readPlan reads a plan that `provision plan --out` has saved. It returns nil if name is empty.
 func readPlan(name string) (*engine.Plan, error) {
 	if name == "" {
 		return nil, nil

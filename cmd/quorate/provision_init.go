@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// rootPassword is the environment variable that the file names when it is set.
+// rootPassword is the environment variable with the password of root on new machines. If it is set, the cluster file that `provision
+// init` writes refers to it.
 const rootPassword = "PVE_ROOT_PASSWORD"
 
 func newProvisionInit(parent *kingpin.CmdClause) subcommand {
@@ -60,13 +61,13 @@ func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// writeNew writes a file that must not be there, or to the standard output.
+// writeNew writes text to a new file, and prints next as the next step. For the name "-", it writes only the text to stdout.
 func writeNew(stdout io.Writer, name string, text []byte, next string) (int, error) {
-	if name == "-" || name == "" { // kingpin makes "" of "-f -"
+	if name == "-" || name == "" { // kingpin turns "-f -" into an empty value
 		_, err := stdout.Write(text)
 		return 0, err
 	}
-	// O_EXCL: somebody's file is never overwritten.
+	// With O_EXCL, an existing file is never overwritten.
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return exitFailed, fmt.Errorf("%w: choose another name with -f", err)

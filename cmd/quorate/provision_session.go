@@ -31,7 +31,8 @@ func newProvisionFlags(c *kingpin.CmdClause, formats ...string) *provisionFlags 
 	return f
 }
 
-// newSetupFlags adds the flags of commands with one step and without preflight checks.
+// newSetupFlags adds --nodes and --parallel. `setup` and `pager install` need only these: they have neither --target nor preflight
+// checks to ignore.
 func newSetupFlags(c *kingpin.CmdClause, connection *connectionFlags) *provisionFlags {
 	return &provisionFlags{
 		connectionFlags: connection,
@@ -48,8 +49,8 @@ func (f *provisionFlags) addApplyFlags(c *kingpin.CmdClause) {
 	f.wait = waitFlag(c)
 }
 
-// yesFlag adds --yes to a command that asks before its changes. It does not confirm SSH host keys, or that a dead node stays off:
-// those are facts that only the user can check, and have their own flags.
+// yesFlag adds --yes to a command that asks before its changes. --yes confirms neither SSH host keys nor that a dead node stays off.
+// Only the user can check these facts, so they have their own flags.
 func yesFlag(c *kingpin.CmdClause) *bool {
 	yes := c.Flag("yes", "Do not ask for confirmation.").Short('y').Bool()
 	c.Flag("auto-approve", "The earlier name of --yes.").Hidden().BoolVar(yes)
@@ -68,6 +69,7 @@ func (f *provisionFlags) withSession(stdout, stderr io.Writer, do func(context.C
 	})
 }
 
+// session returns a provisioning session for a connection, with the settings of the flags.
 func (f *provisionFlags) session(stdout, stderr io.Writer, l connection) *provisionSession {
 	if *f.format == provision.FormatText {
 		stdout = provision.Screen(stdout)
@@ -105,6 +107,7 @@ func (f *provisionFlags) session(stdout, stderr io.Writer, l connection) *provis
 	return s
 }
 
+// list splits the value of a flag at commas and spaces.
 func list(s string) []string {
 	return strings.FieldsFunc(s, func(r rune) bool { return r == ',' || r == ' ' })
 }

@@ -58,7 +58,7 @@ func ignoreFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("ignore-preflight", "Treat errors of these checks as warnings (separated by commas; \"all\" for every check).").PlaceHolder("NAME,…").String()
 }
 
-// writeReport writes the findings, and returns the exit code.
+// writeReport writes the findings of the preflight checks, and returns exitPreflight if one of them is an error.
 func writeReport(w io.Writer, format, file string, r preflight.Report) (code int, err error) {
 	if r.Failed() {
 		code = exitPreflight

@@ -22,23 +22,24 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
-// A replacement is a call of `osd replace`, `node add` or `node remove`. The command plans it and asks. Then a unit gets it as JSON,
-// with the answers, and runs the same code.
+// A replacement is a call of `osd replace`, `node add` or `node remove`. The command makes the plan and asks the user. Then it sends
+// this value, with the user's answers, as JSON to a systemd unit on a node, which plans again and makes the changes.
 type replacement struct {
 	OSD *steps.OSDReplacement // for `osd replace`
 
 	Address string // for `node add`
 	NICs    []spec.NIC
-	HostKey string // of the machine, when the user has confirmed it
+	HostKey string // the fingerprint of the new machine's SSH host key, once the user has confirmed it
 
-	Node     string // that leaves or joins
+	Node string // the node that leaves or joins
+	// StaysOff is the name with which the user confirms that a dead node stays off.
 	StaysOff string
 	Package  string
 	RotateCA bool
 	Accept   []string
 }
 
-// describe returns the kind of the operation, and its command for people.
+// describe returns the kind of the operation, and its command line as messages show it.
 func (r *replacement) describe() (progress.Kind, string) {
 	switch {
 	case r.OSD != nil:
@@ -49,7 +50,8 @@ func (r *replacement) describe() (progress.Kind, string) {
 	return progress.Node, "node remove " + r.Node + listFlag("--accept", r.Accept)
 }
 
-// run plans the replacement in a session, and passes the plan to the runner of that session.
+// run plans the replacement in a session that the function session creates. That session then passes the plan to its
+// provision.JobRunner: a replacementStarter in the command, or a replacementUnit in the unit.
 func (r *replacement) run(ctx context.Context, l connection, session func(connection) *provisionSession) (int, error) {
 	switch {
 	case r.OSD != nil:
@@ -79,7 +81,8 @@ func (r *replacement) addNode(ctx context.Context, l connection, session func(co
 	return session(l).AddNode(ctx, r.nodeChange(l.terminal), machine, r.NICs)
 }
 
-// nodeChange keeps the name that the user types for a dead node, because a unit cannot ask.
+// nodeChange returns the change of the node. If the user is asked to confirm that a dead node stays off, the answer is stored in
+// r.StaysOff, because the unit cannot ask again.
 func (r *replacement) nodeChange(terminal *provision.Terminal) provision.NodeChange {
 	ask := func(question string) (_ string, err error) {
 		r.StaysOff, err = terminal.Ask(question)
@@ -88,13 +91,13 @@ func (r *replacement) nodeChange(terminal *provision.Terminal) provision.NodeCha
 	return provision.NodeChange{Node: r.Node, StaysOff: r.StaysOff, Ask: ask, Package: r.Package}
 }
 
-// runReplacement shows the plan, asks, and runs it as a long operation.
+// runReplacement shows the plan of a replacement, asks, and runs the replacement as a long operation.
 func (f *provisionFlags) runReplacement(stdout, stderr io.Writer, r *replacement) (int, error) {
 	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
 		d, end := newDisplay(ctx, f.connectionFlags, l, stdout, stderr, true)
 		defer end()
 		if d.format == provision.FormatJSON {
-			d.cluster.OnEvent = func(ui.Event) {} // as `provision apply`
+			d.cluster.OnEvent = func(ui.Event) {} // like `provision apply`, show no progress with JSON output
 		}
 
 		// `node add` calls newSession again with a connection that includes the new machine. The display must use that one too.
@@ -112,7 +115,8 @@ func (f *provisionFlags) runReplacement(stdout, stderr io.Writer, r *replacement
 	})
 }
 
-// A replacementStarter is the provision.JobRunner of the command.
+// A replacementStarter is the provision.JobRunner in the command that the user has typed. It hands the confirmed plan to a unit on a
+// node.
 type replacementStarter struct {
 	*display
 	call     *replacement
@@ -122,7 +126,8 @@ type replacementStarter struct {
 	host     runner.Host
 }
 
-// Prepare chooses the node of the unit. The node that leaves or joins gets neither the unit nor the record.
+// Prepare chooses the node that runs the unit, and shows the critical problems of the cluster below the plan. The node that leaves or
+// joins is used neither for the unit nor to write the progress record in /etc/pve.
 func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 	s.cluster.Names = slices.DeleteFunc(s.session.Spec.NodeNames(), func(name string) bool { return name == s.call.Node })
 	if s.cluster.OwnNode == s.call.Node {
@@ -144,7 +149,8 @@ func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 	s.showCriticalProblems(ctx)
 }
 
-// showCriticalProblems completes the plan or the result. It writes to stderr, so that the JSON of both stays as it is.
+// showCriticalProblems prints the critical problems of the cluster, after the plan and after the result. It writes to stderr, so that
+// JSON on stdout stays valid.
 func (s *replacementStarter) showCriticalProblems(ctx context.Context) {
 	text := status.CriticalText(status.CriticalProblems(ctx, s.cluster))
 	fmt.Fprint(s.stderr, s.redact.Clean(text))
@@ -180,7 +186,7 @@ func (s *replacementStarter) Run(ctx context.Context, job provision.PlannedJob) 
 	return code, err
 }
 
-// input returns the replacementInput of the unit.
+// input returns the replacementInput for the unit, as JSON.
 func (s *replacementStarter) input(confirmed *engine.Plan) (_ []byte, err error) {
 	in := replacementInput{Call: s.call, Confirmed: confirmed, Ignore: s.session.Ignore, FileName: s.spec.File(), FileText: s.fileText}
 	if in.ProgramPath, err = os.Executable(); err != nil {
@@ -197,7 +203,7 @@ func (s *replacementStarter) input(confirmed *engine.Plan) (_ []byte, err error)
 		in.Files = s.files.Recorded()
 	} else {
 		in.StateDir = s.dir
-		in.WorkDir, _ = os.Getwd() // a directory that was removed has no files
+		in.WorkDir, _ = os.Getwd() // it fails for a removed directory, which has no files to read anyway
 	}
 	return json.Marshal(in)
 }

@@ -26,23 +26,24 @@ import (
 // replacementName is the name of a replacement in a runner.Request.
 const replacementName = "replacement"
 
-// A replacementInput is what a unit gets from the command. It has secrets, and is never stored. Both programs have the same version.
+// A replacementInput is what the command sends to the unit of a replacement. It contains secrets, so it is never written to a disk. Its
+// format can change freely, because the command and the unit have the same version.
 type replacementInput struct {
 	Call        *replacement
 	Confirmed   *engine.Plan // nil with --yes
-	Ignore      []string     // preflight checks
-	Password    string       // of root on the new machine
-	APIPassword string       // of the cluster file, for the join; the new machine may not reach the members over SSH
-	ProgramPath string       // of the command; it decides whether the nodes get a package or a copy
-	FileName    string       // of the cluster file, or ""
+	Ignore      []string     // the preflight checks whose errors are only warnings
+	Password    string       // the password of root on the new machine
+	APIPassword string       // from the cluster file; the join uses it, as the new machine may not reach the members over SSH
+	ProgramPath string       // the path of the command's program; it decides whether the nodes get a package or a copy
+	FileName    string       // the name of the cluster file, or "" if the command uses none
 	FileText    []byte
 
-	WorkDir, StateDir string            // of a command on the node of the unit
-	Files             map[string][]byte // that a command on another machine has read for its plan
+	WorkDir, StateDir string            // set only if the command runs on the node of the unit
+	Files             map[string][]byte // otherwise: the files that the command has read for its plan, by path
 }
 
-// replacementWork returns the operation of a unit. The command has made a plan, so an error before this unit has the same plan is
-// probably one of this node. The unit then leaves the work to the command.
+// replacementWork returns the work of a unit that runs a replacement. The unit first makes the plan again. If that fails, the cause is
+// probably on this node, because the command could make the plan. The unit then declines, and the command does the work itself.
 func (n nodeConnector) replacementWork(r runner.Request) runner.Work {
 	return func(stoppable context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
 		// A change that has begun must be completed. So ctx ends only at the deadline, and not with a request to stop.
@@ -67,16 +68,17 @@ func (n nodeConnector) replacementWork(r runner.Request) runner.Work {
 	}
 }
 
-// A replacementUnit is the provision.JobRunner of the unit.
+// A replacementUnit is the provision.JobRunner in the systemd unit of a replacement.
 type replacementUnit struct {
 	request runner.Request
 	in      replacementInput
 	node    string
-	do      func(runner.Work) (runner.Report, error)
-	report  runner.Report // nil if the work has not begun
+	// do runs the changes with the context, the job and the event function of the unit.
+	do     func(runner.Work) (runner.Report, error)
+	report runner.Report // nil if the work has not begun
 }
 
-// plan makes the plan again, with the logins of this node. The session then calls Run.
+// plan makes the plan of the replacement again, with the logins of this node. The session then calls u.Run with that plan.
 func (u *replacementUnit) plan(ctx context.Context, c connection) (err error) {
 	if err := json.Unmarshal(u.request.Input, &u.in); err != nil {
 		return fmt.Errorf("read the input of the unit: %w", err)
@@ -101,7 +103,8 @@ func (u *replacementUnit) plan(ctx context.Context, c connection) (err error) {
 	return err
 }
 
-// session has no output: the command has shown the plan, and gets the events and the result from the runner.
+// session returns the provisioning session of the unit. Its output is discarded: the command has already shown the plan, and gets the
+// events and the result from the files of the unit.
 func (u *replacementUnit) session(c connection) *provisionSession {
 	s := &provisionSession{
 		Spec:      c.spec,
@@ -135,6 +138,7 @@ func (u *replacementUnit) session(c connection) *provisionSession {
 	return s
 }
 
+// Prepare does nothing, because the command has already chosen the node and shown the plan.
 func (*replacementUnit) Prepare(context.Context, *engine.Plan) {}
 
 // Run makes the changes, if they are those that the user has confirmed.
@@ -146,7 +150,8 @@ func (u *replacementUnit) Run(ctx context.Context, job provision.PlannedJob) (_ 
 	return 0, err
 }
 
-// clusterFile returns the cluster file of the user with the logins and addresses of own, the file of this node.
+// clusterFile returns the user's cluster file, adapted to this node: the logins and the addresses are taken from own, the description
+// that this node reads from /etc/pve. If the command has no cluster file, it returns own.
 func (in replacementInput) clusterFile(own *spec.Cluster) (*spec.Cluster, error) {
 	if in.FileName == "" {
 		return own, nil
@@ -158,7 +163,7 @@ func (in replacementInput) clusterFile(own *spec.Cluster) (*spec.Cluster, error)
 	file.Spec.Access = own.Spec.Access
 	for i := range file.Spec.Nodes {
 		n := &file.Spec.Nodes[i]
-		n.Endpoint = spec.Endpoint{} // it can be a tunnel on the machine of the command
+		n.Endpoint = spec.Endpoint{} // the user's endpoint can be a tunnel that exists only on the user's machine
 		if member, ok := own.Node(n.Name); ok && member.Management != n.Management {
 			n.Endpoint = spec.Endpoint{API: net.JoinHostPort(member.Host(), pve.DefaultPort), SSH: member.Host()}
 		}
@@ -166,7 +171,8 @@ func (in replacementInput) clusterFile(own *spec.Cluster) (*spec.Cluster, error)
 	return file, nil
 }
 
-// confirmHostKeys accepts only the key of the new machine that the user has confirmed.
+// confirmHostKeys decides about unknown SSH host keys in place of the user. It accepts only the key of the new machine that the user
+// has confirmed.
 func (in replacementInput) confirmHostKeys(keys []nodes.HostKey) error {
 	for _, k := range keys {
 		if k.Fingerprint != in.Call.HostKey {

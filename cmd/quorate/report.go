@@ -60,7 +60,7 @@ func newReportCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// collectReport collects and writes a report, and returns what it lacks.
+// collectReport collects a report, and writes it to w. gaps names the nodes and parts that could not be read.
 func collectReport(d *display, period report.Period, w io.Writer) (gaps []string, err error) {
 	d.cluster.Nodes = nodes.ReadOnly(d.cluster.Nodes)
 	r, err := report.Collect(d.interruptible, d.cluster, report.Request{
@@ -77,6 +77,6 @@ func collectReport(d *display, period report.Period, w io.Writer) (gaps []string
 	if err != nil {
 		return nil, err
 	}
-	_, err = io.WriteString(w, d.redact.Clean(r.Text())) // d.redact has the logins of this run
+	_, err = io.WriteString(w, d.redact.Clean(r.Text())) // remove the passwords and tokens that this run has used
 	return r.Gaps(), err
 }

@@ -21,7 +21,8 @@ import (
 	"github.com/quorate/quorate/internal/source/qemu"
 )
 
-// newServeCommand also returns the program that the flags describe, for `quorate check`.
+// newServeCommand adds `quorate serve`. It also returns the exporter.Program that receives the values of the flags, which `quorate
+// check` uses.
 func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand, *exporter.Program) {
 	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes.")
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}}
@@ -64,14 +65,15 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		}
 
 		err := p.Run(logger)
-		if err != nil { // errors of YAML have several lines, but logs need one
+		if err != nil { // a YAML error has several lines, but a log entry must be one line
 			err = errors.New(strings.Join(strings.Fields(err.Error()), " "))
 		}
 		return 0, err
 	}}, p
 }
 
-// A collector's help is Markdown. markdownSee matches a clause that has only a link, and markdownLink any other.
+// The help of a collector is Markdown. markdownSee matches a clause ", see [text](url)", which is useless without its link.
+// markdownLink matches any link.
 var (
 	markdownSee  = regexp.MustCompile(`, see \[[^]]*\]\([^)]*\)`)
 	markdownLink = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
@@ -82,6 +84,7 @@ func withoutLinks(markdown string) string {
 	return markdownLink.ReplaceAllString(markdownSee.ReplaceAllString(markdown, ""), "$1")
 }
 
+// addSourceFlags adds the flags that say where the exporter reads corosync, Ceph, QEMU and Proxmox VE.
 func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 	c.Flag("corosync.config", "Read the cluster's nodes and links from this file. If it does not exist, the node is not in a cluster.").
 		Default(corosync.DefaultConfFile).StringVar(&f.CorosyncConf)

@@ -114,7 +114,7 @@ func sayFirewall(ctx context.Context, w io.Writer, s *provisionSession) {
 	say(w, "%s", advice)
 }
 
-// rotateCAFlag belongs to each command that can give a node a certificate.
+// rotateCAFlag adds --rotate-ca. Each command that can give a node a certificate needs it.
 func rotateCAFlag(c *kingpin.CmdClause) *bool {
 	return c.Flag("rotate-ca", "Create a new CA for the exporters of `quorate setup --secure`. A node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/02-install.md describes it.").Bool()
 }

@@ -26,7 +26,7 @@ func newSilenceCommands(app *kingpin.Application) []subcommand {
 	return []subcommand{newSilenceAdd(c), newSilenceList(c), newSilenceEnd(c)}
 }
 
-// silenceFlags find an Alertmanager.
+// silenceFlags are the flags with which the silence commands find an Alertmanager.
 type silenceFlags struct {
 	*connectionFlags
 	alertmanager *string
@@ -39,7 +39,8 @@ func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 	}
 }
 
-// withPager calls do with the first pager whose Alertmanager answers, and with its silences.
+// withPager calls do with an Alertmanager and its current silences. It uses the one of --alertmanager. Without that flag, it uses the
+// first pager that answers: that of this node if no cluster is named, and then those of all nodes over SSH.
 func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, client.Pager, []client.Silence) error) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
@@ -55,7 +56,7 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 
 	if *f.host == "" && *f.file == defaultFile && !describesCluster(*f.file) {
 		here := client.Here()
-		if all, err := here.Silences(ctx); err == nil { // otherwise the pager of another node is used
+		if all, err := here.Silences(ctx); err == nil { // after an error, the pagers of all nodes are tried below
 			return 0, do(ctx, here, all)
 		}
 	}
@@ -80,7 +81,8 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 	})
 }
 
-// where returns the flags with which another command finds the same Alertmanager. Its URL can have a password.
+// where returns the flags with which another command finds the same Alertmanager. They have the placeholder URL, because the real URL
+// can contain a password.
 func (f silenceFlags) where() string {
 	if *f.alertmanager != "" {
 		return " --alertmanager URL"
@@ -88,7 +90,8 @@ func (f silenceFlags) where() string {
 	return f.connectionFlags.where()
 }
 
-// selectorFlags have all values of each flag, so that a flag that is empty or repeated does not change a silence unnoticed.
+// selectorFlags are the flags that select the alerts of a silence. Each keeps all its values, so that parse can refuse an empty or a
+// repeated flag, which would otherwise silence other alerts than the user means.
 type selectorFlags struct{ alert, node, guest, labels *[]string }
 
 func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {
@@ -179,7 +182,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// saySilenced lists the alerts that a new silence matches. The silence exists also if they cannot be read.
+// saySilenced lists the alerts that a new silence matches. If they cannot be read, it only says so, because the silence was added.
 func saySilenced(ctx context.Context, w io.Writer, p client.Pager, s client.Silence) {
 	switch alerts, err := silence.Matched(ctx, p, s); {
 	case err != nil:

@@ -54,14 +54,15 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// allowsExporter reports whether the flags name no cluster or source, and need no answers of the nodes, as JSON does.
+// allowsExporter reports whether the exporter of this node can answer in place of all nodes. It cannot if the flags name a cluster or a
+// source, or ask for JSON, which has details that only the nodes can give.
 func (f statusFlags) allowsExporter() bool {
 	namesCluster := *f.host != "" || *f.file != defaultFile || describesCluster(*f.file)
 	namesSource := *f.direct || *f.prometheus != "" || *f.via != nodes.ViaAPI
 	return !namesCluster && !namesSource && *f.format == provision.FormatText
 }
 
-// readLocal returns the verdict of the exporter on this node, or nil if the command has to read the cluster.
+// readLocal returns the status as the exporter on this node reports it, or nil if the command has to ask each node.
 func (f statusFlags) readLocal(stderr io.Writer) *status.Report {
 	if !f.allowsExporter() {
 		return nil

@@ -16,7 +16,8 @@ func newVersionCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// versionText is the output of --version. A program that was built by `go install` has only the version of its module.
+// versionText returns the output of --version. A program that was built by `go install` has no version from the linker, so it sets
+// version.Version to the version of the Go module.
 func versionText() string {
 	if info, ok := debug.ReadBuildInfo(); ok && version.Version == "" {
 		version.Version = info.Main.Version

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/provision"
 )
 
-// runWithNotice runs a command. If it has no progress of its own, a notice shows that it still reads.
+// runWithNotice runs a command. Commands that only read show no progress of their own. If such a command takes long, a notice on stderr
+// says that it is still reading.
 func (s subcommand) runWithNotice(stdout, stderr io.Writer) (int, error) {
 	reading := []string{
 		"status", "what-if", "audit", "check", "history", "report", "silence list",
@@ -25,7 +26,7 @@ func (s subcommand) runWithNotice(stdout, stderr io.Writer) (int, error) {
 	switch {
 	case isTerminal(stderr):
 		after = 2 * time.Second
-	case s.flagValue("output") != provision.FormatText: // a script may read both outputs as one
+	case s.flagValue("output") != provision.FormatText: // a script may merge stderr into the JSON on stdout, so show the notice late
 		after = 30 * time.Second
 	}
 
@@ -43,7 +44,8 @@ func (s subcommand) flagValue(name string) string {
 	return ""
 }
 
-// namedInNotice makes the notice of a command name the nodes that it waits for.
+// namedInNotice wraps set so that the notice of runWithNotice can name the nodes that the command waits for. If stderr is not such a
+// notice, it returns set unchanged.
 func namedInNotice(set nodes.Set, stderr io.Writer) nodes.Set {
 	if notice, ok := stderr.(*ui.WaitNotice); ok {
 		return nodes.Observed(set, notice.Call)
