@@ -19,10 +19,10 @@ import (
 
 // Times of a Follower.
 const (
-	followEvery = 500 * time.Millisecond
-	checkEvery  = 5 * time.Second // between two checks whether the unit runs
+	followInterval    = 500 * time.Millisecond
+	unitCheckInterval = 5 * time.Second // between two checks whether the unit runs
 	// A unit counts as dead only after this many checks in a row, because systemd starts a unit some time after the request.
-	deadChecks = 3
+	maxDeadChecks = 3
 	// How long a node may not answer, if its operation does not continue after a boot.
 	noAnswerLimit = 2 * time.Minute
 )
@@ -39,19 +39,19 @@ type Follower struct {
 	OnEvent func(ui.Event)
 }
 
-// A following is the state of one call of Follow.
-type following struct {
+// A followState is the state of one call of Follow.
+type followState struct {
 	Follower
-	dir     directory
-	offset  int       // bytes of the events file that were passed on
-	checked time.Time // time of the last check whether the unit runs
-	dead    int       // checks in a row that have found the unit stopped
-	ifLost  string    // what to do if the node is lost, from the last event
+	dir        directory
+	offset     int       // bytes of the events file that were passed on
+	checked    time.Time // time of the last check whether the unit runs
+	deadChecks int       // checks in a row that have found the unit stopped
+	ifLost     string    // what to do if the node is lost, from the last event
 }
 
 // Follow passes on all events of the operation, and returns its result. If ctx ends, the operation continues.
 func (f Follower) Follow(ctx context.Context) (Result, error) {
-	v := &following{Follower: f, dir: directory{f.Shell, f.ID}}
+	v := &followState{Follower: f, dir: directory{f.Shell, f.ID}}
 	limit := noAnswerLimit
 	if f.AtBoot {
 		limit = rebootLimit
@@ -74,8 +74,8 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 			_ = v.dir.create(ctx, seenFile) // after an error, `quorate status` shows the result for a day
 			return result, nil
 		case ctx.Err() != nil:
-			return Result{}, v.left(ctx, askedToStop)
-		case err == nil && v.dead >= deadChecks:
+			return Result{}, v.stillRunningError(ctx, askedToStop)
+		case err == nil && v.deadChecks >= maxDeadChecks:
 			// A unit that never started has left its input, which can have secrets. After an error, the next boot removes the file.
 			_, _ = run(ctx, f.Shell, nodes.RemoveFile(v.dir.inputFile()))
 			return Result{}, operation.Unfinished(fmt.Errorf("the operation on %s has ended without a result", f.Node),
@@ -89,15 +89,15 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 		default:
 			f.OnEvent(ui.Event{Time: time.Now(), Step: string(f.Kind), Node: f.Node, Event: ui.EventProgress,
 				Seconds: time.Since(answered).Seconds(), Text: "waiting for this node, which runs the operation"})
-			_ = wait.Sleep(ctx, checkEvery)
+			_ = wait.Sleep(ctx, unitCheckInterval)
 		}
 
-		_ = wait.Sleep(ctx, followEvery) // the next poll fails if ctx has ended
+		_ = wait.Sleep(ctx, followInterval) // the next poll fails if ctx has ended
 	}
 }
 
-// left returns the error of a client that stops following while the operation still runs.
-func (v *following) left(ctx context.Context, askedToStop bool) error {
+// stillRunningError returns the error of a client that stops following while the operation still runs.
+func (v *followState) stillRunningError(ctx context.Context, askedToStop bool) error {
 	state := "the operation continues on " + v.Node
 	if askedToStop {
 		state = "the operation on " + v.Node + " was asked to stop, and has not stopped yet"
@@ -106,7 +106,7 @@ func (v *following) left(ctx context.Context, askedToStop bool) error {
 }
 
 // nextStep returns first, followed by the operation's advice for the loss of its node, if it has given any.
-func (v *following) nextStep(first string) string {
+func (v *followState) nextStep(first string) string {
 	if v.ifLost == "" {
 		return first
 	}
@@ -114,7 +114,7 @@ func (v *following) nextStep(first string) string {
 }
 
 // askToStop creates the stop file on the node of the unit. If that fails, it writes the request to /etc/pve on another node.
-func (v *following) askToStop(ctx context.Context) error {
+func (v *followState) askToStop(ctx context.Context) error {
 	if v.dir.create(ctx, stopFile) == nil {
 		return nil
 	}
@@ -123,8 +123,8 @@ func (v *following) askToStop(ctx context.Context) error {
 
 // poll passes on the new events, and returns the result if there is one. It reads the result first, so that no event before the result
 // is missed.
-func (v *following) poll(ctx context.Context) (result Result, ended bool, err error) {
-	if time.Since(v.checked) >= checkEvery {
+func (v *followState) poll(ctx context.Context) (result Result, ended bool, err error) {
+	if time.Since(v.checked) >= unitCheckInterval {
 		if err := v.checkUnit(ctx); err != nil {
 			return result, false, err
 		}
@@ -137,7 +137,7 @@ func (v *following) poll(ctx context.Context) (result Result, ended bool, err er
 
 // checkUnit counts the checks in a row that find the unit stopped. While the node boots or shuts down, a stopped unit does not count,
 // because systemd can still start it.
-func (v *following) checkUnit(ctx context.Context) error {
+func (v *followState) checkUnit(ctx context.Context) error {
 	systemState, err := v.readState(ctx, nodes.SystemState())
 	if err != nil {
 		return err
@@ -151,15 +151,15 @@ func (v *following) checkUnit(ctx context.Context) error {
 	bootsOrShutsDown := slices.Contains([]string{"initializing", "starting", "stopping"}, systemState)
 	isStopped := unitState == "inactive" || unitState == "failed"
 	if isStopped && !bootsOrShutsDown {
-		v.dead++
+		v.deadChecks++
 	} else {
-		v.dead = 0
+		v.deadChecks = 0
 	}
 	return nil
 }
 
 // readState returns the state that a systemctl command prints. An exit code is no error, because systemctl fails for most states.
-func (v *following) readState(ctx context.Context, c nodes.Command) (string, error) {
+func (v *followState) readState(ctx context.Context, c nodes.Command) (string, error) {
 	state, err := run(ctx, v.Shell, c)
 	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
 		return "", err
@@ -168,7 +168,7 @@ func (v *following) readState(ctx context.Context, c nodes.Command) (string, err
 }
 
 // readEvents passes on the events that the unit has added since the last call. It skips lines that are not valid JSON.
-func (v *following) readEvents(ctx context.Context) error {
+func (v *followState) readEvents(ctx context.Context) error {
 	text, err := run(ctx, v.Shell, nodes.Query("tail", "-c", "+"+strconv.Itoa(v.offset+1), v.dir.path(eventsFile)))
 	if nodes.IsMissing(err, v.dir.path(eventsFile)) {
 		return nil

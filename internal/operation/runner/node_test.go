@@ -45,7 +45,7 @@ type process struct {
 }
 
 func newMachine(t *testing.T, work Work) *machine {
-	m := &machine{t: t, work: work, state: "running", files: map[string]string{systemdMark: "", "/usr/bin/quorate": "program"}}
+	m := &machine{t: t, work: work, state: "running", files: map[string]string{runtimeUnitDir: "", "/usr/bin/quorate": "program"}}
 	m.check = func() (string, int) { return ReadyText("1.0"), 0 }
 	t.Cleanup(func() {
 		m.killUnit()
@@ -175,7 +175,7 @@ const wantsDir = "/etc/systemd/system/multi-user.target.wants"
 
 // startUnit runs the ExecStart of a unit file. m.mu is held.
 func (m *machine) startUnit(unit string) {
-	_, command, _ := strings.Cut(m.files["/etc/systemd/system/"+unit]+m.files[systemdMark+"/"+unit], "\nExecStart=")
+	_, command, _ := strings.Cut(m.files["/etc/systemd/system/"+unit]+m.files[runtimeUnitDir+"/"+unit], "\nExecStart=")
 	words := strings.Fields(command)
 	if len(words) < 4 || m.files[words[0]] != "program" {
 		m.t.Errorf("%s cannot start: %q", unit, command)
@@ -239,7 +239,7 @@ func (m *machine) boot() {
 	m.with(func() {
 		m.state = "starting"
 		maps.DeleteFunc(m.files, func(name, _ string) bool {
-			return strings.HasPrefix(name, systemdMark+"/") || strings.HasPrefix(name, "/tmp/")
+			return strings.HasPrefix(name, runtimeUnitDir+"/") || strings.HasPrefix(name, "/tmp/")
 		})
 	})
 	time.Sleep(time.Minute)

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// publishEvery is how often a publisher writes the record if it has changed, and reads whether the operation has to stop.
-const publishEvery = 2 * time.Second
+// publishInterval is how often a publisher writes the record if it has changed, and reads whether the operation has to stop.
+const publishInterval = 2 * time.Second
 
 // errReplaced ends a resumed operation if a person has started another one of its kind in the meantime. The newer request wins.
 var errReplaced = errors.New("a newer command has replaced this operation")
@@ -36,8 +36,8 @@ type publisher struct {
 	waits  []*progress.Wait
 	// announced is true once the operation may publish its record: it has the cluster lock, or it resumes its own record.
 	announced bool
-	placed    bool             // the record has its serial number
-	before    *progress.Record // the record of the previous operation, which this one has replaced
+	hasSerial bool             // the record has its serial number
+	previous  *progress.Record // the record of the previous operation, which this one has replaced
 	skew      time.Duration    // how far the clock of the nodes is ahead of the clock of this machine
 	changed   bool
 	written   time.Time
@@ -97,9 +97,9 @@ func (p *publisher) waiting(w progress.Wait) (done func()) {
 	}
 }
 
-// current reads the record in /etc/pve for this kind of operation, which can be that of another operation. It returns nil if the file
+// readCurrent reads the record in /etc/pve for this kind of operation, which can be that of another operation. It returns nil if the file
 // is missing or damaged.
-func (p *publisher) current(ctx context.Context) (*progress.Record, error) {
+func (p *publisher) readCurrent(ctx context.Context) (*progress.Record, error) {
 	text, err := readRecordFiles(ctx, p.shell, p.record.Kind)
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (p *publisher) current(ctx context.Context) (*progress.Record, error) {
 // has replaced this one, or if this one has ended or was asked to stop.
 func (p *publisher) announce(ctx context.Context, again bool) error {
 	if again {
-		current, err := p.current(ctx)
+		current, err := p.readCurrent(ctx)
 		switch {
 		case err != nil:
 			return err
@@ -138,7 +138,7 @@ func (p *publisher) resume(ctx context.Context) {
 	if _, announced := p.state(); announced || !p.resumes {
 		return
 	}
-	if current, _ := p.current(ctx); p.isOwn(current) && !current.Ended { // after an error, the next round reads the record again
+	if current, _ := p.readCurrent(ctx); p.isOwn(current) && !current.Ended { // after an error, the next round reads the record again
 		p.update(func() { p.announced = true })
 	}
 }
@@ -146,11 +146,11 @@ func (p *publisher) resume(ctx context.Context) {
 // isOwn reports whether a record belongs to the operation of this publisher. r may be nil.
 func (p *publisher) isOwn(r *progress.Record) bool { return r != nil && r.ID == p.record.ID }
 
-// isPlaced reports whether the record has got its serial number, which orders it after the record of the previous operation.
-func (p *publisher) isPlaced() bool {
+// hasSerialNumber reports whether the record has got its serial number, which orders it after the record of the previous operation.
+func (p *publisher) hasSerialNumber() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.placed
+	return p.hasSerial
 }
 
 // publish writes the record, unless a newer operation has replaced it.
@@ -161,11 +161,11 @@ func (p *publisher) publish(ctx context.Context) {
 		return
 	}
 
-	current, err := p.current(ctx)
+	current, err := p.readCurrent(ctx)
 	if err != nil {
 		return
 	}
-	if !p.isPlaced() && p.place(ctx, current) != nil {
+	if !p.hasSerialNumber() && p.assignSerial(ctx, current) != nil {
 		return
 	}
 
@@ -181,16 +181,16 @@ func (p *publisher) publish(ctx context.Context) {
 	}
 }
 
-// place sets the serial number and the start time of the record, and measures the clock skew. current is the record in /etc/pve, or
+// assignSerial sets the serial number and the start time of the record, and measures the clock skew. current is the record in /etc/pve, or
 // nil.
-func (p *publisher) place(ctx context.Context, current *progress.Record) error {
+func (p *publisher) assignSerial(ctx context.Context, current *progress.Record) error {
 	now, err := nodeTime(ctx, p.shell)
 	if err != nil {
 		return err
 	}
 
 	p.update(func() {
-		p.placed = true
+		p.hasSerial = true
 		p.skew = time.Until(now)
 		p.record.Began = now
 		switch {
@@ -201,7 +201,7 @@ func (p *publisher) place(ctx context.Context, current *progress.Record) error {
 		case p.resumes: // a newer operation has just replaced this one, so its record must keep a lower serial number
 		default:
 			p.record.Serial = current.Serial + 1
-			p.before = current
+			p.previous = current
 		}
 	})
 	return nil
@@ -216,12 +216,12 @@ func (p *publisher) isAskedToStop(ctx context.Context) bool {
 
 // start publishes the record and watches for a request to stop, in the background. It does so until end is called, even if ctx ends.
 func (p *publisher) start(ctx context.Context) (end func()) {
-	return every(context.WithoutCancel(ctx), publishEvery, func(ctx context.Context) {
+	return runPeriodically(context.WithoutCancel(ctx), publishInterval, func(ctx context.Context) {
 		p.resume(ctx)
 
 		p.mu.Lock()
 		announced := p.announced
-		due := p.changed || time.Since(p.written) >= progress.Heartbeat-publishEvery
+		due := p.changed || time.Since(p.written) >= progress.Heartbeat-publishInterval
 		p.mu.Unlock()
 
 		if due {
@@ -245,18 +245,18 @@ func (p *publisher) finish(ctx context.Context, result Result, seen bool) {
 	})
 
 	wasRefused := result.Exit == operation.ExitPreflight
-	if !wasRefused || p.before == nil {
+	if !wasRefused || p.previous == nil {
 		p.publish(ctx)
 		return
 	}
 	// If the read or the write fails, the record of this operation stays. It gets old, and then does not count as running.
-	if current, _ := p.current(ctx); p.isOwn(current) {
-		_ = writeRecord(ctx, p.shell, *p.before)
+	if current, _ := p.readCurrent(ctx); p.isOwn(current) {
+		_ = writeRecord(ctx, p.shell, *p.previous)
 	}
 }
 
-// every calls do after each pause, in the background, until end is called. end waits until a running call of do has returned.
-func every(ctx context.Context, pause time.Duration, do func(context.Context)) (end func()) {
+// runPeriodically calls do after each pause, in the background, until end is called. end waits until a running call of do has returned.
+func runPeriodically(ctx context.Context, pause time.Duration, do func(context.Context)) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})
 	go func() {

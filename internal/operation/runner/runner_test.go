@@ -376,7 +376,7 @@ func TestFindHostNamesWhyANodeCannotRunTheUnit(t *testing.T) {
 	}
 	for want, change := range map[string]func(*machine){
 		"":                                     func(*machine) {},
-		"systemd does not run on pve1":         func(m *machine) { delete(m.files, systemdMark) },
+		"systemd does not run on pve1":         func(m *machine) { delete(m.files, runtimeUnitDir) },
 		"quorate is not installed on pve1":     func(m *machine) { delete(m.files, "/usr/bin/quorate") },
 		"pve1 has another version of quorate":  answer(ReadyText("1.1"), 0),
 		"pve1 has another version":             answer("quorate: expected command but got \"operation\"", 2),

@@ -17,8 +17,8 @@ type Host struct {
 	Program string // path of quorate on the node
 }
 
-// systemdMark is the directory for units that last until the next boot. It exists only if systemd runs (sd_booted(3)).
-const systemdMark = "/run/systemd/system"
+// runtimeUnitDir is the directory for units that last until the next boot. It exists only if systemd runs (sd_booted(3)).
+const runtimeUnitDir = "/run/systemd/system"
 
 // ReadyText is the output of `quorate operation check` on a node that can log in to the others.
 func ReadyText(version string) string { return "ready: " + version + "\n" }
@@ -46,7 +46,7 @@ func (h Host) findProgram(ctx context.Context, programs []string, version string
 	limited, cancel := context.WithTimeout(ctx, commandLimit)
 	defer cancel()
 
-	exist, err := nodes.PathsExist(limited, h.Shell, append([]string{systemdMark}, programs...)...)
+	exist, err := nodes.PathsExist(limited, h.Shell, append([]string{runtimeUnitDir}, programs...)...)
 	if err != nil {
 		return "", err
 	}
@@ -107,7 +107,7 @@ func (d directory) unitFile(r Request) string {
 	if r.AtBoot {
 		return "/etc/systemd/system/" + d.unit()
 	}
-	return systemdMark + "/" + d.unit()
+	return runtimeUnitDir + "/" + d.unit()
 }
 
 // Start starts the unit of a request. After an error, the operation does not run.

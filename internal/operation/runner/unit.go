@@ -95,11 +95,11 @@ func (u Unit) Serve(ctx context.Context) error {
 		}
 	}
 	stopIfAsked(ctx)
-	defer every(ctx, time.Second, stopIfAsked)()
+	defer runPeriodically(ctx, time.Second, stopIfAsked)()
 
 	results := make(chan Result, 1)
 	go func() {
-		report, err := v.attempts(work)
+		report, err := v.runAttempts(work)
 		results <- resultOf(report, err, u.Redact)
 	}()
 	select {
@@ -195,10 +195,10 @@ func (v *unitRun) send(e ui.Event) {
 	}
 }
 
-// attempts calls the operation until it has a result. It calls the operation again in two cases:
+// runAttempts calls the operation until it has a result. It calls the operation again in two cases:
 //   - The operation continues after boots, and has lost the cluster lock. `quorate shutdown` takes that lock over.
 //   - The operation is resumed, and has failed before it got the lock, for example without quorum. This is repeated for resumeLimit.
-func (v *unitRun) attempts(ctx context.Context) (Report, error) {
+func (v *unitRun) runAttempts(ctx context.Context) (Report, error) {
 	resumed := v.starts.Count > 1
 	if err := v.checkStart(resumed); err != nil {
 		return nil, err
@@ -217,11 +217,11 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 		case err == nil:
 			return report, nil
 		case ctx.Err() != nil, errors.Is(err, errReplaced), errors.Is(err, context.Canceled):
-			return report, explainTimeout(ctx, v.unfinishedIf(resumed, err))
+			return report, explainTimeout(ctx, v.unfinishedIfResumed(resumed, err))
 		case v.request.AtBoot && errors.Is(err, nodes.ErrLockLost):
 			limit = time.Now().Add(resumeLimit)
 		case !resumed || locked || time.Now().After(limit):
-			return report, v.unfinishedIf(resumed, err)
+			return report, v.unfinishedIfResumed(resumed, err)
 		}
 
 		resumed = true
@@ -269,7 +269,7 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 		}
 		locked = true
 		v.starts.Announced = true
-		v.starts.Published = v.starts.Published || v.publisher.isPlaced()
+		v.starts.Published = v.starts.Published || v.publisher.hasSerialNumber()
 		_ = v.dir.write(ctx, startsFile, v.starts) // after an error, a resumed operation does not check whether it was replaced
 		return nil
 	}
@@ -283,8 +283,8 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 	return report, locked, err
 }
 
-// unfinishedIf applies unfinished to the error of a resumed operation, unless the error already has a state and a next step.
-func (v *unitRun) unfinishedIf(resumed bool, err error) error {
+// unfinishedIfResumed applies unfinished to the error of a resumed operation, unless the error already has a state and a next step.
+func (v *unitRun) unfinishedIfResumed(resumed bool, err error) error {
 	if _, has := errors.AsType[*operation.UnfinishedError](err); has || !resumed {
 		return err
 	}
