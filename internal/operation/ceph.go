@@ -55,8 +55,8 @@ func (c *Cluster) WaitLostOSDs(ctx context.Context, s cluster.State, accept []st
 
 // Exit codes of `ceph osd ok-to-stop` if the OSDs cannot stop.
 const (
-	cephBusy  = 16 // EBUSY: placement groups would go offline
-	cephAgain = 11 // EAGAIN: the state of some placement groups is unknown
+	cephExitBusy  = 16 // EBUSY: placement groups would go offline
+	cephExitAgain = 11 // EAGAIN: the state of some placement groups is unknown
 )
 
 // OKToStop runs `ceph osd ok-to-stop` on a node. If the OSDs cannot stop together, needed has Ceph's reason. If Ceph does not know,
@@ -67,9 +67,9 @@ func (c *Cluster) OKToStop(ctx context.Context, node string, ids []int) (needed,
 	if errors.As(err, &refused) {
 		text := strings.TrimPrefix(strings.TrimSpace(refused.Stderr), "Error ")
 		switch refused.Code {
-		case cephBusy:
+		case cephExitBusy:
 			return text, "", nil
-		case cephAgain:
+		case cephExitAgain:
 			return "", text, nil
 		}
 	}

@@ -27,9 +27,9 @@ func (c *Cluster) ReadFailover(ctx context.Context, s *cluster.State) {
 	}
 }
 
-// parallelCeph is the number of Ceph commands that run at the same time. They share one SSH connection, for which sshd allows ten
+// maxParallelCephCommands is the number of Ceph commands that run at the same time. They share one SSH connection, for which sshd allows ten
 // sessions by default.
-const parallelCeph = 5
+const maxParallelCephCommands = 5
 
 // ReadAllNeeded asks Ceph for each node whether placement groups would go offline without the OSDs of that node. It stores the answers
 // in s.Ceph.Needed. If an answer is unknown, s.Ceph.Unsure has the reason.
@@ -37,7 +37,7 @@ func (c *Cluster) ReadAllNeeded(ctx context.Context, s cluster.State) {
 	if !s.Ceph.Runs() {
 		return
 	}
-	failures, _ := parallel.MapLimit(s.Nodes, parallelCeph, func(n cluster.Node) (cluster.Failure, error) {
+	failures, _ := parallel.MapLimit(s.Nodes, maxParallelCephCommands, func(n cluster.Node) (cluster.Failure, error) {
 		return c.AskCeph(ctx, s.Ceph, cluster.Failure{Nodes: []string{n.Name}}), nil
 	})
 	for _, f := range failures {
@@ -83,7 +83,7 @@ func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 	ctx, cancel := context.WithTimeout(ctx, forecastLimit)
 	defer cancel()
 	commands := ceph.LayoutCommands()
-	outputs, err := parallel.MapLimit(commands, parallelCeph, func(command ceph.Command) (nodes.Output, error) {
+	outputs, err := parallel.MapLimit(commands, maxParallelCephCommands, func(command ceph.Command) (nodes.Output, error) {
 		words := strings.Fields("ceph " + command.Prefix + " " + command.Detail + " --format json")
 		return c.Nodes.Shell(state.Node).Run(ctx, nodes.Query(words...))
 	})
@@ -116,7 +116,7 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	}
 	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.Loss(node)
-	reasons = reasons.with(Unaccepted(loss.Reasons, accept))
+	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))
 
 	// The forecast can be partly unknown. That needs no mention beside a reason of the forecast that refuses the operation anyway. But
 	// if the user has accepted all reasons, the unknown part must refuse the operation.
@@ -151,7 +151,7 @@ func (c *Cluster) OSDLossReasons(ctx context.Context, s cluster.State, id int, a
 
 	reasons, s := obstacleReasons(s, f, accept, IsCeph)
 	lost, unknown := s.CephLoss(f)
-	reasons = reasons.with(Unaccepted(lost, accept))
+	reasons = reasons.merge(Unaccepted(lost, accept))
 	switch {
 	case unsure != "":
 		reasons.Add(cluster.PGsWouldGoOffline, "Ceph cannot lose this OSD: %s", unsure)

@@ -47,7 +47,7 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	}
 	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.PlannedLoss(node)
-	reasons = reasons.with(Unaccepted(loss.Reasons, accept))
+	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))
 	// A known problem in the forecast hides what is unknown, even if the user has accepted that problem. So ask again for the unknown
 	// part if nothing else refuses the operation.
 	if len(reasons) == 0 {

@@ -14,15 +14,15 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// runAgainLimit is how long the end of an operation waits for guests to run again, because the HA manager may still be starting them.
-const runAgainLimit = 2 * time.Minute
+// guestRestartLimit is how long the end of an operation waits for guests to run again, because the HA manager may still be starting them.
+const guestRestartLimit = 2 * time.Minute
 
-// nodesAtOnce is the number of nodes whose guests are read at the same time.
-const nodesAtOnce = 6
+// maxParallelNodes is the number of nodes whose guests are read at the same time.
+const maxParallelNodes = 6
 
 // RunningGuests returns the guests that run on the nodes that are online.
 func RunningGuests(ctx context.Context, c *Cluster, s cluster.State) ([]pve.Guest, error) {
-	all, err := parallel.MapLimit(s.Nodes, nodesAtOnce, func(n cluster.Node) ([]pve.Guest, error) {
+	all, err := parallel.MapLimit(s.Nodes, maxParallelNodes, func(n cluster.Node) ([]pve.Guest, error) {
 		if !n.Online {
 			return nil, nil
 		}
@@ -106,7 +106,7 @@ func WaitRunning(ctx context.Context, c *Cluster, vmids []int) (sentences []stri
 		}
 		return err == nil && len(now) == 0, strings.Join(now, "; "), err
 	}
-	err = c.WaitState(ctx, "guests to run again", PollEvery, runAgainLimit, allRun)
+	err = c.WaitState(ctx, "guests to run again", PollEvery, guestRestartLimit, allRun)
 	if errors.Is(err, wait.ErrTimeout) && len(sentences) > 0 {
 		return sentences, nil
 	}

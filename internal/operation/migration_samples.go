@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/text/promtext"
 )
 
-// sampleRetry is how long a node is not asked again after its exporter has not answered.
-const sampleRetry = 30 * time.Second
+// sampleRetryPause is how long a node is not asked again after its exporter has not answered.
+const sampleRetryPause = 30 * time.Second
 
 // sampleLimit is the time limit for reading an exporter. It is short, so that most of progressLimit is left for the task logs.
 const sampleLimit = 2 * time.Second
@@ -41,7 +41,7 @@ func (m *migrationSampler) sample(ctx context.Context, vmid int, t pve.Task) (mi
 	}
 	facts, err := m.readExporter(ctx, t.Node)
 	if err != nil {
-		m.retryAt[t.Node] = m.c.Clock.Now().Add(sampleRetry)
+		m.retryAt[t.Node] = m.c.Clock.Now().Add(sampleRetryPause)
 		return migration.Sample{}, false
 	}
 	for _, s := range migration.Samples(t.Node, facts) {

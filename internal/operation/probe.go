@@ -19,7 +19,7 @@ type Prober interface {
 }
 
 const (
-	probeEvery = 100 * time.Millisecond
+	probeInterval = 100 * time.Millisecond
 	// probeLimit is the time limit of one probe. It is less than a second, because the kernel repeats an unanswered SYN after one
 	// second. The answer to that repeat would make a lost probe count as answered.
 	probeLimit = 900 * time.Millisecond
@@ -72,7 +72,7 @@ func (p TCPProbe) Watch(ctx context.Context) (stop func() (time.Duration, int)) 
 	running.Go(func() {
 		for ctx.Err() == nil {
 			running.Go(probe)
-			_ = wait.Sleep(ctx, probeEvery)
+			_ = wait.Sleep(ctx, probeInterval)
 		}
 	})
 
@@ -118,19 +118,19 @@ func WatchProbe(ctx context.Context, p Prober, r *ProbeResult) (stop func()) {
 // ProbeText describes a result for people.
 func ProbeText(r ProbeResult) string {
 	return fmt.Sprintf("%s without an answer from %s (a TCP connection every %s from this machine, %d answers)",
-		r.Gap, r.Probe, probeEvery, r.Answers)
+		r.Gap, r.Probe, probeInterval, r.Answers)
 }
 
 // How long a guest may take to answer a probe, before and after an operation.
 const (
-	answerBefore = 3 * time.Second
-	AnswerAfter  = 15 * time.Second
+	answerLimitBefore = 3 * time.Second
+	AnswerAfter       = 15 * time.Second
 )
 
 // AwaitAnswer probes until the guest answers. It returns an error if there is no answer within limit.
 func AwaitAnswer(ctx context.Context, p Prober, limit time.Duration) error {
 	return Within(ctx, limit, func(ctx context.Context) error {
-		return wait.Retry(ctx, wait.Policy{Tries: int(limit / probeEvery), Pauses: []time.Duration{probeEvery}}, p.Probe)
+		return wait.Retry(ctx, wait.Policy{Tries: int(limit / probeInterval), Pauses: []time.Duration{probeInterval}}, p.Probe)
 	})
 }
 
@@ -139,7 +139,7 @@ func ProbeReasons(ctx context.Context, p Prober) Reasons {
 	if p == nil {
 		return nil
 	}
-	if err := AwaitAnswer(ctx, p, answerBefore); err != nil {
+	if err := AwaitAnswer(ctx, p, answerLimitBefore); err != nil {
 		return Because(ProbeUnanswered, "%s does not answer the probe: %v; correct --probe, or omit it", p, err)
 	}
 	return nil

@@ -71,8 +71,8 @@ func (all *Reasons) Add(code cluster.Code, format string, args ...any) {
 	*all = append(*all, Because(code, format, args...)...)
 }
 
-// with appends those reasons of more that the list does not contain yet.
-func (all Reasons) with(more Reasons) Reasons {
+// merge appends those reasons of more that the list does not contain yet.
+func (all Reasons) merge(more Reasons) Reasons {
 	for _, r := range more {
 		if !slices.Contains(all, r) {
 			all = append(all, r)
