@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// startLimit is how long a resumed operation waits for the start of a cluster that was shut down.
-const startLimit = 2 * time.Hour
+// clusterStartLimit is how long a resumed operation waits for the start of a cluster that was shut down.
+const clusterStartLimit = 2 * time.Hour
 
-// startPollEvery is how often a resumed operation checks whether the cluster has started after a shutdown.
-const startPollEvery = 15 * time.Second
+// startPollInterval is how often a resumed operation checks whether the cluster has started after a shutdown.
+const startPollInterval = 15 * time.Second
 
 // servicesLimit is how long a resumed operation waits for the API of the nodes, after it has got the cluster lock.
 const servicesLimit = 15 * time.Minute
@@ -47,8 +47,8 @@ func lockAfterClusterStart(
 	poll := wait.Poll{
 		Clock: c.Clock,
 		What:  "the start after `quorate shutdown`",
-		Every: startPollEvery,
-		Limit: startLimit,
+		Every: startPollInterval,
+		Limit: clusterStartLimit,
 		Again: operation.Passing,
 		Show:  c.Log("lock").ShowWait(""),
 	}

@@ -38,7 +38,7 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 		return nil, err
 	}
 	if byPerson {
-		takeFromUpdate(ctx, c, s, m.Node)
+		releaseFromRollingUpdate(ctx, c, s, m.Node)
 	}
 
 	d.log = c.Log("maintenance")
@@ -120,7 +120,7 @@ func (d *disableRun) completeEarlierRun(ctx context.Context) (err error) {
 	isArriving := func(service pve.HAService) bool { return service.Target == d.m.Node }
 	if !d.m.NoWait && slices.ContainsFunc(d.s.HA.Services, isArriving) {
 		if err := WaitReturn(ctx, d.c, movesLimit); err != nil {
-			return guestsNotBack(err, d.m.Node)
+			return guestsNotBackError(err, d.m.Node)
 		}
 	}
 
@@ -141,7 +141,7 @@ func (d *disableRun) end(ctx context.Context) (err error) {
 	}
 	if !d.m.NoWait {
 		if err := d.prepareGuests(ctx); err != nil {
-			return stillInMaintenance(ctx, d.c, d.m, err)
+			return stillInMaintenanceError(ctx, d.c, d.m, err)
 		}
 	}
 
@@ -159,7 +159,7 @@ func (d *disableRun) end(ctx context.Context) (err error) {
 	}
 
 	if err := d.waitGuestsBack(ctx); err != nil {
-		return guestsNotBack(err, d.m.Node)
+		return guestsNotBackError(err, d.m.Node)
 	}
 	d.report.completed(d.c.Clock.Now().Sub(d.began))
 	return nil
@@ -225,7 +225,7 @@ func (d *disableRun) locateAwayGuests(now cluster.State) (back []MovedGuest, not
 	for _, sid := range d.away {
 		service, _ := now.HA.Service(sid)
 		if service.Node != d.m.Node {
-			notBack = append(notBack, fmt.Sprintf("%s stays on %s: the HA manager did not move it back", named(now.Guests, sid), service.Node))
+			notBack = append(notBack, fmt.Sprintf("%s stays on %s: the HA manager did not move it back", guestName(now.Guests, sid), service.Node))
 		} else if service.State == pve.HAServiceStarted {
 			back = append(back, MovedGuest{Guest: sid, Node: service.Node})
 		}
@@ -233,7 +233,7 @@ func (d *disableRun) locateAwayGuests(now cluster.State) (back []MovedGuest, not
 	return back, notBack
 }
 
-// guestsNotBack adds the state and the next step to an error that occurs after the maintenance mode has ended.
-func guestsNotBack(err error, node string) error {
+// guestsNotBackError adds the state and the next step to an error that occurs after the maintenance mode has ended.
+func guestsNotBackError(err error, node string) error {
 	return operation.Unfinished(err, node+" is no longer in maintenance mode", "run this command again to wait until its HA guests are back")
 }

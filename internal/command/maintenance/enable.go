@@ -44,7 +44,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	}
 	if e.isComplete() {
 		if err := e.recheck(ctx); err != nil {
-			return nil, stillInMaintenance(ctx, c, e.m, err)
+			return nil, stillInMaintenanceError(ctx, c, e.m, err)
 		}
 		if e.list.repaired {
 			e.report.completed(c.Clock.Now().Sub(began))
@@ -61,7 +61,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	}
 
 	if byPerson && !e.requested {
-		takeFromUpdate(ctx, c, s, m.Node)
+		releaseFromRollingUpdate(ctx, c, s, m.Node)
 	}
 	if err := e.request(ctx); err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	}
 
 	if err := e.evacuate(ctx); err != nil {
-		return nil, stillInMaintenance(ctx, c, e.m, err)
+		return nil, stillInMaintenanceError(ctx, c, e.m, err)
 	}
 	e.report.completed(c.Clock.Now().Sub(began))
 	return e.report, nil
@@ -122,7 +122,7 @@ func (e *enableRun) cleanUp(ctx context.Context) (err error) {
 	}
 	unlocked, err := e.list.removeStaleLocks(ctx, e.s, e.log)
 	if err != nil {
-		return stillInMaintenance(ctx, e.c, e.m, err)
+		return stillInMaintenanceError(ctx, e.c, e.m, err)
 	}
 	e.report.Changed = len(unlocked) > 0
 	return nil
@@ -161,7 +161,7 @@ func (e *enableRun) reasons(ctx context.Context) (operation.Reasons, error) {
 	}
 	for _, g := range e.leaving {
 		if why := migrate.Pinned(e.rules, e.s, g); why != "" {
-			reasons = append(reasons, cannotMove(g, why)...)
+			reasons = append(reasons, cannotMoveReason(g, why)...)
 		}
 	}
 	return reasons, nil
@@ -182,7 +182,7 @@ func (e *enableRun) request(ctx context.Context) error {
 	// EndedOffline is cleared only after the request. With neither of the two, the next run would discard the list as outdated.
 	e.list.EndedOffline = false
 	if err := e.list.save(ctx); err != nil {
-		return stillInMaintenance(ctx, e.c, e.m, err)
+		return stillInMaintenanceError(ctx, e.c, e.m, err)
 	}
 	return nil
 }

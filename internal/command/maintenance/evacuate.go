@@ -33,7 +33,7 @@ func evacuate(
 	// moveNext is one round of the wait. It migrates at most one guest without HA, and reports whether the node is empty.
 	moveNext := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		if n, _ := s.Node(m.Node); !n.Online {
-			return false, "", wentOffline(m.Node)
+			return false, "", wentOfflineError(m.Node)
 		}
 		guests, err := LeavingGuests(ctx, c, s, m)
 		if err != nil {

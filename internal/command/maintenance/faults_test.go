@@ -146,7 +146,7 @@ func TestRebootDoesNotStartAnHAGuestThatIsOff(t *testing.T) {
 		t.Fatal(stderr)
 	}
 	l.Fake.Advance(2 * time.Minute)
-	guests, err := offWithBoot(t.Context(), l.Cluster, l.State(), "pve2")
+	guests, err := stoppedOnBootGuests(t.Context(), l.Cluster, l.State(), "pve2")
 	if err != nil || len(guests) != 1 || guests[0].VMID != 101 {
 		t.Errorf("%v, %v", guests, err)
 	}

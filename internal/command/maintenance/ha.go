@@ -46,13 +46,13 @@ func waitHAState(ctx context.Context, c *operation.Cluster, node, want string, l
 	return c.WaitState(ctx, what, operation.PollEvery, haStateLimit, func(_ context.Context, s cluster.State) (bool, string, error) {
 		n, _ := s.Node(node)
 		if !n.Online && want == pve.HANodeMaintenance {
-			return false, "", wentOffline(node)
+			return false, "", wentOfflineError(node)
 		}
 		return n.HA == want, fmt.Sprintf("it is %q, and a change can take 2 minutes", n.HA), nil
 	})
 }
 
-func wentOffline(node string) error {
+func wentOfflineError(node string) error {
 	return fmt.Errorf("%s went offline before its guests had left it; `quorate status` shows which of them are off", node)
 }
 
@@ -63,7 +63,7 @@ func WaitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration) 
 }
 
 // waitReturn waits until the HA manager has moved back all guests that have left their node for a maintenance. An HA rule can keep a
-// guest on another node, so the wait also ends when no guest has moved for movesPause. progress is called with each new state.
+// guest on another node, so the wait also ends when no guest has moved for movesIdleLimit. progress is called with each new state.
 func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, watch *moveWatch, progress func(cluster.State)) error {
 	lastMove := c.Clock.Now()
 	finished := func(ctx context.Context, s cluster.State) (bool, string, error) {
@@ -77,7 +77,7 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 		if moving != nil {
 			lastMove = c.Clock.Now()
 		}
-		expectsMoreMoves := away != nil && c.Clock.Now().Sub(lastMove) < movesPause
+		expectsMoreMoves := away != nil && c.Clock.Now().Sub(lastMove) < movesIdleLimit
 		done := moving == nil && !expectsMoreMoves
 		state := "moving: " + strings.Join(moving, ", ")
 		if moving == nil {
@@ -98,7 +98,7 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 // although that node is online and its maintenance has ended.
 func pendingReturns(s cluster.State, manager HAManager) (moving, away []string) {
 	for _, service := range s.HA.Services {
-		name := named(s.Guests, service.SID)
+		name := guestName(s.Guests, service.SID)
 		isStarting := service.State == pve.HAServiceStarted && !service.Running
 		if isStarting || service.State.Phase() == pve.HAMoving || service.State == pve.HAServiceRequestStartBalance {
 			moving = append(moving, name)
@@ -119,7 +119,7 @@ func busyServices(s cluster.State, m Request) (out []string) {
 		stays := slices.Contains(m.Leave, id.VMID)
 		idle := slices.Contains([]pve.HAPhase{pve.HAUnmanaged, pve.HAOff, pve.HAHalted}, v.State.Phase())
 		if v.Node == m.Node && !stays && !idle {
-			out = append(out, named(s.Guests, v.SID)+" has the HA state "+string(v.State))
+			out = append(out, guestName(s.Guests, v.SID)+" has the HA state "+string(v.State))
 		}
 	}
 	return out

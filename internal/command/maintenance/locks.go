@@ -126,7 +126,7 @@ func (l *GuestList) isSafeToUnlock(
 	if err != nil {
 		return false, err
 	}
-	if strings.Contains(taskLog, toAnotherCluster) {
+	if strings.Contains(taskLog, remoteMigrationMark) {
 		log.Warning(g.Node, task.UPID, fmt.Sprintf("%s stays locked: its last migration was to another cluster, and it can run there", g), nil)
 		return false, nil
 	}
@@ -147,9 +147,9 @@ func (l *GuestList) isSafeToUnlock(
 	return true, nil
 }
 
-// toAnotherCluster is a line in the task log of a migration to another cluster (pve-guest-common, src/PVE/Tunnel.pm). That task can
+// remoteMigrationMark is a line in the task log of a migration to another cluster (pve-guest-common, src/PVE/Tunnel.pm). That task can
 // fail after the guest has moved, and the configuration stays on the source in any case. So the guest can run in the other cluster.
-const toAnotherCluster = "remote: started tunnel worker"
+const remoteMigrationMark = "remote: started tunnel worker"
 
 // failedMigration returns the last migration of a guest. failed is true if that migration has failed on the current node of the guest,
 // and no other one runs. tasks must be sorted with the newest first.

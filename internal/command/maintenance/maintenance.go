@@ -24,9 +24,9 @@ type Request struct {
 // Time limits of a maintenance. The HA manager works in rounds of 10 s.
 const (
 	// haStateLimit is for the HA manager to carry out a request.
-	haStateLimit = 3 * time.Minute
-	movesLimit   = 4 * time.Hour    // until the last guest has moved
-	movesPause   = 25 * time.Second // after this time without a migration, the HA manager is assumed to start no more
+	haStateLimit   = 3 * time.Minute
+	movesLimit     = 4 * time.Hour    // until the last guest has moved
+	movesIdleLimit = 25 * time.Second // after this time without a migration, the HA manager is assumed to start no more
 )
 
 // MayStay returns those guests of leave that can stay on a node in maintenance mode: guests without HA, and HA guests that their rules
@@ -79,21 +79,21 @@ func MoveReasons(
 			return nil, err
 		}
 		if why != "" {
-			reasons = append(reasons, cannotMove(g, why)...)
+			reasons = append(reasons, cannotMoveReason(g, why)...)
 		}
 	}
 	return reasons, nil
 }
 
-// cannotMove returns the reason for a refusal because no other node can take a guest.
-func cannotMove(g pve.Guest, why string) operation.Reasons {
+// cannotMoveReason returns the reason for a refusal because no other node can take a guest.
+func cannotMoveReason(g pve.Guest, why string) operation.Reasons {
 	return operation.Because(operation.GuestCannotMove,
 		"%s cannot move: %s (use --leave %d to keep it on the node until the node shuts down)", g, why, g.VMID)
 }
 
-// stillInMaintenance wraps an error that leaves the node in maintenance mode. It adds the current state and the next step, and reads
+// stillInMaintenanceError wraps an error that leaves the node in maintenance mode. It adds the current state and the next step, and reads
 // that state even after an interrupt.
-func stillInMaintenance(ctx context.Context, c *operation.Cluster, m Request, err error) error {
+func stillInMaintenanceError(ctx context.Context, c *operation.Cluster, m Request, err error) error {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()
 	next := fmt.Sprintf("run this command again to continue, or end the maintenance with `quorate maintenance disable %s`", m.Node)

@@ -24,13 +24,13 @@ type moveWatch struct {
 	c   *operation.Cluster
 	log *operation.EventLog
 	// concerns selects the tasks that belong to this wait.
-	concerns func(pve.Task) bool
-	known    map[string]bool // UPIDs of the failed migrations that were seen; nil before the first read
-	failures map[string]int  // number of failed migrations, by VMID
+	concerns     func(pve.Task) bool
+	seenFailures map[string]bool // UPIDs of the failed migrations that were seen; nil before the first read
+	failures     map[string]int  // number of failed migrations, by VMID
 	// state is the description of what had not moved at the last check.
 	state string
-	// active is the last time at which state changed, or a migration or a backup ran.
-	active time.Time
+	// lastProgress is the last time at which state changed, or a migration or a backup ran.
+	lastProgress time.Time
 
 	progress *operation.MigrationReporter
 	followed map[string]bool // whether the progress of a migration is shown, by UPID; not if it had ended before the first read
@@ -40,13 +40,13 @@ type moveWatch struct {
 // newMoveWatch returns a watch that has not read the tasks yet. Migrations that fail before its first check do not count.
 func newMoveWatch(c *operation.Cluster, log *operation.EventLog, concerns func(pve.Task) bool) *moveWatch {
 	return &moveWatch{
-		c:        c,
-		log:      log,
-		concerns: concerns,
-		failures: map[string]int{},
-		active:   c.Clock.Now(),
-		progress: c.MigrationReporter(log),
-		followed: map[string]bool{},
+		c:            c,
+		log:          log,
+		concerns:     concerns,
+		failures:     map[string]int{},
+		lastProgress: c.Clock.Now(),
+		progress:     c.MigrationReporter(log),
+		followed:     map[string]bool{},
 	}
 }
 
@@ -65,19 +65,19 @@ func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pv
 		return nil, err
 	}
 
-	first := w.known == nil
+	first := w.seenFailures == nil
 	if first {
-		w.known = map[string]bool{}
+		w.seenFailures = map[string]bool{}
 	}
 	w.follow(tasks, first)
 
 	for _, t := range tasks {
 		delaysGuests := operation.IsMigration(t) || t.Type == pve.TaskBackup
 		if t.Runs() && delaysGuests {
-			w.active = w.c.Clock.Now()
+			w.lastProgress = w.c.Clock.Now()
 		}
-		if t.Failed() && operation.IsMigration(t) && w.concerns(t) && !w.known[t.UPID] {
-			w.known[t.UPID] = true
+		if t.Failed() && operation.IsMigration(t) && w.concerns(t) && !w.seenFailures[t.UPID] {
+			w.seenFailures[t.UPID] = true
 			if !first {
 				failed = append(failed, t)
 			}
@@ -105,7 +105,7 @@ func (w *moveWatch) follow(tasks []pve.Task, first bool) {
 // report shows the progress of the migrations. Unlike check, it counts no failures.
 func (w *moveWatch) report(ctx context.Context, s cluster.State) {
 	if tasks, err := w.c.ClusterTasks(ctx, s.Reader); err == nil { // after an error, only the known migrations are shown
-		w.follow(tasks, w.known == nil)
+		w.follow(tasks, w.seenFailures == nil)
 	}
 	w.progress.Report(ctx, w.moves, s)
 }
@@ -123,7 +123,7 @@ func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) er
 		why := w.c.Tasks(operation.TaskLimit).Failure(ctx, t.UPID, string(t.Status)).Reason()
 		vmid, _ := strconv.Atoi(string(t.ID))
 		g, _ := s.Guest(vmid)
-		w.log.Warning(t.Node, t.UPID, fmt.Sprintf("migration of %s failed: %s", namedList(s, []int{vmid}), why), nil)
+		w.log.Warning(t.Node, t.UPID, fmt.Sprintf("migration of %s failed: %s", guestNames(s, []int{vmid}), why), nil)
 		if g.Lock.IsOfBackup() { // the failure does not count, because the lock of a backup ends by itself
 			continue
 		}
@@ -135,9 +135,9 @@ func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) er
 
 	if state != w.state {
 		w.state = state
-		w.active = w.c.Clock.Now()
+		w.lastProgress = w.c.Clock.Now()
 	}
-	if w.c.Clock.Now().Sub(w.active) >= stallLimit {
+	if w.c.Clock.Now().Sub(w.lastProgress) >= stallLimit {
 		return fmt.Errorf("no guest has moved for %s, and no migration runs; %s; see `ha-manager status`", stallLimit, state)
 	}
 	return nil

@@ -28,17 +28,17 @@ type rebootSettings struct {
 // Describe returns a sentence for each kind of setting that is still changed.
 func (r rebootSettings) Describe(s cluster.State) (state []string) {
 	if len(r.HAStopped) > 0 {
-		state = append(state, "the requested HA state of "+namedList(s, r.HAStopped)+" is stopped")
+		state = append(state, "the requested HA state of "+guestNames(s, r.HAStopped)+" is stopped")
 	}
 	if len(r.NoBoot) > 0 {
-		state = append(state, "\"Start at boot\" of "+namedList(s, r.NoBoot)+" is switched off")
+		state = append(state, "\"Start at boot\" of "+guestNames(s, r.NoBoot)+" is switched off")
 	}
 	return state
 }
 
-// offWithBoot returns the guests of a node that are off and have "Start at boot", except those that HA has to start. Other HA guests
+// stoppedOnBootGuests returns the guests of a node that are off and have "Start at boot", except those that HA has to start. Other HA guests
 // are included, because the boot also starts an HA guest while HA ignores it, as during a shutdown of the cluster.
-func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
+func stoppedOnBootGuests(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
 	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.Reader), node)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, nod
 
 // PrepareReboot stops the HA guests that stay on the node, and keeps the boot from starting guests that are off.
 func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
-	off, err := offWithBoot(ctx, l.c, s, l.node)
+	off, err := stoppedOnBootGuests(ctx, l.c, s, l.node)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (l *GuestList) waitHAStopped(ctx context.Context) error {
 				running = append(running, vmid)
 			}
 		}
-		return running == nil, "not stopped yet: " + namedList(s, running), nil
+		return running == nil, "not stopped yet: " + guestNames(s, running), nil
 	}
 	return l.c.WaitState(ctx, "HA to stop the guests that stay on "+l.node, operation.PollEvery, stallLimit, stopped)
 }

@@ -72,7 +72,7 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(s))
 	}
 	for _, m := range r.Moved {
-		fmt.Fprintf(&b, "  %s is now on %s\n", plaintext.Line(named(r.guests, m.Guest)), m.Node)
+		fmt.Fprintf(&b, "  %s is now on %s\n", plaintext.Line(guestName(r.guests, m.Guest)), m.Node)
 	}
 	for _, s := range r.Stay {
 		fmt.Fprintf(&b, "  %s\n", plaintext.Line(s))
@@ -84,9 +84,9 @@ func (r *Report) Text() string {
 	return b.String()
 }
 
-// named returns the ID and the name of the guest with the service ID sid, such as "vm:100 (dns)". If that guest is not in guests, it
+// guestName returns the ID and the name of the guest with the service ID sid, such as "vm:100 (dns)". If that guest is not in guests, it
 // returns sid.
-func named(guests []pve.Guest, sid string) string {
+func guestName(guests []pve.Guest, sid string) string {
 	for _, g := range guests {
 		if g.SID() == sid {
 			return g.String()
@@ -95,8 +95,8 @@ func named(guests []pve.Guest, sid string) string {
 	return sid
 }
 
-// namedList returns the IDs and names of guests, separated by commas. For a guest that no longer exists, it has only the VMID.
-func namedList(s cluster.State, vmids []int) string {
+// guestNames returns the IDs and names of guests, separated by commas. For a guest that no longer exists, it has only the VMID.
+func guestNames(s cluster.State, vmids []int) string {
 	var names []string
 	for _, id := range vmids {
 		g, _ := s.Guest(id)

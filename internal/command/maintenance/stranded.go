@@ -37,7 +37,7 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 				continue
 			}
 			// Each guest gets only one start, and that start would fail while a backup locks the guest.
-			if g, _ := s.Guest(id); l.c.Clock.Now().Before(backupDeadline) && l.backupLocks(ctx, s, g) {
+			if g, _ := s.Guest(id); l.c.Clock.Now().Before(backupDeadline) && l.isLockedByBackup(ctx, s, g) {
 				l.c.Log("maintenance").Progress(g.Node, wait.Line("the backup of "+g.String()+" to end", "the guest starts after it"))
 				continue
 			}
@@ -68,8 +68,8 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 	}
 }
 
-// backupLocks reports whether a guest has the lock of a backup that may still run.
-func (l *GuestList) backupLocks(ctx context.Context, s cluster.State, g pve.Guest) bool {
+// isLockedByBackup reports whether a guest has the lock of a backup that may still run.
+func (l *GuestList) isLockedByBackup(ctx context.Context, s cluster.State, g pve.Guest) bool {
 	if n, _ := s.Node(g.Node); !n.Online || !g.Lock.IsOfBackup() {
 		return false
 	}
@@ -253,7 +253,7 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 			}
 			l.repaired = true
 		}
-		return reset.Finish(ctx, l.c.Nodes.API(s.Reader), service, namedList(s, []int{l.HADisabled}))
+		return reset.Finish(ctx, l.c.Nodes.API(s.Reader), service, guestNames(s, []int{l.HADisabled}))
 	}
 
 	what := fmt.Sprintf("guest %d to leave the HA state error", l.HADisabled)

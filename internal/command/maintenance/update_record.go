@@ -13,10 +13,10 @@ import (
 // yet.
 const UpdateFile = "/etc/pve/priv/quorate-rolling-update.json"
 
-// takeFromUpdate notes in UpdateFile that a person has begun or ended the maintenance of a node. An interrupted rolling update then no
+// releaseFromRollingUpdate notes in UpdateFile that a person has begun or ended the maintenance of a node. An interrupted rolling update then no
 // longer treats the maintenance of that node as its own, and does not end it. An error is only a warning, so that a damaged file
 // prevents no maintenance.
-func takeFromUpdate(ctx context.Context, c *operation.Cluster, s cluster.State, node string) {
+func releaseFromRollingUpdate(ctx context.Context, c *operation.Cluster, s cluster.State, node string) {
 	if err := editUpdateRecord(ctx, c, s, node); err != nil && ctx.Err() == nil {
 		c.Log("maintenance").Warning(node, "", "cannot check whether a rolling update has left this node unfinished: "+err.Error(), nil)
 	}
