@@ -26,7 +26,7 @@ func newBackupKey(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
-		say(stdout, "created the key file %s; store it outside the cluster\nNext step, on a node of the cluster:\nquorate backup create --for %s\n", *file, public)
+		printText(stdout, "created the key file %s; store it outside the cluster\nNext step, on a node of the cluster:\nquorate backup create --for %s\n", *file, public)
 		return 0, nil
 	}}
 }
@@ -42,7 +42,7 @@ func archiveFlags(c *kingpin.CmdClause) func() (backup.Backup, error) {
 func newBackupCreate(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("create", "Create an archive of the cluster configuration now. If a node does not answer, the archive is incomplete.")
 	read := archiveFlags(c)
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		b, err := read()
 		if err != nil {
@@ -58,7 +58,7 @@ func newBackupTimer(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("timer", "Create an archive every day. Installs a systemd timer on a node. An alert fires if the newest archive is too old.")
 	node := c.Arg("node", "Node for the timer and the archives. quorate must be installed on it, see `quorate setup`.").Required().String()
 	read := archiveFlags(c)
-	f := newLivingFlags(c, provision.FormatText)
+	f := newRunningClusterFlags(c, provision.FormatText)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		b, err := read()
 		if err != nil {
@@ -67,7 +67,7 @@ func newBackupTimer(parent *kingpin.CmdClause) subcommand {
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*backup.BackupReport, error) {
 			err := backup.InstallTimer(ctx, cluster, *node, b)
 			if err == nil {
-				say(stdout, "%s creates an archive in %s every day; the first one is complete\nNext step: copy the archives regularly to a machine outside the cluster\n", *node, b.Dir)
+				printText(stdout, "%s creates an archive in %s every day; the first one is complete\nNext step: copy the archives regularly to a machine outside the cluster\n", *node, b.Dir)
 			}
 			return nil, err
 		})
@@ -106,7 +106,7 @@ func newBackupShow(parent *kingpin.CmdClause) subcommand {
 		if *format == provision.FormatJSON {
 			return 0, engine.WriteJSON(stdout, r)
 		}
-		say(stdout, "%s", r.Text())
+		printText(stdout, "%s", r.Text())
 		return 0, nil
 	}}
 }
@@ -126,7 +126,7 @@ func newBackupExtract(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
-		say(stdout, "extracted %d files to %s\nNext step: remove this directory when you have finished, because it contains secrets\n", n, *dir)
+		printText(stdout, "extracted %d files to %s\nNext step: remove this directory when you have finished, because it contains secrets\n", n, *dir)
 		return 0, nil
 	}}
 }

@@ -51,7 +51,7 @@ func writeBundleFiles(stdout io.Writer, dir string, settings bundle.Settings, fo
 			return content, r, err
 		}
 		for _, file := range outside {
-			say(stdout, "%s: the containers do not get this file with the bundle; move it into %s, and run this command with the new path\n", file, dir)
+			printText(stdout, "%s: the containers do not get this file with the bundle; move it into %s, and run this command with the new path\n", file, dir)
 		}
 	}
 
@@ -76,36 +76,36 @@ func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings,
 		return err
 	}
 
-	say(stdout, "%s: %d new files, %d updated, %d unchanged, %d removed\n", dir, len(r.New), len(r.Updated), len(r.Same), len(r.Removed))
+	printText(stdout, "%s: %d new files, %d updated, %d unchanged, %d removed\n", dir, len(r.New), len(r.Updated), len(r.Same), len(r.Removed))
 	for _, name := range r.Kept {
-		say(stdout, "%s/%s: no longer part of the bundle; kept because you changed it\n", dir, name)
+		printText(stdout, "%s/%s: no longer part of the bundle; kept because you changed it\n", dir, name)
 	}
 	for _, c := range settings.Clusters {
-		say(stdout, "Cluster %s: %s\n", c.Name, strings.Join(c.Nodes, ", "))
+		printText(stdout, "Cluster %s: %s\n", c.Name, strings.Join(c.Nodes, ", "))
 	}
 	if content.Changes != "" {
-		say(stdout, "%s %s\n", settings.AlertsFile, content.Changes)
+		printText(stdout, "%s %s\n", settings.AlertsFile, content.Changes)
 	}
 	for _, warning := range content.Warnings {
-		say(stderr, "warning: %s\n", warning)
+		printText(stderr, "warning: %s\n", warning)
 	}
 
 	hasNodes := len(settings.Clusters) > 0
 	switch {
 	case compose:
-		return beginCompose(stdout, dir, hasNodes)
+		return createComposeConfigs(stdout, dir, hasNodes)
 	case !hasNodes && settings.RunbookURL == "":
-		say(stdout, "To get scrape jobs, and working links in the dashboards, add --cluster NAME --nodes HOSTS.\n")
+		printText(stdout, "To get scrape jobs, and working links in the dashboards, add --cluster NAME --nodes HOSTS.\n")
 	case hasNodes && len(r.New)+len(r.Updated)+len(r.Removed) > 0:
-		say(stdout, "Next, run `quorate bundle prometheus --write FILE` and `quorate bundle alertmanager --write FILE`, and reload both services.\n")
-		say(stdout, "For the Prometheus Operator, use `quorate bundle kubernetes` instead.\n")
+		printText(stdout, "Next, run `quorate bundle prometheus --write FILE` and `quorate bundle alertmanager --write FILE`, and reload both services.\n")
+		printText(stdout, "For the Prometheus Operator, use `quorate bundle kubernetes` instead.\n")
 	}
 	return nil
 }
 
-// beginCompose creates the configuration files that the containers of compose.yaml need, and prints how to start them. It does not
+// createComposeConfigs creates the configuration files that the containers of compose.yaml need, and prints how to start them. It does not
 // overwrite a file that exists.
-func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
+func createComposeConfigs(stdout io.Writer, dir string, hasNodes bool) error {
 	config := filepath.Join(dir, "prometheus.yml")
 	text, err := os.ReadFile(config)
 	switch {
@@ -117,7 +117,7 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 	case err != nil:
 		return err
 	case !strings.Contains(string(text), bundle.ScrapeFile):
-		say(stdout, "%s: to scrape these nodes, replace its jobs for Quorate with `scrape_config_files: [%s]`\n", config, bundle.ScrapeFile)
+		printText(stdout, "%s: to scrape these nodes, replace its jobs for Quorate with `scrape_config_files: [%s]`\n", config, bundle.ScrapeFile)
 	}
 
 	created, err := packaging.BeginBundle(dir, []packaging.Part{{Files: packaging.Examples(), Pattern: "*/*.yml"}})
@@ -125,14 +125,14 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 		return err
 	}
 	for _, name := range created {
-		say(stdout, "%s/%s: complete this file; later runs do not overwrite it\n", dir, name)
+		printText(stdout, "%s/%s: complete this file; later runs do not overwrite it\n", dir, name)
 	}
 
 	if len(created) > 0 {
-		say(stdout, "Then run `docker compose up -d` in %s.\n", dir)
+		printText(stdout, "Then run `docker compose up -d` in %s.\n", dir)
 	} else {
-		say(stdout, "To load changes, run `docker compose up -d --force-recreate` in %s.\n", dir)
+		printText(stdout, "To load changes, run `docker compose up -d --force-recreate` in %s.\n", dir)
 	}
-	say(stdout, "Grafana listens on port 3000 of all addresses. After its first start, log in as admin with the password admin, and change the password.\n")
+	printText(stdout, "Grafana listens on port 3000 of all addresses. After its first start, log in as admin with the password admin, and change the password.\n")
 	return nil
 }

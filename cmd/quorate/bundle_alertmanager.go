@@ -61,10 +61,10 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 	}
 
 	for _, note := range merged.Notes {
-		say(stderr, "%s\n", note)
+		printText(stderr, "%s\n", note)
 	}
 	for _, warning := range merged.Warnings {
-		say(stderr, "warning: %s\n", warning)
+		printText(stderr, "warning: %s\n", warning)
 	}
 	return nil
 }
@@ -77,9 +77,9 @@ func replaceConfig(stdout io.Writer, service, file string, text []byte) error {
 	case err != nil:
 		return err
 	case backup == "":
-		say(stdout, "%s: unchanged\n", file)
+		printText(stdout, "%s: unchanged\n", file)
 	default:
-		say(stdout, "%s: updated; the old file is %s. Reload %s.\n", file, backup, service)
+		printText(stdout, "%s: updated; the old file is %s. Reload %s.\n", file, backup, service)
 	}
 	return nil
 }

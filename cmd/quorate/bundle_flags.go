@@ -84,7 +84,7 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	f.metricPrefix.update(&s.MetricPrefix)
 	s.ChooseNames = s.ChooseNames && !f.metricPrefix.given
 	if f.jobs.given {
-		s.JobLabels = list(f.jobs.value)
+		s.JobLabels = splitList(f.jobs.value)
 	}
 
 	changesCluster := f.nodes.given || f.caFile.given || f.passwordFile.given || f.severity.given || len(f.labels) > 0
@@ -109,7 +109,7 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 // applyToCluster changes the settings of the cluster that --cluster names.
 func (f *bundleFlags) applyToCluster(c *bundle.Cluster) {
 	if f.nodes.given {
-		c.Nodes = list(f.nodes.value)
+		c.Nodes = splitList(f.nodes.value)
 	}
 	f.caFile.update(&c.CAFile)
 	f.passwordFile.update(&c.PasswordFile)

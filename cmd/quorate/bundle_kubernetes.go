@@ -43,7 +43,7 @@ func printKubernetesObjects(stdout, stderr io.Writer, dir string, labels map[str
 
 	secrets := kube.Secrets(content.Jobs)
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
-		say(stderr, "The ScrapeConfigs need the Secret %s in their namespace, with: %s\n", name, strings.Join(secrets[name], ", "))
+		printText(stderr, "The ScrapeConfigs need the Secret %s in their namespace, with: %s\n", name, strings.Join(secrets[name], ", "))
 	}
 	_, err = stdout.Write(manifest)
 	return err

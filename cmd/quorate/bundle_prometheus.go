@@ -50,7 +50,7 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 		return fmt.Errorf("%s: %w", file, err)
 	}
 	for _, note := range merged.Notes {
-		say(stderr, "%s\n", note)
+		printText(stderr, "%s\n", note)
 	}
 
 	if write {
@@ -67,7 +67,7 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 			return err
 		}
 	default:
-		say(stderr, "warning: the rules of the bundle do not read these jobs yet: use --write, or run `quorate bundle write %s %s`\n",
+		printText(stderr, "warning: the rules of the bundle do not read these jobs yet: use --write, or run `quorate bundle write %s %s`\n",
 			f.BundleDir, merged.Settings.NameFlags())
 	}
 
@@ -90,9 +90,9 @@ func updateBundleNames(stdout io.Writer, dir string, before, after bundle.Settin
 	}
 
 	names := after.Names()
-	say(stdout, "%s: the rules and dashboards now read the jobs %s.\n", dir, strings.Join(names.Jobs(), ", "))
+	printText(stdout, "%s: the rules and dashboards now read the jobs %s.\n", dir, strings.Join(names.Jobs(), ", "))
 	if names.Prefix != "" {
-		say(stdout, "So that your queries keep their results, metrics such as pve_up are stored as %spve_up.\n", names.Prefix)
+		printText(stdout, "So that your queries keep their results, metrics such as pve_up are stored as %spve_up.\n", names.Prefix)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 
 func newCheckCommand(app *kingpin.Application) subcommand {
 	c := app.Command("check", "Check what the exporter can read. Shows each source that it cannot read on this machine, with a command that repairs it. Changes nothing.")
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
 	all := c.Flag("all", "Check all nodes of the cluster over SSH. --host and --file do this too. A node without a fault gets one line; --verbose shows each check.").Bool()
 	prometheus := c.Flag("prometheus", "Check the targets, the rules and the Alertmanager of this Prometheus instead. Runs on any machine.").PlaceHolder("URL").String()
 	alertmanager := c.Flag("alertmanager", "With --prometheus: read Alertmanager at this address (default: the address that Prometheus uses).").PlaceHolder("URL").String()
@@ -40,8 +40,8 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		case *testAlert:
 			return exitSyntax, errors.New("--test-alert needs --prometheus")
 		case overSSH:
-			return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-				reports := check.Nodes(ctx, l.spec.NodeNames(), namedInNotice(l.fleet, stderr))
+			return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
+				reports := check.Nodes(ctx, conn.spec.NodeNames(), observeForNotice(conn.fleet, stderr))
 				return f.writeChecks(stdout, check.Overview(reports, *f.verbose), reports...)
 			})
 		}
@@ -77,7 +77,7 @@ func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pag
 	shown := ""
 	r, err := promcheck.Run(ctx, p, testAlert, func(line string) {
 		if line != shown {
-			say(stderr, "%s\n", line)
+			printText(stderr, "%s\n", line)
 		}
 		shown = line
 	})

@@ -23,26 +23,26 @@ import (
 
 // connectionFlags are the flags for the connection to a cluster, and for the output.
 type connectionFlags struct {
-	file, via, state, format *string
-	timeout                  *time.Duration
-	plain, verbose, accept   *bool
-	wait                     *bool         // --wait: wait for another run that changes the cluster; nil for a command that changes nothing
-	host                     *string       // --host; nil for a command that needs a cluster file
-	machines                 *spec.Cluster // set by `provision init`: connect to these new machines, and read no cluster file
-	text                     []byte        // the content of the cluster file, if the connection uses one
+	file, transport, state, format   *string
+	timeout                          *time.Duration
+	noColor, verbose, acceptHostKeys *bool
+	wait                             *bool         // --wait: wait for another run that changes the cluster; nil for a command that changes nothing
+	host                             *string       // --host; nil for a command that needs a cluster file
+	machines                         *spec.Cluster // set by `provision init`: connect to these new machines, and read no cluster file
+	fileText                         []byte        // the content of the cluster file, if the connection uses one
 }
 
 // newConnectionFlags adds the flags of a command that needs a cluster file. formats are the values of --output, the first being the
 // default; without formats, there is no such flag.
 func newConnectionFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
 	f := &connectionFlags{
-		file:    specFlag(c),
-		via:     c.Flag("transport", "How to reach the Proxmox VE API: api (HTTPS) or ssh (pvesh over SSH). Without a password or token in the cluster file, api logs in with SSH as root.").Default(nodes.ViaAPI).Enum(nodes.ViaAPI, nodes.ViaSSH),
-		state:   c.Flag("state-dir", "Directory for the records of runs (default ~/.local/state/quorate).").PlaceHolder("DIR").String(),
-		timeout: durationFlag(c.Flag("timeout", "Stop the command after this time.").Default("60m")),
-		accept:  c.Flag("accept-new-host-keys", "Accept the SSH host keys of new machines without asking. A changed key is still refused.").Bool(),
-		plain:   c.Flag("no-color", "Do not use colors. The environment variable NO_COLOR does the same.").Bool(),
-		verbose: c.Flag("verbose", "Also show tasks and their progress.").Short('v').Bool(),
+		file:           specFlag(c),
+		transport:      c.Flag("transport", "How to reach the Proxmox VE API: api (HTTPS) or ssh (pvesh over SSH). Without a password or token in the cluster file, api logs in with SSH as root.").Default(nodes.ViaAPI).Enum(nodes.ViaAPI, nodes.ViaSSH),
+		state:          c.Flag("state-dir", "Directory for the records of runs (default ~/.local/state/quorate).").PlaceHolder("DIR").String(),
+		timeout:        durationFlag(c.Flag("timeout", "Stop the command after this time.").Default("60m")),
+		acceptHostKeys: c.Flag("accept-new-host-keys", "Accept the SSH host keys of new machines without asking. A changed key is still refused.").Bool(),
+		noColor:        c.Flag("no-color", "Do not use colors. The environment variable NO_COLOR does the same.").Bool(),
+		verbose:        c.Flag("verbose", "Also show tasks and their progress.").Short('v').Bool(),
 	}
 	if len(formats) > 0 {
 		f.format = outputFlag(c, formats...)
@@ -59,16 +59,16 @@ func hostFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("host", "Connect to this node over SSH as root, and read the list of nodes there. Not needed on a node of the cluster.").PlaceHolder("NODE").String()
 }
 
-// newLivingFlags adds the connection flags and --host, for commands that work on a running cluster and need no cluster file.
-func newLivingFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
+// newRunningClusterFlags adds the connection flags and --host, for commands that work on a running cluster and need no cluster file.
+func newRunningClusterFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
 	f := newConnectionFlags(c, formats...)
 	f.host = hostFlag(c)
 	return f
 }
 
-// newWritingFlags adds the flags of newLivingFlags and --wait, for commands that change the cluster.
-func newWritingFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
-	f := newLivingFlags(c, formats...)
+// newClusterChangeFlags adds the flags of newRunningClusterFlags and --wait, for commands that change the cluster.
+func newClusterChangeFlags(c *kingpin.CmdClause, formats ...string) *connectionFlags {
+	f := newRunningClusterFlags(c, formats...)
 	f.wait = waitFlag(c)
 	return f
 }
@@ -79,17 +79,17 @@ func waitFlag(c *kingpin.CmdClause) *bool {
 
 // A connection is the access of a command to all nodes of a cluster.
 type connection struct {
-	spec     *spec.Cluster
-	fleet    *nodes.Fleet
-	terminal *provision.Terminal
-	redact   *engine.Redactor
-	dir      string          // the state directory, for the records of runs
-	stop     context.Context // ends at the first SIGINT or SIGTERM; the second signal ends the context of the command
-	how      provision.Connection
+	spec      *spec.Cluster
+	fleet     *nodes.Fleet
+	terminal  *provision.Terminal
+	redact    *engine.Redactor
+	stateDir  string          // the state directory, for the records of runs
+	interrupt context.Context // ends at the first SIGINT or SIGTERM; the second signal ends the context of the command
+	options   provision.Connection
 }
 
-// where returns the flags with which another command finds this cluster, or "" if it needs none.
-func (f *connectionFlags) where() string {
+// clusterFlags returns the flags with which another command finds this cluster, or "" if it needs none.
+func (f *connectionFlags) clusterFlags() string {
 	if f.host != nil && *f.host != "" {
 		return " --host " + *f.host
 	}
@@ -118,11 +118,11 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		level = slog.LevelInfo
 	}
 	how := provision.Connection{
-		Via:       *f.via,
+		Via:       *f.transport,
 		AgentSock: os.Getenv("SSH_AUTH_SOCK"),
 		StateDir:  dir,
 		Now:       time.Now,
-		Confirm:   terminal.HostKeys(*f.accept),
+		Confirm:   terminal.HostKeys(*f.acceptHostKeys),
 		Log:       slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level})),
 	}
 
@@ -146,7 +146,7 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	}
 	defer fleet.Close()
 
-	return do(ctx, connection{spec: c, fleet: fleet, terminal: terminal, redact: redact, dir: dir, stop: stop, how: how})
+	return do(ctx, connection{spec: c, fleet: fleet, terminal: terminal, redact: redact, stateDir: dir, interrupt: stop, options: how})
 }
 
 // cluster returns the description of the cluster, from the first of these: the node of --host, the cluster file, or the node on which
@@ -162,7 +162,7 @@ func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Termi
 	c, text, err := readSpecAndText(*f.file)
 	needsFile := f.host == nil
 	if needsFile || *f.file != defaultFile || describesCluster(*f.file) {
-		f.text = text
+		f.fileText = text
 		return c, exitFailed, err
 	}
 
@@ -176,7 +176,7 @@ func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Termi
 }
 
 func (f *connectionFlags) colour(w io.Writer) bool {
-	return isTerminal(w) && !*f.plain && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+	return isTerminal(w) && !*f.noColor && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
 func (f *connectionFlags) stateDir() (string, error) {

@@ -20,7 +20,7 @@ func TestOnlyANodeOfTheFilesClusterReplacesItsLogin(t *testing.T) {
 	}
 	fileOf := func(cluster string) *spec.Cluster {
 		c := &spec.Cluster{Metadata: spec.Metadata{Name: cluster}}
-		c.Spec.Access.API.Password = spec.SecretEnv(rootPassword)
+		c.Spec.Access.API.Password = spec.SecretEnv(rootPasswordVariable)
 		return c
 	}
 

@@ -48,7 +48,7 @@ func (n nodeConnector) describe(ctx context.Context, transport string) (connecti
 		Confirm:  terminal.HostKeys(false),
 		Log:      slog.New(slog.NewTextHandler(n.stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	}
-	return connection{spec: file, terminal: terminal, redact: n.redact, dir: dir, how: how}, nil
+	return connection{spec: file, terminal: terminal, redact: n.redact, stateDir: dir, options: how}, nil
 }
 
 // connect is the runner.ConnectFunc of a unit.
@@ -57,7 +57,7 @@ func (n nodeConnector) connect(ctx context.Context, transport string) (runner.Co
 	if err != nil {
 		return runner.Connection{}, err
 	}
-	fleet, err := provision.Connect(ctx, c.spec, c.terminal, c.redact, c.how)
+	fleet, err := provision.Connect(ctx, c.spec, c.terminal, c.redact, c.options)
 	if err != nil {
 		return runner.Connection{}, err
 	}

@@ -42,7 +42,7 @@ func describe(app *kingpin.Application) cli.Program {
 // commonFlags returns the flags for the connection to a cluster, which many commands share.
 func commonFlags() []cli.Flag {
 	c := kingpin.New("quorate", "").Command("any", "")
-	newLivingFlags(c)
+	newRunningClusterFlags(c)
 	return describeCommand(c, nil).Flags
 }
 

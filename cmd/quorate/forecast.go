@@ -25,7 +25,7 @@ func newWhatIfCommand(app *kingpin.Application) subcommand {
 	c := app.Command("what-if", "Show what happens if nodes or OSDs fail. Shows for each guest on which node it starts, or why it stays off, "+
 		"and whether Ceph keeps its data available and can rebuild it. Changes nothing.")
 	lost := c.Arg("node|osd.N", "Nodes and OSDs that fail at the same time. Default: each node in turn.").Strings()
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*whatif.Report, error) {
 			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
@@ -37,7 +37,7 @@ func newWhatIfCommand(app *kingpin.Application) subcommand {
 func newAuditCommand(app *kingpin.Application) subcommand {
 	c := app.Command("audit", "List the risks of an outage or of data loss. Shows the consequence and the repair of each. "+
 		"Changes nothing.")
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) { return withCluster(f, stdout, stderr, runAudit) }}
 }
 
@@ -50,22 +50,22 @@ func runAudit(ctx context.Context, cluster *operation.Cluster) (*audit.Report, e
 	return audit.Run(ctx, cluster, report.State())
 }
 
-// auditLimit is the time limit for each of the checks at the end of `quorate setup`: the firewall and the count of risks.
-const auditLimit = 2 * time.Minute
+// setupCheckLimit is the time limit for each of the checks at the end of `quorate setup`: the firewall and the count of risks.
+const setupCheckLimit = 2 * time.Minute
 
-// sayRisks writes the number of risks that an audit finds, at the end of `quorate setup`. If the audit fails, it only says so, because
+// printRiskCount writes the number of risks that an audit finds, at the end of `quorate setup`. If the audit fails, it only says so, because
 // the setup has succeeded. where are the flags with which another command finds the cluster.
-func sayRisks(ctx context.Context, w io.Writer, s *provisionSession, where string) {
-	ctx, cancel := context.WithTimeout(ctx, auditLimit)
+func printRiskCount(ctx context.Context, w io.Writer, s *provisionSession, where string) {
+	ctx, cancel := context.WithTimeout(ctx, setupCheckLimit)
 	defer cancel()
 	report, err := runAudit(ctx, operation.NewCluster(s.Spec.Metadata.Name, s.Spec.NodeNames(), s.Nodes, s.Clock))
 	switch {
 	case err != nil:
-		say(w, "The risks of the cluster were not counted; `quorate audit%s` shows why.\n", where)
+		printText(w, "The risks of the cluster were not counted; `quorate audit%s` shows why.\n", where)
 	case report.OK() && len(report.NotChecked) == 0:
-		say(w, "%s.\n", report.Summary())
+		printText(w, "%s.\n", report.Summary())
 	default:
-		say(w, "%s: see `quorate audit%s`.\n", report.Summary(), where)
+		printText(w, "%s: see `quorate audit%s`.\n", report.Summary(), where)
 	}
 }
 
@@ -77,7 +77,7 @@ func newAcceptCommand(app *kingpin.Application) subcommand {
 	subject := c.Arg("subject", "Guests, nodes or pools, such as vm:100. Default: all, also future ones.").Strings()
 	comment := c.Flag("comment", "Why the risk is accepted.").PlaceHolder("TEXT").String()
 	undo := c.Flag("undo", "End the acceptance.").Bool()
-	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newClusterChangeFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		subjects := strings.Fields(strings.Join(*subject, " ")) // one argument can contain several
 		a := pve.Acceptance{Risk: *risk, Subject: strings.Join(subjects, " "), Comment: *comment}

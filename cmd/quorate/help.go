@@ -99,7 +99,7 @@ func environment() []cli.Entry {
 	return []cli.Entry{
 		{Term: prometheusVariable, Text: "The default of `--prometheus` for `status` and `history`."},
 		{Term: alertmanagerVariable, Text: "The default of `--alertmanager` for `silence`."},
-		{Term: rootPassword, Text: "The password of root on new machines, for `provision init` and `node add`."},
+		{Term: rootPasswordVariable, Text: "The password of root on new machines, for `provision init` and `node add`."},
 		{Term: "NO_COLOR", Text: "If it is not empty, the output has no colors. Only a terminal gets colors."},
 		{Term: "SSH_AUTH_SOCK", Text: "The SSH agent with the keys for the nodes."},
 		{Term: "XDG_STATE_HOME", Text: "If it is set, the default of `--state-dir` is `$XDG_STATE_HOME/quorate`."},

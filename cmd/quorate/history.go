@@ -22,7 +22,7 @@ import (
 
 func newHistoryCommand(app *kingpin.Application) subcommand {
 	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers.")
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
 	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").String()
 	prometheus := c.Flag("prometheus", "Read this Prometheus, which needs the alert rules of Quorate (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String()
 
@@ -43,8 +43,8 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			report.Events, err = history.Read(ctx, client.Proxied(address, "").WithBundleNames(), from, to)
 			return exitFailed, err
 		}
-		readAll := func(ctx context.Context, l connection) (code int, err error) {
-			sources := remote.HistorySources(ctx, l.fleet, l.spec.NodeNames()...)
+		readAll := func(ctx context.Context, conn connection) (code int, err error) {
+			sources := remote.HistorySources(ctx, conn.fleet, conn.spec.NodeNames()...)
 			if len(sources) == 0 {
 				return exitFailed, errors.New("no node has a pager: install it with `quorate pager install`, or name a Prometheus with --prometheus")
 			}
@@ -60,7 +60,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			// If the nodes cannot be read, try the pager of this node, which needs neither root nor SSH.
 			here := pager.Local(pager.PrometheusPort)
 			namesCluster := *f.host != "" || *f.file != defaultFile
-			if err != nil && !namesCluster && listens(here) {
+			if err != nil && !namesCluster && isListening(here) {
 				fmt.Fprintf(stderr, "Only the pager of this node is read, so events can be missing: %v\n", err)
 				code, err = readOne("http://" + here)
 			}
@@ -96,7 +96,7 @@ func alertHighlights(events []history.Event) (all []ui.Highlight) {
 	return all
 }
 
-func listens(address string) bool {
+func isListening(address string) bool {
 	conn, err := net.DialTimeout("tcp", address, time.Second)
 	if err != nil {
 		return false

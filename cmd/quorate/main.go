@@ -55,7 +55,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	case exit >= 0:
 		return exit
 	case err != nil:
-		say(stderr, "quorate: %s\n", describe(app).Explain(args, err))
+		printText(stderr, "quorate: %s\n", describe(app).Explain(args, err))
 		return exitSyntax
 	}
 
@@ -67,7 +67,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		if errors.As(err, new(spec.Errors)) {
 			name = "" // these errors begin with the name of the file
 		}
-		fmt.Fprintln(stderr, name+plaintext.Lines(plain(err)))
+		fmt.Fprintln(stderr, name+plaintext.Lines(errorText(err)))
 		code = cmp.Or(code, exitFailed)
 	}
 	return code
@@ -129,12 +129,13 @@ type subcommand struct {
 	run    func(stdout, stderr io.Writer) (int, error)
 }
 
-// say writes lines for people, wrapped for their terminal.
-func say(w io.Writer, format string, args ...any) {
-	_, _ = io.WriteString(provision.Screen(w), plaintext.Lines(fmt.Sprintf(format, args...))) // ignore the error: the reader may have closed the pipe
+// printText writes lines for people, wrapped for their terminal.
+func printText(w io.Writer, format string, args ...any) {
+	// An error is ignored, because the reader may have closed the pipe.
+	_, _ = io.WriteString(provision.Screen(w), plaintext.Lines(fmt.Sprintf(format, args...)))
 }
 
-// plain returns the text of an error for the user, with plain words in place of Go's texts such as "context deadline exceeded".
-func plain(err error) string {
+// errorText returns the text of an error for the user, with plain words in place of Go's texts such as "context deadline exceeded".
+func errorText(err error) string {
 	return ui.PlainError(err.Error())
 }

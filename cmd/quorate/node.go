@@ -32,13 +32,13 @@ func newNodeRemove(parent *kingpin.CmdClause) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		r.Node = *node
 		r.RotateCA = *rotateCA
-		r.Accept = list(*accept)
+		r.Accept = splitList(*accept)
 		return f.runReplacement(stdout, stderr, r)
 	}}
 }
 
 func newNodeAdd(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("add", "Add a new machine, or one that was installed again. It gets the networks, the Ceph release and the monitoring of the other nodes. A machine with the name of a dead member keeps its OSDs and its guests. Shows the changes first and asks. After an interruption, run it again. The password of root is read from "+rootPassword+", or asked for. docs/08-recover.md describes it.")
+	c := parent.Command("add", "Add a new machine, or one that was installed again. It gets the networks, the Ceph release and the monitoring of the other nodes. A machine with the name of a dead member keeps its OSDs and its guests. Shows the changes first and asks. After an interruption, run it again. The password of root is read from "+rootPasswordVariable+", or asked for. docs/08-recover.md describes it.")
 	address := c.Arg("address", "IP address of the machine, or ADDRESS:PORT if SSH does not use port 22.").Required().String()
 	chosen := c.Flag("nic", "Give the machine this address in a network of the cluster, and this port. Repeat the flag for each network. The default follows the other nodes.").PlaceHolder("ADDRESS[=PORT]").Strings()
 	r := nodeFlags(c)

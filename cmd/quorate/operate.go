@@ -75,8 +75,8 @@ type display struct {
 
 // withDisplay connects to the cluster, and calls do with a display. The context of do ends at --timeout or at the second interrupt.
 func withDisplay(f *connectionFlags, stdout, stderr io.Writer, do func(context.Context, *display) (int, error)) (int, error) {
-	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-		d, end := newDisplay(ctx, f, l, stdout, stderr, false)
+	return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
+		d, end := newDisplay(ctx, f, conn, stdout, stderr, false)
 		defer end()
 		return do(ctx, d)
 	})
@@ -84,25 +84,25 @@ func withDisplay(f *connectionFlags, stdout, stderr io.Writer, do func(context.C
 
 // newDisplay returns a display that shows events until end is called. If percent is true, each line begins with the percentage of the
 // run that is done.
-func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, stderr io.Writer, percent bool) (_ *display, end func()) {
+func newDisplay(ctx context.Context, f *connectionFlags, conn connection, stdout, stderr io.Writer, percent bool) (_ *display, end func()) {
 	interruptible, cancel := context.WithCancel(ctx)
-	context.AfterFunc(l.stop, cancel)
+	context.AfterFunc(conn.interrupt, cancel)
 
-	printer := &engine.Printer{Out: l.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose, Percent: percent}
-	endRefresh := refresh(ctx, printer) // ctx outlasts the first interrupt, so the waits of the cleanup are shown too
+	printer := &engine.Printer{Out: conn.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose, Percent: percent}
+	endRefresh := startRefresh(ctx, printer) // ctx outlasts the first interrupt, so the waits of the cleanup are shown too
 	onEvent := printer.Print
 	if *f.format == provision.FormatJSONL {
-		onEvent = engine.JSONLines(l.redact.Writer(stdout))
+		onEvent = engine.JSONLines(conn.redact.Writer(stdout))
 	}
 
-	name, names := l.spec.Metadata.Name, l.spec.NodeNames()
-	cluster := operation.NewCluster(name, names, namedInNotice(l.fleet, stderr), wait.WallClock{})
+	name, names := conn.spec.Metadata.Name, conn.spec.NodeNames()
+	cluster := operation.NewCluster(name, names, observeForNotice(conn.fleet, stderr), wait.WallClock{})
 	cluster.OnEvent = onEvent
 	cluster.Wait = f.wait != nil && *f.wait
 	cluster.OwnNode = runner.OwnNode(ctx, localMembers, name, names)
 
 	d := &display{
-		connection:    l,
+		connection:    conn,
 		cluster:       cluster,
 		interruptible: interruptible,
 		printer:       printer,
@@ -116,8 +116,8 @@ func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, s
 	}
 }
 
-// refresh runs the Refresh loop of a printer in the background, which keeps the current wait visible, until stop is called.
-func refresh(ctx context.Context, printer interface{ Refresh(context.Context) }) (stop func()) {
+// startRefresh runs the Refresh loop of a printer in the background, which keeps the current wait visible, until stop is called.
+func startRefresh(ctx context.Context, printer interface{ Refresh(context.Context) }) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { printer.Refresh(ctx) })
@@ -191,15 +191,15 @@ func confirm(ctx context.Context, stderr io.Writer, plan runner.Report, question
 	return nil
 }
 
-// A number is a kingpin.Value for an integer argument. Its error names the argument, unlike that of kingpin's own Int.
-type number struct {
+// A numberValue is a kingpin.Value for an integer argument. Its error names the argument, unlike that of kingpin's own Int.
+type numberValue struct {
 	name string
 	to   *int
 }
 
-func (n number) String() string { return strconv.Itoa(*n.to) }
+func (n numberValue) String() string { return strconv.Itoa(*n.to) }
 
-func (n number) Set(text string) (err error) {
+func (n numberValue) Set(text string) (err error) {
 	if *n.to, err = strconv.Atoi(text); err != nil {
 		return fmt.Errorf("%s %q is not a number", n.name, text)
 	}
@@ -207,7 +207,7 @@ func (n number) Set(text string) (err error) {
 }
 
 func numberArg(c *kingpin.CmdClause, name, help string) *int {
-	n := number{name, new(int)}
+	n := numberValue{name, new(int)}
 	c.Arg(name, help).Required().SetValue(n)
 	return n.to
 }

@@ -19,16 +19,16 @@ import (
 func newDrillCommands(app *kingpin.Application) []subcommand {
 	c := app.Command("drill", "Cause a real failure and measure the recovery. Ends the failure afterwards. Checks first that the cluster keeps quorum and access to its data.")
 	return []subcommand{
-		nodeDown(c.Command("golden-path", "Test live migration, failover and alerts in one run. Creates a test VM, moves it live to a node, and takes that node down. Checks that HA restarts the VM, that its data is unchanged, and that an alert fires. Removes the VM at the end."), drill.NodeDown{Golden: true}),
-		nodeDown(c.Command("node-down", "Take a node down and measure the recovery."), drill.NodeDown{}),
+		newNodeDownDrill(c.Command("golden-path", "Test live migration, failover and alerts in one run. Creates a test VM, moves it live to a node, and takes that node down. Checks that HA restarts the VM, that its data is unchanged, and that an alert fires. Removes the VM at the end."), drill.NodeDown{Golden: true}),
+		newNodeDownDrill(c.Command("node-down", "Take a node down and measure the recovery."), drill.NodeDown{}),
 		newDrillOSD(c),
 		newDrillNetwork(c),
 		newDrillStorage(c),
 	}
 }
 
-// nodeDown adds the flags of the drills that take a node down. d has the settings that are fixed for the command.
-func nodeDown(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
+// newNodeDownDrill adds the flags of the drills that take a node down. d has the settings that are fixed for the command.
+func newNodeDownDrill(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 	c.Arg("node", "Node to take down.").Required().StringVar(&d.Node)
 	confirmed := c.Flag("i-understand", "Confirm with the name of the node: the command really takes it down.").Required().PlaceHolder("NODE").String()
 	c.Flag("way", "How to take the node down: hard (reset), poweroff (at once), shutdown (orderly), isolate (block corosync), disconnect (block all networks), migration (reset while a test VM migrates away), manual (you pull the plug).").Default(drill.WayHard).EnumVar(&d.Way, drill.Ways()...)
@@ -43,7 +43,7 @@ func nodeDown(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 	prometheus := c.Flag("prometheus", "Prometheus that sends alerts to this Alertmanager.").Envar(prometheusVariable).PlaceHolder("URL").String()
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: recovery (until all HA guests run again), back (until the node is online again), gap (measured by --probe), pause (the longest wait of a write to Ceph).").PlaceHolder("recovery=240s,…").String()
 
-	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
+	f := newClusterChangeFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		var err error
@@ -61,8 +61,8 @@ func nodeDown(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithBundleNames()
 			d.Pager = &own
 		}
-		d.Probe = prober(*probe)
-		d.Accept = list(*accept)
+		d.Probe = newProber(*probe)
+		d.Accept = splitList(*accept)
 
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*drill.DrillReport, error) {
 			return drill.RunNodeDown(ctx, cluster, d)
@@ -74,8 +74,8 @@ func probeFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("probe", "Address and TCP port of a service in the guest. The command connects to it every 100 ms and shows the longest time without an answer. Default port: 22.").PlaceHolder("ADDRESS[:PORT]").String()
 }
 
-// prober returns the probe for the value of --probe, or nil if that is empty.
-func prober(address string) operation.Prober {
+// newProber returns the probe for the value of --probe, or nil if that is empty.
+func newProber(address string) operation.Prober {
 	if address == "" {
 		return nil
 	}
@@ -87,7 +87,7 @@ func newDrillOSD(parent *kingpin.CmdClause) subcommand {
 	osd := c.Arg("id", "OSD to stop: osd.3 or 3.").Required().String()
 	var id pve.OSDID
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: down, up and clean (since the OSD was stopped), pause (the longest wait of a write).").PlaceHolder("clean=120s,…").String()
-	command := smallDrill(c, budget, drill.OSDBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
+	command := newSimpleDrill(c, budget, drill.OSDBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
 		return drill.OSDDown(ctx, cluster, int(id), b, accept...)
 	})
 	return subcommand{c, func(stdout, stderr io.Writer) (_ int, err error) {
@@ -103,7 +103,7 @@ func newDrillNetwork(parent *kingpin.CmdClause) subcommand {
 	node := c.Arg("node", "Name of the node.").Required().String()
 	link := numberArg(c, "link", "Number of the link: 0, 1, …")
 	budget := c.Flag("budget", "Maximum times since the link was blocked; the exit code is 6 if one is exceeded. Names: down, up.").PlaceHolder("down=5s,…").String()
-	return smallDrill(c, budget, drill.LinkBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
+	return newSimpleDrill(c, budget, drill.LinkBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
 		return drill.LinkDown(ctx, cluster, *node, *link, b, accept...)
 	})
 }
@@ -116,7 +116,7 @@ func newDrillStorage(parent *kingpin.CmdClause) subcommand {
 	c.Flag("rate", "MiB that the load writes in a second, from 1 to 500. It overwrites an image of 256 MiB.").Default("20").IntVar(&d.Rate)
 	durationVar(c.Flag("time", "How long to measure at rest, and then under load; from 5s to 10m.").Default("30s"), &d.Time)
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: rest and load (the 99th percentile of each), pause (the longest wait of a write).").PlaceHolder("load=50ms,…").String()
-	command := smallDrill(c, budget, drill.StorageBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
+	command := newSimpleDrill(c, budget, drill.StorageBudgets(), func(ctx context.Context, cluster *operation.Cluster, b operation.Budget, accept []string) (*drill.DrillReport, error) {
 		d.Budget = b
 		d.Accept = accept
 		return drill.RunStorage(ctx, cluster, d)
@@ -129,18 +129,18 @@ func newDrillStorage(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// smallDrill adds the flags that the drills of an OSD, a link and a storage share. Its subcommand parses budget, in which known are the
+// newSimpleDrill adds the flags that the drills of an OSD, a link and a storage share. Its subcommand parses budget, in which known are the
 // allowed names, and calls do.
-func smallDrill(c *kingpin.CmdClause, budget *string, known []string, do func(context.Context, *operation.Cluster, operation.Budget, []string) (*drill.DrillReport, error)) subcommand {
+func newSimpleDrill(c *kingpin.CmdClause, budget *string, known []string, do func(context.Context, *operation.Cluster, operation.Budget, []string) (*drill.DrillReport, error)) subcommand {
 	accept := acceptFlag(c)
-	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
+	f := newClusterChangeFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		b, err := operation.ParseBudget(*budget, known...)
 		if err != nil {
 			return exitSyntax, err
 		}
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*drill.DrillReport, error) {
-			return do(ctx, cluster, b, list(*accept))
+			return do(ctx, cluster, b, splitList(*accept))
 		})
 	}}
 }

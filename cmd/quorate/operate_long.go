@@ -26,10 +26,10 @@ func runLongOperation[O any](f *connectionFlags, stdout, stderr io.Writer, o run
 func (d *display) client() runner.Client {
 	return runner.Client{
 		Cluster:       d.cluster,
-		Transport:     d.how.Via,
+		Transport:     d.options.Via,
 		Redact:        d.redact,
 		Stderr:        d.stderr,
-		Interrupt:     d.stop,
+		Interrupt:     d.interrupt,
 		Interruptible: d.interruptible,
 	}
 }

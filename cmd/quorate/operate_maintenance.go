@@ -46,7 +46,7 @@ func disableMaintenanceOperation() runner.Operation[maintenance.Request] {
 // newMaintenance adds the flags that `maintenance enable` and `maintenance disable` share. accept and leave point to the values of
 // --accept and --leave.
 func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request], accept, leave *string) subcommand {
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	c.GetFlag("timeout").Default("5h") // longer than the 4 hours that the guests get to move
 	node := c.Arg("node", "Name of the node.").Required().String()
 	var waitGiven bool
@@ -54,14 +54,14 @@ func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request
 	force := c.Flag("force", "Continue even if the cluster may lose quorum or access to data.").Bool()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		guests, err := leftGuests(*leave)
+		guests, err := parseLeaveFlag(*leave)
 		if err != nil {
 			return exitSyntax, err
 		}
 
 		waitsForOtherRuns := waitGiven && *wait // by default, the command waits only for the guests
 		f.wait = &waitsForOtherRuns
-		m := maintenance.Request{Node: *node, Accept: list(*accept), Force: *force, NoWait: !*wait}
+		m := maintenance.Request{Node: *node, Accept: splitList(*accept), Force: *force, NoWait: !*wait}
 		call := runner.Call[maintenance.Request]{Attached: m.NoWait, Avoid: m.Node}
 		call.Prepare = func(ctx context.Context, cluster *operation.Cluster) (command string, _ maintenance.Request, err error) {
 			m.Leave, err = cluster.VMIDs(ctx, guests)
@@ -77,9 +77,9 @@ func acceptFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("accept", "Risks to accept, separated by commas. Names: "+strings.Join(operation.Acceptable(), ", ")+", or the code of a Ceph health check.").PlaceHolder("NAME,…").String()
 }
 
-// numbers parses the list of integers in text, which is the value of flag. what describes the expected values in the error.
-func numbers(flag, text, what string) (out []int, err error) {
-	for _, w := range list(text) {
+// parseNumbers parses the list of integers in text, which is the value of flag. what describes the expected values in the error.
+func parseNumbers(flag, text, what string) (out []int, err error) {
+	for _, w := range splitList(text) {
 		n, err := strconv.Atoi(w)
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: use %s", flag, w, what)
@@ -89,10 +89,11 @@ func numbers(flag, text, what string) (out []int, err error) {
 	return out, nil
 }
 
-// leftGuests parses the value of --leave.
-func leftGuests(text string) (guests []pve.GuestSelector, err error) {
+// parseLeaveFlag parses the value of --leave.
+func parseLeaveFlag(text string) (guests []pve.GuestSelector, err error) {
 	for _, part := range strings.Split(text, ",") {
-		if g, err := pve.ParseGuestSelector(part); err == nil { // first try the whole part, because one guest can contain a space: vm:100 (mail)
+		// Try the whole part first, because one guest can contain a space: vm:100 (mail).
+		if g, err := pve.ParseGuestSelector(part); err == nil {
 			guests = append(guests, g)
 			continue
 		}

@@ -24,7 +24,7 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 	rounds := c.Flag("bench", "Move a running VM back and forth N times between two nodes, and measure each migration: migrate --bench 5 GUEST NODE NODE.").PlaceHolder("N").Int()
 	back := c.Arg("other", "Second node, only with --bench.").String()
 	rates := c.Flag("writes", "With --bench: MiB of memory that the guest writes per second during the migrations. With several values, such as 0,50,200, all migrations are repeated for each value. Needs the guest agent.").Default("0").Strings()
-	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+	f := newClusterChangeFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if _, err := pve.ParseGuestSelector(*guest); err != nil {
@@ -39,8 +39,8 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 		}
 
 		if *rounds > 0 {
-			bench := migrate.MigrationBench{Guest: *guest, Nodes: [2]string{*target, *back}, Rounds: *rounds, Probe: prober(*probe), Accept: list(*accept)}
-			if bench.Rates, err = numbers("--writes", strings.Join(*rates, ","), "whole numbers in MiB/s, such as 0,50,200"); err != nil {
+			bench := migrate.MigrationBench{Guest: *guest, Nodes: [2]string{*target, *back}, Rounds: *rounds, Probe: newProber(*probe), Accept: splitList(*accept)}
+			if bench.Rates, err = parseNumbers("--writes", strings.Join(*rates, ","), "whole numbers in MiB/s, such as 0,50,200"); err != nil {
 				return exitSyntax, err
 			}
 			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*migrate.BenchReport, error) {
@@ -48,7 +48,7 @@ func newMigrateCommand(app *kingpin.Application) subcommand {
 			})
 		}
 
-		m := migrate.Move{Guest: *guest, Target: *target, Budget: b, Probe: prober(*probe), Accept: list(*accept)}
+		m := migrate.Move{Guest: *guest, Target: *target, Budget: b, Probe: newProber(*probe), Accept: splitList(*accept)}
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*migrate.MoveReport, error) {
 			r, err := migrate.Run(ctx, cluster, m)
 			if err != nil {

@@ -19,7 +19,7 @@ import (
 
 func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	c := app.Command("rolling-update", "Update the nodes one after the other. For each node: install the updates, and reboot if there is a new kernel. Before a reboot, the guests move to other nodes, and afterwards the HA guests move back. Stops at the first node that fails; run it again to continue.")
-	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+	f := newClusterChangeFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	c.GetFlag("timeout").Default("12h")
 	names := c.Flag("nodes", "Update only these nodes.").PlaceHolder("NODE,…").String()
 	reboot := c.Flag("reboot", "Reboot each node: auto (only for a new kernel), always, never.").Default(rolling.RebootAuto).Enum(rolling.RebootAuto, rolling.RebootAlways, rolling.RebootNever)
@@ -29,11 +29,11 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	yes := yesFlag(c)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		guests, err := leftGuests(*leave)
+		guests, err := parseLeaveFlag(*leave)
 		if err != nil {
 			return exitSyntax, err
 		}
-		o := rollingOptions{Nodes: list(*names), Reboot: *reboot, Accept: list(*accept)}
+		o := rollingOptions{Nodes: splitList(*names), Reboot: *reboot, Accept: splitList(*accept)}
 
 		if *plan {
 			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*rolling.Report, error) {

@@ -22,7 +22,7 @@ func newOperationCommands(app *kingpin.Application) []subcommand {
 
 func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("follow", "Show the progress and the result of the last operation. Has the output and the exit code of the command that started it. Ctrl-C ends only the display.")
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(ctx context.Context, d *display) (int, error) {
@@ -43,7 +43,7 @@ func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 
 func newStopCommand(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("stop", "Stop the operation that runs, as Ctrl-C does. Does not take its changes back.")
-	f := newLivingFlags(c, provision.FormatText)
+	f := newRunningClusterFlags(c, provision.FormatText)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
@@ -53,7 +53,7 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 			}
 
 			if !found || r.Ended {
-				say(stdout, "No operation runs\n")
+				printText(stdout, "No operation runs\n")
 				return 0, runner.ForgetResults(d.interruptible, runner.ClusterShell(d.cluster))
 			}
 
@@ -61,9 +61,9 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 				return d.fail(err)
 			}
 			if r.State(now) == progress.Silent {
-				say(stdout, "`quorate %s` does not continue; `quorate status` shows what it has left\n", r.Command)
+				printText(stdout, "`quorate %s` does not continue; `quorate status` shows what it has left\n", r.Command)
 			} else {
-				say(stdout, "`quorate %s` on %s was asked to stop; `quorate status` shows when it has stopped, and what it has left\n", r.Command, r.Host)
+				printText(stdout, "`quorate %s` on %s was asked to stop; `quorate status` shows when it has stopped, and what it has left\n", r.Command, r.Host)
 			}
 			return 0, nil
 		})
@@ -86,7 +86,7 @@ func newUnitCommand(parent *kingpin.CmdClause) subcommand {
 		login := runner.NewLogin(connector.connect, localMembers)
 		defer login.Close()
 		journal := &ui.Printer{Out: stderr}
-		defer refresh(ctx, journal)()
+		defer startRefresh(ctx, journal)()
 
 		unit.Redact = connector.redact
 		unit.OnEvent = journal.Print

@@ -26,7 +26,7 @@ func newOSDCommands(app *kingpin.Application) []subcommand {
 		if *db != "" && *disk == "" {
 			return exitSyntax, errors.New("--db-disk needs --disk")
 		}
-		again := fmt.Sprintf("quorate osd replace %d%s", id, f.where())
+		again := fmt.Sprintf("quorate osd replace %d%s", id, f.clusterFlags())
 		return f.runReplacement(stdout, stderr, &replacement{OSD: &steps.OSDReplacement{ID: int(id), Disk: *disk, DBDisk: *db, Again: again}})
 	}}}
 }
@@ -38,7 +38,7 @@ const jobParallel = 4
 // cannot run in part. Their --timeout is long, because Ceph can move data for days.
 func newJobFlags(c *kingpin.CmdClause) *provisionFlags {
 	f := &provisionFlags{
-		connectionFlags: newLivingFlags(c, "text", "json", "jsonl"),
+		connectionFlags: newRunningClusterFlags(c, "text", "json", "jsonl"),
 		target:          new(string),
 		nodes:           new(string),
 		ignore:          new(string),

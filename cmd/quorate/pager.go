@@ -41,7 +41,7 @@ func newPagerCommands(app *kingpin.Application) []subcommand {
 
 func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("install", "Install Prometheus and Alertmanager on three nodes. Run it again to change the addresses for alerts. Shows the changes first and asks. docs/03-alerts.md describes the addresses.")
-	f := newSetupFlags(c, newLivingFlags(c, "text", "json", "jsonl"))
+	f := newSetupFlags(c, newRunningClusterFlags(c, "text", "json", "jsonl"))
 	f.addApplyFlags(c)
 	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager or, if there are none, the first three by name).").PlaceHolder("NODE,…").String()
 	notify := c.Flag("notify", "Send alerts to this e-mail address, to ntfy://HOST/TOPIC, or to the addresses in a file, one in each line. Repeat the flag to add more. The new addresses replace all installed addresses, also the heartbeat. Without this flag, the installed addresses stay.").PlaceHolder("ADDRESS|FILE").Strings()
@@ -64,7 +64,7 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 			}
 
 			p := &s.Spec.Spec.Monitoring.Pager
-			if nodes := list(*on); len(nodes) > 0 {
+			if nodes := splitList(*on); len(nodes) > 0 {
 				p.Nodes = nodes
 			}
 			if len(p.Nodes) == 0 {
@@ -81,7 +81,7 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 			s.Preflight = false
 			s.Options.Target = []string{"pager"}
 			s.Pager = flags
-			s.Next = "run `quorate pager test" + f.where() + "` and check that the messages arrive"
+			s.Next = "run `quorate pager test" + f.clusterFlags() + "` and check that the messages arrive"
 
 			code, err := s.Apply(ctx, nil)
 			if err != nil || s.Confirm == nil || s.Format != provision.FormatText {
@@ -116,16 +116,16 @@ func pagerSettingFlags(c *kingpin.CmdClause) func() steps.PagerFlags {
 
 func newPagerTest(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("test", "Send a test alert from each node with a pager. Checks each step on its way: Prometheus, Alertmanager, and the service or mail server of each address.")
-	f := newLivingFlags(c)
+	f := newRunningClusterFlags(c)
 	here := c.Flag("here", "Test only the pager of this node.").Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if *here {
 			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 			defer cancel()
-			return 0, selftest.Local(func(line string) { say(stdout, "%s\n", line) }).Test(ctx)
+			return 0, selftest.Local(func(line string) { printText(stdout, "%s\n", line) }).Test(ctx)
 		}
-		return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-			return testPagers(ctx, stdout, l.spec, l.fleet)
+		return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
+			return testPagers(ctx, stdout, conn.spec, conn.fleet)
 		})
 	}}
 }
@@ -148,7 +148,7 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 		defer mu.Unlock()
 		tested = append(tested, node)
 		for line := range strings.Lines(out.Stdout) {
-			say(stdout, "%s: %s", node, line)
+			printText(stdout, "%s: %s", node, line)
 		}
 
 		if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
@@ -168,7 +168,7 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 	}
 
 	slices.Sort(tested)
-	say(stdout, "The test messages of %s were accepted or queued. Check that they arrive, one from each node.\n", strings.Join(tested, ", "))
+	printText(stdout, "The test messages of %s were accepted or queued. Check that they arrive, one from each node.\n", strings.Join(tested, ", "))
 	return 0, nil
 }
 
@@ -200,7 +200,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 		defer stop()
 		go stopWhenReplaced(ctx, stop)
-		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:"+strconv.Itoa(pager.RelayPort))
+		listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:"+strconv.Itoa(pager.RelayPort))
 		if err != nil {
 			return exitFailed, err
 		}
@@ -226,7 +226,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 			log.Warn("the service has no state directory, so a reset can lose a message: run `quorate setup`")
 		}
 
-		err = r.Serve(ctx, l)
+		err = r.Serve(ctx, listener)
 		return 0, err
 	}}
 }

@@ -51,7 +51,7 @@ func newProvisionVerify(parent *kingpin.CmdClause) subcommand {
 	accept := c.Flag("accept", "Ignore these health checks of Ceph (separated by commas).").PlaceHolder("CODE,…").String()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
-			return s.Verify(ctx, list(*accept))
+			return s.Verify(ctx, splitList(*accept))
 		})
 	}}
 }
@@ -108,7 +108,7 @@ func newProvisionImport(parent *kingpin.CmdClause) subcommand {
 			if cluster.Metadata.Name == spec.NoCluster {
 				next = "It creates a cluster: write its name in metadata:, and add the other nodes."
 			}
-			say(stderr, "\nNext: save this text as %s, then run `quorate provision plan`. %s\n", defaultFile, next)
+			printText(stderr, "\nNext: save this text as %s, then run `quorate provision plan`. %s\n", defaultFile, next)
 			return 0, nil
 		})
 	}}
@@ -139,7 +139,7 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 			s.RotateCA = *rotateCA
 
 			isPartial := len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0
-			s.Next = afterApply(s.Spec, f.where(), isPartial)
+			s.Next = afterApply(s.Spec, f.clusterFlags(), isPartial)
 			return s.Apply(ctx, want)
 		})
 	}}

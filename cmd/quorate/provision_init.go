@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// rootPassword is the environment variable with the password of root on new machines. If it is set, the cluster file that `provision
+// rootPasswordVariable is the environment variable with the password of root on new machines. If it is set, the cluster file that `provision
 // init` writes refers to it.
-const rootPassword = "PVE_ROOT_PASSWORD"
+const rootPasswordVariable = "PVE_ROOT_PASSWORD"
 
 func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("init", "Write a commented cluster file. With the addresses of newly installed machines, read their networks and disks; without addresses, write a template.")
@@ -30,12 +30,12 @@ func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 			return exitFailed, fmt.Errorf("%s already exists: choose another name with -f", *f.file)
 		}
 		if len(*machines) == 0 {
-			return writeNew(stdout, *f.file, spec.Starter(), "edit the file, then run `quorate provision validate -f "+*f.file+"`")
+			return writeNewFile(stdout, *f.file, spec.Starter(), "edit the file, then run `quorate provision validate -f "+*f.file+"`")
 		}
 
 		password := spec.SecretPrompt("Password of root on the machines")
-		if os.Getenv(rootPassword) != "" {
-			password = spec.SecretEnv(rootPassword)
+		if os.Getenv(rootPasswordVariable) != "" {
+			password = spec.SecretEnv(rootPasswordVariable)
 		}
 		fresh, err := provision.FileForMachines(password, *machines)
 		if err != nil {
@@ -43,10 +43,10 @@ func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 		}
 		f.machines = fresh
 
-		return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-			found, err := provision.ReadMachines(ctx, fresh, l.fleet, nodes.Want{Now: time.Now})
+		return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
+			found, err := provision.ReadMachines(ctx, fresh, conn.fleet, nodes.Want{Now: time.Now})
 			if err != nil {
-				return exitUnreachable, errors.New(l.redact.Clean(err.Error()))
+				return exitUnreachable, errors.New(conn.redact.Clean(err.Error()))
 			}
 
 			if *name == "" {
@@ -56,13 +56,13 @@ func newProvisionInit(parent *kingpin.CmdClause) subcommand {
 			if err != nil {
 				return exitFailed, err
 			}
-			return writeNew(stdout, *f.file, text, "read and correct the file, then run `quorate provision apply -f "+*f.file+"`")
+			return writeNewFile(stdout, *f.file, text, "read and correct the file, then run `quorate provision apply -f "+*f.file+"`")
 		})
 	}}
 }
 
-// writeNew writes text to a new file, and prints next as the next step. For the name "-", it writes only the text to stdout.
-func writeNew(stdout io.Writer, name string, text []byte, next string) (int, error) {
+// writeNewFile writes text to a new file, and prints next as the next step. For the name "-", it writes only the text to stdout.
+func writeNewFile(stdout io.Writer, name string, text []byte, next string) (int, error) {
 	if name == "-" || name == "" { // kingpin turns "-f -" into an empty value
 		_, err := stdout.Write(text)
 		return 0, err
@@ -76,6 +76,6 @@ func writeNew(stdout io.Writer, name string, text []byte, next string) (int, err
 	if err = errors.Join(err, file.Close()); err != nil {
 		return exitFailed, err
 	}
-	say(stdout, "%s was written.\n\nNext: %s\n", name, next)
+	printText(stdout, "%s was written.\n\nNext: %s\n", name, next)
 	return 0, nil
 }

@@ -112,7 +112,7 @@ func TestStatusBesideANewClusterFile(t *testing.T) {
 		t.Skip("this machine is a node of a cluster")
 	}
 	file, _ := labFile(t)
-	if err := os.Unsetenv(rootPassword); err != nil { // labFile restores it
+	if err := os.Unsetenv(rootPasswordVariable); err != nil { // labFile restores it
 		t.Fatal(err)
 	}
 	t.Run("the template describes no cluster", func(t *testing.T) {

@@ -64,26 +64,26 @@ func pruneFlag(c *kingpin.CmdClause) *bool {
 // withSession creates a session from the flags, and calls do. The first interrupt ends the session before its next change,
 // the second one immediately.
 func (f *provisionFlags) withSession(stdout, stderr io.Writer, do func(context.Context, *provisionSession) (int, error)) (int, error) {
-	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-		return do(ctx, f.session(stdout, stderr, l))
+	return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
+		return do(ctx, f.session(stdout, stderr, conn))
 	})
 }
 
 // session returns a provisioning session for a connection, with the settings of the flags.
-func (f *provisionFlags) session(stdout, stderr io.Writer, l connection) *provisionSession {
+func (f *provisionFlags) session(stdout, stderr io.Writer, conn connection) *provisionSession {
 	if *f.format == provision.FormatText {
 		stdout = provision.Screen(stdout)
 	}
 
 	s := &provisionSession{
-		Spec:     l.spec,
-		Nodes:    l.fleet,
+		Spec:     conn.spec,
+		Nodes:    conn.fleet,
 		Clock:    wait.WallClock{},
-		Resolver: l.terminal,
+		Resolver: conn.terminal,
 		Files:    provision.OSFiles{},
 		Program:  steps.RunningProgram(),
-		Redact:   l.redact,
-		StateDir: l.dir,
+		Redact:   conn.redact,
+		StateDir: conn.stateDir,
 
 		Out:      stdout,
 		Err:      stderr,
@@ -93,21 +93,21 @@ func (f *provisionFlags) session(stdout, stderr io.Writer, l connection) *provis
 		Format:   *f.format,
 
 		Preflight: true,
-		Ignore:    list(*f.ignore),
-		Flags:     steps.Flags{BySSH: *f.via == nodes.ViaSSH},
-		Options:   engine.Options{Target: list(*f.target), Nodes: list(*f.nodes), Parallel: *f.parallel, Stop: l.stop.Done()},
+		Ignore:    splitList(*f.ignore),
+		Flags:     steps.Flags{BySSH: *f.transport == nodes.ViaSSH},
+		Options:   engine.Options{Target: splitList(*f.target), Nodes: splitList(*f.nodes), Parallel: *f.parallel, Stop: conn.interrupt.Done()},
 	}
 
 	if f.yes != nil { // the command changes the cluster
 		s.Wait = *f.wait
 		if !*f.yes {
-			s.Confirm = l.terminal.Confirm
+			s.Confirm = conn.terminal.Confirm
 		}
 	}
 	return s
 }
 
-// list splits the value of a flag at commas and spaces.
-func list(s string) []string {
+// splitList splits the value of a flag at commas and spaces.
+func splitList(s string) []string {
 	return strings.FieldsFunc(s, func(r rune) bool { return r == ',' || r == ' ' })
 }

@@ -42,13 +42,13 @@ func newProvisionValidate(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
-		report, err := preflight.Run(preflight.Input{Spec: cluster, Now: time.Now()}, list(*ignore))
+		report, err := preflight.Run(preflight.Input{Spec: cluster, Now: time.Now()}, splitList(*ignore))
 		if err != nil {
 			return exitSyntax, err
 		}
 		code, err := writeReport(stdout, *output, *file, report)
 		if code == 0 && err == nil && *output == "text" {
-			say(stdout, "\nNext: `quorate provision plan -f %s` shows what apply would change.\n", *file)
+			printText(stdout, "\nNext: `quorate provision plan -f %s` shows what apply would change.\n", *file)
 		}
 		return code, err
 	}}

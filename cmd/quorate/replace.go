@@ -43,7 +43,7 @@ type replacement struct {
 func (r *replacement) describe() (progress.Kind, string) {
 	switch {
 	case r.OSD != nil:
-		return progress.OSD, fmt.Sprint("osd replace ", r.OSD.ID) + listFlag("--disk", list(r.OSD.Disk)) + listFlag("--db-disk", list(r.OSD.DBDisk))
+		return progress.OSD, fmt.Sprint("osd replace ", r.OSD.ID) + listFlag("--disk", splitList(r.OSD.Disk)) + listFlag("--db-disk", splitList(r.OSD.DBDisk))
 	case r.Address != "":
 		return progress.Node, "node add " + r.Address
 	}
@@ -52,33 +52,33 @@ func (r *replacement) describe() (progress.Kind, string) {
 
 // run plans the replacement in a session that the function session creates. That session then passes the plan to its
 // provision.JobRunner: a replacementStarter in the command, or a replacementUnit in the unit.
-func (r *replacement) run(ctx context.Context, l connection, session func(connection) *provisionSession) (int, error) {
+func (r *replacement) run(ctx context.Context, conn connection, session func(connection) *provisionSession) (int, error) {
 	switch {
 	case r.OSD != nil:
-		return session(l).ReplaceOSD(ctx, r.OSD)
+		return session(conn).ReplaceOSD(ctx, r.OSD)
 	case r.Address == "":
-		return session(l).RemoveNode(ctx, r.nodeChange(l.terminal), r.Accept)
+		return session(conn).RemoveNode(ctx, r.nodeChange(conn.terminal), r.Accept)
 	}
-	return r.addNode(ctx, l, session)
+	return r.addNode(ctx, conn, session)
 }
 
 // addNode finds the new machine, and then runs `node add` over a second connection, which includes that machine.
-func (r *replacement) addNode(ctx context.Context, l connection, session func(connection) *provisionSession) (int, error) {
-	if ssh := &l.spec.Spec.Access.SSH; ssh.Password.IsZero() && os.Getenv(rootPassword) != "" {
-		ssh.Password = spec.SecretEnv(rootPassword)
+func (r *replacement) addNode(ctx context.Context, conn connection, session func(connection) *provisionSession) (int, error) {
+	if ssh := &conn.spec.Spec.Access.SSH; ssh.Password.IsZero() && os.Getenv(rootPasswordVariable) != "" {
+		ssh.Password = spec.SecretEnv(rootPasswordVariable)
 	}
-	machine, err := session(l).FindMachine(ctx, r.Address, l.how)
+	machine, err := session(conn).FindMachine(ctx, r.Address, conn.options)
 	if err != nil {
-		return exitUnreachable, errors.New(l.redact.Clean(err.Error()))
+		return exitUnreachable, errors.New(conn.redact.Clean(err.Error()))
 	}
 	r.Node = machine.Name
 	r.HostKey = machine.HostKey
 
-	if l.fleet, err = provision.Connect(ctx, provision.WithNode(l.spec, machine), l.terminal, l.redact, l.how); err != nil {
+	if conn.fleet, err = provision.Connect(ctx, provision.WithNode(conn.spec, machine), conn.terminal, conn.redact, conn.options); err != nil {
 		return exitUnreachable, err
 	}
-	defer l.fleet.Close()
-	return session(l).AddNode(ctx, r.nodeChange(l.terminal), machine, r.NICs)
+	defer conn.fleet.Close()
+	return session(conn).AddNode(ctx, r.nodeChange(conn.terminal), machine, r.NICs)
 }
 
 // nodeChange returns the change of the node. If the user is asked to confirm that a dead node stays off, the answer is stored in
@@ -93,25 +93,25 @@ func (r *replacement) nodeChange(terminal *provision.Terminal) provision.NodeCha
 
 // runReplacement shows the plan of a replacement, asks, and runs the replacement as a long operation.
 func (f *provisionFlags) runReplacement(stdout, stderr io.Writer, r *replacement) (int, error) {
-	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-		d, end := newDisplay(ctx, f.connectionFlags, l, stdout, stderr, true)
+	return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
+		d, end := newDisplay(ctx, f.connectionFlags, conn, stdout, stderr, true)
 		defer end()
 		if d.format == provision.FormatJSON {
 			d.cluster.OnEvent = func(ui.Event) {} // like `provision apply`, show no progress with JSON output
 		}
 
 		// `node add` calls newSession again with a connection that includes the new machine. The display must use that one too.
-		newSession := func(l connection) *provisionSession {
-			d.connection = l
-			d.cluster.Nodes = l.fleet
-			s := f.session(stdout, stderr, l)
+		newSession := func(conn connection) *provisionSession {
+			d.connection = conn
+			d.cluster.Nodes = conn.fleet
+			s := f.session(stdout, stderr, conn)
 			files := &runner.FileRecorder{Files: s.Files}
 			s.Files = files
 			s.RotateCA = r.RotateCA
-			s.Runner = &replacementStarter{display: d, call: r, session: s, fileText: f.text, files: files}
+			s.Runner = &replacementStarter{display: d, call: r, session: s, fileText: f.fileText, files: files}
 			return s
 		}
-		return r.run(ctx, l, newSession)
+		return r.run(ctx, conn, newSession)
 	})
 }
 
@@ -163,7 +163,7 @@ func (s *replacementStarter) Run(ctx context.Context, job provision.PlannedJob) 
 		confirmed = job.Plan
 	}
 
-	r := runner.Request{ID: runner.NewID(time.Now()), Name: replacementName, Transport: s.how.Via, Who: runner.Caller(), Wait: s.session.Wait}
+	r := runner.Request{ID: runner.NewID(time.Now()), Name: replacementName, Transport: s.options.Via, Who: runner.Caller(), Wait: s.session.Wait}
 	r.Kind, r.Command = s.call.describe()
 	var err error
 	if r.Input, err = s.input(confirmed); err != nil {
@@ -202,7 +202,7 @@ func (s *replacementStarter) input(confirmed *engine.Plan) (_ []byte, err error)
 	if s.cluster.OwnNode == "" {
 		in.Files = s.files.Recorded()
 	} else {
-		in.StateDir = s.dir
+		in.StateDir = s.stateDir
 		in.WorkDir, _ = os.Getwd() // it fails for a removed directory, which has no files to read anyway
 	}
 	return json.Marshal(in)

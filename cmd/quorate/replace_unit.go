@@ -64,7 +64,7 @@ func (n nodeConnector) replacementWork(r runner.Request) runner.Work {
 		case stoppable.Err() != nil:
 			return nil, fmt.Errorf("%w: nothing was changed", stoppable.Err())
 		}
-		return runner.Rendered{Result: runner.Result{Declined: true, Exit: exitFailed, Error: n.redact.Clean(plain(err))}}, nil
+		return runner.Rendered{Result: runner.Result{Declined: true, Exit: exitFailed, Error: n.redact.Clean(errorText(err))}}, nil
 	}
 }
 
@@ -93,9 +93,9 @@ func (u *replacementUnit) plan(ctx context.Context, c connection) (err error) {
 	}
 
 	c.redact.Add(u.in.APIPassword)
-	c.how.SSHPassword = u.in.Password
-	c.how.Confirm = u.in.confirmHostKeys
-	if c.fleet, err = provision.Connect(ctx, c.spec, c.terminal, c.redact, c.how); err != nil {
+	c.options.SSHPassword = u.in.Password
+	c.options.Confirm = u.in.confirmHostKeys
+	if c.fleet, err = provision.Connect(ctx, c.spec, c.terminal, c.redact, c.options); err != nil {
 		return err
 	}
 	defer c.fleet.Close()
@@ -114,17 +114,17 @@ func (u *replacementUnit) session(c connection) *provisionSession {
 		Redact:    c.redact,
 		Files:     provision.OSFiles{},
 		StateDir:  u.in.StateDir,
-		RecordDir: filepath.Join(c.dir, "operations", u.request.ID),
+		RecordDir: filepath.Join(c.stateDir, "operations", u.request.ID),
 		Ignore:    u.in.Ignore,
 		Wait:      u.request.Wait,
 		Out:       io.Discard,
 		Err:       io.Discard,
 		Runner:    u,
-		Flags:     steps.Flags{BySSH: c.how.Via == nodes.ViaSSH, RotateCA: u.in.Call.RotateCA, JoinPassword: pve.NewSecret(u.in.APIPassword)},
+		Flags:     steps.Flags{BySSH: c.options.Via == nodes.ViaSSH, RotateCA: u.in.Call.RotateCA, JoinPassword: pve.NewSecret(u.in.APIPassword)},
 		Options:   engine.Options{Parallel: jobParallel},
 	}
 	if s.StateDir == "" { // the command runs on another machine
-		s.StateDir = c.dir
+		s.StateDir = c.stateDir
 		s.Files = runner.NewFileCopies(u.in.Files)
 	}
 

@@ -120,9 +120,9 @@ func TestAUnitLogsInToANewMachineWithThePasswordOfTheCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := connection{spec: own, terminal: &provision.Terminal{}, redact: &ui.Redactor{}, dir: t.TempDir()}
-	c.how = provision.Connection{Via: nodes.ViaAPI, StateDir: c.dir, Now: time.Now}
-	if c.fleet, err = provision.Connect(t.Context(), own, c.terminal, c.redact, c.how); err != nil {
+	c := connection{spec: own, terminal: &provision.Terminal{}, redact: &ui.Redactor{}, stateDir: t.TempDir()}
+	c.options = provision.Connection{Via: nodes.ViaAPI, StateDir: c.stateDir, Now: time.Now}
+	if c.fleet, err = provision.Connect(t.Context(), own, c.terminal, c.redact, c.options); err != nil {
 		t.Fatal(err)
 	}
 	defer c.fleet.Close()
@@ -137,7 +137,7 @@ func TestAUnitLogsInToANewMachineWithThePasswordOfTheCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	t.Setenv(rootPassword, "")
+	t.Setenv(rootPasswordVariable, "")
 	own.Spec.Access = spec.Access{}
 	c.redact = &ui.Redactor{}
 	if err := u.plan(t.Context(), c); err != nil || u.report == nil {

@@ -24,7 +24,7 @@ func newReportCommand(app *kingpin.Application) subcommand {
 	since := c.Flag("since", `Start of the period: a duration before now, such as 2h or 3d, or a local time, such as "2026-03-04 02:00".`).Default("2h").String()
 	until := c.Flag("until", "End of the period, in the same form (default: now).").PlaceHolder("TIME").String()
 	to := c.Flag("to", "New file for the report (default: quorate-report-DATE-TIME.txt).").PlaceHolder("FILE").String()
-	f := newLivingFlags(c, provision.FormatText)
+	f := newRunningClusterFlags(c, provision.FormatText)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		now := time.Now()
@@ -40,18 +40,18 @@ func newReportCommand(app *kingpin.Application) subcommand {
 				return exitFailed, fmt.Errorf("cannot create the report: %w; name a new file with --to", err)
 			}
 
-			say(stderr, "reading %s; a node or a daemon that hangs can delay this by a few minutes\n", human.Count(len(d.cluster.Names), "node"))
+			printText(stderr, "reading %s; a node or a daemon that hangs can delay this by a few minutes\n", human.Count(len(d.cluster.Names), "node"))
 			gaps, err := collectReport(d, period, file)
 			if err = errors.Join(err, file.Close()); err != nil {
 				return d.fail(errors.Join(err, os.Remove(name)))
 			}
 
 			d.printer.Close()
-			say(stdout, "wrote %s\n", name)
+			printText(stdout, "wrote %s\n", name)
 			for _, gap := range gaps {
-				say(stdout, "not read: %s\n", d.redact.Clean(gap))
+				printText(stdout, "not read: %s\n", d.redact.Clean(gap))
 			}
-			say(stdout, "Next step: read the file before you publish it. Secrets are removed, but names and addresses are not\n")
+			printText(stdout, "Next step: read the file before you publish it. Secrets are removed, but names and addresses are not\n")
 			if len(gaps) > 0 {
 				return exitVerify, nil
 			}

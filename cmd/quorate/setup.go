@@ -18,7 +18,7 @@ import (
 
 func newSetupCommand(app *kingpin.Application) subcommand {
 	c := app.Command("setup", "Install or upgrade the exporter on all nodes. Also upgrades the pager, if there is one. Shows the changes first and asks. On a node of the cluster, no flags are needed.")
-	f := newSetupFlags(c, newLivingFlags(c, "text", "json", "jsonl"))
+	f := newSetupFlags(c, newRunningClusterFlags(c, "text", "json", "jsonl"))
 	f.addApplyFlags(c)
 	undo := c.Flag("undo", "Remove what setup and pager install have installed, from every node that answers.").Bool()
 	rotate := c.Flag("rotate-token", rotateHelp).Bool()
@@ -47,7 +47,7 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			if *undo {
-				s.Next = "`quorate setup" + f.where() + "` installs the exporters again"
+				s.Next = "`quorate setup" + f.clusterFlags() + "` installs the exporters again"
 				s.Spec.Spec.Monitoring = provision.Exporters(s.TokenFile(), true)
 				s.Undo = steps.Undo
 				return s.Apply(ctx, nil)
@@ -67,12 +67,12 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 			if err != nil {
 				return exitUnreachable, err
 			}
-			s.Next = nextAfterSetup(s, f.where(), isSecure)
+			s.Next = nextAfterSetup(s, f.clusterFlags(), isSecure)
 
 			code, err := s.Apply(ctx, nil)
 			if err == nil && len(s.Spec.Spec.Nodes) > 1 && s.Format == provision.FormatText {
-				sayFirewall(ctx, stdout, s)
-				sayRisks(ctx, stdout, s, f.where())
+				printFirewallAdvice(ctx, stdout, s)
+				printRiskCount(ctx, stdout, s, f.clusterFlags())
 			}
 			return code, err
 		})
@@ -100,18 +100,18 @@ func nextAfterSetup(s *provisionSession, clusterFlags string, isSecure bool) str
 	return next
 }
 
-// sayFirewall writes the advice about the firewall for the port of the exporter. A failed check does not fail the command.
-func sayFirewall(ctx context.Context, w io.Writer, s *provisionSession) {
-	ctx, cancel := context.WithTimeout(ctx, auditLimit)
+// printFirewallAdvice writes the advice about the firewall for the port of the exporter. A failed check does not fail the command.
+func printFirewallAdvice(ctx context.Context, w io.Writer, s *provisionSession) {
+	ctx, cancel := context.WithTimeout(ctx, setupCheckLimit)
 	defer cancel()
 	name := s.Spec.NodeNames()[0]
 	from := nodes.Target{Name: name, API: s.Nodes.API(name), Shell: s.Nodes.Shell(name)}
 	advice, err := firewall.Advice(ctx, from, s.Spec.Spec.Monitoring.Exporter.Port)
 	if err != nil {
-		say(w, "The firewall was not checked: %v. docs/02-install.md lists the ports.\n", err)
+		printText(w, "The firewall was not checked: %v. docs/02-install.md lists the ports.\n", err)
 		return
 	}
-	say(w, "%s", advice)
+	printText(w, "%s", advice)
 }
 
 // rotateCAFlag adds --rotate-ca. Each command that can give a node a certificate needs it.

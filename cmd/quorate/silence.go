@@ -34,7 +34,7 @@ type silenceFlags struct {
 
 func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 	return silenceFlags{
-		newLivingFlags(c, formats...),
+		newRunningClusterFlags(c, formats...),
 		c.Flag("alertmanager", "Use this Alertmanager (default: that of a pager).").Envar(alertmanagerVariable).PlaceHolder("URL").String(),
 	}
 }
@@ -61,11 +61,11 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 		}
 	}
 
-	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
+	return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
 		advice := errors.New("no pager answers: install it with `quorate pager install`, or use --alertmanager")
 		var failures []error
-		for _, node := range l.spec.NodeNames() {
-			chain := remote.FindPager(ctx, l.fleet, node)
+		for _, node := range conn.spec.NodeNames() {
+			chain := remote.FindPager(ctx, conn.fleet, node)
 			if chain == nil {
 				continue
 			}
@@ -81,13 +81,13 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 	})
 }
 
-// where returns the flags with which another command finds the same Alertmanager. They have the placeholder URL, because the real URL
+// clusterFlags returns the flags with which another command finds the same Alertmanager. They have the placeholder URL, because the real URL
 // can contain a password.
-func (f silenceFlags) where() string {
+func (f silenceFlags) clusterFlags() string {
 	if *f.alertmanager != "" {
 		return " --alertmanager URL"
 	}
-	return f.connectionFlags.where()
+	return f.connectionFlags.clusterFlags()
 }
 
 // selectorFlags are the flags that select the alerts of a silence. Each keeps all its values, so that parse can refuse an empty or a
@@ -174,25 +174,25 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 			if *f.format == provision.FormatJSON {
 				return writeCompactJSON(stdout, added)
 			}
-			say(stdout, "Added the silence %s\n", added.Describe(time.Now()))
-			saySilenced(ctx, stdout, chain, added)
-			say(stdout, "To end it earlier: quorate silence end %s%s\n", added.ID(), f.where())
+			printText(stdout, "Added the silence %s\n", added.Describe(time.Now()))
+			printSilencedAlerts(ctx, stdout, chain, added)
+			printText(stdout, "To end it earlier: quorate silence end %s%s\n", added.ID(), f.clusterFlags())
 			return nil
 		})
 	}}
 }
 
-// saySilenced lists the alerts that a new silence matches. If they cannot be read, it only says so, because the silence was added.
-func saySilenced(ctx context.Context, w io.Writer, p client.Pager, s client.Silence) {
+// printSilencedAlerts lists the alerts that a new silence matches. If they cannot be read, it only says so, because the silence was added.
+func printSilencedAlerts(ctx context.Context, w io.Writer, p client.Pager, s client.Silence) {
 	switch alerts, err := silence.Matched(ctx, p, s); {
 	case err != nil:
-		say(w, "Cannot %s\n", err)
+		printText(w, "Cannot %s\n", err)
 	case len(alerts) == 0:
-		say(w, "It matches no alert that fires now.\n")
+		printText(w, "It matches no alert that fires now.\n")
 	default:
-		say(w, "It matches %s now:\n", human.Count(len(alerts), "alert"))
+		printText(w, "It matches %s now:\n", human.Count(len(alerts), "alert"))
 		for _, a := range alerts {
-			say(w, "  %s\n", plaintext.Line(a))
+			printText(w, "  %s\n", plaintext.Line(a))
 		}
 	}
 }
@@ -234,7 +234,7 @@ func newSilenceEnd(parent *kingpin.CmdClause) subcommand {
 				if err := chain.EndSilence(ctx, s); err != nil {
 					return err
 				}
-				say(stdout, "Ended the silence %s for %s.\n", s.ID(), plaintext.Line(s.Subject))
+				printText(stdout, "Ended the silence %s for %s.\n", s.ID(), plaintext.Line(s.Subject))
 			}
 			return nil
 		})

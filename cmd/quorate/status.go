@@ -25,7 +25,7 @@ type statusFlags struct {
 
 func newStatusFlags(c *kingpin.CmdClause) statusFlags {
 	return statusFlags{
-		connectionFlags: newLivingFlags(c, provision.FormatText, provision.FormatJSON),
+		connectionFlags: newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON),
 		acceptedChecks:  acceptFlag(c),
 		prometheus:      c.Flag("prometheus", "Read the alerts from this Prometheus (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String(),
 		direct:          c.Flag("direct", "Ask each node, also if the exporter of this node has a verdict.").Bool(),
@@ -49,7 +49,7 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 		return withCluster(f.connectionFlags, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*status.Report, error) {
 			cluster.Prometheus = *f.prometheus
 			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
-			return status.Read(ctx, cluster, list(*f.acceptedChecks)...)
+			return status.Read(ctx, cluster, splitList(*f.acceptedChecks)...)
 		})
 	}}
 }
@@ -58,7 +58,7 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 // source, or ask for JSON, which has details that only the nodes can give.
 func (f statusFlags) allowsExporter() bool {
 	namesCluster := *f.host != "" || *f.file != defaultFile || describesCluster(*f.file)
-	namesSource := *f.direct || *f.prometheus != "" || *f.via != nodes.ViaAPI
+	namesSource := *f.direct || *f.prometheus != "" || *f.transport != nodes.ViaAPI
 	return !namesCluster && !namesSource && *f.format == provision.FormatText
 }
 
@@ -76,7 +76,7 @@ func (f statusFlags) readLocal(stderr io.Writer) *status.Report {
 	}
 
 	node := status.LocalNode{Members: members.Members, Shell: runner.LocalShell{Node: members.Node}, Now: time.Now}
-	report, err := status.ReadLocal(ctx, node, list(*f.acceptedChecks)...)
+	report, err := status.ReadLocal(ctx, node, splitList(*f.acceptedChecks)...)
 	if err != nil && *f.verbose {
 		fmt.Fprintln(stderr, "asking each node:", plaintext.Line(err.Error()))
 	}

@@ -31,7 +31,7 @@ func (s subcommand) runWithNotice(stdout, stderr io.Writer) (int, error) {
 	}
 
 	notice := ui.NewWaitNotice(stderr, isTerminal(stderr), after)
-	stop := refresh(context.Background(), notice)
+	stop := startRefresh(context.Background(), notice)
 	defer stop()
 	return s.run(notice.Result(stdout), notice)
 }
@@ -44,9 +44,9 @@ func (s subcommand) flagValue(name string) string {
 	return ""
 }
 
-// namedInNotice wraps set so that the notice of runWithNotice can name the nodes that the command waits for. If stderr is not such a
+// observeForNotice wraps set so that the notice of runWithNotice can name the nodes that the command waits for. If stderr is not such a
 // notice, it returns set unchanged.
-func namedInNotice(set nodes.Set, stderr io.Writer) nodes.Set {
+func observeForNotice(set nodes.Set, stderr io.Writer) nodes.Set {
 	if notice, ok := stderr.(*ui.WaitNotice); ok {
 		return nodes.Observed(set, notice.Call)
 	}
