@@ -26,7 +26,7 @@ type connectionFlags struct {
 	file, transport, state, format   *string
 	timeout                          *time.Duration
 	noColor, verbose, acceptHostKeys *bool
-	wait                             *bool         // --wait: wait for another run that changes the cluster; nil for a command that changes nothing
+	wait                             *bool         // --wait for another run; nil for a command that changes nothing
 	host                             *string       // --host; nil for a command that needs a cluster file
 	machines                         *spec.Cluster // set by `provision init`: connect to these new machines, and read no cluster file
 	fileText                         []byte        // the content of the cluster file, if the connection uses one

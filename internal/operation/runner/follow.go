@@ -17,13 +17,13 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// Times of a Follower.
+// The intervals and limits of a Follower.
 const (
 	followInterval    = 500 * time.Millisecond
 	unitCheckInterval = 5 * time.Second // between two checks whether the unit runs
 	// A unit counts as dead only after this many checks in a row, because systemd starts a unit some time after the request.
 	maxDeadChecks = 3
-	// How long a node may not answer, if its operation does not continue after a boot.
+	// noAnswerLimit is how long the node may be silent if its operation does not continue after a boot. Otherwise rebootLimit applies.
 	noAnswerLimit = 2 * time.Minute
 )
 
