@@ -240,7 +240,11 @@ func (w *networkWatch) cephUses() []netports.Use {
 	conf := w.files.Ceph
 	own := conf.Hosts(w.hosts)[w.node]
 	uses := []netports.Use{{Name: cluster.CephPublicNetwork, Prefixes: conf.Public, Address: own.Public.Addr()}}
-	if own.Cluster.IsValid() || w.hosts == nil && conf.Cluster != nil && !slices.Equal(conf.Cluster, conf.Public) {
+
+	// Ceph's maps show whether this node has an address in a cluster network. Until they are read, ceph.conf decides.
+	separateInConf := conf.Cluster != nil && !slices.Equal(conf.Cluster, conf.Public)
+	assumedFromConf := w.hosts == nil && separateInConf
+	if own.Cluster.IsValid() || assumedFromConf {
 		uses = append(uses, netports.Use{Name: cluster.CephClusterNetwork, Prefixes: conf.Cluster, Address: own.Cluster.Addr()})
 	}
 	return uses

@@ -97,7 +97,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		s.Loop(func(ctx context.Context) error { return c.Run(ctx, f.cephFlagErrors()...) })
 	}
 
-	if on("network") && (m.Node || Exists(f.CorosyncConf)) && Exists(netClass) {
+	if on("network") && f.isClusterMachine(m) && Exists(netClass) {
 		f.openNetwork(s, root, m, log.With("component", "network"))
 	}
 	if on("migration") && m.VMs {
@@ -133,11 +133,15 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		}
 	}
 
-	if on("faults") && (s.Corosync != nil || s.PVE != nil) {
+	readsCluster := s.Corosync != nil || s.PVE != nil
+	if on("faults") && readsCluster {
 		f.openFaults(ctx, s, root, log.With("component", "faults"))
 	}
 	return s, nil
 }
+
+// isClusterMachine reports whether this machine is a Proxmox VE node or has a corosync configuration.
+func (f *Config) isClusterMachine(m machine) bool { return m.Node || Exists(f.CorosyncConf) }
 
 // cephFlagErrors returns the errors of Ceph that show a wrong flag, and so end the exporter at its start. All others, such as a
 // refused key, can appear at any boot, and must not end the monitoring of quorum and HA.

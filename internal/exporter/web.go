@@ -88,7 +88,8 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	}
 
 	w.last = text
-	w.protected = config.HasUsers() || unfinished == nil && config.HasTLS()
+	finishedWithTLS := unfinished == nil && config.HasTLS()
+	w.protected = config.HasUsers() || finishedWithTLS
 	return text, nil
 }
 

@@ -49,6 +49,8 @@ func (e *Error) Reason() string { return e.reason }
 
 // Is returns whether target has the same reason.
 func (e *Error) Is(target error) bool {
-	kind, ok := target.(interface{ Reason() string })
-	return ok && kind.Reason() == e.reason || target == context.DeadlineExceeded && e.reason == "timeout"
+	if kind, ok := target.(interface{ Reason() string }); ok && kind.Reason() == e.reason {
+		return true
+	}
+	return target == context.DeadlineExceeded && e.reason == "timeout"
 }

@@ -25,7 +25,8 @@ func Open(value string) (half string, conn *net.UnixConn, err error) {
 	}
 	half, number, _ := strings.Cut(value, ":")
 	fd, err := strconv.Atoi(number)
-	if err != nil || half != Root && half != Web {
+	isKnownHalf := half == Root || half == Web
+	if err != nil || !isKnownHalf {
 		return "", nil, fmt.Errorf("%q: this flag is for internal use only", value)
 	}
 	unix.CloseOnExec(fd)
