@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"os"
 	"time"
 
 	"github.com/quorate/quorate/internal/exporter/privsep"
@@ -38,9 +37,7 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 		sources.API = client
 	}
 
-	files := &twinFiles{open: func(ctx context.Context, i int) (*os.File, error) {
-		return call[*os.File](ctx, root, []privsep.Request{openBackups0, openBackups1}[i])
-	}}
+	files := newTwinFiles(root, openBackups0, openBackups1)
 	var saved []byte
 	var loadErr error
 	if f.StateDir != "" {

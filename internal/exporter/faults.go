@@ -45,9 +45,7 @@ func openStateFile(path string) (*os.File, error) {
 
 // openFaults starts the tracker. It also works if its files do not.
 func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) {
-	files := &twinFiles{open: func(ctx context.Context, i int) (*os.File, error) {
-		return call[*os.File](ctx, root, []privsep.Request{openFaults0, openFaults1}[i])
-	}}
+	files := newTwinFiles(root, openFaults0, openFaults1)
 	var saved []byte
 	var loadErr error
 	if f.StateDir != "" {

@@ -72,9 +72,11 @@ func readMigrationNetwork(etcPVE fs.FS) (netports.Use, error) {
 		return use, err
 	}
 	text, err := pve.ReadFileIfExists(etcPVE, "datacenter.cfg")
-	if use.Prefixes = pve.MigrationNetworks(string(text)); use.Prefixes != nil {
+	use.Prefixes = pve.MigrationNetworks(string(text))
+	if use.Prefixes != nil {
 		return use, err
 	}
+
 	for _, n := range members.Nodes {
 		if addr, parseErr := netip.ParseAddr(n.IP); n.Name == members.Node && parseErr == nil {
 			use.Prefixes = []netip.Prefix{netip.PrefixFrom(addr, addr.BitLen())}
@@ -127,6 +129,7 @@ func (f *Config) openNetwork(s *Sources, root *privsep.Client, m machine, log *s
 		started: make(chan struct{}),
 	}
 
+	// Wrap the source of the collector ceph, so that each of its reads also updates the addresses to probe.
 	if read := s.Ceph; read != nil {
 		w.readCeph = func(ctx context.Context) (ceph.Snapshot, error) {
 			snapshot, err := read(ctx)
@@ -163,10 +166,11 @@ func (w *networkWatch) noteHosts(hosts map[string]ceph.HostAddrs) {
 
 func (w *networkWatch) run(ctx context.Context) error {
 	defer w.prober.Wait()
-	start := sync.OnceFunc(func() { close(w.started) })
+	markStarted := sync.OnceFunc(func() { close(w.started) })
 	for ctx.Err() == nil {
 		err := errors.Join(w.updateRings(ctx), w.updateFiles(ctx))
-		start()
+		markStarted()
+
 		addresses, addressErr := w.reader.Addresses()
 		if addressErr == nil {
 			w.prober.Measure(ctx, w.paths(addresses))
@@ -266,7 +270,8 @@ func (w *networkWatch) paths(addresses []netports.Address) (all []linkprobe.Path
 			if use.Name == cluster.CephClusterNetwork {
 				daemon = hosts[n.Name].Cluster
 			}
-			if n.Name != w.node && local.IsValid() && daemon.IsValid() && local.Is4() == daemon.Addr().Is4() {
+			sameIPVersion := local.IsValid() && daemon.IsValid() && local.Is4() == daemon.Addr().Is4()
+			if n.Name != w.node && sameIPVersion {
 				all = append(all, linkprobe.Path{Network: use.Name, Peer: n.Name, Local: local, Daemon: daemon})
 			}
 		}
@@ -276,16 +281,19 @@ func (w *networkWatch) paths(addresses []netports.Address) (all []linkprobe.Path
 
 // state reads the ports, and adds the results of the probes.
 func (w *networkWatch) state(ctx context.Context) (collector.NetworkState, error) {
-	const maxWait = time.Second // the cluster file system can hang
+	// Wait for the first read of the configuration, but not for long, because the cluster file system can hang.
+	const maxWait = time.Second
 	select {
 	case <-w.started:
 	case <-time.After(maxWait):
 	case <-ctx.Done():
 	}
+
 	w.mu.Lock()
 	s := collector.NetworkState{Node: w.node, Complete: w.hasRings && w.hasFiles}
 	uses := slices.Concat(w.rings, w.cephUses(), []netports.Use{w.files.Migration})
 	w.mu.Unlock()
+
 	var err error
 	s.Ports, err = w.ports.Do(ctx, func() (netports.Snapshot, error) { return w.reader.Read(uses) })
 	s.Peers, s.Losses = w.prober.Results()

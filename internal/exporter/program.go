@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -73,16 +72,16 @@ func (p *Program) Run(log *slog.Logger) error {
 	}
 
 	// Without root's rights, both parts run in this process.
-	web, root, err := privsep.Pair()
+	webConn, rootConn, err := privsep.Pair()
 	if err != nil {
 		return err
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- p.Sources.ServeRoot(context.Background(), root, p.On, webConfig, log) }()
-	err = p.runWeb(web, log)
+	go func() { ended <- p.Sources.ServeRoot(context.Background(), rootConn, p.On, webConfig, log) }()
+	err = p.runWeb(webConn, log)
 	select {
 	case <-ended:
-	case <-time.After(EndTime / 4):
+	case <-time.After(EndTime / 4): // a call of the root part hangs, and ends with the process
 	}
 	return err
 }
@@ -102,6 +101,7 @@ func (p *Program) runWeb(conn *net.UnixConn, log *slog.Logger) error {
 	case <-ctx.Done():
 	}
 
+	// After the signal, serve has EndTime to return.
 	select {
 	case err := <-ended:
 		return err
@@ -118,7 +118,7 @@ func (p *Program) serve(ctx context.Context, root *privsep.Client, log *slog.Log
 	defer cancel(nil)
 
 	src, srv, err := p.open(ctx, root, log)
-	if parent.Err() != nil {
+	if parent.Err() != nil { // a signal during the start is no error
 		return nil
 	}
 	if err != nil {
@@ -132,7 +132,7 @@ func (p *Program) serve(ctx context.Context, root *privsep.Client, log *slog.Log
 	<-finished
 
 	// A source that can never work has ended the program.
-	if fatal := (FatalError{}); errors.As(context.Cause(ctx), &fatal) {
+	if fatal, ok := errors.AsType[FatalError](context.Cause(ctx)); ok {
 		err = fatal
 	}
 	return err
@@ -171,13 +171,15 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 	if err != nil {
 		return nil, nil, err
 	}
-	ofPager := ""
-	if p.PagerUnit != "" { // else the Prometheus is the user's, and can have the data of others
-		ofPager = p.Prometheus
+
+	// Only the pager's Prometheus is served at /prometheus. The user's own Prometheus can hold data that is not about this cluster.
+	pagerPrometheus := ""
+	if p.PagerUnit != "" {
+		pagerPrometheus = p.Prometheus
 	}
 
 	srv, err := server.New(server.Config{
-		Prometheus:     ofPager,
+		Prometheus:     pagerPrometheus,
 		HasLogin:       p.hasLogin,
 		Scraper:        exporter,
 		Self:           selfMetrics(),
@@ -214,17 +216,18 @@ func (p *Program) On(name string) bool { return p.Collectors[name].On }
 
 // specs leaves out collectors without a source on this machine. If the user asked for one, NewExporter returns an error.
 func (p *Program) specs(src *Sources, log *slog.Logger) []collector.Spec {
-	return slices.DeleteFunc(collector.Specs(), func(spec collector.Spec) bool {
+	var specs []collector.Spec
+	for _, spec := range collector.Specs() {
 		if !p.On(spec.Name) {
-			return true
+			continue
 		}
-		_, lacks := spec.New(src.Sources)
-		if lacks == nil || p.Collectors[spec.Name].Asked {
-			return false
+		if _, noSource := spec.New(src.Sources); noSource != nil && !p.Collectors[spec.Name].Asked {
+			log.Info("collector is off", "collector", spec.Name, "reason", noSource)
+			continue
 		}
-		log.Info("collector is off", "collector", spec.Name, "reason", lacks)
-		return true
-	})
+		specs = append(specs, spec)
+	}
+	return specs
 }
 
 func selfMetrics() prometheus.Gatherer {

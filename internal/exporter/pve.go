@@ -44,36 +44,12 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 
 	var members func(context.Context) (pve.Members, error)
 	if m.Node {
-		files := privsep.NewRemote[pve.Members](root, "pmxcfs", readMembers)
-		members = files.Read
-		if on("pve-node") {
-			s.PVENode = &collector.PVENodeSource{Members: members, Guests: privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readGuests).Read}
-			s.PVENode.CephManager = cephManagerReader()
-			s.Statuses["pve-node"] = []func() source.Status{files.Status}
-		}
-
-		if on("backup") {
-			s.Backup = privsep.NewRemote[time.Time](root, "pmxcfs", readBackup).Read
-		}
-		if on("pager") {
-			s.Pager = readPager
-			s.PagerFiles = readPagerFiles
-		}
-		if on("updates") {
-			s.Updates = func(context.Context) (int, bool, error) { return countUpdates(updatesFile, packagesFile) }
-		}
-
-		if on("schedules") {
-			s.Schedules = privsep.NewRemote[[]watch.GuestSchedule](root, "backup jobs", readSchedules).Read
-		}
-		if on("tasks") {
-			s.Tasks = remote[watch.TaskCounts](s, root, "tasks", "tasks", readTasks)
-		}
-		if on("ha") { // from files, which can be read without the API
-			s.HA = remote[watch.HAView](s, root, "ha", "ha", readHA)
-		}
+		membersFile := privsep.NewRemote[pve.Members](root, "pmxcfs", readMembers)
+		members = membersFile.Read
+		openNodeSources(s, root, membersFile, on)
 	}
 
+	// All other sources need the API.
 	if client == nil {
 		return nil
 	}
@@ -86,10 +62,10 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 
 	if on("ha") && !m.Node {
 		stats := source.NewStats("ha", nil)
-		watch := watch.NewHAWatch(func(ctx context.Context) (pve.HA, error) { return pve.ReadHA(ctx, client, time.Now) }, stats, log)
-		s.HA = watch.HA
+		ha := watch.NewHAWatch(func(ctx context.Context) (pve.HA, error) { return pve.ReadHA(ctx, client, time.Now) }, stats, log)
+		s.HA = ha.HA
 		s.Statuses["ha"] = []func() source.Status{stats.Status}
-		s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
+		s.Loop(func(ctx context.Context) error { ha.Run(ctx); return nil })
 	}
 
 	if !on("pve") && s.PVENode == nil {
@@ -98,16 +74,51 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	facts := collector.NewPVEFacts(client, members)
 	s.Loop(facts.Run)
 	if s.PVENode != nil {
-		s.PVENode.API, s.PVENode.Facts = client, facts
+		s.PVENode.API = client
+		s.PVENode.Facts = facts
 	}
 
-	exports := "pve-node" // only one collector exports the status of the API
+	// The collectors pve and pve-node share the client. Only one of them may export its status, or the series would exist twice.
+	statusOwner := "pve-node"
 	if on("pve") {
-		exports = "pve"
+		statusOwner = "pve"
 		s.PVE = &collector.PVESource{API: sizedAPI{client, limitMemory}, Facts: facts, FullStateSets: f.FullSets}
 	}
-	s.Statuses[exports] = append(s.Statuses[exports], client.Status)
+	s.Statuses[statusOwner] = append(s.Statuses[statusOwner], client.Status)
 	return nil
+}
+
+// openNodeSources opens the sources of a Proxmox VE node that work without the API, for the collectors that are on.
+func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[pve.Members], on func(collector string) bool) {
+	if on("pve-node") {
+		s.PVENode = &collector.PVENodeSource{
+			Members:     members.Read,
+			Guests:      privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readGuests).Read,
+			CephManager: cephManagerReader(),
+		}
+		s.Statuses["pve-node"] = []func() source.Status{members.Status}
+	}
+
+	if on("backup") {
+		s.Backup = privsep.NewRemote[time.Time](root, "pmxcfs", readBackup).Read
+	}
+	if on("pager") {
+		s.Pager = readPager
+		s.PagerFiles = readPagerFiles
+	}
+	if on("updates") {
+		s.Updates = func(context.Context) (int, bool, error) { return countUpdates(updatesFile, packagesFile) }
+	}
+
+	if on("schedules") {
+		s.Schedules = privsep.NewRemote[[]watch.GuestSchedule](root, "backup jobs", readSchedules).Read
+	}
+	if on("tasks") {
+		s.Tasks = remote[watch.TaskCounts](s, root, "tasks", "tasks", readTasks)
+	}
+	if on("ha") {
+		s.HA = remote[watch.HAView](s, root, "ha", "ha", readHA)
+	}
 }
 
 // cephManagerReader returns a function that ends with its context, also if the system disk hangs.

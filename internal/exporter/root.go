@@ -294,14 +294,19 @@ func (f *PVEConfig) trusted() (t pve.Trusted, err error) {
 			return t, err
 		}
 		// The first certificate is the node's. The others belong to its CA, which is not trusted.
-		for own, rest := pem.Decode(text); own != nil; own, rest = pem.Decode(rest) {
-			if own.Type == "CERTIFICATE" {
-				t.Servers = append(t.Servers, pem.EncodeToMemory(own)...)
-				break
-			}
-		}
+		t.Servers = append(t.Servers, firstCertificate(text)...)
 	}
 	return t, nil
+}
+
+// firstCertificate returns the first certificate of a PEM file as PEM, or nil if there is none.
+func firstCertificate(text []byte) []byte {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			return pem.EncodeToMemory(block)
+		}
+	}
+	return nil
 }
 
 // dropin reads pve.yml and the certificates in it.
@@ -340,9 +345,9 @@ func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources
 	}
 	if on("ha") {
 		stats := source.NewStats("ha", nil)
-		watch := watch.NewHAWatch(pve.HAFromFiles(os.DirFS(f.Etc), time.Now), stats, log)
-		s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
-		all[readHA] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return watch.HA(ctx) }, Status: stats.Status}
+		ha := watch.NewHAWatch(pve.HAFromFiles(os.DirFS(f.Etc), time.Now), stats, log)
+		s.Loop(func(ctx context.Context) error { ha.Run(ctx); return nil })
+		all[readHA] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return ha.HA(ctx) }, Status: stats.Status}
 	}
 
 	if on("schedules") {
@@ -354,29 +359,42 @@ func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources
 	if on("tasks") {
 		setup := func(etcPVE fs.FS) (watch.BackupSetup, error) { return watch.ReadBackupSetup(etcPVE, watch.NodeTime()) }
 		all[readBackupSetup] = handler("pmxcfs", pve.FromFiles(f.Etc, setup))
+
 		stats := source.NewStats("tasks", nil)
-		watch := watch.NewTaskWatch(m.Name, watch.TaskFiles{Root: os.DirFS("/")}, time.Now, stats, log)
-		s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
-		all[readTasks] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return watch.Tasks(ctx) }, Status: stats.Status}
-		all[readBackupRuns] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return watch.BackupRuns(ctx) }}
-		all[readBackupVersion] = privsep.Handler{Read: func(context.Context) (any, error) { return watch.BackupRunsVersion(), nil }}
+		tasks := watch.NewTaskWatch(m.Name, watch.TaskFiles{Root: os.DirFS("/")}, time.Now, stats, log)
+		s.Loop(func(ctx context.Context) error { tasks.Run(ctx); return nil })
+		all[readTasks] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return tasks.Tasks(ctx) }, Status: stats.Status}
+		all[readBackupRuns] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return tasks.BackupRuns(ctx) }}
+		all[readBackupVersion] = privsep.Handler{Read: func(context.Context) (any, error) { return tasks.BackupRunsVersion(), nil }}
 	}
 }
 
 func (f *Config) migrations(all map[privsep.Request]privsep.Handler, s *Sources, m machine, log *slog.Logger) {
 	durations := collector.NewQMPDurations()
-	cfg := qemu.SamplerConfig{Dir: f.QMP.Dir, Querier: qemu.NewClient(), Took: func(d time.Duration) { durations.Observe(d.Seconds()) }, Log: log}
+	cfg := qemu.SamplerConfig{
+		Dir:     f.QMP.Dir,
+		Querier: qemu.NewClient(),
+		Took:    func(d time.Duration) { durations.Observe(d.Seconds()) },
+		Log:     log,
+	}
 	if m.Node {
 		cfg.Tasks = qemu.NewTaskLog(watch.TaskFiles{Root: os.DirFS("/")}).Read
 		cfg.TaskDir = watch.TaskDir
 	}
 	sampler := qemu.NewSampler(cfg)
 	s.Loop(func(ctx context.Context) error { sampler.Run(ctx); return nil })
-	all[readMigrations] = privsep.Handler{Read: func(ctx context.Context) (any, error) {
-		v, err := sampler.Migrations(ctx)
-		failed, requests := sampler.Status().Errors, &dto.Metric{}
-		return collector.Migrations{
-			View: v, Busy: failed[string(qemu.ErrBusy)], Timeouts: failed[string(qemu.ErrTimeout)] + failed[string(qemu.ErrNoGreeting)], Requests: requests,
-		}, errors.Join(err, durations.Write(requests))
-	}, Status: sampler.Status}
+
+	read := func(ctx context.Context) (any, error) {
+		view, err := sampler.Migrations(ctx)
+		failed := sampler.Status().Errors
+		result := collector.Migrations{
+			View:     view,
+			Busy:     failed[string(qemu.ErrBusy)],
+			Timeouts: failed[string(qemu.ErrTimeout)] + failed[string(qemu.ErrNoGreeting)],
+			Requests: &dto.Metric{},
+		}
+		writeErr := durations.Write(result.Requests)
+		return result, errors.Join(err, writeErr)
+	}
+	all[readMigrations] = privsep.Handler{Read: read, Status: sampler.Status}
 }

@@ -9,6 +9,8 @@ import (
 	"io"
 	"os"
 	"syscall"
+
+	"github.com/quorate/quorate/internal/exporter/privsep"
 )
 
 // twinFiles keep data across a reset, for a process that gets open files and cannot rename them. Each save overwrites the older file.
@@ -22,6 +24,13 @@ type twinFiles struct {
 // maxTwinSize is enough for 50,000 guests.
 const maxTwinSize = 16 << 20
 
+// newTwinFiles returns twinFiles that the root process opens in response to the requests first and second.
+func newTwinFiles(root *privsep.Client, first, second privsep.Request) *twinFiles {
+	requests := [2]privsep.Request{first, second}
+	return &twinFiles{open: func(ctx context.Context, i int) (*os.File, error) { return call[*os.File](ctx, root, requests[i]) }}
+}
+
+// file returns file 0 or 1. It opens the file if it is not open yet.
 func (t *twinFiles) file(ctx context.Context, i int) (f *os.File, err error) {
 	if t.files[i] == nil {
 		t.files[i], err = t.open(ctx, i)
@@ -53,9 +62,11 @@ func (t *twinFiles) read(ctx context.Context, i int) (saves uint64, data []byte,
 	if err != nil || len(text) == 0 {
 		return 0, nil, err
 	}
+
 	head, data, _ := bytes.Cut(text, []byte("\n"))
 	var sum uint32
-	if _, err := fmt.Sscanf(string(head), "%d %x", &saves, &sum); err != nil || len(data) == 0 || sum != crc32.ChecksumIEEE(data) {
+	_, err = fmt.Sscanf(string(head), "%d %x", &saves, &sum)
+	if err != nil || len(data) == 0 || sum != crc32.ChecksumIEEE(data) {
 		return 0, nil, errors.New("it is damaged")
 	}
 	return saves, data, nil

@@ -27,8 +27,12 @@ func countUpdates(updates, packages string) (n int, known bool, err error) {
 	if err != nil {
 		return 0, false, err
 	}
-	if installed, err := os.Stat(packages); err != nil || installed.ModTime().After(list.ModTime()) {
+	installed, err := os.Stat(packages)
+	if err != nil {
 		return 0, false, err
+	}
+	if installed.ModTime().After(list.ModTime()) {
+		return 0, false, nil
 	}
 
 	text, err := source.ReadFile(updates)

@@ -53,11 +53,13 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 		return nil, malformedError{err.Error()}
 	}
 
+	// A file that is empty or has lost its users must not replace a configuration with TLS or users. An editor may be saving the file, or
+	// the disk may be full.
 	unfinished := config.Unfinished()
-	if unfinished != nil && w.protected { // an editor is saving the file, or the disk is full
+	if unfinished != nil && w.protected {
 		return nil, malformedError{unfinished.Error()}
 	}
-	if w.last == nil {
+	if w.last == nil { // the first configuration decides whether the server listens with TLS
 		w.tls = config.HasTLS()
 	}
 	if err := w.postponeTLSSwitch(config); err != nil {
@@ -69,20 +71,20 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 		w.log.Warn("the exporter requires no login", "reason", unfinished)
 	}
 
-	more := map[string]string{}
+	extraUsers := map[string]string{}
 	if config.HasUsers() {
 		if err := w.hashPassword(); err != nil {
 			return nil, err
 		}
 		if w.hash != nil {
-			more[secure.PagerUser] = string(w.hash)
+			extraUsers[secure.PagerUser] = string(w.hash)
 		}
 	}
 
 	if c := w.certificate; c != nil {
 		config.Contents = map[string][]byte{c.keyPairFile: c.keyPair()}
 	}
-	text, err := config.Inline(more)
+	text, err := config.Inline(extraUsers)
 	if err != nil {
 		return nil, err
 	}

@@ -97,7 +97,7 @@ func (r *response) decode(decoder *gob.Decoder) error {
 
 func receive(conn *net.UnixConn) (id uint32, m message, err error) {
 	var head [headSize]byte
-	oob := make([]byte, unix.CmsgSpace(4))
+	oob := make([]byte, unix.CmsgSpace(4)) // room for one file descriptor
 	n, oobn, _, _, err := conn.ReadMsgUnix(head[:], oob)
 	if err == nil && n == 0 {
 		err = io.EOF
@@ -149,6 +149,7 @@ func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 	c.last++
 	id := c.last
 	c.waiting[id] = pending
+
 	var b [requestSize]byte
 	binary.BigEndian.PutUint32(b[:], id)
 	b[4] = byte(r)
@@ -168,11 +169,12 @@ func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 	case <-ctx.Done():
 	}
 
+	// ctx has ended. Withdraw the call, unless receiveAll has already taken it.
 	c.mu.Lock()
-	_, waits := c.waiting[id]
+	_, stillWaiting := c.waiting[id]
 	delete(c.waiting, id)
 	c.mu.Unlock()
-	if waits {
+	if stillWaiting {
 		return ctx.Err()
 	}
 	<-pending.done // the response has arrived at the same moment, and is being decoded
@@ -185,7 +187,7 @@ func Call[T any](ctx context.Context, c *Client, r Request) (v T, s source.Statu
 	if err := c.send(ctx, r, pending); err != nil {
 		return v, s, err
 	}
-	if f, ok := any(&v).(**os.File); ok {
+	if f, ok := any(&v).(**os.File); ok { // T is *os.File: the value came as a file descriptor, not through gob
 		*f = pending.file
 	}
 	if pending.err != nil {
@@ -225,7 +227,8 @@ func (r *Remote[T]) Read(ctx context.Context) (T, error) {
 		if s.Name != "" { // else there was no response
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			r.status, r.last = s, v
+			r.status = s
+			r.last = v
 		}
 		return v, err
 	})
@@ -248,7 +251,8 @@ func (r *Remote[T]) Status() source.Status {
 	defer r.mu.Unlock()
 	s := r.status
 	if stuck := r.stats.Status().Stuck; stuck > 0 { // the root process does not answer
-		s.Up, s.Stuck = false, max(s.Stuck, stuck)
+		s.Up = false
+		s.Stuck = max(s.Stuck, stuck)
 	}
 	return s
 }

@@ -32,15 +32,16 @@ func Divide(flag string) error {
 		return err
 	}
 	helper := exec.Command(self)
-	helper.Args = append(slices.Clone(os.Args), flag+"="+Root+":3")
+	helper.Args = append(slices.Clone(os.Args), flag+"="+Root+":3") // 3 is the file descriptor of the first of ExtraFiles
 	helper.Stdout, helper.Stderr = os.Stdout, os.Stderr
 	helper.ExtraFiles = []*os.File{root}
 	if err := helper.Start(); err != nil {
 		return fmt.Errorf("start the root process: %w", err)
 	}
 	_ = root.Close()
-	err = become(web, flag)
-	_ = web.Close() // ends the root process
+
+	err = become(web, flag) // returns only if it fails
+	_ = web.Close()         // ends the root process
 	_ = helper.Wait()
 	return err
 }
@@ -54,7 +55,7 @@ func become(web *os.File, flag string) error {
 	}
 
 	fd := int(web.Fd())
-	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETFD, 0); err != nil {
+	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETFD, 0); err != nil { // clear close-on-exec, so that the socket survives the exec
 		return fmt.Errorf("keep the socket: %w", err)
 	}
 
@@ -67,7 +68,8 @@ func become(web *os.File, flag string) error {
 	}
 
 	args := append(slices.Clone(os.Args), flag+"="+Web+":"+strconv.Itoa(fd))
-	return fmt.Errorf("start the unprivileged process (all users need permission to execute this program): %w", syscall.Exec(self, args, os.Environ()))
+	err = syscall.Exec(self, args, os.Environ())
+	return fmt.Errorf("start the unprivileged process (all users need permission to execute this program): %w", err)
 }
 
 // setIDs changes the user and group to id, without other groups.

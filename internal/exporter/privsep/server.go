@@ -33,7 +33,8 @@ func Serve(ctx context.Context, conn *net.UnixConn, handlers map[Request]Handler
 	defer conn.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	stopClosing := context.AfterFunc(ctx, func() { _ = conn.Close() }) // closing conn interrupts the read below
+	defer stopClosing()
 
 	responses := newSender(conn)
 	slots := make(chan struct{}, maxRequests)
@@ -74,7 +75,8 @@ func (h Handler) response(ctx context.Context) response {
 	v, err := source.Protect(func() (any, error) { return h.Read(ctx) })
 	head := header{Failed: err != nil}
 	if err != nil {
-		head.Text, head.Reason = err.Error(), source.Reason(err)
+		head.Text = err.Error()
+		head.Reason = source.Reason(err)
 	}
 	if h.Status != nil {
 		head.Status = h.Status()
@@ -108,7 +110,7 @@ func (s *sender) send(id uint32, r response) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.message.Reset()
-	s.message.Write(make([]byte, headSize))
+	s.message.Write(make([]byte, headSize)) // room for the head, which writeMessage fills in
 	r.header.HasValue = r.value != nil
 	if err := s.encoder.Encode(r.header); err != nil {
 		panic(err) // a plain struct
