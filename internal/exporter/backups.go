@@ -14,7 +14,7 @@ import (
 )
 
 // backupsEvery is the interval at which the tracker gets the backup tasks that the root process has read.
-const backupsEvery = 5 * time.Second
+const backupsInterval = 5 * time.Second
 
 // openBackups starts the tracker of failed backups. It also works if its files do not.
 func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) error {
@@ -85,7 +85,7 @@ func (f *Config) trackBackups(ctx context.Context, tracker *watch.BackupTracker,
 	writes := source.NewChangeLog(log.With("dir", f.StateDir), "cannot save the list of failed backups", "the list of failed backups is saved again")
 
 	var saved []byte
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, backupsEvery) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, backupsInterval) {
 		err := tracker.Update(ctx, watch.NodeTime())
 		if ctx.Err() != nil {
 			return

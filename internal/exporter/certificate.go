@@ -12,7 +12,7 @@ import (
 )
 
 // secretsLimit is far below callTime, so that the exporter also starts while /etc/pve hangs.
-const secretsLimit = time.Second
+const secretsTimeout = time.Second
 
 // An ownCertificate renews the certificate of `quorate setup --secure`. It is in the root process, which alone sees the key of the CA.
 type ownCertificate struct {
@@ -28,7 +28,7 @@ func newOwnCertificate(keyPairFile, secretsFile string, log *slog.Logger) *ownCe
 	return &ownCertificate{
 		keyPairFile: keyPairFile,
 		secretsFile: secretsFile,
-		secrets:     source.NewFlight[[]byte](source.NewStats(secretsFile, nil), secretsLimit),
+		secrets:     source.NewFlight[[]byte](source.NewStats(secretsFile, nil), secretsTimeout),
 		changes:     source.NewChangeLog(log, "cannot renew the certificate; retrying", "the certificate is renewed"),
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // failoverHandlers adds the handlers for the forecast. The configurations of guests stay in the root process, because they can
 // contain passwords: the other process gets only the names of volumes, bridges and devices.
-func (f *PVEConfig) failoverHandlers(all map[privsep.Request]privsep.Handler, node string) {
+func (f *PVEConfig) addFailoverHandlers(all map[privsep.Request]privsep.Handler, node string) {
 	files := &pve.FailoverFiles{}
 	config := handler("pmxcfs", pve.FromFiles(f.Etc, files.Read)) // never called concurrently
 	local := source.NewFlight[map[string]bool](source.NewStats("the needs of guests", nil), 0)

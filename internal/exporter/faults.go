@@ -16,7 +16,7 @@ import (
 )
 
 // faultsEvery is the interval at which the ring is read, and a change is saved.
-const faultsEvery = time.Second
+const faultsInterval = time.Second
 
 // stateFile returns the handler that opens a file of a tracker. The other process cannot enter its directory.
 func (f *Config) stateFile(name string) privsep.Handler {
@@ -70,7 +70,7 @@ func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Clien
 
 // watchRing gives the ring to the tracker until ctx ends. The collector corosync reports errors.
 func watchRing(ctx context.Context, tracker *faults.Tracker, root *privsep.Client) {
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, faultsEvery) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, faultsInterval) {
 		if ring, err := call[corosync.Snapshot](ctx, root, readRing); err == nil {
 			tracker.ObserveRing(time.Now(), ring)
 		}
@@ -84,7 +84,7 @@ func saveFaults(ctx context.Context, tracker *faults.Tracker, files *twinFiles, 
 
 	var saved uint64
 	for ctx.Err() == nil {
-		_ = wait.Sleep(ctx, faultsEvery) // the last change is saved after the end
+		_ = wait.Sleep(ctx, faultsInterval) // the last change is saved after the end
 		changes := tracker.Changes()
 		if changes == saved {
 			continue

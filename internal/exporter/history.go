@@ -14,7 +14,7 @@ import (
 )
 
 // peerAnswerLimit is the time for which the status page waits for the list of nodes, and for the first answer of another pager.
-const peerAnswerLimit = 1500 * time.Millisecond
+const peerAnswerTimeout = 1500 * time.Millisecond
 
 var errNoLogin = errors.New("the others serve their data only with a login (`quorate setup --secure`)")
 
@@ -26,7 +26,7 @@ func (p *Program) recentHistory(root *privsep.Client) *history.Recent {
 		return recent
 	}
 	recent.Cluster = func(ctx context.Context) ([]history.Source, error) {
-		ctx, cancel := context.WithTimeout(ctx, peerAnswerLimit)
+		ctx, cancel := context.WithTimeout(ctx, peerAnswerTimeout)
 		defer cancel()
 		members, err := call[pve.Members](ctx, root, readMembers)
 		if err != nil {
@@ -62,7 +62,7 @@ func (p peers) historySources(ctx context.Context, members pve.Members, local cl
 		default:
 			s.Pager = client.Pager{Prometheus: access.url(n.IP, server.PrometheusPath), Client: access.client}
 		}
-		s.Pager.Timeout = peerAnswerLimit
+		s.Pager.Timeout = peerAnswerTimeout
 		all = append(all, s)
 	}
 	return all, nil

@@ -14,13 +14,13 @@ import (
 // The memory limit of the garbage collector in each process, in bytes. Many requests at the same time then take CPU time instead
 // of memory. The limit follows the size of the cluster, because a scrape that needs more would spend its time collecting garbage.
 const (
-	leastMemoryLimit  = 56 << 20
+	minMemoryLimit    = 56 << 20
 	memoryPerResource = 48 << 10
 )
 
 // memoryLimit returns the limit for a cluster with some guests, nodes and storages.
 func memoryLimit(resources int) int64 {
-	return max(leastMemoryLimit, int64(resources)*memoryPerResource)
+	return max(minMemoryLimit, int64(resources)*memoryPerResource)
 }
 
 // limitMemory sets the limit, unless the user has set one.
@@ -45,13 +45,13 @@ func limitGrowth(percent int) {
 
 // mostCores limits the cores that run Go code at the same time. The runtime keeps caches and threads for each of them, so 4 cores
 // take 2 MiB more than 2. A call that hangs in the kernel or in a C library does not count.
-const mostCores = 2
+const maxCores = 2
 
 // limitCores sets the limit for this process and for those that it starts, unless the user has set one.
 func limitCores() {
-	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > mostCores {
-		runtime.GOMAXPROCS(mostCores)
-		_ = os.Setenv("GOMAXPROCS", strconv.Itoa(mostCores)) // the name is valid
+	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > maxCores {
+		runtime.GOMAXPROCS(maxCores)
+		_ = os.Setenv("GOMAXPROCS", strconv.Itoa(maxCores)) // the name is valid
 	}
 }
 

@@ -191,7 +191,7 @@ func (w *networkWatch) updateRings(ctx context.Context) error {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, callTime)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var rings []netports.Use
 	for _, n := range nodes {
@@ -233,7 +233,7 @@ func (w *networkWatch) updateHosts(ctx context.Context) {
 	isNeeded := w.readCeph != nil && len(w.rings) > 0 && time.Since(w.hostsAt) > maxHostsAge
 	w.mu.Unlock()
 	if isNeeded && ctx.Err() == nil {
-		ctx, cancel := context.WithTimeout(ctx, callTime)
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		_, _ = w.readCeph(ctx) // the collector ceph reports its errors
 	}

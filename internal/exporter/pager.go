@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-const pagerLimit = 2 * time.Second
+const pagerTimeout = 2 * time.Second
 
 // readPager reads the messages from the relay of the pager on this node. Without a pager, there are none.
 func readPager(ctx context.Context) ([]collector.PagerMessage, error) {
@@ -23,6 +23,6 @@ func readPagerFiles(ctx context.Context) ([]collector.PagerFile, error) {
 
 func ownPager() client.Pager {
 	own := client.Local(&http.Transport{DisableKeepAlives: true})
-	own.Timeout = pagerLimit
+	own.Timeout = pagerTimeout
 	return own
 }

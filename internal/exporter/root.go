@@ -176,14 +176,14 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 	}
 
 	if m.Node {
-		f.PVE.handlers(all, s, m, on, log.With("component", "pve"))
+		f.PVE.addNodeHandlers(all, s, m, on, log.With("component", "pve"))
 	} else {
 		// The status page asks on each machine, and a request without a handler ends the process.
 		all[readMembers] = privsep.Handler{Read: func(context.Context) (any, error) { return pve.Members{}, nil }}
 	}
 
 	if m.VMs && on("migration") {
-		f.migrations(all, s, m, log.With("component", "migration"))
+		f.addMigrationHandler(all, s, m, log.With("component", "migration"))
 	}
 	return all, s, nil
 }
@@ -335,13 +335,13 @@ func (f *PVEConfig) modules(d dropin) (server.Modules, error) {
 }
 
 // handlers adds the handlers for the files of a Proxmox VE node.
-func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources, m machine, on func(string) bool, log *slog.Logger) {
+func (f *PVEConfig) addNodeHandlers(all map[privsep.Request]privsep.Handler, s *Sources, m machine, on func(string) bool, log *slog.Logger) {
 	all[readMembers] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.MembersFile).Read), pve.FileKinds()...)
 	all[readGuests] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.GuestFiles).Read)) // never called concurrently
 	all[readBackup] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.ReadLastBackup))
 
 	if on("forecast") {
-		f.failoverHandlers(all, m.Name)
+		f.addFailoverHandlers(all, m.Name)
 	}
 	if on("ha") {
 		stats := source.NewStats("ha", nil)
@@ -369,7 +369,7 @@ func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources
 	}
 }
 
-func (f *Config) migrations(all map[privsep.Request]privsep.Handler, s *Sources, m machine, log *slog.Logger) {
+func (f *Config) addMigrationHandler(all map[privsep.Request]privsep.Handler, s *Sources, m machine, log *slog.Logger) {
 	durations := collector.NewQMPDurations()
 	cfg := qemu.SamplerConfig{
 		Dir:     f.QMP.Dir,

@@ -48,10 +48,10 @@ type Sources struct {
 func (s *Sources) Loop(run func(context.Context) error) { s.loops = append(s.loops, run) }
 
 // callTime is the time limit for requests outside of a scrape.
-const callTime = 5 * time.Second
+const callTimeout = 5 * time.Second
 
 func call[T any](ctx context.Context, root *privsep.Client, r privsep.Request) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTime)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	v, _, err := privsep.Call[T](ctx, root, r)
 	return v, err

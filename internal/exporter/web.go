@@ -157,7 +157,7 @@ func (w *webConfig) hashPassword() error {
 }
 
 // webEvery is the interval at which the web configuration is read again, because certificates are renewed.
-const webEvery = 30 * time.Second
+const webReloadInterval = 30 * time.Second
 
 // openWeb gives exporter-toolkit a copy of the web configuration in memory, because only root may be able to read its files.
 func (p *Program) openWeb(ctx context.Context, src *Sources, root *privsep.Client, log *slog.Logger) error {
@@ -183,7 +183,7 @@ func (p *Program) openWeb(ctx context.Context, src *Sources, root *privsep.Clien
 
 	changes := source.NewChangeLog(log, "cannot use the new web configuration; the previous one stays active", "the web configuration is valid again")
 	src.Loop(func(ctx context.Context) error {
-		for wait.Sleep(ctx, webEvery) == nil {
+		for wait.Sleep(ctx, webReloadInterval) == nil {
 			text, err := call[[]byte](ctx, root, readWeb)
 			if err == nil {
 				err = active.replace(text)

@@ -214,14 +214,14 @@ type Remote[T any] struct {
 
 func NewRemote[T any](c *Client, name string, r Request) *Remote[T] {
 	stats := source.NewStats(name, nil)
-	return &Remote[T]{client: c, request: r, stats: stats, status: stats.Status(), calls: source.NewFlight[T](stats, responseTime)}
+	return &Remote[T]{client: c, request: r, stats: stats, status: stats.Status(), calls: source.NewFlight[T](stats, responseTimeout)}
 }
 
 // Read returns the current value of the source. Calls at the same time share the value, so it must not be changed. If
 // the root process does not answer, it returns an error and the zero value.
 func (r *Remote[T]) Read(ctx context.Context) (T, error) {
 	return r.calls.Do(ctx, func() (T, error) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), responseTime)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), responseTimeout)
 		defer cancel()
 		v, s, err := Call[T](ctx, r.client, r.request)
 		if s.Name != "" { // else there was no response

@@ -40,14 +40,14 @@ func Divide(flag string) error {
 	}
 	_ = root.Close()
 
-	err = become(web, flag) // returns only if it fails
-	_ = web.Close()         // ends the root process
+	err = execUnprivileged(web, flag) // returns only if it fails
+	_ = web.Close()                   // ends the root process
 	_ = helper.Wait()
 	return err
 }
 
 // become drops all rights and replaces the process.
-func become(web *os.File, flag string) error {
+func execUnprivileged(web *os.File, flag string) error {
 	runtime.LockOSThread() // no_new_privs belongs to the thread until exec
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {

@@ -23,7 +23,7 @@ const (
 	headSize    = 8 // the ID, and the length of the response
 
 	// responseTime is the time limit for a response. Each source has a shorter limit.
-	responseTime = 10 * time.Second
+	responseTimeout = 10 * time.Second
 	// maxRequests limits the requests that are handled at the same time. The exporter never has so many.
 	maxRequests = 32
 )
@@ -70,7 +70,7 @@ type response struct {
 }
 
 func (h Handler) response(ctx context.Context) response {
-	ctx, cancel := context.WithTimeout(ctx, responseTime)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	v, err := source.Protect(func() (any, error) { return h.Read(ctx) })
 	head := header{Failed: err != nil}

@@ -21,7 +21,7 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 		users := map[string]string{} // also for a name that looks like a number
 		_, section := entry(f.root, usersSection)
 		if err := section.Decode(&users); err != nil {
-			return nil, f.errorAt(section.Line, afterColon)
+			return nil, f.errorAt(section.Line, userSyntaxHint)
 		}
 		for user, hash := range more {
 			users[user] = hash

@@ -44,7 +44,7 @@ func Parse(name string, data []byte) (*File, error) {
 	switch {
 	case invalid != nil:
 		return nil, f.errorAt(lineOfHtpasswd(data, invalid))
-	case len(docs) > 1 && docs[1].Kind == yaml.MappingNode && f.lacksPartOf(docs[1]):
+	case len(docs) > 1 && docs[1].Kind == yaml.MappingNode && f.lacksSectionOf(docs[1]):
 		return nil, f.errorAt(docs[1].Line, "a second YAML document begins here, which would be ignored: remove the --- above")
 	case f.root.Kind != yaml.MappingNode:
 		return nil, f.errorAt(f.root.Line, "expected the sections "+tlsSection+": and "+usersSection+":")
@@ -53,7 +53,7 @@ func Parse(name string, data []byte) (*File, error) {
 }
 
 // lacksPartOf returns whether another document has a section that f has not.
-func (f *File) lacksPartOf(other *yaml.Node) bool {
+func (f *File) lacksSectionOf(other *yaml.Node) bool {
 	for i := 0; i < len(other.Content); i += 2 {
 		if key, _ := entry(f.root, other.Content[i].Value); key == nil {
 			return true
@@ -62,14 +62,14 @@ func (f *File) lacksPartOf(other *yaml.Node) bool {
 	return false
 }
 
-const afterColon = "write USER: HASH, with a space after the colon"
+const userSyntaxHint = "write USER: HASH, with a space after the colon"
 
 // lineOfHtpasswd returns the line and the text of an error. The output of htpasswd beside other users is not valid YAML.
 func lineOfHtpasswd(data []byte, invalid *yamlfile.Error) (int, string) {
 	if invalid.Vague {
 		for i, line := range textfile.Lines(data) {
 			if strings.Contains(line, ":$") {
-				return i + 1, afterColon
+				return i + 1, userSyntaxHint
 			}
 		}
 	}
@@ -147,7 +147,7 @@ func (f *File) checkUsers() error {
 		return nil
 	}
 	if users.Kind != yaml.MappingNode {
-		return f.errorAt(users.Line, afterColon+", and without a dash before it")
+		return f.errorAt(users.Line, userSyntaxHint+", and without a dash before it")
 	}
 	if err := f.checkDuplicates(users); err != nil {
 		return err
