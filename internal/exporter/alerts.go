@@ -16,13 +16,14 @@ import (
 // pager returns the Prometheus and the Alertmanager that the status page reads.
 func (p *Program) pager() client.Pager {
 	programs := client.Direct(p.Prometheus, p.Alertmanager)
+	// A Prometheus at another address is the user's own, in which the names of jobs and metrics can differ from the defaults.
 	if p.Prometheus == client.Here().Prometheus {
 		return programs
 	}
 	return programs.WithBundleNames()
 }
 
-// alertFinder returns what reads the alerts for the status page.
+// alertFinder returns the reader of the alerts for the status page. If this node has no pager, it asks the exporters of the other nodes.
 func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
 	f := &client.Finder{
 		Local:    p.pager(),
@@ -35,7 +36,8 @@ func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
 	return f
 }
 
-// peers returns the other exporters. They are unknown if this one listens on no port.
+// peers returns the access to the exporters of the other nodes. The result is false if this exporter has no listen address with a port,
+// because the others are assumed to use the same port.
 func (p *Program) peers(root *privsep.Client) (peers, bool) {
 	for _, address := range *p.Web.WebListenAddresses {
 		if _, port, err := net.SplitHostPort(address); err == nil {
@@ -45,7 +47,7 @@ func (p *Program) peers(root *privsep.Client) (peers, bool) {
 	return peers{}, false
 }
 
-// peers are the exporters of the other nodes. They have the port and the kind of web configuration of this one.
+// peers are the exporters of the other nodes. They are assumed to use the same port, TLS setting and login as this exporter.
 type peers struct {
 	port, webConfig string
 	root            *privsep.Client
@@ -77,6 +79,7 @@ func (a peerAccess) url(ip, path string) string {
 	return address.String()
 }
 
+// access derives the scheme, the login and the HTTP client for other exporters from the web configuration of this one.
 func (p peers) access(ctx context.Context) (peerAccess, error) {
 	a := peerAccess{scheme: "http", port: p.port}
 	needs, err := readAccess(p.webConfig)

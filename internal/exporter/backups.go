@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// backupsEvery is the interval at which the tracker gets the backup tasks that the root process has read.
+// backupsInterval is how often the tracker of failed backups gets the backup tasks from the root process.
 const backupsInterval = 5 * time.Second
 
-// openBackups starts the tracker of failed backups. It also works if its files do not.
+// openBackups starts the tracker of failed backups. If its state files cannot be read or written, the tracker works from memory.
 func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) error {
 	runs := &backupRunsCopy{
 		readVersion: func(ctx context.Context) (uint64, error) { return call[uint64](ctx, root, readBackupVersion) },
@@ -29,7 +29,8 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 		Setup: privsep.NewRemote[watch.BackupSetup](root, "pmxcfs", readBackupSetup).Read,
 	}
 
-	client, err := f.PVE.Client(ctx, root, log) // its own, so that an error of another node does not count for the API of this one
+	// Use a separate client, so that an error from another node does not mark the API of this node as failing.
+	client, err := f.PVE.Client(ctx, root, log)
 	if err != nil {
 		return err
 	}
@@ -53,7 +54,8 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 	return nil
 }
 
-// A backupRunsCopy gets the backup tasks from the root process only if they have changed. It is not safe for concurrent use.
+// A backupRunsCopy caches the backup tasks of the root process, and fetches them again only if their version has changed. It is not safe
+// for concurrent use.
 type backupRunsCopy struct {
 	readVersion func(context.Context) (uint64, error)
 	readRuns    func(context.Context) (watch.BackupRuns, error)
@@ -63,7 +65,7 @@ type backupRunsCopy struct {
 }
 
 func (c *backupRunsCopy) read(ctx context.Context) (watch.BackupRuns, error) {
-	version, err := c.readVersion(ctx) // first, so that a change during the read causes another one
+	version, err := c.readVersion(ctx) // read before the runs, so that a change in between causes another fetch
 	if err != nil {
 		return watch.BackupRuns{}, err
 	}

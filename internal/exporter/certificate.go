@@ -11,10 +11,12 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// secretsLimit is far below callTime, so that the exporter also starts while /etc/pve hangs.
+// secretsTimeout limits the read of the CA's key from /etc/pve. It is far below callTimeout, so that the request for the web configuration
+// succeeds, and the exporter starts, even while /etc/pve hangs.
 const secretsTimeout = time.Second
 
-// An ownCertificate renews the certificate of `quorate setup --secure`. It is in the root process, which alone sees the key of the CA.
+// An ownCertificate renews the certificate that `quorate setup --secure` has created. It runs in the root process, because only that
+// process may see the key of the CA.
 type ownCertificate struct {
 	keyPairFile, secretsFile string
 
@@ -33,7 +35,8 @@ func newOwnCertificate(keyPairFile, secretsFile string, log *slog.Logger) *ownCe
 	}
 }
 
-// keyPair returns the certificate to show, with its key, or nil if the node has none. It must not be called concurrently.
+// keyPair returns the server's certificate and key as PEM, and renews them if that is due. It returns nil if the node has none. It must not
+// be called concurrently.
 func (c *ownCertificate) keyPair() []byte {
 	pair, err := textfile.ReadText(c.keyPairFile)
 	if err == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
-// failoverHandlers adds the handlers for the forecast. The configurations of guests stay in the root process, because they can
-// contain passwords: the other process gets only the names of volumes, bridges and devices.
+// addFailoverHandlers adds the handlers for the failover forecast. The configurations of guests stay in the root process, because they can
+// contain passwords. The web process gets only the names of volumes, bridges and devices.
 func (f *PVEConfig) addFailoverHandlers(all map[privsep.Request]privsep.Handler, node string) {
 	files := &pve.FailoverFiles{}
 	config := handler("pmxcfs", pve.FromFiles(f.Etc, files.Read)) // never called concurrently
@@ -29,8 +29,8 @@ func (f *PVEConfig) addFailoverHandlers(all map[privsep.Request]privsep.Handler,
 	}}
 }
 
-// openFailover opens the source of the forecast. It has a client of its own: that another node does not answer, or that the token
-// lacks a privilege, says nothing about the API of this node.
+// openFailover opens the source of the failover forecast. It uses a separate API client, so that its errors do not mark the API of this
+// node as failing: another node may be down, or the token may lack a privilege that only the forecast needs.
 func (f *PVEConfig) openFailover(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) error {
 	client, err := f.Client(ctx, root, slog.New(slog.DiscardHandler))
 	if client == nil {

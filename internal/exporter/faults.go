@@ -15,10 +15,11 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// faultsEvery is the interval at which the ring is read, and a change is saved.
+// faultsInterval is how often the corosync membership is read, and how often changes of the fault tracker are saved.
 const faultsInterval = time.Second
 
-// stateFile returns the handler that opens a file of a tracker. The other process cannot enter its directory.
+// stateFile returns the handler that opens a file in the state directory and passes it to the web process, which has no access to that
+// directory.
 func (f *Config) stateFile(name string) privsep.Handler {
 	return privsep.Handler{Read: func(context.Context) (any, error) {
 		if f.StateDir == "" {
@@ -31,7 +32,8 @@ func (f *Config) stateFile(name string) privsep.Handler {
 	}}
 }
 
-// openStateFile opens a file only for reading if it cannot be written, as on a read-only file system. Then each save fails.
+// openStateFile opens or creates a file for reading and writing. If that fails, as on a read-only file system, it opens the file for
+// reading only: the saved state can then be loaded, but each save fails.
 func openStateFile(path string) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err == nil {
@@ -43,7 +45,7 @@ func openStateFile(path string) (*os.File, error) {
 	return nil, err
 }
 
-// openFaults starts the tracker. It also works if its files do not.
+// openFaults starts the fault tracker. If its state files cannot be read or written, the tracker works from memory.
 func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) {
 	files := newTwinFiles(root, openFaults0, openFaults1)
 	var saved []byte
@@ -68,7 +70,7 @@ func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Clien
 	}
 }
 
-// watchRing gives the ring to the tracker until ctx ends. The collector corosync reports errors.
+// watchRing passes the corosync membership to the tracker until ctx ends. It ignores errors, because the collector corosync reports them.
 func watchRing(ctx context.Context, tracker *faults.Tracker, root *privsep.Client) {
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, faultsInterval) {
 		if ring, err := call[corosync.Snapshot](ctx, root, readRing); err == nil {
@@ -84,7 +86,7 @@ func saveFaults(ctx context.Context, tracker *faults.Tracker, files *twinFiles, 
 
 	var saved uint64
 	for ctx.Err() == nil {
-		_ = wait.Sleep(ctx, faultsInterval) // the last change is saved after the end
+		_ = wait.Sleep(ctx, faultsInterval) // if ctx ends here, this iteration still saves the last change
 		changes := tracker.Changes()
 		if changes == saved {
 			continue

@@ -13,16 +13,17 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// peerAnswerLimit is the time for which the status page waits for the list of nodes, and for the first answer of another pager.
+// peerAnswerTimeout is how long the status page waits for the list of nodes, and for the first answer of another pager.
 const peerAnswerTimeout = 1500 * time.Millisecond
 
 var errNoLogin = errors.New("the others serve their data only with a login (`quorate setup --secure`)")
 
-// recentHistory returns what reads the events and charts for the status page.
+// recentHistory returns the reader of the events and charts for the status page.
 func (p *Program) recentHistory(root *privsep.Client) *history.Recent {
 	recent := &history.Recent{Pager: p.pager()}
 	others, known := p.peers(root)
-	if !known || p.PagerUnit == "" { // the user's own Prometheus is the same for all nodes
+	// Other nodes are asked only if each pager has its own data. The user's own Prometheus has the data of all nodes.
+	if !known || p.PagerUnit == "" {
 		return recent
 	}
 	recent.Cluster = func(ctx context.Context) ([]history.Source, error) {
@@ -37,7 +38,7 @@ func (p *Program) recentHistory(root *privsep.Client) *history.Recent {
 	return recent
 }
 
-// historySources returns the pager of this node, and those behind the other exporters.
+// historySources returns a source for each node: the local pager for this node, and /prometheus of the exporter for each other node.
 func (p peers) historySources(ctx context.Context, members pve.Members, local client.Pager) ([]history.Source, error) {
 	if len(members.Nodes) < 2 {
 		return nil, nil

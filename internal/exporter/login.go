@@ -9,13 +9,15 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
-// A Login is how a program reads the exporters of the cluster, as the user secure.PagerUser.
+// A Login has the credentials with which a program reads the exporters of the cluster, as the user secure.PagerUser.
 type Login struct {
 	Password string // "" on a node that has neither an authkey nor the files of `quorate setup --secure`
-	CA       []byte // that has signed the certificates of all exporters; nil if it is unknown
+	CA       []byte // the CA that has signed the certificates of all exporters; nil if it is unknown
 }
 
-// ReadLogin returns the login for the exporter with a web configuration. Only root can read it.
+// ReadLogin returns the login for an exporter whose web configuration is at the path webConfig. With the configuration of `quorate setup
+// --secure`, the login is in files that the setup has written. With any other one, the password is derived from corosync's authkey. Only
+// root can read these files.
 func ReadLogin(webConfig, authkeyPath string) (Login, error) {
 	if webConfig != secure.WebConfig {
 		authkey, err := readOptional(authkeyPath)
@@ -35,8 +37,8 @@ func ReadLogin(webConfig, authkeyPath string) (Login, error) {
 	return Login{Password: string(password), CA: ca}, nil
 }
 
-// TLS returns the settings of a client. Without a CA it verifies nothing: the user's own certificate is for the name of a node, and
-// often from a CA that only the user knows.
+// TLS returns the TLS settings for a client of the exporters. Without a CA, the client does not verify the certificate. The certificate is
+// then the user's own, which is issued for the node's name instead of its address, and often by a private CA.
 func (l Login) TLS() (*tls.Config, error) {
 	if l.CA == nil {
 		return &tls.Config{InsecureSkipVerify: true}, nil

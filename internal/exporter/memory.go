@@ -11,51 +11,51 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// The memory limit of the garbage collector in each process, in bytes. Many requests at the same time then take CPU time instead
-// of memory. The limit follows the size of the cluster, because a scrape that needs more would spend its time collecting garbage.
+// The soft memory limit (GOMEMLIMIT) of each process, in bytes. With it, many concurrent requests cost CPU time instead of memory. The
+// limit grows with the cluster, because a scrape that needs more than the limit would spend its time on garbage collection.
 const (
 	minMemoryLimit    = 56 << 20
 	memoryPerResource = 48 << 10
 )
 
-// memoryLimit returns the limit for a cluster with some guests, nodes and storages.
+// memoryLimit returns the soft memory limit for a cluster. resources is the number of its guests, nodes and storages.
 func memoryLimit(resources int) int64 {
 	return max(minMemoryLimit, int64(resources)*memoryPerResource)
 }
 
-// limitMemory sets the limit, unless the user has set one.
+// limitMemory sets the soft memory limit, unless the user has set GOMEMLIMIT.
 func limitMemory(resources int) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(memoryLimit(resources))
 	}
 }
 
-// The growth of the heap between two garbage collections, in percent. Less saves memory, and costs CPU time in each scrape.
+// The growth of the heap between two garbage collections (GOGC), in percent. A lower value saves memory, but costs CPU time in each scrape.
 const (
 	webGrowth  = 70
-	rootGrowth = 50 // this process reads only its own node
+	rootGrowth = 50 // the root process allocates less, because it reads only its own node
 )
 
-// limitGrowth sets the growth, unless the user has set it.
+// limitGrowth sets the growth of the heap, unless the user has set GOGC.
 func limitGrowth(percent int) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(percent)
 	}
 }
 
-// mostCores limits the cores that run Go code at the same time. The runtime keeps caches and threads for each of them, so 4 cores
-// take 2 MiB more than 2. A call that hangs in the kernel or in a C library does not count.
+// maxCores limits the cores that run Go code at the same time (GOMAXPROCS). The runtime keeps caches and threads for each of them, so 4
+// cores take 2 MiB more than 2. A call that hangs in the kernel or in a C library does not occupy one of these cores.
 const maxCores = 2
 
-// limitCores sets the limit for this process and for those that it starts, unless the user has set one.
+// limitCores applies maxCores to this process and to those that it starts, unless the user has set GOMAXPROCS.
 func limitCores() {
 	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > maxCores {
 		runtime.GOMAXPROCS(maxCores)
-		_ = os.Setenv("GOMAXPROCS", strconv.Itoa(maxCores)) // the name is valid
+		_ = os.Setenv("GOMAXPROCS", strconv.Itoa(maxCores)) // fails only for an invalid name
 	}
 }
 
-// A sizedAPI reports the size of the cluster whenever a scrape reads it.
+// A sizedAPI calls report with the number of resources whenever a scrape reads them, so that the memory limit follows the cluster's size.
 type sizedAPI struct {
 	collector.PVEAPI
 	report func(resources int)

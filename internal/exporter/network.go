@@ -33,21 +33,23 @@ const netClass = "/sys/class/net"
 const (
 	// networksInterval is the time between two reads of the configuration of the networks.
 	networksInterval = 15 * time.Second
-	// maxHostsAge is the time after which Ceph is asked for the addresses of its hosts, if no scrape has brought them.
+	// maxHostsAge is the maximum age of the addresses of Ceph's hosts. Scrapes normally refresh them. If none does, networkWatch asks Ceph.
 	maxHostsAge = 5 * time.Minute
 )
 
-// networkFiles is what the files of the cluster file system say about the networks.
+// networkFiles has the networks of Ceph and of migrations, as they are configured in /etc/pve.
 type networkFiles struct {
 	Ceph      ceph.Networks
 	Migration netports.Use
 }
 
-// networkFiles reads ceph.conf, datacenter.cfg and .members.
+// networkFiles returns a function that reads ceph.conf, datacenter.cfg and .members.
 func (f *Config) networkFiles(m machine) func() (networkFiles, error) {
 	migration := pve.FromFiles(f.PVE.Etc, readMigrationNetwork)
 	return func() (files networkFiles, err error) {
-		if m.Node { // first, because ceph.conf seems to be absent while the cluster file system is not mounted
+		// Read the migration network first, because that fails if /etc/pve is not mounted. ceph.conf, which links into /etc/pve, would just
+		// seem to be absent.
+		if m.Node {
 			if files.Migration, err = migration(); err != nil {
 				return files, err
 			}
@@ -64,7 +66,8 @@ func (f *Config) networkFiles(m machine) func() (networkFiles, error) {
 	}
 }
 
-// readMigrationNetwork returns the network in datacenter.cfg. Without one, migrations use the address of the node's name.
+// readMigrationNetwork returns the migration network from datacenter.cfg. If none is set, it returns the node's address in .members, which
+// migrations then use.
 func readMigrationNetwork(etcPVE fs.FS) (netports.Use, error) {
 	use := netports.Use{Name: cluster.MigrationNetwork}
 	members, err := pve.ReadMembersFile(etcPVE)
@@ -85,8 +88,8 @@ func readMigrationNetwork(etcPVE fs.FS) (netports.Use, error) {
 	return use, err
 }
 
-// A networkWatch knows which networks the node uses, and probes those of Ceph. If a configuration cannot be read, it keeps the last
-// one: the cluster file system and Ceph fail together with their networks.
+// A networkWatch tracks which networks the node uses, and probes the other nodes on the networks of Ceph. If a configuration cannot be
+// read, it keeps the last one, because a network failure can also make /etc/pve and Ceph unreadable.
 type networkWatch struct {
 	node   string
 	reader netports.Reader
@@ -96,7 +99,7 @@ type networkWatch struct {
 
 	readNodes func(context.Context) ([]corosync.ConfNode, error)
 	readFiles func(context.Context) (networkFiles, error)
-	readCeph  func(context.Context) (ceph.Snapshot, error) // nil if its collector is off
+	readCeph  func(context.Context) (ceph.Snapshot, error) // nil if the collector ceph is off
 	lookup    func(ctx context.Context, host string) ([]netip.Addr, error)
 
 	started chan struct{} // closed after the first read of the configuration
@@ -227,7 +230,8 @@ func (w *networkWatch) updateFiles(ctx context.Context) error {
 	return nil
 }
 
-// updateHosts asks Ceph if nothing scrapes this exporter. `quorate status` needs the probes then too.
+// updateHosts reads the addresses of Ceph's hosts if no scrape has done so recently. The probes need these addresses, and `quorate status`
+// shows their results even if no Prometheus scrapes this exporter.
 func (w *networkWatch) updateHosts(ctx context.Context) {
 	w.mu.Lock()
 	isNeeded := w.readCeph != nil && len(w.rings) > 0 && time.Since(w.hostsAt) > maxHostsAge
@@ -235,11 +239,11 @@ func (w *networkWatch) updateHosts(ctx context.Context) {
 	if isNeeded && ctx.Err() == nil {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		_, _ = w.readCeph(ctx) // the collector ceph reports its errors
+		_, _ = w.readCeph(ctx) // errors are reported by the collector ceph
 	}
 }
 
-// cephUses returns the public network, and the cluster network if that is another one. w.mu must be locked.
+// cephUses returns Ceph's public network, and its cluster network if that is a separate one. The caller holds w.mu.
 func (w *networkWatch) cephUses() []netports.Use {
 	conf := w.files.Ceph
 	own := conf.Hosts(w.hosts)[w.node]
@@ -254,7 +258,7 @@ func (w *networkWatch) cephUses() []netports.Use {
 	return uses
 }
 
-// paths returns the paths to the other nodes of the cluster that have daemons of Ceph.
+// paths returns what to probe: on each network of Ceph, the path from this node to each other node that has a Ceph daemon there.
 func (w *networkWatch) paths(addresses []netports.Address) (all []linkprobe.Path) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -279,7 +283,7 @@ func (w *networkWatch) paths(addresses []netports.Address) (all []linkprobe.Path
 	return all
 }
 
-// state reads the ports, and adds the results of the probes.
+// state reads the state of the network interfaces, and adds the results of the probes.
 func (w *networkWatch) state(ctx context.Context) (collector.NetworkState, error) {
 	// Wait for the first read of the configuration, but not for long, because the cluster file system can hang.
 	const maxWait = time.Second

@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// operationsHandler reads the records of long operations. The status page asks on each machine.
+// operationsHandler returns the handler that reads the progress of long operations, such as a rolling update, from /etc/pve. A machine that
+// is not a node needs a handler too, because its status page sends the request.
 func (f *PVEConfig) operationsHandler(m machine) privsep.Handler {
 	if !m.Node {
 		return privsep.Handler{Read: func(context.Context) (any, error) { return []progress.Record{}, nil }}
@@ -16,7 +17,7 @@ func (f *PVEConfig) operationsHandler(m machine) privsep.Handler {
 	return handler("pmxcfs", pve.FromFiles(f.Etc, progress.ReadFiles))
 }
 
-// operationsFrom returns what reads them from the root process.
+// operationsFrom returns a function that gets the progress of long operations from the root process.
 func operationsFrom(root *privsep.Client) func(context.Context) ([]progress.Record, error) {
 	return func(ctx context.Context) ([]progress.Record, error) {
 		return call[[]progress.Record](ctx, root, readOperations)

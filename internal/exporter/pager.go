@@ -11,12 +11,12 @@ import (
 
 const pagerTimeout = 2 * time.Second
 
-// readPager reads the messages from the relay of the pager on this node. Without a pager, there are none.
+// readPager reads the sent notifications from the relay of this node's pager. The list is empty if the node has no pager.
 func readPager(ctx context.Context) ([]collector.PagerMessage, error) {
 	return ownPager().SentMessages(context.WithoutCancel(ctx))
 }
 
-// readPagerFiles reads the state of the files of that relay.
+// readPagerFiles reads from the relay of this node's pager whether it can load and save its files.
 func readPagerFiles(ctx context.Context) ([]collector.PagerFile, error) {
 	return ownPager().RelayFiles(context.WithoutCancel(ctx))
 }

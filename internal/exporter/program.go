@@ -27,7 +27,8 @@ import (
 // HalfFlag is the hidden flag that says which of the two processes this one is.
 const HalfFlag = "--half"
 
-// A Switch turns a collector on or off. Unless the user has Asked for it, a collector without a source is left out.
+// A Switch turns a collector on or off. Asked is true if the user set the collector's flag. If this machine lacks the source of a
+// collector, that is an error with Asked, and turns the collector off without it.
 type Switch struct{ On, Asked bool }
 
 // A Program is the exporter. If root starts it, it runs as two processes.
@@ -35,14 +36,14 @@ type Program struct {
 	Sources    Config
 	Collectors map[string]*Switch
 	Clusters   collector.ClusterScope // which nodes export the metrics of the whole cluster
-	Timeout    time.Duration          // of one collector, within that of the scrape
+	Timeout    time.Duration          // for each collector; a shorter timeout of the scrape applies too
 	Web        *web.FlagConfig        // addresses, TLS and login
 	// Offset is subtracted from the timeout of a scrape. DefaultTimeout is the timeout of requests without one.
 	Offset, DefaultTimeout time.Duration
-	Requests               int    // limit of different responses at the same time
+	Requests               int    // limit of different responses that are rendered at the same time
 	Prometheus             string // URL, for the events and alerts of the status page
 	Alertmanager           string // URL, for the silences of the status page; "" for none
-	PagerUnit              string // file that exists if Prometheus must answer; "" if it always must
+	PagerUnit              string // unit file that exists if this node has a pager; "" if Prometheus is the user's own
 	Half                   string // value of HalfFlag
 }
 
@@ -51,22 +52,23 @@ func (p *Program) Run(log *slog.Logger) error {
 	limitCores()
 	limitMemory(0)
 	limitGrowth(webGrowth)
-	runtime.MemProfileRate = 0 // the profile cannot be read, and its tables take more than 1 MiB
+	runtime.MemProfileRate = 0 // no endpoint serves the memory profile, and its tables take more than 1 MiB
 
-	webConfig := *p.Web.WebConfigFile // runWeb changes it
+	webConfig := *p.Web.WebConfigFile // copied, because runWeb replaces the path by that of a file in memory
 	half, conn, err := privsep.Open(p.Half)
 	switch {
 	case err != nil:
 		return err
 	case half == privsep.Root:
-		signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP) // the other process may still send requests
+		// The web process may still send requests while it stops. This process ends when the web process closes the socket.
+		signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 		limitGrowth(rootGrowth)
 		return p.Sources.ServeRoot(context.Background(), conn, p.On, webConfig, log)
 	case half == privsep.Web:
 		return p.runWeb(conn, log)
 	case privsep.Needed():
 		if os.Getenv("MALLOC_ARENA_MAX") == "" {
-			_ = os.Setenv("MALLOC_ARENA_MAX", "1") // else glibc keeps a heap for each thread of the C libraries
+			_ = os.Setenv("MALLOC_ARENA_MAX", "1") // by default, glibc keeps a heap for each thread of the C libraries
 		}
 		return privsep.Divide(HalfFlag)
 	}
@@ -86,7 +88,7 @@ func (p *Program) Run(log *slog.Logger) error {
 	return err
 }
 
-// runWeb is the part that talks to the network.
+// runWeb runs the web process: the collectors and the HTTP server. conn is its socket to the root process.
 func (p *Program) runWeb(conn *net.UnixConn, log *slog.Logger) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
@@ -191,7 +193,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		DefaultTimeout: p.DefaultTimeout,
 		Offset:         p.Offset,
 		MaxRequests:    p.Requests,
-		Listening: func() { // so that `systemctl start` fails if the exporter does not start
+		Listening: func() { // systemd waits for this notification, so `systemctl start` fails if the exporter cannot listen
 			if _, err := daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
 				log.Warn("cannot report the start to systemd", "err", err)
 			}
@@ -203,6 +205,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 	return src, srv, err
 }
 
+// Exporter returns the collectors that are on, connected to src.
 func (p *Program) Exporter(src *Sources, log *slog.Logger) (*collector.Exporter, error) {
 	return collector.NewExporter(p.specs(src, log), src.Sources, collector.Options{
 		Clusters: p.Clusters,
@@ -212,9 +215,11 @@ func (p *Program) Exporter(src *Sources, log *slog.Logger) (*collector.Exporter,
 	})
 }
 
+// On reports whether a collector is switched on.
 func (p *Program) On(name string) bool { return p.Collectors[name].On }
 
-// specs leaves out collectors without a source on this machine. If the user asked for one, NewExporter returns an error.
+// specs returns the collectors that are on and whose source this machine has. It keeps a collector without a source if the user asked for
+// it, so that NewExporter reports the error.
 func (p *Program) specs(src *Sources, log *slog.Logger) []collector.Spec {
 	var specs []collector.Spec
 	for _, spec := range collector.Specs() {

@@ -20,14 +20,15 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
+// PVEConfig has the settings for the API and the files of Proxmox VE.
 type PVEConfig struct {
-	URLs       []string // of the API, on nodes of one cluster; see Endpoints
+	URLs       []string // API URLs of nodes of one cluster; see Endpoints
 	TokenFile  string
-	TokenGiven bool // then a missing file is an error
+	TokenGiven bool // the user set TokenFile, so a missing file is an error
 	CAFile     string
-	Etc        string // mount point of pmxcfs; without it, this machine is not a node
-	Node       string // its name; default: the host's
-	FullSets   bool
+	Etc        string // mount point of pmxcfs; if it does not exist, this machine is not a node
+	Node       string // name of this node; default: the short host name
+	FullSets   bool   // export each possible state of pve_lock_state, as prometheus-pve-exporter does
 
 	DropinConfig  string // pve.yml of prometheus-pve-exporter
 	DropinTargets []string
@@ -121,7 +122,8 @@ func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[p
 	}
 }
 
-// cephManagerReader returns a function that ends with its context, also if the system disk hangs.
+// cephManagerReader returns a function that reports whether a Ceph manager is enabled on this node. The function returns when its context
+// ends, even if the system disk hangs.
 func cephManagerReader() func(context.Context) (bool, error) {
 	calls := source.NewFlight[bool](source.NewStats("units", nil), 0)
 	return func(ctx context.Context) (bool, error) {
@@ -135,10 +137,10 @@ func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.
 	switch reason := source.Reason(err); {
 	case err == nil && token == "":
 		return nil, nil
-	case err != nil && reason != "timeout" && reason != "stuck": // a file system that hangs may recover
+	case err != nil && reason != "timeout" && reason != "stuck": // after a timeout, go on: each request reads the token again
 		return nil, err
 	}
-	trusted := privsep.NewRemote[pve.Trusted](root, "the CA of Proxmox VE", readCA) // the connections of a scrape share one read
+	trusted := privsep.NewRemote[pve.Trusted](root, "the CA of Proxmox VE", readCA) // concurrent connections share one read
 	return pve.New(pve.Config{
 		Endpoints: f.Endpoints(),
 		Auth:      pve.Auth{ReadToken: func(ctx context.Context) (string, error) { return call[string](ctx, root, readToken) }},
@@ -147,8 +149,8 @@ func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.
 	})
 }
 
-// pageAPI returns the client of the status page, or nil without a token. It connects at its first request. It is not that of the
-// collectors, so that a task log on a lost node does not count as a failure of their source.
+// pageAPI returns the API client for the status page, or nil without a token. The page does not use the collectors' client, because it
+// reads task logs of other nodes: if such a node is down, the collectors' source would be reported as failing.
 func (f *PVEConfig) pageAPI(ctx context.Context, root *privsep.Client, log *slog.Logger) (pve.API, error) {
 	client, err := f.Client(ctx, root, log)
 	if client == nil {
@@ -162,23 +164,25 @@ func (f *PVEConfig) Endpoints() []string {
 	if len(f.URLs) > 0 {
 		return f.URLs
 	}
-	text, _ := source.ReadFile("/etc/default/pveproxy") // it is optional
+	text, _ := source.ReadFile("/etc/default/pveproxy") // the file is optional
 	return []string{"https://" + net.JoinHostPort(listenIP(string(text)), pve.DefaultPort)}
 }
 
-// listenIP returns the address of pveproxy, which can listen on one address only.
+// listenIP returns the address at which the local pveproxy can be reached. config is the content of /etc/default/pveproxy. If it sets
+// LISTEN_IP to one address, pveproxy does not listen on 127.0.0.1.
 func listenIP(config string) string {
 	address := "127.0.0.1"
 	for line := range strings.Lines(config) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		ip, err := netip.ParseAddr(strings.Trim(value, `"'`))
 		if key == "LISTEN_IP" && err == nil && !ip.IsUnspecified() {
-			address = strings.ReplaceAll(ip.String(), "%", "%25") // the zone in a URL
+			address = strings.ReplaceAll(ip.String(), "%", "%25") // a URL needs the % before an IPv6 zone escaped
 		}
 	}
 	return address
 }
 
+// NodeName returns the name of this machine in Proxmox VE.
 func (f *PVEConfig) NodeName() (string, error) {
 	if f.Node != "" {
 		return f.Node, nil

@@ -32,7 +32,8 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// The requests that the root process handles. The other process, or an attacker who controls it, gets nothing else.
+// The requests that the root process handles, each with the type of its response. The web process, or an attacker who controls it, can get
+// nothing else from the root process.
 const (
 	readMachine        privsep.Request = iota + 1 // machine
 	readCorosync                                  // corosync.Snapshot
@@ -61,22 +62,23 @@ const (
 	readLocalNeeds                                // map[string]bool
 	readOperations                                // []progress.Record
 	readBoot                                      // bootwatch.View
-	readRing                                      // corosync.Snapshot
-	openFaults0                                   // *os.File, one of the two files of the tracker
+	readRing                                      // corosync.Snapshot, in which only members and quorum are current
+	openFaults0                                   // *os.File, one of the two files with the saved faults
 	openFaults1                                   // *os.File, the other one
 	readBackupRuns                                // watch.BackupRuns
-	readBackupVersion                             // uint64, of these runs
+	readBackupVersion                             // uint64, changes whenever the result of readBackupRuns does
 	readBackupSetup                               // watch.BackupSetup
 	openBackups0                                  // *os.File, one of the two files with the failed backups
 	openBackups1                                  // *os.File, the other one
 )
 
+// A machine describes what the root process has found on this machine. The web process opens its sources accordingly.
 type machine struct {
 	Name  string // its name in Proxmox VE
 	Node  bool   // it is a node of Proxmox VE
 	VMs   bool   // it has VMs, or may get VMs
-	Boot  bool   // it is a node, and has journalctl
-	SMART bool   // it has smartctl
+	Boot  bool   // it is a node, has journalctl, and the collector boot is on
+	SMART bool   // it has smartctl, and the collector disk is on
 }
 
 // A topology has the data that the link probe needs from corosync's files.
@@ -85,15 +87,16 @@ type topology struct {
 	Key   []byte // derived from the authkey, which never leaves the root process
 }
 
+// dropin is the configuration of /pve, the drop-in replacement for prometheus-pve-exporter.
 type dropin struct {
 	Text []byte            // pve.yml
 	CAs  map[string][]byte // the certificates that pve.yml names, by path
 }
 
-// EndTime is the time that the program has to end. It does not wait longer for calls that hang.
+// EndTime is how long the program waits for running calls when it stops. After that it exits even if a call hangs.
 const EndTime = 4 * time.Second
 
-// ServeRoot handles the requests of the other process until that ends. web is the path of the web configuration.
+// ServeRoot handles the requests of the web process until that process ends. web is the path of the web configuration.
 func (f *Config) ServeRoot(ctx context.Context, conn *net.UnixConn, on func(collector string) bool, web string, log *slog.Logger) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -111,7 +114,7 @@ func (f *Config) ServeRoot(ctx context.Context, conn *net.UnixConn, on func(coll
 	return err
 }
 
-// handlers opens the sources that need root's rights. It does not wait for calls that can hang.
+// handlers opens the sources that need root's rights, and returns the handler of each request. It does not wait for calls that can hang.
 func (f *Config) handlers(on func(collector string) bool, web string, log *slog.Logger) (map[privsep.Request]privsep.Handler, *Sources, error) {
 	name, err := f.PVE.NodeName()
 	if err != nil {
@@ -178,7 +181,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 	if m.Node {
 		f.PVE.addNodeHandlers(all, s, m, on, log.With("component", "pve"))
 	} else {
-		// The status page asks on each machine, and a request without a handler ends the process.
+		// The status page sends this request on any machine, and a request without a handler would end the root process.
 		all[readMembers] = privsep.Handler{Read: func(context.Context) (any, error) { return pve.Members{}, nil }}
 	}
 
@@ -188,7 +191,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 	return all, s, nil
 }
 
-// Exists returns whether path exists. If the file system does not answer, it returns true.
+// Exists reports whether path exists. If the file system does not answer within a second, it assumes that path exists.
 func Exists(path string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
@@ -197,8 +200,8 @@ func Exists(path string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// handler returns a Handler for read. If read hangs, it is not called again, and the requests get an error in time.
-// The counters of errors with these reasons start at 0.
+// handler returns a Handler for read, and what names the source in errors and metrics. read is never called concurrently: while a call
+// hangs, further requests get an error in time. The error counters for reasons are exported from the start, with the value 0.
 func handler[T any](what string, read func() (T, error), reasons ...string) privsep.Handler {
 	stats := source.NewStats(what, nil, reasons...)
 	flight := source.NewFlight[T](stats, 0)
@@ -214,7 +217,7 @@ func readOptional(name string) ([]byte, error) {
 	return b, err
 }
 
-// topology reads corosync.conf and the authkey. Without the authkey (secauth: off), the link probe uses ICMP.
+// topology returns a function that reads corosync.conf and the authkey. Without an authkey (secauth: off), the link probe uses ICMP.
 func (f *Config) topology(log *slog.Logger) func() (topology, error) {
 	problems := source.NewChangeLog(log, "corosync.conf has errors; the exporter ignores these lines", "corosync.conf has no errors")
 	return func() (topology, error) { // never called concurrently
@@ -241,6 +244,7 @@ func (f *Config) topology(log *slog.Logger) func() (topology, error) {
 	}
 }
 
+// cephAccess reads the settings and the key for Ceph. A missing ceph.conf means that there is no Ceph, unless the user gave its path.
 func (f *Config) cephAccess() (ceph.Access, error) {
 	a, err := f.Ceph.Access()
 	if errors.Is(err, ceph.ErrNotConfigured) && f.Ceph.ConfGiven {
@@ -249,7 +253,7 @@ func (f *Config) cephAccess() (ceph.Access, error) {
 	return a, err
 }
 
-// token reads the API token. It returns "" if there is no file and the user did not set one.
+// token reads the API token. It returns "" if the default token file does not exist. A missing file that the user named is an error.
 func (f *PVEConfig) token() (string, error) {
 	text, err := f.tokenFile.Read(f.TokenFile)
 	if errors.Is(err, fs.ErrNotExist) && !f.TokenGiven {
@@ -272,9 +276,9 @@ func (e malformedError) Error() string { return e.text }
 
 func (malformedError) Reason() string { return "malformed" }
 
-// trusted returns the certificates that the API may show: the CA of the cluster, and those that replace the
-// certificates of this CA on single nodes (ACME or uploaded). A node shows its own one on 127.0.0.1 too, where its
-// names do not match. After a change of its address, the names in a certificate of the CA do not match either.
+// trusted returns the certificates with which the API is verified: the CA of the cluster, and the certificate of each node, including a
+// custom one (ACME or uploaded). The nodes' certificates are trusted directly, because their names often do not match the address: a custom
+// certificate is also served on 127.0.0.1, and one from the cluster's CA keeps the old address if the node's address changes.
 func (f *PVEConfig) trusted() (t pve.Trusted, err error) {
 	if t.CAs, err = textfile.ReadText(f.CAFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return t, err
@@ -293,7 +297,7 @@ func (f *PVEConfig) trusted() (t pve.Trusted, err error) {
 		if err != nil {
 			return t, err
 		}
-		// The first certificate is the node's. The others belong to its CA, which is not trusted.
+		// The first certificate of a file is the node's. The others are the chain of its CA, which must not become trusted.
 		t.Servers = append(t.Servers, firstCertificate(text)...)
 	}
 	return t, nil
@@ -309,7 +313,7 @@ func firstCertificate(text []byte) []byte {
 	return nil
 }
 
-// dropin reads pve.yml and the certificates in it.
+// dropin reads pve.yml and the CA files that it names.
 func (f *PVEConfig) dropin() (dropin, error) {
 	d := dropin{CAs: map[string][]byte{}}
 	var err error
@@ -324,7 +328,7 @@ func (f *PVEConfig) dropin() (dropin, error) {
 	}
 	for _, m := range modules {
 		if m.CAFile != "" {
-			d.CAs[m.CAFile], _ = textfile.ReadText(m.CAFile) // a missing file is an error when it is used
+			d.CAs[m.CAFile], _ = textfile.ReadText(m.CAFile) // a missing file is reported when a scrape needs it
 		}
 	}
 	return d, nil
@@ -334,7 +338,7 @@ func (f *PVEConfig) modules(d dropin) (server.Modules, error) {
 	return server.Load(f.DropinConfig, d.Text, os.LookupEnv)
 }
 
-// handlers adds the handlers for the files of a Proxmox VE node.
+// addNodeHandlers adds the handlers that read the files of a Proxmox VE node.
 func (f *PVEConfig) addNodeHandlers(all map[privsep.Request]privsep.Handler, s *Sources, m machine, on func(string) bool, log *slog.Logger) {
 	all[readMembers] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.MembersFile).Read), pve.FileKinds()...)
 	all[readGuests] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.GuestFiles).Read)) // never called concurrently
@@ -369,6 +373,7 @@ func (f *PVEConfig) addNodeHandlers(all map[privsep.Request]privsep.Handler, s *
 	}
 }
 
+// addMigrationHandler starts to sample live migrations through QEMU's QMP sockets, and adds the handler for the result.
 func (f *Config) addMigrationHandler(all map[privsep.Request]privsep.Handler, s *Sources, m machine, log *slog.Logger) {
 	durations := collector.NewQMPDurations()
 	cfg := qemu.SamplerConfig{

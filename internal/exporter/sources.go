@@ -18,8 +18,9 @@ import (
 	"github.com/quorate/quorate/internal/source/linkprobe"
 )
 
+// Config has the settings of the sources.
 type Config struct {
-	CorosyncConf string // without it the node is standalone
+	CorosyncConf string // if this file does not exist, the node is standalone
 	Probe        struct {
 		Authkey  string
 		Port     uint16
@@ -27,14 +28,15 @@ type Config struct {
 	}
 	Ceph struct {
 		ceph.Config
-		ConfGiven bool // then a missing file is an error
+		ConfGiven bool // the user set the path of ceph.conf, so a missing file is an error
 	}
 	QMP struct {
 		Dir      string
 		DirGiven bool
 	}
-	PVE      PVEConfig
-	StateDir string // for the faults, failed backups, the list of disks and the reason for the boot; without it, they are only in memory
+	PVE PVEConfig
+	// StateDir stores the faults, the failed backups, the list of disks and the reason for the last boot. With "", a restart loses them.
+	StateDir string
 }
 
 // Sources has the open sources of one of the two processes.
@@ -44,12 +46,13 @@ type Sources struct {
 	loops    []func(context.Context) error
 }
 
-// Loop adds a function that runs until its context ends. If it returns an error before, the program ends.
+// Loop adds a background function, which Start runs. run should return when its context ends. If it returns an error, the program ends.
 func (s *Sources) Loop(run func(context.Context) error) { s.loops = append(s.loops, run) }
 
-// callTime is the time limit for requests outside of a scrape.
+// callTimeout is the time limit for requests outside of a scrape.
 const callTimeout = 5 * time.Second
 
+// call sends a request to the root process and returns the response, within callTimeout.
 func call[T any](ctx context.Context, root *privsep.Client, r privsep.Request) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -57,8 +60,8 @@ func call[T any](ctx context.Context, root *privsep.Client, r privsep.Request) (
 	return v, err
 }
 
-// remote returns the function that reads a source in the root process. The collector exports the status of the source,
-// and beside an error only counters and past events.
+// remote returns the function that reads a source in the root process, and registers the source's status with a collector. If a read fails,
+// the function returns the last value with the error. The collector must then use only its counters and past events.
 func remote[T any](s *Sources, root *privsep.Client, collector, name string, r privsep.Request) func(context.Context) (T, error) {
 	source := privsep.NewRemote[T](root, name, r)
 	s.Statuses[collector] = append(s.Statuses[collector], source.Status)
@@ -68,7 +71,8 @@ func remote[T any](s *Sources, root *privsep.Client, collector, name string, r p
 // hwmon has a folder for each chip with sensors.
 const hwmon = "/sys/class/hwmon"
 
-// Open opens the sources of the collectors that are on. A missing daemon is not an error, but a wrong file is.
+// Open opens the sources of the web process, for the collectors that are on. A daemon that does not run is not an error, but an invalid
+// configuration file is.
 func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collector string) bool, log *slog.Logger) (*Sources, error) {
 	s := &Sources{Statuses: map[string][]func() source.Status{}}
 	m, err := call[machine](ctx, root, readMachine)
@@ -110,7 +114,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if m.Boot {
 		s.Boot = privsep.NewRemote[bootwatch.View](root, "journal", readBoot).ReadOrLast
 	}
-	if m.Node { // also without TLS: only a 0 ends the alert
+	if m.Node { // even without TLS, because the alert about a failed renewal only ends when the metric is 0
 		s.Certificate = privsep.NewRemote[collector.CertificateState](root, "certificate", readCertificate).Read
 	}
 	if m.Node && on("pools") {
@@ -143,10 +147,10 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 // isClusterMachine reports whether this machine is a Proxmox VE node or has a corosync configuration.
 func (f *Config) isClusterMachine(m machine) bool { return m.Node || Exists(f.CorosyncConf) }
 
-// cephFlagErrors returns the errors of Ceph that show a wrong flag, and so end the exporter at its start. All others, such as a
-// refused key, can appear at any boot, and must not end the monitoring of quorum and HA.
+// cephFlagErrors returns the kinds of Ceph errors that mean a wrong command-line flag, and so end the exporter at its start. Other errors,
+// such as a refused key, can appear at any boot, and must not end the monitoring of quorum and HA.
 func (f *Config) cephFlagErrors() []ceph.Kind {
-	kinds := []ceph.Kind{ceph.ErrNotBuilt} // without cgo, only a flag turns the collector on
+	kinds := []ceph.Kind{ceph.ErrNotBuilt} // in a build without cgo, the collector is only on if a flag says so
 	if f.Ceph.ConfGiven {
 		kinds = append(kinds, ceph.ErrConf)
 	}
@@ -170,6 +174,7 @@ func (f *Config) openLinks(s *Sources, root *privsep.Client, log *slog.Logger) {
 	s.Loop(p.Run)
 }
 
+// Peers returns the corosync links from this node to the other nodes, for the link probe. It is empty on a standalone node.
 func Peers(ctx context.Context, root *privsep.Client) (linkprobe.Topology, error) {
 	known, err := call[topology](ctx, root, readTopology)
 	if err != nil || len(known.Nodes) == 0 {
@@ -189,7 +194,8 @@ func Peers(ctx context.Context, root *privsep.Client) (linkprobe.Topology, error
 // A FatalError ends the program, because waiting does not help.
 type FatalError struct{ error }
 
-// Start runs the loops until ctx ends, and then closes the channel. If one fails, it cancels ctx with a FatalError.
+// Start runs each function of Loop in a goroutine. If one fails, Start cancels ctx with a FatalError. The returned channel is closed when
+// all have returned.
 func (s *Sources) Start(ctx context.Context, cancel context.CancelCauseFunc) <-chan struct{} {
 	var wg sync.WaitGroup
 	for _, loop := range s.loops {

@@ -13,12 +13,13 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 )
 
-// twinFiles keep data across a reset, for a process that gets open files and cannot rename them. Each save overwrites the older file.
-// The first line of a file has the number of the save and the CRC-32 of the rest.
+// twinFiles stores data in two files, so that one complete copy survives a reset of the node during a write. The usual way, write and
+// rename, is not possible, because the web process only gets open files from the root process. Each save overwrites the older file. The
+// first line of a file has the number of the save and the CRC-32 of the rest.
 type twinFiles struct {
 	open  func(ctx context.Context, i int) (*os.File, error)
 	files [2]*os.File
-	saves uint64 // the last one is in files[saves%2]
+	saves uint64 // number of the last save, which is in files[saves%2]
 }
 
 // maxTwinSize is enough for 50,000 guests.
@@ -38,7 +39,7 @@ func (t *twinFiles) file(ctx context.Context, i int) (f *os.File, err error) {
 	return t.files[i], err
 }
 
-// load returns the newest data that is whole, also beside an error about the other file.
+// load returns the newest undamaged data. If one file cannot be read, it returns the data of the other one together with the error.
 func (t *twinFiles) load(ctx context.Context) (newest []byte, errs error) {
 	for i := range t.files {
 		saves, data, err := t.read(ctx, i)
@@ -102,7 +103,7 @@ func overwrite(f *os.File, text []byte) error {
 func (t *twinFiles) close() {
 	for _, f := range t.files {
 		if f != nil {
-			_ = f.Close() // each save has synced it
+			_ = f.Close() // nothing is lost, because each save syncs the file
 		}
 	}
 }

@@ -17,8 +17,8 @@ const (
 	packagesFile = "/var/lib/dpkg/status"
 )
 
-// countUpdates returns the number of packages with an update. known is false if the list does not exist, or if packages were
-// changed after it was written.
+// countUpdates returns the number of packages with an update. known is false if the list of updates does not exist, or if it is outdated
+// because packages were installed or removed after it was written.
 func countUpdates(updates, packages string) (n int, known bool, err error) {
 	list, err := os.Stat(updates)
 	if errors.Is(err, fs.ErrNotExist) {

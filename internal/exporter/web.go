@@ -27,12 +27,12 @@ type webConfig struct {
 
 	file      textfile.Reloader
 	last      []byte // the configuration that was returned last
-	switching bool   // it turns TLS on or off, which was logged
-	tls       bool   // of the first configuration
+	switching bool   // a change that turns TLS on or off waits for a restart, and was logged
+	tls       bool   // the first configuration had TLS, so the server listens with TLS
 	protected bool   // the last configuration had TLS or users
-	warned    bool   // about an unfinished file
+	warned    bool   // the warning about an unfinished file was logged
 	password  string // of the pager
-	hash      []byte // of password; a new one each time would change the configuration
+	hash      []byte // cached, because each bcrypt hash has a new salt and would look like a changed configuration
 }
 
 // read checks the web configuration, replaces its paths by the content of the files, and adds the user of the pager.
@@ -95,8 +95,9 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	return text, nil
 }
 
-// postponeTLSSwitch handles a configuration that turns TLS on or off. Its logins must not wait for the restart. One without logins
-// is refused, because it can rely on client certificates.
+// postponeTLSSwitch handles a new configuration that turns TLS on or off, which takes effect only after a restart. If it has users, they
+// apply at once, and the running TLS mode stays. If it has none, it is refused: it may rely on client certificates, which a server without
+// TLS would not check.
 func (w *webConfig) postponeTLSSwitch(config *webconfig.File) error {
 	if config.HasTLS() == w.tls {
 		w.switching = false
@@ -112,7 +113,7 @@ func (w *webConfig) postponeTLSSwitch(config *webconfig.File) error {
 		w.log.Warn("the change of TLS is not active yet", "err", reason)
 	}
 
-	if !w.tls { // an HTTP listener ignores the section
+	if !w.tls { // a server that listens without TLS ignores the new TLS section
 		return nil
 	}
 	last, err := webconfig.Parse(w.path, w.last)
@@ -137,10 +138,11 @@ func (e tlsSwitchError) Error() string {
 	return fmt.Sprintf("web configuration %s turns TLS %s, which needs a restart: run `systemctl restart quorate`", e.path, state)
 }
 
-// Reason differs from that of a mistake in the file, so that this error is also logged after such a mistake.
+// Reason differs from that of an invalid file. An error is logged only if its reason changes, so with the same reason this error would not
+// be logged after a syntax error.
 func (tlsSwitchError) Reason() string { return "restart" }
 
-// hashPassword sets the hash of the pager's password. A node can have none.
+// hashPassword updates w.hash from the pager's password. The hash is nil if this node has no such password.
 func (w *webConfig) hashPassword() error {
 	login, err := ReadLogin(w.path, w.authkey)
 	password := login.Password
@@ -151,15 +153,16 @@ func (w *webConfig) hashPassword() error {
 	}
 	if password != w.password {
 		w.password = password
-		w.hash, err = bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost) // the password has 256 random bits
+		w.hash, err = bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost) // the lowest cost is safe for 256 random bits
 	}
 	return err
 }
 
-// webEvery is the interval at which the web configuration is read again, because certificates are renewed.
+// webReloadInterval is how often the web configuration is read again, so that renewed certificates take effect.
 const webReloadInterval = 30 * time.Second
 
-// openWeb gives exporter-toolkit a copy of the web configuration in memory, because only root may be able to read its files.
+// openWeb gives exporter-toolkit a copy of the web configuration in a file in memory, and keeps that copy up to date. The web process needs
+// the copy, because the original and its certificates may be readable only by root.
 func (p *Program) openWeb(ctx context.Context, src *Sources, root *privsep.Client, log *slog.Logger) error {
 	name := *p.Web.WebConfigFile
 	if name == "" {
@@ -167,7 +170,7 @@ func (p *Program) openWeb(ctx context.Context, src *Sources, root *privsep.Clien
 	}
 
 	text, err := call[[]byte](ctx, root, readWeb)
-	for source.Reason(err) == "timeout" && ctx.Err() == nil { // without it, the exporter would not ask for a login
+	for source.Reason(err) == "timeout" && ctx.Err() == nil { // never start without the configuration: it may require a login
 		log.Warn("cannot read the web configuration yet; retrying", "err", err)
 		text, err = call[[]byte](ctx, root, readWeb)
 	}
@@ -197,14 +200,14 @@ func (p *Program) openWeb(ctx context.Context, src *Sources, root *privsep.Clien
 	return nil
 }
 
-// An activeWebConfig is the copy that exporter-toolkit reads for each connection.
+// An activeWebConfig is the copy of the web configuration that exporter-toolkit reads for each connection.
 type activeWebConfig struct {
-	name string // of the user's file
+	name string // path of the original, for error messages
 	text []byte
 	file *os.File
 }
 
-// validated returns a file in memory with a configuration that exporter-toolkit accepts.
+// validated writes text to a new file in memory. It returns an error if exporter-toolkit does not accept the configuration.
 func (a *activeWebConfig) validated(text []byte) (*os.File, error) {
 	file, err := source.NewMemFile(text)
 	if err != nil {
@@ -234,7 +237,7 @@ func (a *activeWebConfig) replace(text []byte) error {
 	return nil
 }
 
-// An access says how an exporter must be asked.
+// An access says whether requests to an exporter need TLS and a login.
 type access struct{ tls, login bool }
 
 // readAccess reads the copy of the web configuration in memory. path is "" if there is none.

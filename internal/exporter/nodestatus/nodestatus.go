@@ -1,5 +1,5 @@
-// Package nodestatus has the answer that an exporter gives to `quorate status` on its node. It is a package of its own, because
-// the exporter must not import commands. It does no I/O.
+// Package nodestatus defines the JSON that an exporter serves to `quorate status` on the same node. Both import this package, because the
+// exporter must not import the packages of commands. It does no I/O.
 package nodestatus
 
 import (
@@ -13,15 +13,16 @@ import (
 )
 
 const (
-	// Path is where an exporter serves its Answer. The status is 503 if the exporter cannot judge the cluster.
+	// Path is where an exporter serves its Answer. The HTTP status is 503 if the exporter lacks a collector or the pager that a complete
+	// verdict needs.
 	Path = "/-/status"
-	// AcceptParameter names a health check of Ceph that is no problem. It can be repeated.
+	// AcceptParameter is the URL parameter for a Ceph health check that should not count as a problem. It can be repeated.
 	AcceptParameter = "accept"
-	// Format changes if a reader of another release would misread an Answer.
+	// Format is the version of Answer. Increase it if `quorate status` of another release would misread the JSON.
 	Format = 1
 )
 
-// An Answer is the verdict of an exporter, and the rest of the text of `quorate status`.
+// An Answer has the problems and risks that an exporter has found, and the other data that `quorate status` prints.
 type Answer struct {
 	Format  int       `json:"format"`
 	At      time.Time `json:"at"`
@@ -38,23 +39,24 @@ type Answer struct {
 	Operations []progress.Operation `json:"operations"`
 	Migrations []migration.Progress `json:"migrations"`
 	Tasks      *Tasks               `json:"tasks"`   // nil if they were not read
-	NotRead    []string             `json:"notRead"` // values that the health does not depend on
+	NotRead    []string             `json:"notRead"` // what could not be read, but does not affect the verdict
 }
 
-// A Problem has its note as text, because that depends on fields that JSON does not have.
+// A Problem is a cluster.Problem with its note as finished text. The client cannot make the note itself, because the note depends on fields
+// that are not in the JSON.
 type Problem struct {
 	cluster.Problem
 	NoteText string `json:"note"`
 }
 
-// A Guest has what the list of tasks and locks needs.
+// A Guest has the data of a guest that `quorate status` needs to print tasks and locks.
 type Guest struct {
 	ID   pve.GuestID   `json:"id"`
 	Name string        `json:"name"`
 	Lock pve.GuestLock `json:"lock,omitempty"`
 }
 
-// Tasks are those that run, and those that have failed in the last 24 hours. The newest are first.
+// Tasks has the running tasks, and the tasks that have failed in the last 24 hours, each newest first.
 type Tasks struct {
 	Running []Task `json:"running"`
 	Failed  []Task `json:"failed"`
@@ -79,7 +81,7 @@ func LastChange(t Task) time.Time {
 	return t.End
 }
 
-// SelectTasks returns the Tasks among the rows of /cluster/tasks.
+// SelectTasks picks the running and the recently failed tasks from the rows of /cluster/tasks.
 func SelectTasks(rows []pve.Task, now time.Time) (tasks Tasks) {
 	newestFirst := func(a, b pve.Task) int { return int(b.StartTime.V - a.StartTime.V) }
 	for _, t := range slices.SortedStableFunc(slices.Values(rows), newestFirst) {

@@ -31,9 +31,9 @@ type Client struct {
 	waiting map[uint32]*call // by ID of the request
 }
 
-// A call waits for its response. It belongs to receiveAll until done is closed.
+// A call is a request that waits for its response. Until done is closed, only receiveAll may use its fields.
 type call struct {
-	response // its value is the pointer to decode into
+	response // response.value is the pointer into which the result is decoded
 	err      error
 	done     chan struct{}
 }
@@ -80,14 +80,15 @@ func (c *Client) receiveAll() {
 			continue
 		}
 
-		_ = new(response).decode(decoder) // it can describe the types of later responses
+		// The caller has given up. Decode the response anyway, because gob sends each type definition only once in a stream.
+		_ = new(response).decode(decoder)
 		if m.file != nil {
 			_ = m.file.Close()
 		}
 	}
 }
 
-// decode reads the header and the value. It discards the value if r has no pointer for it.
+// decode reads the header and the value. It discards the value if r.value is nil.
 func (r *response) decode(decoder *gob.Decoder) error {
 	if err := decoder.Decode(&r.header); err != nil || !r.header.HasValue {
 		return err
@@ -95,6 +96,7 @@ func (r *response) decode(decoder *gob.Decoder) error {
 	return decoder.Decode(r.value)
 }
 
+// receive reads one response from conn: the ID of its request, its gob data, and the file that may come with it.
 func receive(conn *net.UnixConn) (id uint32, m message, err error) {
 	var head [headSize]byte
 	oob := make([]byte, unix.CmsgSpace(4)) // room for one file descriptor
@@ -143,7 +145,7 @@ func receivedFile(oob []byte) (*os.File, error) {
 // errGone is the error of each request after the end of the root process.
 var errGone = errors.New("the root process of the exporter has ended")
 
-// send returns nil when the call is done.
+// send sends a request and waits for the response. It returns nil if the response has been stored in pending.
 func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 	c.mu.Lock()
 	c.last++
@@ -153,7 +155,7 @@ func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 	var b [requestSize]byte
 	binary.BigEndian.PutUint32(b[:], id)
 	b[4] = byte(r)
-	// The socket has room as long as the root process reads.
+	// The write only blocks if the root process has stopped reading, so a timeout is treated as the end of that process.
 	_ = c.conn.SetWriteDeadline(time.Now().Add(time.Second))
 	_, err := c.conn.Write(b[:])
 	c.mu.Unlock()
@@ -177,7 +179,7 @@ func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 	if stillWaiting {
 		return ctx.Err()
 	}
-	<-pending.done // the response has arrived at the same moment, and is being decoded
+	<-pending.done // receiveAll is decoding into the caller's value, so wait for it
 	return nil
 }
 
@@ -212,6 +214,7 @@ type Remote[T any] struct {
 	last   T // value of the last response
 }
 
+// NewRemote returns the source that the request r reads. name is used in errors and metrics.
 func NewRemote[T any](c *Client, name string, r Request) *Remote[T] {
 	stats := source.NewStats(name, nil)
 	return &Remote[T]{client: c, request: r, stats: stats, status: stats.Status(), calls: source.NewFlight[T](stats, responseTimeout)}
@@ -224,7 +227,7 @@ func (r *Remote[T]) Read(ctx context.Context) (T, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), responseTimeout)
 		defer cancel()
 		v, s, err := Call[T](ctx, r.client, r.request)
-		if s.Name != "" { // else there was no response
+		if s.Name != "" { // a status without a name means that no status was received
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.status = s
@@ -234,8 +237,8 @@ func (r *Remote[T]) Read(ctx context.Context) (T, error) {
 	})
 }
 
-// ReadOrLast is Read for a source with counters or past events. If the root process does not answer, it returns an error
-// and the last value, in which only those are still valid.
+// ReadOrLast is like Read, but returns the value of the last response together with any error. It is for sources with counters or past
+// events, which stay valid. The caller must ignore the rest of that value.
 func (r *Remote[T]) ReadOrLast(ctx context.Context) (T, error) {
 	v, err := r.Read(ctx)
 	if err != nil {
@@ -246,6 +249,7 @@ func (r *Remote[T]) ReadOrLast(ctx context.Context) (T, error) {
 	return v, err
 }
 
+// Status returns the status that the root process last reported for the source. The source is down while a request is stuck.
 func (r *Remote[T]) Status() source.Status {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,15 +13,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// unusedID is the ID of a user and group without an account, so that no other service has access to the process. It is
-// in a range that systemd lists as unused; its bytes are the letters "quor".
+// unusedID is the user and group ID of the web process. It has no account, so that no other service runs as this user and has access to the
+// process. It is in a range that systemd lists as unused; its bytes are the letters "quor".
 const unusedID = 0x71756f72
 
-const nobody = 65534 // the same on every Linux
+const nobody = 65534 // the ID of the user nobody on every Linux
 
-const self = "/proc/self/exe" // also if the file was replaced after the start
+const self = "/proc/self/exe" // works even if an upgrade has replaced the program's file
 
-// Needed returns whether this process has root's rights.
+// Needed reports whether this process runs as root, and so should be divided.
 func Needed() bool { return os.Geteuid() == 0 }
 
 // Divide starts the root process, and replaces this process by the one without rights. Both run this program with the
@@ -46,9 +46,9 @@ func Divide(flag string) error {
 	return err
 }
 
-// become drops all rights and replaces the process.
+// execUnprivileged drops root's rights and executes this program again as the web process. It only returns if it fails.
 func execUnprivileged(web *os.File, flag string) error {
-	runtime.LockOSThread() // no_new_privs belongs to the thread until exec
+	runtime.LockOSThread() // no_new_privs is set per thread, so the same thread must call exec
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("set no_new_privs: %w", err)
@@ -61,7 +61,7 @@ func execUnprivileged(web *os.File, flag string) error {
 
 	err := setIDs(unusedID)
 	if errors.Is(err, syscall.EINVAL) {
-		err = setIDs(nobody) // a container with a user namespace does not have the ID
+		err = setIDs(nobody) // a container's user namespace usually does not map unusedID
 	}
 	if err != nil {
 		return fmt.Errorf("drop root privileges (give the exporter CAP_SETUID and CAP_SETGID, or run it as another user): %w", err)

@@ -4,9 +4,8 @@ package privsep
 
 import "errors"
 
-// Clusters run Linux; elsewhere the exporter has nothing that needs rights.
-
-// Needed says whether this process has rights to divide.
+// Needed returns false. Cluster nodes run Linux, so on other systems the exporter has no source that needs root's rights.
 func Needed() bool { return false }
 
+// Divide is only supported on Linux.
 func Divide(string) error { return errors.ErrUnsupported }

@@ -17,8 +17,8 @@ const (
 	Web  = "web"
 )
 
-// Open returns which of the two processes this one is, and its socket. value is that of the flag of Divide. If it is
-// empty, the program is not divided, and there is no socket.
+// Open returns which of the two processes this one is (Root or Web), and its socket. value is the value of the flag that Divide adds, such
+// as "root:3". If it is empty, the program is not divided, and there is no socket.
 func Open(value string) (half string, conn *net.UnixConn, err error) {
 	if value == "" {
 		return "", nil, nil

@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	requestSize = 5 // an ID that the response repeats, and the Request
-	headSize    = 8 // the ID, and the length of the response
+	requestSize = 5 // bytes of a request: an ID of 4 bytes, which the response repeats, and the Request
+	headSize    = 8 // bytes before each response: the ID and the length of the rest, 4 bytes each
 
-	// responseTime is the time limit for a response. Each source has a shorter limit.
+	// responseTimeout is the time limit for a response. Each source has a shorter limit.
 	responseTimeout = 10 * time.Second
-	// maxRequests limits the requests that are handled at the same time. The exporter never has so many.
+	// maxRequests limits the requests that are handled at the same time. In normal use, the exporter stays below it.
 	maxRequests = 32
 )
 
@@ -113,21 +113,22 @@ func (s *sender) send(id uint32, r response) error {
 	s.message.Write(make([]byte, headSize)) // room for the head, which writeMessage fills in
 	r.header.HasValue = r.value != nil
 	if err := s.encoder.Encode(r.header); err != nil {
-		panic(err) // a plain struct
+		panic(err) // cannot happen: gob can encode all fields of header
 	}
 	if r.value != nil {
-		_ = s.encoder.Encode(r.value) // the client reports a value that is missing
+		_ = s.encoder.Encode(r.value) // if this fails, the value is missing and the client reports that
 	}
 	return writeMessage(s.conn, id, s.message.Bytes(), r.file)
 }
 
-// writeMessage fills in the head at the start of message, and sends both at once: each write wakes the other process.
+// writeMessage fills in the first headSize bytes of message, and sends the message with an optional file. The head and the body go in one
+// write, because each write wakes the other process.
 func writeMessage(conn *net.UnixConn, id uint32, message []byte, file *os.File) error {
 	binary.BigEndian.PutUint32(message, id)
 	binary.BigEndian.PutUint32(message[4:], uint32(len(message)-headSize))
 	var rights []byte
 	if file != nil {
-		rights = unix.UnixRights(int(file.Fd())) // the receiver gets it with the first byte
+		rights = unix.UnixRights(int(file.Fd())) // the file descriptor arrives with the first byte
 	}
 	n, _, err := conn.WriteMsgUnix(message, rights, nil)
 	if err == nil && n < len(message) { // the socket was full

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// Inline returns the configuration for exporter-toolkit, with the content of certificates and keys in the place of their paths. If
-// the file has users, it adds those of more, which has bcrypt hashes by name.
+// Inline returns the configuration for exporter-toolkit, in which the paths of certificates and keys are replaced by their content. more
+// has bcrypt hashes by user name. These users are added only if the file has users of its own.
 func (f *File) Inline(more map[string]string) ([]byte, error) {
 	var config map[string]any
 	if err := f.root.Decode(&config); err != nil {
@@ -18,7 +18,7 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 	}
 
 	if f.HasUsers() {
-		users := map[string]string{} // also for a name that looks like a number
+		users := map[string]string{} // string keys, even for a user name that looks like a number
 		_, section := entry(f.root, usersSection)
 		if err := section.Decode(&users); err != nil {
 			return nil, f.errorAt(section.Line, userSyntaxHint)
@@ -46,7 +46,7 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 		if err != nil {
 			return nil, f.errorAt(f.tlsLine(field+"_file"), field+"_file: "+err.Error())
 		}
-		if field == "cert" && len(text) == 0 { // with an empty key too, exporter-toolkit would turn TLS off
+		if field == "cert" && len(text) == 0 { // if the key is empty too, exporter-toolkit would turn TLS off
 			return nil, f.errorAt(f.tlsLine("cert_file"), "cert_file: "+path+" is empty: write the certificate into it")
 		}
 

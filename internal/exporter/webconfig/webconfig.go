@@ -1,5 +1,6 @@
-// Package webconfig reads the web configuration of the exporter: TLS and passwords. exporter-toolkit gets a changed copy of the file,
-// so its errors would have the lines of that copy. This package finds the mistakes in the user's file.
+// Package webconfig reads and checks the web configuration of the exporter: TLS and passwords. exporter-toolkit only gets a rewritten copy
+// of the file (see File.Inline), so the line numbers in its errors would not match the user's file. That is why this package checks the
+// original itself.
 package webconfig
 
 import (
@@ -27,7 +28,7 @@ const (
 
 // A File is a web configuration with valid YAML.
 type File struct {
-	// Contents has, by path, what Inline uses in the place of files.
+	// Contents maps paths to the content that Inline uses instead of reading those files.
 	Contents map[string][]byte
 
 	name string
@@ -52,7 +53,7 @@ func Parse(name string, data []byte) (*File, error) {
 	return f, nil
 }
 
-// lacksPartOf returns whether another document has a section that f has not.
+// lacksSectionOf reports whether the YAML document other has a top-level section that f does not have.
 func (f *File) lacksSectionOf(other *yaml.Node) bool {
 	for i := 0; i < len(other.Content); i += 2 {
 		if key, _ := entry(f.root, other.Content[i].Value); key == nil {
@@ -64,7 +65,9 @@ func (f *File) lacksSectionOf(other *yaml.Node) bool {
 
 const userSyntaxHint = "write USER: HASH, with a space after the colon"
 
-// lineOfHtpasswd returns the line and the text of an error. The output of htpasswd beside other users is not valid YAML.
+// lineOfHtpasswd returns the line number and the text to report for a YAML error. A common mistake is a pasted line of htpasswd,
+// USER:$2y$…, which lacks the space after the colon. If the parser's message is vague and the file has such a line, that line is reported
+// instead.
 func lineOfHtpasswd(data []byte, invalid *yamlfile.Error) (int, string) {
 	if invalid.Vague {
 		for i, line := range textfile.Lines(data) {
@@ -93,7 +96,8 @@ func entry(mapping *yaml.Node, name string) (key, value *yaml.Node) {
 	return nil, nil
 }
 
-// HasTLS returns whether the exporter uses HTTPS. With only settings such as min_version, exporter-toolkit uses HTTP.
+// HasTLS reports whether the exporter uses HTTPS. A TLS section with only settings such as min_version does not count, because
+// exporter-toolkit then uses HTTP.
 func (f *File) HasTLS() bool {
 	_, section := entry(f.root, tlsSection)
 	for _, name := range []string{"cert", "cert_file", "key", "key_file", "client_ca", "client_ca_file", "client_auth_type"} {
@@ -121,8 +125,8 @@ func (f *File) HasUsers() bool {
 	return section != nil && len(section.Content) > 0
 }
 
-// Unfinished returns an error for a valid file that looks as if its users were lost: it is empty, or nothing follows
-// basic_auth_users. The value {} says that there are no users on purpose.
+// Unfinished returns an error for a valid file that looks truncated: it is empty, or nothing follows basic_auth_users. An explicit {} is
+// accepted in both places, because it says that there are no users on purpose.
 func (f *File) Unfinished() error {
 	if len(f.root.Content) == 0 && f.root.Style&yaml.FlowStyle == 0 {
 		return f.errorAt(1, "the file is empty, which means no TLS and no login: write {} if you want that")
@@ -133,7 +137,7 @@ func (f *File) Unfinished() error {
 	return nil
 }
 
-// Check returns the first mistake in the keys and values. It replaces yes, no, on and off by true and false.
+// Check returns the first mistake in the keys and values. It also rewrites the booleans yes, no, on and off as true and false.
 func (f *File) Check() error {
 	if err := f.checkUsers(); err != nil {
 		return err
@@ -165,7 +169,7 @@ func (f *File) checkUsers() error {
 	return nil
 }
 
-// bcryptLength is the length of a hash that begins with $2y$. The library accepts a shorter one, which no password matches.
+// bcryptLength is the length of a bcrypt hash such as $2y$…. The bcrypt package also parses a truncated hash, but no password matches it.
 const bcryptLength = 60
 
 func (f *File) checkDuplicates(mapping *yaml.Node) error {
@@ -180,7 +184,7 @@ func (f *File) checkDuplicates(mapping *yaml.Node) error {
 	return nil
 }
 
-// checkSection compares a mapping with a struct of exporter-toolkit.
+// checkSection checks the keys and values of a YAML mapping against t, the struct into which exporter-toolkit decodes it.
 func (f *File) checkSection(section *yaml.Node, t reflect.Type) error {
 	var known []string
 	for field := range t.Fields() {
@@ -215,19 +219,20 @@ func (f *File) checkValue(key, value *yaml.Node, t reflect.Type) error {
 	if t.Kind() == reflect.Struct {
 		return f.checkSection(value, t)
 	}
-	if t == reflect.TypeFor[time.Duration]() && value.ShortTag() == "!!int" { // exporter-toolkit takes it for nanoseconds
+	if t == reflect.TypeFor[time.Duration]() && value.ShortTag() == "!!int" { // exporter-toolkit accepts a plain number as nanoseconds
 		return nil
 	}
 
 	var on bool
-	if t.Kind() == reflect.Bool && value.Decode(&on) == nil { // Inline would write yes and off as texts
+	if t.Kind() == reflect.Bool && value.Decode(&on) == nil { // unchanged, Inline would write yes or off as a quoted string
 		value.Tag = "!!bool"
 		value.Style = 0
 		value.Value = strconv.FormatBool(on)
 	}
 
 	err := value.Decode(reflect.New(t).Interface())
-	if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType { // its text quotes the value, which can be a private key
+	// The text of a TypeError is not shown, because it quotes the value, which can be a private key.
+	if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType {
 		return f.errorAt(value.Line, key.Value+": expected "+kindOf(t))
 	}
 	if err != nil {
@@ -236,7 +241,7 @@ func (f *File) checkValue(key, value *yaml.Node, t reflect.Type) error {
 	return nil
 }
 
-// kindOf describes the values of a type.
+// kindOf describes the valid values of a type, for an error message.
 func kindOf(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:
