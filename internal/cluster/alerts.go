@@ -109,7 +109,8 @@ func (p *Problem) add(a Alert) {
 	if !p.IsEffect() {
 		p.Severity = Worst(p.Severity, a.Severity)
 	}
-	p.Silenced = a.Silenced && (p.Silenced || p.Alerts == nil)
+	othersAreSilenced := p.Silenced || p.Alerts == nil
+	p.Silenced = a.Silenced && othersAreSilenced
 	if !slices.Contains(p.Alerts, a.Code) {
 		p.Alerts = append(p.Alerts, a.Code)
 	}
@@ -176,7 +177,8 @@ func (s State) unnamedGuestProblems(told []Problem) (all []Problem) {
 	}
 	for _, seen := range s.Pager.Lost {
 		g, known := s.Guest(seen.VMID)
-		if !known || named[g.SID()] || g.IsOn() && !s.isOffline(g.Node) || !s.Shutdown.IsZero() {
+		runsAgain := g.IsOn() && !s.isOffline(g.Node)
+		if !known || named[g.SID()] || runsAgain || !s.Shutdown.IsZero() {
 			continue
 		}
 		p := Problem{Code: GuestDown, Severity: Warning, Subject: g.SID(), Guests: []Guest{guestOf(g)}}
@@ -189,7 +191,8 @@ func (s State) unnamedGuestProblems(told []Problem) (all []Problem) {
 // isOutdated reports whether an alert is about a halted VM that has since been lost with its node.
 func (s State) isOutdated(a Alert) bool {
 	g, _ := s.guestByID(a.Guest.ID)
-	return (a.Code == VMStoppedByError || a.Code == VMPausedAfterMigration) && s.isOffline(g.Node) && s.lifeOf(g.Node) != Alive
+	isAboutHaltedVM := a.Code == VMStoppedByError || a.Code == VMPausedAfterMigration
+	return isAboutHaltedVM && s.isOffline(g.Node) && s.lifeOf(g.Node) != Alive
 }
 
 // isAccepted reports whether an alert is about a health check of Ceph that is muted or accepted.

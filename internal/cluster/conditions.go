@@ -72,7 +72,8 @@ func (s State) LinkCondition(l Link) Condition {
 		return Condition{Warning, "down"}
 	}
 	aboutLinks := func(a Alert) bool {
-		return strings.HasPrefix(string(a.Code), "CorosyncLink") && (a.Node == l.Peer || a.Node == s.Reader || a.Node == "")
+		mayBeThisLink := a.Node == l.Peer || a.Node == s.Reader || a.Node == ""
+		return strings.HasPrefix(string(a.Code), "CorosyncLink") && mayBeThisLink
 	}
 	if _, fires := s.worstAlert(aboutLinks); fires {
 		return Condition{Info, "up"} // an Alert does not say which link of the node it is about
@@ -89,7 +90,9 @@ func (s State) worstAlert(matches func(Alert) bool) (worst Alert, fires bool) {
 		return worst, false
 	}
 	for _, a := range s.Pager.Alerts {
-		if a.Firing && (a.Severity == Critical || a.Severity == Warning && !fires) && matches(a) {
+		isFirstWarning := a.Severity == Warning && !fires
+		isWorstSoFar := a.Severity == Critical || isFirstWarning
+		if a.Firing && isWorstSoFar && matches(a) {
 			worst, fires = a, true
 		}
 	}

@@ -63,9 +63,10 @@ func (a *attempt) tryContainerArchitecture(arch string, own pve.CPU) {
 	host, always := pve.ContainerHost(arch)
 	isEmulatedNow := own.Architecture != "" && own.Architecture != host
 	isSameCPU := own.Architecture == there.Architecture && own.Model == there.Model
+	cpuSupportsIt := always || isSameCPU
 
 	switch {
-	case host == there.Architecture && (always || isSameCPU):
+	case host == there.Architecture && cpuSupportsIt:
 	case host == there.Architecture, host == "", isEmulatedNow:
 		issue := unknownIssue(fmt.Sprintf("it is not known whether %s (%s) runs containers of the architecture %s", a.on.Name, there.Architecture, arch))
 		issue.Fix = "test it with a migration to " + a.on.Name + ", and then accept this risk"

@@ -46,7 +46,8 @@ func (c *Ceph) LostOSDs(f Failure) (ids []int) {
 		return nil
 	}
 	for _, o := range c.OSDs {
-		if o.Up && (slices.Contains(f.Nodes, o.Node) || slices.Contains(f.OSDs, o.ID)) {
+		fails := slices.Contains(f.Nodes, o.Node) || slices.Contains(f.OSDs, o.ID)
+		if o.Up && fails {
 			ids = append(ids, o.ID)
 		}
 	}
@@ -130,7 +131,8 @@ func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 		}
 	}
 
-	if len(g.Reasons) == 0 || accepted && unknown != "" && g.Outcome != StaysOff {
+	isOnlyUnknown := accepted && unknown != "" && g.Outcome != StaysOff
+	if len(g.Reasons) == 0 || isOnlyUnknown {
 		return Problem{}, unknown
 	}
 	if g.Outcome == StaysOff {
@@ -171,7 +173,9 @@ func (f *forecaster) withMemory(l Loss, failure Failure, guests []Problem) []Pro
 // staysOffAnyway reports whether the guest needs no memory: it cannot start, or that is accepted.
 func (g GuestForecast) staysOffAnyway() bool {
 	return slices.ContainsFunc(g.Reasons, func(i FailoverIssue) bool {
-		return i.IsOwn() && i.outcome == StaysOff || i.Accepted && i.Code == NotEnoughMemory
+		cannotStart := i.IsOwn() && i.outcome == StaysOff
+		isAcceptedLackOfMemory := i.Accepted && i.Code == NotEnoughMemory
+		return cannotStart || isAcceptedLackOfMemory
 	})
 }
 

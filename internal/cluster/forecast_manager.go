@@ -170,7 +170,8 @@ func (r *failover) candidates(v *service, tried *target) []*target {
 func (r *failover) partnersOn(t *target, partners []string) (n int) {
 	for _, sid := range partners {
 		v := r.services[sid]
-		if r.moved[sid] == t || v != nil && v.isActive() && (v.Node == t.Name || v.Target == t.Name) {
+		isAlreadyThere := v != nil && v.usesNode(t.Name)
+		if r.moved[sid] == t || isAlreadyThere {
 			n++
 		}
 	}
@@ -211,7 +212,8 @@ func (r *failover) noNode(v *service) FailoverIssue {
 // exactly, or guests of another lost node can come first.
 func (r *failover) memoryElsewhere(v *service, start attempt) []FailoverIssue {
 	hasRivals := slices.ContainsFunc(r.lost, func(node string) bool { return node != v.Node && len(r.onNode[node]) > 0 })
-	if !hasRivals && !r.guessed || r.byMemory {
+	isChoiceCertain := !hasRivals && !r.guessed
+	if isChoiceCertain || r.byMemory {
 		return nil
 	}
 	for _, t := range r.left {

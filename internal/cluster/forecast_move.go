@@ -80,7 +80,9 @@ func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
 			lacks := slices.Contains([]Code{BridgeMissing, CPUMissing, QEMUTooOld, StorageMissing, HAAgentDown}, i.Code)
 			isSure := len(g.choices) == 1 || g.Outcome == StaysOff
 			isNew := !slices.ContainsFunc(all, func(have FailoverIssue) bool { return have.Code == i.Code })
-			if isNew && !i.Accepted && (i.Code == OtherArchitecture || lacks && isSure) {
+			surelyLacks := lacks && isSure
+			failsMove := i.Code == OtherArchitecture || surelyLacks
+			if isNew && !i.Accepted && failsMove {
 				all = append(all, i)
 			}
 		}

@@ -215,6 +215,8 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	storage, configured := r.Failover.Storages[name]
 	available, reported := r.available[storageKey{name, node}]
 	isLocalDisk := n.Kind == pve.NeedVolume && !storage.IsShared() && !r.copiesDisks
+	canBeReplicated := storage.Type == "zfspool" && !n.NoReplicate
+	cephFails := !r.Ceph.Runs() || r.Ceph.BlockedPGs() > 0
 
 	switch {
 	case !configured && !r.Failover.Complete: // the API lists only the storages for which the user has a privilege
@@ -223,11 +225,11 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 		a.add(FailoverIssue{Code: StorageMissing, outcome: StaysOff, stuck: true,
 			Text: fmt.Sprintf("storage %s (%s) is not enabled on %s", name, n.Key, node),
 			Fix:  "enable the storage on " + node + ", or limit the guest to the nodes that have it with an HA rule"})
-	case isLocalDisk && (storage.Type != "zfspool" || n.NoReplicate):
+	case isLocalDisk && !canBeReplicated:
 		a.add(localDisk(n, "is not replicated"))
 	case !reported || a.on.Silent:
 		a.add(unknownIssue(fmt.Sprintf("the state of storage %s on %s is not known", name, node)))
-	case !available && storage.InOwnCeph() && (!r.Ceph.Runs() || r.Ceph.BlockedPGs() > 0):
+	case !available && storage.InOwnCeph() && cephFails:
 		a.add(unknownIssue("storage " + name + " does not work now, because Ceph does not"))
 	case !available:
 		a.add(FailoverIssue{Code: StorageMissing, outcome: StaysOff, stuck: isLocalDisk, maybeStuck: true,
@@ -235,7 +237,8 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	case isLocalDisk:
 		r.tryReplica(a, v, n)
 	case n.Kind == pve.NeedFile:
-		a.immovable = a.immovable || !storage.IsShared() && strings.Contains(n.Name, ":iso/")
+		isLocalISO := !storage.IsShared() && strings.Contains(n.Name, ":iso/")
+		a.immovable = a.immovable || isLocalISO
 		r.tryFile(a, n)
 	}
 }

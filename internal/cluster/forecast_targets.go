@@ -35,9 +35,16 @@ func (v *service) isActive() bool {
 	return true
 }
 
+// usesNode reports whether the service is active on a node, or is on its way to that node.
+func (v *service) usesNode(node string) bool {
+	isThere := v.Node == node || v.Target == node
+	return v.isActive() && isThere
+}
+
 // isRecovered reports whether the HA manager moves the service away from a lost node. It also moves those that are stopped.
 func (v *service) isRecovered() bool {
-	isDisabled := v.Requested == pve.HARequestDisabled && (v.State == pve.HAServiceStopped || v.State == "")
+	isOff := v.State == pve.HAServiceStopped || v.State == ""
+	isDisabled := v.Requested == pve.HARequestDisabled && isOff
 	return !isDisabled && v.State.Phase() != pve.HAHalted
 }
 
@@ -122,7 +129,9 @@ func bySID(a, b *service) int { return strings.Compare(a.SID, b.SID) }
 func (f *forecaster) findTargets() {
 	rooms := f.rooms()
 	countsAll := f.countsGuestsWithoutHA()
-	f.guessed = f.byMemory || f.rules.ambiguous || !countsAll.Known && len(f.withoutHA) > 0
+	isLoadUnknown := !countsAll.Known && len(f.withoutHA) > 0
+	f.guessed = f.byMemory || f.rules.ambiguous || isLoadUnknown
+
 	arriving := map[string]int{}
 	for _, v := range f.services {
 		arriving[v.Target]++

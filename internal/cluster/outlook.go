@@ -163,7 +163,10 @@ func (s State) needsLostNodes(c *Ceph, fenced string) bool {
 		if n.Online || runsOn {
 			continue
 		}
-		if osds := c.UpOSDs(n.Name); osds != nil && (c.Needed[n.Name] || c.keepsUp(osds)) {
+
+		osds := c.UpOSDs(n.Name)
+		blocksIO := c.Needed[n.Name] || c.keepsUp(osds)
+		if osds != nil && blocksIO {
 			return true
 		}
 		lost.Nodes = append(lost.Nodes, n.Name)

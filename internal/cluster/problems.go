@@ -146,7 +146,10 @@ func (p Problem) Note(now time.Time) string {
 }
 
 // ShowsRunbook reports whether people need the link to the runbook. An effect has it only if it has an alert of its own.
-func (p Problem) ShowsRunbook() bool { return p.Runbook != "" && (!p.IsEffect() || p.Alerts != nil) }
+func (p Problem) ShowsRunbook() bool {
+	isEffectWithoutAlert := p.IsEffect() && p.Alerts == nil
+	return p.Runbook != "" && !isEffectWithoutAlert
+}
 
 // Sentences separates the problems from the unknown values.
 func Sentences(all []Problem) (problems, unknown []string) {

@@ -40,8 +40,11 @@ func (s State) silentCephProblem() Problem {
 		return p
 	}
 
-	// A command asks all nodes, so the network of one of them does not explain it.
-	if cause := s.networkCauseOn(s.Reader, true); cause.Code == CephNetworkOutage || cause.Code != "" && s.Answers == nil {
+	// The failure of the reader's own network explains the silence only in the exporter. A command, which has Answers, asks all nodes.
+	cause := s.networkCauseOn(s.Reader, true)
+	isOnlyReaderAsked := s.Answers == nil
+	isReaderCutOff := cause.Code != "" && isOnlyReaderAsked
+	if cause.Code == CephNetworkOutage || isReaderCutOff {
 		p.Cause = cause
 		return p
 	}
@@ -154,6 +157,11 @@ func (c *Ceph) hasTooFewOSDs() bool {
 	return slices.ContainsFunc(c.Pools, func(p pve.Pool) bool {
 		return p.Name != ".mgr" && p.Size > 0 && p.Size <= len(hosts) && min(p.Size, len(withData))-lost < p.MinSize
 	})
+}
+
+// isIOBlocked reports whether inactive placement groups, lost OSDs or an OSD flag keep guests from reading and writing.
+func (c *Ceph) isIOBlocked() bool {
+	return c.BlockedPGs() > 0 || c.hasTooFewOSDs() || c.stopsIO()
 }
 
 // pgProblems are data that is not available or has too few copies. Data that only moves is no problem.
@@ -285,8 +293,10 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 			continue
 		}
 
-		switch flags := c.flagsOfCheck(k.Code); {
-		case len(flags) > 0 && (k.Message == "" || k.Code == cephhealth.GroupFlags): // the summary of that check names no flag
+		flags := c.flagsOfCheck(k.Code)
+		messageLacksFlags := k.Message == "" || k.Code == cephhealth.GroupFlags
+		switch {
+		case len(flags) > 0 && messageLacksFlags:
 			p.Text += ": " + flagList(flags)
 		case k.Message != "" || k.row().CephFS:
 			p.Text += ": " + k.explanation()

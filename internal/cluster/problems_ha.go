@@ -155,9 +155,11 @@ func (s State) haGuest(v pve.HAService) Guest {
 
 // isStarting reports whether HA should keep a guest running on a node that is online, but the guest does not run.
 func (s State) isStarting(v pve.HAService) bool {
-	if v.Requested != pve.HARequestStarted || v.State != pve.HAServiceStarted && v.FailedNodes == 0 {
+	hasTriedToStart := v.State == pve.HAServiceStarted || v.FailedNodes != 0
+	if v.Requested != pve.HARequestStarted || !hasTriedToStart {
 		return false
 	}
+
 	g, _ := s.guestByID(v.SID)
 	isBusy := g.Lock.IsSet() && v.FailedNodes == 0 // after a failed start, the lock is from the move to the next node
 	return g.IsOff() && !isBusy && !s.isOffline(g.Node)

@@ -107,7 +107,8 @@ func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 		}
 	}
 
-	if len(down) > 1 && len(down) == len(reports) && len(down) > silent || s.networkAlerts(CephNetworkOutage, name) != nil {
+	isDownEverywhere := len(down) > 1 && len(down) == len(reports) && len(down) > silent
+	if isDownEverywhere || s.networkAlerts(CephNetworkOutage, name) != nil {
 		return []Problem{outageProblem(name, down)}
 	}
 
@@ -207,7 +208,8 @@ func (s State) hasOnlySilentPeer(n Network) bool {
 // losesLarge reports whether full-size packets are lost although the peer has no smaller MTU. TCP adapts to that of the peer.
 func (s State) losesLarge(n Network, p NetworkPeer) bool {
 	peer, _ := s.network(p.Node, n.Name)
-	return p.OnlySmall && (peer.MTU == 0 || peer.MTU >= n.MTU)
+	hasSmallerMTU := peer.MTU != 0 && peer.MTU < n.MTU
+	return p.OnlySmall && !hasSmallerMTU
 }
 
 // isBadPath reports whether Ceph cannot use the path to a peer whose ports are not known to be down. A peer that has just failed
@@ -221,7 +223,11 @@ func (s State) isBadPath(n Network, p NetworkPeer) bool {
 	if s.hasCutOffAlert(p.Node, n.Name) && !s.hasCutOffAlert(n.Node, n.Name) {
 		return false
 	}
-	return p.Unreachable || s.losesLarge(n, p) && s.cephFailsOn(n.Node)
+
+	if p.Unreachable {
+		return true
+	}
+	return s.losesLarge(n, p) && s.cephFailsOn(n.Node)
 }
 
 // hasCutOffAlert reports whether the pager says that a network of a node is down.
@@ -292,9 +298,11 @@ func (s State) partialProblems(name string, reports, down []Network) []Problem {
 	var paths []string
 	for _, n := range reports {
 		for _, p := range n.Peers {
-			_, reported := s.network(p.Node, name)
-			matters := p.Unreachable && s.cephFailsOn(p.Node) // large packets are also lost if its unknown MTU is smaller
-			if s.isBadPath(n, p) && !isDown(n.Node) && !isDown(p.Node) && (reported || matters) {
+			_, peerReports := s.network(p.Node, name)
+			// Lost large packets are no evidence here: a peer that does not report can have a smaller MTU.
+			peerLostItsOSDs := p.Unreachable && s.cephFailsOn(p.Node)
+			hasEvidence := peerReports || peerLostItsOSDs
+			if s.isBadPath(n, p) && !isDown(n.Node) && !isDown(p.Node) && hasEvidence {
 				paths = append(paths, n.Node+" does not reach "+p.Node)
 			}
 		}
@@ -309,8 +317,10 @@ func (s State) partialProblems(name string, reports, down []Network) []Problem {
 // the public network.
 func (s State) networkCauseOn(node string, needsOnlyPublic bool) Cause {
 	for _, p := range s.cephNetworkProblems() {
-		explains := p.Code == CephNetworkOutage || p.Code == CephNetworkDown && p.Subject == node
-		if explains && (p.network == CephPublicNetwork || !needsOnlyPublic) {
+		isDownOnNode := p.Code == CephNetworkDown && p.Subject == node
+		affectsNode := p.Code == CephNetworkOutage || isDownOnNode
+		isNeeded := p.network == CephPublicNetwork || !needsOnlyPublic
+		if affectsNode && isNeeded {
 			return p.asCause()
 		}
 	}
@@ -320,9 +330,11 @@ func (s State) networkCauseOn(node string, needsOnlyPublic bool) Cause {
 // mtuProblems are nodes with another MTU than most, and nodes that lose full-size packets while Ceph still works.
 func (s State) mtuProblems(worse []Problem) (all []Problem) {
 	for _, n := range s.Networks {
-		if n.Name != CephPublicNetwork && n.Name != CephClusterNetwork || s.isOffline(n.Node) {
+		isOfCeph := n.Name == CephPublicNetwork || n.Name == CephClusterNetwork
+		if !isOfCeph || s.isOffline(n.Node) {
 			continue
 		}
+
 		p := Problem{Code: CephNetworkMTUWrong, Severity: Warning, Subject: n.Node}
 		p.Text = fmt.Sprintf("the MTU of %s on %s is wrong: ", n.Node, cephNetworkName(n.Name))
 		switch others, isTie := s.otherMTUs(n); {

@@ -341,9 +341,18 @@ func (n Node) uptime() time.Duration { return time.Duration(n.Uptime) * time.Sec
 
 // IsOff reports whether a guest does not run, and HA, a lock, a recent boot of its node or the tag no-alert do not explain it.
 func (s State) IsOff(g pve.Guest) bool {
-	n, _ := find(s.Nodes, func(n Node) bool { return n.Name == g.Node })
-	return g.IsOff() && !g.Template && !s.hasReasonForLock(g) && n.Online && !s.Unreachable(g.Node) && n.uptime() > guestsStartTime && s.HA != nil && !s.UnderHA(g) &&
-		!hasNoAlertTag(g)
+	if !g.IsOff() || g.Template || s.hasReasonForLock(g) {
+		return false
+	}
+
+	n, _ := s.Node(g.Node)
+	nodeIsReady := n.Online && !s.Unreachable(g.Node) && n.uptime() > guestsStartTime
+	if !nodeIsReady {
+		return false
+	}
+
+	isWithoutHA := s.HA != nil && !s.UnderHA(g)
+	return isWithoutHA && !hasNoAlertTag(g)
 }
 
 // Running are the guests that are on, see pve.Guest.IsOn.
@@ -369,7 +378,10 @@ func (s State) HAGuests(node string) []pve.Guest {
 }
 
 // Usable reports whether guests can be moved to the node.
-func (n Node) Usable() bool { return n.Online && (n.HA == "" || n.HA == pve.HANodeOnline) }
+func (n Node) Usable() bool {
+	haAllowsGuests := n.HA == "" || n.HA == pve.HANodeOnline
+	return n.Online && haAllowsGuests
+}
 
 // Room is the memory in bytes that a node has for more guests.
 func (s State) Room(n Node) int64 { return s.rooms()[n.Name] }
@@ -426,10 +438,11 @@ func Find(ctx context.Context, cluster string, nodes []string, read func(context
 	for _, n := range nodes {
 		m, err := read(ctx, n)
 		m.Node = n
+		isOtherCluster := cluster != "" && m.Name != cluster
 		switch {
 		case err != nil:
 			f.Failed = append(f.Failed, err)
-		case m.Name == "" || cluster != "" && m.Name != cluster:
+		case m.Name == "" || isOtherCluster:
 			f.Others = append(f.Others, m)
 		case !m.Quorate:
 			f.Without = append(f.Without, m)

@@ -107,12 +107,15 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 
 	c.guests = s.guestsWithDisks(c.Storage, c.missing)
 	pool, poolIsBroken := s.brokenPoolOf(first)
+	pgsAreUnknown := s.Ceph == nil || s.Ceph.NoPGs
+	hasDisksOrBackups := c.hasGuestDisks() || strings.Contains(c.Content, "backup")
+
 	switch {
 	case poolIsBroken:
 		c.Condition = Condition{Critical, "pool " + pool.Name + " does not work"}
 	case c.inCeph() && s.Ceph != nil && s.Ceph.Silent:
 		c.Condition = Condition{s.silentCephProblem().Severity, "Ceph does not answer"}
-	case c.inCeph() && (s.Ceph.BlockedPGs() > 0 || s.Ceph.hasTooFewOSDs() || s.Ceph.stopsIO()):
+	case c.inCeph() && s.Ceph.isIOBlocked():
 		c.Condition = Condition{Critical, "I/O is blocked"}
 	case c.inCeph() && s.Ceph.raises(cephhealth.OSDFull):
 		c.Condition = Condition{Critical, "writes are blocked"}
@@ -135,9 +138,9 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		}
 	case c.inCeph() && s.Ceph.raises(cephhealth.PoolFull): // the check does not say which
 		c.Condition = Condition{Warning, "a pool in Ceph is full"}
-	case !c.Available || c.inCeph() && (s.Ceph == nil || s.Ceph.NoPGs):
+	case !c.Available, c.inCeph() && pgsAreUnknown:
 		c.Condition = Condition{Unknown, "unknown"}
-	case c.use() > storageNearFull && (c.hasGuestDisks() || strings.Contains(c.Content, "backup")):
+	case c.use() > storageNearFull && hasDisksOrBackups:
 		c.code = StorageNearFull
 		c.Condition = Condition{Warning, "nearly full"}
 	case c.usageUnknown:

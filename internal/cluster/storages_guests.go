@@ -27,7 +27,9 @@ func (s State) guestsWithDisks(v Storage, nodes []string) (all []Guest) {
 		if !g.IsOn() || !slices.Contains(nodes, g.Node) {
 			continue
 		}
-		if storages, known := s.disksOn(g); slices.Contains(storages, v.Name) || !known && v.Type == "rbd" {
+		storages, known := s.disksOn(g)
+		isAssumed := !known && v.Type == "rbd"
+		if slices.Contains(storages, v.Name) || isAssumed {
 			all = append(all, guestOf(g))
 		}
 	}
@@ -74,7 +76,8 @@ func (s State) criticalStorages() []StorageCondition {
 func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Condition, bool) {
 	storages, known := s.disksOn(g)
 	for _, c := range critical {
-		affected := slices.Contains(storages, c.Name) && (c.Node == "" || c.Node == g.Node)
+		isOnGuestsNode := c.Node == "" || c.Node == g.Node
+		affected := slices.Contains(storages, c.Name) && isOnGuestsNode
 		if c.code == GuestStorageLost {
 			affected = slices.Contains(c.guests, guestOf(g))
 		}
@@ -85,9 +88,12 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 			return Condition{Critical, "storage " + c.Name + ": " + c.Text}, true
 		}
 	}
+
 	onBrokenNode := slices.ContainsFunc(s.LocalPools, func(p LocalPool) bool { return p.Node == g.Node && p.isBroken() })
 	inCeph := func(name string) bool { return s.Failover.Storages[name].InOwnCeph() }
-	if !known && onBrokenNode || s.Ceph.raises(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph) {
+	mayUseBrokenPool := !known && onBrokenNode
+	mayUseFullPool := s.Ceph.raises(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph)
+	if mayUseBrokenPool || mayUseFullPool {
 		return Condition{Unknown, "may hang"}, true
 	}
 	return Condition{}, false

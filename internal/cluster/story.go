@@ -31,14 +31,17 @@ func (s State) Story(about Alert) Story {
 	for _, p := range problems {
 		isOwn := about.Code != "" && p.reports(about)
 		isTitle := isOwn && p.onlyAlert
-		if isTitle || p.Silenced && p.stopsGuests() {
+		isSilencedOutage := p.Silenced && p.stopsGuests()
+		if isTitle || isSilencedOutage {
 			known = append(known, p)
 		}
 		if isTitle || !p.belongsInMessage() {
 			continue
 		}
 		told = append(told, p)
-		story.Explains = story.Explains || isOwn && p.Code == about.Code
+		if isOwn && p.Code == about.Code {
+			story.Explains = true
+		}
 	}
 	if about.Code == ClusterQuorumLost { // only its description has the ports of the nodes that this one does not reach
 		story.Explains = false
@@ -97,7 +100,8 @@ func problemLines(all []Problem) (lines []string) {
 		if p.Guests == nil {
 			withoutGuests--
 		}
-		if len(lines) == storyLines || p.Guests == nil && withoutGuests < 0 {
+		yieldsToGuests := p.Guests == nil && withoutGuests < 0
+		if len(lines) == storyLines || yieldsToGuests {
 			continue
 		}
 		if p.IsEffect() && causes[p.Cause] {

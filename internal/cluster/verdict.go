@@ -74,8 +74,9 @@ func (s State) lossCauses(all []Problem) (causes []Cause) {
 		CephMonitorsUnreachable, CephMonDown, CephOSDDown, CephNetworkDown, CephNetworkOutage,
 	}
 	for _, p := range all {
-		// A lost disk takes it away only through its OSD.
-		if (!p.IsEffect() || p.Cause.Code == DiskLost) && slices.Contains(reducing, p.Code) {
+		// An OSD that is down because of a lost disk is a cause here: the disk matters only through its OSD.
+		isRootCause := !p.IsEffect() || p.Cause.Code == DiskLost
+		if isRootCause && slices.Contains(reducing, p.Code) {
 			causes = append(causes, p.asCause())
 		}
 	}

@@ -50,7 +50,10 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		if cause := g.Own.cause(); r.Own != nil && g.Own.Wish != "" {
 			f.ShouldRun[id] = cause != "" && cause != Ended
 		}
-		if g.Off.Cause != "" && (g.Off.Cause != NodeLost || !g.Ran) { // a node that was only cut off comes back with its guests
+
+		// A guest that was running when its node was lost may still run: a node that was only cut off comes back with its guests.
+		mayStillRun := g.Off.Cause == NodeLost && g.Ran
+		if g.Off.Cause != "" && !mayStillRun {
 			off := OffGuest{ID: id, Name: g.Name, Node: g.Node, Cause: g.Off.Cause}
 			if g.Off.lasts() {
 				off.Since = g.Off.Since
@@ -83,10 +86,12 @@ func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGue
 	for id, g := range t.memory.Guests {
 		outlook, waitsForHA := outlooks[id.String()]
 		isAbsent := slices.ContainsFunc(s.Absences, func(a cluster.Absence) bool { return a.Node == g.Node })
+		// Before a reboot of their node, HA stops guests and freezes them. Those guests are not lost.
+		isFrozenForReboot := !g.Ran && reboots[g.Node] && outlook.Outcome == cluster.StaysOff
 		switch {
 		case !isAbsent:
 			continue
-		case waitsForHA && (g.Ran || !reboots[g.Node] || outlook.Outcome != cluster.StaysOff): // else HA has stopped and frozen it for a reboot
+		case waitsForHA && !isFrozenForReboot: // the outlook stays as it is
 		case !g.Ran, g.HA != "" && g.HA != pve.HARequestStarted:
 			continue
 		case g.HA == "":

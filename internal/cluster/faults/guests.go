@@ -167,6 +167,10 @@ const (
 
 func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	since, online := t.onlineSince[g.Node]
+	// Just after the return of a node, "running" can be its status from before the loss. A status that has changed is never that old.
+	hasSettled := online && s.At.Sub(since) >= statusSettles
+	isRunningCurrent := !g.Ran || hasSettled
+
 	switch {
 	case !online && !g.staysOn(s.Reader):
 		return unknown
@@ -176,7 +180,7 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 		return locked
 	case shown.Activity() == pve.Unlisted, shown.Activity().WaitsForMigration():
 		return unknown
-	case shown.IsOn() && (!g.Ran || online && s.At.Sub(since) >= statusSettles): // a status that has changed is not old
+	case shown.IsOn() && isRunningCurrent:
 		return running
 	}
 	return unknown
@@ -249,15 +253,18 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 	o := g.Off
 	o.Due = time.Time{}
 	due := cmp.Or(g.Off.Due, now)
+	isOver := s == running || cause == ""
+	isOverdue := hasEnded || now.Sub(due) >= startTakes
+
 	switch {
-	case o.lasts() && (s == running || cause == ""):
+	case o.lasts() && isOver:
 		o.Until = now
 	case o.lasts():
 		o.Cause = cause
 		if d := t.memory.Absent[g.Node]; cause == NodeLost && d.Fate == cluster.Alive && o.Since.Equal(d.At) {
 			o.Since = cmp.Or(t.memory.Silent[g.Node], d.At) // until then, its node was only cut off
 		}
-	case cause == Interrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
+	case cause == Interrupted, cause == NodeLost, isMissing && isOverdue:
 		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
 	case isMissing && r.State.HasQuorum(): // nothing starts before that
 		o.Due = due

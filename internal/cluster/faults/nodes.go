@@ -58,7 +58,9 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 				d.How = ""
 			}
 		}
-		if d.How == cluster.Failed && (missedChange || !s.Quorate) {
+		// Without quorum, it can be this node that has failed.
+		cannotConfirmFailure := missedChange || !s.Quorate
+		if d.How == cluster.Failed && cannotConfirmFailure {
 			d.How = ""
 		}
 		absent[m.Name] = d
@@ -94,7 +96,8 @@ func isMember(s corosync.Snapshot, node string) bool {
 // noteToken notes signs of a lost token. Often only one survivor counts the loss, but each waits for the token until the new ring exists.
 // An idle ring holds the token for a fifth of its timeout.
 func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
-	counted := before.TokenLost.Known && (s.TokenLost != before.TokenLost || s.ConsensusTimeouts != before.ConsensusTimeouts)
+	countersChanged := s.TokenLost != before.TokenLost || s.ConsensusTimeouts != before.ConsensusTimeouts
+	counted := before.TokenLost.Known && countersChanged
 	waits := s.SinceToken.V > s.TokenTimeout.V/2
 	if !counted && !waits {
 		return
@@ -109,8 +112,11 @@ func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
 func (t *Tracker) departureAt(now time.Time) departure {
 	totem := t.ring.Totem
 	sinceLoss := now.Sub(t.tokenLostAt)
+	isFirstRingAfterLoss := t.tokenLostAt.After(t.newRingAt)
+	mayHaveWaitedForQDevice := t.ring.QDevice.Configured && sinceLoss <= votesForm && isFirstRingAfterLoss
+
 	switch {
-	case sinceLoss <= ringForms, t.ring.QDevice.Configured && sinceLoss <= votesForm && t.tokenLostAt.After(t.newRingAt):
+	case sinceLoss <= ringForms, mayHaveWaitedForQDevice:
 		// On a bad network, the token can have been late for minutes before a node is lost.
 		earliest := t.tokenLostAt.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringForms)
 		return departure{At: latest(t.stalledAt, earliest), How: cluster.Failed}
@@ -136,7 +142,8 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 			continue
 		}
 		couldWrite := t.memory.QuorumLost.IsZero() || !d.At.After(t.memory.QuorumLost)
-		if d.How == cluster.ShutDown && couldWrite && lrm.Mode == pve.LRMModeActive && d.At.Sub(lrm.Updated) < pve.HADeadAfter {
+		wasActiveUntilDeparture := lrm.Mode == pve.LRMModeActive && d.At.Sub(lrm.Updated) < pve.HADeadAfter
+		if d.How == cluster.ShutDown && couldWrite && wasActiveUntilDeparture {
 			d.How = cluster.Failed
 			t.memory.Absent[lrm.Node] = d
 			t.changes++
@@ -148,7 +155,8 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
 	watches := t.watchesRing(r.State.At)
 	for _, n := range r.State.Nodes {
-		if n.Online || watches && isMember(t.ring, n.Name) {
+		isInRing := watches && isMember(t.ring, n.Name)
+		if n.Online || isInRing {
 			continue
 		}
 		a := cluster.Absence{Node: n.Name}

@@ -101,7 +101,8 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) { // later, only the clock can have changed
 		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
 		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HARequestStarted
-		i = i.afterBoot(own, r.Own.Boot, restarts, ran || own.Interrupted && unseenStart, wasShutDown)
+		ranUnseen := own.Interrupted && unseenStart
+		i = i.afterBoot(own, r.Own.Boot, restarts, ran || ranUnseen, wasShutDown)
 		ran = false
 	}
 	if i.Wish == wishRun && isNew(own.Killed) { // a container can survive that
@@ -173,8 +174,10 @@ func (i intent) afterBoot(g OwnGuest, boot time.Time, restarts, ran, wasShutDown
 	if i.Since.After(boot) {
 		return i
 	}
+
+	wasStopped := wasShutDown || g.StoppedBeforeBoot
 	switch {
-	case ran && (wasShutDown || g.StoppedBeforeBoot):
+	case ran && wasStopped:
 		i.Wish = wishStop
 	case ran && i.Wish == wishRun && i.EndedBy == "":
 		i.EndedBy = Interrupted

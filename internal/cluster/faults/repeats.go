@@ -139,7 +139,10 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	}
 
 	for _, s := range states {
-		s.Direct = s.Direct || s.Kind == Port && len(t.ring.Members) == 2 // nothing shows where the cables of two nodes end
+		// In a cluster of two nodes, nothing shows whether a cable ends at a switch or at the other node. So each counts as direct.
+		if s.Kind == Port && len(t.ring.Members) == 2 {
+			s.Direct = true
+		}
 		if last, seen := w.last[s.Part]; seen && s.hasFailedSince(last.PartState) {
 			w.pending = append(w.pending, partFailure{PartState: s, after: last.at, before: now, early: last.isEarly()})
 			if s.CephNeeds {

@@ -41,13 +41,13 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	var refused []string
 	read := func(name, what string) collector.Facts {
 		out, err := exporter.Read(ctx, name)
-		// After `setup --secure`, the login and the certificate must work.
-		failed, ok := errors.AsType[*nodes.CommandError](err)
-		if ok && failed.Code != curlTimedOut && (!exporter.Secure || strings.Contains(failed.Stderr, collectorOff)) {
-			refused = append(refused, what)
-			return nil
-		}
-		if ok && failed.Code != curlTimedOut {
+		if failed, ok := errors.AsType[*nodes.CommandError](err); ok && failed.Code != curlTimedOut {
+			// An exporter with a login of the user may refuse us. After `setup --secure`, the login and the certificate must work.
+			isExpected := !exporter.Secure || strings.Contains(failed.Stderr, collectorOff)
+			if isExpected {
+				refused = append(refused, what)
+				return nil
+			}
 			reason, _, _ := strings.Cut(failed.Stderr, "\n")
 			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the exporter cannot be read (" + reason + ")"})
 			return nil

@@ -42,7 +42,7 @@ type nodeReport struct {
 func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	var names []string
 	for _, a := range r.Answers {
-		if a.SSH || a.API && a.Cluster == c.Name {
+		if isReadable(a, c.Name) {
 			names = append(names, a.Node)
 		}
 	}

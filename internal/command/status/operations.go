@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 
-	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/text/plaintext"
@@ -19,7 +17,7 @@ type Operation = progress.Operation
 // readOperations reads the long operations. Without quorum their records get old, and are then not shown as running.
 func readOperations(ctx context.Context, c *operation.Cluster, r *Report) {
 	node := r.Reader
-	if i := slices.IndexFunc(r.Answers, func(a cluster.Answer) bool { return a.SSH || a.API && a.Cluster == c.Name }); node == "" && i >= 0 {
+	if i := firstReadable(r.Answers, c.Name); node == "" && i >= 0 {
 		node = r.Answers[i].Node
 	}
 	r.read(ctx, "operations", func(ctx context.Context) error {

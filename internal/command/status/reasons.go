@@ -40,7 +40,8 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 		}
 		// A kill from before the last task is not the reason.
 		s.GuestFailures = slices.DeleteFunc(s.GuestFailures, func(f cluster.GuestFailure) bool {
-			return f.Guest == g.SID() && (last.err != nil || f.At.Before(at))
+			mayBeOutdated := last.err != nil || f.At.Before(at)
+			return f.Guest == g.SID() && mayBeOutdated
 		})
 		if last.failed {
 			text := string(last.task.Status)
@@ -54,10 +55,19 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 // isMissed reports whether HA, the option to start at boot or an alert shows that a guest should run.
 func isMissed(s *cluster.State, g pve.Guest) bool {
 	service, _ := s.HA.Service(g.SID())
-	return service.Requested == pve.HARequestStarted || service.State == pve.HAServiceError ||
-		slices.ContainsFunc(s.Crashed, func(crashed pve.Guest) bool { return crashed.VMID == g.VMID }) ||
-		s.Pager != nil && (slices.ContainsFunc(s.Pager.Lost, func(lost cluster.LastSeen) bool { return lost.VMID == g.VMID }) ||
-			slices.ContainsFunc(s.Pager.Alerts, func(a cluster.Alert) bool { return a.Guest.ID == g.SID() }))
+	if service.Requested == pve.HARequestStarted || service.State == pve.HAServiceError {
+		return true
+	}
+	if slices.ContainsFunc(s.Crashed, func(crashed pve.Guest) bool { return crashed.VMID == g.VMID }) {
+		return true
+	}
+	if s.Pager == nil {
+		return false
+	}
+
+	isLost := slices.ContainsFunc(s.Pager.Lost, func(lost cluster.LastSeen) bool { return lost.VMID == g.VMID })
+	hasAlert := slices.ContainsFunc(s.Pager.Alerts, func(a cluster.Alert) bool { return a.Guest.ID == g.SID() })
+	return isLost || hasAlert
 }
 
 // readReasons reads the reason for the boot of a node, and its killed guests. Older exporters do not have them, and the health

@@ -75,7 +75,8 @@ type Loss struct {
 // a node down, so this risk counts too, unless the user has accepted it.
 func (r *Report) OK() bool {
 	notTolerated := func(p cluster.Problem) bool {
-		return p.Code == cluster.NodeLossNotTolerated && !p.Accepted || p.Code == cluster.FailoverUnknown
+		isOpenRisk := p.Code == cluster.NodeLossNotTolerated && !p.Accepted
+		return isOpenRisk || p.Code == cluster.FailoverUnknown
 	}
 	return len(r.Details) == 0 && !slices.ContainsFunc(r.Risks, notTolerated)
 }

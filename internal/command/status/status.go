@@ -47,7 +47,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 		i := slices.Index(c.Names, n)
 		return members[i], errs[i]
 	})
-	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.SSH || a.API && a.Cluster == c.Name }) {
+	if firstReadable(r.Answers, c.Name) < 0 {
 		return nil, c.NotFound(found)
 	}
 
@@ -77,6 +77,17 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	r.linkRunbooks(members)
 	r.Next = append(r.Next, unread...)
 	return r, ctx.Err()
+}
+
+// isReadable reports whether more can be read from a node: SSH works, or its API answers as a member of the cluster.
+func isReadable(a cluster.Answer, clusterName string) bool {
+	answersAsMember := a.API && a.Cluster == clusterName
+	return a.SSH || answersAsMember
+}
+
+// firstReadable returns the index of the first node from which more can be read, or -1.
+func firstReadable(answers []cluster.Answer, clusterName string) int {
+	return slices.IndexFunc(answers, func(a cluster.Answer) bool { return isReadable(a, clusterName) })
 }
 
 // largestPartitionFirst returns the nodes in the order in which they are read. A node with a forced quorum sees only itself.
