@@ -44,8 +44,9 @@ func (c *Ceph) LifeOf(node string) Life {
 		return ""
 	case slices.Contains(c.MonNodes, node):
 		return Alive
-	case c.keepsUp(c.UpOSDs(node)),
-		c.UpOSDs(node) != nil && slices.ContainsFunc(c.MonsDown, func(m Monitor) bool { return m.Node == node }):
+	case c.keepsUp(c.UpOSDs(node)): // with the flag nodown, the OSDs of a dead node stay up
+		return ""
+	case c.UpOSDs(node) != nil && c.hasMonitorDownOn(node):
 		return ""
 	case c.UpOSDs(node) != nil:
 		return Alive
@@ -55,17 +56,27 @@ func (c *Ceph) LifeOf(node string) Life {
 	return ""
 }
 
+func (c *Ceph) hasMonitorDownOn(node string) bool {
+	return slices.ContainsFunc(c.MonsDown, func(m Monitor) bool { return m.Node == node })
+}
+
+// absenceIn returns the absence of a node from a list, or zero.
+func absenceIn(all []Absence, node string) Absence {
+	a, _ := find(all, func(a Absence) bool { return a.Node == node })
+	return a
+}
+
 // absence returns what is known about a node that is offline. The pager has the facts of all exporters, so all views take its time.
 func (s State) absence(node string) Absence {
-	isOfNode := func(a Absence) bool { return a.Node == node }
-	own, _ := find(s.Absences, isOfNode)
+	own := absenceIn(s.Absences, node)
 	if s.Pager == nil {
 		return own
 	}
-	all, _ := find(s.Pager.Absences, isOfNode)
-	own.Since = cmp.Or(all.Since, own.Since)
+
+	fromPager := absenceIn(s.Pager.Absences, node)
+	own.Since = cmp.Or(fromPager.Since, own.Since)
 	if own.Life != Alive {
-		own.Life = cmp.Or(all.Life, own.Life)
+		own.Life = cmp.Or(fromPager.Life, own.Life)
 	}
 	return own
 }
@@ -77,8 +88,11 @@ func (s State) lostAt(node string) time.Time {
 	if s.HA == nil {
 		return a.Since
 	}
+
 	lrm, _ := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })
-	if lrm.Updated.Sub(a.Since) < pve.HADeadAfter || lrm.Updated.After(s.At) { // the clocks can differ
+	// The time of the status is from the clock of another node, so a small difference or a time in the future means nothing.
+	isClearlyLater := lrm.Updated.Sub(a.Since) >= pve.HADeadAfter
+	if !isClearlyLater || lrm.Updated.After(s.At) {
 		return a.Since
 	}
 	return lrm.Updated
@@ -89,12 +103,13 @@ func (s State) startOfLoss(node string) time.Time {
 	if s.Pager == nil {
 		return s.lostAt(node)
 	}
-	isOfNode := func(a Absence) bool { return a.Node == node }
-	all, _ := find(s.Pager.Absences, isOfNode)
-	if own, _ := find(s.Absences, isOfNode); own.How != "" {
-		return cmp.Or(all.Start, own.Since)
+
+	fromPager := absenceIn(s.Pager.Absences, node)
+	own := absenceIn(s.Absences, node)
+	if sawDeparture := own.How != ""; sawDeparture {
+		return cmp.Or(fromPager.Start, own.Since)
 	}
-	return all.Start
+	return fromPager.Start
 }
 
 const (
@@ -131,10 +146,12 @@ func (s State) hasOnlyOldSigns(node string) bool {
 	case Alive:
 		n, _ := s.Node(node)
 		answer, _ := find(s.Answers, func(a Answer) bool { return a.Node == node })
-		own, _ := find(s.Absences, func(a Absence) bool { return a.Node == node })
+		own := absenceIn(s.Absences, node)
 		isCurrent := n.Online || answer.API || answer.SSH || own.Life == Alive
 		return !isCurrent && s.At.Sub(s.lostAt(node)) < reportsLag
 	}
+
+	// Nothing reports the node as alive or dead. The probes on its networks can still have an old answer.
 	for _, n := range s.Networks {
 		if slices.ContainsFunc(n.Peers, func(p NetworkPeer) bool { return p.Node == node && s.hasOldAnswer(p) }) {
 			return true
@@ -155,7 +172,9 @@ func (s State) reportedLife(node string) Life {
 	if s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) {
 		return Alive
 	}
-	a, inCeph := s.absence(node), s.Ceph.LifeOf(node)
+
+	a := s.absence(node)
+	inCeph := s.Ceph.LifeOf(node)
 	if inCeph == Dead && !a.Since.IsZero() { // the exporters know whether Ceph and corosync have lost it together
 		return a.Life
 	}

@@ -29,7 +29,8 @@ func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) 
 // GuestsWithoutStorage returns the guests that run on Reader, and have disks on a storage that does not work. Silent monitors
 // do not show that: a running guest needs only the OSDs.
 func (s State) GuestsWithoutStorage() (all []pve.Guest) {
-	critical, networks := s.criticalStorages(), s.cephNetworkProblems()
+	critical := s.criticalStorages()
+	networks := s.cephNetworkProblems()
 	if s.Ceph != nil && s.Ceph.Silent {
 		critical = slices.DeleteFunc(critical, func(c StorageCondition) bool { return c.inCeph() })
 	}

@@ -76,18 +76,26 @@ func (p Problem) reports(a Alert) bool {
 	if subject == "" && p.detail == rootStorage { // only alerts about shared storages have no node
 		return false
 	}
-	return subject == "" || subject == p.Subject || slices.Contains(p.parts, subject) ||
-		slices.ContainsFunc(p.Guests, func(g Guest) bool { return g.ID == subject })
+
+	isAboutAll := subject == ""
+	isOfItsGuests := func(g Guest) bool { return g.ID == subject }
+	return isAboutAll || subject == p.Subject || slices.Contains(p.parts, subject) || slices.ContainsFunc(p.Guests, isOfItsGuests)
 }
 
 // takesTimeOf reports whether an alert has a better time for its problem: a start, or an earlier sight.
 func (p Problem) takesTimeOf(a Alert) bool {
+	isAboutOneOfItsGuests := a.Guest.ID != "" && a.Guest.ID != p.Subject
+	isLossOfGuests := p.Guests != nil && p.Cause.Code == NodeDown
+
 	switch {
-	case a.Guest.ID != "" && a.Guest.ID != p.Subject && a.Code != p.Code: // one guest of a node can be off for longer than the others
+	case isAboutOneOfItsGuests && a.Code != p.Code:
+		// One guest of a lost node can have been off for longer than the others.
 		return false
-	case a.Guest.ID == "" && p.Guests != nil && p.Cause.Code == NodeDown && a.OnlySeen: // guests are lost with their node, not with a later fault
+	case isLossOfGuests && a.Guest.ID == "" && a.OnlySeen:
+		// The guests were lost together with their node, and not when a later fault was first seen.
 		return false
-	case a.Inhibited && a.Code != p.Code: // the note does not name it, and no message has its time
+	case a.Inhibited && a.Code != p.Code:
+		// Problem.Note does not name an inhibited alert, and no message shows its time.
 		return false
 	case p.Since.IsZero():
 		return true
@@ -127,7 +135,7 @@ func (s State) withAlerts(v Verdict) Verdict {
 		return v
 	}
 
-	var more []Problem
+	var onlyInAlerts []Problem
 	for _, a := range s.Pager.Alerts {
 		if a.Code == HAFailoverImpossible || a.Code == CephRebuildImpossible {
 			v.Risks = s.addForecastAlert(v.Risks, a)
@@ -138,26 +146,23 @@ func (s State) withAlerts(v Verdict) Verdict {
 			continue
 		}
 
-		reported := func(p Problem) bool { return p.reports(a) }
-		if i := slices.IndexFunc(v.Risks, reported); i >= 0 && !a.Inhibited && !slices.ContainsFunc(v.Problems, reported) {
-			v.Problems = append(v.Problems, v.Risks[i])
-			v.Risks = slices.Delete(v.Risks, i, i+1)
+		// A risk that has an alert of its own counts as a problem.
+		isReported := func(p Problem) bool { return p.reports(a) }
+		risk := slices.IndexFunc(v.Risks, isReported)
+		if risk >= 0 && !a.Inhibited && !slices.ContainsFunc(v.Problems, isReported) {
+			v.Problems = append(v.Problems, v.Risks[risk])
+			v.Risks = slices.Delete(v.Risks, risk, risk+1)
 		}
 
-		// A cause is before its effects, which can have the same code and subject.
-		i := slices.IndexFunc(v.Problems, func(p Problem) bool { return reported(p) && !p.IsEffect() })
-		if i < 0 {
-			i = slices.IndexFunc(v.Problems, reported)
-		}
-		switch {
+		switch i := indexOfReported(v.Problems, a); {
 		case i >= 0:
 			v.Problems[i].add(a)
 		case !a.Inhibited && !s.isAccepted(a) && !s.isOutdated(a):
-			more = append(more, s.alertProblem(a))
+			onlyInAlerts = append(onlyInAlerts, s.alertProblem(a))
 		}
 	}
 
-	v.Problems = append(v.Problems, more...)
+	v.Problems = append(v.Problems, onlyInAlerts...)
 	v.Problems = append(v.Problems, s.unnamedGuestProblems(v.Problems)...)
 	if s.Pager.Broken != "" {
 		text := "whether alerts are sent or silenced: " + s.Pager.Broken
@@ -166,15 +171,19 @@ func (s State) withAlerts(v Verdict) Verdict {
 	return v
 }
 
+// indexOfReported returns the index of the problem that an alert is about, or -1. A cause and its effects can have the same code and
+// subject. The alert then belongs to the cause.
+func indexOfReported(problems []Problem, a Alert) int {
+	if i := slices.IndexFunc(problems, func(p Problem) bool { return p.reports(a) && !p.IsEffect() }); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(problems, func(p Problem) bool { return p.reports(a) })
+}
+
 // unnamedGuestProblems are the guests that are off for the pager, and that no problem names. The pager remembers what the state no
 // longer shows, such as a crash before the loss of the node.
-func (s State) unnamedGuestProblems(told []Problem) (all []Problem) {
-	named := map[string]bool{}
-	for _, p := range told {
-		for _, g := range p.Guests {
-			named[g.ID] = true
-		}
-	}
+func (s State) unnamedGuestProblems(problems []Problem) (all []Problem) {
+	named := GuestsNamedBy(problems)
 	for _, seen := range s.Pager.Lost {
 		g, known := s.Guest(seen.VMID)
 		runsAgain := g.IsOn() && !s.isOffline(g.Node)

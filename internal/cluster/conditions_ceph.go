@@ -12,26 +12,27 @@ type PoolPGs struct{ Total, Active, Clean, Degraded, Stale, Unknown int }
 
 // PoolCondition returns the state of a pool of Ceph.
 func (s State) PoolCondition(pgs PoolPGs) Condition {
-	k := s.Ceph
+	ceph := s.Ceph
 	inactive := pgs.Active < pgs.Total || pgs.Stale > 0
+
 	switch {
-	case !k.Runs() || pgs.Total == 0:
+	case !ceph.Runs() || pgs.Total == 0:
 		return Condition{Unknown, "unknown"}
-	case k.stopsIO(), inactive && k.BlockedPGs() > 0:
+	case ceph.stopsIO(), inactive && ceph.BlockedPGs() > 0:
 		return Condition{Critical, "I/O is blocked"}
-	case k.raises(cephhealth.OSDFull):
+	case ceph.raises(cephhealth.OSDFull):
 		return Condition{Critical, "an OSD in Ceph is full"}
 	case pgs.Degraded > 0:
 		return Condition{Warning, "too few copies"}
 	case pgs.Unknown > 0 || s.HasUnreachedOSD():
 		return Condition{Unknown, "unknown"}
-	case k.raises(cephhealth.PoolFull):
+	case ceph.raises(cephhealth.PoolFull):
 		return Condition{Unknown, "may be full"}
 	case inactive:
 		return Condition{Info, "peering"}
 	case pgs.Clean < pgs.Total:
 		return Condition{Info, "data moves"}
-	case k.raises(cephhealth.PoolNearFull, cephhealth.PoolBackfillFull, cephhealth.ObjectUnfound, cephhealth.PGDamaged, cephhealth.SlowOps):
+	case ceph.raises(cephhealth.PoolNearFull, cephhealth.PoolBackfillFull, cephhealth.ObjectUnfound, cephhealth.PGDamaged, cephhealth.SlowOps):
 		return Condition{Info, "active"} // the checks do not say which pool they are about
 	}
 	return Condition{OK, "active"}

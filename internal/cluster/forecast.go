@@ -102,7 +102,8 @@ func (g GuestForecast) Result() string {
 		}
 		details = append(details, r.Text)
 	}
-	if details = append(details, g.Notes...); len(details) > 0 {
+	details = append(details, g.Notes...)
+	if len(details) > 0 {
 		text += ": " + strings.Join(details, "; ")
 	}
 	return text

@@ -128,7 +128,8 @@ func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 		lost[i] = !o.Up || fails(o)
 	}
 
-	of := func(class string) *Rebuild {
+	// resultOf returns the entry of all for a device class, and adds it if it is missing.
+	resultOf := func(class string) *Rebuild {
 		i := slices.IndexFunc(all, func(b Rebuild) bool { return b.Class == class })
 		if i < 0 {
 			i = len(all)
@@ -137,19 +138,22 @@ func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 		return &all[i]
 	}
 
-	added := make([]float64, len(r.OSDs))
+	added := make([]float64, len(r.OSDs)) // bytes that each OSD receives
 	for _, p := range r.placements {
-		first := slices.IndexFunc(p.osds, func(i int) bool { return lost[i] })
-		if first >= 0 && !r.move(p, lost, added) {
-			b := of(r.OSDs[p.osds[first]].Class)
-			b.Degraded = append(b.Degraded, p.pools...)
+		firstLost := slices.IndexFunc(p.osds, func(i int) bool { return lost[i] })
+		if firstLost < 0 {
+			continue
+		}
+		if allHavePlace := r.move(p, lost, added); !allHavePlace {
+			result := resultOf(r.OSDs[p.osds[firstLost]].Class)
+			result.Degraded = append(result.Degraded, p.pools...)
 		}
 	}
 
 	for i, o := range r.OSDs {
 		if added[i] > 0 {
-			b := of(o.Class)
-			b.Fill = max(b.Fill, (o.Used+added[i])/o.Size)
+			result := resultOf(o.Class)
+			result.Fill = max(result.Fill, (o.Used+added[i])/o.Size)
 		}
 	}
 	slices.SortFunc(all, func(a, b Rebuild) int { return cmp.Compare(a.Class, b.Class) })
@@ -172,6 +176,7 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 	var total, missing float64
 	places := 0
 
+	// Sum up what each domain has lost and what it has left.
 	for k, i := range p.osds {
 		d := &domains[p.domains[k]]
 		total += p.held[k]
@@ -189,7 +194,8 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 		hasOSD[p.leaves[k]] = true
 	}
 
-	if len(domains)*p.PerDomain <= p.Copies { // each domain has its copies already, so lost ones stay in it
+	// Decide how many bytes each domain receives. If the rule needs all domains, a lost copy is rebuilt in its own domain.
+	if needsAllDomains := len(domains)*p.PerDomain <= p.Copies; needsAllDomains {
 		for i := range domains {
 			domains[i].gets = domains[i].lost
 		}
@@ -197,6 +203,7 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 		spread(domains, missing, total/float64(p.Copies))
 	}
 
+	// Within a domain, the remaining OSDs share these bytes by their weights.
 	for k, i := range p.osds {
 		if d := domains[p.domains[k]]; !lost[i] && d.places > 0 {
 			added[i] += d.gets * r.OSDs[i].Weight / d.weight
@@ -208,7 +215,9 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 // spread divides bytes among the domains by their weights. Each place of a domain takes at most one copy of all data.
 func spread(domains []domain, bytes, oneCopy float64) {
 	room := func(d domain) float64 { return float64(d.places)*oneCopy - d.held - d.gets }
-	const enough = 1 // byte
+	const enough = 1 // byte; less than this is a rounding error
+
+	// What a full domain cannot take is divided among the others in the next round. So one round for each domain is sufficient.
 	for range domains {
 		weight := 0.0
 		for _, d := range domains {

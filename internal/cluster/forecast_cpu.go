@@ -62,7 +62,13 @@ func (r *failover) tryCPUType(a *attempt, v *service, needs pve.GuestNeeds) {
 	}
 
 	absent := featuresNotIn(cpuType.Features, there.Flags)
-	lacking := slices.DeleteFunc(slices.Clone(absent), func(name string) bool { return !slices.Contains(own.Flags, name) })
+	var lacking []string // absent on the target, but shown by the CPU on which the VM runs
+	for _, feature := range absent {
+		if slices.Contains(own.Flags, feature) {
+			lacking = append(lacking, feature)
+		}
+	}
+
 	name := strings.Join(append([]string{needs.CPUType}, needs.CPUFlags...), " ")
 	switch {
 	case cpuType.Known && len(absent) == 0:

@@ -18,7 +18,8 @@ func (r *failover) require(a *attempt, n pve.Need, missing FailoverIssue) bool {
 	case !known:
 		issue := r.unseenIssue(a.on.Name, n)
 		issue.unseen = missing.Code
-		if !issue.remote || !slices.Contains(r.assumed, a.on.Name) {
+		isAssumedPresent := issue.remote && slices.Contains(r.assumed, a.on.Name)
+		if !isAssumedPresent {
 			a.add(issue)
 		}
 	case !has:

@@ -85,8 +85,10 @@ func (r *failover) outcomeHere(v *service, needs pve.GuestNeeds) Outcome {
 }
 
 func (r *failover) noteRemote(a attempt) {
-	if slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.remote }) {
-		r.remote[a.on.Name] = !slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return !i.remote })
+	hasRemoteIssue := slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.remote })
+	if hasRemoteIssue {
+		hasOtherIssue := slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return !i.remote })
+		r.remote[a.on.Name] = !hasOtherIssue
 	}
 }
 
@@ -99,7 +101,14 @@ func (r *failover) playWithConditions(v *service, needs pve.GuestNeeds, first *t
 	}
 
 	asked := slices.Sorted(maps.Keys(r.remote))
-	possible := slices.DeleteFunc(slices.Clone(asked), func(node string) bool { return !r.remote[node] })
+	var possible []string // the asked nodes on which nothing else prevents the start
+	for _, node := range asked {
+		if r.remote[node] {
+			possible = append(possible, node)
+		}
+	}
+
+	// disproves reports whether all issues with the code disappear if these nodes have what only their exporters can see.
 	disproves := func(nodes []string, code Code) bool {
 		replay := *r
 		replay.assumed = nodes
@@ -108,8 +117,8 @@ func (r *failover) playWithConditions(v *service, needs pve.GuestNeeds, first *t
 
 	for i, issue := range start.issues {
 		switch {
-		case !disproves(asked, issue.Code):
-		case issue.Code == FailoverUnknown:
+		case !disproves(asked, issue.Code): // the issue applies whatever the other exporters see
+		case issue.Code == FailoverUnknown: // the outcome is known when all of them have answered
 			start.issues[i].Unless = NeededNodes{Nodes: asked, Needed: len(asked)}
 		case len(possible) > 0:
 			needed := len(possible) // fewer are enough if HA relocates the guest several times

@@ -70,18 +70,22 @@ func (c *Ceph) RebuildsAfter(f Failure) []Rebuild {
 // loss adds the forecast of the guests to what the cluster as a whole tolerates.
 func (f *forecaster) loss(failure Failure) Loss {
 	l := Loss{Node: failure.String(), Guests: f.guests(failure.Nodes)}
-	l.Reasons, l.Unknown = f.clusterLoss(failure, slices.ContainsFunc(l.Guests, func(g GuestForecast) bool { return g.HA }))
+
+	// Judge the cluster as a whole.
+	hasHAGuests := slices.ContainsFunc(l.Guests, func(g GuestForecast) bool { return g.HA })
+	l.Reasons, l.Unknown = f.clusterLoss(failure, hasHAGuests)
 	for i := range l.Reasons {
 		l.Reasons[i].Subject = l.Node
 		l.Reasons[i].Accepted = f.accepts(l.Reasons[i].Code, l.Node)
 	}
 
-	wide := f.clusterIssues(l)
-	var own []Problem
+	// Judge each HA guest by its own issues, and then add those of the cluster to its forecast.
+	clusterWide := f.clusterIssues(l)
+	var guestProblems []Problem
 	guestsUnknown := ""
 	for i := range l.Guests {
 		g := &l.Guests[i]
-		if !g.HA || len(g.Reasons)+len(wide) == 0 {
+		if !g.HA || len(g.Reasons)+len(clusterWide) == 0 {
 			continue
 		}
 		p, unknown := f.judge(g)
@@ -90,12 +94,13 @@ func (f *forecaster) loss(failure Failure) Loss {
 		case p.Accepted:
 			l.Accepted = append(l.Accepted, p)
 		case p.Code != "":
-			own = append(own, p)
+			guestProblems = append(guestProblems, p)
 		}
-		f.addClusterIssues(g, wide)
+		f.addClusterIssues(g, clusterWide)
 	}
+	l.Reasons = append(l.Reasons, f.withMemory(l, failure, guestProblems)...)
 
-	l.Reasons = append(l.Reasons, f.withMemory(l, failure, own)...)
+	// One known reason answers the question, even if other things are unknown.
 	switch {
 	case len(l.Reasons) > 0:
 		l.AlsoUnknown = cmp.Or(l.Unknown, guestsUnknown)
@@ -109,8 +114,8 @@ func (f *forecaster) loss(failure Failure) Loss {
 
 // judge marks the accepted issues of a guest. It returns a problem if the guest does not start for sure, and what is unknown.
 func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
-	accepted := true
-	accept := AcceptMemory
+	allAccepted := true        // of the issues that are known
+	acceptName := AcceptMemory // unless the guest lacks more than memory
 	var fixes []string
 	for i := range g.Reasons {
 		issue := &g.Reasons[i]
@@ -123,15 +128,15 @@ func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 		case issue.Code == FailoverUnknown:
 			unknown = cmp.Or(unknown, issue.Text)
 		default:
-			accepted = false
+			allAccepted = false
 			fixes = append(fixes, issue.Fix)
 			if issue.Code != NotEnoughMemory {
-				accept = AcceptFailover
+				acceptName = AcceptFailover
 			}
 		}
 	}
 
-	isOnlyUnknown := accepted && unknown != "" && g.Outcome != StaysOff
+	isOnlyUnknown := allAccepted && unknown != "" && g.Outcome != StaysOff
 	if len(g.Reasons) == 0 || isOnlyUnknown {
 		return Problem{}, unknown
 	}
@@ -145,8 +150,8 @@ func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 		Subject:  g.ID,
 		Text:     g.Guest.String() + " " + g.Result(),
 		Fix:      strings.Join(slices.Compact(fixes), "; "),
-		Accept:   accept,
-		Accepted: accepted,
+		Accept:   acceptName,
+		Accepted: allAccepted,
 	}, unknown
 }
 
@@ -279,7 +284,7 @@ const oldReplica = 25 * time.Hour
 // one node with the same outcome are one risk.
 func (s State) failoverRisks(losses []Loss) (all []Problem) {
 	for _, l := range losses {
-		first := len(all)
+		first := len(all) // the risks of this node begin here
 		for _, g := range l.Guests {
 			if age := s.At.Sub(g.Replica); !g.Replica.IsZero() && age > oldReplica {
 				all = append(all, Problem{Code: ReplicaOld, Severity: Warning, Subject: g.ID,

@@ -29,7 +29,10 @@ type failover struct {
 // manager takes them.
 func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 	// The locks of several nodes do not end at the same time, so the order of their guests is open.
-	run := &failover{forecaster: f, lost: lost, moved: map[string]*target{}, remote: map[string]bool{}, unsure: f.guessed || len(lost) > 1}
+	run := &failover{forecaster: f, lost: lost, moved: map[string]*target{}, remote: map[string]bool{}}
+	run.unsure = f.guessed || len(lost) > 1
+
+	// The failover changes the load, memory and devices of the targets, so it works on a copy.
 	targets := slices.Clone(f.targets)
 	for i := range targets {
 		if t := &targets[i]; !slices.Contains(lost, t.Name) {
@@ -48,7 +51,9 @@ func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 
 	all = make([]GuestForecast, 0, len(services)+len(others))
 	for _, v := range services {
-		if g := run.recover(v); !v.Requested.KeepsOff() && v.State != pve.HAServiceError {
+		// HA moves stopped services too, which adds to the load of their targets. Only guests that should run are in the result.
+		g := run.recover(v)
+		if !v.Requested.KeepsOff() && v.State != pve.HAServiceError {
 			all = append(all, g)
 		}
 	}
@@ -67,6 +72,7 @@ func (r *failover) recover(v *service) GuestForecast {
 		return g
 	}
 
+	// The HA manager chooses a node.
 	candidates := r.candidates(v, nil)
 	if len(candidates) == 0 {
 		g.add(r.noNode(v))
@@ -86,6 +92,7 @@ func (r *failover) recover(v *service) GuestForecast {
 		return g
 	}
 
+	// The HA agent of that node tries to start the guest. If that fails, the guest can end up on another node.
 	g.choices = []string{first.Name}
 	if r.unsure && len(candidates) > 1 {
 		g.choices = namesOf(candidates)
@@ -100,14 +107,21 @@ func (r *failover) recover(v *service) GuestForecast {
 	g.add(start.issues...)
 
 	if g.Outcome != StaysOff {
-		g.add(r.memoryElsewhere(v, start)...)
-		room := start.on.room
-		g.add(r.take(start.on, v.guest, needs)...)
-		if g.Outcome == Starts && v.guest.Memory > room {
-			g.Notes = append(g.Notes, fmt.Sprintf("%s has memory for what it uses, but not for its limit of %s", g.Target, human.Size(v.guest.Memory)))
-		}
+		r.placeGuest(&g, v, needs, start)
 	}
 	return g
+}
+
+// placeGuest takes the memory and the devices of a guest from the node on which it starts. It adds a lack of memory to the forecast.
+func (r *failover) placeGuest(g *GuestForecast, v *service, needs pve.GuestNeeds, start attempt) {
+	g.add(r.memoryElsewhere(v, start)...)
+
+	roomBefore := start.on.room
+	g.add(r.take(start.on, v.guest, needs)...)
+	if g.Outcome == Starts && v.guest.Memory > roomBefore {
+		note := fmt.Sprintf("%s has memory for what it uses, but not for its limit of %s", g.Target, human.Size(v.guest.Memory))
+		g.Notes = append(g.Notes, note)
+	}
 }
 
 // play plays the start on the most likely node, and on the others that the scheduler can choose.
@@ -147,9 +161,13 @@ func (s State) unreadFailover() string {
 // the start has failed.
 func (r *failover) candidates(v *service, tried *target) []*target {
 	nodes := r.rules.preferred(v.SID, r.left)
+
+	// Negative affinity excludes the nodes of the partners.
 	if apart := r.rules.apart[v.SID]; apart != nil || tried != nil {
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(t *target) bool { return t == tried || r.partnersOn(t, apart) > 0 })
 	}
+
+	// Positive affinity selects the node with the most partners.
 	var majority *target
 	most := 0
 	if together := r.rules.together[v.SID]; together != nil {

@@ -77,10 +77,10 @@ func (i FailoverIssue) IsOfArchitecture() bool {
 func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
 	for _, node := range g.choices {
 		for _, i := range f.startOn(f.services[g.ID].guest, node).Obstacles {
-			lacks := slices.Contains([]Code{BridgeMissing, CPUMissing, QEMUTooOld, StorageMissing, HAAgentDown}, i.Code)
+			nodeLacksSomething := slices.Contains([]Code{BridgeMissing, CPUMissing, QEMUTooOld, StorageMissing, HAAgentDown}, i.Code)
 			isSure := len(g.choices) == 1 || g.Outcome == StaysOff
 			isNew := !slices.ContainsFunc(all, func(have FailoverIssue) bool { return have.Code == i.Code })
-			surelyLacks := lacks && isSure
+			surelyLacks := nodeLacksSomething && isSure
 			failsMove := i.Code == OtherArchitecture || surelyLacks
 			if isNew && !i.Accepted && failsMove {
 				all = append(all, i)
@@ -94,23 +94,42 @@ func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
 // moves it back. Rules that the HA manager drops do not count.
 func (s State) RuleAgainst(configured []pve.HARule, sid, node string) string {
 	rules := compileRules(configured, s.NodeNames())
+	// The resources that are kept together with the guest move with it, so their rules count too.
 	for _, moved := range slices.Concat([]string{sid}, rules.together[sid]) {
-		if r := rules.nodes[moved]; r != nil && slices.Contains(r.Resources, moved) {
-			switch _, allowed := r.Nodes[node]; {
-			case allowed:
-			case r.Avoids():
-				return fmt.Sprintf("the HA rule %s keeps %s away from %s", r.Name, s.NamedGuest(moved), node)
-			case r.Strict.V:
-				return fmt.Sprintf("the HA rule %s allows %s only on %s", r.Name,
-					s.NamedGuest(moved), strings.Join(slices.Sorted(maps.Keys(r.Nodes)), ", "))
-			}
+		if why := s.nodeRuleAgainst(rules, moved, node); why != "" {
+			return why
 		}
+		if why := s.negativeRuleAgainst(rules, moved, node); why != "" {
+			return why
+		}
+	}
+	return ""
+}
 
-		for _, r := range indexRules(rules.negative)[moved] {
-			for _, other := range r.Resources {
-				if v, _ := s.HA.Service(other); other != moved && v.Node == node && v.State != pve.HAServiceStopped {
-					return fmt.Sprintf("the HA rule %s keeps %s apart from %s, which is on %s", r.Name, s.NamedGuest(moved), s.NamedGuest(other), node)
-				}
+// nodeRuleAgainst says why a node affinity rule that names a resource does not allow it on a node, or returns "".
+func (s State) nodeRuleAgainst(rules haRules, sid, node string) string {
+	r := rules.nodes[sid]
+	if r == nil || !slices.Contains(r.Resources, sid) {
+		return ""
+	}
+
+	switch _, allowed := r.Nodes[node]; {
+	case allowed:
+	case r.Avoids():
+		return fmt.Sprintf("the HA rule %s keeps %s away from %s", r.Name, s.NamedGuest(sid), node)
+	case r.Strict.V:
+		allowedNodes := slices.Sorted(maps.Keys(r.Nodes))
+		return fmt.Sprintf("the HA rule %s allows %s only on %s", r.Name, s.NamedGuest(sid), strings.Join(allowedNodes, ", "))
+	}
+	return ""
+}
+
+// negativeRuleAgainst names the negative affinity rule that keeps a resource apart from another one on a node, or returns "".
+func (s State) negativeRuleAgainst(rules haRules, sid, node string) string {
+	for _, r := range indexRules(rules.negative)[sid] {
+		for _, other := range r.Resources {
+			if v, _ := s.HA.Service(other); other != sid && v.Node == node && v.State != pve.HAServiceStopped {
+				return fmt.Sprintf("the HA rule %s keeps %s apart from %s, which is on %s", r.Name, s.NamedGuest(sid), s.NamedGuest(other), node)
 			}
 		}
 	}

@@ -34,9 +34,10 @@ type sortedRules struct {
 func compileRules(configured []pve.HARule, nodes []string) haRules {
 	rules := sortRules(configured, nodes)
 	dropped := rules.conflicts(len(nodes))
-	for _, kind := range []*[]*pve.HARule{&rules.node, &rules.positive, &rules.negative} {
-		*kind = slices.DeleteFunc(*kind, func(r *pve.HARule) bool { return dropped[r] })
-	}
+	isDropped := func(r *pve.HARule) bool { return dropped[r] }
+	rules.node = slices.DeleteFunc(rules.node, isDropped)
+	rules.positive = slices.DeleteFunc(rules.positive, isDropped)
+	rules.negative = slices.DeleteFunc(rules.negative, isDropped)
 
 	c := haRules{nodes: map[string]*pve.HARule{}, together: map[string][]string{}, apart: map[string][]string{}, negative: rules.negative}
 	for _, r := range rules.node {
@@ -48,6 +49,7 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 		relate(c.apart, r.Resources, r.Resources)
 	}
 
+	// The resources of a bundle stay together, so each inherits the negative affinities and the node rule of the others.
 	explicit := haRules{nodes: maps.Clone(c.nodes), apart: maps.Clone(c.apart)}
 	all := bundles(rules.positive)
 	for _, b := range all {
@@ -61,10 +63,13 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 		}
 	}
 
-	c.ambiguous = slices.ContainsFunc(all, func(b bundle) bool {
-		return slices.ContainsFunc(b.resources, func(sid string) bool { return c.nodes[sid] != c.nodes[b.resources[0]] })
-	})
+	c.ambiguous = slices.ContainsFunc(all, c.hasDifferentNodeRules)
 	return c
+}
+
+// hasDifferentNodeRules reports whether the resources of a bundle do not all have the same node rule.
+func (c haRules) hasDifferentNodeRules(b bundle) bool {
+	return slices.ContainsFunc(b.resources, func(sid string) bool { return c.nodes[sid] != c.nodes[b.resources[0]] })
 }
 
 // limit gives all resources of a bundle a node rule.
@@ -184,12 +189,14 @@ func (rules sortedRules) conflicts(nodes int) ruleSet {
 	nodeRules := indexRules(rules.node)
 	negativeRules := indexRules(rules.negative)
 
+	// A resource may have only one node rule.
 	for _, named := range nodeRules {
 		if len(named) > 1 {
 			dropped.add(named, nil)
 		}
 	}
 
+	// A resource affinity rule needs at least two resources, node rules without priorities and, if it is negative, enough nodes.
 	for _, r := range slices.Concat(rules.positive, rules.negative) {
 		paired := nodeRules.of(r.Resources)
 		isNegative := r.Affinity == "negative"
@@ -201,6 +208,7 @@ func (rules sortedRules) conflicts(nodes int) ruleSet {
 		}
 	}
 
+	// Resources that stay together may have only one node rule among them, and no negative rule may name two of them.
 	for _, b := range bundles(rules.positive) {
 		if paired := nodeRules.of(b.resources); len(paired) > 1 {
 			dropped.add(b.rules, paired)
@@ -218,7 +226,8 @@ func (rules sortedRules) conflicts(nodes int) ruleSet {
 // anyHasPriorities reports whether one of the rules prefers some of its nodes to others.
 func anyHasPriorities(rules map[*pve.HARule]int) bool {
 	for r := range rules {
-		if len(slices.Compact(slices.Sorted(maps.Values(r.Nodes)))) > 1 {
+		priorities := slices.Sorted(maps.Values(r.Nodes))
+		if distinct := slices.Compact(priorities); len(distinct) > 1 {
 			return true
 		}
 	}
@@ -228,14 +237,16 @@ func anyHasPriorities(rules map[*pve.HARule]int) bool {
 // hasTooFewNodes reports whether node rules leave the resources of a negative rule fewer nodes than they need to stay apart.
 func hasTooFewNodes(negative *pve.HARule, nodeRules ruleIndex) bool {
 	allowed := pve.Weights{}
-	located := 0
+	withNodeRule := 0
 	for _, sid := range negative.Resources {
-		located += min(len(nodeRules[sid]), 1)
+		if len(nodeRules[sid]) > 0 {
+			withNodeRule++
+		}
 		for _, r := range nodeRules[sid] {
 			maps.Copy(allowed, r.Nodes)
 		}
 	}
-	return len(allowed) < located
+	return len(allowed) < withNodeRule
 }
 
 // preferred returns those of some nodes that have the highest priority for a resource. It does not change nodes.

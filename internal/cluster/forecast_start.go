@@ -52,7 +52,7 @@ func uncertain(issues []FailoverIssue) []FailoverIssue {
 // migration, which needs the volumes of the guest on the node where the start has failed.
 func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	first := r.try(v, needs, on)
-	relocations := 1
+	relocations := 1 // the default of max_relocate
 	if limit := r.Failover.Resources[v.SID].MaxRelocate; limit.Known {
 		relocations = int(limit.V)
 	}
@@ -72,14 +72,18 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 			bad = append(bad, next)
 		}
 	}
-	if good == nil && !slices.ContainsFunc(bad, func(a attempt) bool { return a.outcome() != StaysOff }) {
+	mayStartOnBad := slices.ContainsFunc(bad, func(a attempt) bool { return a.outcome() != StaysOff })
+	if good == nil && !mayStartOnBad {
 		return first
 	}
 
+	// HA can use up all relocations on nodes where the start fails.
+	mayMissGoodNode := good == nil || len(bad) >= relocations
 	// A migration copies unused local disks too, and these can be on the lost node.
 	lacksUnused := slices.ContainsFunc(needs.UnusedOn, func(storage string) bool { return !r.Failover.Storages[storage].IsShared() })
-	// A guest that is kept together with others can be moved back to them.
-	if good == nil || len(bad) >= relocations || lacksUnused || r.rules.together[v.SID] != nil || anyMayBeStuck(append(bad, first)) {
+	// HA can move a guest back to the guests with which a rule keeps it together.
+	mayMoveBack := r.rules.together[v.SID] != nil
+	if mayMissGoodNode || lacksUnused || mayMoveBack || anyMayBeStuck(append(bad, first)) {
 		first.issues = uncertain(first.issues)
 		for _, other := range bad {
 			if other.isOnlyUnseen() {
@@ -95,6 +99,7 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 		return first
 	}
 
+	// The start fails on the first node, and succeeds after a relocation.
 	next := r.try(v, needs, r.choose(good))
 	next.failsOn = on.Name
 	next.candidates = namesOf(good)
@@ -134,6 +139,7 @@ func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attemp
 		likely.addOtherKinds(other.issues)
 	}
 
+	// Guests of the lost nodes from which this one is kept apart take one candidate each.
 	rivals := 0
 	for _, sid := range r.rules.apart[v.SID] {
 		if partner := r.services[sid]; partner != nil && slices.Contains(r.lost, partner.Node) {
@@ -216,7 +222,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	available, reported := r.available[storageKey{name, node}]
 	isLocalDisk := n.Kind == pve.NeedVolume && !storage.IsShared() && !r.copiesDisks
 	canBeReplicated := storage.Type == "zfspool" && !n.NoReplicate
-	cephFails := !r.Ceph.Runs() || r.Ceph.BlockedPGs() > 0
+	cephFails := func() bool { return !r.Ceph.Runs() || r.Ceph.BlockedPGs() > 0 }
 
 	switch {
 	case !configured && !r.Failover.Complete: // the API lists only the storages for which the user has a privilege
@@ -229,7 +235,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 		a.add(localDisk(n, "is not replicated"))
 	case !reported || a.on.Silent:
 		a.add(unknownIssue(fmt.Sprintf("the state of storage %s on %s is not known", name, node)))
-	case !available && storage.InOwnCeph() && cephFails:
+	case !available && storage.InOwnCeph() && cephFails():
 		a.add(unknownIssue("storage " + name + " does not work now, because Ceph does not"))
 	case !available:
 		a.add(FailoverIssue{Code: StorageMissing, outcome: StaysOff, stuck: isLocalDisk, maybeStuck: true,

@@ -135,35 +135,35 @@ func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 }
 
 // split returns the nodes that must not fail, and those for which this is unknown, with the first reason.
-func split(losses []Loss) (no, unknown []string, why string) {
+func split(losses []Loss) (notTolerated, unknown []string, why string) {
 	for _, l := range losses {
 		if len(l.Reasons) > 0 {
-			no = append(no, l.Node)
+			notTolerated = append(notTolerated, l.Node)
 		} else if l.Unknown != "" {
-			if unknown = append(unknown, l.Node); why == "" {
-				why = l.Unknown
-			}
+			unknown = append(unknown, l.Node)
+			why = cmp.Or(why, l.Unknown)
 		}
 	}
-	return no, unknown, why
+	return notTolerated, unknown, why
 }
 
 // lossRisks is a risk if the cluster does not survive the loss of a node, or an unknown value.
 func (s State) lossRisks(losses []Loss) []Problem {
-	no, unknown, why := split(losses)
+	notTolerated, unknown, why := split(losses)
 	p := Problem{Code: NodeLossNotTolerated, Subject: "node loss"}
 
 	switch {
-	case no != nil:
+	case notTolerated != nil:
 		p.Severity = Warning
-		p.Text = "the cluster does not survive the loss of " + human.Either(no)
+		p.Text = "the cluster does not survive the loss of " + human.Either(notTolerated)
 		p.also = []Code{ClusterQuorumAtRisk, CephMonQuorumAtRisk, CephNextHostLossInactive}
 		p.Accepted = !slices.ContainsFunc(losses, Loss.isOpen)
-	case unknown != nil && s.HA != nil && s.Ceph != nil && s.Guests != nil && why != s.Ceph.checkUnknown(): // else that is reported already
+	case unknown != nil && !s.isReportedElsewhere(why):
 		p.Code = NotRead
 		p.Severity = Unknown
 		p.Text = fmt.Sprintf("whether the cluster survives the loss of %s: %s", human.Either(unknown), why)
-		if !slices.ContainsFunc(losses, func(l Loss) bool { return l.Unknown != "" && !l.onlyGuestsUnknown }) {
+		isClusterUnknown := func(l Loss) bool { return l.Unknown != "" && !l.onlyGuestsUnknown }
+		if !slices.ContainsFunc(losses, isClusterUnknown) {
 			p.Code = FailoverUnknown
 			p.Text = "it is unknown " + p.Text
 		}
@@ -171,6 +171,15 @@ func (s State) lossRisks(losses []Loss) []Problem {
 		return nil
 	}
 	return []Problem{p}
+}
+
+// isReportedElsewhere reports whether the reason why a loss is unknown has its own problem: a part of the state that was not read, or
+// a health check of Ceph.
+func (s State) isReportedElsewhere(why string) bool {
+	if s.HA == nil || s.Ceph == nil || s.Guests == nil {
+		return true
+	}
+	return why == s.Ceph.checkUnknown()
 }
 
 // isOpen reports whether the loss has a reason that users have not accepted, or is unknown.

@@ -62,13 +62,17 @@ func (n Node) Problem() Problem {
 	switch {
 	case !n.Online:
 		p.Code = NodeOffline
-		p.Severity, p.Text, p.Fix = Critical, n.Name+" is offline", "start it first"
+		p.Severity = Critical
+		p.Text = n.Name + " is offline"
+		p.Fix = "start it first"
 	case n.HA == pve.HANodeMaintenance:
 		p.Code = NodeInMaintenance
-		p.Text, p.Fix = n.Name+" is in maintenance mode", "end that first with `quorate maintenance disable "+n.Name+"`"
+		p.Text = n.Name + " is in maintenance mode"
+		p.Fix = "end that first with `quorate maintenance disable " + n.Name + "`"
 	default:
 		p.Code = NodeNotOnlineInHA
-		p.Text, p.Fix = fmt.Sprintf("the HA state of %s is %q", n.Name, n.HA), "wait until it is online"
+		p.Text = fmt.Sprintf("the HA state of %s is %q", n.Name, n.HA)
+		p.Fix = "wait until it is online"
 	}
 	return p
 }

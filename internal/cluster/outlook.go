@@ -60,7 +60,7 @@ func (s State) Outlooks() map[string]Outlook {
 
 func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	worst, _ := find(forecast.Reasons, func(i FailoverIssue) bool { return i.outcome == forecast.Outcome })
-	reason := strings.ReplaceAll(worst.Text, "%", "%%")
+	reason := strings.ReplaceAll(worst.Text, "%", "%%") // Outlook.next is a format string
 	began := f.failoverBegan(v.Node)
 
 	switch {
@@ -118,7 +118,8 @@ func (s State) failoverBegan(node string) time.Time {
 
 // restartAt returns when HA usually has restarted a guest. A master marks it for fencing after a minute: if it has not, it is a new one.
 func (s State) restartAt(v pve.HAService, began time.Time) time.Time {
-	hasNewMaster := v.State != pve.HAServiceFence && s.At.Sub(began) > 100*time.Second
+	const fenceStateDeadline = 100 * time.Second
+	hasNewMaster := v.State != pve.HAServiceFence && s.At.Sub(began) > fenceStateDeadline
 	if s.isOffline(s.HA.Master) || hasNewMaster {
 		return began.Add(masterFailoverTime)
 	}
@@ -135,20 +136,24 @@ func (s State) managerStoppedBefore(node string) bool {
 
 // cephStops reports whether Ceph may keep a guest of a lost node from starting. It needs some time to recover from the loss itself.
 func (f *forecaster) cephStops(v pve.HAService) bool {
-	const recovers = 45 * time.Second
+	const cephRecoveryTime = 45 * time.Second
 	g, _ := f.guestByID(v.SID)
 	if f.Ceph == nil || !f.mayUseCeph(g) {
 		return false
 	}
+
 	isBlocked := f.Ceph.Silent || f.Ceph.BlockedPGs() > 0
-	if isBlocked && f.At.Sub(f.lostAt(v.Node)) > recovers {
+	if isBlocked && f.At.Sub(f.lostAt(v.Node)) > cephRecoveryTime {
 		return true
 	}
+
+	// Ceph works, or may still recover from the loss. Its last known state shows whether another fault prevents the start.
 	last := cmp.Or(f.Ceph.LastAnswer, f.Ceph)
+	isDownElsewhere := func(o pve.OSD) bool { return !o.Up && o.In && o.Node != v.Node }
 	switch {
 	case last.Silent, last.raises(cephhealth.OSDFull, cephhealth.PoolFull), last.stopsIO():
 		return true
-	case isBlocked && slices.ContainsFunc(last.OSDs, func(o pve.OSD) bool { return !o.Up && o.In && o.Node != v.Node }):
+	case isBlocked && slices.ContainsFunc(last.OSDs, isDownElsewhere):
 		return true
 	}
 	return f.needsLostNodes(last, v.Node)

@@ -175,5 +175,6 @@ func (s State) unread(p Part) []Problem {
 // about formats the time until an expected event. It is not more exact than the rounds of the HA manager.
 func about(left time.Duration) string {
 	const round = 10 * time.Second
-	return "in about " + strconv.Itoa(int(max(left.Round(round), round).Seconds())) + " s"
+	rounded := max(left.Round(round), round)
+	return "in about " + strconv.Itoa(int(rounded.Seconds())) + " s"
 }

@@ -41,7 +41,7 @@ func (s State) silentCephProblem() Problem {
 	}
 
 	// The failure of the reader's own network explains the silence only in the exporter. A command, which has Answers, asks all nodes.
-	cause := s.networkCauseOn(s.Reader, true)
+	cause := s.networkCauseOn(s.Reader, publicNetworkOnly)
 	isOnlyReaderAsked := s.Answers == nil
 	isReaderCutOff := cause.Code != "" && isOnlyReaderAsked
 	if cause.Code == CephNetworkOutage || isReaderCutOff {
@@ -69,7 +69,7 @@ func (s State) monitorProblems() (all []Problem) {
 	for _, m := range s.Ceph.MonsDown {
 		name := "mon." + m.Name
 		text := "Ceph monitor " + name + " is not in quorum"
-		cause := cmp.Or(s.causeOn(m.Node), s.networkCauseOn(m.Node, true))
+		cause := cmp.Or(s.causeOn(m.Node), s.networkCauseOn(m.Node, publicNetworkOnly))
 		all = append(all, Problem{Code: CephMonDown, Severity: Warning, Subject: name, Cause: cause, Text: text})
 	}
 	return all
@@ -90,32 +90,35 @@ func (s State) osdProblems() (all []Problem) {
 
 	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.diskUse, b.diskUse)) })
 	for _, at := range slices.Compact(places) {
-		node := at.node
-		osds := down[at]
-		slices.SortFunc(osds, func(a, b pve.OSD) int { return a.ID - b.ID })
-
-		p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), Cause: s.causeOn(node), also: []Code{CephOSDHostDown}}
-		p.Cause = cmp.Or(p.Cause, s.networkCauseOn(node, false))
-		for _, o := range osds {
-			p.parts = append(p.parts, pve.OSDID(o.ID).String())
-		}
-		p.Text = strings.Join(p.parts, ", ")
-		if node != "" {
-			p.Text += " on " + node
-		}
-		p.Text += human.Plural(len(osds), " is down", " are down")
-
-		if !p.IsEffect() && !slices.ContainsFunc(osds, func(o pve.OSD) bool { return o.In }) {
-			p.Text += " and out"
-			p.Next = "Ceph does without " + human.Plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
-		}
-		if at.diskUse != "" && !p.IsEffect() {
-			p.diskUse = at.diskUse
-			p.Cause = Cause{Code: DiskLost, Subject: node, DiskUse: at.diskUse}
-		}
-		all = append(all, p)
+		all = append(all, s.osdProblem(at.node, at.diskUse, down[at]))
 	}
 	return all
+}
+
+// osdProblem returns the problem of some OSDs of one node that are down. diskUse is the Disk.Use of the lost disk that they need, or "".
+func (s State) osdProblem(node, diskUse string, osds []pve.OSD) Problem {
+	slices.SortFunc(osds, func(a, b pve.OSD) int { return a.ID - b.ID })
+
+	p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), also: []Code{CephOSDHostDown}}
+	p.Cause = cmp.Or(s.causeOn(node), s.networkCauseOn(node, bothCephNetworks))
+	for _, o := range osds {
+		p.parts = append(p.parts, pve.OSDID(o.ID).String())
+	}
+	p.Text = strings.Join(p.parts, ", ")
+	if node != "" {
+		p.Text += " on " + node
+	}
+	p.Text += human.Plural(len(osds), " is down", " are down")
+
+	if !p.IsEffect() && !slices.ContainsFunc(osds, func(o pve.OSD) bool { return o.In }) {
+		p.Text += " and out"
+		p.Next = "Ceph does without " + human.Plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
+	}
+	if diskUse != "" && !p.IsEffect() {
+		p.diskUse = diskUse
+		p.Cause = Cause{Code: DiskLost, Subject: node, DiskUse: diskUse}
+	}
+	return p
 }
 
 // BlockedPGs is the number of placement groups that guests cannot use. They peer for a moment after each change, and are unknown
@@ -155,7 +158,12 @@ func (c *Ceph) hasTooFewOSDs() bool {
 
 	lost := len(withData) - len(serving)
 	return slices.ContainsFunc(c.Pools, func(p pve.Pool) bool {
-		return p.Name != ".mgr" && p.Size > 0 && p.Size <= len(hosts) && min(p.Size, len(withData))-lost < p.MinSize
+		if p.Name == ".mgr" { // no guest uses the pool of the manager
+			return false
+		}
+		hasOneCopyPerHost := p.Size > 0 && p.Size <= len(hosts)
+		fewestCopiesLeft := min(p.Size, len(withData)) - lost
+		return hasOneCopyPerHost && fewestCopiesLeft < p.MinSize
 	})
 }
 
@@ -179,7 +187,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 		if c.Up < c.Num {
 			p.Next = "guests hang until enough OSDs are back"
 		}
-		p.Cause = s.networkCauseOn("", false) // only that of all nodes
+		p.Cause = s.networkCauseOn("", bothCephNetworks) // only that of all nodes
 		all = append(all, p)
 	case c.NoPGs:
 		text := "the placement groups of Ceph: its manager does not answer"
@@ -220,6 +228,7 @@ func (c *Ceph) recoveryOutlook() string {
 	}
 	waits := len(down) > 0
 
+	// Find an OSD flag that keeps Ceph from making new copies.
 	stopping, stopped := find(c.allFlags(), func(f setFlag) bool { return f.Effect == cephhealth.StopsRecovery })
 	if !stopped {
 		stopping, stopped = find(c.flagsOf(down), func(f setFlag) bool {
@@ -281,7 +290,7 @@ func nthCopy(n int) string {
 }
 
 // checkProblems are the health checks that the problems in told do not report in better words.
-func (s State) checkProblems(told []Problem) (all []Problem) {
+func (s State) checkProblems(found []Problem) (all []Problem) {
 	c := s.Ceph
 	for _, k := range c.Checks {
 		p := Problem{Subject: "Ceph", Text: "Ceph reports " + k.Code, check: k.Code}
@@ -289,7 +298,8 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 		if p.Code == CephHealthWarning || p.Code == CephHealthError {
 			p.detail = k.Code
 		}
-		if !k.counts() || slices.ContainsFunc(told, func(t Problem) bool { return t.Code == p.Code && t.Severity != Unknown }) {
+		isSameFault := func(other Problem) bool { return other.Code == p.Code && other.Severity != Unknown }
+		if !k.counts() || slices.ContainsFunc(found, isSameFault) {
 			continue
 		}
 

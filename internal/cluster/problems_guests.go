@@ -27,16 +27,16 @@ const notSeenRunning = pve.StatusForgotten
 // withLostGuests returns the state in which guests have the names and, on nodes that are offline, the status of LastSeen.
 func (s State) withLostGuests() State {
 	seen := map[int]LastSeen{}
-	witnessed := map[string]bool{} // nodes of which the pager has all guests that ran
 	for _, g := range s.LastSeen {
 		seen[g.VMID] = g
 	}
 
-	ran := map[int]bool{}
+	ranAtLoss := map[int]bool{}    // according to the pager
+	witnessed := map[string]bool{} // nodes whose departure an exporter has seen, so that ranAtLoss has all their running guests
 	if s.Pager != nil {
 		for _, g := range slices.Concat(s.Pager.Ran, s.Pager.Lost) {
 			seen[g.VMID] = g
-			ran[g.VMID] = true
+			ranAtLoss[g.VMID] = true
 		}
 		for _, a := range s.Pager.Absences {
 			witnessed[a.Node] = a.How != ""
@@ -48,14 +48,16 @@ func (s State) withLostGuests() State {
 		g := &s.Guests[i]
 		last, known := seen[g.VMID]
 		g.Name = cmp.Or(g.Name, last.Name)
-		wasOff := known && !last.Ran
-		if witnessed[g.Node] {
-			wasOff = !ran[g.VMID]
+		if g.Activity() != pve.Unreported || !s.isOffline(g.Node) {
+			continue
 		}
 
+		wasOff := known && !last.Ran
+		if witnessed[g.Node] {
+			wasOff = !ranAtLoss[g.VMID]
+		}
 		switch {
-		case g.Activity() != pve.Unreported || !s.isOffline(g.Node):
-		case !witnessed[g.Node] && !last.Ran && s.missedLossOf(g.Node):
+		case !witnessed[g.Node] && !last.Ran && s.missedLossOf(g.Node): // the guest can have started after it was last seen
 			g.Status = notSeenRunning
 		case wasOff:
 			g.Status = pve.StatusStopped
@@ -258,7 +260,15 @@ func (s State) endRisks() (all []Problem) {
 	for _, g := range s.Guests {
 		if at, ended := ends[g.VMID]; ended {
 			text := g.String() + " has crashed, or was shut down from inside"
-			all = append(all, Problem{Code: GuestEnded, Severity: Warning, Subject: g.SID(), Since: at, OnlySeen: true, Text: text, Guests: []Guest{guestOf(g)}})
+			all = append(all, Problem{
+				Code:     GuestEnded,
+				Severity: Warning,
+				Subject:  g.SID(),
+				Since:    at,
+				OnlySeen: true,
+				Text:     text,
+				Guests:   []Guest{guestOf(g)},
+			})
 		}
 	}
 	return all
@@ -303,7 +313,9 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 			p = affected[g.SID()]
 		}
 		c := s.guestCondition(g, p)
-		if disks, affected := s.diskCondition(g, critical); affected && c.Severity == OK {
+
+		// A guest that runs can still hang on its storage, or on the network of Ceph.
+		if disks, hasDiskFault := s.diskCondition(g, critical); hasDiskFault && c.Severity == OK {
 			c = disks
 		}
 		if c.Severity == OK {

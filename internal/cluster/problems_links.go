@@ -29,7 +29,7 @@ func (s State) linkProblem(l Link) Problem {
 	if fault := s.linkFault(node, l); fault != "" {
 		p.Text += ": on " + node + ", " + fault
 		if ceph, _ := s.network(node, CephPublicNetwork); ceph.Fault == fault {
-			p.Cause = s.networkCauseOn(node, true)
+			p.Cause = s.networkCauseOn(node, publicNetworkOnly)
 		}
 	}
 	return p

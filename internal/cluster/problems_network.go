@@ -112,6 +112,7 @@ func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 		return []Problem{outageProblem(name, down)}
 	}
 
+	// Add the nodes of which only the pager knows that they are cut off.
 	for _, a := range s.networkAlerts(CephNetworkDown, name) {
 		if !slices.ContainsFunc(down, func(n Network) bool { return n.Node == a.Node }) && !s.isOffline(a.Node) {
 			down = append(down, Network{Node: a.Node, Name: name, Fault: a.Reason})
@@ -174,9 +175,9 @@ func (s State) whyCutOff(n Network) string {
 	var faults []string
 	for _, p := range n.Peers {
 		switch {
-		case !p.Unreachable && !s.losesLarge(n, p):
+		case !p.Unreachable && !s.losesLarge(n, p): // one working path shows that the node is not cut off
 			return ""
-		case !s.isBadPath(n, p):
+		case !s.isBadPath(n, p): // the fault is at the peer, or does no harm
 		case p.Unreachable:
 			faults = append(faults, FaultOfPath)
 		default:
@@ -220,7 +221,8 @@ func (s State) isBadPath(n Network, p NetworkPeer) bool {
 	if !node.Online || peer.Fault != "" || s.hasNoLinkTo(p.Node) {
 		return false
 	}
-	if s.hasCutOffAlert(p.Node, n.Name) && !s.hasCutOffAlert(n.Node, n.Name) {
+	isOnlyPeerCutOff := s.hasCutOffAlert(p.Node, n.Name) && !s.hasCutOffAlert(n.Node, n.Name)
+	if isOnlyPeerCutOff {
 		return false
 	}
 
@@ -268,7 +270,8 @@ func (s State) cephFailsOn(node string) bool {
 func outageProblem(name string, down []Network) Problem {
 	p := Problem{Code: CephNetworkOutage, Subject: "Ceph", Next: "guests with disks in Ceph hang until it is back"}
 	why := "probably its switch has failed"
-	if !slices.ContainsFunc(down, func(n Network) bool { return n.Fault != FaultOfPath }) {
+	hasSpecificFault := slices.ContainsFunc(down, func(n Network) bool { return n.Fault != FaultOfPath })
+	if !hasSpecificFault {
 		why += ", or a firewall blocks it"
 	}
 
@@ -312,6 +315,12 @@ func (s State) partialProblems(name string, reports, down []Network) []Problem {
 	}
 	return []Problem{{Code: CephNetworkPartial, Subject: "Ceph", Text: "on " + cephNetworkName(name) + ", " + strings.Join(paths, ", ")}}
 }
+
+// The values of needsOnlyPublic in networkCauseOn.
+const (
+	publicNetworkOnly = true  // for monitors and clients
+	bothCephNetworks  = false // for OSDs
+)
 
 // networkCauseOn returns the network whose failure explains that a daemon on a node is down, or zero. Monitors and clients use only
 // the public network.
@@ -395,12 +404,14 @@ func (s State) portProblems() (all []Problem) {
 			}
 		}
 
-		isNamed := s.HasQuorum() && len(s.Nodes) > 1 && slices.ContainsFunc(down, func(name string) bool { return name != MigrationNetwork })
+		takesDownCorosyncOrCeph := slices.ContainsFunc(down, func(name string) bool { return name != MigrationNetwork })
+		isNamed := s.HasQuorum() && len(s.Nodes) > 1 && takesDownCorosyncOrCeph
 		p := Problem{Code: NetworkPortDown, Severity: Warning, Subject: port.Node, Text: "port " + port.Name + " of " + port.Node}
 		switch {
 		case isNamed:
 			continue
 		case port.Direct && slices.ContainsFunc(s.Nodes, func(n Node) bool { return !n.Online }):
+			// The cable can end at the node that is offline.
 			continue
 		case port.Missing:
 			p.Code = NetworkPortMissing

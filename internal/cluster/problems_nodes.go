@@ -47,13 +47,13 @@ func (s State) serviceProblems() (all []Problem) {
 }
 
 func (s State) quorumProblems() []Problem {
-	overSSH, hasQuorum := find(s.Answers, func(a Answer) bool { return a.SSH && a.Quorate != nil && *a.Quorate })
+	overSSH, hasQuorumOverSSH := find(s.Answers, func(a Answer) bool { return a.SSH && a.Quorate != nil && *a.Quorate })
 	p := Problem{Code: ClusterQuorumLost, Severity: Critical, Subject: "quorum"}
 
 	switch {
 	case s.HasQuorum():
 		return s.qdeviceProblems()
-	case hasQuorum:
+	case hasQuorumOverSSH:
 		p.Code = NodeDoesNotAnswer
 		p.Text = "no API answers on a node with quorum; over SSH, " + overSSH.Node + " reports quorum"
 	case s.Quorate == nil:
@@ -169,7 +169,8 @@ func (s State) lacksMajority() bool {
 		return false
 	}
 
-	present, missing := s.Votes.Device, 0
+	present := s.Votes.Device
+	missing := 0
 	for _, n := range s.Nodes {
 		votes, known := s.Votes.Of[n.Name]
 		if !known {
@@ -183,9 +184,10 @@ func (s State) lacksMajority() bool {
 		}
 	}
 
-	forced := s.Votes.Expected < present+missing
-	if s.Votes.TieBreaker != "" && !forced && present >= (present+missing)/2 {
-		return false // the other half has lost the tie
+	total := present + missing
+	isQuorumForced := s.Votes.Expected < total // as with `pvecm expected`
+	if s.Votes.TieBreaker != "" && !isQuorumForced && present >= total/2 {
+		return false // with auto_tie_breaker, only one of two halves has quorum
 	}
 	return present <= missing
 }

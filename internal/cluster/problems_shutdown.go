@@ -11,17 +11,16 @@ const guestShutdownTime = 10 * time.Minute
 
 // wasShutDown reports whether a node that is offline has left in good order. A node that still runs has only stopped corosync.
 func (s State) wasShutDown(node string) bool {
-	isOfNode := func(a Absence) bool { return a.Node == node }
-	own, _ := find(s.Absences, isOfNode)
-	var all Absence
+	own := absenceIn(s.Absences, node)
+	var fromPager Absence
 	if s.Pager != nil {
-		all, _ = find(s.Pager.Absences, isOfNode)
+		fromPager = absenceIn(s.Pager.Absences, node)
 	}
 
-	if own.How == Failed || all.How == Failed || s.lifeOf(node) == Alive {
+	if own.How == Failed || fromPager.How == Failed || s.lifeOf(node) == Alive {
 		return false
 	}
-	return own.How == ShutDown || all.How == ShutDown
+	return own.How == ShutDown || fromPager.How == ShutDown
 }
 
 // shutDownGuestProblems are the guests without HA that have stopped before their node left. Only that node knows whether its shutdown

@@ -32,10 +32,12 @@ func (s State) LastBoot(n Node) (last Boot, known bool) {
 			last = b
 		}
 	}
+
 	// Prometheus can still have an earlier boot. The uptime from Proxmox VE is some seconds old, and clocks differ.
 	const tolerance = 2 * time.Minute
 	booted := s.At.Add(-time.Duration(n.Uptime) * time.Second)
-	return last, n.Online && n.Uptime > 0 && last.Why.Valid() && last.At.After(booted.Add(-tolerance))
+	isCurrent := n.Online && n.Uptime > 0 && last.At.After(booted.Add(-tolerance))
+	return last, isCurrent && last.Why.Valid()
 }
 
 // OutOfMemory is the Cause of a GuestFailure if the kernel has killed the guest.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -40,9 +39,11 @@ func (s State) Sections() []Section {
 func (s State) quorumSection() Section {
 	c := Section{Title: "Quorum", Severity: Unknown, Text: "unknown"}
 	if s.Quorate != nil {
-		c.Severity, c.Text = Critical, "NO"
+		c.Severity = Critical
+		c.Text = "NO"
 		if *s.Quorate {
-			c.Severity, c.Text = OK, "yes"
+			c.Severity = OK
+			c.Text = "yes"
 		}
 	}
 	if v := s.Votes; v != nil && s.Quorate != nil {
@@ -86,45 +87,66 @@ func (s State) nodeSection() Section {
 		return Section{Title: "Nodes", Severity: Unknown, Text: "unknown"}
 	}
 
-	c, online := Section{Title: "Nodes", Severity: OK}, 0
+	c := Section{Title: "Nodes", Severity: OK}
+	online := 0
 	for _, n := range s.Nodes {
-		l, words := Line{OK, n.Name, ""}, []string{"OFFLINE"}
-		if n.HA == pve.HANodeMaintenance {
-			words = append(words, "in maintenance mode")
-		} else if n.HA != "" && n.HA != pve.HANodeOnline {
-			words = append(words, "HA state "+n.HA)
-		}
-		if !n.Usable() {
-			l.Severity = Warning
-		}
-
 		if n.Online {
 			online++
-			words[0] = "online"
-			if n.Uptime > 0 {
-				words = append(words, "up "+human.Duration(time.Duration(n.Uptime)*time.Second))
-			}
-			if n.Memory > 0 {
-				words = append(words, fmt.Sprintf("%.0f of %.0f GiB memory used", float64(n.MemoryUsed)/(1<<30), float64(n.Memory)/(1<<30)))
-			}
-			if n.Silent {
-				words, l.Severity = append(words, "no values from pvestatd"), Warning
-			} else if s.Guests != nil {
-				words = append(words, human.Count(n.Running, "running guest"))
-			}
-		} else {
-			l.Severity = Critical
 		}
-
-		l.Text = strings.Join(words, ", ")
-		if b, known := s.LastBoot(n); known {
-			l.Text += "; last boot: " + b.Why.Sentence()
-		}
-		c.Severity, c.Lines = Worst(c.Severity, l.Severity), append(c.Lines, l)
+		l := s.nodeLine(n)
+		c.Severity = Worst(c.Severity, l.Severity)
+		c.Lines = append(c.Lines, l)
 	}
 
 	c.Text = fmt.Sprintf("%d of %d online", online, len(s.Nodes))
 	return c
+}
+
+// nodeLine returns the line of a node in the section Nodes.
+func (s State) nodeLine(n Node) Line {
+	l := Line{Severity: OK, Name: n.Name}
+	switch {
+	case !n.Online:
+		l.Severity = Critical
+	case !n.Usable(), n.Silent:
+		l.Severity = Warning
+	}
+
+	words := []string{"OFFLINE"}
+	if n.Online {
+		words = []string{"online"}
+	}
+	if n.HA == pve.HANodeMaintenance {
+		words = append(words, "in maintenance mode")
+	} else if n.HA != "" && n.HA != pve.HANodeOnline {
+		words = append(words, "HA state "+n.HA)
+	}
+	if n.Online {
+		words = append(words, s.nodeFigures(n)...)
+	}
+
+	l.Text = strings.Join(words, ", ")
+	if b, known := s.LastBoot(n); known {
+		l.Text += "; last boot: " + b.Why.Sentence()
+	}
+	return l
+}
+
+// nodeFigures returns the uptime, the memory and the running guests of an online node, as far as they are known.
+func (s State) nodeFigures(n Node) (words []string) {
+	const gib = 1 << 30
+	if n.Uptime > 0 {
+		words = append(words, "up "+human.Duration(n.uptime()))
+	}
+	if n.Memory > 0 {
+		words = append(words, fmt.Sprintf("%.0f of %.0f GiB memory used", float64(n.MemoryUsed)/gib, float64(n.Memory)/gib))
+	}
+	if n.Silent {
+		words = append(words, "no values from pvestatd")
+	} else if s.Guests != nil {
+		words = append(words, human.Count(n.Running, "running guest"))
+	}
+	return words
 }
 
 func (s State) haSection() Section {
@@ -162,54 +184,55 @@ func (s State) haSection() Section {
 }
 
 func (s State) cephSection() Section {
-	k := s.Ceph
+	ceph := s.Ceph
 	switch {
-	case k == nil:
+	case ceph == nil:
 		return Section{Title: "Ceph", Severity: Unknown, Text: "unknown"}
-	case k.Silent:
+	case ceph.Silent:
 		return Section{Title: "Ceph", Severity: Critical, Text: "does not answer"}
-	case k.Absent:
+	case ceph.Absent:
 		return Section{}
 	}
 
-	c := Section{Title: "Ceph", Severity: Critical, Text: k.Health}
-	switch k.Health {
+	c := Section{Title: "Ceph", Severity: Critical, Text: ceph.Health}
+	switch ceph.Health {
 	case "HEALTH_OK":
 		c.Severity = OK
 	case "HEALTH_WARN":
 		c.Severity = Warning
 	case "HEALTH_ERR":
-		if k.onlyKeyTypeErrors() {
+		if ceph.onlyKeyTypeErrors() {
 			c.Severity = Warning
-			if len(k.Codes()) == 0 {
+			if len(ceph.Codes()) == 0 {
 				c.Text += ", only because of key types"
 			}
 		}
 	}
 
-	for _, check := range k.Checks {
+	for _, check := range ceph.Checks {
 		_, severity := checkAlert(check)
 		l := Line{severity, check.Code, check.explanation()}
 		if check.Muted {
-			l.Severity, l.Text = Info, l.Text+" (muted)"
+			l.Severity = Info
+			l.Text += " (muted)"
 		}
 		c.Lines = append(c.Lines, l)
 	}
 	c.Lines = append(c.Lines,
-		Line{full(len(k.Quorum), k.Monitors), "monitors", fmt.Sprintf("%d of %d in quorum", len(k.Quorum), k.Monitors)},
-		Line{full(k.Up, k.Num), "OSDs", fmt.Sprintf("%d of %d up, %d in", k.Up, k.Num, k.In)},
-		k.pgLine())
+		Line{full(len(ceph.Quorum), ceph.Monitors), "monitors", fmt.Sprintf("%d of %d in quorum", len(ceph.Quorum), ceph.Monitors)},
+		Line{full(ceph.Up, ceph.Num), "OSDs", fmt.Sprintf("%d of %d up, %d in", ceph.Up, ceph.Num, ceph.In)},
+		ceph.pgLine())
 
 	// Ceph is HEALTH_OK when an OSD that is down is out, and in the first seconds without a monitor.
-	c.Severity = Worst(c.Severity, full(k.Up, k.Num), full(len(k.Quorum), k.Monitors))
-	if blocked := k.BlockedPGs(); blocked > 0 {
+	c.Severity = Worst(c.Severity, full(ceph.Up, ceph.Num), full(len(ceph.Quorum), ceph.Monitors))
+	if blocked := ceph.BlockedPGs(); blocked > 0 {
 		c.Severity = Critical
 		c.Lines = append(c.Lines, Line{Critical, "inactive", human.Count(blocked, "placement group") + ": guests cannot read or write"})
 	}
-	if k.ToRecover > 0 {
-		c.Lines = append(c.Lines, k.recoveryLine())
+	if ceph.ToRecover > 0 {
+		c.Lines = append(c.Lines, ceph.recoveryLine())
 	}
-	if flags := k.allFlags(); len(flags) > 0 {
+	if flags := ceph.allFlags(); len(flags) > 0 {
 		c.Lines = append(c.Lines, Line{Warning, "flags", flagList(flags)})
 	}
 	return c
@@ -249,13 +272,15 @@ func full(have, all int) Severity {
 }
 
 func lossSection(losses []Loss) Section {
-	no, unknown, why := split(losses)
+	notTolerated, unknown, why := split(losses)
 	c := Section{Title: "Node loss", Severity: OK}
 	switch {
-	case no != nil:
-		c.Severity, c.Text = Warning, "the cluster does NOT survive the loss of "+human.Either(no)
+	case notTolerated != nil:
+		c.Severity = Warning
+		c.Text = "the cluster does NOT survive the loss of " + human.Either(notTolerated)
 	case unknown != nil:
-		c.Severity, c.Text = Unknown, "unknown: "+why
+		c.Severity = Unknown
+		c.Text = "unknown: " + why
 	case losses != nil:
 		c.Text = "the cluster survives the loss of any one node"
 	}

@@ -173,7 +173,8 @@ func (s State) storageFindings() (all []Problem) {
 		case c.code == StorageUnavailable:
 			p.Text = c.title() + " is " + c.Text
 		case c.code == GuestStorageLost:
-			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, human.Count(len(c.guests), "running guest")+human.Plural(len(c.guests), " has", " have"))
+			guestsHave := human.Count(len(c.guests), "running guest") + human.Plural(len(c.guests), " has", " have")
+			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, guestsHave)
 			p.Guests = c.guests
 			p.Next = "such guests hang or get I/O errors, and HA does not move them"
 			p.also = []Code{StorageUnavailable}
@@ -191,6 +192,11 @@ func (s State) storageFindings() (all []Problem) {
 		all = append(all, p)
 	}
 
+	return append(all, s.rootFindings()...)
+}
+
+// rootFindings returns the problems and risks of root file systems that are full or nearly full.
+func (s State) rootFindings() (all []Problem) {
 	for _, n := range s.Nodes {
 		use := Storage{Size: n.RootSize, Used: n.RootUsed}.use()
 		p := Problem{Code: StorageNearFull, Severity: Warning, Subject: n.Name, detail: rootStorage}
@@ -244,17 +250,18 @@ func fullIn(times, used []float64, limit float64) (left time.Duration, ok bool) 
 		return 0, false
 	}
 
-	var t, u, tt, tu float64
+	// Least squares, with the time as x and the used bytes as y.
+	var sumX, sumY, sumXX, sumXY float64
 	for i := range times {
 		x := times[i] - times[last]
-		t = t + x
-		u = u + used[i]
-		tt = tt + x*x
-		tu = tu + x*used[i]
+		sumX += x
+		sumY += used[i]
+		sumXX += x * x
+		sumXY += x * used[i]
 	}
 
 	n := float64(len(times))
-	rate := (n*tu - t*u) / (n*tt - t*t) // bytes per second
+	rate := (n*sumXY - sumX*sumY) / (n*sumXX - sumX*sumX) // bytes per second
 	seconds := (limit - used[last]) / rate
 	const century = 100 * 365 * 24 * 3600 // more does not fit into a time.Duration
 	return time.Duration(seconds) * time.Second, rate > 0 && seconds < century

@@ -107,5 +107,5 @@ func (s State) onlyReaderMayLackCeph() bool {
 
 	isCutOff := func(a Alert) bool { return a.Code == CephNodeCutOff && a.Node == s.Reader }
 	hasAlert := s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, isCutOff)
-	return hasAlert || s.networkCauseOn(s.Reader, true).Code == CephNetworkDown
+	return hasAlert || s.networkCauseOn(s.Reader, publicNetworkOnly).Code == CephNetworkDown
 }

@@ -26,7 +26,7 @@ func (s State) Story(about Alert) Story {
 	}
 
 	var story Story
-	var told []Problem
+	var listed []Problem
 	var known []Problem // the reader has them in the title, or has silenced them
 	for _, p := range problems {
 		isOwn := about.Code != "" && p.reports(about)
@@ -38,7 +38,7 @@ func (s State) Story(about Alert) Story {
 		if isTitle || !p.belongsInMessage() {
 			continue
 		}
-		told = append(told, p)
+		listed = append(listed, p)
 		if isOwn && p.Code == about.Code {
 			story.Explains = true
 		}
@@ -47,8 +47,8 @@ func (s State) Story(about Alert) Story {
 		story.Explains = false
 	}
 
-	story.Lines = problemLines(told)
-	for _, l := range AffectedGuests(append(known, told...), s.GuestConditions(problems)) {
+	story.Lines = problemLines(listed)
+	for _, l := range AffectedGuests(append(known, listed...), s.GuestConditions(problems)) {
 		story.Lines = append(story.Lines, "Affected ("+l.Name+"): "+l.Text)
 	}
 	return story
@@ -88,19 +88,19 @@ func (p Problem) stopsGuests() bool {
 
 // problemLines returns a line for each problem. If there are too many, those with guests are kept first.
 func problemLines(all []Problem) (lines []string) {
-	withoutGuests := storyLines
+	linesForOthers := storyLines // what is left for the problems without guests
 	for _, p := range all {
 		if p.Guests != nil {
-			withoutGuests--
+			linesForOthers--
 		}
 	}
 
 	causes := map[Cause]bool{} // that have a line
 	for _, p := range all {
 		if p.Guests == nil {
-			withoutGuests--
+			linesForOthers--
 		}
-		yieldsToGuests := p.Guests == nil && withoutGuests < 0
+		yieldsToGuests := p.Guests == nil && linesForOthers < 0
 		if len(lines) == storyLines || yieldsToGuests {
 			continue
 		}

@@ -142,19 +142,19 @@ func GuestsNamedBy(problems []Problem) map[string]bool {
 
 func (s State) cephTile(problems []Problem) Tile {
 	t := newTile(s.cephSection())
-	k := s.Ceph
-	if !k.Runs() {
+	ceph := s.Ceph
+	if !ceph.Runs() {
 		return t
 	}
 
-	t.Value = k.Health
-	t.Note = fmt.Sprintf("%d of %d OSDs up", k.Up, k.Num)
+	t.Value = ceph.Health
+	t.Note = fmt.Sprintf("%d of %d OSDs up", ceph.Up, ceph.Num)
 	for _, p := range problems { // Ceph's own health can be better than what the guests see
 		if p.Subject == "Ceph" || p.network != "" {
 			t.Severity = Worst(t.Severity, p.Severity)
 		}
 	}
-	if k.NoPGs || k.UnknownPGs > 0 {
+	if ceph.NoPGs || ceph.UnknownPGs > 0 {
 		t.Severity = Worst(t.Severity, Unknown)
 	}
 
@@ -162,12 +162,12 @@ func (s State) cephTile(problems []Problem) Tile {
 		t.Severity = Worst(t.Severity, Unknown)
 		t.Lines = append(t.Lines, Line{Unknown, "OSDs", "some are up for Ceph, but their node is not reached"})
 	}
-	if k.In < k.Num {
-		t.Lines = append(t.Lines, Line{Info, "OSDs", fmt.Sprintf("%d of %d out", k.Num-k.In, k.Num)})
+	if ceph.In < ceph.Num {
+		t.Lines = append(t.Lines, Line{Info, "OSDs", fmt.Sprintf("%d of %d out", ceph.Num-ceph.In, ceph.Num)})
 	}
 
 	var checks []string
-	for _, check := range k.Checks {
+	for _, check := range ceph.Checks {
 		// The problem of a check has only its code.
 		if p, is := find(problems, func(p Problem) bool { return p.check == check.Code }); is {
 			t.Lines = append(t.Lines, Line{p.Severity, check.Code, check.explanation()})
@@ -182,10 +182,10 @@ func (s State) cephTile(problems []Problem) Tile {
 		t.Lines = append(t.Lines, Line{Info, "health checks", strings.Join(checks, ", ")})
 	}
 
-	if k.ToRecover > 0 && k.Degraded == 0 { // else the problem of the missing copies has the time
-		t.Lines = append(t.Lines, k.recoveryLine())
+	if ceph.ToRecover > 0 && ceph.Degraded == 0 { // else the problem of the missing copies has the time
+		t.Lines = append(t.Lines, ceph.recoveryLine())
 	}
-	if flags := k.allFlags(); len(flags) > 0 {
+	if flags := ceph.allFlags(); len(flags) > 0 {
 		t.Lines = append(t.Lines, Line{Warning, "flags", flagList(flags)})
 	}
 	return t
@@ -194,16 +194,18 @@ func (s State) cephTile(problems []Problem) Tile {
 func (s State) lossTile() Tile {
 	losses := s.Losses()
 	t := Tile{Section: lossSection(losses)}
+
+	// The name of a line is a list of nodes, except in the last line of a section that was cut short.
 	for i, l := range t.Lines {
 		if nodes := strings.Split(l.Name, ", "); slices.Contains(s.NodeNames(), nodes[0]) {
 			t.Lines[i].Name = "if " + human.Either(nodes) + " fails"
 		}
 	}
 
-	switch no, unknown, _ := split(losses); {
-	case no != nil:
+	switch notTolerated, unknown, _ := split(losses); {
+	case notTolerated != nil:
 		t.Value = "at risk"
-		t.Note = "needs " + human.ShortList(no)
+		t.Note = "needs " + human.ShortList(notTolerated)
 	case unknown != nil:
 		t.Value = "unknown"
 	case losses != nil:

@@ -33,10 +33,13 @@ func (s State) Verdict() Verdict {
 			v.Risks = append(v.Risks, p)
 			continue
 		}
+
+		// If a problem has used up the redundancy, the risk is an effect of that problem, and is listed among the problems.
+		causes := s.lossCauses(v.Problems)
 		if p.Severity != Unknown {
-			p.Cause = soleCause(s.lossCauses(v.Problems))
+			p.Cause = soleCause(causes)
 		}
-		if p.Severity == Unknown || len(s.lossCauses(v.Problems)) > 0 {
+		if p.Severity == Unknown || len(causes) > 0 {
 			v.Problems = append(v.Problems, p)
 		} else {
 			v.Risks = append(v.Risks, p)
@@ -80,8 +83,10 @@ func (s State) lossCauses(all []Problem) (causes []Cause) {
 			causes = append(causes, p.asCause())
 		}
 	}
+
 	// A node in maintenance mode still votes and serves data, so it is the cause only if there is no other.
-	if others := slices.DeleteFunc(slices.Clone(causes), func(c Cause) bool { return c.Code == NodeAway }); len(others) > 0 {
+	others := slices.DeleteFunc(slices.Clone(causes), func(c Cause) bool { return c.Code == NodeAway })
+	if len(others) > 0 {
 		return others
 	}
 	return causes
@@ -89,13 +94,13 @@ func (s State) lossCauses(all []Problem) (causes []Cause) {
 
 // soleCause returns the cause if there is exactly one. An effect of several causes stands alone, because none of them explains it.
 func soleCause(causes []Cause) Cause {
+	if len(causes) == 0 {
+		return Cause{}
+	}
 	for _, c := range causes {
 		if c != causes[0] {
 			return Cause{}
 		}
-	}
-	if len(causes) == 0 {
-		return Cause{}
 	}
 	return causes[0]
 }
@@ -145,7 +150,7 @@ func ordered(all []Problem) []Problem {
 // firstCause follows a chain of causes to the problem that has none. It is zero if the list has no such problem, so that an
 // effect is never lost.
 func firstCause(all []Problem, c Cause) Cause {
-	for range all {
+	for range all { // a chain without a cycle has at most this many steps
 		if slices.ContainsFunc(all, func(p Problem) bool { return p.asCause() == c && !p.IsEffect() }) {
 			return c
 		}

@@ -62,16 +62,7 @@ func (t *Tracker) observeGuests(r Reading) {
 	before := t.memory.Guests
 	all, listed := t.listGuests(r)
 	t.noteBackups(r)
-
-	var services map[string]pve.HAService
-	if r.HA != nil {
-		services = make(map[string]pve.HAService, len(r.HA.Services))
-		for _, v := range r.HA.Services {
-			if v.Requested != pve.HARequestIgnored {
-				services[v.SID] = v
-			}
-		}
-	}
+	services := r.managedServices()
 
 	for id, g := range all {
 		service := services[id.String()]
@@ -103,14 +94,8 @@ func (t *Tracker) observeGuests(r Reading) {
 		all[id] = g
 	}
 
-	if r.Own != nil && t.bootDiffers(r.Own) {
-		if !t.ownReadAt.IsZero() && t.memory.JoinedBoot.Equal(t.memory.Boot) { // only the clock has changed
-			t.memory.JoinedBoot = r.Own.Boot
-		}
-		t.memory.Boot = r.Own.Boot
-		t.changes++
-	}
 	if r.Own != nil {
+		t.noteBoot(r.Own)
 		t.ownReadAt = r.State.At
 	}
 
@@ -118,6 +103,36 @@ func (t *Tracker) observeGuests(r Reading) {
 		t.changes++
 	}
 	t.memory.Guests = all
+}
+
+// managedServices returns the HA resources that HA does not ignore, by SID. It returns nil if the state of HA was not read.
+func (r Reading) managedServices() map[string]pve.HAService {
+	if r.HA == nil {
+		return nil
+	}
+
+	services := make(map[string]pve.HAService, len(r.HA.Services))
+	for _, v := range r.HA.Services {
+		if v.Requested != pve.HARequestIgnored {
+			services[v.SID] = v
+		}
+	}
+	return services
+}
+
+// noteBoot records the boot time of this node if it has changed.
+func (t *Tracker) noteBoot(own *OwnGuests) {
+	if !t.bootDiffers(own) {
+		return
+	}
+
+	// A reboot restarts the exporter. So if the boot time changes after the first reading, the clock was set, and the boot is the same.
+	isSameBoot := !t.ownReadAt.IsZero()
+	if isSameBoot && t.memory.JoinedBoot.Equal(t.memory.Boot) {
+		t.memory.JoinedBoot = own.Boot
+	}
+	t.memory.Boot = own.Boot
+	t.changes++
 }
 
 // listGuests returns the guests that exist now with their nodes and names, and what Proxmox VE shows of them.
@@ -258,17 +273,22 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 
 	switch {
 	case o.lasts() && isOver:
+		// The outage ends.
 		o.Until = now
 	case o.lasts():
+		// The outage continues. If the lost node was only cut off at first, the guest ran until the node stopped answering.
 		o.Cause = cause
 		if d := t.memory.Absent[g.Node]; cause == NodeLost && d.Fate == cluster.Alive && o.Since.Equal(d.At) {
-			o.Since = cmp.Or(t.memory.Silent[g.Node], d.At) // until then, its node was only cut off
+			o.Since = cmp.Or(t.memory.Silent[g.Node], d.At)
 		}
 	case cause == Interrupted, cause == NodeLost, isMissing && isOverdue:
+		// An outage begins.
 		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
-	case isMissing && r.State.HasQuorum(): // nothing starts before that
+	case isMissing && r.State.HasQuorum():
+		// The guest still has time to start. That time runs only with quorum, because no guest can start without it.
 		o.Due = due
 	case now.Sub(o.Until) > endShown:
+		// The last outage has been over for long enough to forget it.
 		o = outage{}
 	}
 	return o

@@ -57,13 +57,14 @@ func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
 // answers them, the fault can be on this one.
 func (r Reading) lifeOnCephNetwork(node string) cluster.Life {
 	answers, probed := r.Probes[node]
+	anyNodeAnswers := slices.Contains(slices.Collect(maps.Values(r.Probes)), true)
 	inCeph := r.State.Ceph.LifeOf(node)
 	switch {
 	case inCeph == cluster.Dead:
 		return cluster.Dead
 	case answers:
 		return cluster.Alive
-	case probed && slices.Contains(slices.Collect(maps.Values(r.Probes)), true):
+	case probed && anyNodeAnswers:
 		return cluster.Dead
 	}
 	return inCeph
@@ -97,14 +98,19 @@ func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 	life := r.lifeOnCephNetwork(a.Node)
 	left := t.leftBy(a, r.State.At)
 	silentAfter := t.memory.Silent[a.Node].Sub(a.Since)
+	fellSilentWithLoss := -ringForms <= silentAfter && silentAfter <= cephNotices+cephIsRead
+
 	switch {
 	case life == cluster.Alive && r.Probes[a.Node] && !cluster.PrecedesLoss(r.Answered[a.Node], left):
+		// The node has answered a probe since it left.
 		return cluster.Alive
 	case r.State.Ceph.LifeOf(a.Node) == cluster.Alive && r.State.At.Sub(left) > cephNotices:
+		// Ceph would have marked the daemons of a dead node down by now.
 		return cluster.Alive
 	case t.memory.Absent[a.Node].Fate == cluster.Alive:
+		// The node still ran after it left, so its silence since then can be a second network fault.
 		return ""
-	case life == cluster.Dead && -ringForms <= silentAfter && silentAfter <= cephNotices+cephIsRead:
+	case life == cluster.Dead && fellSilentWithLoss:
 		return cluster.Dead
 	}
 	return ""

@@ -33,6 +33,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
+	// After a long pause or a restart of corosync, the last snapshot cannot be compared with the new one.
 	before := t.ring
 	restarted := s.Totem.MembershipChanges.V < before.Totem.MembershipChanges.V
 	paused := now.Sub(t.ringAt) > maxPause
@@ -43,29 +44,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	t.ring = s
 	t.ringAt = now
 
-	// A node that has failed can come back and be shut down while this one does not watch.
-	missedChange := before.Members == nil && s.Ring.V.Sequence != t.memory.Ring
-	absent := map[string]departure{}
-	for _, m := range s.Members {
-		if m.Up {
-			continue
-		}
-		d := t.memory.Absent[m.Name]
-		if isMember(before, m.Name) {
-			d = t.departureAt(now)
-			d.Guests = t.runningOn(m.Name)
-			if paused && d.How == cluster.ShutDown { // a lost token can have been missed
-				d.How = ""
-			}
-		}
-		// Without quorum, it can be this node that has failed.
-		cannotConfirmFailure := missedChange || !s.Quorate
-		if d.How == cluster.Failed && cannotConfirmFailure {
-			d.How = ""
-		}
-		absent[m.Name] = d
-	}
-
+	absent := t.departuresFromRing(now, before, paused)
 	quorumLost := t.memory.QuorumLost
 	switch {
 	case s.Quorate || s.Standalone:
@@ -73,6 +52,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	case before.Quorate:
 		quorumLost = t.departureAt(now).At
 	}
+
 	if !maps.Equal(absent, t.memory.Absent) || !quorumLost.Equal(t.memory.QuorumLost) {
 		t.changes++
 	}
@@ -85,6 +65,36 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	t.memory.QuorumLost = quorumLost
 	t.memory.Ring = s.Ring.V.Sequence
 	t.noteReboot(now)
+}
+
+// departuresFromRing returns the departure of each node that is not in the current ring. before is the previous snapshot, or zero if
+// there is no recent one. paused is true if more than maxPause has passed between the two.
+func (t *Tracker) departuresFromRing(now time.Time, before corosync.Snapshot, paused bool) map[string]departure {
+	// If the ring has changed unobserved, a node that had failed can have come back and been shut down since.
+	missedChange := before.Members == nil && t.ring.Ring.V.Sequence != t.memory.Ring
+	// Without quorum, it can be this node that has failed.
+	cannotConfirmFailure := missedChange || !t.ring.Quorate
+
+	absent := map[string]departure{}
+	for _, m := range t.ring.Members {
+		if m.Up {
+			continue
+		}
+
+		d := t.memory.Absent[m.Name]
+		if isMember(before, m.Name) { // the node has just left
+			d = t.departureAt(now)
+			d.Guests = t.runningOn(m.Name)
+			if paused && d.How == cluster.ShutDown { // the token can have been lost during the pause, which would mean a failure
+				d.How = ""
+			}
+		}
+		if d.How == cluster.Failed && cannotConfirmFailure {
+			d.How = ""
+		}
+		absent[m.Name] = d
+	}
+	return absent
 }
 
 func (t *Tracker) watchesRing(now time.Time) bool { return now.Sub(t.ringAt) <= votesForm }
@@ -136,11 +146,16 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 		if d.At.IsZero() || isAhead(lrm.Updated, now) {
 			continue
 		}
-		if lrm.Updated.Sub(d.At) > 2*time.Minute { // the node was back while this one did not watch
+
+		// A status from well after the departure shows that the node was back in the cluster while this exporter did not watch.
+		const margin = 2 * time.Minute
+		if lrm.Updated.Sub(d.At) > margin {
 			t.memory.Absent[lrm.Node] = departure{At: lrm.Updated}
 			t.changes++
 			continue
 		}
+
+		// The agent can write its status only with quorum.
 		couldWrite := t.memory.QuorumLost.IsZero() || !d.At.After(t.memory.QuorumLost)
 		wasActiveUntilDeparture := lrm.Mode == pve.LRMModeActive && d.At.Sub(lrm.Updated) < pve.HADeadAfter
 		if d.How == cluster.ShutDown && couldWrite && wasActiveUntilDeparture {

@@ -89,6 +89,8 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	isNew := func(at time.Time) bool { return at.After(i.Since) && at.Before(horizon) }
 
 	ran := t.memory.Guests[id].Ran
+
+	// Apply the tasks that have stopped or started the guest since the last event.
 	unseenStart := isNew(own.Started)
 	if isNew(own.Stopped) {
 		i = intent{Wish: wishStop, Since: own.Stopped}
@@ -98,17 +100,21 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 		i.Since = own.Started
 	}
 
-	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) { // later, only the clock can have changed
+	// Apply a reboot of the node. Only the first reading of an exporter can show one: later, a new boot time means that the clock was set.
+	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) {
 		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
 		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HARequestStarted
 		ranUnseen := own.Interrupted && unseenStart
 		i = i.afterBoot(own, r.Own.Boot, restarts, ran || ranUnseen, wasShutDown)
 		ran = false
 	}
-	if i.Wish == wishRun && isNew(own.Killed) { // a container can survive that
+
+	// Apply a kill for lack of memory. A container can survive it; withStatus clears EndedBy if the guest still runs.
+	if i.Wish == wishRun && isNew(own.Killed) {
 		i = intent{Wish: wishRun, Since: own.Killed, EndedBy: Killed, EndedAt: own.Killed}
 	}
 
+	// Apply the current status.
 	if s == running && i.awaitsShutdown(own, now) {
 		s = unknown
 	}
@@ -147,14 +153,14 @@ func (i intent) awaitsShutdown(g OwnGuest, now time.Time) bool {
 // withStatus returns the intent of a guest that has a status now. ran is its last one.
 func (i intent) withStatus(s status, ran bool, now time.Time) intent {
 	switch {
-	case s == running && i.trustsRunning(now):
+	case s == running && i.trustsRunning(now): // whoever has started the guest, it should run from now on
 		return intent{Wish: wishRun, Since: i.Since}
 	case i.Wish != wishRun:
 		i.SeenOff = i.SeenOff || s == stopped
-	case s == stopped && ran && i.EndedBy == "":
+	case s == stopped && ran && i.EndedBy == "": // it has just stopped without a task
 		i.EndedBy = Ended
 		i.EndedAt = now
-	case i.EndedBy != Killed && i.EndedBy != NodeLost && now.Sub(i.EndedAt) > endCounts:
+	case i.EndedBy != Killed && i.EndedBy != NodeLost && now.Sub(i.EndedAt) > endCounts: // an old end is forgotten
 		return intent{Wish: wishRun, Since: i.Since}
 	}
 	return i

@@ -100,7 +100,8 @@ func (p seenPart) next(s PartState, now time.Time) seenPart {
 	if p.at.IsZero() {
 		return seenPart{PartState: s, at: now, firstAt: now}
 	}
-	return seenPart{PartState: s, at: now, firstAt: p.firstAt, changed: p.changed || s.Up != p.Up || s.Changes != p.Changes}
+	changed := p.changed || s.Up != p.Up || s.Changes != p.Changes
+	return seenPart{PartState: s, at: now, firstAt: p.firstAt, changed: changed}
 }
 
 // isEarly reports whether the state of a Ceph daemon is one of the first that were read. After a boot, these can be from before it: the
@@ -130,6 +131,8 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	t.followClock(now)
 
 	w := &t.parts
+
+	// A crash in the journal counts at once.
 	for _, l := range logs {
 		w.stopped[l.Part] = l.Stopped
 		if !l.Crashed.After(now) && now.Sub(l.Crashed) < quietTime {
@@ -138,6 +141,7 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 		t.noteDead(l)
 	}
 
+	// A failure between two scrapes becomes pending, because its cause can be seen later.
 	for _, s := range states {
 		// In a cluster of two nodes, nothing shows whether a cable ends at a switch or at the other node. So each counts as direct.
 		if s.Kind == Port && len(t.ring.Members) == 2 {
@@ -152,6 +156,7 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 		w.last[s.Part] = w.last[s.Part].next(s, now)
 	}
 
+	// A pending failure counts if nothing has explained it in time.
 	for w.hasDue(now) {
 		if f := w.pending[0]; !t.explains(f) {
 			t.countFailure(f.Part, f.before)
@@ -182,15 +187,17 @@ func (t *Tracker) explains(f partFailure) bool {
 	w := &t.parts
 	from := f.after.Add(-causeNear)
 	switch {
-	case w.stopped[f.Part].After(from), f.Kind == CephDaemon && w.cutOffAt.After(from):
+	case w.stopped[f.Part].After(from): // the daemon was stopped on purpose
+		return true
+	case f.Kind == CephDaemon && w.cutOffAt.After(from):
 		return true
 	case f.early && t.beganWithBoot():
 		return true
-	case f.Kind == Port:
+	case f.Kind == Port: // a port loses its carrier when the node at the other end of its cable resets its own port
 		return f.Direct && w.repairAt.After(from)
-	case f.isOSD():
+	case f.isOSD(): // the reboot of another node does not take an OSD down
 		return false
-	case f.Name == "corosync": // it does not answer while it waits for the quorum device
+	case f.Name == "corosync": // corosync does not answer while it waits for the quorum device
 		return t.ring.QDevice.Configured && w.rebootAt.After(from)
 	}
 	return w.rebootAt.After(from)
@@ -225,12 +232,12 @@ func (t *Tracker) countFailure(p Part, at time.Time) {
 	}
 	s := &t.memory.Failures[i]
 	switch {
-	case !at.After(s.Last):
+	case !at.After(s.Last): // already counted
 		return
-	case s.Periods == 0, t.parts.ends(*s, at):
+	case s.Periods == 0, t.parts.ends(*s, at): // a new series begins
 		s.First = at
 		s.Periods = 1
-	case at.Sub(s.First)/period > s.Last.Sub(s.First)/period:
+	case at.Sub(s.First)/period > s.Last.Sub(s.First)/period: // the first failure in a further period
 		s.Periods++
 	}
 	s.Last = at

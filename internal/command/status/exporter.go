@@ -26,7 +26,8 @@ const collectorOff = "returned error: 400"
 // readExporter reads the disks, the local pools, the ports and the halted VMs of a node.
 func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node string) {
 	process, err := shell.Run(ctx, nodes.ExporterProcess())
-	if nodes.ExitedWith(err, 1) && strings.TrimSpace(nodes.Stderr(err)) == "" {
+	noSuchProcess := nodes.ExitedWith(err, 1) && strings.TrimSpace(nodes.Stderr(err)) == ""
+	if noSuchProcess {
 		n.readWhyNoExporter(ctx, shell, node)
 		return
 	}
@@ -40,22 +41,9 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 
 	var refused []string
 	read := func(name, what string) collector.Facts {
-		out, err := exporter.Read(ctx, name)
-		if failed, ok := errors.AsType[*nodes.CommandError](err); ok && failed.Code != curlTimedOut {
-			// An exporter with a login of the user may refuse us. After `setup --secure`, the login and the certificate must work.
-			isExpected := !exporter.Secure || strings.Contains(failed.Stderr, collectorOff)
-			if isExpected {
-				refused = append(refused, what)
-				return nil
-			}
-			reason, _, _ := strings.Cut(failed.Stderr, "\n")
-			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the exporter cannot be read (" + reason + ")"})
-			return nil
-		}
-
-		facts, err := parseCollector(out.Stdout, err)
-		if err != nil {
-			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the collector " + name + " " + err.Error()})
+		facts, isRefused := n.readCollector(ctx, exporter, node, name, what)
+		if isRefused {
+			refused = append(refused, what)
 		}
 		return facts
 	}
@@ -73,6 +61,33 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	if refused != nil {
 		n.skip(fmt.Sprintf("the %s of %s: the collector is off or needs a login; run `quorate check` there", strings.Join(refused, ", "), node))
 	}
+}
+
+// readCollector returns the metrics of the collector with a name; what names its subject for people. isRefused is true if the user has
+// turned the collector off or requires a login. Any other failure is a fault of the exporter, and is added to n.blind.
+func (n *nodeReport) readCollector(
+	ctx context.Context, exporter nodes.Exporter, node, name, what string,
+) (facts collector.Facts, isRefused bool) {
+	addBlind := func(why string) {
+		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: why})
+	}
+
+	out, err := exporter.Read(ctx, name)
+	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && failed.Code != curlTimedOut {
+		// An exporter with the user's own login may refuse the request. After `setup --secure`, the login and the certificate must work.
+		if !exporter.Secure || strings.Contains(failed.Stderr, collectorOff) {
+			return nil, true
+		}
+		reason, _, _ := strings.Cut(failed.Stderr, "\n")
+		addBlind("the exporter cannot be read (" + reason + ")")
+		return nil, false
+	}
+
+	facts, err = parseCollector(out.Stdout, err)
+	if err != nil {
+		addBlind("the collector " + name + " " + err.Error())
+	}
+	return facts, false
 }
 
 // parseCollector returns the metrics in the answer of a collector. A collector that fails can still have some.

@@ -56,18 +56,36 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	ctx, cancel := context.WithTimeout(ctx, partLimit)
 	defer cancel()
 	reports, _ := parallel.Map(names, func(node string) (report nodeReport, _ error) {
-		if report.readPager(ctx, c, node) {
+		if sshWorks := report.readPager(ctx, c, node); sshWorks {
 			report.readExporter(ctx, c.Nodes.Shell(node), node)
 		}
 		return report, nil // it has its own errors
 	})
+
+	// A pager reports the guests that have ended without a task. Without a pager, only the exporters have them.
 	s := &r.state
 	if !slices.ContainsFunc(reports, func(n nodeReport) bool { return n.pager != nil }) {
 		readEnded(ctx, s, names, reports)
 	}
+	r.addNodeReports(names, reports)
 
-	var pagers []*cluster.Pager
-	var errs []error
+	// The user's own Prometheus replaces the pagers as the source of the alerts.
+	part := cluster.PartPager
+	pagers, errs := pagersOf(s, reports)
+	if c.Prometheus != "" {
+		part = cluster.PartAlerts
+		pagers = []*cluster.Pager{own}
+		errs = []error{ownErr}
+	}
+	s.SetPager(client.Best(pagers))
+	if s.Pager == nil || ownErr != nil {
+		s.Unread[part] = client.OneLine(errors.Join(errs...))
+	}
+}
+
+// addNodeReports adds all that the nodes report, except their alerts. names has the node of each report.
+func (r *Report) addNodeReports(names []string, reports []nodeReport) {
+	s := &r.state
 	var withoutExporter []string
 	r.exporters = map[string]*nodes.Exporter{}
 	for i, report := range reports {
@@ -77,6 +95,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		if report.noExporter {
 			withoutExporter = append(withoutExporter, names[i])
 		}
+
 		s.Blind = append(s.Blind, report.blind...)
 		s.Halted = append(s.Halted, report.halted...)
 		r.Migrations = migration.WithSamples(r.Migrations, report.migrations, s)
@@ -89,14 +108,6 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		s.Undelivered = append(s.Undelivered, report.undelivered...)
 		s.Unchecked = append(s.Unchecked, report.unchecked...)
 		r.NotRead = append(r.NotRead, report.notRead...)
-
-		errs = append(errs, report.pagerErr)
-		// A pager that is cut off from the cluster sees only its own node.
-		if n, _ := s.Node(pagerNode(report)); n.Online {
-			pagers = append([]*cluster.Pager{report.pager}, pagers...)
-		} else {
-			pagers = append(pagers, report.pager)
-		}
 	}
 
 	if withoutExporter != nil {
@@ -104,17 +115,20 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		r.NotRead = append(r.NotRead, text)
 		s.Unchecked = append(s.Unchecked, text)
 	}
+}
 
-	part := cluster.PartPager
-	if c.Prometheus != "" {
-		part = cluster.PartAlerts
-		pagers = []*cluster.Pager{own}
-		errs = []error{ownErr}
+// pagersOf returns the pager and the error of each report; both can be nil. The pagers of online nodes are first, because a pager that
+// is cut off from the cluster sees only its own node.
+func pagersOf(s *cluster.State, reports []nodeReport) (pagers []*cluster.Pager, errs []error) {
+	for _, report := range reports {
+		errs = append(errs, report.pagerErr)
+		if n, _ := s.Node(pagerNode(report)); n.Online {
+			pagers = append([]*cluster.Pager{report.pager}, pagers...)
+		} else {
+			pagers = append(pagers, report.pager)
+		}
 	}
-	s.SetPager(client.Best(pagers))
-	if s.Pager == nil || ownErr != nil {
-		s.Unread[part] = client.OneLine(errors.Join(errs...))
-	}
+	return pagers, errs
 }
 
 func pagerNode(report nodeReport) string {

@@ -34,7 +34,8 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 
 	var failures []cluster.GuestFailure
 	for i, last := range found {
-		g, at := off[i], last.task.End()
+		g := off[i]
+		at := last.task.End()
 		if err == nil {
 			err = last.err
 		}

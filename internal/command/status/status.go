@@ -32,6 +32,8 @@ func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report,
 // readReport is Read. readMore reads what the forecast needs, if the rest of the state is known.
 func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, accept []string) (*Report, error) {
 	r := &Report{At: c.Clock.Now(), Cluster: c.Name, Answers: make([]cluster.Answer, len(c.Names))}
+
+	// Ask all nodes at the same time, and choose one with quorum as the reader.
 	members := make([]pve.Members, len(c.Names))
 	errs := make([]error, len(c.Names))
 	_ = parallel.Each(c.Names, func(node string) error {
@@ -57,6 +59,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 		return nil, fmt.Errorf("the API refuses the login: %w", errs[refused])
 	}
 
+	// Read the state of the cluster, and then add what only the single nodes know.
 	r.Reader = found.Quorate.Node
 	if r.Reader != "" {
 		readWithQuorum(ctx, c, r, found.Quorate)
@@ -120,15 +123,15 @@ func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.
 	}
 
 	a.Error = err.Error()
-	serr := operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
+	sshErr := operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
 		text, err := nodes.ReadQuorumStatus(ctx, c.Nodes.Shell(node))
 		if quorate, known := votequorum.ParseQuorate(text); known {
 			a.Quorate = &quorate
 		}
 		return err
 	})
-	a.SSH = nodes.RunsCommands(ctx, c.Nodes.Shell(node), serr) // also if corosync is stopped or hangs
-	return a, m, errors.Join(err, serr)
+	a.SSH = nodes.RunsCommands(ctx, c.Nodes.Shell(node), sshErr) // also if corosync is stopped or hangs
+	return a, m, errors.Join(err, sshErr)
 }
 
 // read reads a value that the health does not depend on.
@@ -174,7 +177,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 	r.state = cluster.State{At: r.At, Name: c.Name, Unread: map[cluster.Part]error{cluster.PartCeph: errors.New("no API answers")}}
 	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.Quorate != nil && *a.Quorate }) {
-		r.state.Quorate = new(bool)
+		r.state.Quorate = new(false)
 	}
 
 	for i := range r.Answers {
@@ -184,8 +187,8 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 		}
 		r.read(ctx, "guests of "+a.Node, func(ctx context.Context) error {
 			guests, err := c.RunningOn(ctx, a.Node, a.Node)
-			if n := len(guests); err == nil {
-				a.Guests = &n
+			if err == nil {
+				a.Guests = new(len(guests))
 			}
 			return err
 		})
@@ -201,6 +204,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 			})
 		}
 
+		// Try each node until Ceph answers. ReadCeph asks the Reader, so the node is the Reader for the time of this call.
 		if r.state.Ceph == nil || r.state.Ceph.Silent {
 			r.state.Reader = a.Node
 			r.state.Unread[cluster.PartCeph] = operation.Within(ctx, partLimit, func(ctx context.Context) error {
@@ -217,10 +221,13 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Report) error {
 	if err != nil {
 		return err
 	}
+
 	selected := nodestatus.SelectTasks(rows, r.At)
 	r.Running = selected.Running
 	r.Failed = selected.Failed
 	readMigrations(ctx, c, r, rows)
+
+	// Count the running tasks of each node. They show whether the lock of a guest is left over.
 	r.state.Locking = map[string]pve.LockingTasks{}
 	for _, n := range r.state.Nodes {
 		var tasks pve.LockingTasks

@@ -48,7 +48,19 @@ func (r *Report) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%s)\n", r.headline().Text, r.At.Format("2006-01-02 15:04:05 MST"))
 	r.writeOperations(&b)
+	r.writeProblems(&b)
 
+	b.WriteString("\n")
+	for _, s := range r.sections() {
+		if s.Text != "" {
+			writeSection(&b, s)
+		}
+	}
+	return b.String()
+}
+
+// writeProblems writes a line for each problem, with effects indented. If an alert fires for it, a second line has its runbook.
+func (r *Report) writeProblems(b *strings.Builder) {
 	for i, p := range r.Details {
 		mark := "!"
 		if p.IsEffect() {
@@ -57,25 +69,23 @@ func (r *Report) Text() string {
 		if p.Severity == cluster.Unknown {
 			mark = "? unknown:"
 		}
-		fmt.Fprintf(&b, "  %s %s\n", mark, plaintext.Line(p.Sentence()+operation.Brackets(r.note(i))))
+		fmt.Fprintf(b, "  %s %s\n", mark, plaintext.Line(p.Sentence()+operation.Brackets(r.note(i))))
 		if len(p.Alerts) > 0 && p.Runbook != "" {
-			fmt.Fprintf(&b, "  %*s %s\n", len(mark), "", plaintext.Line(runbookText(p)))
+			fmt.Fprintf(b, "  %*s %s\n", len(mark), "", plaintext.Line(runbookText(p)))
 		}
 	}
+}
 
-	b.WriteString("\n")
-	for _, s := range r.sections() {
-		if s.Text == "" {
-			continue
-		}
-		fmt.Fprintf(&b, "%-10s %s\n", s.Title, plaintext.Line(s.Text))
-		t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-		for _, l := range s.Lines {
-			fmt.Fprintln(t, strings.TrimRight(fmt.Sprintf("%-10s %s\t%s", "", plaintext.Line(l.Name), plaintext.Line(l.Text)), "\t"))
-		}
-		_ = t.Flush() // to a strings.Builder, which does not fail
+// writeSection writes the title and the text of a section, and below the text its lines in two columns.
+func writeSection(b *strings.Builder, s cluster.Section) {
+	fmt.Fprintf(b, "%-10s %s\n", s.Title, plaintext.Line(s.Text))
+
+	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	for _, l := range s.Lines {
+		row := fmt.Sprintf("%-10s %s\t%s", "", plaintext.Line(l.Name), plaintext.Line(l.Text))
+		fmt.Fprintln(table, strings.TrimRight(row, "\t"))
 	}
-	return b.String()
+	_ = table.Flush() // a strings.Builder does not fail
 }
 
 // note returns the note of a problem in Details.
