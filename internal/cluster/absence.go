@@ -115,8 +115,8 @@ func (s State) startOfLoss(node string) time.Time {
 const (
 	// lossPrecision is how long a node can have run after the time of its loss, which is that of the last token.
 	lossPrecision = 5 * time.Second
-	// reportsLag is how long Ceph and Prometheus can show a dead node as running.
-	reportsLag = time.Minute
+	// maxReportLag is how long Ceph and Prometheus can show a dead node as running.
+	maxReportLag = time.Minute
 )
 
 // PrecedesLoss reports whether an answer of a node can be from before its loss. It can if one of the times is unknown.
@@ -132,14 +132,14 @@ func (s State) hasOldAnswer(p NetworkPeer) bool {
 
 // lifeOf returns whether a node that the cluster has lost still runs. A sign of life counts only if it is newer than the loss.
 func (s State) lifeOf(node string) Life {
-	if s.hasOnlyOldSigns(node) {
+	if s.hasOnlyOldSignsOfLife(node) {
 		return ""
 	}
 	return s.reportedLife(node)
 }
 
-// hasOnlyOldSigns reports whether a lost node has signs of life, but all can be from before its loss.
-func (s State) hasOnlyOldSigns(node string) bool {
+// hasOnlyOldSignsOfLife reports whether a lost node has signs of life, but all can be from before its loss.
+func (s State) hasOnlyOldSignsOfLife(node string) bool {
 	switch s.reportedLife(node) {
 	case Dead, Reset:
 		return false
@@ -148,7 +148,7 @@ func (s State) hasOnlyOldSigns(node string) bool {
 		answer, _ := find(s.Answers, func(a Answer) bool { return a.Node == node })
 		own := absenceIn(s.Absences, node)
 		isCurrent := n.Online || answer.API || answer.SSH || own.Life == Alive
-		return !isCurrent && s.At.Sub(s.lostAt(node)) < reportsLag
+		return !isCurrent && s.At.Sub(s.lostAt(node)) < maxReportLag
 	}
 
 	// Nothing reports the node as alive or dead. The probes on its networks can still have an old answer.

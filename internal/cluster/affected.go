@@ -63,15 +63,15 @@ func (s State) GuestsOnSilentCeph() (all []pve.Guest) {
 	return all
 }
 
-// resetTime is the time after the last status of an HA agent at which the watchdog has reset its node: 60 s, and one round.
-const resetTime = 70 * time.Second
+// watchdogResetDelay is the time after the last status of an HA agent at which the watchdog has reset its node: 60 s, and one round.
+const watchdogResetDelay = 70 * time.Second
 
 // GuestsBeforeReset returns the guests that run on a node whose watchdog is about to reset it, because it has no quorum.
 func (s State) GuestsBeforeReset(node string) []pve.Guest {
 	agent, _ := find(s.Agents, func(l pve.HALRM) bool { return l.Node == node })
 	// An agent in maintenance closes its watchdog when its last HA guest has left, and keeps its state.
 	isCertain := agent.State != "" && agent.State != pve.LRMInMaintenance
-	isArmed := isCertain && agent.State.MayHaveWatchdog() && s.At.Sub(agent.Updated) < resetTime
+	isArmed := isCertain && agent.State.MayHaveWatchdog() && s.At.Sub(agent.Updated) < watchdogResetDelay
 	if !isArmed || !s.isKnownWithoutQuorum(node) {
 		return nil
 	}

@@ -64,9 +64,9 @@ func (s *State) SetPager(p *Pager) {
 	}
 }
 
-// reports returns whether an alert is about the problem.
-func (p Problem) reports(a Alert) bool {
-	if a.Code != p.Code && !slices.Contains(p.also, a.Code) {
+// isReportedBy returns whether an alert is about the problem.
+func (p Problem) isReportedBy(a Alert) bool {
+	if a.Code != p.Code && !slices.Contains(p.otherAlerts, a.Code) {
 		return false
 	}
 	if a.Detail != "" && p.detail != "" && a.Detail != p.detail {
@@ -79,11 +79,11 @@ func (p Problem) reports(a Alert) bool {
 
 	isAboutAll := subject == ""
 	isOfItsGuests := func(g Guest) bool { return g.ID == subject }
-	return isAboutAll || subject == p.Subject || slices.Contains(p.parts, subject) || slices.ContainsFunc(p.Guests, isOfItsGuests)
+	return isAboutAll || subject == p.Subject || slices.Contains(p.otherSubjects, subject) || slices.ContainsFunc(p.Guests, isOfItsGuests)
 }
 
-// takesTimeOf reports whether an alert has a better time for its problem: a start, or an earlier sight.
-func (p Problem) takesTimeOf(a Alert) bool {
+// prefersTimeOf reports whether an alert has a better time for its problem: a start, or an earlier sight.
+func (p Problem) prefersTimeOf(a Alert) bool {
 	isAboutOneOfItsGuests := a.Guest.ID != "" && a.Guest.ID != p.Subject
 	isLossOfGuests := p.Guests != nil && p.Cause.Code == NodeDown
 
@@ -107,7 +107,7 @@ func (p Problem) takesTimeOf(a Alert) bool {
 
 // add adds what an alert knows to its problem.
 func (p *Problem) add(a Alert) {
-	if p.takesTimeOf(a) {
+	if p.prefersTimeOf(a) {
 		p.Since = a.Since
 		p.OnlySeen = a.OnlySeen
 	}
@@ -147,7 +147,7 @@ func (s State) withAlerts(v Verdict) Verdict {
 		}
 
 		// A risk that has an alert of its own counts as a problem.
-		isReported := func(p Problem) bool { return p.reports(a) }
+		isReported := func(p Problem) bool { return p.isReportedBy(a) }
 		risk := slices.IndexFunc(v.Risks, isReported)
 		if risk >= 0 && !a.Inhibited && !slices.ContainsFunc(v.Problems, isReported) {
 			v.Problems = append(v.Problems, v.Risks[risk])
@@ -174,10 +174,10 @@ func (s State) withAlerts(v Verdict) Verdict {
 // indexOfReported returns the index of the problem that an alert is about, or -1. A cause and its effects can have the same code and
 // subject. The alert then belongs to the cause.
 func indexOfReported(problems []Problem, a Alert) int {
-	if i := slices.IndexFunc(problems, func(p Problem) bool { return p.reports(a) && !p.IsEffect() }); i >= 0 {
+	if i := slices.IndexFunc(problems, func(p Problem) bool { return p.isReportedBy(a) && !p.IsEffect() }); i >= 0 {
 		return i
 	}
-	return slices.IndexFunc(problems, func(p Problem) bool { return p.reports(a) })
+	return slices.IndexFunc(problems, func(p Problem) bool { return p.isReportedBy(a) })
 }
 
 // unnamedGuestProblems are the guests that are off for the pager, and that no problem names. The pager remembers what the state no
@@ -229,7 +229,7 @@ func (s State) alertProblem(a Alert) Problem {
 		p.Text = p.Subject + " is not started yet"
 	}
 	p.add(a)
-	return s.withDoubt(p, a)
+	return s.markIfMaybeOver(p, a)
 }
 
 // alertSection counts the alerts that fire, and lists those that the problems leave out.

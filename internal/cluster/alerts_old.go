@@ -25,8 +25,8 @@ func (v Sight) misses(node string) bool {
 	return slices.Contains(v.MissedNodes, node)
 }
 
-// withDoubt changes the problem of an alert if its fault may be over. It stays a problem, because the alert can suppress others.
-func (s State) withDoubt(p Problem, a Alert) Problem {
+// markIfMaybeOver changes the problem of an alert if its fault may be over. It stays a problem, because the alert can suppress others.
+func (s State) markIfMaybeOver(p Problem, a Alert) Problem {
 	switch fact := s.contradiction(a); {
 	case fact != "":
 		p.Severity = Warning

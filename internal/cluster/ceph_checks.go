@@ -7,17 +7,17 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
-func (k Check) row() cephhealth.Check { return cephhealth.CheckNamed(k.Code) }
+func (k Check) definition() cephhealth.Check { return cephhealth.CheckNamed(k.Code) }
 
-// counts reports whether the check is a problem of its own: it is not muted, and not only about the types of keys.
-func (k Check) counts() bool { return !k.Muted && !k.row().KeyType }
+// isOwnProblem reports whether the check is a problem of its own: it is not muted, and not only about the types of keys.
+func (k Check) isOwnProblem() bool { return !k.Muted && !k.definition().KeyType }
 
 // Blocks reports whether the check stops operations.
-func (k Check) Blocks() bool { return !k.Muted && k.row().Blocks(k.Error) }
+func (k Check) Blocks() bool { return !k.Muted && k.definition().Blocks(k.Error) }
 
 // explanation returns Ceph's own sentence about a health check, or ours: metrics have only the code.
 func (k Check) explanation() string {
-	row := k.row()
+	row := k.definition()
 	if row.CephFS && k.Message != "" {
 		return row.Text + " (" + k.Message + ")"
 	}
@@ -26,7 +26,7 @@ func (k Check) explanation() string {
 
 // checkAlert returns the alert that reports a health check, and its severity.
 func checkAlert(k Check) (Code, Severity) {
-	switch row := k.row(); {
+	switch row := k.definition(); {
 	case row.KeyType:
 		return Code(row.Alert), Warning
 	case row.Critical || k.Error:
@@ -36,13 +36,13 @@ func checkAlert(k Check) (Code, Severity) {
 	}
 }
 
-// raises reports whether one of some health checks is raised. A muted one has the same effect on guests.
-func (c *Ceph) raises(codes ...string) bool {
+// hasCheck reports whether one of some health checks is raised. A muted one has the same effect on guests.
+func (c *Ceph) hasCheck(codes ...string) bool {
 	return c.Runs() && slices.ContainsFunc(c.Checks, func(k Check) bool { return slices.Contains(codes, k.Code) })
 }
 
 // Codes are the health checks that make Ceph unhealthy. Those that are muted or about the types of keys do not.
-func (c *Ceph) Codes() []string { return c.codesWhere(Check.counts) }
+func (c *Ceph) Codes() []string { return c.codesWhere(Check.isOwnProblem) }
 
 // BlockingCodes are the health checks that stop operations.
 func (c *Ceph) BlockingCodes() []string { return c.codesWhere(Check.Blocks) }
@@ -62,7 +62,7 @@ func (c *Ceph) HarmlessWarnings() (all []string) {
 		return nil
 	}
 	for _, k := range c.Checks {
-		if k.counts() && !k.Blocks() {
+		if k.isOwnProblem() && !k.Blocks() {
 			all = append(all, "Ceph reports "+k.Code+": "+k.explanation()+"; this does not stop the operation")
 		}
 	}

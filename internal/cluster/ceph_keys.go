@@ -8,7 +8,7 @@ import (
 func (c *Ceph) keyTypeProblems() []Problem {
 	var codes []string
 	for _, k := range c.Checks {
-		if !k.Muted && k.row().KeyType {
+		if !k.Muted && k.definition().KeyType {
 			codes = append(codes, k.Code)
 		}
 	}
@@ -23,10 +23,10 @@ func (c *Ceph) keyTypeProblems() []Problem {
 func (c *Ceph) onlyKeyTypeErrors() bool {
 	found := false
 	for _, k := range c.Checks {
-		if k.Error && k.counts() {
+		if k.Error && k.isOwnProblem() {
 			return false
 		}
-		if k.Error && k.row().KeyType {
+		if k.Error && k.definition().KeyType {
 			found = true
 		}
 	}

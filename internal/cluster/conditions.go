@@ -22,7 +22,7 @@ func (s State) OSDCondition(o pve.OSD) Condition {
 		return c
 	case !o.In:
 		return Condition{Info, "up and out"}
-	case s.Ceph.raises(cephhealth.OSDFull, cephhealth.OSDBackfillFull, cephhealth.OSDNearFull):
+	case s.Ceph.hasCheck(cephhealth.OSDFull, cephhealth.OSDBackfillFull, cephhealth.OSDNearFull):
 		return Condition{Info, "up"} // the checks do not say which OSD is full
 	}
 	return c

@@ -20,19 +20,19 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 		return Condition{Unknown, "unknown"}
 	case ceph.stopsIO(), inactive && ceph.BlockedPGs() > 0:
 		return Condition{Critical, "I/O is blocked"}
-	case ceph.raises(cephhealth.OSDFull):
+	case ceph.hasCheck(cephhealth.OSDFull):
 		return Condition{Critical, "an OSD in Ceph is full"}
 	case pgs.Degraded > 0:
 		return Condition{Warning, "too few copies"}
 	case pgs.Unknown > 0 || s.HasUnreachedOSD():
 		return Condition{Unknown, "unknown"}
-	case ceph.raises(cephhealth.PoolFull):
+	case ceph.hasCheck(cephhealth.PoolFull):
 		return Condition{Unknown, "may be full"}
 	case inactive:
 		return Condition{Info, "peering"}
 	case pgs.Clean < pgs.Total:
 		return Condition{Info, "data moves"}
-	case ceph.raises(cephhealth.PoolNearFull, cephhealth.PoolBackfillFull, cephhealth.ObjectUnfound, cephhealth.PGDamaged, cephhealth.SlowOps):
+	case ceph.hasCheck(cephhealth.PoolNearFull, cephhealth.PoolBackfillFull, cephhealth.ObjectUnfound, cephhealth.PGDamaged, cephhealth.SlowOps):
 		return Condition{Info, "active"} // the checks do not say which pool they are about
 	}
 	return Condition{OK, "active"}

@@ -61,13 +61,13 @@ type FailoverIssue struct {
 	Accepted bool        `json:"accepted,omitempty"`
 	Unless   NeededNodes `json:"-"`
 
-	outcome     Outcome
-	stuck       bool // it also prevents the relocation to another node
-	maybeStuck  bool
-	unseen      Code // if a path or device was not read: the code that its absence would have
-	remote      bool // it is unseen, and the exporter of another node sees it
-	hidden      bool // it is unseen, and no exporter sees it
-	clusterWide bool // it is a reason of the Loss itself
+	outcome            Outcome
+	blocksRelocation   bool // it also prevents the relocation to another node
+	mayBlockRelocation bool
+	unseen             Code // if a path or device was not read: the code that its absence would have
+	remote             bool // it is unseen, and the exporter of another node sees it
+	hidden             bool // it is unseen, and no exporter sees it
+	clusterWide        bool // it is a reason of the Loss itself
 
 	unseenArchitecture bool // it is not known whether the node runs the programs of the guest
 }

@@ -30,7 +30,7 @@ func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds)
 		// Proxmox VE gives it the architecture of each node, but its disks have the programs for the first one.
 		// Without a CPU type of the first one, QEMU can start. HA then tries no other node, although the VM does not boot.
 		issue := a.otherArchitecture(StaysOff, string(own.Architecture), "")
-		issue.maybeStuck = needs.Kind == pve.KindVM && needs.CPUType == ""
+		issue.mayBlockRelocation = needs.Kind == pve.KindVM && needs.CPUType == ""
 		a.add(issue)
 	case needs.Arch == "":
 		return true

@@ -127,10 +127,10 @@ func (r *failover) tryMount(a *attempt, v *service, n pve.Need) {
 	}
 	mount := attempt{on: a.on}
 	r.tryStorage(&mount, v, pve.Need{Kind: pve.NeedStorage, Key: n.Key, Name: storage.ID})
-	a.issues = append(a.issues, uncertain(mount.issues)...)
+	a.issues = append(a.issues, asUncertain(mount.issues)...)
 	if has, known := a.on.offer.Has[n.Name]; known && !has {
 		issue := a.missingPath(n)
-		issue.maybeStuck = true // so the active storage proves nothing for the next node
+		issue.mayBlockRelocation = true // so the active storage proves nothing for the next node
 		a.add(issue)
 	}
 }

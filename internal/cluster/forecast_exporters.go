@@ -74,7 +74,7 @@ func mayNeedLocalRead(f *pve.Failover, needs pve.GuestNeeds) bool {
 
 // outcomeHere returns GuestForecast.Here.
 func (r *failover) outcomeHere(v *service, needs pve.GuestNeeds) Outcome {
-	self, isLeft := find(r.left, func(t *target) bool { return t.Name == r.Failover.Self })
+	self, isLeft := find(r.survivors, func(t *target) bool { return t.Name == r.Failover.Self })
 	if !isLeft || !mayNeedLocalRead(r.Failover, needs) {
 		return ""
 	}
@@ -92,10 +92,10 @@ func (r *failover) noteRemote(a attempt) {
 	}
 }
 
-// playWithConditions plays the start, and adds NeededNodes to each issue that other exporters can disprove.
-func (r *failover) playWithConditions(v *service, needs pve.GuestNeeds, first *target) attempt {
+// simulateWithNeededNodes plays the start, and adds NeededNodes to each issue that other exporters can disprove.
+func (r *failover) simulateWithNeededNodes(v *service, needs pve.GuestNeeds, first *target) attempt {
 	clear(r.remote)
-	start := r.play(v, needs, first)
+	start := r.simulateStart(v, needs, first)
 	if len(r.remote) == 0 {
 		return start
 	}
@@ -112,7 +112,7 @@ func (r *failover) playWithConditions(v *service, needs pve.GuestNeeds, first *t
 	disproves := func(nodes []string, code Code) bool {
 		replay := *r
 		replay.assumed = nodes
-		return !slices.ContainsFunc(replay.play(v, needs, first).issues, func(i FailoverIssue) bool { return i.Code == code })
+		return !slices.ContainsFunc(replay.simulateStart(v, needs, first).issues, func(i FailoverIssue) bool { return i.Code == code })
 	}
 
 	for i, issue := range start.issues {

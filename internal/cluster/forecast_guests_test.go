@@ -160,7 +160,7 @@ func TestEachExporterSeesItsOwnNode(t *testing.T) {
 }
 
 func TestAnAcceptedDeviceNeedNotBeSeen(t *testing.T) {
-	if l := withGuest("dev0: /dev/ttyUSB0", map[string]string{pve.AcceptedFile: "LocalPath vm:100"}).Loss("pve1"); l.isOpen() {
+	if l := withGuest("dev0: /dev/ttyUSB0", map[string]string{pve.AcceptedFile: "LocalPath vm:100"}).Loss("pve1"); l.hasOpenRisk() {
 		t.Errorf("got %+v", l)
 	}
 }

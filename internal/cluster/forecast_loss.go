@@ -168,7 +168,7 @@ func (f *forecaster) withMemory(l Loss, failure Failure, guests []Problem) []Pro
 			moving = append(moving, v.guest)
 		}
 	}
-	short := f.memoryLeft(moving, failure.Nodes)
+	short := f.memoryShortage(moving, failure.Nodes)
 	if short == nil {
 		return guests
 	}
@@ -238,7 +238,7 @@ func (s State) PlannedLoss(node string) Loss {
 	s.Votes = s.votesAfterMoving(running)
 	l := Loss{Node: node}
 	l.Reasons, l.Unknown = s.clusterLoss(s.NodeFailure(node), len(running) > 0)
-	l.Reasons = append(l.Reasons, s.memoryLeft(running, []string{node})...)
+	l.Reasons = append(l.Reasons, s.memoryShortage(running, []string{node})...)
 
 	f := s.newForecaster()
 	for _, g := range f.guests([]string{node}) {
@@ -277,8 +277,8 @@ func (s State) markAccepted(risks []Problem) {
 	}
 }
 
-// oldReplica is the age at which a replica is a risk.
-const oldReplica = 25 * time.Hour
+// maxReplicaAge is the age at which a replica is a risk.
+const maxReplicaAge = 25 * time.Hour
 
 // failoverRisks are the HA guests that do not start for sure on another node, and those that would start with old data. Guests of
 // one node with the same outcome are one risk.
@@ -286,7 +286,7 @@ func (s State) failoverRisks(losses []Loss) (all []Problem) {
 	for _, l := range losses {
 		first := len(all) // the risks of this node begin here
 		for _, g := range l.Guests {
-			if age := s.At.Sub(g.Replica); !g.Replica.IsZero() && age > oldReplica {
+			if age := s.At.Sub(g.Replica); !g.Replica.IsZero() && age > maxReplicaAge {
 				all = append(all, Problem{Code: ReplicaOld, Severity: Warning, Subject: g.ID,
 					Text: fmt.Sprintf("the replica of %s on %s is %s old", g.Guest, g.Target, human.Duration(age)),
 					Fix:  "enable its replication job, or shorten its schedule"})
@@ -332,7 +332,7 @@ func (g GuestForecast) risk() (p Problem, isRisk bool) {
 
 // addForecastAlert adds an alert of the forecast to its risk. It stays a risk: nothing is broken yet.
 func (s State) addForecastAlert(risks []Problem, a Alert) []Problem {
-	i := slices.IndexFunc(risks, func(p Problem) bool { return p.reports(a) && !p.Accepted })
+	i := slices.IndexFunc(risks, func(p Problem) bool { return p.isReportedBy(a) && !p.Accepted })
 	switch {
 	case i >= 0:
 		risks[i].add(a)

@@ -13,10 +13,10 @@ import (
 // A failover plays what the HA manager does after the loss of some nodes.
 type failover struct {
 	*forecaster
-	lost   []string
-	left   []*target          // ordered by name
-	moved  map[string]*target // by SID
-	unsure bool               // another node than the calculated one can be chosen
+	lost         []string
+	survivors    []*target          // ordered by name
+	moved        map[string]*target // by SID
+	isChoiceOpen bool               // another node than the calculated one can be chosen
 
 	copiesDisks bool // the guest is migrated, so its local disks come with it
 
@@ -30,14 +30,14 @@ type failover struct {
 func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 	// The locks of several nodes do not end at the same time, so the order of their guests is open.
 	run := &failover{forecaster: f, lost: lost, moved: map[string]*target{}, remote: map[string]bool{}}
-	run.unsure = f.guessed || len(lost) > 1
+	run.isChoiceOpen = f.isChoiceGuessed || len(lost) > 1
 
 	// The failover changes the load, memory and devices of the targets, so it works on a copy.
 	targets := slices.Clone(f.targets)
 	for i := range targets {
 		if t := &targets[i]; !slices.Contains(lost, t.Name) {
 			t.devices = maps.Clone(t.devices)
-			run.left = append(run.left, t)
+			run.survivors = append(run.survivors, t)
 		}
 	}
 
@@ -94,11 +94,11 @@ func (r *failover) recover(v *service) GuestForecast {
 
 	// The HA agent of that node tries to start the guest. If that fails, the guest can end up on another node.
 	g.choices = []string{first.Name}
-	if r.unsure && len(candidates) > 1 {
+	if r.isChoiceOpen && len(candidates) > 1 {
 		g.choices = namesOf(candidates)
 	}
 	g.Here = r.outcomeHere(v, needs)
-	start := r.playWithConditions(v, needs, first)
+	start := r.simulateWithNeededNodes(v, needs, first)
 	g.Target = start.on.Name
 	g.Candidates = start.candidates
 	g.FailsOn = start.failsOn
@@ -116,18 +116,18 @@ func (r *failover) recover(v *service) GuestForecast {
 func (r *failover) placeGuest(g *GuestForecast, v *service, needs pve.GuestNeeds, start attempt) {
 	g.add(r.memoryElsewhere(v, start)...)
 
-	roomBefore := start.on.room
-	g.add(r.take(start.on, v.guest, needs)...)
+	roomBefore := start.on.freeMemory
+	g.add(r.reserve(start.on, v.guest, needs)...)
 	if g.Outcome == Starts && v.guest.Memory > roomBefore {
 		note := fmt.Sprintf("%s has memory for what it uses, but not for its limit of %s", g.Target, human.Size(v.guest.Memory))
 		g.Notes = append(g.Notes, note)
 	}
 }
 
-// play plays the start on the most likely node, and on the others that the scheduler can choose.
-func (r *failover) play(v *service, needs pve.GuestNeeds, first *target) attempt {
+// simulateStart plays the start on the most likely node, and on the others that the scheduler can choose.
+func (r *failover) simulateStart(v *service, needs pve.GuestNeeds, first *target) attempt {
 	start := r.start(v, needs, first)
-	if r.unsure {
+	if r.isChoiceOpen {
 		return r.startAnywhere(v, needs, start)
 	}
 	return start
@@ -160,7 +160,7 @@ func (s State) unreadFailover() string {
 // candidates returns the nodes among which the scheduler chooses (select_service_node in PVE::HA::Manager). tried are nodes on which
 // the start has failed.
 func (r *failover) candidates(v *service, tried *target) []*target {
-	nodes := r.rules.preferred(v.SID, r.left)
+	nodes := r.rules.preferred(v.SID, r.survivors)
 
 	// Negative affinity excludes the nodes of the partners.
 	if apart := r.rules.apart[v.SID]; apart != nil || tried != nil {
@@ -200,7 +200,7 @@ func (r *failover) partnersOn(t *target, partners []string) (n int) {
 // CPU and memory; for them, the node with the most free memory is the most likely one.
 func (r *failover) choose(candidates []*target) *target {
 	if r.byMemory {
-		return slices.MaxFunc(candidates, func(a, b *target) int { return cmp.Compare(a.room, b.room) })
+		return slices.MaxFunc(candidates, func(a, b *target) int { return cmp.Compare(a.freeMemory, b.freeMemory) })
 	}
 	return slices.MinFunc(candidates, func(a, b *target) int { return a.load - b.load })
 }
@@ -209,10 +209,10 @@ func (r *failover) choose(candidates []*target) *target {
 func (r *failover) noNode(v *service) FailoverIssue {
 	issue := FailoverIssue{Code: NoAllowedNode, outcome: StaysOff}
 	switch rule := r.rules.nodes[v.SID]; {
-	case len(r.left) == 0:
+	case len(r.survivors) == 0:
 		issue.Text = "no other node is online and not in maintenance mode"
 		issue.Fix = "start a node, or end its maintenance"
-	case len(r.rules.preferred(v.SID, r.left)) == 0:
+	case len(r.rules.preferred(v.SID, r.survivors)) == 0:
 		issue.Text = fmt.Sprintf("the HA rule or group %s allows it only on %s", rule.Name, human.ShortList(slices.Sorted(maps.Keys(rule.Nodes))))
 		issue.Fix = "add a node to " + rule.Name
 	default:
@@ -230,12 +230,12 @@ func (r *failover) noNode(v *service) FailoverIssue {
 // exactly, or guests of another lost node can come first.
 func (r *failover) memoryElsewhere(v *service, start attempt) []FailoverIssue {
 	hasRivals := slices.ContainsFunc(r.lost, func(node string) bool { return node != v.Node && len(r.onNode[node]) > 0 })
-	isChoiceCertain := !hasRivals && !r.guessed
+	isChoiceCertain := !hasRivals && !r.isChoiceGuessed
 	if isChoiceCertain || r.byMemory {
 		return nil
 	}
-	for _, t := range r.left {
-		if t != start.on && slices.Contains(start.candidates, t.Name) && t.Memory > 0 && v.guest.MemoryNeeded() > t.room {
+	for _, t := range r.survivors {
+		if t != start.on && slices.Contains(start.candidates, t.Name) && t.Memory > 0 && v.guest.MemoryNeeded() > t.freeMemory {
 			return []FailoverIssue{lackOfMemory("can choose", t, v.guest)}
 		}
 	}
@@ -253,8 +253,8 @@ func lackOfMemory(choice string, t *target, g pve.Guest) FailoverIssue {
 		Fix:  "move guests away from " + t.Name + ", add memory, or let HA look at memory with the option `crs: ha=static`"}
 }
 
-// take counts the memory and devices of a guest that starts on a node.
-func (r *failover) take(t *target, g pve.Guest, needs pve.GuestNeeds) []FailoverIssue {
+// reserve counts the memory and devices of a guest that starts on a node.
+func (r *failover) reserve(t *target, g pve.Guest, needs pve.GuestNeeds) []FailoverIssue {
 	t.useDevices(needs)
 	unknown := UnknownMemory([]pve.Guest{g}, t.Node)
 	switch silent, anySilent := r.silentNode(); {
@@ -262,9 +262,9 @@ func (r *failover) take(t *target, g pve.Guest, needs pve.GuestNeeds) []Failover
 		return []FailoverIssue{unknownIssue(silent.silence())}
 	case unknown != "":
 		return []FailoverIssue{unknownIssue(unknown)}
-	case g.MemoryNeeded() > t.room:
+	case g.MemoryNeeded() > t.freeMemory:
 		return []FailoverIssue{lackOfMemory("chooses", t, g)}
 	}
-	t.room -= g.MemoryNeeded()
+	t.freeMemory -= g.MemoryNeeded()
 	return nil
 }

@@ -19,8 +19,8 @@ type haRules struct {
 	ambiguous bool
 }
 
-// A bundle is the resources that some positive affinity rules keep together.
-type bundle struct {
+// A affinityGroup is the resources that some positive affinity rules keep together.
+type affinityGroup struct {
 	rules     []*pve.HARule
 	resources []string
 }
@@ -51,14 +51,14 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 
 	// The resources of a bundle stay together, so each inherits the negative affinities and the node rule of the others.
 	explicit := haRules{nodes: maps.Clone(c.nodes), apart: maps.Clone(c.apart)}
-	all := bundles(rules.positive)
+	all := affinityGroups(rules.positive)
 	for _, b := range all {
 		relate(c.together, b.resources, b.resources)
 		for _, sid := range b.resources {
 			relate(c.apart, b.resources, explicit.apart[sid])
 			relate(c.apart, explicit.apart[sid], b.resources)
 			if r := explicit.nodes[sid]; r != nil {
-				c.limit(b, r)
+				c.setNodeRule(b, r)
 			}
 		}
 	}
@@ -68,12 +68,12 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 }
 
 // hasDifferentNodeRules reports whether the resources of a bundle do not all have the same node rule.
-func (c haRules) hasDifferentNodeRules(b bundle) bool {
+func (c haRules) hasDifferentNodeRules(b affinityGroup) bool {
 	return slices.ContainsFunc(b.resources, func(sid string) bool { return c.nodes[sid] != c.nodes[b.resources[0]] })
 }
 
-// limit gives all resources of a bundle a node rule.
-func (c haRules) limit(b bundle, r *pve.HARule) {
+// setNodeRule gives all resources of a bundle a node rule.
+func (c haRules) setNodeRule(b affinityGroup, r *pve.HARule) {
 	for _, sid := range b.resources {
 		c.nodes[sid] = r
 	}
@@ -120,8 +120,8 @@ func inverted(r pve.HARule, nodes []string) *pve.HARule {
 	return &r
 }
 
-// bundles joins each rule to the first bundle with which it shares a resource. As in the HA manager, it does not join two bundles.
-func bundles(positive []*pve.HARule) (all []bundle) {
+// affinityGroups joins each rule to the first bundle with which it shares a resource. As in the HA manager, it does not join two bundles.
+func affinityGroups(positive []*pve.HARule) (all []affinityGroup) {
 	rules := slices.SortedFunc(slices.Values(positive), func(a, b *pve.HARule) int {
 		return cmp.Or(cmp.Compare(slices.Min(a.Resources), slices.Min(b.Resources)), cmp.Compare(a.Name, b.Name))
 	})
@@ -135,7 +135,7 @@ func bundles(positive []*pve.HARule) (all []bundle) {
 			}
 		}
 		if at == len(all) {
-			all = append(all, bundle{})
+			all = append(all, affinityGroup{})
 		}
 
 		all[at].rules = append(all[at].rules, r)
@@ -209,7 +209,7 @@ func (rules sortedRules) conflicts(nodes int) ruleSet {
 	}
 
 	// Resources that stay together may have only one node rule among them, and no negative rule may name two of them.
-	for _, b := range bundles(rules.positive) {
+	for _, b := range affinityGroups(rules.positive) {
 		if paired := nodeRules.of(b.resources); len(paired) > 1 {
 			dropped.add(b.rules, paired)
 		}

@@ -37,8 +37,8 @@ func (a attempt) isOnlyUnseen() bool {
 	return len(a.issues) > 0 && !slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.unseen == "" })
 }
 
-// uncertain returns the issues as reasons why a guest may not start.
-func uncertain(issues []FailoverIssue) []FailoverIssue {
+// asUncertain returns the issues as reasons why a guest may not start.
+func asUncertain(issues []FailoverIssue) []FailoverIssue {
 	issues = slices.Clone(issues)
 	for i := range issues {
 		if issues[i].outcome == StaysOff {
@@ -56,7 +56,7 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	if limit := r.Failover.Resources[v.SID].MaxRelocate; limit.Known {
 		relocations = int(limit.V)
 	}
-	stuck := first.immovable || slices.ContainsFunc(first.issues, func(i FailoverIssue) bool { return i.stuck })
+	stuck := first.immovable || slices.ContainsFunc(first.issues, func(i FailoverIssue) bool { return i.blocksRelocation })
 	mayFail := first.outcome() == StaysOff || first.isOnlyUnseen()
 	if !mayFail || relocations == 0 || stuck {
 		return first
@@ -83,8 +83,8 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	lacksUnused := slices.ContainsFunc(needs.UnusedOn, func(storage string) bool { return !r.Failover.Storages[storage].IsShared() })
 	// HA can move a guest back to the guests with which a rule keeps it together.
 	mayMoveBack := r.rules.together[v.SID] != nil
-	if mayMissGoodNode || lacksUnused || mayMoveBack || anyMayBeStuck(append(bad, first)) {
-		first.issues = uncertain(first.issues)
+	if mayMissGoodNode || lacksUnused || mayMoveBack || anyMayBlockRelocation(append(bad, first)) {
+		first.issues = asUncertain(first.issues)
 		for _, other := range bad {
 			if other.isOnlyUnseen() {
 				first.addOtherKinds(other.issues)
@@ -108,9 +108,9 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	return next
 }
 
-func anyMayBeStuck(all []attempt) bool {
+func anyMayBlockRelocation(all []attempt) bool {
 	return slices.ContainsFunc(all, func(a attempt) bool {
-		return slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.stuck || i.maybeStuck })
+		return slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.blocksRelocation || i.mayBlockRelocation })
 	})
 }
 
@@ -152,7 +152,7 @@ func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attemp
 	}
 
 	if !alwaysOff {
-		likely.issues = uncertain(likely.issues)
+		likely.issues = asUncertain(likely.issues)
 	}
 	likely.candidates = namesOf(candidates)
 	return likely
@@ -174,7 +174,7 @@ func (a *attempt) addOtherKinds(issues []FailoverIssue) {
 func (r *failover) try(v *service, needs pve.GuestNeeds, t *target) attempt {
 	a := attempt{on: t, issues: slices.Clone(t.agent)}
 	if t.offer.NoWatchdog {
-		a.add(FailoverIssue{Code: HAAgentDown, outcome: StaysOff, stuck: true,
+		a.add(FailoverIssue{Code: HAAgentDown, outcome: StaysOff, blocksRelocation: true,
 			Text: "watchdog-mux does not run on " + t.Name + ", so its HA agent starts no guest",
 			Fix:  "read `journalctl -u watchdog-mux` on " + t.Name + ", and start it"})
 	}
@@ -228,7 +228,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	case !configured && !r.Failover.Complete: // the API lists only the storages for which the user has a privilege
 		a.add(unknownIssue("storage " + name + " was not read"))
 	case !configured || !storage.EnabledOn(node):
-		a.add(FailoverIssue{Code: StorageMissing, outcome: StaysOff, stuck: true,
+		a.add(FailoverIssue{Code: StorageMissing, outcome: StaysOff, blocksRelocation: true,
 			Text: fmt.Sprintf("storage %s (%s) is not enabled on %s", name, n.Key, node),
 			Fix:  "enable the storage on " + node + ", or limit the guest to the nodes that have it with an HA rule"})
 	case isLocalDisk && !canBeReplicated:
@@ -238,7 +238,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	case !available && storage.InOwnCeph() && cephFails():
 		a.add(unknownIssue("storage " + name + " does not work now, because Ceph does not"))
 	case !available:
-		a.add(FailoverIssue{Code: StorageMissing, outcome: StaysOff, stuck: isLocalDisk, maybeStuck: true,
+		a.add(FailoverIssue{Code: StorageMissing, outcome: StaysOff, blocksRelocation: isLocalDisk, mayBlockRelocation: true,
 			Text: fmt.Sprintf("storage %s (%s) is not active on %s", name, n.Key, node), Fix: "`pvesm status` on " + node + " shows why"})
 	case isLocalDisk:
 		r.tryReplica(a, v, n)
@@ -250,7 +250,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 }
 
 func localDisk(n pve.Need, lacks string) FailoverIssue {
-	return FailoverIssue{Code: LocalDisk, outcome: StaysOff, stuck: true,
+	return FailoverIssue{Code: LocalDisk, outcome: StaysOff, blocksRelocation: true,
 		Text: fmt.Sprintf("its local disk %s (%s) %s", n.Name, n.Key, lacks),
 		Fix:  "move the disk to a shared storage, or replicate it to each node that HA can choose"}
 }
@@ -284,7 +284,7 @@ func (r *failover) tryReplica(a *attempt, v *service, n pve.Need) {
 
 func (r *failover) tryFile(a *attempt, n pve.Need) {
 	// A migration refuses a local ISO image, and fails for a missing one.
-	missing := FailoverIssue{Code: FileMissing, outcome: StaysOff, stuck: strings.Contains(n.Name, ":iso/"),
+	missing := FailoverIssue{Code: FileMissing, outcome: StaysOff, blocksRelocation: strings.Contains(n.Name, ":iso/"),
 		Text: fmt.Sprintf("%s (%s) does not exist on %s", n.Name, n.Key, a.on.Name),
 		Fix:  "remove it from the guest, or put the file on a shared storage"}
 	isLocalSnippet := r.Failover.HostPath(a.on.Name, n) != "" && !r.Failover.StorageOf(n).IsShared()

@@ -11,11 +11,11 @@ import (
 // A target is a node on which HA can start guests, while a failover is played.
 type target struct {
 	Node
-	offer   pve.NodeOffer
-	load    int             // guests that the scheduler counts
-	room    int64           // bytes
-	devices map[string]int  // that guests use, by mapping or address
-	agent   []FailoverIssue // why its HA agent may not work
+	offer      pve.NodeOffer
+	load       int             // guests that the scheduler counts
+	freeMemory int64           // bytes
+	devices    map[string]int  // that guests use, by mapping or address
+	agent      []FailoverIssue // why its HA agent may not work
 }
 
 // A service is an HA resource with its guest.
@@ -53,14 +53,14 @@ type storageKey struct{ name, node string }
 // A forecaster has what is the same for all losses of one State.
 type forecaster struct {
 	State
-	rules     haRules
-	services  map[string]*service   // by SID
-	onNode    map[string][]*service // ordered by SID, as the HA manager takes them
-	withoutHA map[string][]pve.Guest
-	targets   []target // ordered by name
-	available map[storageKey]bool
-	guessed   bool // the choice of the scheduler is not known exactly
-	byMemory  bool // the scheduler looks at memory
+	rules           haRules
+	services        map[string]*service   // by SID
+	onNode          map[string][]*service // ordered by SID, as the HA manager takes them
+	withoutHA       map[string][]pve.Guest
+	targets         []target // ordered by name
+	available       map[storageKey]bool
+	isChoiceGuessed bool // the choice of the scheduler is not known exactly
+	byMemory        bool // the scheduler looks at memory
 }
 
 func (s State) newForecaster() *forecaster {
@@ -127,10 +127,10 @@ func bySID(a, b *service) int { return strings.Compare(a.SID, b.SID) }
 
 // findTargets finds the nodes that can take guests, with their load.
 func (f *forecaster) findTargets() {
-	rooms := f.rooms()
+	rooms := f.freeMemoryByNode()
 	countsAll := f.countsGuestsWithoutHA()
 	isLoadUnknown := !countsAll.Known && len(f.withoutHA) > 0
-	f.guessed = f.byMemory || f.rules.ambiguous || isLoadUnknown
+	f.isChoiceGuessed = f.byMemory || f.rules.ambiguous || isLoadUnknown
 
 	arriving := map[string]int{}
 	for _, v := range f.services {
@@ -141,7 +141,7 @@ func (f *forecaster) findTargets() {
 		if !n.Usable() {
 			continue
 		}
-		t := target{Node: n, room: rooms[n.Name], load: arriving[n.Name], agent: f.agentIssues(n.Name)}
+		t := target{Node: n, freeMemory: rooms[n.Name], load: arriving[n.Name], agent: f.agentIssues(n.Name)}
 		for _, v := range f.onNode[n.Name] {
 			if v.isActive() {
 				t.load++

@@ -68,7 +68,7 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 		unknown = cmp.Or(unknown, unsure)
 	}
 	if hasHAGuests {
-		reasons = append(reasons, s.haLeft(f)...)
+		reasons = append(reasons, s.haLoss(f)...)
 	}
 
 	if n, silent := s.silentNode(); silent && unknown == "" && len(s.HA.Services) > 0 {
@@ -77,7 +77,7 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 	return reasons, unknown
 }
 
-func (s State) haLeft(f Failure) []Problem {
+func (s State) haLoss(f Failure) []Problem {
 	why := s.haInactive()
 	if why == "" {
 		return nil
@@ -86,8 +86,8 @@ func (s State) haLeft(f Failure) []Problem {
 		Fix: "`ha-manager status` shows the state, and `ha-manager crm-command arm-ha` arms HA", Accept: AcceptHA, Code: HAWouldNotRestart}}
 }
 
-// memoryLeft is a problem if guests do not fit on the nodes that are left, whichever of them HA chooses.
-func (s State) memoryLeft(guests []pve.Guest, lost []string) []Problem {
+// memoryShortage is a problem if guests do not fit on the nodes that are left, whichever of them HA chooses.
+func (s State) memoryShortage(guests []pve.Guest, lost []string) []Problem {
 	if _, silent := s.silentNode(); silent || len(guests) == 0 { // the free memory of a silent node is unknown
 		return nil
 	}
@@ -121,7 +121,7 @@ func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 		return nil
 	}
 	var free []string
-	rooms := s.rooms()
+	rooms := s.freeMemoryByNode()
 	for _, n := range s.Nodes {
 		if n.Name != except && n.Usable() {
 			free = append(free, fmt.Sprintf("%s on %s", human.Size(rooms[n.Name]), n.Name))
@@ -134,8 +134,8 @@ func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 		Fix: "free: " + strings.Join(free, ", ") + "; " + fix, Accept: AcceptMemory, Code: NotEnoughMemory}}
 }
 
-// split returns the nodes that must not fail, and those for which this is unknown, with the first reason.
-func split(losses []Loss) (notTolerated, unknown []string, why string) {
+// classifyLosses returns the nodes that must not fail, and those for which this is unknown, with the first reason.
+func classifyLosses(losses []Loss) (notTolerated, unknown []string, why string) {
 	for _, l := range losses {
 		if len(l.Reasons) > 0 {
 			notTolerated = append(notTolerated, l.Node)
@@ -149,15 +149,15 @@ func split(losses []Loss) (notTolerated, unknown []string, why string) {
 
 // lossRisks is a risk if the cluster does not survive the loss of a node, or an unknown value.
 func (s State) lossRisks(losses []Loss) []Problem {
-	notTolerated, unknown, why := split(losses)
+	notTolerated, unknown, why := classifyLosses(losses)
 	p := Problem{Code: NodeLossNotTolerated, Subject: "node loss"}
 
 	switch {
 	case notTolerated != nil:
 		p.Severity = Warning
 		p.Text = "the cluster does not survive the loss of " + human.Either(notTolerated)
-		p.also = []Code{ClusterQuorumAtRisk, CephMonQuorumAtRisk, CephNextHostLossInactive}
-		p.Accepted = !slices.ContainsFunc(losses, Loss.isOpen)
+		p.otherAlerts = []Code{ClusterQuorumAtRisk, CephMonQuorumAtRisk, CephNextHostLossInactive}
+		p.Accepted = !slices.ContainsFunc(losses, Loss.hasOpenRisk)
 	case unknown != nil && !s.isReportedElsewhere(why):
 		p.Code = NotRead
 		p.Severity = Unknown
@@ -182,7 +182,7 @@ func (s State) isReportedElsewhere(why string) bool {
 	return why == s.Ceph.checkUnknown()
 }
 
-// isOpen reports whether the loss has a reason that users have not accepted, or is unknown.
-func (l Loss) isOpen() bool {
+// hasOpenRisk reports whether the loss has a reason that users have not accepted, or is unknown.
+func (l Loss) hasOpenRisk() bool {
 	return l.Unknown != "" || l.AlsoUnknown != "" || slices.ContainsFunc(l.Reasons, func(p Problem) bool { return !p.Accepted })
 }

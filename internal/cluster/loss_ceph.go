@@ -85,7 +85,7 @@ func (c *Ceph) osdLoss(f Failure) []Problem {
 // checkLoss are the health checks with which no guest can start. Muting them does not change that.
 func (c *Ceph) checkLoss() (all []Problem) {
 	for _, k := range c.Checks {
-		if row := k.row(); row.Loss == cephhealth.LossUnsafe {
+		if row := k.definition(); row.Loss == cephhealth.LossUnsafe {
 			text := "Ceph reports " + k.Code + ": " + row.Text
 			all = append(all, Problem{Code: CephNotHealthy, Text: text, Fix: "`ceph health detail` shows more", Accept: k.Code})
 		}
@@ -117,7 +117,7 @@ func (s State) cephUnknown(f Failure) string {
 // checkUnknown names the first health check with which the forecast is unknown, or is "".
 func (c *Ceph) checkUnknown() string {
 	for _, k := range c.Checks {
-		if row := k.row(); row.Loss == cephhealth.LossUnknown && !k.Muted {
+		if row := k.definition(); row.Loss == cephhealth.LossUnknown && !k.Muted {
 			return "Ceph reports " + k.Code + ": " + row.Text
 		}
 	}

@@ -78,7 +78,7 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "nothing restarts %s before a node has become HA master"}
 	case !began.IsZero() && f.At.Sub(began) > failoverLimit:
 		return Outlook{Outcome: MayNotStart, code: HAFailoverSlow, next: "HA should have restarted %s by now: check `ha-manager status`"}
-	case f.cephStops(v):
+	case f.cephMayBlockStart(v):
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which fails unless Ceph works by then"}
 	case forecast.Outcome == MayNotStart, worst.hidden:
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which may fail: " + reason}
@@ -97,7 +97,7 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	o := Outlook{Outcome: Starts, Restart: f.restartAt(v, began), code: NodeDown}
 	o.next = "HA restarts %s when the node is fenced, usually within a minute from now"
 	if o.Restart.After(f.At) {
-		o.next = "HA restarts %s " + about(o.Restart.Sub(f.At))
+		o.next = "HA restarts %s " + inAbout(o.Restart.Sub(f.At))
 	}
 	return o
 }
@@ -134,8 +134,8 @@ func (s State) managerStoppedBefore(node string) bool {
 	return !s.isOffline(s.HA.Master) || s.lostAt(node).Sub(s.HA.Updated) > pve.HADeadAfter
 }
 
-// cephStops reports whether Ceph may keep a guest of a lost node from starting. It needs some time to recover from the loss itself.
-func (f *forecaster) cephStops(v pve.HAService) bool {
+// cephMayBlockStart reports whether Ceph may keep a guest of a lost node from starting. It needs some time to recover from the loss itself.
+func (f *forecaster) cephMayBlockStart(v pve.HAService) bool {
 	const cephRecoveryTime = 45 * time.Second
 	g, _ := f.guestByID(v.SID)
 	if f.Ceph == nil || !f.mayUseCeph(g) {
@@ -151,17 +151,17 @@ func (f *forecaster) cephStops(v pve.HAService) bool {
 	last := cmp.Or(f.Ceph.LastAnswer, f.Ceph)
 	isDownElsewhere := func(o pve.OSD) bool { return !o.Up && o.In && o.Node != v.Node }
 	switch {
-	case last.Silent, last.raises(cephhealth.OSDFull, cephhealth.PoolFull), last.stopsIO():
+	case last.Silent, last.hasCheck(cephhealth.OSDFull, cephhealth.PoolFull), last.stopsIO():
 		return true
 	case isBlocked && slices.ContainsFunc(last.OSDs, isDownElsewhere):
 		return true
 	}
-	return f.needsLostNodes(last, v.Node)
+	return f.cephNeedsLostNodes(last, v.Node)
 }
 
-// needsLostNodes reports whether Ceph stops because of the loss of the nodes that are offline. Those that still run keep
+// cephNeedsLostNodes reports whether Ceph stops because of the loss of the nodes that are offline. Those that still run keep
 // their daemons, except the one that HA fences.
-func (s State) needsLostNodes(c *Ceph, fenced string) bool {
+func (s State) cephNeedsLostNodes(c *Ceph, fenced string) bool {
 	var lost Failure
 	for _, n := range s.Nodes {
 		runsOn := n.Name != fenced && s.absence(n.Name).Life == Alive

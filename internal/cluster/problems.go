@@ -49,14 +49,14 @@ type Problem struct {
 	Fix    string `json:"-"` // of an obstacle: what to do before the next operation
 	Accept string `json:"-"` // of an obstacle: the name under which an operation can accept it
 
-	also      []Code   // other alerts that report it
-	parts     []string // other subjects that these alerts can have: daemons, nodes
-	detail    string   // as in Alert
-	check     string   // health check of Ceph that it only repeats
-	onlyAlert bool     // the state does not show it
-	isPast    bool     // only an alert reports it, and it may be over
-	network   string   // of Ceph that is down
-	diskUse   string   // of the lost disk that it is about
+	otherAlerts   []Code   // other alerts that report it
+	otherSubjects []string // other subjects that these alerts can have: daemons, nodes
+	detail        string   // as in Alert
+	check         string   // health check of Ceph that it only repeats
+	onlyAlert     bool     // the state does not show it
+	isPast        bool     // only an alert reports it, and it may be over
+	network       string   // of Ceph that is down
+	diskUse       string   // of the lost disk that it is about
 }
 
 // A Cause identifies the problem from which another one follows.
@@ -88,8 +88,8 @@ func (p Problem) IsEffect() bool { return p.Cause != Cause{} }
 
 func (p Problem) asCause() Cause { return Cause{Code: p.Code, Subject: p.Subject, DiskUse: p.diskUse} }
 
-// namedGuests is the number of guests that a sentence names.
-const namedGuests = 30
+// maxNamedGuests is the number of guests that a sentence names.
+const maxNamedGuests = 30
 
 // Sentence says what is wrong, which guests it affects, and what happens next.
 func (p Problem) Sentence() string {
@@ -101,9 +101,9 @@ func (p Problem) Sentence() string {
 		}
 	}
 	if len(names) > 0 {
-		text += ": " + strings.Join(names[:min(len(names), namedGuests)], ", ")
+		text += ": " + strings.Join(names[:min(len(names), maxNamedGuests)], ", ")
 	}
-	if more := len(names) - namedGuests; more > 0 {
+	if more := len(names) - maxNamedGuests; more > 0 {
 		text += " and " + strconv.Itoa(more) + " more"
 	}
 
@@ -172,8 +172,8 @@ func (s State) unread(p Part) []Problem {
 	return []Problem{{Code: NotRead, Severity: Unknown, Subject: string(p), Text: text}}
 }
 
-// about formats the time until an expected event. It is not more exact than the rounds of the HA manager.
-func about(left time.Duration) string {
+// inAbout formats the time until an expected event. It is not more exact than the rounds of the HA manager.
+func inAbout(left time.Duration) string {
 	const round = 10 * time.Second
 	rounded := max(left.Round(round), round)
 	return "in about " + strconv.Itoa(int(rounded.Seconds())) + " s"

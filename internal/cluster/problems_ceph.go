@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// electionTime is the time after the loss of a node in which the Ceph monitors may not answer, although enough of them run.
-const electionTime = 30 * time.Second
+// monitorElectionTime is the time after the loss of a node in which the Ceph monitors may not answer, although enough of them run.
+const monitorElectionTime = 30 * time.Second
 
 func (s State) cephProblems() []Problem {
 	c := s.Ceph
@@ -51,7 +51,7 @@ func (s State) silentCephProblem() Problem {
 
 	// The loss of a minority of the nodes does not explain it for longer than an election.
 	for _, n := range s.Nodes {
-		if !n.Online && s.At.Sub(s.lostAt(n.Name)) < electionTime {
+		if !n.Online && s.At.Sub(s.lostAt(n.Name)) < monitorElectionTime {
 			p.Severity = Unknown
 			p.Cause = nodeDown(n.Name)
 			p.Text = "Ceph does not answer yet"
@@ -99,12 +99,12 @@ func (s State) osdProblems() (all []Problem) {
 func (s State) osdProblem(node, diskUse string, osds []pve.OSD) Problem {
 	slices.SortFunc(osds, func(a, b pve.OSD) int { return a.ID - b.ID })
 
-	p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), also: []Code{CephOSDHostDown}}
+	p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), otherAlerts: []Code{CephOSDHostDown}}
 	p.Cause = cmp.Or(s.causeOn(node), s.networkCauseOn(node, bothCephNetworks))
 	for _, o := range osds {
-		p.parts = append(p.parts, pve.OSDID(o.ID).String())
+		p.otherSubjects = append(p.otherSubjects, pve.OSDID(o.ID).String())
 	}
-	p.Text = strings.Join(p.parts, ", ")
+	p.Text = strings.Join(p.otherSubjects, ", ")
 	if node != "" {
 		p.Text += " on " + node
 	}
@@ -127,7 +127,7 @@ func (c *Ceph) BlockedPGs() int {
 	if !c.Runs() {
 		return 0
 	}
-	if c.raises(cephhealth.PGAvailability) {
+	if c.hasCheck(cephhealth.PGAvailability) {
 		return min(c.Inactive+c.UnknownPGs, c.PGs)
 	}
 	return max(c.Inactive-c.Peering, 0)
@@ -208,13 +208,13 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 	}
 
 	return append(all, Problem{
-		Code:     CephPGsDegraded,
-		Severity: Warning,
-		Subject:  "Ceph",
-		Cause:    soleCause(causes),
-		Text:     fmt.Sprintf("%d of %d placement groups have too few copies", c.Degraded, c.PGs),
-		Next:     c.recoveryOutlook(),
-		also:     []Code{CephPGsUndersized},
+		Code:        CephPGsDegraded,
+		Severity:    Warning,
+		Subject:     "Ceph",
+		Cause:       soleCause(causes),
+		Text:        fmt.Sprintf("%d of %d placement groups have too few copies", c.Degraded, c.PGs),
+		Next:        c.recoveryOutlook(),
+		otherAlerts: []Code{CephPGsUndersized},
 	})
 }
 
@@ -236,14 +236,14 @@ func (c *Ceph) recoveryOutlook() string {
 		})
 	}
 
-	switch places := c.places(); {
-	case places < c.copies():
+	switch places := c.usablePlaces(); {
+	case places < c.maxPoolSize():
 		return "Ceph has no place for " + nthCopy(places+1) + " until OSDs are back"
 	case stopped:
 		return "Ceph makes no new copies while the OSD flag " + stopping.String() + " is set"
 	case c.RecoveryRate > 0 && c.ToRecover > 0:
 		return "Ceph restores them in about " + human.Duration(c.recoveryTime())
-	case waits && c.copies() > 0:
+	case waits && c.maxPoolSize() > 0:
 		return "Ceph makes new copies when an OSD has been down for 10 minutes (the default)"
 	}
 	return ""
@@ -253,16 +253,16 @@ func (c *Ceph) recoveryTime() time.Duration {
 	return max(time.Duration(float64(c.ToRecover)/c.RecoveryRate*float64(time.Second)), time.Second)
 }
 
-// copies is the highest number of copies that a pool keeps, 0 if the pools are unknown.
-func (c *Ceph) copies() (most int) {
+// maxPoolSize is the highest number of copies that a pool keeps, 0 if the pools are unknown.
+func (c *Ceph) maxPoolSize() (most int) {
 	for _, p := range c.Pools {
 		most = max(most, p.Size)
 	}
 	return most
 }
 
-// places is the number of hosts that can take a copy. A cluster with fewer hosts than copies must place them by OSD.
-func (c *Ceph) places() int {
+// usablePlaces is the number of hosts that can take a copy. A cluster with fewer hosts than copies must place them by OSD.
+func (c *Ceph) usablePlaces() int {
 	hosts := map[string]bool{}
 	usableHosts := map[string]bool{}
 	usableOSDs := 0
@@ -273,7 +273,7 @@ func (c *Ceph) places() int {
 			usableOSDs++
 		}
 	}
-	if len(hosts) < c.copies() {
+	if len(hosts) < c.maxPoolSize() {
 		return usableOSDs
 	}
 	return len(usableHosts)
@@ -299,7 +299,7 @@ func (s State) checkProblems(found []Problem) (all []Problem) {
 			p.detail = k.Code
 		}
 		isSameFault := func(other Problem) bool { return other.Code == p.Code && other.Severity != Unknown }
-		if !k.counts() || slices.ContainsFunc(found, isSameFault) {
+		if !k.isOwnProblem() || slices.ContainsFunc(found, isSameFault) {
 			continue
 		}
 
@@ -308,7 +308,7 @@ func (s State) checkProblems(found []Problem) (all []Problem) {
 		switch {
 		case len(flags) > 0 && messageLacksFlags:
 			p.Text += ": " + flagList(flags)
-		case k.Message != "" || k.row().CephFS:
+		case k.Message != "" || k.definition().CephFS:
 			p.Text += ": " + k.explanation()
 		}
 		if k.Code == FlagsCheck {

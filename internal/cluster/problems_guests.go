@@ -116,7 +116,7 @@ func (s State) guestProblems() (all []Problem) {
 	}
 
 	for _, g := range s.crashedGuests() {
-		p := Problem{Code: GuestDown, Severity: Critical, Subject: g.SID(), Guests: []Guest{guestOf(g)}, also: []Code{GuestStillDown}}
+		p := Problem{Code: GuestDown, Severity: Critical, Subject: g.SID(), Guests: []Guest{guestOf(g)}, otherAlerts: []Code{GuestStillDown}}
 		p.Text = g.String() + " does not run"
 		if s.hasRunSinceBoot(g) { // else the shutdown of its node can have stopped it
 			p.Text = g.String() + " does not run, although no task has stopped it"
@@ -142,11 +142,11 @@ func (s State) hasRunSinceBoot(g pve.Guest) bool {
 
 	// A guest that the boot has not started is missing from about that time.
 	end, _ := find(s.Missing, func(end GuestEnd) bool { return end.VMID == g.VMID })
-	return end.At.After(boot.Add(guestsStartTime))
+	return end.At.After(boot.Add(guestStartupPeriod))
 }
 
-// taskEnds is the time after the stop of a guest in which the task that has stopped it ends, and appears in the lists.
-const taskEnds = 30 * time.Second
+// taskListDelay is the time after the stop of a guest in which the task that has stopped it ends, and appears in the lists.
+const taskListDelay = 30 * time.Second
 
 // crashedGuests adds to Crashed the guests that only the tracker knows: their last task was a stop, but they have run since.
 func (s State) crashedGuests() []pve.Guest {
@@ -158,7 +158,7 @@ func (s State) crashedGuests() []pve.Guest {
 
 	for _, end := range s.Missing {
 		g, _ := s.Guest(end.VMID)
-		if !listed[g.VMID] && s.IsOff(g) && s.At.Sub(end.At) > taskEnds {
+		if !listed[g.VMID] && s.IsOff(g) && s.At.Sub(end.At) > taskListDelay {
 			listed[g.VMID] = true
 			all = append(all, g)
 		}
@@ -169,7 +169,7 @@ func (s State) crashedGuests() []pve.Guest {
 
 // lostGuestProblems are the guests without HA on a node that is offline, except those that are known to have been off before.
 func (s State) lostGuestProblems(node string) []Problem {
-	p := Problem{Code: NodeDown, Severity: Critical, Subject: node, Cause: nodeDown(node), also: []Code{GuestDown, GuestStillDown}}
+	p := Problem{Code: NodeDown, Severity: Critical, Subject: node, Cause: nodeDown(node), otherAlerts: []Code{GuestDown, GuestStillDown}}
 	for _, g := range s.Guests {
 		if g.Node == node && g.Status != notSeenRunning && !g.Template && !g.IsOff() && !s.UnderHA(g) {
 			p.Guests = append(p.Guests, guestOf(g))
@@ -186,17 +186,17 @@ func (s State) lostGuestProblems(node string) []Problem {
 		if len(s.HAGuests(node)) > 0 && !s.isDisarmed() {
 			p.Next = "the reset of " + node + " stops " + human.Plural(n, "it", "them") + " too"
 		}
-	case s.hasOnlyOldSigns(node):
+	case s.hasOnlyOldSignsOfLife(node):
 		p.Text = human.Count(n, "guest") + " without HA " + inUnknownState(n)
 	default:
-		p.Text = human.Count(n, "guest") + " without HA" + s.areOff(n, node)
-		p.Next = s.startAfterReturn(n, node)
+		p.Text = human.Count(n, "guest") + " without HA" + s.offPhrase(n, node)
+		p.Next = s.restartHint(n, node)
 	}
 	return []Problem{p}
 }
 
-// startAfterReturn says when guests without HA start whose node is off.
-func (s State) startAfterReturn(guests int, node string) string {
+// restartHint says when guests without HA start whose node is off.
+func (s State) restartHint(guests int, node string) string {
 	if !s.Shutdown.IsZero() {
 		return "the guests that ran before `quorate shutdown` start when " + node + " is back"
 	}
@@ -222,9 +222,9 @@ func inUnknownState(guests int) string {
 	return human.Plural(guests, "is", "are") + " in an unknown state"
 }
 
-// areOff says of the guests of a lost node that they are off. Unless Ceph has lost the node too or it was reset, that is only probable.
-func (s State) areOff(guests int, node string) string {
-	if s.hasOnlyOldSigns(node) {
+// offPhrase says of the guests of a lost node that they are off. Unless Ceph has lost the node too or it was reset, that is only probable.
+func (s State) offPhrase(guests int, node string) string {
+	if s.hasOnlyOldSignsOfLife(node) {
 		return " " + inUnknownState(guests)
 	}
 	if life := s.lifeOf(node); life == Dead || life == Reset {
@@ -247,7 +247,7 @@ func (s State) endedGuests() map[int]time.Time {
 	}
 	ends := map[int]time.Time{}
 	for _, end := range all {
-		if g, _ := s.Guest(end.VMID); g.IsOff() && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskEnds {
+		if g, _ := s.Guest(end.VMID); g.IsOff() && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskListDelay {
 			ends[end.VMID] = end.At
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 // Usual times of the HA manager after the last sign of life of a node. Locks expire after 120 s, and a round takes 10 s.
 const (
-	masterTime         = 130 * time.Second // until another node is master
+	masterTakeoverTime = 130 * time.Second // until another node is master
 	failoverTime       = 140 * time.Second // until the guests run on other nodes
 	masterFailoverTime = 200 * time.Second // the same if the node was the master
 	failoverLimit      = 240 * time.Second // as in the alert HAFailoverSlow
@@ -99,8 +99,8 @@ func (s State) managerProblems() []Problem {
 		p.Cause = nodeDown(s.HA.Master)
 		p.Text = "the HA master was on " + s.HA.Master
 		p.Next = "another node becomes HA master"
-		if !s.HA.Updated.IsZero() && age >= 0 && age < masterTime {
-			p.Next += " " + about(masterTime-age)
+		if !s.HA.Updated.IsZero() && age >= 0 && age < masterTakeoverTime {
+			p.Next += " " + inAbout(masterTakeoverTime-age)
 		}
 	case p.Text == "":
 		return nil
@@ -131,14 +131,14 @@ func (s State) failoverProblems() (all []Problem) {
 		if i < 0 {
 			i = len(all)
 			all = append(all, Problem{Code: o.code, Severity: Critical, Subject: v.Node, Cause: nodeDown(v.Node), Next: o.next})
-			all[i].also = []Code{HAFailoverSlow, HAFenceNotConfirmed, GuestDown}
+			all[i].otherAlerts = []Code{HAFailoverSlow, HAFenceNotConfirmed, GuestDown}
 		}
 		all[i].Guests = append(all[i].Guests, s.haGuest(v))
 	}
 
 	for i, p := range all {
 		n := len(p.Guests)
-		all[i].Text = human.Count(n, "HA guest") + s.areOff(n, p.Subject)
+		all[i].Text = human.Count(n, "HA guest") + s.offPhrase(n, p.Subject)
 		if s.lifeOf(p.Subject) == Alive {
 			all[i].Text = human.Count(n, "HA guest") + human.Plural(n, " is on ", " are on ") + p.Subject + ", which resets itself if it still runs"
 		}

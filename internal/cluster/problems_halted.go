@@ -22,8 +22,8 @@ func (vm HaltedVM) id() pve.GuestID { return pve.GuestIDOfKind(pve.KindVM, vm.VM
 // NoAnswer is the Status of a HaltedVM whose QEMU does not answer.
 const NoAnswer = "no-answer"
 
-// maxSilence is the time after which such a VM is a problem, as in the alert VMStoppedByError.
-const maxSilence = 10 * time.Minute
+// maxQEMUSilence is the time after which such a VM is a problem, as in the alert VMStoppedByError.
+const maxQEMUSilence = 10 * time.Minute
 
 // maxResumeTime is the time in which Proxmox VE resumes a VM after its migration, as in the alert VMPausedAfterMigration.
 const maxResumeTime = 30 * time.Second
@@ -57,7 +57,7 @@ func (s State) haltProblems() (all []Problem) {
 
 		p := Problem{Severity: Critical, Subject: g.ID, Guests: []Guest{g}}
 		switch {
-		case vm.Status == NoAnswer && vm.Silent <= maxSilence:
+		case vm.Status == NoAnswer && vm.Silent <= maxQEMUSilence:
 			continue
 		case vm.Status == NoAnswer:
 			p.Code = VMStoppedByError

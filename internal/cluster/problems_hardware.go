@@ -68,7 +68,7 @@ func (s State) hardwareProblems() (all []Problem) {
 			p.Text = fmt.Sprintf("thin pool %s on %s has failed, or its metadata is full", pool.Name, pool.Node)
 		case pool.isUnavailable():
 			p.Code = ZFSPoolUnavailable
-			p.also = []Code{ZFSPoolDegraded}
+			p.otherAlerts = []Code{ZFSPoolDegraded}
 		case pool.ZFSState != "" && pool.ZFSState != "online":
 			p.Code = ZFSPoolDegraded
 			p.Severity = Warning

@@ -126,7 +126,7 @@ func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 		}
 		if name == CephPublicNetwork {
 			p.Next = "its guests with disks in Ceph hang, and HA does not move them"
-			p.also = []Code{CephNodeCutOff}
+			p.otherAlerts = []Code{CephNodeCutOff}
 		}
 		all = append(all, p)
 	}

@@ -135,7 +135,7 @@ func (s State) nodeProblems() (all []Problem) {
 			p.Code = NodeDown
 			p.Severity = Critical
 			p.Since = s.startOfLoss(n.Name)
-			p.also = []Code{NodeCorosyncDown, NodeNotBack}
+			p.otherAlerts = []Code{NodeCorosyncDown, NodeNotBack}
 		}
 		if !n.Online && s.wasShutDown(n.Name) {
 			p.Text = n.Name + " was shut down or rebooted"
@@ -222,7 +222,7 @@ func (s State) withUnknownGuests(p Problem) Problem {
 	if s.lifeOf(p.Subject) == Alive {
 		p.Text += ", but it answers on another network"
 		state = "may still run"
-	} else if s.hasOnlyOldSigns(p.Subject) {
+	} else if s.hasOnlyOldSignsOfLife(p.Subject) {
 		state = inUnknownState(len(p.Guests))
 	}
 	if n := len(p.Guests); n > 0 {

@@ -46,6 +46,6 @@ func (s State) shutDownGuestProblems(node string) []Problem {
 	}
 
 	p.Text = human.Count(n, "guest") + " without HA stopped during or shortly before the shutdown"
-	p.Next = s.startAfterReturn(n, node)
+	p.Next = s.restartHint(n, node)
 	return []Problem{p}
 }

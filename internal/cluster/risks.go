@@ -9,8 +9,8 @@ import (
 
 // When a disk is a risk.
 const (
-	wornOut    = 0.85 // of the rated endurance
-	manyErrors = 50   // as in the alert DiskDamaged
+	wearOutLimit     = 0.85 // of the rated endurance
+	mediumErrorLimit = 50   // as in the alert DiskDamaged
 )
 
 // A Disk is what the exporter of a node reads about one of its disks.
@@ -46,13 +46,13 @@ func (d Disk) Risks() (all []Problem) {
 	if d.Failing {
 		add(DiskFailing, "is failing according to SMART; replace it")
 	}
-	if d.Pending > 0 || d.Errors >= manyErrors {
+	if d.Pending > 0 || d.Errors >= mediumErrorLimit {
 		add(DiskDamaged, fmt.Sprintf("is damaged: %d sectors cannot be read, and it had %d errors", d.Pending, d.Errors))
 	}
 	if d.SpareLow {
 		add(DiskSpareLow, "has too few spare blocks")
 	}
-	if d.Wear.V >= wornOut {
+	if d.Wear.V >= wearOutLimit {
 		add(DiskWearOut, fmt.Sprintf("is nearly worn out: %.0f %% of its life is left", max(100*(1-d.Wear.V), 0)))
 	}
 	if d.Celsius.Known && d.Limit.Known && d.Celsius.V > d.Limit.V {

@@ -48,7 +48,7 @@ func (s State) quorumSection() Section {
 	}
 	if v := s.Votes; v != nil && s.Quorate != nil {
 		c.Text += fmt.Sprintf(", %d of %d votes; %d are needed", v.Present, v.Expected, v.Majority)
-		c.Severity = Worst(c.Severity, full(v.Present, v.Expected))
+		c.Severity = Worst(c.Severity, countSeverity(v.Present, v.Expected))
 	}
 
 	for _, a := range s.Answers {
@@ -219,12 +219,12 @@ func (s State) cephSection() Section {
 		c.Lines = append(c.Lines, l)
 	}
 	c.Lines = append(c.Lines,
-		Line{full(len(ceph.Quorum), ceph.Monitors), "monitors", fmt.Sprintf("%d of %d in quorum", len(ceph.Quorum), ceph.Monitors)},
-		Line{full(ceph.Up, ceph.Num), "OSDs", fmt.Sprintf("%d of %d up, %d in", ceph.Up, ceph.Num, ceph.In)},
+		Line{countSeverity(len(ceph.Quorum), ceph.Monitors), "monitors", fmt.Sprintf("%d of %d in quorum", len(ceph.Quorum), ceph.Monitors)},
+		Line{countSeverity(ceph.Up, ceph.Num), "OSDs", fmt.Sprintf("%d of %d up, %d in", ceph.Up, ceph.Num, ceph.In)},
 		ceph.pgLine())
 
 	// Ceph is HEALTH_OK when an OSD that is down is out, and in the first seconds without a monitor.
-	c.Severity = Worst(c.Severity, full(ceph.Up, ceph.Num), full(len(ceph.Quorum), ceph.Monitors))
+	c.Severity = Worst(c.Severity, countSeverity(ceph.Up, ceph.Num), countSeverity(len(ceph.Quorum), ceph.Monitors))
 	if blocked := ceph.BlockedPGs(); blocked > 0 {
 		c.Severity = Critical
 		c.Lines = append(c.Lines, Line{Critical, "inactive", human.Count(blocked, "placement group") + ": guests cannot read or write"})
@@ -254,7 +254,7 @@ func (c *Ceph) pgLine() Line {
 
 func (c *Ceph) recoveryLine() Line {
 	l := Line{Warning, "recovery", fmt.Sprintf("%d object copies are missing or misplaced", c.ToRecover)}
-	if c.RecoveryRate > 0 && c.places() >= c.copies() {
+	if c.RecoveryRate > 0 && c.usablePlaces() >= c.maxPoolSize() {
 		return Line{Info, l.Name, l.Text + ", done in about " + human.Duration(c.recoveryTime())}
 	}
 	if outlook := c.recoveryOutlook(); outlook != "" {
@@ -263,8 +263,8 @@ func (c *Ceph) recoveryLine() Line {
 	return l
 }
 
-// full is OK if nothing is missing.
-func full(have, all int) Severity {
+// countSeverity is OK if nothing is missing.
+func countSeverity(have, all int) Severity {
 	if have < all {
 		return Warning
 	}
@@ -272,7 +272,7 @@ func full(have, all int) Severity {
 }
 
 func lossSection(losses []Loss) Section {
-	notTolerated, unknown, why := split(losses)
+	notTolerated, unknown, why := classifyLosses(losses)
 	c := Section{Title: "Node loss", Severity: OK}
 	switch {
 	case notTolerated != nil:
@@ -304,18 +304,18 @@ func lossSection(losses []Loss) Section {
 		c.Text += ", except for accepted risks"
 	}
 
-	if more := len(c.Lines) - lossLines; more > 0 {
-		c.Lines = append(c.Lines[:lossLines], Line{Info, "…", fmt.Sprintf("and %d more; `quorate what-if` shows all", more)})
+	if more := len(c.Lines) - maxLossLines; more > 0 {
+		c.Lines = append(c.Lines[:maxLossLines], Line{Info, "…", fmt.Sprintf("and %d more; `quorate what-if` shows all", more)})
 	}
 	return c
 }
 
-// lossLines is the number of reasons that the section of the node loss shows.
-const lossLines = 20
+// maxLossLines is the number of reasons that the section of the node loss shows.
+const maxLossLines = 20
 
 // addLossLine adds a line. A reason that several nodes share is one line.
 func (c *Section) addLossLine(l Line) {
-	shown := c.Lines[:min(len(c.Lines), lossLines)]
+	shown := c.Lines[:min(len(c.Lines), maxLossLines)]
 	if i := slices.IndexFunc(shown, func(have Line) bool { return have.Text == l.Text }); i >= 0 {
 		c.Lines[i].Name += ", " + l.Name
 	} else {

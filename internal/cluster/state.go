@@ -334,8 +334,8 @@ func (s State) Answering() (names []string) {
 	return names
 }
 
-// guestsStartTime is the time after a boot in which all guests of a node have started.
-const guestsStartTime = 15 * time.Minute
+// guestStartupPeriod is the time after a boot in which all guests of a node have started.
+const guestStartupPeriod = 15 * time.Minute
 
 func (n Node) uptime() time.Duration { return time.Duration(n.Uptime) * time.Second }
 
@@ -346,7 +346,7 @@ func (s State) IsOff(g pve.Guest) bool {
 	}
 
 	n, _ := s.Node(g.Node)
-	nodeIsReady := n.Online && !s.Unreachable(g.Node) && n.uptime() > guestsStartTime
+	nodeIsReady := n.Online && !s.Unreachable(g.Node) && n.uptime() > guestStartupPeriod
 	if !nodeIsReady {
 		return false
 	}
@@ -384,10 +384,10 @@ func (n Node) Usable() bool {
 }
 
 // Room is the memory in bytes that a node has for more guests.
-func (s State) Room(n Node) int64 { return s.rooms()[n.Name] }
+func (s State) Room(n Node) int64 { return s.freeMemoryByNode()[n.Name] }
 
-// rooms is the Room of each node.
-func (s State) rooms() map[string]int64 {
+// freeMemoryByNode is the Room of each node.
+func (s State) freeMemoryByNode() map[string]int64 {
 	promised, osds := map[string]int64{}, map[string]int{}
 	for _, g := range s.Guests {
 		if g.IsOn() {
@@ -414,7 +414,7 @@ func (s State) rooms() map[string]int64 {
 
 // Homeless are the guests for which no node has enough memory, if all of them move to nodes other than except.
 func (s State) Homeless(guests []pve.Guest, except string) []pve.Guest {
-	free := s.rooms()
+	free := s.freeMemoryByNode()
 	for _, n := range s.Nodes {
 		if n.Name == except || !n.Usable() {
 			delete(free, n.Name)

@@ -16,7 +16,7 @@ const (
 	storageFull     = 0.98
 	storageNearFull = 0.9
 	cephNearFull    = 0.85                // the nearfull ratio of Ceph
-	fullSoon        = 90 * 24 * time.Hour // a storage that is nearly full within this time is a risk
+	growthHorizon   = 90 * 24 * time.Hour // a storage that is nearly full within this time is a risk
 	minHistory      = 7 * 24 * time.Hour  // a shorter history does not show how fast a storage grows
 )
 
@@ -117,7 +117,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		c.Condition = Condition{s.silentCephProblem().Severity, "Ceph does not answer"}
 	case c.inCeph() && s.Ceph.isIOBlocked():
 		c.Condition = Condition{Critical, "I/O is blocked"}
-	case c.inCeph() && s.Ceph.raises(cephhealth.OSDFull):
+	case c.inCeph() && s.Ceph.hasCheck(cephhealth.OSDFull):
 		c.Condition = Condition{Critical, "writes are blocked"}
 	case !s.HasQuorum():
 		c.Condition = Condition{Unknown, "unknown"}
@@ -136,7 +136,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		if c.Available {
 			c.Text += " on " + human.ShortList(c.missing)
 		}
-	case c.inCeph() && s.Ceph.raises(cephhealth.PoolFull): // the check does not say which
+	case c.inCeph() && s.Ceph.hasCheck(cephhealth.PoolFull): // the check does not say which
 		c.Condition = Condition{Warning, "a pool in Ceph is full"}
 	case !c.Available, c.inCeph() && pgsAreUnknown:
 		c.Condition = Condition{Unknown, "unknown"}
@@ -165,7 +165,7 @@ func (s State) storageProblems() (all []Problem) {
 func (s State) storageFindings() (all []Problem) {
 	for _, c := range s.StorageConditions() {
 		n, _ := s.Node(c.Node)
-		p := Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), parts: append(c.missing, c.Node), detail: c.Name}
+		p := Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), otherSubjects: append(c.missing, c.Node), detail: c.Name}
 
 		switch {
 		case c.code == "":
@@ -177,9 +177,9 @@ func (s State) storageFindings() (all []Problem) {
 			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, guestsHave)
 			p.Guests = c.guests
 			p.Next = "such guests hang or get I/O errors, and HA does not move them"
-			p.also = []Code{StorageUnavailable}
+			p.otherAlerts = []Code{StorageUnavailable}
 			if c.inCeph() {
-				p.also = append(p.also, CephNodeCutOff)
+				p.otherAlerts = append(p.otherAlerts, CephNodeCutOff)
 			}
 		case c.Type == "dir" && c.Size == n.RootSize:
 			continue // it is on the root file system
@@ -226,7 +226,7 @@ type Growth struct {
 func (g Growth) risks() []Problem {
 	p := Problem{Code: StorageGrowth, Severity: Warning, Subject: "storage " + g.Storage}
 	switch left, ok := fullIn(g.Times, g.Used, g.Size*cephNearFull); {
-	case !ok || left > fullSoon:
+	case !ok || left > growthHorizon:
 		return nil
 	case left <= 0:
 		p.Text = fmt.Sprintf("storage %s on Ceph is more than %.0f %% full", g.Storage, cephNearFull*100)

@@ -92,7 +92,7 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 	onBrokenNode := slices.ContainsFunc(s.LocalPools, func(p LocalPool) bool { return p.Node == g.Node && p.isBroken() })
 	inCeph := func(name string) bool { return s.Failover.Storages[name].InOwnCeph() }
 	mayUseBrokenPool := !known && onBrokenNode
-	mayUseFullPool := s.Ceph.raises(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph)
+	mayUseFullPool := s.Ceph.hasCheck(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph)
 	if mayUseBrokenPool || mayUseFullPool {
 		return Condition{Unknown, "may hang"}, true
 	}

@@ -14,8 +14,8 @@ type Story struct {
 	Explains bool `json:"explains,omitempty"`
 }
 
-// storyLines is the number of problems in a message. The page and `quorate status` have all.
-const storyLines = 16
+// maxStoryLines is the number of problems in a message. The page and `quorate status` have all.
+const maxStoryLines = 16
 
 // Story returns what a message about an alert says. A critical alert gets all that is wrong. A warning gets only the effects of its
 // fault. The zero Alert stands for the end of a critical one.
@@ -29,7 +29,7 @@ func (s State) Story(about Alert) Story {
 	var listed []Problem
 	var known []Problem // the reader has them in the title, or has silenced them
 	for _, p := range problems {
-		isOwn := about.Code != "" && p.reports(about)
+		isOwn := about.Code != "" && p.isReportedBy(about)
 		isTitle := isOwn && p.onlyAlert
 		isSilencedOutage := p.Silenced && p.stopsGuests()
 		if isTitle || isSilencedOutage {
@@ -56,7 +56,7 @@ func (s State) Story(about Alert) Story {
 
 // effectsOf returns the problems that follow from the fault of an alert.
 func effectsOf(a Alert, problems []Problem) (effects []Problem) {
-	cause, found := find(problems, func(p Problem) bool { return p.reports(a) && !p.IsEffect() })
+	cause, found := find(problems, func(p Problem) bool { return p.isReportedBy(a) && !p.IsEffect() })
 	if !found {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (p Problem) stopsGuests() bool {
 
 // problemLines returns a line for each problem. If there are too many, those with guests are kept first.
 func problemLines(all []Problem) (lines []string) {
-	linesForOthers := storyLines // what is left for the problems without guests
+	linesForOthers := maxStoryLines // what is left for the problems without guests
 	for _, p := range all {
 		if p.Guests != nil {
 			linesForOthers--
@@ -101,7 +101,7 @@ func problemLines(all []Problem) (lines []string) {
 			linesForOthers--
 		}
 		yieldsToGuests := p.Guests == nil && linesForOthers < 0
-		if len(lines) == storyLines || yieldsToGuests {
+		if len(lines) == maxStoryLines || yieldsToGuests {
 			continue
 		}
 		if p.IsEffect() && causes[p.Cause] {

@@ -202,7 +202,7 @@ func (s State) lossTile() Tile {
 		}
 	}
 
-	switch notTolerated, unknown, _ := split(losses); {
+	switch notTolerated, unknown, _ := classifyLosses(losses); {
 	case notTolerated != nil:
 		t.Value = "at risk"
 		t.Note = "needs " + human.ShortList(notTolerated)

@@ -53,7 +53,7 @@ func (s State) Verdict() Verdict {
 	v = s.withAlerts(v)
 	s.addGuestReasons(v.Problems)
 
-	v.Problems = ordered(v.Problems)
+	v.Problems = orderByCause(v.Problems)
 	slices.SortStableFunc(v.Risks, func(a, b Problem) int { return cmp.Compare(rank(a), rank(b)) })
 	addRunbooks(v.Problems)
 	addRunbooks(v.Risks)
@@ -120,8 +120,8 @@ func rank(p Problem) int {
 	return 2
 }
 
-// ordered returns the causes by their rank, each followed by its effects. The effect of an effect is one of the first cause.
-func ordered(all []Problem) []Problem {
+// orderByCause returns the causes by their rank, each followed by its effects. The effect of an effect is one of the first cause.
+func orderByCause(all []Problem) []Problem {
 	var causes, effects []Problem
 	for _, p := range all {
 		p.Cause = firstCause(all, p.Cause)

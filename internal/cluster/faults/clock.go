@@ -2,12 +2,12 @@ package faults
 
 import "time"
 
-// maxAhead is how far a right time can be after that of a reading: a scrape takes time, and the clocks of two nodes differ.
-const maxAhead = 3 * time.Minute
+// maxClockSkew is how far a right time can be after that of a reading: a scrape takes time, and the clocks of two nodes differ.
+const maxClockSkew = 3 * time.Minute
 
 // isAhead reports whether a time is from a clock that has been set back since. It compares the times that people see, and not those of
 // the monotonic clock.
-func isAhead(at, now time.Time) bool { return at.Round(0).Sub(now) > maxAhead }
+func isAhead(at, now time.Time) bool { return at.Round(0).Sub(now) > maxClockSkew }
 
 // dropFutureTimes corrects the times of a clock that was ahead. The faults stay.
 //

@@ -55,7 +55,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		mayStillRun := g.Off.Cause == NodeLost && g.Ran
 		if g.Off.Cause != "" && !mayStillRun {
 			off := OffGuest{ID: id, Name: g.Name, Node: g.Node, Cause: g.Off.Cause}
-			if g.Off.lasts() {
+			if g.Off.isOngoing() {
 				off.Since = g.Off.Since
 			}
 			f.Off = append(f.Off, off)

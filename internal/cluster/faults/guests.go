@@ -33,7 +33,7 @@ type outage struct {
 	Due   time.Time `json:"due,omitzero"` // since when a guest that was off on purpose has waited for its start
 }
 
-func (o outage) lasts() bool { return o.Cause != "" && o.Until.IsZero() }
+func (o outage) isOngoing() bool { return o.Cause != "" && o.Until.IsZero() }
 
 // A Cause says why a guest that is off counts.
 type Cause string
@@ -49,12 +49,12 @@ const (
 )
 
 const (
-	// statusSettles is the time for which Proxmox VE can show an old status after a task, or after the return of a node.
-	statusSettles = 45 * time.Second
-	// startTakes is the time in which HA or a boot starts a guest, and Proxmox VE shows that.
-	startTakes = 75 * time.Second
-	// endShown is the time for which an outage that is over stays among the facts, so that each Prometheus reads its end.
-	endShown = 10 * time.Minute
+	// statusSettleTime is the time for which Proxmox VE can show an old status after a task, or after the return of a node.
+	statusSettleTime = 45 * time.Second
+	// guestStartTimeout is the time in which HA or a boot starts a guest, and Proxmox VE shows that.
+	guestStartTimeout = 75 * time.Second
+	// endedOutageRetention is the time for which an outage that is over stays among the facts, so that each Prometheus reads its end.
+	endedOutageRetention = 10 * time.Minute
 )
 
 // observeGuests updates all guests.
@@ -183,7 +183,7 @@ const (
 func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	since, online := t.onlineSince[g.Node]
 	// Just after the return of a node, "running" can be its status from before the loss. A status that has changed is never that old.
-	hasSettled := online && s.At.Sub(since) >= statusSettles
+	hasSettled := online && s.At.Sub(since) >= statusSettleTime
 	isRunningCurrent := !g.Ran || hasSettled
 
 	switch {
@@ -203,7 +203,7 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 
 func (t *Tracker) noteBackups(r Reading) {
 	now := r.State.At
-	maps.DeleteFunc(t.backupAt, func(_ pve.GuestID, at time.Time) bool { return now.Sub(at) > 2*statusSettles })
+	maps.DeleteFunc(t.backupAt, func(_ pve.GuestID, at time.Time) bool { return now.Sub(at) > 2*statusSettleTime })
 	for _, g := range r.State.Guests {
 		if g.Lock.IsOfBackup() {
 			t.backupAt[g.ID()] = now
@@ -269,13 +269,13 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 	o.Due = time.Time{}
 	due := cmp.Or(g.Off.Due, now)
 	isOver := s == running || cause == ""
-	isOverdue := hasEnded || now.Sub(due) >= startTakes
+	isOverdue := hasEnded || now.Sub(due) >= guestStartTimeout
 
 	switch {
-	case o.lasts() && isOver:
+	case o.isOngoing() && isOver:
 		// The outage ends.
 		o.Until = now
-	case o.lasts():
+	case o.isOngoing():
 		// The outage continues. If the lost node was only cut off at first, the guest ran until the node stopped answering.
 		o.Cause = cause
 		if d := t.memory.Absent[g.Node]; cause == NodeLost && d.Fate == cluster.Alive && o.Since.Equal(d.At) {
@@ -283,11 +283,11 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 		}
 	case cause == Interrupted, cause == NodeLost, isMissing && isOverdue:
 		// An outage begins.
-		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
+		o = outage{Since: cmp.Or(t.lossTimeOf(before), g.Own.EndedAt, due), Cause: cause}
 	case isMissing && r.State.HasQuorum():
 		// The guest still has time to start. That time runs only with quorum, because no guest can start without it.
 		o.Due = due
-	case now.Sub(o.Until) > endShown:
+	case now.Sub(o.Until) > endedOutageRetention:
 		// The last outage has been over for long enough to forget it.
 		o = outage{}
 	}
@@ -299,11 +299,11 @@ func (t *Tracker) isLostWithNode(g guest, now time.Time) bool {
 	if g.Ran && t.memory.Absent[g.Node].How == cluster.Failed {
 		return true
 	}
-	return g.Off.lasts() && g.Off.Cause == NodeLost && now.Sub(g.Off.Since) < endCounts
+	return g.Off.isOngoing() && g.Off.Cause == NodeLost && now.Sub(g.Off.Since) < guestEndRetention
 }
 
-// lostWithNode returns when a running guest was lost with its node. It is zero if it was not, or if that is unknown.
-func (t *Tracker) lostWithNode(g guest) time.Time {
+// lossTimeOf returns when a running guest was lost with its node. It is zero if it was not, or if that is unknown.
+func (t *Tracker) lossTimeOf(g guest) time.Time {
 	if !g.Ran {
 		return time.Time{}
 	}

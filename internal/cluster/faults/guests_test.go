@@ -20,7 +20,7 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		rotate     = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
 		reset      = (*node).boot
 		reboot     = func(n *node) { n.own.ShutDown = n.now; n.boot() }
-		nextDay    = func(n *node) { n.now = n.now.Add(endCounts) }
+		nextDay    = func(n *node) { n.now = n.now.Add(guestEndRetention) }
 		leave      = func(n *node) { n.guests[0].Node = "pve2" }
 		arrive     = func(n *node) { n.guests[0].Node = "pve1" }
 		stopTask   = func(n *node) { n.mail.Stopped = n.now }

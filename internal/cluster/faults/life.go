@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// cephNotices is the time in which Ceph marks the daemons of a dead node down.
-	cephNotices = time.Minute
-	// cephIsRead is the longest time from then until a reading has it: one scrape reads Ceph, and the next one uses that.
-	cephIsRead = 2 * time.Minute
+	// cephDetectionTime is the time in which Ceph marks the daemons of a dead node down.
+	cephDetectionTime = time.Minute
+	// maxCephReadDelay is the longest time from then until a reading has it: one scrape reads Ceph, and the next one uses that.
+	maxCephReadDelay = 2 * time.Minute
 )
 
 // noteSilence notes since when each node has not answered in Ceph or on its networks.
@@ -42,9 +42,9 @@ func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
 	if !isAbsent || d.Fate != "" || life == "" {
 		return
 	}
-	wait := cephNotices + cephIsRead
+	wait := cephDetectionTime + maxCephReadDelay
 	if r.Probes[node] {
-		wait = cephNotices
+		wait = cephDetectionTime
 	}
 	if life == cluster.Dead || r.State.At.Sub(d.At) > wait {
 		d.Fate = life
@@ -84,9 +84,9 @@ func (t *Tracker) noteOffline(s cluster.State) {
 	t.offlineAt = at
 }
 
-// leftBy returns when a node has left the cluster. If that was not seen, it returns a time at which the node was already gone.
-func (t *Tracker) leftBy(a cluster.Absence, now time.Time) time.Time {
-	if !t.watchesRing(now) { // the last known change of the ring can be older than the loss
+// departureTime returns when a node has left the cluster. If that was not seen, it returns a time at which the node was already gone.
+func (t *Tracker) departureTime(a cluster.Absence, now time.Time) time.Time {
+	if !t.isRingCurrent(now) { // the last known change of the ring can be older than the loss
 		return t.offlineAt[a.Node]
 	}
 	return cmp.Or(a.Since, t.memory.RingChanged, t.offlineAt[a.Node])
@@ -96,15 +96,15 @@ func (t *Tracker) leftBy(a cluster.Absence, now time.Time) time.Time {
 // One that has lost them one after the other can have two broken networks.
 func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 	life := r.lifeOnCephNetwork(a.Node)
-	left := t.leftBy(a, r.State.At)
+	left := t.departureTime(a, r.State.At)
 	silentAfter := t.memory.Silent[a.Node].Sub(a.Since)
-	fellSilentWithLoss := -ringForms <= silentAfter && silentAfter <= cephNotices+cephIsRead
+	fellSilentWithLoss := -ringFormationTimeout <= silentAfter && silentAfter <= cephDetectionTime+maxCephReadDelay
 
 	switch {
 	case life == cluster.Alive && r.Probes[a.Node] && !cluster.PrecedesLoss(r.Answered[a.Node], left):
 		// The node has answered a probe since it left.
 		return cluster.Alive
-	case r.State.Ceph.LifeOf(a.Node) == cluster.Alive && r.State.At.Sub(left) > cephNotices:
+	case r.State.Ceph.LifeOf(a.Node) == cluster.Alive && r.State.At.Sub(left) > cephDetectionTime:
 		// Ceph would have marked the daemons of a dead node down by now.
 		return cluster.Alive
 	case t.memory.Absent[a.Node].Fate == cluster.Alive:

@@ -21,11 +21,11 @@ type departure struct {
 const (
 	// maxPause is the longest time between two readings of the ring in which nothing is missed.
 	maxPause = 6 * time.Second
-	// ringForms is the time after the last sign of a lost token in which the new ring is a result of that loss.
-	ringForms = 10 * time.Second
-	// votesForm is the same for the first ring after the loss. Corosync can wait 30 s for a quorum device before it shows that, and
+	// ringFormationTimeout is the time after the last sign of a lost token in which the new ring is a result of that loss.
+	ringFormationTimeout = 10 * time.Second
+	// qdeviceVoteTimeout is the same for the first ring after the loss. Corosync can wait 30 s for a quorum device before it shows that, and
 	// does not answer in this time.
-	votesForm = time.Minute
+	qdeviceVoteTimeout = time.Minute
 )
 
 // ObserveRing takes the state of corosync. It needs the members, the quorum, the ring and the statistics of the token.
@@ -37,7 +37,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	before := t.ring
 	restarted := s.Totem.MembershipChanges.V < before.Totem.MembershipChanges.V
 	paused := now.Sub(t.ringAt) > maxPause
-	if !t.watchesRing(now) || restarted {
+	if !t.isRingCurrent(now) || restarted {
 		before = corosync.Snapshot{}
 	}
 	t.noteToken(now, before.Totem, s.Totem)
@@ -97,7 +97,7 @@ func (t *Tracker) departuresFromRing(now time.Time, before corosync.Snapshot, pa
 	return absent
 }
 
-func (t *Tracker) watchesRing(now time.Time) bool { return now.Sub(t.ringAt) <= votesForm }
+func (t *Tracker) isRingCurrent(now time.Time) bool { return now.Sub(t.ringAt) <= qdeviceVoteTimeout }
 
 func isMember(s corosync.Snapshot, node string) bool {
 	return slices.ContainsFunc(s.Members, func(m corosync.Member) bool { return m.Name == node && m.Up })
@@ -112,7 +112,7 @@ func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
 	if !counted && !waits {
 		return
 	}
-	if now.Sub(t.tokenLostAt) > ringForms {
+	if now.Sub(t.tokenLostAt) > ringFormationTimeout {
 		t.stalledAt = now.Add(-s.SinceToken.V)
 	}
 	t.tokenLostAt = now
@@ -123,12 +123,12 @@ func (t *Tracker) departureAt(now time.Time) departure {
 	totem := t.ring.Totem
 	sinceLoss := now.Sub(t.tokenLostAt)
 	isFirstRingAfterLoss := t.tokenLostAt.After(t.newRingAt)
-	mayHaveWaitedForQDevice := t.ring.QDevice.Configured && sinceLoss <= votesForm && isFirstRingAfterLoss
+	mayHaveWaitedForQDevice := t.ring.QDevice.Configured && sinceLoss <= qdeviceVoteTimeout && isFirstRingAfterLoss
 
 	switch {
-	case sinceLoss <= ringForms, mayHaveWaitedForQDevice:
+	case sinceLoss <= ringFormationTimeout, mayHaveWaitedForQDevice:
 		// On a bad network, the token can have been late for minutes before a node is lost.
-		earliest := t.tokenLostAt.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringForms)
+		earliest := t.tokenLostAt.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringFormationTimeout)
 		return departure{At: latest(t.stalledAt, earliest), How: cluster.Failed}
 	case totem.SinceToken.Known:
 		return departure{At: now, How: cluster.ShutDown}
@@ -168,7 +168,7 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 
 // absences returns the nodes that are not in the ring. An exporter that cannot read corosync has those that Proxmox VE shows as offline.
 func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
-	watches := t.watchesRing(r.State.At)
+	watches := t.isRingCurrent(r.State.At)
 	for _, n := range r.State.Nodes {
 		isInRing := watches && isMember(t.ring, n.Name)
 		if n.Online || isInRing {

@@ -48,10 +48,10 @@ const (
 )
 
 const (
-	// endCounts is the time for which the end of a guest counts that does not start at boot, unless it has a critical alert.
-	endCounts = 24 * time.Hour
-	// statusExpires is longer than Proxmox VE repeats the last status of a guest if pvestatd hangs.
-	statusExpires = 6 * time.Minute
+	// guestEndRetention is the time for which the end of a guest counts that does not start at boot, unless it has a critical alert.
+	guestEndRetention = 24 * time.Hour
+	// maxStatusAge is longer than Proxmox VE repeats the last status of a guest if pvestatd hangs.
+	maxStatusAge = 6 * time.Minute
 	// slowShutdownTime is the time after a shutdown that has timed out in which the end of the guest counts as its result.
 	slowShutdownTime = 15 * time.Minute
 )
@@ -160,7 +160,7 @@ func (i intent) withStatus(s status, ran bool, now time.Time) intent {
 	case s == stopped && ran && i.EndedBy == "": // it has just stopped without a task
 		i.EndedBy = Ended
 		i.EndedAt = now
-	case i.EndedBy != Killed && i.EndedBy != NodeLost && now.Sub(i.EndedAt) > endCounts: // an old end is forgotten
+	case i.EndedBy != Killed && i.EndedBy != NodeLost && now.Sub(i.EndedAt) > guestEndRetention: // an old end is forgotten
 		return intent{Wish: wishRun, Since: i.Since}
 	}
 	return i
@@ -169,9 +169,9 @@ func (i intent) withStatus(s status, ran bool, now time.Time) intent {
 // trustsRunning reports whether the status "running" is from after the last stop or end of the guest. Not each start is a task.
 func (i intent) trustsRunning(now time.Time) bool {
 	if i.Wish != wishRun {
-		return i.SeenOff || now.Sub(i.Since) > statusExpires
+		return i.SeenOff || now.Sub(i.Since) > maxStatusAge
 	}
-	return i.Since.After(i.EndedAt) || now.Sub(i.EndedAt) >= statusSettles
+	return i.Since.After(i.EndedAt) || now.Sub(i.EndedAt) >= statusSettleTime
 }
 
 // afterBoot returns the intent in a new boot of the node. restarts is true if the boot or HA should start the guest, and ran is its last

@@ -9,18 +9,18 @@ import (
 )
 
 const (
-	// period is the time in which all failures of a part count as one, so that a burst does not look like a lasting fault.
-	period = 15 * time.Minute
-	// quietTime without a failure ends a series.
-	quietTime = 90 * time.Minute
-	// keepEnded is as long as the rules look back for the last value.
-	keepEnded = 24 * time.Hour
-	// causeNear is the longest time between a failure and the sign of its cause, in either order.
-	causeNear = 3 * time.Minute
+	// failurePeriod is the time in which all failures of a part count as one, so that a burst does not look like a lasting fault.
+	failurePeriod = 15 * time.Minute
+	// seriesQuietTime without a failure ends a series.
+	seriesQuietTime = 90 * time.Minute
+	// endedSeriesRetention is as long as the rules look back for the last value.
+	endedSeriesRetention = 24 * time.Hour
+	// causeWindow is the longest time between a failure and the sign of its cause, in either order.
+	causeWindow = 3 * time.Minute
 	// A node that is absent for a time between these two probably reboots.
 	shortestReboot, longestReboot = 20 * time.Second, 20 * time.Minute
-	// oldOSDStateLasts is the time after which the monitors mark an OSD down that no other OSD has reported (mon_osd_report_timeout).
-	oldOSDStateLasts = 15 * time.Minute
+	// osdReportTimeout is the time after which the monitors mark an OSD down that no other OSD has reported (mon_osd_report_timeout).
+	osdReportTimeout = 15 * time.Minute
 	// longestRepair is the time after which a node or a part that is still away counts as removed.
 	longestRepair = 24 * time.Hour
 )
@@ -112,9 +112,9 @@ func (p seenPart) isEarly() bool {
 	case p.Kind != CephDaemon:
 		return false
 	case p.isOSD() && !p.changed:
-		return age < oldOSDStateLasts+causeNear
+		return age < osdReportTimeout+causeWindow
 	}
-	return age < causeNear
+	return age < causeWindow
 }
 
 // A partFailure has happened between two scrapes.
@@ -135,7 +135,7 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	// A crash in the journal counts at once.
 	for _, l := range logs {
 		w.stopped[l.Part] = l.Stopped
-		if !l.Crashed.After(now) && now.Sub(l.Crashed) < quietTime {
+		if !l.Crashed.After(now) && now.Sub(l.Crashed) < seriesQuietTime {
 			t.countFailure(l.Part, l.Crashed)
 		}
 		t.noteDead(l)
@@ -157,8 +157,8 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	}
 
 	// A pending failure counts if nothing has explained it in time.
-	for w.hasDue(now) {
-		if f := w.pending[0]; !t.explains(f) {
+	for w.hasDueFailure(now) {
+		if f := w.pending[0]; !t.isExplained(f) {
 			t.countFailure(f.Part, f.before)
 		}
 		w.pending = w.pending[1:]
@@ -167,7 +167,7 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 
 // followClock forgets the last scrapes after the clock was set back. Their times would hide all failures until then.
 func (t *Tracker) followClock(now time.Time) {
-	if t.parts.at.Sub(now) > maxAhead {
+	if t.parts.at.Sub(now) > maxClockSkew {
 		t.parts = newPartWatch()
 	}
 	t.parts.at = now
@@ -182,10 +182,10 @@ func (s PartState) hasFailedSince(last PartState) bool {
 	return s.Changes > last.Changes
 }
 
-// explains reports whether a failure is normal work, or the effect of another one.
-func (t *Tracker) explains(f partFailure) bool {
+// isExplained reports whether a failure is normal work, or the effect of another one.
+func (t *Tracker) isExplained(f partFailure) bool {
 	w := &t.parts
-	from := f.after.Add(-causeNear)
+	from := f.after.Add(-causeWindow)
 	switch {
 	case w.stopped[f.Part].After(from): // the daemon was stopped on purpose
 		return true
@@ -234,10 +234,10 @@ func (t *Tracker) countFailure(p Part, at time.Time) {
 	switch {
 	case !at.After(s.Last): // already counted
 		return
-	case s.Periods == 0, t.parts.ends(*s, at): // a new series begins
+	case s.Periods == 0, t.parts.isOver(*s, at): // a new series begins
 		s.First = at
 		s.Periods = 1
-	case at.Sub(s.First)/period > s.Last.Sub(s.First)/period: // the first failure in a further period
+	case at.Sub(s.First)/failurePeriod > s.Last.Sub(s.First)/failurePeriod: // the first failure in a further period
 		s.Periods++
 	}
 	s.Last = at
@@ -261,10 +261,10 @@ func (t *Tracker) endFailures(r Reading) {
 	for _, s := range t.memory.Failures {
 		quiet := r.State.At.Sub(s.Last)
 		unknown := s.Kind == CephDaemon && cephIsSilent
-		if s.Periods == 0 && quiet > quietTime+keepEnded {
+		if s.Periods == 0 && quiet > seriesQuietTime+endedSeriesRetention {
 			continue
 		}
-		if t.parts.ends(s, r.State.At) && !unknown {
+		if t.parts.isOver(s, r.State.At) && !unknown {
 			s.Periods = 0
 			t.changes++
 		}
@@ -277,20 +277,20 @@ func (t *Tracker) endFailures(r Reading) {
 func (t *Tracker) FailuresAreDue(now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.parts.hasDue(now) || slices.ContainsFunc(t.memory.Failures, func(s FailureSeries) bool { return t.parts.ends(s, now) })
+	return t.parts.hasDueFailure(now) || slices.ContainsFunc(t.memory.Failures, func(s FailureSeries) bool { return t.parts.isOver(s, now) })
 }
 
-func (w *partWatch) hasDue(now time.Time) bool {
-	return len(w.pending) > 0 && now.Sub(w.pending[0].before) >= causeNear
+func (w *partWatch) hasDueFailure(now time.Time) bool {
+	return len(w.pending) > 0 && now.Sub(w.pending[0].before) >= causeWindow
 }
 
-// ends reports whether a series is over. A part that stays down is quiet, but not repaired.
-func (w *partWatch) ends(s FailureSeries, now time.Time) bool {
+// isOver reports whether a series is over. A part that stays down is quiet, but not repaired.
+func (w *partWatch) isOver(s FailureSeries, now time.Time) bool {
 	down := s.Dead
 	if last, scraped := w.last[s.Part]; scraped {
-		down = !last.Up && now.Sub(last.at) < period
+		down = !last.Up && now.Sub(last.at) < failurePeriod
 	}
-	wait := quietTime
+	wait := seriesQuietTime
 	if down {
 		wait = longestRepair
 	}

@@ -35,7 +35,7 @@ func readForProblems(ctx context.Context, c *operation.Cluster, s *cluster.State
 	c.LocateQDevice(ctx, s)
 	c.ReadFailover(ctx, s)
 
-	ctx, cancel := context.WithTimeout(ctx, nodeLimit)
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	return readPools(ctx, c, s)
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// guestsAtOnce is the number of guests that Read reads at the same time. The API of a node has three workers.
-const guestsAtOnce = 6
+// maxParallelGuests is the number of guests that Read reads at the same time. The API of a node has three workers.
+const maxParallelGuests = 6
 
 // A stoppedGuest is a guest that is off, and what shows whether that is on purpose.
 type stoppedGuest struct {
@@ -33,7 +33,7 @@ func readCrashed(ctx context.Context, c *operation.Cluster, s *cluster.State) (e
 			off = append(off, g)
 		}
 	}
-	found, _ := parallel.MapLimit(off, guestsAtOnce, func(g pve.Guest) (stoppedGuest, error) {
+	found, _ := parallel.MapLimit(off, maxParallelGuests, func(g pve.Guest) (stoppedGuest, error) {
 		return readStopped(ctx, c.Nodes.API(s.Reader), g), nil // each has its own error
 	})
 	for i, g := range found {
@@ -71,7 +71,7 @@ func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from
 		}
 	}
 
-	_, err := parallel.MapLimit(nameless, guestsAtOnce, func(g *pve.Guest) (struct{}, error) {
+	_, err := parallel.MapLimit(nameless, maxParallelGuests, func(g *pve.Guest) (struct{}, error) {
 		dir := "qemu-server"
 		if g.Kind == "lxc" {
 			dir = "lxc"

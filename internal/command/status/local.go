@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// exporterLimit is longer than the default time limit of the exporter, which answers in time also if its sources hang.
-	exporterLimit = 12 * time.Second
-	// localFileLimit is the time by which a cluster file system that hangs can delay the verdict.
-	localFileLimit = time.Second
+	// exporterTimeout is longer than the default time limit of the exporter, which answers in time also if its sources hang.
+	exporterTimeout = 12 * time.Second
+	// localFileTimeout is the time by which a cluster file system that hangs can delay the verdict.
+	localFileTimeout = time.Second
 	// maxAnswerAge is the age at which an answer of the exporter is outdated.
 	maxAnswerAge = 30 * time.Second
 )
@@ -59,7 +59,7 @@ func ReadLocal(ctx context.Context, n LocalNode, accept ...string) (*Report, err
 
 // askExporter returns a current answer of the exporter of this node.
 func (n LocalNode) askExporter(ctx context.Context, accept []string) (exporter nodes.Exporter, answer nodestatus.Answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, exporterLimit)
+	ctx, cancel := context.WithTimeout(ctx, exporterTimeout)
 	defer cancel()
 
 	process, err := n.Shell.Run(ctx, nodes.ExporterProcess())
@@ -75,7 +75,7 @@ func (n LocalNode) askExporter(ctx context.Context, accept []string) (exporter n
 		path += "?" + url.Values{nodestatus.AcceptParameter: accept}.Encode()
 	}
 	exporter = nodes.FindExporter(ctx, n.Shell, process.Stdout)
-	out, err := exporter.ReadPage(ctx, path, exporterLimit)
+	out, err := exporter.ReadPage(ctx, path, exporterTimeout)
 	if err != nil {
 		return exporter, answer, fmt.Errorf("the exporter has no verdict: %w", err)
 	}
@@ -143,7 +143,7 @@ func checkConclusive(r *Report, gaps []string) error {
 // checkNoShutdown returns an error if `quorate shutdown` may have stopped guests. The exporter gets that fact only from a pager, not
 // from the user's own Prometheus.
 func (n LocalNode) checkNoShutdown(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, localFileLimit)
+	ctx, cancel := context.WithTimeout(ctx, localFileTimeout)
 	defer cancel()
 
 	unfinished, err := shutdown.IsUnfinished(ctx, n.Shell)
@@ -158,7 +158,7 @@ func (n LocalNode) checkNoShutdown(ctx context.Context) error {
 
 // readFiles adds what the exporter does not read: the drills, and the receivers to which the pager of this node cannot send.
 func (n LocalNode) readFiles(ctx context.Context, r *Report) {
-	ctx, cancel := context.WithTimeout(ctx, localFileLimit)
+	ctx, cancel := context.WithTimeout(ctx, localFileTimeout)
 	defer cancel()
 
 	var warnings []string

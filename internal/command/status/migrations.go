@@ -13,7 +13,7 @@ import (
 
 // readMigrations reads the logs through the node with quorum, which is known to answer.
 func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks []pve.Task) {
-	ctx, cancel := context.WithTimeout(ctx, nodeLimit)
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	tasks = slices.DeleteFunc(migration.Current(tasks, r.At), pve.Task.Failed) // they are in Report.Failed
 	follower := migration.Follower{API: func(string) pve.API { return c.Nodes.API(r.Reader) }, Now: c.Clock.Now}

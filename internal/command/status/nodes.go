@@ -53,7 +53,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		own, ownErr = readOwnPrometheus(ctx, c.Prometheus, c.Name)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, partLimit)
+	ctx, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
 	reports, _ := parallel.Map(names, func(node string) (report nodeReport, _ error) {
 		if sshWorks := report.readPager(ctx, c, node); sshWorks {

@@ -20,7 +20,7 @@ func readOperations(ctx context.Context, c *operation.Cluster, r *Report) {
 	if i := firstReadable(r.Answers, c.Name); node == "" && i >= 0 {
 		node = r.Answers[i].Node
 	}
-	r.read(ctx, "operations", func(ctx context.Context) error {
+	r.readOptional(ctx, "operations", func(ctx context.Context) error {
 		records, now, err := runner.ReadRecords(ctx, c.Nodes.Shell(node))
 		r.Operations = progress.Show(records, now.In(r.At.Location()))
 		return err

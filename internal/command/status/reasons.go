@@ -17,7 +17,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 	var off []pve.Guest
 	for _, g := range s.Guests {
 		n, _ := s.Node(g.Node)
-		if g.IsOff() && !g.Template && n.Online && !s.Unreachable(g.Node) && isMissed(s, g) {
+		if g.IsOff() && !g.Template && n.Online && !s.Unreachable(g.Node) && shouldRun(s, g) {
 			off = append(off, g)
 		}
 	}
@@ -27,7 +27,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 		failed bool
 		err    error
 	}
-	found, _ := parallel.MapLimit(off, guestsAtOnce, func(g pve.Guest) (last lastStart, _ error) {
+	found, _ := parallel.MapLimit(off, maxParallelGuests, func(g pve.Guest) (last lastStart, _ error) {
 		last.task, last.failed, last.err = pve.ReadFailedStart(ctx, c.Nodes.API(s.Reader), g)
 		return last, nil // each has its own error
 	})
@@ -53,8 +53,8 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 	return err
 }
 
-// isMissed reports whether HA, the option to start at boot or an alert shows that a guest should run.
-func isMissed(s *cluster.State, g pve.Guest) bool {
+// shouldRun reports whether HA, the option to start at boot or an alert shows that a guest should run.
+func shouldRun(s *cluster.State, g pve.Guest) bool {
 	service, _ := s.HA.Service(g.SID())
 	if service.Requested == pve.HARequestStarted || service.State == pve.HAServiceError {
 		return true

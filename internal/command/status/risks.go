@@ -16,7 +16,7 @@ type riskReader func(context.Context, *operation.Cluster, *cluster.State) []stri
 // readRisks adds to the state what only its risks need. It returns a sentence for each part that could not be read.
 func readRisks(ctx context.Context, c *operation.Cluster, s *cluster.State) (unread []string) {
 	for _, read := range []riskReader{readPools, readGrowth} {
-		_ = operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
+		_ = operation.Within(ctx, nodeTimeout, func(ctx context.Context) error {
 			unread = append(unread, read(ctx, c, s)...)
 			return nil
 		})

@@ -19,8 +19,8 @@ import (
 
 // Time limits of Read, because people wait for it.
 const (
-	nodeLimit = 10 * time.Second // for the answer of one node
-	partLimit = 20 * time.Second // for one part of the state
+	nodeTimeout = 10 * time.Second // for the answer of one node
+	partTimeout = 20 * time.Second // for one part of the state
 )
 
 // Read reads the state of the cluster. It fails only if no node answers, or if the nodes belong to another cluster. The Ceph
@@ -70,7 +70,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 
 	readOperations(ctx, c, r)
 	readFromNodes(ctx, c, r)
-	r.read(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
+	r.readOptional(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
 	var unread []string
 	if r.Reader != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
 		unread = readMore(ctx, c, &r.state)
@@ -105,7 +105,7 @@ func largestPartitionFirst(answers []cluster.Answer) (names []string) {
 // askNode asks a node which members it sees. If its API does not answer, it reads over SSH whether the node has quorum.
 func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.Answer, m pve.Members, err error) {
 	a.Node = node
-	err = operation.Within(ctx, nodeLimit, func(ctx context.Context) (err error) {
+	err = operation.Within(ctx, nodeTimeout, func(ctx context.Context) (err error) {
 		m, err = nodes.MembersAt(ctx, c.Nodes, node)
 		return err
 	})
@@ -123,7 +123,7 @@ func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.
 	}
 
 	a.Error = err.Error()
-	sshErr := operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
+	sshErr := operation.Within(ctx, nodeTimeout, func(ctx context.Context) error {
 		text, err := nodes.ReadQuorumStatus(ctx, c.Nodes.Shell(node))
 		if quorate, known := votequorum.ParseQuorate(text); known {
 			a.Quorate = &quorate
@@ -134,9 +134,9 @@ func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.
 	return a, m, errors.Join(err, sshErr)
 }
 
-// read reads a value that the health does not depend on.
-func (r *Report) read(ctx context.Context, what string, do func(context.Context) error) {
-	if err := operation.Within(ctx, partLimit, do); err != nil {
+// readOptional reads a value that the health does not depend on.
+func (r *Report) readOptional(ctx context.Context, what string, do func(context.Context) error) {
+	if err := operation.Within(ctx, partTimeout, do); err != nil {
 		r.NotRead = append(r.NotRead, what+": "+err.Error())
 	}
 }
@@ -144,22 +144,22 @@ func (r *Report) read(ctx context.Context, what string, do func(context.Context)
 // readWithQuorum reads all parts of the state from a node with quorum.
 func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.Members) {
 	reader := c.StateReader()
-	reader.Limit = partLimit
+	reader.Limit = partTimeout
 	r.state = reader.Read(ctx, m)
 	r.state.Answers = r.Answers
 
-	r.read(ctx, "tasks", func(ctx context.Context) error { return readTasks(ctx, c, r) })
-	r.state.Unread[cluster.PartStopped] = operation.Within(ctx, partLimit, func(ctx context.Context) error {
+	r.readOptional(ctx, "tasks", func(ctx context.Context) error { return readTasks(ctx, c, r) })
+	r.state.Unread[cluster.PartStopped] = operation.Within(ctx, partTimeout, func(ctx context.Context) error {
 		return readCrashed(ctx, c, &r.state)
 	})
-	r.read(ctx, "names of guests", func(ctx context.Context) error { return readNames(ctx, c, &r.state, r.Reader) })
-	r.read(ctx, "the state of `quorate shutdown`", func(ctx context.Context) (err error) {
+	r.readOptional(ctx, "names of guests", func(ctx context.Context) error { return readNames(ctx, c, &r.state, r.Reader) })
+	r.readOptional(ctx, "the state of `quorate shutdown`", func(ctx context.Context) (err error) {
 		r.state.Shutdown, err = shutdown.Began(ctx, c, r.Reader)
 		return err
 	})
 
-	r.read(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c.Nodes.Shell(r.Reader), r) })
-	r.read(ctx, "corosync links", func(ctx context.Context) error {
+	r.readOptional(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c.Nodes.Shell(r.Reader), r) })
+	r.readOptional(ctx, "corosync links", func(ctx context.Context) error {
 		links, err := c.ReadLinks(ctx, r.Reader)
 		for _, l := range links {
 			if !l.Connected {
@@ -185,7 +185,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 		if !a.API || a.Cluster != c.Name {
 			continue
 		}
-		r.read(ctx, "guests of "+a.Node, func(ctx context.Context) error {
+		r.readOptional(ctx, "guests of "+a.Node, func(ctx context.Context) error {
 			guests, err := c.RunningOn(ctx, a.Node, a.Node)
 			if err == nil {
 				a.Guests = new(len(guests))
@@ -194,7 +194,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 		})
 
 		if r.state.Guests == nil { // to name those of the nodes that do not answer
-			r.read(ctx, "guests of the cluster", func(ctx context.Context) error {
+			r.readOptional(ctx, "guests of the cluster", func(ctx context.Context) error {
 				guests, err := pve.ReadGuests(ctx, c.Nodes.API(a.Node))
 				if err != nil {
 					return err
@@ -207,7 +207,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 		// Try each node until Ceph answers. ReadCeph asks the Reader, so the node is the Reader for the time of this call.
 		if r.state.Ceph == nil || r.state.Ceph.Silent {
 			r.state.Reader = a.Node
-			r.state.Unread[cluster.PartCeph] = operation.Within(ctx, partLimit, func(ctx context.Context) error {
+			r.state.Unread[cluster.PartCeph] = operation.Within(ctx, partTimeout, func(ctx context.Context) error {
 				return c.StateReader().ReadCeph(ctx, &r.state)
 			})
 			r.state.Reader = ""
