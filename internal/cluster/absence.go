@@ -8,11 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// An Absence is what exporters have seen of a node that is not in the cluster. What is unknown is zero.
+// An Absence is what exporters have observed of a node that is not in the cluster. A field is zero if its value is unknown.
 type Absence struct {
 	Node  string    `json:"node"`
 	Since time.Time `json:"since,omitzero"`
-	Start time.Time `json:"start,omitzero"` // only from the pager, whose Since can be an estimate
+	Start time.Time `json:"start,omitzero"` // the start that the alerts show; only the pager sets it, and its Since can be an estimate
 	How   Departure `json:"how,omitempty"`
 	Life  Life      `json:"life,omitempty"`
 }
@@ -33,11 +33,12 @@ type Life string
 const (
 	Alive Life = "alive"
 	Dead  Life = "dead"
-	// Reset is a node that has booted since its loss, and has had no quorum since. It answers, but its guests are off.
+	// Reset means that the node has rebooted since its loss, and has not had quorum since. It answers, but its guests are off.
 	Reset Life = "reset"
 )
 
-// LifeOf returns what Ceph shows of a node. If a monitor is down, Ceph needs 20 s longer to mark the OSDs beside it down.
+// LifeOf returns whether a node runs according to its monitor and OSDs, or "" if they do not show that. OSDs that are up prove nothing
+// while the monitor of the same node is down: Ceph then needs 20 s longer to mark them down.
 func (c *Ceph) LifeOf(node string) Life {
 	switch {
 	case !c.Runs():
@@ -66,7 +67,8 @@ func absenceIn(all []Absence, node string) Absence {
 	return a
 }
 
-// absence returns what is known about a node that is offline. The pager has the facts of all exporters, so all views take its time.
+// absence merges what this exporter and the pager report about an offline node. The pager combines the facts of all exporters, so its time
+// is preferred, and the status of each node shows the same time.
 func (s State) absence(node string) Absence {
 	own := absenceIn(s.Absences, node)
 	if s.Pager == nil {
@@ -81,8 +83,8 @@ func (s State) absence(node string) Absence {
 	return own
 }
 
-// lostAt returns the last sign of life of a node that is offline, or zero. If no exporter with quorum has seen the loss, the last status
-// of its HA agent can be later.
+// lostAt returns the last sign of life of an offline node, or zero. That is usually the time at which it left the ring. If no exporter with
+// quorum has seen the loss, the last status of the node's HA agent can be later, and is used instead.
 func (s State) lostAt(node string) time.Time {
 	a := s.absence(node)
 	if s.HA == nil {
@@ -98,7 +100,8 @@ func (s State) lostAt(node string) time.Time {
 	return lrm.Updated
 }
 
-// startOfLoss returns when a node has left the cluster, or zero. With a pager, it is the start that the messages have.
+// startOfLoss returns when a node has left the cluster, or zero. With a pager, it prefers the start time of the alerts, so that the status
+// and the messages show the same time.
 func (s State) startOfLoss(node string) time.Time {
 	if s.Pager == nil {
 		return s.lostAt(node)
@@ -113,24 +116,24 @@ func (s State) startOfLoss(node string) time.Time {
 }
 
 const (
-	// lossPrecision is how long a node can have run after the time of its loss, which is that of the last token.
+	// lossPrecision is how long a node can still have run after the recorded time of its loss, which is the time of corosync's last token.
 	lossPrecision = 5 * time.Second
-	// maxReportLag is how long Ceph and Prometheus can show a dead node as running.
+	// maxReportLag is how long Ceph and Prometheus can still show a dead node as running.
 	maxReportLag = time.Minute
 )
 
-// PrecedesLoss reports whether an answer of a node can be from before its loss. It can if one of the times is unknown.
+// PrecedesLoss reports whether an answer of a node may have been sent before the node was lost. It is true if either time is unknown.
 func PrecedesLoss(answer, loss time.Time) bool {
 	return answer.IsZero() || loss.IsZero() || answer.Before(loss.Add(lossPrecision))
 }
 
-// hasOldAnswer reports whether a lost node counts as reachable only because of answers that can be from before its loss.
+// hasOldAnswer reports whether the probes still show an offline node as reachable, although its last answer may be from before its loss.
 func (s State) hasOldAnswer(p NetworkPeer) bool {
 	node, _ := s.Node(p.Node)
 	return !node.Online && !p.Unreachable && PrecedesLoss(p.Answered, cmp.Or(s.absence(p.Node).Since, s.RingChanged))
 }
 
-// lifeOf returns whether a node that the cluster has lost still runs. A sign of life counts only if it is newer than the loss.
+// lifeOf returns whether a lost node still runs, or "" if that is unknown. A sign of life counts only if it is newer than the loss.
 func (s State) lifeOf(node string) Life {
 	if s.hasOnlyOldSignsOfLife(node) {
 		return ""
@@ -138,7 +141,7 @@ func (s State) lifeOf(node string) Life {
 	return s.reportedLife(node)
 }
 
-// hasOnlyOldSignsOfLife reports whether a lost node has signs of life, but all can be from before its loss.
+// hasOnlyOldSignsOfLife reports whether a lost node still looks alive, but only from reports or probes that may be from before its loss.
 func (s State) hasOnlyOldSignsOfLife(node string) bool {
 	switch s.reportedLife(node) {
 	case Dead, Reset:
@@ -160,7 +163,8 @@ func (s State) hasOnlyOldSignsOfLife(node string) bool {
 	return false
 }
 
-// reportedLife returns the last report about a lost node: it answers, or it is up in Ceph.
+// reportedLife returns whether a lost node runs according to the latest reports of the pager, the node itself, the exporters and Ceph. It
+// does not check their age.
 func (s State) reportedLife(node string) Life {
 	if s.Pager != nil && slices.Contains(s.Pager.Sight.Reset, node) {
 		return Reset
@@ -175,7 +179,9 @@ func (s State) reportedLife(node string) Life {
 
 	a := s.absence(node)
 	inCeph := s.Ceph.LifeOf(node)
-	if inCeph == Dead && !a.Since.IsZero() { // the exporters know whether Ceph and corosync have lost it together
+	if inCeph == Dead && !a.Since.IsZero() {
+		// OSDs that are down do not prove that the node is dead. The exporters saw the loss, and have checked whether Ceph and corosync
+		// lost the node at the same time.
 		return a.Life
 	}
 	return cmp.Or(a.Life, inCeph)

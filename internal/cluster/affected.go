@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// AffectedGuests returns a line for each critical state of guests that the problems do not name, such as a storage that blocks.
+// AffectedGuests lists the guests that are in a critical state, for example on a blocked storage, but that no problem names. It returns one
+// line for each such state.
 func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) {
 	named := GuestsNamedBy(problems)
 	byState := map[string][]Guest{}
@@ -26,8 +27,8 @@ func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) 
 	return lines
 }
 
-// GuestsWithoutStorage returns the guests that run on Reader, and have disks on a storage that does not work. Silent monitors
-// do not show that: a running guest needs only the OSDs.
+// GuestsWithoutStorage returns the guests that run on Reader and have disks on a storage that does not work. It ignores that the Ceph
+// monitors do not answer, because a running guest needs only the OSDs.
 func (s State) GuestsWithoutStorage() (all []pve.Guest) {
 	critical := s.criticalStorages()
 	networks := s.cephNetworkProblems()
@@ -47,8 +48,8 @@ func (s State) GuestsWithoutStorage() (all []pve.Guest) {
 	return all
 }
 
-// GuestsOnSilentCeph returns the guests that run on Reader with disks in Ceph, while its monitors do not answer. They hang if an OSD
-// is down too, which nothing can show then.
+// GuestsOnSilentCeph returns the guests that run on Reader with disks in Ceph while the monitors do not answer. These guests hang if an OSD
+// is down too, but without the monitors the state of the OSDs is unknown.
 func (s State) GuestsOnSilentCeph() (all []pve.Guest) {
 	if s.Ceph == nil || !s.Ceph.Silent {
 		return nil
@@ -63,13 +64,15 @@ func (s State) GuestsOnSilentCeph() (all []pve.Guest) {
 	return all
 }
 
-// watchdogResetDelay is the time after the last status of an HA agent at which the watchdog has reset its node: 60 s, and one round.
+// watchdogResetDelay is the time from the last status of an HA agent until the watchdog has reset its node: the timeout of 60 s, plus one
+// round of the agent.
 const watchdogResetDelay = 70 * time.Second
 
 // GuestsBeforeReset returns the guests that run on a node whose watchdog is about to reset it, because it has no quorum.
 func (s State) GuestsBeforeReset(node string) []pve.Guest {
 	agent, _ := find(s.Agents, func(l pve.HALRM) bool { return l.Node == node })
-	// An agent in maintenance closes its watchdog when its last HA guest has left, and keeps its state.
+	// An agent in maintenance mode closes its watchdog when its last HA guest has left, but keeps the state "maintenance". So that state
+	// does not show whether the watchdog is armed.
 	isCertain := agent.State != "" && agent.State != pve.LRMInMaintenance
 	isArmed := isCertain && agent.State.MayHaveWatchdog() && s.At.Sub(agent.Updated) < watchdogResetDelay
 	if !isArmed || !s.isKnownWithoutQuorum(node) {
@@ -78,7 +81,8 @@ func (s State) GuestsBeforeReset(node string) []pve.Guest {
 	return s.Running(node)
 }
 
-// isKnownWithoutQuorum reports whether a node runs without quorum. One that Reader does not reach can be off, or have quorum with others.
+// isKnownWithoutQuorum reports whether a node is known to run without quorum. If Reader does not reach the node, only the pager can show
+// that: the node could also be off, or have quorum with other nodes.
 func (s State) isKnownWithoutQuorum(node string) bool {
 	if s.Quorate == nil || *s.Quorate {
 		return false
@@ -91,7 +95,7 @@ func (s State) isKnownWithoutQuorum(node string) bool {
 	return s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) && slices.ContainsFunc(s.Pager.Alerts, isOutage)
 }
 
-// resetProblems are the nodes that are about to reset themselves, with their guests.
+// resetProblems returns a problem for each node that is about to reset itself while it runs guests.
 func (s State) resetProblems() (all []Problem) {
 	for _, n := range s.Nodes {
 		p := Problem{Code: ClusterQuorumLost, Severity: Critical, Subject: n.Name, Cause: quorumLost()}

@@ -8,52 +8,54 @@ import (
 	"time"
 )
 
-// A Pager is what the pager of a cluster reports. Its rules judge time, which a State does not have.
+// A Pager is what the pager of a cluster reports: the Prometheus and Alertmanager that run on a node. Its alert rules see how long a fault
+// has lasted, which a State of one moment cannot.
 type Pager struct {
-	Node     string         `json:"node,omitempty"` // on which it runs; "" for the reader
+	Node     string         `json:"node,omitempty"` // where the pager runs; "" for the node that was read
 	Alerts   []Alert        `json:"alerts"`
 	Lost     []LastSeen     `json:"lostGuests,omitempty"` // guests that went down with their node
-	Shutdown time.Time      `json:"shutdown,omitzero"`    // see State
+	Shutdown time.Time      `json:"shutdown,omitzero"`    // see State.Shutdown
 	Boots    []Boot         `json:"boots,omitempty"`
 	Failures []GuestFailure `json:"guestFailures,omitempty"`
-	// These are as in State, from the facts of all exporters.
+	// Absences, RingChanged and Ended mean the same as in State, but combine the facts of all exporters.
 	Absences    []Absence  `json:"absences,omitempty"`
 	RingChanged time.Time  `json:"ringChanged,omitzero"`
 	Ended       []GuestEnd `json:"endedGuests,omitempty"`
-	Ran         []LastSeen `json:"ranGuests,omitempty"` // on the nodes that are absent
+	Ran         []LastSeen `json:"ranGuests,omitempty"` // guests that ran on the absent nodes
 	Sight       Sight      `json:"sight,omitzero"`
-	// MayStayOff has the IDs of the HA guests among Ran for which the exporters expect no restart, or doubt it.
+	// MayStayOff has the IDs of the HA guests in Ran that, according to the exporters, HA will not or may not restart.
 	MayStayOff []string `json:"mayStayOff,omitempty"`
-	// Broken says why Alertmanager cannot be read. Then silences are unknown, and this pager may send nothing.
+	// Broken is the error if Alertmanager cannot be read. The silences are unknown then, and this pager may be unable to send messages.
 	Broken string `json:"broken,omitempty"`
 }
 
-// An Alert fires, or says that something is down and is about to fire.
+// An Alert is an alert of the pager. It fires, or it is pending: something is down, but has not been down for long enough.
 type Alert struct {
 	Code     Code      `json:"name"`
 	Severity Severity  `json:"severity"`
 	Node     string    `json:"node,omitempty"`
-	Daemon   string    `json:"daemon,omitempty"`  // of Ceph
+	Daemon   string    `json:"daemon,omitempty"`  // the Ceph daemon that it is about
 	Detail   string    `json:"detail,omitempty"`  // the storage, local pool, health check or replication job that it is about
-	Network  string    `json:"network,omitempty"` // that it is about
+	Network  string    `json:"network,omitempty"` // the network that it is about
 	Reason   string    `json:"reason,omitempty"`  // why that network is down, if it is known
-	DiskUse  string    `json:"diskUse,omitempty"` // as in Disk, if it is about one
+	DiskUse  string    `json:"diskUse,omitempty"` // Disk.Use of the disk that it is about
 	Guest    Guest     `json:"guest,omitzero"`
 	Summary  string    `json:"summary"`
 	Since    time.Time `json:"since"`
-	OnlySeen bool      `json:"onlySeen,omitempty"` // as in Problem
+	OnlySeen bool      `json:"onlySeen,omitempty"` // Since is when the fault was first seen; it can be older
 	Firing   bool      `json:"firing"`
 	Silenced bool      `json:"silenced,omitempty"`
-	// Inhibited is true if it is only the effect of another alert.
+	// Inhibited is true if Alertmanager suppresses the alert as an effect of another one.
 	Inhibited bool `json:"inhibited,omitempty"`
-	// Topic is its label subject: ceph, ha, hardware.
+	// Topic is the value of the alert's label "subject", such as ceph, ha or hardware.
 	Topic string `json:"topic,omitempty"`
-	// Stale is true if Prometheus has not evaluated it again after a restart.
+	// Stale is true if Prometheus has not evaluated the alert for more than a minute, as after a restart.
 	Stale bool `json:"stale,omitempty"`
-	// Repaired is true if the network that it is about works again.
+	// Repaired is true if the alert is about a network that works again.
 	Repaired bool `json:"repaired,omitempty"`
 }
 
+// subject returns the guest, daemon or node that the alert is about, or "" if it is about the whole cluster.
 func (a Alert) subject() string { return cmp.Or(a.Guest.ID, a.Daemon, a.Node) }
 
 // SetPager adds what the pager reports.
@@ -64,7 +66,7 @@ func (s *State) SetPager(p *Pager) {
 	}
 }
 
-// isReportedBy returns whether an alert is about the problem.
+// isReportedBy reports whether an alert is about the same fault as the problem.
 func (p Problem) isReportedBy(a Alert) bool {
 	if a.Code != p.Code && !slices.Contains(p.otherAlerts, a.Code) {
 		return false
@@ -73,7 +75,7 @@ func (p Problem) isReportedBy(a Alert) bool {
 		return false
 	}
 	subject := a.subject()
-	if subject == "" && p.detail == rootStorage { // only alerts about shared storages have no node
+	if subject == "" && p.detail == rootStorage { // a storage alert without a node is about a shared storage
 		return false
 	}
 
@@ -82,7 +84,8 @@ func (p Problem) isReportedBy(a Alert) bool {
 	return isAboutAll || subject == p.Subject || slices.Contains(p.otherSubjects, subject) || slices.ContainsFunc(p.Guests, isOfItsGuests)
 }
 
-// prefersTimeOf reports whether an alert has a better time for its problem: a start, or an earlier sight.
+// prefersTimeOf reports whether the time of an alert should replace Since. A known start of the fault is better than the time at which it
+// was first seen. Between two times of the same kind, the earlier one is better.
 func (p Problem) prefersTimeOf(a Alert) bool {
 	isAboutOneOfItsGuests := a.Guest.ID != "" && a.Guest.ID != p.Subject
 	isLossOfGuests := p.Guests != nil && p.Cause.Code == NodeDown
@@ -105,7 +108,7 @@ func (p Problem) prefersTimeOf(a Alert) bool {
 	return a.Code == p.Code && a.Since.Before(p.Since)
 }
 
-// add adds what an alert knows to its problem.
+// add merges an alert into its problem: its time and, if it fires, its severity, its name and whether it is silenced.
 func (p *Problem) add(a Alert) {
 	if p.prefersTimeOf(a) {
 		p.Since = a.Since
@@ -124,7 +127,8 @@ func (p *Problem) add(a Alert) {
 	}
 }
 
-// withAlerts adds the alerts to the problems that they report. The others become problems, unless they are only effects.
+// withAlerts merges each alert of the pager into the problem or risk that it is about. An alert that matches none becomes a new problem,
+// unless it is inhibited, accepted or outdated.
 func (s State) withAlerts(v Verdict) Verdict {
 	for _, part := range []Part{PartPager, PartAlerts} {
 		if s.Unread[part] != nil {
@@ -180,8 +184,8 @@ func indexOfReported(problems []Problem, a Alert) int {
 	return slices.IndexFunc(problems, func(p Problem) bool { return p.isReportedBy(a) })
 }
 
-// unnamedGuestProblems are the guests that are off for the pager, and that no problem names. The pager remembers what the state no
-// longer shows, such as a crash before the loss of the node.
+// unnamedGuestProblems returns a problem for each guest that the pager reports as off, and that no other problem names. The pager remembers
+// what the state does not show, such as a guest that crashed before its node was lost.
 func (s State) unnamedGuestProblems(problems []Problem) (all []Problem) {
 	named := GuestsNamedBy(problems)
 	for _, seen := range s.Pager.Lost {
@@ -212,11 +216,11 @@ func (s State) isAccepted(a Alert) bool {
 	})
 }
 
-// alertProblem is the problem of an alert that the state does not show.
+// alertProblem returns a new problem for an alert whose fault the state does not show.
 func (s State) alertProblem(a Alert) Problem {
 	p := Problem{Code: a.Code, Severity: a.Severity, Subject: cmp.Or(a.subject(), "cluster"), Text: a.Summary, diskUse: a.DiskUse}
 	p.onlyAlert = true
-	if !a.Since.Before(s.lostAt(a.Node)) { // the loss of a node does not explain what was before it
+	if !a.Since.Before(s.lostAt(a.Node)) { // the loss of a node cannot be the cause of an older alert
 		p.Cause = s.causeOn(a.Node)
 	}
 	if a.Guest.ID != "" {
@@ -232,7 +236,7 @@ func (s State) alertProblem(a Alert) Problem {
 	return s.markIfMaybeOver(p, a)
 }
 
-// alertSection counts the alerts that fire, and lists those that the problems leave out.
+// alertSection counts the alerts that fire. It lists the inhibited ones, because the problems do not name them.
 func (s State) alertSection() Section {
 	c := Section{Title: "Alerts", Severity: OK}
 	switch {

@@ -6,18 +6,20 @@ import (
 	"slices"
 )
 
-// A Sight says what a pager can read. An alert goes on while its data is missing, so it can be about a fault that is over.
+// A Sight says from which sources the pager has current data. An alert keeps firing while its data is missing, so without current data it
+// can be about a fault that is over.
 type Sight struct {
 	Answering []string `json:"answering,omitempty"` // nodes whose exporter has answered the last scrape
-	Reset     []string `json:"reset,omitempty"`     // those of them that have booted, and have not joined
-	Starting  bool     `json:"starting,omitempty"`  // it did not run 90 s ago
-	// The pager could not read these at some time in the last minute or two. The rules need that long to end an alert.
+	Reset     []string `json:"reset,omitempty"`     // the nodes in Answering that have rebooted and have not joined the cluster
+	Starting  bool     `json:"starting,omitempty"`  // the pager has started in the last 90 s
+	// The Missed fields name the sources that the pager could not read at some time in the last one or two minutes. The rules need that
+	// long to end an alert after its data is back.
 	MissedNodes  []string `json:"missedNodes,omitempty"`
 	MissedCeph   bool     `json:"missedCeph,omitempty"`
-	MissedQuorum bool     `json:"missedQuorum,omitempty"` // any node with quorum
+	MissedQuorum bool     `json:"missedQuorum,omitempty"` // no node with quorum could be read
 }
 
-// misses reports whether a node was missed. "" stands for any node.
+// misses reports whether the pager has recently failed to read a node. With "", it reports that for any node.
 func (v Sight) misses(node string) bool {
 	if node == "" {
 		return len(v.MissedNodes) > 0
@@ -25,7 +27,8 @@ func (v Sight) misses(node string) bool {
 	return slices.Contains(v.MissedNodes, node)
 }
 
-// markIfMaybeOver changes the problem of an alert if its fault may be over. It stays a problem, because the alert can suppress others.
+// markIfMaybeOver changes the text of an alert's problem if the fault may be over. The problem stays in the list, because the alert still
+// fires and can inhibit other alerts.
 func (s State) markIfMaybeOver(p Problem, a Alert) Problem {
 	switch fact := s.contradiction(a); {
 	case fact != "":
@@ -51,7 +54,8 @@ func (s State) isUnconfirmed(a Alert) bool {
 	g, _ := s.guestByID(a.Guest.ID)
 	node := cmp.Or(a.Node, g.Node)
 	switch {
-	case a.Code == CephMonitorsUnreachable, a.Code == CephNoActiveMgr, a.Repaired: // the first two report the missing data
+	case a.Code == CephMonitorsUnreachable, a.Code == CephNoActiveMgr, a.Repaired:
+		// The two Ceph alerts are about the missing data itself, and a repaired network was just read.
 		return false
 	case a.Code == HAFailoverImpossible:
 		return sight.MissedQuorum || s.isOffline(node)
@@ -64,16 +68,17 @@ func (s State) isUnconfirmed(a Alert) bool {
 		return sight.MissedQuorum
 	case "hardware", "migration", "network":
 		return sight.misses(node)
-	case "backups": // also storages; each node reports those of all that are online
+	case "backups":
+		// This topic includes storages. Each exporter reports them for all online nodes, so data is missing only for an offline node.
 		return s.isOffline(node)
 	}
 	return false
 }
 
-// contradiction returns the fact of the state that contradicts an alert, or "". The state is newer than the alert.
+// contradiction returns a sentence if the state shows that the fault of an alert is over, or "". The state is newer than the alert.
 func (s State) contradiction(a Alert) string {
 	if !s.HasQuorum() {
-		// Without any quorum, the pager cannot tell a dead node from a dead exporter.
+		// If no node has quorum, the pager cannot distinguish a dead node from a dead exporter, so NodeDown can fire for a node that runs.
 		runs := a.Node == s.Reader || s.lifeOf(a.Node) == Alive || s.lifeOf(a.Node) == Reset
 		if a.Code == NodeDown && s.Pager.Sight.MissedQuorum && runs {
 			return a.Node + " runs"

@@ -7,15 +7,18 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
+// definition returns the entry of the check in Quorate's table of Ceph health checks.
 func (k Check) definition() cephhealth.Check { return cephhealth.CheckNamed(k.Code) }
 
-// isOwnProblem reports whether the check is a problem of its own: it is not muted, and not only about the types of keys.
+// isOwnProblem reports whether the check is listed as a problem of its own. Muted checks are not listed, and the checks about insecure
+// types of cephx keys are combined into one problem.
 func (k Check) isOwnProblem() bool { return !k.Muted && !k.definition().KeyType }
 
 // Blocks reports whether the check stops operations.
 func (k Check) Blocks() bool { return !k.Muted && k.definition().Blocks(k.Error) }
 
-// explanation returns Ceph's own sentence about a health check, or ours: metrics have only the code.
+// explanation describes the check. It uses Ceph's message if there is one, and otherwise the text from Quorate's table: a state that was
+// built from metrics has only the code. A check of CephFS gets both.
 func (k Check) explanation() string {
 	row := k.definition()
 	if row.CephFS && k.Message != "" {
@@ -36,15 +39,15 @@ func checkAlert(k Check) (Code, Severity) {
 	}
 }
 
-// hasCheck reports whether one of some health checks is raised. A muted one has the same effect on guests.
+// hasCheck reports whether Ceph raises one of these health checks. Muted checks count, because muting does not change the effect on guests.
 func (c *Ceph) hasCheck(codes ...string) bool {
 	return c.Runs() && slices.ContainsFunc(c.Checks, func(k Check) bool { return slices.Contains(codes, k.Code) })
 }
 
-// Codes are the health checks that make Ceph unhealthy. Those that are muted or about the types of keys do not.
+// Codes returns the codes of the health checks that make Ceph unhealthy. It omits muted checks, and those about the types of cephx keys.
 func (c *Ceph) Codes() []string { return c.codesWhere(Check.isOwnProblem) }
 
-// BlockingCodes are the health checks that stop operations.
+// BlockingCodes returns the codes of the health checks that stop operations.
 func (c *Ceph) BlockingCodes() []string { return c.codesWhere(Check.Blocks) }
 
 func (c *Ceph) codesWhere(is func(Check) bool) (codes []string) {
@@ -56,7 +59,7 @@ func (c *Ceph) codesWhere(is func(Check) bool) (codes []string) {
 	return codes
 }
 
-// HarmlessWarnings has a sentence for each health check that makes Ceph unhealthy, but stops no operation.
+// HarmlessWarnings returns a sentence for each health check that makes Ceph unhealthy, but stops no operation.
 func (c *Ceph) HarmlessWarnings() (all []string) {
 	if !c.Runs() {
 		return nil

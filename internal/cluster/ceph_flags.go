@@ -18,7 +18,7 @@ func (c *Ceph) stopsIO() bool {
 // A setFlag is an OSD flag that is set.
 type setFlag struct {
 	cephhealth.Flag
-	group string // "" for the whole cluster
+	group string // the OSD, CRUSH bucket or device class that has the flag; "" for the whole cluster
 }
 
 // String returns the flag for people: nodown, or nodown for pve3.
@@ -31,7 +31,7 @@ func (f setFlag) String() string {
 
 func (f setFlag) sentence() string { return "the OSD flag " + f.String() + " is set" }
 
-// refusal is the flag as a reason against an operation. No name accepts it, because one command removes it.
+// refusal returns the flag as a reason to refuse an operation. --accept cannot override it, because one command removes the flag.
 func (f setFlag) refusal() Problem {
 	command := "ceph osd unset " + f.Name
 	if f.group != "" {
@@ -48,7 +48,7 @@ func (f setFlag) refusal() Problem {
 	return p
 }
 
-// flagsWhere returns the flags of the whole cluster, and those of the groups that match.
+// flagsWhere returns all cluster-wide flags, and those flags on groups of OSDs for which matches is true.
 func (c *Ceph) flagsWhere(matches func(cephhealth.GroupFlag) bool) (all []setFlag) {
 	for _, name := range c.Flags {
 		all = append(all, setFlag{Flag: cephhealth.FlagNamed(name)})
@@ -65,7 +65,7 @@ func (c *Ceph) allFlags() []setFlag {
 	return c.flagsWhere(func(cephhealth.GroupFlag) bool { return true })
 }
 
-// flagsOf returns the flags that apply to at least one of some OSDs.
+// flagsOf returns the flags that apply to at least one of these OSDs.
 func (c *Ceph) flagsOf(osds []int) []setFlag {
 	if len(osds) == 0 {
 		return nil
@@ -75,12 +75,12 @@ func (c *Ceph) flagsOf(osds []int) []setFlag {
 	})
 }
 
-// keepsUp reports whether one of some OSDs would still count as up after it has failed.
+// keepsUp reports whether a flag such as nodown would keep one of these OSDs marked as up after it has failed.
 func (c *Ceph) keepsUp(osds []int) bool {
 	return slices.ContainsFunc(c.flagsOf(osds), func(f setFlag) bool { return f.Effect == cephhealth.KeepsOSDsUp })
 }
 
-// ioRefusals are the flags with which Ceph serves no guest.
+// ioRefusals returns a reason to refuse operations for each flag that stops all guest I/O, such as pause.
 func (c *Ceph) ioRefusals() (all []Problem) {
 	for _, f := range c.allFlags() {
 		if f.Effect == cephhealth.StopsIO {
@@ -112,7 +112,8 @@ func (f setFlag) check() string {
 	return cephhealth.GroupFlags
 }
 
-// flagProblems are the flags that stop guests, and the harmful ones whose health check is muted or accepted.
+// flagProblems returns a problem for each flag that stops guest I/O. Other harmful flags get one only if their health check is not listed
+// as a problem already, for example because it is muted or accepted.
 func (s State) flagProblems() (all []Problem) {
 	for _, f := range s.Ceph.allFlags() {
 		harms := f.Effect.BlocksGuests() || f.Effect.PreventsRecovery() || f.Effect == cephhealth.UnknownFlag

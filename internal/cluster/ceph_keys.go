@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// keyTypeProblems is one problem for all checks about the types of keys.
+// keyTypeProblems combines all health checks about insecure types of cephx keys into one problem.
 func (c *Ceph) keyTypeProblems() []Problem {
 	var codes []string
 	for _, k := range c.Checks {
@@ -19,7 +19,7 @@ func (c *Ceph) keyTypeProblems() []Problem {
 	return []Problem{{Code: CephKeysInsecure, Severity: Warning, Subject: "Ceph", Text: text}}
 }
 
-// onlyKeyTypeErrors reports whether checks about the types of keys are the only reason for the status HEALTH_ERR.
+// onlyKeyTypeErrors reports whether the health checks about the types of cephx keys are the only reason for HEALTH_ERR.
 func (c *Ceph) onlyKeyTypeErrors() bool {
 	found := false
 	for _, k := range c.Checks {

@@ -1,6 +1,6 @@
 package cluster
 
-// A Code identifies the kind of a problem, whatever its sentence is.
+// A Code identifies the kind of a problem. Code and tests compare it, and not the text of the problem.
 type Code string
 
 // Codes of problems and risks. Each is the name of an alert and of its runbook.
@@ -92,7 +92,7 @@ const (
 	CopiesShareHost       Code = "CopiesShareHost"
 )
 
-// Codes of a FailoverIssue, beside FailoverUnknown, GuestsWithoutHA and the reasons in a Loss.
+// Codes of a FailoverIssue. An issue can also have the code FailoverUnknown, GuestsWithoutHA, or that of a reason in a Loss.
 const (
 	NoAllowedNode     Code = "NoAllowedNode"
 	LocalDisk         Code = "LocalDisk"

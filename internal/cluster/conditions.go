@@ -23,7 +23,7 @@ func (s State) OSDCondition(o pve.OSD) Condition {
 	case !o.In:
 		return Condition{Info, "up and out"}
 	case s.Ceph.hasCheck(cephhealth.OSDFull, cephhealth.OSDBackfillFull, cephhealth.OSDNearFull):
-		return Condition{Info, "up"} // the checks do not say which OSD is full
+		return Condition{Info, "up"} // not OK: the checks do not say which OSD is full, so it can be this one
 	}
 	return c
 }
@@ -52,7 +52,8 @@ func (s State) MonitorConditions() (all []MonitorCondition) {
 	return all
 }
 
-// daemonCondition is the state of a daemon that runs for Ceph. Ceph needs about 20 s to notice that a node is lost.
+// daemonCondition returns the state of a daemon that Ceph reports as running. If its node is offline, the state is unknown, because Ceph
+// needs about 20 s to notice a lost node.
 func (s State) daemonCondition(daemon, node, text string) Condition {
 	if n, known := s.Node(node); known && !n.Online {
 		return Condition{Unknown, text + " for Ceph, but its node is not reached"}
@@ -76,15 +77,15 @@ func (s State) LinkCondition(l Link) Condition {
 		return strings.HasPrefix(string(a.Code), "CorosyncLink") && mayBeThisLink
 	}
 	if _, fires := s.worstAlert(aboutLinks); fires {
-		return Condition{Info, "up"} // an Alert does not say which link of the node it is about
+		return Condition{Info, "up"} // not OK: an Alert does not name its link, so it can be about this one
 	}
 	if s.Probes[l].Lost > 0 {
-		return Condition{Info, "up"} // the alert rules have the limit
+		return Condition{Info, "up"} // only the alert rules decide how many lost probes are a fault
 	}
 	return Condition{OK, "up"}
 }
 
-// worstAlert returns the most serious warning or critical alert that fires and matches.
+// worstAlert returns the most serious firing alert for which matches is true. It considers only warnings and critical alerts.
 func (s State) worstAlert(matches func(Alert) bool) (worst Alert, fires bool) {
 	if s.Pager == nil {
 		return worst, false

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
-// PoolPGs counts the placement groups of a pool of Ceph by the words in their states. It is zero if they were not read.
+// PoolPGs counts the placement groups of a Ceph pool by the flags in their states. It is zero if they were not read.
 type PoolPGs struct{ Total, Active, Clean, Degraded, Stale, Unknown int }
 
 // PoolCondition returns the state of a pool of Ceph.
@@ -33,7 +33,7 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 	case pgs.Clean < pgs.Total:
 		return Condition{Info, "data moves"}
 	case ceph.hasCheck(cephhealth.PoolNearFull, cephhealth.PoolBackfillFull, cephhealth.ObjectUnfound, cephhealth.PGDamaged, cephhealth.SlowOps):
-		return Condition{Info, "active"} // the checks do not say which pool they are about
+		return Condition{Info, "active"} // not OK: the checks do not name their pool, so it can be this one
 	}
 	return Condition{OK, "active"}
 }
@@ -43,8 +43,8 @@ func (s State) HasUnreachedOSD() bool {
 	return s.Ceph.Runs() && slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Up && s.isOffline(o.Node) })
 }
 
-// CephNetworkCondition returns the state of a node on a network of Ceph. own is that network on Reader, and problems are those of the
-// Verdict.
+// CephNetworkCondition returns the state of a node's connection to a Ceph network, as Reader sees it. own is what Reader reports about that
+// network, and problems are those of the Verdict.
 func (s State) CephNetworkCondition(own Network, node string, problems []Problem) Condition {
 	isDown := func(node string) bool { return isCutOff(problems, node, own.Name) }
 	peer, probed := find(own.Peers, func(p NetworkPeer) bool { return p.Node == node })
@@ -86,7 +86,8 @@ func isCutOff(problems []Problem, node, network string) bool {
 	})
 }
 
-// cutOffCondition returns the state of a running guest that cannot reach its disks in Ceph, or zero.
+// cutOffCondition returns the state of a running guest that has or may have disks in Ceph, if its node is cut off from Ceph's public
+// network. Otherwise it returns zero.
 func (s State) cutOffCondition(g pve.Guest, problems []Problem) Condition {
 	if !isCutOff(problems, g.Node, CephPublicNetwork) {
 		return Condition{}

@@ -14,7 +14,7 @@ type Outcome string
 // The outcomes.
 const (
 	Starts         Outcome = "starts"
-	OutcomeUnknown Outcome = "unknown"       // something could not be read
+	OutcomeUnknown Outcome = "unknown"       // something that the start depends on could not be read
 	MayNotStart    Outcome = "may-not-start" // it depends on the choice of the HA manager, on memory or on hardware
 	StaysOff       Outcome = "stays-off"
 )
@@ -39,21 +39,22 @@ type GuestForecast struct {
 	Outcome Outcome `json:"outcome"`
 	// Target is the node on which HA starts the guest, or tries to. It is "" if HA has no node for it.
 	Target string `json:"target,omitempty"`
-	// Candidates are the nodes that HA can choose, if Target is only the most likely one of them.
+	// Candidates is set if the choice of the HA manager is not certain. It has all possible nodes, and Target is the most likely one.
 	Candidates []string `json:"candidates,omitempty"`
-	// FailsOn is the node that HA tries first, if the guest starts only after it was relocated.
+	// FailsOn is set if the first start fails and the guest starts only after a relocation. It is the node of the failed start.
 	FailsOn string          `json:"failsOn,omitempty"`
-	Reasons []FailoverIssue `json:"reasons,omitempty"` // why it does not start, or not for sure
-	Notes   []string        `json:"notes,omitempty"`   // what it lacks although it starts
-	// Replica is the time of the copy from which it starts. Newer data is lost.
+	Reasons []FailoverIssue `json:"reasons,omitempty"` // why the guest does not start, or may not start
+	Notes   []string        `json:"notes,omitempty"`   // drawbacks that do not prevent the start
+	// Replica is set if the guest starts from a ZFS replica. It is the time of the last replication; newer data is lost.
 	Replica time.Time `json:"replica,omitzero"`
-	// Here is the outcome of a start on the node of the exporter. It is "" if the other exporters see all that it depends on.
+	// Here is the outcome of a start on the node of this exporter. It is set only if the guest needs something that the exporters of other
+	// nodes cannot see here, such as a path or a device.
 	Here Outcome `json:"-"`
 
 	choices []string // the nodes that HA can try first
 }
 
-// A FailoverIssue is a reason why a guest does not start, or not for sure.
+// A FailoverIssue is a reason why a guest does not start, or may not start, on another node.
 type FailoverIssue struct {
 	Code     Code        `json:"code"`
 	Text     string      `json:"text"`
@@ -62,19 +63,20 @@ type FailoverIssue struct {
 	Unless   NeededNodes `json:"-"`
 
 	outcome            Outcome
-	blocksRelocation   bool // it also prevents the relocation to another node
+	blocksRelocation   bool // HA cannot relocate the guest to a further node after the failed start
 	mayBlockRelocation bool
-	unseen             Code // if a path or device was not read: the code that its absence would have
-	remote             bool // it is unseen, and the exporter of another node sees it
-	hidden             bool // it is unseen, and no exporter sees it
-	clusterWide        bool // it is a reason of the Loss itself
+	unseen             Code // set if a path or device was not read: the code that the issue has if it is missing
+	remote             bool // what was not read is on another node, whose exporter can read it
+	hidden             bool // the sandbox hides what was not read, so no exporter can read it
+	clusterWide        bool // the issue comes from Loss.Reasons or Loss.Unknown, and not from this guest
 
-	unseenArchitecture bool // it is not known whether the node runs the programs of the guest
+	unseenArchitecture bool // it is unknown whether the node supports the CPU architecture of the guest
 }
 
-// IsOwn reports whether the issue is one of this guest, and not one of the whole cluster such as the loss of quorum.
+// IsOwn reports whether the issue is specific to its guest. An issue of the whole cluster, such as the loss of quorum, is not.
 func (i FailoverIssue) IsOwn() bool { return !i.clusterWide }
 
+// add adds the issues whose text is new, and makes the outcome as bad as the worst of them.
 func (g *GuestForecast) add(issues ...FailoverIssue) {
 	for _, i := range issues {
 		g.Outcome = worse(g.Outcome, i.outcome)
@@ -109,6 +111,7 @@ func (g GuestForecast) Result() string {
 	return text
 }
 
+// unknownIssue returns an issue for something that was not read. It makes the outcome unknown.
 func unknownIssue(text string) FailoverIssue {
 	return FailoverIssue{Code: FailoverUnknown, Text: text, outcome: OutcomeUnknown,
 		Fix: "`quorate what-if` reads more than the exporter, if it can log in over SSH"}

@@ -7,9 +7,10 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// tryArchitecture checks that the node runs the programs of the guest. It returns false if the other checks of the CPU do not apply.
+// tryArchitecture checks that the target supports the CPU architecture of the guest. It returns whether the checks of KVM and of the CPU
+// type apply too. They do not for a container, or for a VM of another architecture.
 func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds) bool {
-	if needs.Kind == "" { // empty needs
+	if needs.Kind == "" { // nothing is known about the guest
 		return true
 	}
 
@@ -27,8 +28,8 @@ func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds)
 		a.addUnknownArchitecture(v.Node)
 		return true
 	case needs.Arch == "" && own.Architecture != there.Architecture:
-		// Proxmox VE gives it the architecture of each node, but its disks have the programs for the first one.
-		// Without a CPU type of the first one, QEMU can start. HA then tries no other node, although the VM does not boot.
+		// A VM without the option arch gets the architecture of the node that starts it, but its disks have programs for its current node.
+		// If it has no CPU type that QEMU would reject, QEMU starts. HA then tries no other node, although the VM does not boot.
 		issue := a.otherArchitecture(StaysOff, string(own.Architecture), "")
 		issue.mayBlockRelocation = needs.Kind == pve.KindVM && needs.CPUType == ""
 		a.add(issue)
@@ -57,7 +58,8 @@ func (a *attempt) otherArchitecture(outcome Outcome, guest, more string) Failove
 		Fix:  "keep the guest on nodes of its architecture, for example with a strict HA rule"}
 }
 
-// tryContainerArchitecture judges a container. One of a foreign architecture runs only if an administrator has installed an emulator.
+// tryContainerArchitecture checks the architecture of a container against the target. own is the CPU of its current node. A container of a
+// foreign architecture runs only if an administrator has installed an emulator.
 func (a *attempt) tryContainerArchitecture(arch string, own pve.CPU) {
 	there := a.on.offer.CPU
 	host, always := pve.ContainerHost(arch)
@@ -77,7 +79,8 @@ func (a *attempt) tryContainerArchitecture(arch string, own pve.CPU) {
 	}
 }
 
-// tryEmulation judges a VM whose option arch differs from the node. QEMU emulates it, unless it asks for KVM (PVE::QemuServer).
+// tryEmulation checks a VM whose option arch differs from the architecture of the target. QEMU emulates the CPU then, unless the
+// configuration requires KVM (PVE::QemuServer).
 func (a *attempt) tryEmulation(needs pve.GuestNeeds, own pve.CPU) {
 	guest := pve.Architecture(needs.Arch)
 	switch {
@@ -85,7 +88,7 @@ func (a *attempt) tryEmulation(needs pve.GuestNeeds, own pve.CPU) {
 		a.add(a.otherArchitecture(StaysOff, needs.Arch, ", which cannot emulate it"))
 	case needs.KVM.V || needs.HostCPU == "host":
 		a.add(a.otherArchitecture(StaysOff, needs.Arch, ", where it cannot use KVM"))
-	case cmp.Or(own.Architecture, guest) == guest && !needs.KVM.Known: // it uses KVM now
+	case cmp.Or(own.Architecture, guest) == guest && !needs.KVM.Known: // the VM uses KVM on its current node
 		a.add(a.otherArchitecture(MayNotStart, needs.Arch, ", which can only emulate it"))
 	}
 }

@@ -13,28 +13,29 @@ import (
 // A Rebuild says whether the OSDs of a device class have room for the copies of lost OSDs.
 type Rebuild struct {
 	Class string `json:"deviceClass"`
-	Loss  string `json:"loss,omitempty"` // osd or host, if it is the worst loss of one of them
-	// Fill is the used share of the fullest OSD that gets copies, afterwards. It is 0 if no copy has another place.
+	Loss  string `json:"loss,omitempty"` // "osd" or "host": the kind of loss; set only by WorstRebuilds
+	// Fill is the used fraction, after the rebuild, of the fullest OSD that receives copies. It is 0 if Ceph can move no copy.
 	Fill  float64 `json:"fill"`
-	Limit float64 `json:"limit"` // of Fill; above it, Ceph stops
-	// Degraded are the pools whose rule has no other place for some copies, as with three copies on three nodes.
+	Limit float64 `json:"limit"` // the backfillfull ratio; Ceph stops the rebuild if Fill exceeds it
+	// Degraded has the pools that stay degraded because their rule has no place left for some copies, as with three copies on three nodes.
 	Degraded []string `json:"degradedPools,omitempty"`
 }
 
-// Fits reports whether Ceph can move all copies that have another place.
+// Fits reports whether the remaining OSDs have room for all copies that CRUSH moves to them.
 func (r Rebuild) Fits() bool { return r.Fill <= r.Limit }
 
-// Subject is the subject of the risk that the rebuild does not fit.
+// Subject returns the Problem.Subject of the risk CephRebuildImpossible for this rebuild: its device class, or "none".
 func (r Rebuild) Subject() string { return cmp.Or(r.Class, "none") }
 
-// A placement is where the copies of some pools are. Pools with the same rule and size have one.
+// A placement is the set of OSDs over which one part of a CRUSH rule distributes copies. Pools with the same rule and size share it. The
+// slices osds, held, domains and leaves have one element for each of these OSDs.
 type placement struct {
 	crush.Part
 	pools   []string
 	raw     float64   // bytes
-	osds    []int     // indexes in the layout, as below
-	held    []float64 // bytes on each of osds
-	domains []int     // number of the failure domain of each of osds
+	osds    []int     // index of the OSD in crush.Layout.OSDs
+	held    []float64 // bytes of this placement on the OSD
+	domains []int     // number of the OSD's failure domain
 	leaves  []int
 }
 
@@ -61,6 +62,7 @@ func newRebuilder(l *crush.Layout) rebuilder {
 	return r
 }
 
+// placementOf returns the placement of a part of a CRUSH rule. It creates the placement if it does not exist yet.
 func (r *rebuilder) placementOf(part crush.Part) *placement {
 	if p, known := find(r.placements, func(p *placement) bool { return p.Part == part }); known {
 		return p
@@ -79,7 +81,7 @@ func (r *rebuilder) placementOf(part crush.Part) *placement {
 	return p
 }
 
-// A numbering gives names the numbers from 0.
+// A numbering assigns the numbers 0, 1, 2, … to names, in the order of their first use.
 type numbering map[string]int
 
 func (n numbering) of(name string) int {
@@ -89,7 +91,8 @@ func (n numbering) of(name string) int {
 	return n[name]
 }
 
-// bucketOf returns the name of the bucket of a type that contains an OSD, or that of the OSD.
+// bucketOf returns the name of the CRUSH bucket of a type, such as host, that contains an OSD. If there is none, it returns the name of the
+// OSD.
 func bucketOf(o crush.OSD, kind string) string {
 	if name := o.In(kind); name != "" {
 		return name
@@ -97,7 +100,8 @@ func bucketOf(o crush.OSD, kind string) string {
 	return pve.OSDID(o.ID).String()
 }
 
-// divideUse divides the used bytes of each OSD among the placements that use it. An OSD that is down has what its weight suggests.
+// divideUse estimates how many bytes each placement has on each OSD. It divides the data by the CRUSH weights, and then scales the shares
+// to the real use of each OSD. The use of an OSD that is down is unknown, so its shares are not scaled.
 func (r *rebuilder) divideUse() {
 	expected := make([]float64, len(r.OSDs))
 	for _, p := range r.placements {
@@ -121,7 +125,8 @@ func (r *rebuilder) divideUse() {
 	}
 }
 
-// rebuild returns the result for each device class that loses or gets copies. OSDs that are down count as lost too.
+// rebuild estimates the rebuild after the loss of the OSDs for which fails is true, and of those that are down already. It returns a result
+// for each device class that receives copies or stays degraded.
 func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 	lost := make([]bool, len(r.OSDs))
 	for i, o := range r.OSDs {
@@ -160,19 +165,20 @@ func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 	return all
 }
 
-// A domain is a failure domain while copies are moved.
+// A domain has the sums for one failure domain, such as a host, while the rebuild of one placement is estimated.
 type domain struct {
 	weight float64 // of its remaining OSDs
-	held   float64 // bytes on them
-	lost   float64 // bytes on its other OSDs
-	places int     // for copies of one placement group
+	held   float64 // bytes on its remaining OSDs
+	lost   float64 // bytes on its lost OSDs
+	places int     // how many copies of one placement group it can still hold
 	gets   float64 // bytes
 }
 
-// move adds the lost bytes of a placement to the remaining OSDs. It reports whether each copy has a place.
+// move distributes the bytes that a placement has on lost OSDs over its remaining OSDs, and adds them to added. lost and added are indexed
+// like the OSDs of the layout. It reports whether the rule still finds a place for each copy.
 func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 	domains := make([]domain, slices.Max(p.domains)+1)
-	hasOSD := make([]bool, len(p.osds)) // by leaf
+	hasOSD := make([]bool, len(p.osds)) // whether a leaf bucket has an OSD left, by its number
 	var total, missing float64
 	places := 0
 
@@ -212,7 +218,8 @@ func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 	return places >= p.Copies
 }
 
-// spread divides bytes among the domains by their weights. Each place of a domain takes at most one copy of all data.
+// spread divides bytes among the domains by their weights. oneCopy is the size of one copy of all data. A domain holds at most that much
+// for each of its places.
 func spread(domains []domain, bytes, oneCopy float64) {
 	room := func(d domain) float64 { return float64(d.places)*oneCopy - d.held - d.gets }
 	const enough = 1 // byte; less than this is a rounding error
@@ -240,8 +247,8 @@ func spread(domains []domain, bytes, oneCopy float64) {
 	}
 }
 
-// WorstRebuilds returns for each device class the rebuild that fills its OSDs most, after the loss of one OSD and of one host.
-// Losses after which Ceph moves nothing are left out.
+// WorstRebuilds tries the loss of each OSD and of each host. For each device class and each of these two kinds of loss, it returns the
+// rebuild with the highest Fill. It omits losses after which Ceph moves nothing.
 func WorstRebuilds(l *crush.Layout) (all []Rebuild) {
 	r := newRebuilder(l)
 	add := func(loss string, fails func(crush.OSD) bool) {
@@ -275,7 +282,7 @@ func (c *Ceph) SetLayout(l *crush.Layout) {
 	c.Rebuilds = WorstRebuilds(l)
 }
 
-// rebuildRisks are the device classes that have no room for a rebuild.
+// rebuildRisks returns a risk for each of the worst rebuilds for which the OSDs have no room.
 func (s State) rebuildRisks() (all []Problem) {
 	if !s.Ceph.Runs() {
 		return nil
@@ -296,7 +303,7 @@ func (s State) rebuildRisks() (all []Problem) {
 	return all
 }
 
-// sharedHostRisks are the pools whose rule can put two copies on one host.
+// sharedHostRisks returns a risk for each pool whose CRUSH rule can put two copies on one host.
 func (s State) sharedHostRisks() (all []Problem) {
 	if !s.Ceph.Runs() || s.Ceph.Layout == nil || len(s.Nodes) < 2 {
 		return nil
@@ -311,10 +318,11 @@ func (s State) sharedHostRisks() (all []Problem) {
 	return all
 }
 
+// hostWithTwoCopies returns the first host on which the CRUSH rule of a pool can put more than one copy, or "".
 func hostWithTwoCopies(l *crush.Layout, pool crush.Pool) string {
 	copies := map[string]int{}
 	for _, part := range pool.Parts {
-		most := 1 // copies of this part on a host
+		most := 1 // the most copies that this part of the rule can put on one host
 		switch {
 		case part.Leaf != crush.OSDDomain:
 		case part.Domain == crush.OSDDomain:
@@ -342,7 +350,8 @@ func hostWithTwoCopies(l *crush.Layout, pool crush.Pool) string {
 	return ""
 }
 
-// FillWithout returns the used share of the fullest OSD that gets copies when some OSDs leave. It is 0 if no copy moves.
+// FillWithout returns how full the fullest OSD that receives copies would be if some OSDs were removed, as a fraction. It is 0 if no copy
+// moves.
 func FillWithout(l *crush.Layout, leaving []int) float64 {
 	fill := 0.0
 	for _, r := range newRebuilder(l).rebuild(func(o crush.OSD) bool { return slices.Contains(leaving, o.ID) }) {

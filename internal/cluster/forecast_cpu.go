@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
+// tryThreads checks that the target has enough CPU threads for a VM, and at least one of the CPUs in its affinity.
 func (a *attempt) tryThreads(needs pve.GuestNeeds) {
 	t := a.on
 	switch {
@@ -28,12 +29,14 @@ func (a *attempt) tryThreads(needs pve.GuestNeeds) {
 	}
 }
 
+// tryNUMA checks that the target has a NUMA node to which the memory of the VM is bound.
 func (r *failover) tryNUMA(a *attempt, n pve.Need) {
 	r.require(a, n, FailoverIssue{Code: CPUMissing,
 		Text: fmt.Sprintf("its memory is bound to NUMA %s (%s), which %s does not have", path.Base(n.Name), n.Key, a.on.Name),
 		Fix:  "change hostnodes" + orLimitNodes})
 }
 
+// tryMachine checks that QEMU on the target supports the machine version to which the VM is pinned.
 func (a *attempt) tryMachine(needs pve.GuestNeeds) {
 	switch t := a.on; {
 	case needs.Machine == "":
@@ -46,8 +49,8 @@ func (a *attempt) tryMachine(needs pve.GuestNeeds) {
 	}
 }
 
-// tryCPUType compares the features of the CPU type with those of the node. A feature counts as missing only if the node on which
-// the VM runs shows it: /proc/cpuinfo does not show all that KVM provides.
+// tryCPUType checks that the target has all features of the VM's CPU type. /proc/cpuinfo does not list all that KVM provides, so a feature
+// counts as missing only if the VM's current node lists it and the target does not.
 func (r *failover) tryCPUType(a *attempt, v *service, needs pve.GuestNeeds) {
 	if needs.CPUType == "" {
 		return
@@ -95,7 +98,7 @@ func featuresNotIn(features, flags []string) (absent []string) {
 	return absent
 }
 
-// tryKVM judges a VM that uses KVM. It does not start without it.
+// tryKVM checks that KVM is available on the target. A VM that is configured to use KVM does not start without it.
 func (a *attempt) tryKVM(needs pve.GuestNeeds) {
 	if kvm := a.on.offer.CPU.KVM; needs.AllowsKVM() && kvm.Known && !kvm.V {
 		a.add(FailoverIssue{Code: CPUMissing, outcome: StaysOff,
@@ -104,7 +107,8 @@ func (a *attempt) tryKVM(needs pve.GuestNeeds) {
 	}
 }
 
-// lostFeatures names what programs can use on one CPU, and not on the other. It is "" if that is nothing, or not known.
+// lostFeatures names the instruction sets that the CPU from has and the CPU to lacks. It returns "" if there are none, or if a CPU is
+// unknown.
 func lostFeatures(from, to pve.CPU) string {
 	switch {
 	case from.Model == to.Model, from.Model == "", to.Model == "":
@@ -117,7 +121,8 @@ func lostFeatures(from, to pve.CPU) string {
 	return strings.Join(lost, ", ")
 }
 
-// isInstructionSet reports whether programs use a CPU flag. Other flags also depend on the version of the kernel.
+// isInstructionSet reports whether a flag in /proc/cpuinfo stands for instructions that programs use. The other flags are not comparable
+// between nodes, because they also depend on the kernel version.
 func isInstructionSet(flag string) bool {
 	prefixes := strings.Fields("sse ssse avx amx fma bmi f16c aes vaes pclmul vpclmul sha_ni adx movbe popcnt rdrand rdseed gfni")
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(flag, prefix) })

@@ -10,7 +10,8 @@ import (
 
 const orLimitNodes = ", or limit the guest to the nodes that have it with a strict HA rule"
 
-// require adds an issue if the node lacks something that is read only on the node itself. It reports whether the node has it.
+// require checks a need that can be read only on the target itself, such as a path or a USB device. It adds the issue missing if the target
+// lacks it, and an unknown issue if it was not read. It reports whether the target is known to have it.
 func (r *failover) require(a *attempt, n pve.Need, missing FailoverIssue) bool {
 	a.needsLocalRead = true
 	has, known := a.on.offer.Has[n.Name]
@@ -29,6 +30,7 @@ func (r *failover) require(a *attempt, n pve.Need, missing FailoverIssue) bool {
 	return has
 }
 
+// tryMapping checks that a resource mapping lists enough free devices for the target.
 func (r *failover) tryMapping(a *attempt, n pve.Need) {
 	node := a.on.Name
 	issue := FailoverIssue{Code: DeviceMissing, outcome: StaysOff,
@@ -48,7 +50,7 @@ func (r *failover) tryMapping(a *attempt, n pve.Need) {
 	case a.devices[n.Name] > devices:
 		issue.Text = fmt.Sprintf("the mapping %s (%s) has too few devices on %s", n.Name, n.Key, node)
 	case n.Exclusive && a.on.devices[n.Name]+a.devices[n.Name] > devices:
-		issue.outcome = MayNotStart // of two guests that arrive together, either can be first
+		issue.outcome = MayNotStart // if two guests fail over together, either can get the device
 		issue.Text = fmt.Sprintf("other guests use all devices of the mapping %s (%s) on %s", n.Name, n.Key, node)
 	default:
 		r.tryMapped(a, n)
@@ -57,7 +59,7 @@ func (r *failover) tryMapping(a *attempt, n pve.Need) {
 	a.add(issue)
 }
 
-// tryMapped checks that the node really has what a mapping says.
+// tryMapped checks that the devices which a mapping lists for the target really exist there.
 func (r *failover) tryMapped(a *attempt, n pve.Need) {
 	node := a.on.Name
 	issue := FailoverIssue{Code: DeviceMissing, outcome: StaysOff,
@@ -89,7 +91,8 @@ func unreadPCI(node string) FailoverIssue {
 	return issue
 }
 
-// tryPCI judges a device without a mapping. The same address on another node can be the same model, or another device.
+// tryPCI checks a PCI device that is passed through by its address, without a mapping. On the target, that address can have the same model,
+// another device, or none.
 func (r *failover) tryPCI(a *attempt, v *service, n pve.Need) {
 	issue := FailoverIssue{Code: DeviceMissing, outcome: MayNotStart,
 		Text: fmt.Sprintf("the PCI device %s (%s) has no mapping", n.Name, n.Key),
@@ -117,8 +120,8 @@ func (r *failover) tryPCI(a *attempt, v *service, n pve.Need) {
 	a.add(issue)
 }
 
-// tryMount judges a path. One on a shared storage has the same data on each node on which the storage is active. On other nodes the
-// mount point can exist without the data.
+// tryMount checks a path that the guest needs. If the path is inside a shared storage, the target has the same data only while that storage
+// is active there. Otherwise the mount point can exist without the data.
 func (r *failover) tryMount(a *attempt, v *service, n pve.Need) {
 	storage := r.Failover.StorageOf(n)
 	if !storage.IsShared() {
@@ -130,12 +133,13 @@ func (r *failover) tryMount(a *attempt, v *service, n pve.Need) {
 	a.issues = append(a.issues, asUncertain(mount.issues)...)
 	if has, known := a.on.offer.Has[n.Name]; known && !has {
 		issue := a.missingPath(n)
-		issue.mayBlockRelocation = true // so the active storage proves nothing for the next node
+		issue.mayBlockRelocation = true // the storage is shared, so the path can be missing on the next node too
 		a.add(issue)
 	}
 }
 
-// tryPath judges a bind mount or a disk of the node. The option shared is only a promise of the user, so the path must exist too.
+// tryPath checks a bind mount or a passed-through disk. Proxmox VE does not verify the option shared, so the path must exist on the target
+// even with that option.
 func (r *failover) tryPath(a *attempt, n pve.Need) {
 	issue := a.missingPath(n)
 	exists := r.require(a, n, issue)
@@ -158,12 +162,15 @@ func (a *attempt) missingPath(n pve.Need) FailoverIssue {
 		Fix:  "provide the same data at this path on " + a.on.Name + ", or use a volume on a shared storage"}
 }
 
+// tryDevice checks that the target has a device file that the guest needs.
 func (r *failover) tryDevice(a *attempt, n pve.Need) {
 	issue := a.missingPath(n)
 	issue.Fix = "add such a device to " + a.on.Name + orLimitNodes
 	r.require(a, n, issue)
 }
 
+// tryOptional checks a mount or CD drive without which the guest usually starts, and adds a note if the target lacks it. With newer machine
+// versions, a missing CD drive prevents the start.
 func (r *failover) tryOptional(a *attempt, needs pve.GuestNeeds, n pve.Need) {
 	if n.IsCDDrive() && needs.NeedsCDDrive(r.Failover.Version) {
 		issue := a.missingPath(n)

@@ -8,17 +8,19 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// An exporter sees paths and USB devices only on its own node. So it says whether a guest starts there, and which issues depend on
-// the same answer of other exporters. The alert rules join the two.
+// An exporter can read paths and USB devices only on its own node, so no exporter has the whole forecast for a guest that needs them. Each
+// publishes two things: whether the guest can start on its own node (GuestForecast.Here), and which issues depend on that answer from other
+// nodes (NeededNodes). The alert rules combine the two.
 
-// NeededNodes says when an issue does not apply: if the guest can start on at least Needed of the Nodes. An issue without Nodes
-// always applies.
+// NeededNodes is the condition under which an issue does not apply: the exporters of at least Needed of the Nodes report that the guest can
+// start on their node. An issue without Nodes always applies.
 type NeededNodes struct {
 	Nodes  []string
 	Needed int
 }
 
-// Unless returns the condition of all issues with a code.
+// Unless returns the condition under which the guest's issues with a code do not apply. It ignores accepted issues. The result is zero if
+// one of the issues always applies.
 func (g GuestForecast) Unless(code Code) (c NeededNodes) {
 	for _, i := range g.Reasons {
 		if i.Code != code || i.Accepted {
@@ -32,11 +34,11 @@ func (g GuestForecast) Unless(code Code) (c NeededNodes) {
 	return c
 }
 
-// unseenIssue says why it is unknown whether a node meets a need.
+// unseenIssue returns the issue for a need that was not read on a node. It records whether the exporter of that node can read it.
 func (r *failover) unseenIssue(node string, n pve.Need) FailoverIssue {
 	issue := unknownIssue(fmt.Sprintf("it is not known whether %s has %s", node, n.Name))
 	switch self := r.Failover.Self; {
-	case self == "": // a command
+	case self == "": // a command makes the forecast, not an exporter
 	case pve.SandboxHides(r.Failover.HostPath(node, n)):
 		issue.Text = fmt.Sprintf("the sandbox of the exporter hides whether %s has %s", node, n.Name)
 		issue.hidden = true
@@ -47,7 +49,8 @@ func (r *failover) unseenIssue(node string, n pve.Need) FailoverIssue {
 	return issue
 }
 
-// MayNeedLocalRead is false if no forecast has a GuestForecast.Here. The other exporters then have the same forecast.
+// MayNeedLocalRead reports whether a guest may need something that only the exporter of each node can read, such as a path. If not, no
+// forecast has a GuestForecast.Here, and all exporters have the same forecast.
 func (s State) MayNeedLocalRead() bool {
 	if s.Failover == nil {
 		return false
@@ -72,7 +75,8 @@ func mayNeedLocalRead(f *pve.Failover, needs pve.GuestNeeds) bool {
 	})
 }
 
-// outcomeHere returns GuestForecast.Here.
+// outcomeHere returns the outcome of a start on the node of this exporter, if that depends on something that only this exporter can read.
+// Otherwise it returns "".
 func (r *failover) outcomeHere(v *service, needs pve.GuestNeeds) Outcome {
 	self, isLeft := find(r.survivors, func(t *target) bool { return t.Name == r.Failover.Self })
 	if !isLeft || !mayNeedLocalRead(r.Failover, needs) {
@@ -84,6 +88,7 @@ func (r *failover) outcomeHere(v *service, needs pve.GuestNeeds) Outcome {
 	return ""
 }
 
+// noteRemote adds the target of an attempt to r.remote if the start depends on something that only the exporter of that target can read.
 func (r *failover) noteRemote(a attempt) {
 	hasRemoteIssue := slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.remote })
 	if hasRemoteIssue {
@@ -92,7 +97,8 @@ func (r *failover) noteRemote(a attempt) {
 	}
 }
 
-// simulateWithNeededNodes plays the start, and adds NeededNodes to each issue that other exporters can disprove.
+// simulateWithNeededNodes simulates the start, and sets Unless on each issue that the exporters of other nodes can disprove. It finds these
+// issues by simulating the start again, with the assumption that those nodes have what the guest needs.
 func (r *failover) simulateWithNeededNodes(v *service, needs pve.GuestNeeds, first *target) attempt {
 	clear(r.remote)
 	start := r.simulateStart(v, needs, first)

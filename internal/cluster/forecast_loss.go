@@ -15,8 +15,8 @@ import (
 // A Failure is the loss of nodes and OSDs at the same time.
 type Failure struct {
 	Nodes []string
-	OSDs  []int // beside those of Nodes
-	// Needed is true if placement groups would go offline without all these OSDs. If it is unknown, Unsure says why.
+	OSDs  []int // in addition to the OSDs of Nodes
+	// Needed is true if placement groups would go offline when all OSDs of the failure are down. If that is unknown, Unsure says why.
 	Needed pve.Bool
 	Unsure string
 }
@@ -40,7 +40,7 @@ func (f Failure) String() string {
 	return strings.Join(names, ", ")
 }
 
-// LostOSDs are the OSDs that are up, and that a failure takes down.
+// LostOSDs returns the sorted IDs of the OSDs that are up, and that a failure takes down.
 func (c *Ceph) LostOSDs(f Failure) (ids []int) {
 	if !c.Runs() {
 		return nil
@@ -58,7 +58,7 @@ func (c *Ceph) LostOSDs(f Failure) (ids []int) {
 // Forecast says what happens after a failure, for the cluster and for each guest.
 func (s State) Forecast(f Failure) Loss { return s.newForecaster().loss(f) }
 
-// RebuildsAfter says whether Ceph has room for the copies that a failure takes. The result is nil without a Layout.
+// RebuildsAfter estimates whether Ceph has room to rebuild the copies that are lost in a failure. It returns nil without a Layout.
 func (c *Ceph) RebuildsAfter(f Failure) []Rebuild {
 	if !c.Runs() || c.Layout == nil {
 		return nil
@@ -67,7 +67,7 @@ func (c *Ceph) RebuildsAfter(f Failure) []Rebuild {
 	return newRebuilder(c.Layout).rebuild(func(o crush.OSD) bool { return slices.Contains(lost, o.ID) })
 }
 
-// loss adds the forecast of the guests to what the cluster as a whole tolerates.
+// loss forecasts a failure: for quorum, Ceph and the HA manager, and for each guest of the failed nodes.
 func (f *forecaster) loss(failure Failure) Loss {
 	l := Loss{Node: failure.String(), Guests: f.guests(failure.Nodes)}
 
@@ -112,7 +112,8 @@ func (f *forecaster) loss(failure Failure) Loss {
 	return l
 }
 
-// judge marks the accepted issues of a guest. It returns a problem if the guest does not start for sure, and what is unknown.
+// judge marks the issues of a guest that users have accepted. It returns a problem if a known issue can prevent the start; that problem is
+// Accepted if all known issues are. unknown is the text of the first unknown issue that is not accepted.
 func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 	allAccepted := true        // of the issues that are known
 	acceptName := AcceptMemory // unless the guest lacks more than memory
@@ -141,7 +142,7 @@ func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 		return Problem{}, unknown
 	}
 	if g.Outcome == StaysOff {
-		unknown = "" // it cannot change the outcome
+		unknown = "" // the guest stays off, whatever the unknown value is
 	}
 
 	return Problem{
@@ -155,7 +156,8 @@ func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 	}, unknown
 }
 
-// withMemory replaces the problems of guests that only lack memory by one, if no choice of nodes would have enough memory.
+// withMemory returns the problems of the guests of a loss. If the guests do not fit on the remaining nodes however HA places them, one
+// problem about memory replaces those of the guests that lack only memory.
 func (f *forecaster) withMemory(l Loss, failure Failure, guests []Problem) []Problem {
 	lacksMemory := func(p Problem) bool { return p.Accept == AcceptMemory }
 	if f.Failover != nil && !slices.ContainsFunc(guests, lacksMemory) {
@@ -175,7 +177,8 @@ func (f *forecaster) withMemory(l Loss, failure Failure, guests []Problem) []Pro
 	return append(short, slices.DeleteFunc(guests, lacksMemory)...)
 }
 
-// staysOffAnyway reports whether the guest needs no memory: it cannot start, or that is accepted.
+// staysOffAnyway reports whether the guest can be left out when memory is counted: it cannot start for another reason, or users have
+// accepted that it lacks memory.
 func (g GuestForecast) staysOffAnyway() bool {
 	return slices.ContainsFunc(g.Reasons, func(i FailoverIssue) bool {
 		cannotStart := i.IsOwn() && i.outcome == StaysOff
@@ -184,12 +187,13 @@ func (g GuestForecast) staysOffAnyway() bool {
 	})
 }
 
-// clusterIssues returns what the reasons of a loss mean for the HA guests.
+// clusterIssues converts the cluster-wide reasons of a loss, such as lost quorum, into issues for its HA guests.
 func (f *forecaster) clusterIssues(l Loss) (all []FailoverIssue) {
 	for _, p := range l.Reasons {
 		issue := FailoverIssue{Code: p.Code, Text: p.Text, Fix: p.Fix, Accepted: p.Accepted, outcome: StaysOff, clusterWide: true}
 		switch p.Code {
-		case PGsWouldGoOffline, HarmfulOSDFlag, CephNotHealthy: // it depends on where its data is, or on when the cause ends
+		case PGsWouldGoOffline, HarmfulOSDFlag, CephNotHealthy:
+			// Whether a guest starts depends on where its data is, or on when the cause ends.
 			issue.outcome = MayNotStart
 		}
 		all = append(all, issue)
@@ -200,6 +204,8 @@ func (f *forecaster) clusterIssues(l Loss) (all []FailoverIssue) {
 	return all
 }
 
+// addClusterIssues adds cluster-wide issues to the forecast of a guest, and clears the details of a start that they make obsolete. Issues
+// of Ceph apply only to a guest that may use Ceph.
 func (f *forecaster) addClusterIssues(g *GuestForecast, issues []FailoverIssue) {
 	for _, issue := range issues {
 		switch issue.Code {
@@ -217,6 +223,7 @@ func (f *forecaster) addClusterIssues(g *GuestForecast, issues []FailoverIssue) 
 	}
 }
 
+// mayUseCeph reports whether a guest needs a storage in the cluster's own Ceph. It is true if the needs of the guest are unknown.
 func (f *forecaster) mayUseCeph(g pve.Guest) bool {
 	if f.Failover == nil {
 		return true
@@ -225,14 +232,15 @@ func (f *forecaster) mayUseCeph(g pve.Guest) bool {
 	return !known || slices.ContainsFunc(needs.Needs, func(n pve.Need) bool { return f.Failover.StorageOf(n).InOwnCeph() })
 }
 
-// ClusterUnknown says what is unknown about the loss of a node, beside what its guests need. It is "" if nothing is.
+// ClusterUnknown says what is unknown about quorum, Ceph and HA after the loss of a node, or returns "". It ignores the needs of guests.
 func (s State) ClusterUnknown(node string) string {
 	_, unknown := s.clusterLoss(s.NodeFailure(node), false)
 	return unknown
 }
 
-// PlannedLoss is the loss of a node whose guests are migrated first. The checks of a migration judge disks, devices and HA rules,
-// but not on the node that the HA manager chooses. So the forecast adds what that node lacks.
+// PlannedLoss returns the Loss of a node whose guests are migrated away first, as for maintenance. The checks of a migration cover disks,
+// devices and HA rules, but not the target that the HA manager will choose. So PlannedLoss adds a reason for each HA guest that cannot move
+// to that target.
 func (s State) PlannedLoss(node string) Loss {
 	running := s.HAGuests(node)
 	s.Votes = s.votesAfterMoving(running)
@@ -258,7 +266,7 @@ func (s State) accepts(code Code, subject string) bool {
 	return s.Failover != nil && s.Failover.Accepted.Covers(string(code), subject)
 }
 
-// AcceptableRisks are the risks of a State that users can accept. The others are defects that have alerts of their own.
+// AcceptableRisks returns the codes of the risks that users can accept. The other risks are defects, and have alerts of their own.
 func AcceptableRisks() []Code {
 	return []Code{
 		NoAllowedNode, LocalDisk, ReplicaMissing, LocalPath, StorageMissing, FileMissing, BridgeMissing, DeviceMissing, CPUMissing, QEMUTooOld,
@@ -277,11 +285,11 @@ func (s State) markAccepted(risks []Problem) {
 	}
 }
 
-// maxReplicaAge is the age at which a replica is a risk.
+// maxReplicaAge is the age above which a ZFS replica is a risk.
 const maxReplicaAge = 25 * time.Hour
 
-// failoverRisks are the HA guests that do not start for sure on another node, and those that would start with old data. Guests of
-// one node with the same outcome are one risk.
+// failoverRisks returns the risks of HA guests that would not or may not start on another node, and of those that would start from an old
+// replica. The guests of one node that have the same outcome share one risk.
 func (s State) failoverRisks(losses []Loss) (all []Problem) {
 	for _, l := range losses {
 		first := len(all) // the risks of this node begin here
@@ -307,7 +315,7 @@ func (s State) failoverRisks(losses []Loss) (all []Problem) {
 	return all
 }
 
-// risk returns the risk of an HA guest that has known issues of its own.
+// risk returns the risk that an HA guest does not start after a failover. Unknown and cluster-wide issues do not count for it.
 func (g GuestForecast) risk() (p Problem, isRisk bool) {
 	outcome := Starts
 	p = Problem{Code: HAFailoverImpossible, Severity: Warning, Subject: g.Node, Accepted: true}
@@ -330,7 +338,8 @@ func (g GuestForecast) risk() (p Problem, isRisk bool) {
 	return p, true
 }
 
-// addForecastAlert adds an alert of the forecast to its risk. It stays a risk: nothing is broken yet.
+// addForecastAlert merges an alert about a forecast into its risk, or adds a new risk. Unlike other alerts, it does not turn the risk into
+// a problem, because nothing is broken yet.
 func (s State) addForecastAlert(risks []Problem, a Alert) []Problem {
 	i := slices.IndexFunc(risks, func(p Problem) bool { return p.isReportedBy(a) && !p.Accepted })
 	switch {

@@ -10,25 +10,26 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A failover plays what the HA manager does after the loss of some nodes.
+// A failover simulates what the HA manager does after the loss of some nodes.
 type failover struct {
 	*forecaster
 	lost         []string
 	survivors    []*target          // ordered by name
-	moved        map[string]*target // by SID
-	isChoiceOpen bool               // another node than the calculated one can be chosen
+	moved        map[string]*target // the node to which each service has been moved so far, by SID
+	isChoiceOpen bool               // the HA manager can choose another node than the simulation does
 
 	copiesDisks bool // the guest is migrated, so its local disks come with it
 
-	// remote has the nodes whose exporters see more of what the current guest needs. It is true if a start there has no other issue.
+	// remote has an entry for each node on which the start of the current guest depends on something that only the exporter of that node
+	// can read. The value is true if the start has no other issue there.
 	remote  map[string]bool
-	assumed []string // nodes that count as having all that only their exporters see
+	assumed []string // nodes that are assumed to have all that only their own exporter can read
 }
 
-// guests returns the forecast of each guest that should run on the lost nodes: first the HA guests, in the order in which the HA
-// manager takes them.
+// guests returns the forecast of each guest that should run on the lost nodes. The HA guests are first, in the order in which the HA
+// manager recovers them.
 func (f *forecaster) guests(lost []string) (all []GuestForecast) {
-	// The locks of several nodes do not end at the same time, so the order of their guests is open.
+	// The HA locks of several lost nodes do not expire at the same time, so the order in which their guests are recovered is unknown.
 	run := &failover{forecaster: f, lost: lost, moved: map[string]*target{}, remote: map[string]bool{}}
 	run.isChoiceOpen = f.isChoiceGuessed || len(lost) > 1
 
@@ -65,7 +66,7 @@ func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 	return all
 }
 
-// recover moves a service as the HA manager does, and says whether its guest starts.
+// recover moves a service to another node as the HA manager does, and returns whether its guest starts there.
 func (r *failover) recover(v *service) GuestForecast {
 	g := GuestForecast{Guest: Guest{ID: v.SID, Name: v.guest.Name}, Node: v.Node, HA: true, Outcome: Starts}
 	if !r.wouldRecover(v, &g) {
@@ -124,7 +125,7 @@ func (r *failover) placeGuest(g *GuestForecast, v *service, needs pve.GuestNeeds
 	}
 }
 
-// simulateStart plays the start on the most likely node, and on the others that the scheduler can choose.
+// simulateStart simulates the start on the most likely node. If the choice of the node is not certain, it adds the other candidates.
 func (r *failover) simulateStart(v *service, needs pve.GuestNeeds, first *target) attempt {
 	start := r.start(v, needs, first)
 	if r.isChoiceOpen {
@@ -133,7 +134,8 @@ func (r *failover) simulateStart(v *service, needs pve.GuestNeeds, first *target
 	return start
 }
 
-// wouldRecover reports whether the failover of a service can be played. If not, it adds the reason.
+// wouldRecover reports whether HA recovers a service, and enough is known to simulate that. If the service is frozen or something is
+// unknown, it adds an issue to g.
 func (r *failover) wouldRecover(v *service, g *GuestForecast) bool {
 	switch {
 	case v.IsUnlisted():
@@ -150,6 +152,7 @@ func (r *failover) wouldRecover(v *service, g *GuestForecast) bool {
 	return false
 }
 
+// unreadFailover returns the sentence that the configuration of the HA guests was not read, with the error if there is one.
 func (s State) unreadFailover() string {
 	if s.Unread[PartFailover] == nil {
 		return string(PartFailover) + " was not read"
@@ -157,8 +160,8 @@ func (s State) unreadFailover() string {
 	return s.unread(PartFailover)[0].Text
 }
 
-// candidates returns the nodes among which the scheduler chooses (select_service_node in PVE::HA::Manager). tried are nodes on which
-// the start has failed.
+// candidates returns the nodes among which the scheduler chooses (select_service_node in PVE::HA::Manager). tried is the node on which the
+// start has failed, or nil.
 func (r *failover) candidates(v *service, tried *target) []*target {
 	nodes := r.rules.preferred(v.SID, r.survivors)
 
@@ -184,7 +187,7 @@ func (r *failover) candidates(v *service, tried *target) []*target {
 	return nodes
 }
 
-// partnersOn counts the resources that use a node.
+// partnersOn counts how many of the HA resources in partners are on a node, or have been moved there in this failover.
 func (r *failover) partnersOn(t *target, partners []string) (n int) {
 	for _, sid := range partners {
 		v := r.services[sid]
@@ -196,8 +199,8 @@ func (r *failover) partnersOn(t *target, partners []string) (n int) {
 	return n
 }
 
-// choose returns the node with the fewest guests, and of these the first by name. The schedulers static and dynamic have scores of
-// CPU and memory; for them, the node with the most free memory is the most likely one.
+// choose returns the node that the scheduler most likely chooses. The scheduler "basic" takes the node with the fewest guests, and in a tie
+// the first by name. "static" and "dynamic" score CPU and memory; the node with the most free memory approximates that.
 func (r *failover) choose(candidates []*target) *target {
 	if r.byMemory {
 		return slices.MaxFunc(candidates, func(a, b *target) int { return cmp.Compare(a.freeMemory, b.freeMemory) })
@@ -205,7 +208,7 @@ func (r *failover) choose(candidates []*target) *target {
 	return slices.MinFunc(candidates, func(a, b *target) int { return a.load - b.load })
 }
 
-// noNode says why the HA manager finds no node. The service then stays in the state recovery.
+// noNode returns the issue of a service for which the HA manager finds no node. The service then stays in the HA state "recovery".
 func (r *failover) noNode(v *service) FailoverIssue {
 	issue := FailoverIssue{Code: NoAllowedNode, outcome: StaysOff}
 	switch rule := r.rules.nodes[v.SID]; {
@@ -226,8 +229,8 @@ func (r *failover) noNode(v *service) FailoverIssue {
 	return issue
 }
 
-// memoryElsewhere is an issue if the default scheduler can choose a node that has too little memory: its choice is not known
-// exactly, or guests of another lost node can come first.
+// memoryElsewhere returns an issue if the scheduler "basic" could also choose another node, which has too little memory. That can happen if
+// its choice is not known exactly, or if the guests of another lost node are recovered first.
 func (r *failover) memoryElsewhere(v *service, start attempt) []FailoverIssue {
 	hasRivals := slices.ContainsFunc(r.lost, func(node string) bool { return node != v.Node && len(r.onNode[node]) > 0 })
 	isChoiceCertain := !hasRivals && !r.isChoiceGuessed
@@ -242,6 +245,7 @@ func (r *failover) memoryElsewhere(v *service, start attempt) []FailoverIssue {
 	return nil
 }
 
+// lackOfMemory returns the issue of a guest that does not fit on a node. choice is the verb of the sentence: "chooses" or "can choose".
 func lackOfMemory(choice string, t *target, g pve.Guest) FailoverIssue {
 	if g.Kind == pve.KindContainer && g.MemoryUsed == 0 {
 		issue := unknownIssue("the memory that " + g.String() + " uses is not known")
@@ -253,12 +257,13 @@ func lackOfMemory(choice string, t *target, g pve.Guest) FailoverIssue {
 		Fix:  "move guests away from " + t.Name + ", add memory, or let HA look at memory with the option `crs: ha=static`"}
 }
 
-// reserve counts the memory and devices of a guest that starts on a node.
+// reserve takes the devices and the memory of a guest from the node on which it starts. If the memory is too small or unknown, it returns
+// an issue and takes only the devices.
 func (r *failover) reserve(t *target, g pve.Guest, needs pve.GuestNeeds) []FailoverIssue {
 	t.useDevices(needs)
 	unknown := UnknownMemory([]pve.Guest{g}, t.Node)
 	switch silent, anySilent := r.silentNode(); {
-	case anySilent: // its guests and its memory decide the choice
+	case anySilent: // the choice depends on the guests and memory of each node, which are unknown for this one
 		return []FailoverIssue{unknownIssue(silent.silence())}
 	case unknown != "":
 		return []FailoverIssue{unknownIssue(unknown)}

@@ -11,18 +11,20 @@ import (
 
 // A StartForecast says whether a guest can start on a node after it has moved there with its local disks.
 type StartForecast struct {
-	// Obstacles are the reasons why it does not start, beside memory. An architecture that is not known to fit is one of them.
+	// Obstacles are the reasons why the guest does not start; memory is not checked. If it is unknown whether the node supports the
+	// architecture of the guest, that is an obstacle too.
 	Obstacles []FailoverIssue
 	// Unknown is true if the answer depends on something that was not read.
 	Unknown bool
-	// LosesCPUFeatures names what a running VM with the CPU of its node does not find on the other one. Proxmox VE migrates such a
-	// VM, and its programs can crash.
+	// LosesCPUFeatures is for a VM with the CPU type host or max. It names the features of the current CPU that the target lacks. Proxmox
+	// VE migrates such a VM anyway, and its programs can then crash.
 	LosesCPUFeatures string
-	// UnknownCPU is true if the VM has the CPU of its node, and one of the two CPUs was not read. Unknown is then true too.
+	// UnknownCPU is true if the VM has the CPU type host or max, and the CPU of one of the two nodes was not read. Unknown is then true
+	// too.
 	UnknownCPU bool
 }
 
-// StartOn returns the forecast for a guest on another node. The Failover of the state must have the guest.
+// StartOn returns whether a guest can start on another node. s.Failover must contain the needs of the guest.
 func (s State) StartOn(g pve.Guest, node string) StartForecast {
 	return s.newForecaster().startOn(g, node)
 }
@@ -67,13 +69,14 @@ func (f *forecaster) startOn(g pve.Guest, node string) StartForecast {
 	return forecast
 }
 
-// IsOfArchitecture reports whether the issue is that the node has, or can have, another architecture than the guest.
+// IsOfArchitecture reports whether the issue is that the node has, or may have, another CPU architecture than the guest.
 func (i FailoverIssue) IsOfArchitecture() bool {
 	return i.Code == OtherArchitecture || i.unseenArchitecture
 }
 
-// failedMoves returns why the migration of an HA guest fails on the node that the HA manager chooses. Unlike after a failed start,
-// it chooses the same node again and again. If its choice is not known, only another architecture counts.
+// failedMoves returns the reasons why an HA guest cannot migrate to the node that the HA manager chooses. After a failed migration, unlike
+// after a failed start, the HA manager chooses the same node again and again. If several nodes are possible and the guest may start on one
+// of them, only a different architecture is reported.
 func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
 	for _, node := range g.choices {
 		for _, i := range f.startOn(f.services[g.ID].guest, node).Obstacles {
@@ -90,8 +93,8 @@ func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
 	return all
 }
 
-// RuleAgainst says why the HA rules do not allow a guest on a node, "" if they do. The HA manager ignores a request to move it there, or
-// moves it back. Rules that the HA manager drops do not count.
+// RuleAgainst says why the HA rules do not allow a guest on a node, or returns "" if they do. The HA manager would ignore a request to move
+// the guest there, or move it back. Rules that the HA manager drops because they conflict are ignored.
 func (s State) RuleAgainst(configured []pve.HARule, sid, node string) string {
 	rules := compileRules(configured, s.NodeNames())
 	// The resources that are kept together with the guest move with it, so their rules count too.

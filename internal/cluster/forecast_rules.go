@@ -8,18 +8,19 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// haRules are the HA rules as the HA manager applies them (PVE::HA::Rules of pve-ha-manager 5.2). All keys are SIDs.
+// haRules are the HA rules as the HA manager applies them (PVE::HA::Rules of pve-ha-manager 5.2). The maps are keyed by SID. They have the
+// node rule of each resource, the resources that it stays together with, and those that it stays apart from.
 type haRules struct {
 	nodes    map[string]*pve.HARule
 	together map[string][]string
 	apart    map[string][]string
-	negative []*pve.HARule // from which apart follows
-	// ambiguous is true if bundles share a resource and have different node rules. Which of them the HA manager applies depends on
-	// the order of a Perl hash.
+	negative []*pve.HARule // the negative affinity rules from which apart was built
+	// ambiguous is true if two affinity groups share a resource and have different node rules. Which rule the HA manager applies then
+	// depends on the order of a Perl hash.
 	ambiguous bool
 }
 
-// A affinityGroup is the resources that some positive affinity rules keep together.
+// An affinityGroup is a set of resources that positive affinity rules keep on the same node, with these rules.
 type affinityGroup struct {
 	rules     []*pve.HARule
 	resources []string
@@ -30,7 +31,7 @@ type sortedRules struct {
 	node, positive, negative []*pve.HARule
 }
 
-// compileRules applies the rules that the HA manager does not drop. nodes are all nodes of the cluster.
+// compileRules drops the conflicting rules as the HA manager does, and indexes the others by resource. nodes are all nodes of the cluster.
 func compileRules(configured []pve.HARule, nodes []string) haRules {
 	rules := sortRules(configured, nodes)
 	dropped := rules.conflicts(len(nodes))
@@ -49,7 +50,7 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 		relate(c.apart, r.Resources, r.Resources)
 	}
 
-	// The resources of a bundle stay together, so each inherits the negative affinities and the node rule of the others.
+	// The resources of a group stay together, so each inherits the negative affinities and the node rule of the others.
 	explicit := haRules{nodes: maps.Clone(c.nodes), apart: maps.Clone(c.apart)}
 	all := affinityGroups(rules.positive)
 	for _, b := range all {
@@ -67,19 +68,19 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 	return c
 }
 
-// hasDifferentNodeRules reports whether the resources of a bundle do not all have the same node rule.
+// hasDifferentNodeRules reports whether the resources of a group do not all have the same node rule.
 func (c haRules) hasDifferentNodeRules(b affinityGroup) bool {
 	return slices.ContainsFunc(b.resources, func(sid string) bool { return c.nodes[sid] != c.nodes[b.resources[0]] })
 }
 
-// setNodeRule gives all resources of a bundle a node rule.
+// setNodeRule applies a node rule to all resources of a group.
 func (c haRules) setNodeRule(b affinityGroup, r *pve.HARule) {
 	for _, sid := range b.resources {
 		c.nodes[sid] = r
 	}
 }
 
-// relate adds the partners to the relation of each resource.
+// relate adds each of partners to relation[sid], for each sid in resources. A resource does not become its own partner.
 func relate(relation map[string][]string, resources, partners []string) {
 	for _, sid := range resources {
 		for _, partner := range partners {
@@ -108,7 +109,7 @@ func sortRules(all []pve.HARule, nodes []string) (rules sortedRules) {
 	return rules
 }
 
-// inverted returns a rule that avoids some nodes as a rule for all other nodes.
+// inverted converts a rule that avoids some nodes into a rule that lists all other nodes.
 func inverted(r pve.HARule, nodes []string) *pve.HARule {
 	avoided := r.Nodes
 	r.Nodes = pve.Weights{}
@@ -120,13 +121,14 @@ func inverted(r pve.HARule, nodes []string) *pve.HARule {
 	return &r
 }
 
-// affinityGroups joins each rule to the first bundle with which it shares a resource. As in the HA manager, it does not join two bundles.
+// affinityGroups adds each positive rule to the first group with which it shares a resource, or starts a new group. Like the HA manager, it
+// never merges two existing groups.
 func affinityGroups(positive []*pve.HARule) (all []affinityGroup) {
 	rules := slices.SortedFunc(slices.Values(positive), func(a, b *pve.HARule) int {
 		return cmp.Or(cmp.Compare(slices.Min(a.Resources), slices.Min(b.Resources)), cmp.Compare(a.Name, b.Name))
 	})
 
-	first := map[string]int{} // bundle of each resource
+	first := map[string]int{} // index of the group of each resource
 	for _, r := range rules {
 		at := len(all)
 		for _, sid := range r.Resources {
@@ -160,7 +162,7 @@ func indexRules(rules []*pve.HARule) ruleIndex {
 	return index
 }
 
-// of returns the rules that name some resources, and how many of these resources each names.
+// of returns the rules that name at least one of the resources, each with the number of these resources that it names.
 func (index ruleIndex) of(resources []string) map[*pve.HARule]int {
 	rules := map[*pve.HARule]int{}
 	for _, sid := range resources {
@@ -174,6 +176,7 @@ func (index ruleIndex) of(resources []string) map[*pve.HARule]int {
 // A ruleSet is a set of rules.
 type ruleSet map[*pve.HARule]bool
 
+// add adds rules, and the keys of more.
 func (set ruleSet) add(rules []*pve.HARule, more map[*pve.HARule]int) {
 	for _, r := range rules {
 		set[r] = true
@@ -249,7 +252,8 @@ func hasTooFewNodes(negative *pve.HARule, nodeRules ruleIndex) bool {
 	return len(allowed) < withNodeRule
 }
 
-// preferred returns those of some nodes that have the highest priority for a resource. It does not change nodes.
+// preferred returns those of the nodes that have the highest priority in the node rule of a resource. It returns all nodes if there is no
+// rule, or if the rule is not strict and lists none of them. It does not modify nodes.
 func (c haRules) preferred(sid string, nodes []*target) (best []*target) {
 	r := c.nodes[sid]
 	if r == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// An attempt is the start of a guest on a node.
+// An attempt is the simulated start of a guest on one node, its target. The try… functions add the issues that they find to it.
 type attempt struct {
 	on         *target
 	issues     []FailoverIssue
@@ -18,10 +18,10 @@ type attempt struct {
 	replica    time.Time
 	failsOn    string
 	candidates []string
-	immovable  bool           // a migration refuses the guest
-	devices    map[string]int // that the guest takes, by mapping
+	immovable  bool           // Proxmox VE refuses to migrate the guest, so HA cannot relocate it
+	devices    map[string]int // how many devices the guest takes, by mapping
 
-	needsLocalRead bool // the guest needs something that is read only on the node itself
+	needsLocalRead bool // the guest needs something that can be read only on the target itself
 }
 
 func (a attempt) outcome() Outcome {
@@ -32,12 +32,12 @@ func (a attempt) outcome() Outcome {
 	return o
 }
 
-// isOnlyUnseen reports whether the start depends only on things that were not read on the node itself.
+// isOnlyUnseen reports whether the attempt has issues, and all of them are paths or devices that were not read on the target.
 func (a attempt) isOnlyUnseen() bool {
 	return len(a.issues) > 0 && !slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.unseen == "" })
 }
 
-// asUncertain returns the issues as reasons why a guest may not start.
+// asUncertain returns a copy of the issues in which the outcome StaysOff is weakened to MayNotStart.
 func asUncertain(issues []FailoverIssue) []FailoverIssue {
 	issues = slices.Clone(issues)
 	for i := range issues {
@@ -48,8 +48,8 @@ func asUncertain(issues []FailoverIssue) []FailoverIssue {
 	return issues
 }
 
-// start plays the start on a node. If it fails there, HA relocates the guest to the next node, max_relocate times. That is an offline
-// migration, which needs the volumes of the guest on the node where the start has failed.
+// start simulates the start of a guest on a node, and what follows if it fails: HA relocates the guest to another node, at most
+// max_relocate times. A relocation is an offline migration, so it needs the guest's volumes on the node where the start has failed.
 func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	first := r.try(v, needs, on)
 	relocations := 1 // the default of max_relocate
@@ -62,7 +62,7 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 		return first
 	}
 
-	// Other relocations change the load of the nodes, so each of the next nodes counts.
+	// The next node cannot be predicted, because the relocations of other guests change the load. So try each candidate.
 	var good []*target
 	var bad []attempt
 	for _, t := range r.candidates(v, on) {
@@ -93,7 +93,7 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 		return first
 	}
 
-	if first.isOnlyUnseen() { // it starts there, or else on the next node
+	if first.isOnlyUnseen() { // the guest starts on the first node or, if that lacks something, on the next one
 		first.issues = nil
 		first.candidates = namesOf(append([]*target{on}, good...))
 		return first
@@ -114,7 +114,7 @@ func anyMayBlockRelocation(all []attempt) bool {
 	})
 }
 
-// namesOf returns the names of several nodes, and nil for one.
+// namesOf returns the names of the nodes as a list of candidates. It returns nil for a single node, because there is no choice then.
 func namesOf(targets []*target) (names []string) {
 	if len(targets) < 2 {
 		return nil
@@ -125,9 +125,9 @@ func namesOf(targets []*target) (names []string) {
 	return names
 }
 
-// startAnywhere adds to the likely attempt what happens on the other nodes that the scheduler can choose.
+// startAnywhere takes the attempt on the most likely node, and adds the issues on all other nodes that the scheduler can choose.
 func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attempt) attempt {
-	// Where the partners of the lost nodes go is as open as this choice.
+	// The targets of the services that were moved before are uncertain too, so they must not narrow the candidates.
 	open := *r
 	open.moved = nil
 	candidates := open.candidates(v, nil)
@@ -158,7 +158,8 @@ func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attemp
 	return likely
 }
 
-// addOtherKinds adds the issues that have a new code, or a worse outcome. Users accept each code by itself.
+// addOtherKinds adds each issue that has a new code, or a known code with a worse outcome. One issue for each code is needed, because users
+// accept each code separately.
 func (a *attempt) addOtherKinds(issues []FailoverIssue) {
 	for _, i := range issues {
 		covers := func(have FailoverIssue) bool {
@@ -170,7 +171,7 @@ func (a *attempt) addOtherKinds(issues []FailoverIssue) {
 	}
 }
 
-// try checks all that a guest needs on a node, beside memory. The HA manager checks none of it.
+// try checks all that a guest needs on a node, except memory. The HA manager checks none of this before it chooses the node.
 func (r *failover) try(v *service, needs pve.GuestNeeds, t *target) attempt {
 	a := attempt{on: t, issues: slices.Clone(t.agent)}
 	if t.offer.NoWatchdog {
@@ -215,6 +216,7 @@ func (r *failover) try(v *service, needs pve.GuestNeeds, t *target) attempt {
 
 func (a *attempt) add(i FailoverIssue) { a.issues = append(a.issues, i) }
 
+// tryStorage checks that the storage of a volume or file works on the target, and that the volume or file is available there.
 func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	name := n.Storage()
 	node := a.on.Name
@@ -249,12 +251,14 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	}
 }
 
+// localDisk returns the issue of a disk on a local storage. lacks is the end of the sentence, such as "is not replicated".
 func localDisk(n pve.Need, lacks string) FailoverIssue {
 	return FailoverIssue{Code: LocalDisk, outcome: StaysOff, blocksRelocation: true,
 		Text: fmt.Sprintf("its local disk %s (%s) %s", n.Name, n.Key, lacks),
 		Fix:  "move the disk to a shared storage, or replicate it to each node that HA can choose"}
 }
 
+// tryReplica checks that the target has a finished replica of a local ZFS volume, and notes the age of that replica.
 func (r *failover) tryReplica(a *attempt, v *service, n pve.Need) {
 	replicas := r.Failover.Nodes[v.Node].Replicas
 	replica, exists := find(replicas[v.guest.VMID], func(c pve.Replica) bool { return c.Target == a.on.Name && c.Removal == "" })
@@ -270,7 +274,8 @@ func (r *failover) tryReplica(a *attempt, v *service, n pve.Need) {
 		}
 		a.add(issue)
 	case replica.LastSync.V == 0:
-		// Proxmox VE keeps the time on the node of the guest, so it is also missing for a moment after a failover.
+		// Proxmox VE stores the time of the last replication on the guest's node. The time is therefore also missing for a moment after a
+		// failover, although a replica exists.
 		issue := localDisk(n, "has no finished replication to "+a.on.Name)
 		issue.Code = ReplicaMissing
 		issue.outcome = MayNotStart
@@ -282,8 +287,9 @@ func (r *failover) tryReplica(a *attempt, v *service, n pve.Need) {
 	}
 }
 
+// tryFile checks that the target has a file that the guest needs, such as an ISO image or a snippet.
 func (r *failover) tryFile(a *attempt, n pve.Need) {
-	// A migration refuses a local ISO image, and fails for a missing one.
+	// A missing ISO image also prevents a relocation: a migration refuses a local image, and fails for one that does not exist.
 	missing := FailoverIssue{Code: FileMissing, outcome: StaysOff, blocksRelocation: strings.Contains(n.Name, ":iso/"),
 		Text: fmt.Sprintf("%s (%s) does not exist on %s", n.Name, n.Key, a.on.Name),
 		Fix:  "remove it from the guest, or put the file on a shared storage"}

@@ -8,13 +8,13 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A target is a node on which HA can start guests, while a failover is played.
+// A target is a node on which HA can start guests, with the resources that it has left during a simulated failover.
 type target struct {
 	Node
 	offer      pve.NodeOffer
 	load       int             // guests that the scheduler counts
 	freeMemory int64           // bytes
-	devices    map[string]int  // that guests use, by mapping or address
+	devices    map[string]int  // how many devices guests use, by mapping or PCI address
 	agent      []FailoverIssue // why its HA agent may not work
 }
 
@@ -41,7 +41,8 @@ func (v *service) usesNode(node string) bool {
 	return v.isActive() && isThere
 }
 
-// isRecovered reports whether the HA manager moves the service away from a lost node. It also moves those that are stopped.
+// isRecovered reports whether the HA manager moves the service away from a lost node. It moves stopped services too, but not those that are
+// disabled, frozen or in the state error.
 func (v *service) isRecovered() bool {
 	isOff := v.State == pve.HAServiceStopped || v.State == ""
 	isDisabled := v.Requested == pve.HARequestDisabled && isOff
@@ -50,17 +51,17 @@ func (v *service) isRecovered() bool {
 
 type storageKey struct{ name, node string }
 
-// A forecaster has what is the same for all losses of one State.
+// A forecaster has the data that the forecasts of all failures of one State share, so that it is computed only once.
 type forecaster struct {
 	State
 	rules           haRules
 	services        map[string]*service   // by SID
-	onNode          map[string][]*service // ordered by SID, as the HA manager takes them
+	onNode          map[string][]*service // by node; ordered by SID, the order in which the HA manager recovers them
 	withoutHA       map[string][]pve.Guest
 	targets         []target // ordered by name
 	available       map[storageKey]bool
-	isChoiceGuessed bool // the choice of the scheduler is not known exactly
-	byMemory        bool // the scheduler looks at memory
+	isChoiceGuessed bool // the choice of the scheduler cannot be predicted exactly
+	byMemory        bool // the scheduler is "static" or "dynamic", which consider memory
 }
 
 func (s State) newForecaster() *forecaster {
@@ -82,7 +83,7 @@ func (s State) newForecaster() *forecaster {
 	return f
 }
 
-// addBalloons adds the minimum memory of VMs, which only their configuration has.
+// addBalloons sets the minimum memory of ballooning VMs. The list of guests lacks that value; only their configuration has it.
 func (f *forecaster) addBalloons() {
 	if f.Failover == nil {
 		return
@@ -93,6 +94,7 @@ func (f *forecaster) addBalloons() {
 	}
 }
 
+// indexGuests fills services, onNode and withoutHA.
 func (f *forecaster) indexGuests() {
 	all := make([]service, len(f.HA.Services))
 	for i, v := range f.HA.Services {
@@ -113,7 +115,7 @@ func (f *forecaster) indexGuests() {
 	}
 
 	for _, v := range f.services {
-		if v.guest.VMID == 0 && v.Node != "" { // the user may not list the guest, so its needs are unknown
+		if v.guest.VMID == 0 && v.Node != "" { // the API user lacks the privilege to see this guest, so its needs are unknown
 			f.onNode[v.Node] = append(f.onNode[v.Node], v)
 		}
 	}
@@ -160,8 +162,8 @@ func (f *forecaster) findTargets() {
 	f.countDevices()
 }
 
-// countsGuestsWithoutHA says whether the scheduler counts running guests without HA. It does since pve-ha-manager 5.1.2, which came
-// during Proxmox VE 9.1.
+// countsGuestsWithoutHA says whether the scheduler includes running guests without HA in the load of a node. It does since pve-ha-manager
+// 5.1.2, which was released during Proxmox VE 9.1. So for 9.1, and for an unknown version, the result is a guess: Known is false.
 func (f *forecaster) countsGuestsWithoutHA() pve.Bool {
 	if f.Failover == nil {
 		return pve.Bool{V: true}
@@ -178,7 +180,7 @@ func (f *forecaster) countsGuestsWithoutHA() pve.Bool {
 // agentIssues says why the HA agent of a node may not work.
 func (f *forecaster) agentIssues(node string) []FailoverIssue {
 	switch lrm, known := find(f.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node }); {
-	case len(f.HA.LRMs) == 0: // a missing HA manager is a separate reason
+	case len(f.HA.LRMs) == 0: // no agent reports at all; the Loss has a reason of its own for that
 	case !known:
 		return []FailoverIssue{unknownIssue("the state of the HA agent of " + node + " is not known")}
 	case f.HA.Updated.Sub(lrm.Updated) > pve.HAMasterTimeout:
@@ -201,6 +203,7 @@ func (f *forecaster) countDevices() {
 	}
 }
 
+// useDevices marks the devices that a guest needs exclusively as used.
 func (t *target) useDevices(g pve.GuestNeeds) {
 	for _, n := range g.Needs {
 		if !n.Exclusive {

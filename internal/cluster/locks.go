@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// hasReasonForLock reports whether a guest is hibernated, or is locked while a task may run on its node. A task that dies leaves its
-// lock behind.
+// hasReasonForLock reports whether a guest has a lock that is legitimate: the guest is hibernated, or a task that can hold the lock may be
+// running on its node. A lock alone does not show that, because a task that dies leaves its lock behind.
 func (s State) hasReasonForLock(g pve.Guest) bool {
 	tasks, known := s.Locking[g.Node]
 	if !known {
@@ -26,7 +26,7 @@ func (s State) hasLeftOverLock(g pve.Guest) bool {
 		return true
 	}
 
-	// A guest arrives with its lock while the task still runs on the source.
+	// A migrating guest appears on the target with its lock while the task still runs on the source. So check the tasks of all nodes.
 	for _, n := range s.Nodes {
 		if tasks, known := s.Locking[n.Name]; !known || tasks.Explain(g.Lock) {
 			return false
@@ -36,7 +36,7 @@ func (s State) hasLeftOverLock(g pve.Guest) bool {
 	return true
 }
 
-// lockRisks are the running guests with a left-over lock.
+// lockRisks returns a risk for each running guest whose lock was left behind by a task.
 func (s State) lockRisks() (all []Problem) {
 	for _, g := range s.Guests {
 		if g.Activity() != pve.Running || !s.hasLeftOverLock(g) || !s.hasCurrentStatus(g) {

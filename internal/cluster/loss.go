@@ -13,18 +13,18 @@ import (
 // A Loss says whether the cluster continues to work if a node fails now: it keeps quorum, Ceph keeps its data available,
 // and the HA guests start on other nodes.
 type Loss struct {
-	Node     string          // or all that fails at the same time
+	Node     string          // the node that fails; for a larger Failure, all its nodes and OSDs
 	Reasons  []Problem       // what would stop working; none if the cluster survives the loss
-	Unknown  string          // what must be known for an answer; "" if there is an answer
-	Guests   []GuestForecast // that should run on the node
-	Accepted []Problem       // guests that do not start for sure, which users have accepted
-	// AlsoUnknown is what is unknown beside Reasons. It matters if these are accepted.
+	Unknown  string          // what could not be read, if that leaves the answer open; otherwise ""
+	Guests   []GuestForecast // the guests that should run on the node
+	Accepted []Problem       // problems of guests that may not start, which users have accepted
+	// AlsoUnknown is what could not be read if there are Reasons; Unknown is "" then. It matters if users accept all Reasons.
 	AlsoUnknown string
 
 	onlyGuestsUnknown bool // Unknown is only about what guests need
 }
 
-// Losses are those of all online nodes. There are none without quorum, and in a cluster of one node.
+// Losses returns the Loss of each online node. It returns nil without quorum, and in a cluster of one node.
 func (s State) Losses() (all []Loss) {
 	if !s.HasQuorum() || len(s.Nodes) == 1 {
 		return nil
@@ -38,7 +38,7 @@ func (s State) Losses() (all []Loss) {
 	return all
 }
 
-// Loss is that of one node. If a reason is known, unknown values do not matter.
+// Loss returns what happens if one node fails.
 func (s State) Loss(node string) Loss { return s.Forecast(s.NodeFailure(node)) }
 
 // clusterLoss says what a failure does to quorum, Ceph and the HA manager, and what is unknown.
@@ -77,6 +77,7 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 	return reasons, unknown
 }
 
+// haLoss returns a problem if HA is disarmed or has no master, so that it would not restart the guests of the failed nodes.
 func (s State) haLoss(f Failure) []Problem {
 	why := s.haInactive()
 	if why == "" {
@@ -86,9 +87,9 @@ func (s State) haLoss(f Failure) []Problem {
 		Fix: "`ha-manager status` shows the state, and `ha-manager crm-command arm-ha` arms HA", Accept: AcceptHA, Code: HAWouldNotRestart}}
 }
 
-// memoryShortage is a problem if guests do not fit on the nodes that are left, whichever of them HA chooses.
+// memoryShortage returns a problem if guests do not fit on the nodes that remain after a loss, however HA places them.
 func (s State) memoryShortage(guests []pve.Guest, lost []string) []Problem {
-	if _, silent := s.silentNode(); silent || len(guests) == 0 { // the free memory of a silent node is unknown
+	if _, silent := s.silentNode(); silent || len(guests) == 0 { // if pvestatd hangs on a node, its free memory is unknown
 		return nil
 	}
 	s.Nodes = slices.DeleteFunc(slices.Clone(s.Nodes), func(n Node) bool { return slices.Contains(lost, n.Name) })
@@ -104,10 +105,12 @@ func WithMemory(guests []pve.Guest) string {
 	return strings.Join(all, ", ")
 }
 
-// Memory is a problem if guests do not fit into the free memory of the nodes other than except.
+// Memory returns a problem if guests do not fit into the free memory of the nodes other than except, or if that is unknown. fix is the
+// advice to the user.
 func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 	left := s.Homeless(guests, except)
-	var targets []Node // their memory matters only if the known room is too small
+	// A node whose memory is unknown matters only if the guests do not fit into the memory that is known.
+	var targets []Node
 	for _, n := range s.Nodes {
 		if len(left) > 0 && n.Name != except && n.Usable() {
 			targets = append(targets, n)
@@ -134,7 +137,8 @@ func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 		Fix: "free: " + strings.Join(free, ", ") + "; " + fix, Accept: AcceptMemory, Code: NotEnoughMemory}}
 }
 
-// classifyLosses returns the nodes that must not fail, and those for which this is unknown, with the first reason.
+// classifyLosses returns the nodes whose loss the cluster does not survive, and those for which that is unknown. why says what is unknown
+// for the first of the latter.
 func classifyLosses(losses []Loss) (notTolerated, unknown []string, why string) {
 	for _, l := range losses {
 		if len(l.Reasons) > 0 {
@@ -147,7 +151,7 @@ func classifyLosses(losses []Loss) (notTolerated, unknown []string, why string) 
 	return notTolerated, unknown, why
 }
 
-// lossRisks is a risk if the cluster does not survive the loss of a node, or an unknown value.
+// lossRisks returns at most one problem: that the cluster does not survive the loss of some nodes, or that this is unknown.
 func (s State) lossRisks(losses []Loss) []Problem {
 	notTolerated, unknown, why := classifyLosses(losses)
 	p := Problem{Code: NodeLossNotTolerated, Subject: "node loss"}
@@ -182,7 +186,7 @@ func (s State) isReportedElsewhere(why string) bool {
 	return why == s.Ceph.checkUnknown()
 }
 
-// hasOpenRisk reports whether the loss has a reason that users have not accepted, or is unknown.
+// hasOpenRisk reports whether something about the loss is unknown, or the loss has a reason that users have not accepted.
 func (l Loss) hasOpenRisk() bool {
 	return l.Unknown != "" || l.AlsoUnknown != "" || slices.ContainsFunc(l.Reasons, func(p Problem) bool { return !p.Accepted })
 }

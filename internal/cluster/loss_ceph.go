@@ -10,10 +10,12 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
-// OfflineOSDsAreUp is the Unknown of a Loss if the answer of Ceph relies on OSDs that may be dead.
+// OfflineOSDsAreUp is the text of Loss.Unknown while Ceph still counts the OSDs of an offline node as up. Ceph's answer on whether more
+// OSDs can stop then relies on OSDs that may be dead.
 const OfflineOSDsAreUp = "Ceph still counts the OSDs of an offline node as up"
 
-// TrustOfflineOSDs makes each Loss count on all OSDs that are up, also on those of offline nodes.
+// TrustOfflineOSDs makes each Loss assume that all OSDs that are up work, also those of offline nodes. No Loss is then unknown because of
+// OfflineOSDsAreUp.
 func (s *State) TrustOfflineOSDs() { s.trustsOfflineOSDs = true }
 
 // CephLoss says why Ceph would not serve all its data after a failure, and what is unknown. Ceph must have been read.
@@ -32,8 +34,8 @@ func (s State) CephLoss(f Failure) (reasons []Problem, unknown string) {
 	return reasons, s.cephUnknown(f)
 }
 
-// RecoveryObstacles are the reasons why Ceph would stay degraded when the OSDs of a failure are back. The cluster survives that, but
-// no operation may cause it.
+// RecoveryObstacles returns the OSD flags that would keep Ceph from recovering when the OSDs of a failure are back. The cluster survives
+// such a failure, but an operation must not cause it.
 func (s State) RecoveryObstacles(f Failure) (all []Problem) {
 	for _, flag := range s.Ceph.flagsOf(s.Ceph.LostOSDs(f)) {
 		if flag.Effect.PreventsRecovery() {
@@ -43,6 +45,7 @@ func (s State) RecoveryObstacles(f Failure) (all []Problem) {
 	return all
 }
 
+// monitorLoss returns a problem if the Ceph monitors would lose quorum in a failure.
 func (c *Ceph) monitorLoss(f Failure) []Problem {
 	left := len(c.Quorum)
 	for _, node := range c.MonNodes {
@@ -62,6 +65,7 @@ func (c *Ceph) monitorLoss(f Failure) []Problem {
 	}}
 }
 
+// osdLoss returns a problem if placement groups would go offline in a failure.
 func (c *Ceph) osdLoss(f Failure) []Problem {
 	if !f.Needed.V {
 		return nil
@@ -82,7 +86,7 @@ func (c *Ceph) osdLoss(f Failure) []Problem {
 	}}
 }
 
-// checkLoss are the health checks with which no guest can start. Muting them does not change that.
+// checkLoss returns a problem for each health check that keeps guests from starting on another node. Muted checks count too.
 func (c *Ceph) checkLoss() (all []Problem) {
 	for _, k := range c.Checks {
 		if row := k.definition(); row.Loss == cephhealth.LossUnsafe {
@@ -96,7 +100,7 @@ func (c *Ceph) checkLoss() (all []Problem) {
 // cephUnknown says why it is unknown whether Ceph tolerates a failure, or is "".
 func (s State) cephUnknown(f Failure) string {
 	c := s.Ceph
-	mayBeLost := append(c.LostOSDs(f), c.UpOSDs("")...) // the node of an OSD may be unknown
+	mayBeLost := append(c.LostOSDs(f), c.UpOSDs("")...) // an OSD whose node is unknown can be on a failed node
 	switch {
 	case !f.Needed.Known && len(mayBeLost) > 0:
 		return cmp.Or(f.Unsure, "Ceph was not asked whether its OSDs can stop")
@@ -114,7 +118,7 @@ func (s State) cephUnknown(f Failure) string {
 	return c.checkUnknown()
 }
 
-// checkUnknown names the first health check with which the forecast is unknown, or is "".
+// checkUnknown returns a sentence about the first health check that makes the forecast unknown, or "".
 func (c *Ceph) checkUnknown() string {
 	for _, k := range c.Checks {
 		if row := k.definition(); row.Loss == cephhealth.LossUnknown && !k.Muted {

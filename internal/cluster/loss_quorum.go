@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// QuorumLoss says why a remaining node would have no quorum without some nodes, and what is unknown. The votes must have been read.
+// QuorumLoss returns a problem if the remaining nodes would have no quorum after the loss of some nodes. unknown says why the forecast is
+// not certain, or is "". s.Votes must not be nil.
 func (s State) QuorumLoss(lost ...string) (reasons []Problem, unknown string) {
 	v := s.Votes
 	o := v.Without(lost...)
@@ -52,7 +53,8 @@ func (s State) QuorumLoss(lost ...string) (reasons []Problem, unknown string) {
 	return []Problem{p}, unknown
 }
 
-// votesAfterMoving returns the votes after guests have left their node. One of them can be the server of the quorum device.
+// votesAfterMoving returns the votes after guests have been migrated away from their node. If the server of the quorum device runs in one
+// of these guests, the loss of that node then does not take the server down.
 func (s State) votesAfterMoving(guests []pve.Guest) *pve.Votes {
 	if s.Votes == nil || !slices.ContainsFunc(guests, func(g pve.Guest) bool { return g.VMID == s.Votes.Server.VMID }) {
 		return s.Votes

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// MayMigrate reports whether a guest has the lock or the HA state of a migration.
+// MayMigrate reports whether a migration may be running: some guest has the lock or the HA state of a migration.
 func (s State) MayMigrate() bool {
 	moves := func(v pve.HAService) bool { return v.State.Phase() == pve.HAMoving }
 	if s.HA != nil && slices.ContainsFunc(s.HA.Services, moves) {
@@ -16,10 +16,10 @@ func (s State) MayMigrate() bool {
 	return slices.ContainsFunc(s.Guests, func(g pve.Guest) bool { return g.Lock.IsOfMigration() })
 }
 
-// IsKnownOffline reports whether a node is known to be offline. Without quorum, it can be the reader that is cut off.
+// IsKnownOffline reports whether a node is known to be offline. That needs quorum: without it, Reader may be the node that is cut off.
 func (s State) IsKnownOffline(node string) bool { return s.HasQuorum() && s.isOffline(node) }
 
-// migrationProblems are the migrations that run, although their target is offline. The task notices that only minutes later.
+// migrationProblems returns a problem for each running migration whose target is offline. Its task fails only minutes later.
 func (s State) migrationProblems() (all []Problem) {
 	for _, m := range s.Migrations {
 		if m.Ended() || s.isOffline(m.Source) || !s.isOffline(m.Target) {

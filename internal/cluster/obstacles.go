@@ -8,20 +8,21 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
-// Names under which an operation can accept a problem. Health checks of Ceph have their codes.
+// The values of the flag --accept, each of which lets an operation continue despite one kind of problem. A Ceph health check is accepted by
+// its code.
 const (
 	AcceptNodes    = "nodes"    // another node is offline, in maintenance, or not online for the HA manager
 	AcceptMemory   = "memory"   // the guests may use more memory than the other nodes have free
 	AcceptRecovery = "recovery" // some placement groups are not active and clean
 	AcceptHA       = "ha"       // the HA manager does not start the guests on other nodes
-	AcceptFailover = "failover" // the forecast does not say that each HA guest starts on another node
+	AcceptFailover = "failover" // the forecast cannot confirm that each HA guest starts on another node
 )
 
 // FlagsCheck is the health check of Ceph for OSD flags.
 const FlagsCheck = cephhealth.ClusterFlags
 
-// Obstacles are the reasons why no operation starts. They are stricter than the Verdict: a cluster that moves data is healthy, but
-// no node may go down. Whether a certain node can go down is a question for the forecast.
+// Obstacles returns the reasons why no operation may start. They are stricter than the Verdict: while Ceph moves data, the cluster is
+// healthy, but no node may go down. Whether one particular node may go down is answered by Loss and PlannedLoss.
 func (s State) Obstacles() (all []Problem) {
 	for _, n := range s.Nodes {
 		if s.HasQuorum() && !n.Usable() {
@@ -77,7 +78,7 @@ func (n Node) Problem() Problem {
 	return p
 }
 
-// Reason is the sentence of an obstacle, with what to do.
+// Reason returns the text with which an operation refuses to start: what is wrong, what to do, and how to accept the problem.
 func (p Problem) Reason() string {
 	text := p.Text
 	if p.Fix != "" {

@@ -16,16 +16,16 @@ const (
 	Disarmed  Outcome = "disarmed"
 )
 
-// An Outlook is what HA does with a guest of a lost node.
+// An Outlook is what HA will do with a guest whose node is already lost. A GuestForecast is about a loss that has not happened.
 type Outlook struct {
 	Outcome Outcome
-	Restart time.Time // expected; zero if that is unknown
+	Restart time.Time // when the guest is expected to run again; zero if that is unknown
 
 	code Code
-	next string // %s stands for the guests
+	next string // format of Problem.Next; %s is replaced by "it" or "them"
 }
 
-// Outlooks returns those of the HA guests that wait for their failover, by SID.
+// Outlooks returns the Outlook of each HA guest that waits for its failover, by SID.
 func (s State) Outlooks() map[string]Outlook {
 	if s.HA == nil || !slices.ContainsFunc(s.HA.Services, s.waitsForFailover) {
 		return nil
@@ -36,7 +36,8 @@ func (s State) Outlooks() map[string]Outlook {
 	for i, n := range s.Nodes {
 		if !n.Online {
 			lost = append(lost, n.Name)
-		} else if n.HA == pve.HANodeUnknown { // the master changes that in its next round, before it moves a guest
+		} else if n.HA == pve.HANodeUnknown {
+			// The node is back. The HA master marks it as online in its next round, before it moves a guest.
 			s.Nodes[i].HA = pve.HANodeOnline
 		}
 	}
@@ -58,6 +59,7 @@ func (s State) Outlooks() map[string]Outlook {
 	return all
 }
 
+// outlook combines the current state of HA and Ceph with the forecast of a guest. The first obstacle that applies gives the result.
 func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	worst, _ := find(forecast.Reasons, func(i FailoverIssue) bool { return i.outcome == forecast.Outcome })
 	reason := strings.ReplaceAll(worst.Text, "%", "%%") // Outlook.next is a format string
@@ -83,11 +85,13 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	case forecast.Outcome == MayNotStart, worst.hidden:
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which may fail: " + reason}
 	case forecast.Outcome != Starts && f.Pager != nil && slices.Contains(f.Pager.MayStayOff, v.SID):
-		// A command cannot read the configuration of a guest from a lost node. The exporters have its file.
+		// A command cannot read the configuration of a guest on a lost node through the API. The exporters read its file in /etc/pve, and
+		// the pager reports their forecast.
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA may not be able to restart %s: the status page shows why"}
 	}
 
-	if worst.unseen != "" && f.Pager == nil { // the pager has the forecast of the node that sees them
+	if worst.unseen != "" && f.Pager == nil {
+		// A path or device on the target was not read. A pager would have the forecast of the target's own exporter.
 		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, if the next node has the same devices and paths"}
 	}
 	if began.IsZero() {
@@ -102,8 +106,8 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	return o
 }
 
-// failoverBegan returns since when HA waits for the locks of a lost node, or zero. The locks of the cluster file system get their whole
-// time again when a node joins or leaves.
+// failoverBegan returns since when HA has been waiting for the lock of a lost node to expire, or zero. The cluster file system restarts the
+// timeout of its locks whenever a node joins or leaves, so a later change of the ring counts instead of the loss.
 func (s State) failoverBegan(node string) time.Time {
 	changed := s.RingChanged
 	if s.Pager != nil {
@@ -116,7 +120,8 @@ func (s State) failoverBegan(node string) time.Time {
 	return changed
 }
 
-// restartAt returns when HA usually has restarted a guest. A master marks it for fencing after a minute: if it has not, it is a new one.
+// restartAt returns when HA will probably have restarted a guest. That takes longer if the HA master was lost too. A master sets the state
+// "fence" about a minute after the loss; if that is overdue, the master has been replaced in the meantime.
 func (s State) restartAt(v pve.HAService, began time.Time) time.Time {
 	const fenceStateDeadline = 100 * time.Second
 	hasNewMaster := v.State != pve.HAServiceFence && s.At.Sub(began) > fenceStateDeadline
@@ -134,7 +139,8 @@ func (s State) managerStoppedBefore(node string) bool {
 	return !s.isOffline(s.HA.Master) || s.lostAt(node).Sub(s.HA.Updated) > pve.HADeadAfter
 }
 
-// cephMayBlockStart reports whether Ceph may keep a guest of a lost node from starting. It needs some time to recover from the loss itself.
+// cephMayBlockStart reports whether Ceph may keep a guest of a lost node from starting. Blocked I/O in the first seconds after the loss
+// does not count by itself, because Ceph needs that time to recover from the loss.
 func (f *forecaster) cephMayBlockStart(v pve.HAService) bool {
 	const cephRecoveryTime = 45 * time.Second
 	g, _ := f.guestByID(v.SID)
@@ -159,8 +165,8 @@ func (f *forecaster) cephMayBlockStart(v pve.HAService) bool {
 	return f.cephNeedsLostNodes(last, v.Node)
 }
 
-// cephNeedsLostNodes reports whether Ceph stops because of the loss of the nodes that are offline. Those that still run keep
-// their daemons, except the one that HA fences.
+// cephNeedsLostNodes reports whether Ceph cannot serve I/O without the nodes that are offline. An offline node that still runs keeps its
+// Ceph daemons and does not count, unless it is the node fenced, which HA is about to reset.
 func (s State) cephNeedsLostNodes(c *Ceph, fenced string) bool {
 	var lost Failure
 	for _, n := range s.Nodes {

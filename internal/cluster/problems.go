@@ -14,7 +14,7 @@ import (
 // A Severity says how serious something is. The status page uses the values as CSS classes.
 type Severity string
 
-// The severities. Those of alerts have the same names.
+// The severities. Warning and Critical are also the values of the label "severity" of alerts.
 const (
 	OK       Severity = "ok"
 	Info     Severity = "info" // neither good nor bad
@@ -29,34 +29,34 @@ func Worst(all ...Severity) Severity {
 	return slices.MaxFunc(all, func(a, b Severity) int { return cmp.Compare(slices.Index(order, a), slices.Index(order, b)) })
 }
 
-// A Problem is something that is broken now, or a value that is needed and unknown. A risk has the same fields, but breaks only at
-// the next failure.
+// A Problem is something that is broken now, or a value that the verdict needs and that is unknown. The type also describes a risk, which
+// breaks only at the next failure, and an obstacle, which keeps an operation from starting.
 type Problem struct {
 	Code     Code      `json:"code"`
 	Severity Severity  `json:"severity"`
 	Subject  string    `json:"subject"`            // pve3, vm:100, Ceph, HA, quorum
 	Since    time.Time `json:"since,omitzero"`     // zero if it is unknown
-	OnlySeen bool      `json:"onlySeen,omitempty"` // Since is its first sight, and it can be older
+	OnlySeen bool      `json:"onlySeen,omitempty"` // Since is when the fault was first seen; it can be older
 	Cause    Cause     `json:"cause,omitzero"`     // zero unless it is the effect of exactly one other problem
 	Text     string    `json:"text"`               // what is wrong
-	Guests   []Guest   `json:"guests,omitempty"`   // that it affects
+	Guests   []Guest   `json:"guests,omitempty"`   // the guests that it affects
 	Next     string    `json:"next,omitempty"`     // what happens next; "" if that is unknown
 	Runbook  string    `json:"runbook,omitempty"`
-	Alerts   []Code    `json:"alerts,omitempty"`   // that fire for it
-	Silenced bool      `json:"silenced,omitempty"` // silences prevent the messages of all of them
-	Accepted bool      `json:"accepted,omitempty"` // of a risk: users know it and want it so
+	Alerts   []Code    `json:"alerts,omitempty"`   // the alerts that fire for it
+	Silenced bool      `json:"silenced,omitempty"` // all of Alerts are silenced
+	Accepted bool      `json:"accepted,omitempty"` // users have accepted this risk
 
-	Fix    string `json:"-"` // of an obstacle: what to do before the next operation
-	Accept string `json:"-"` // of an obstacle: the name under which an operation can accept it
+	Fix    string `json:"-"` // for an obstacle: what to do before the next operation
+	Accept string `json:"-"` // for an obstacle: the value of --accept that overrides it
 
-	otherAlerts   []Code   // other alerts that report it
-	otherSubjects []string // other subjects that these alerts can have: daemons, nodes
-	detail        string   // as in Alert
-	check         string   // health check of Ceph that it only repeats
-	onlyAlert     bool     // the state does not show it
+	otherAlerts   []Code   // alerts with another name than Code that report the same fault
+	otherSubjects []string // daemons or nodes that its alerts can name instead of Subject
+	detail        string   // the storage, pool or health check; must match Alert.Detail
+	check         string   // the code of the Ceph health check, if the problem only repeats that check
+	onlyAlert     bool     // only an alert reports it; the state does not show it
 	isPast        bool     // only an alert reports it, and it may be over
-	network       string   // of Ceph that is down
-	diskUse       string   // of the lost disk that it is about
+	network       string   // the Ceph network that is down
+	diskUse       string   // Disk.Use of the lost disk that it is about
 }
 
 // A Cause identifies the problem from which another one follows.
@@ -88,7 +88,7 @@ func (p Problem) IsEffect() bool { return p.Cause != Cause{} }
 
 func (p Problem) asCause() Cause { return Cause{Code: p.Code, Subject: p.Subject, DiskUse: p.diskUse} }
 
-// maxNamedGuests is the number of guests that a sentence names.
+// maxNamedGuests is the highest number of guests that a sentence names.
 const maxNamedGuests = 30
 
 // Sentence says what is wrong, which guests it affects, and what happens next.
@@ -96,7 +96,7 @@ func (p Problem) Sentence() string {
 	text := p.Text
 	var names []string
 	for _, g := range p.Guests {
-		if g.ID != p.Subject { // else Text names it
+		if g.ID != p.Subject { // Text already names a guest that is the subject
 			names = append(names, g.String())
 		}
 	}
@@ -116,7 +116,7 @@ func (p Problem) Sentence() string {
 	return text
 }
 
-// Note says since when the problem exists and whether its alert fires. It is "" if neither is known.
+// Note says since when the problem exists and which of its alerts fire. It is "" if neither is known, or if the fault may be over.
 func (p Problem) Note(now time.Time) string {
 	if p.isPast && !p.Silenced {
 		return ""
@@ -145,13 +145,13 @@ func (p Problem) Note(now time.Time) string {
 	return strings.Join(parts, ", ")
 }
 
-// ShowsRunbook reports whether people need the link to the runbook. An effect has it only if it has an alert of its own.
+// ShowsRunbook reports whether a view should link to the runbook. An effect gets the link only if an alert of its own fires.
 func (p Problem) ShowsRunbook() bool {
 	isEffectWithoutAlert := p.IsEffect() && p.Alerts == nil
 	return p.Runbook != "" && !isEffectWithoutAlert
 }
 
-// Sentences separates the problems from the unknown values.
+// Sentences returns the sentence of each problem, in two lists: what is broken, and what is unknown.
 func Sentences(all []Problem) (problems, unknown []string) {
 	for _, p := range all {
 		if p.Severity == Unknown {
@@ -163,7 +163,7 @@ func Sentences(all []Problem) (problems, unknown []string) {
 	return problems, unknown
 }
 
-// unread is the problem of a part that could not be read.
+// unread returns the problem that a part of the state could not be read, as a list with one element.
 func (s State) unread(p Part) []Problem {
 	text := string(p)
 	if err := s.Unread[p]; err != nil {
@@ -172,7 +172,7 @@ func (s State) unread(p Part) []Problem {
 	return []Problem{{Code: NotRead, Severity: Unknown, Subject: string(p), Text: text}}
 }
 
-// inAbout formats the time until an expected event. It is not more exact than the rounds of the HA manager.
+// inAbout formats the time until an expected event: "in about 40 s". It rounds to 10 s, the length of a round of the HA manager.
 func inAbout(left time.Duration) string {
 	const round = 10 * time.Second
 	rounded := max(left.Round(round), round)

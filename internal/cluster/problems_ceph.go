@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// monitorElectionTime is the time after the loss of a node in which the Ceph monitors may not answer, although enough of them run.
+// monitorElectionTime is how long the Ceph monitors can fail to answer after the loss of a node, while they elect a new leader.
 const monitorElectionTime = 30 * time.Second
 
 func (s State) cephProblems() []Problem {
@@ -31,6 +31,7 @@ func (s State) cephProblems() []Problem {
 	return append(all, s.flagProblems()...)
 }
 
+// silentCephProblem returns the problem that no Ceph monitor answers, with its cause if one is known.
 func (s State) silentCephProblem() Problem {
 	p := Problem{Code: CephMonitorsUnreachable, Severity: Critical, Subject: "Ceph"}
 	p.Text = "Ceph does not answer: too few of its monitors run, or they cannot be reached"
@@ -49,7 +50,7 @@ func (s State) silentCephProblem() Problem {
 		return p
 	}
 
-	// The loss of a minority of the nodes does not explain it for longer than an election.
+	// The cluster has quorum, so only a minority of the nodes is lost. Such a loss explains the silence only for the time of an election.
 	for _, n := range s.Nodes {
 		if !n.Online && s.At.Sub(s.lostAt(n.Name)) < monitorElectionTime {
 			p.Severity = Unknown
@@ -61,7 +62,7 @@ func (s State) silentCephProblem() Problem {
 	return p
 }
 
-// monitorProblems are the monitors that are not in quorum.
+// monitorProblems returns a problem for each monitor that is not in quorum, unless the health check MON_DOWN is muted.
 func (s State) monitorProblems() (all []Problem) {
 	if slices.ContainsFunc(s.Ceph.Checks, func(k Check) bool { return k.Code == cephhealth.MonDown && k.Muted }) {
 		return nil
@@ -75,7 +76,8 @@ func (s State) monitorProblems() (all []Problem) {
 	return all
 }
 
-// osdProblems are the OSDs that are down, by node and lost disk. One that is out is down too, until it is repaired or removed.
+// osdProblems returns the problems of OSDs that are down. The OSDs of one node share a problem, and those on a lost disk get a separate
+// one. An OSD that is down and out stays a problem until it is repaired or removed.
 func (s State) osdProblems() (all []Problem) {
 	type place struct{ node, diskUse string }
 	down := map[place][]pve.OSD{}
@@ -121,8 +123,8 @@ func (s State) osdProblem(node, diskUse string, osds []pve.OSD) Problem {
 	return p
 }
 
-// BlockedPGs is the number of placement groups that guests cannot use. They peer for a moment after each change, and are unknown
-// for a moment after a change of the manager. So these count only when Ceph reports that it takes too long.
+// BlockedPGs returns the number of placement groups that guests cannot use. Placement groups peer for a moment after each change, and are
+// unknown for a moment after a manager failover. So these two states count only while Ceph raises PG_AVAILABILITY.
 func (c *Ceph) BlockedPGs() int {
 	if !c.Runs() {
 		return 0
@@ -133,8 +135,8 @@ func (c *Ceph) BlockedPGs() int {
 	return max(c.Inactive-c.Peering, 0)
 }
 
-// hasTooFewOSDs reports whether no manager counts the placement groups, but the OSD map shows that some have fewer copies than their
-// pool needs. It assumes one copy on each host, so it leaves out pools with more copies than hosts.
+// hasTooFewOSDs estimates from the OSD map whether a pool has fewer copies left than its min_size. It is for the time in which no manager
+// reports the placement groups, and false otherwise. It assumes one copy on each host, so it ignores pools with more copies than hosts.
 func (c *Ceph) hasTooFewOSDs() bool {
 	if !c.Runs() || !c.NoPGs {
 		return false
@@ -144,7 +146,7 @@ func (c *Ceph) hasTooFewOSDs() bool {
 	withData := map[string]bool{}
 	serving := map[string]bool{}
 	for _, o := range c.OSDs {
-		if o.Node == "" { // it has never started
+		if o.Node == "" { // the OSD has never started
 			continue
 		}
 		hosts[o.Node] = true
@@ -172,7 +174,8 @@ func (c *Ceph) isIOBlocked() bool {
 	return c.BlockedPGs() > 0 || c.hasTooFewOSDs() || c.stopsIO()
 }
 
-// pgProblems are data that is not available or has too few copies. Data that only moves is no problem.
+// pgProblems returns the problems of placement groups that are inactive, unknown or degraded. Data that only moves is no problem. daemons
+// are the problems of the monitors and OSDs, which can be the cause.
 func (s State) pgProblems(daemons []Problem) (all []Problem) {
 	c := s.Ceph
 	if c.hasTooFewOSDs() {
@@ -187,7 +190,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 		if c.Up < c.Num {
 			p.Next = "guests hang until enough OSDs are back"
 		}
-		p.Cause = s.networkCauseOn("", bothCephNetworks) // only that of all nodes
+		p.Cause = s.networkCauseOn("", bothCephNetworks) // without a node, only an outage of the whole network matches
 		all = append(all, p)
 	case c.NoPGs:
 		text := "the placement groups of Ceph: its manager does not answer"
@@ -220,7 +223,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 
 // recoveryOutlook says what Ceph does about missing copies, or is "" if that is unknown.
 func (c *Ceph) recoveryOutlook() string {
-	var down []int // and not yet out
+	var down []int // OSDs that are down, and not yet out
 	for _, o := range c.OSDs {
 		if o.In && !o.Up {
 			down = append(down, o.ID)
@@ -253,7 +256,7 @@ func (c *Ceph) recoveryTime() time.Duration {
 	return max(time.Duration(float64(c.ToRecover)/c.RecoveryRate*float64(time.Second)), time.Second)
 }
 
-// maxPoolSize is the highest number of copies that a pool keeps, 0 if the pools are unknown.
+// maxPoolSize returns the highest number of copies that a pool keeps, or 0 if the pools are unknown.
 func (c *Ceph) maxPoolSize() (most int) {
 	for _, p := range c.Pools {
 		most = max(most, p.Size)
@@ -261,7 +264,8 @@ func (c *Ceph) maxPoolSize() (most int) {
 	return most
 }
 
-// usablePlaces is the number of hosts that can take a copy. A cluster with fewer hosts than copies must place them by OSD.
+// usablePlaces returns the number of failure domains that can take a copy. These are hosts, except in a cluster with fewer hosts than
+// copies, whose failure domain must be the OSD.
 func (c *Ceph) usablePlaces() int {
 	hosts := map[string]bool{}
 	usableHosts := map[string]bool{}
@@ -289,7 +293,7 @@ func nthCopy(n int) string {
 	return "all copies"
 }
 
-// checkProblems are the health checks that the problems in told do not report in better words.
+// checkProblems returns a problem for each Ceph health check, unless one of the problems in found already describes the same fault.
 func (s State) checkProblems(found []Problem) (all []Problem) {
 	c := s.Ceph
 	for _, k := range c.Checks {

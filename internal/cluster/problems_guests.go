@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A LastSeen is what was known about a guest before its node stopped reporting. Five minutes later, Proxmox VE has neither its
-// name nor its status.
+// A LastSeen is what was known about a guest before its node stopped reporting. Proxmox VE forgets the name and the status of the guest
+// five minutes later.
 type LastSeen struct {
 	VMID int    `json:"vmid"`
 	Name string `json:"name"`
@@ -21,10 +21,12 @@ type LastSeen struct {
 	Stopped time.Time `json:"-"`
 }
 
-// notSeenRunning is the status of a guest of an offline node that no exporter remembers as running. But none has seen the loss.
+// notSeenRunning is the status for a guest of an offline node that no exporter remembers as running. It may have run all the same, because
+// no exporter has seen its status at the time of the loss.
 const notSeenRunning = pve.StatusForgotten
 
-// withLostGuests returns the state in which guests have the names and, on nodes that are offline, the status of LastSeen.
+// withLostGuests returns a copy of the state with what the exporters and the pager remember of guests. It restores their names. For a guest
+// of an offline node that was not seen running, it sets the status to stopped or notSeenRunning.
 func (s State) withLostGuests() State {
 	seen := map[int]LastSeen{}
 	for _, g := range s.LastSeen {
@@ -68,12 +70,13 @@ func (s State) withLostGuests() State {
 	return s
 }
 
-// missedLossOf reports whether the exporter of the reader has not seen a node leave. Then LastSeen can be from long before that.
+// missedLossOf reports whether the exporter of Reader did not see an absent node leave. Its LastSeen entries for that node can then be from
+// long before the loss.
 func (s State) missedLossOf(node string) bool {
 	return slices.ContainsFunc(s.Absences, func(a Absence) bool { return a.Node == node && a.Since.IsZero() })
 }
 
-// guestIndex returns the place of a guest in Guests.
+// guestIndex returns the index of a guest in Guests, which must be ordered by VMID.
 func (s State) guestIndex(vmid int) (int, bool) {
 	return slices.BinarySearchFunc(s.Guests, vmid, func(g pve.Guest, vmid int) int { return g.VMID - vmid })
 }
@@ -81,7 +84,7 @@ func (s State) guestIndex(vmid int) (int, bool) {
 // guestByID returns the guest with an ID such as vm:100.
 func (s State) guestByID(id string) (pve.Guest, bool) {
 	parsed, ok := pve.ParseGuestID(id)
-	if !ok || parsed.Kind == "" { // a number can be the name of a node
+	if !ok || parsed.Kind == "" { // a bare number is not accepted, because it can be the name of a node
 		return pve.Guest{}, false
 	}
 	return s.Guest(parsed.VMID)
@@ -103,6 +106,7 @@ func (s State) NamedTask(taskType, object string) string {
 	return strings.TrimSpace(taskType + " " + object)
 }
 
+// guestProblems returns the problems of guests without HA that were lost with their node or have crashed, and those of migrations.
 func (s State) guestProblems() (all []Problem) {
 	for _, n := range s.Nodes {
 		if !n.Online && s.HA != nil && !s.lacksMajority() {
@@ -118,21 +122,21 @@ func (s State) guestProblems() (all []Problem) {
 	for _, g := range s.crashedGuests() {
 		p := Problem{Code: GuestDown, Severity: Critical, Subject: g.SID(), Guests: []Guest{guestOf(g)}, otherAlerts: []Code{GuestStillDown}}
 		p.Text = g.String() + " does not run"
-		if s.hasRunSinceBoot(g) { // else the shutdown of its node can have stopped it
+		if s.hasRunSinceBoot(g) { // otherwise the shutdown of its node may have stopped it
 			p.Text = g.String() + " does not run, although no task has stopped it"
 		}
 		p.Next = "it stays off until you start it"
 		if g.Lock.IsSet() {
 			p.Next = fmt.Sprintf("it has the lock %q, although no task runs; %s", g.Lock, g.LockAdvice())
 		}
-		if s.Shutdown.IsZero() { // else the task is from before the boot
+		if s.Shutdown.IsZero() { // after `quorate shutdown`, the last start task is from before the boot, and shows no crash
 			all = append(all, p)
 		}
 	}
 	return all
 }
 
-// hasRunSinceBoot reports whether a guest among crashedGuests is known to have run since the last boot of its node.
+// hasRunSinceBoot reports whether a crashed guest is known to have run since the last boot of its node.
 func (s State) hasRunSinceBoot(g pve.Guest) bool {
 	n, _ := s.Node(g.Node)
 	boot := s.At.Add(-n.uptime())
@@ -140,15 +144,16 @@ func (s State) hasRunSinceBoot(g pve.Guest) bool {
 		return true
 	}
 
-	// A guest that the boot has not started is missing from about that time.
+	// If the boot did not start the guest, the tracker has it as missing since about the boot. A later time shows that it ran in between.
 	end, _ := find(s.Missing, func(end GuestEnd) bool { return end.VMID == g.VMID })
 	return end.At.After(boot.Add(guestStartupPeriod))
 }
 
-// taskListDelay is the time after the stop of a guest in which the task that has stopped it ends, and appears in the lists.
+// taskListDelay is how long after the stop of a guest its stop task can take to end and to appear in the task lists.
 const taskListDelay = 30 * time.Second
 
-// crashedGuests adds to Crashed the guests that only the tracker knows: their last task was a stop, but they have run since.
+// crashedGuests returns Crashed, plus the crashed guests that only the tracker of faults knows. The tasks do not show these as crashed:
+// their last task was a stop, but they have run since.
 func (s State) crashedGuests() []pve.Guest {
 	all := slices.Clone(s.Crashed)
 	listed := map[int]bool{}
@@ -167,7 +172,8 @@ func (s State) crashedGuests() []pve.Guest {
 	return all
 }
 
-// lostGuestProblems are the guests without HA on a node that is offline, except those that are known to have been off before.
+// lostGuestProblems returns one problem for the guests without HA on an offline node. It omits those that were, or may have been, off
+// before the loss.
 func (s State) lostGuestProblems(node string) []Problem {
 	p := Problem{Code: NodeDown, Severity: Critical, Subject: node, Cause: nodeDown(node), otherAlerts: []Code{GuestDown, GuestStillDown}}
 	for _, g := range s.Guests {
@@ -195,7 +201,7 @@ func (s State) lostGuestProblems(node string) []Problem {
 	return []Problem{p}
 }
 
-// restartHint says when guests without HA start whose node is off.
+// restartHint says when the guests without HA of an offline node will start again. guests is their number.
 func (s State) restartHint(guests int, node string) string {
 	if !s.Shutdown.IsZero() {
 		return "the guests that ran before `quorate shutdown` start when " + node + " is back"
@@ -203,7 +209,8 @@ func (s State) restartHint(guests int, node string) string {
 	return "nothing starts " + human.Plural(guests, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
 }
 
-// unseenGuestProblems are the guests without HA on a node that is offline, which may have been stopped on purpose.
+// unseenGuestProblems returns one problem for the guests without HA on an offline node that no exporter saw running. They may have been
+// stopped on purpose before the loss.
 func (s State) unseenGuestProblems(node string) []Problem {
 	p := Problem{Code: NodeDown, Severity: Warning, Subject: node, Cause: nodeDown(node)}
 	for _, g := range s.Guests {
@@ -222,7 +229,8 @@ func inUnknownState(guests int) string {
 	return human.Plural(guests, "is", "are") + " in an unknown state"
 }
 
-// offPhrase says of the guests of a lost node that they are off. Unless Ceph has lost the node too or it was reset, that is only probable.
+// offPhrase returns the end of a sentence about the guests of a lost node, such as " are off". It says "probably off" unless the node is
+// known to be dead or to have been reset.
 func (s State) offPhrase(guests int, node string) string {
 	if s.hasOnlyOldSignsOfLife(node) {
 		return " " + inUnknownState(guests)
@@ -233,13 +241,15 @@ func (s State) offPhrase(guests int, node string) string {
 	return human.Plural(guests, " is", " are") + " probably off"
 }
 
-// A GuestEnd is the end of a guest without a task. If the guest does not start at boot, that can be on purpose.
+// A GuestEnd is the time at which a guest stopped without a task: it crashed, or was shut down from inside. For a guest without the option
+// "Start at boot", that can be on purpose.
 type GuestEnd struct {
 	VMID int       `json:"vmid"`
 	At   time.Time `json:"at"`
 }
 
-// endedGuests returns the time of each GuestEnd of Ended, by VMID.
+// endedGuests returns when each guest in s.Ended or in the pager's Ended has stopped, by VMID. It omits guests that run again or have the
+// tag no-alert, and those whose stop task can still appear.
 func (s State) endedGuests() map[int]time.Time {
 	all := s.Ended
 	if s.Pager != nil {
@@ -254,7 +264,8 @@ func (s State) endedGuests() map[int]time.Time {
 	return ends
 }
 
-// endRisks are the guests that have ended without a task. They do not make the cluster unhealthy.
+// endRisks returns a risk for each guest that has stopped without a task, and does not start at boot. These are not problems, because the
+// stop can be on purpose.
 func (s State) endRisks() (all []Problem) {
 	ends := s.endedGuests()
 	for _, g := range s.Guests {
@@ -288,7 +299,7 @@ type Condition struct {
 	Text     string
 }
 
-// GuestConditions returns the state of each guest that is no template. It agrees with the problems of a Verdict.
+// GuestConditions returns the state of each guest that is not a template. It takes the problems of the Verdict, so that the two agree.
 func (s State) GuestConditions(problems []Problem) []GuestCondition {
 	s = s.withLostGuests()
 	affected := map[string]Problem{}
@@ -329,7 +340,7 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 	return all
 }
 
-// guestCondition is the state of a guest. p is the problem that affects it, or zero.
+// guestCondition returns the state of a guest. p is the problem that affects the guest, or zero.
 func (s State) guestCondition(g pve.Guest, p Problem) Condition {
 	vm, halted := find(s.Halted, func(vm HaltedVM) bool { return vm.id().VMID == g.VMID })
 

@@ -12,10 +12,10 @@ import (
 
 // Usual times of the HA manager after the last sign of life of a node. Locks expire after 120 s, and a round takes 10 s.
 const (
-	masterTakeoverTime = 130 * time.Second // until another node is master
+	masterTakeoverTime = 130 * time.Second // until another node is master, if the lost node was the master
 	failoverTime       = 140 * time.Second // until the guests run on other nodes
-	masterFailoverTime = 200 * time.Second // the same if the node was the master
-	failoverLimit      = 240 * time.Second // as in the alert HAFailoverSlow
+	masterFailoverTime = 200 * time.Second // until the guests run on other nodes, if the lost node was the master
+	failoverLimit      = 240 * time.Second // a longer failover is late, as in the alert HAFailoverSlow
 )
 
 func (s State) haProblems() []Problem {
@@ -43,7 +43,7 @@ func (s State) haProblems() []Problem {
 		case v.State == pve.HAServiceError:
 			p.Code = HAServiceError
 			p.Severity = Critical
-			p.Cause = Cause{} // it stays when the node is back
+			p.Cause = Cause{} // the state error remains when the node is back, so the node is not its cause
 			p.Text = fmt.Sprintf("HA guest %s is in state error on %s", g, v.Node)
 			p.Next = "HA has given up, and ignores it until you disable it and start it again"
 		case s.isDisarmed():
@@ -59,7 +59,7 @@ func (s State) haProblems() []Problem {
 	return all
 }
 
-// unlistedHAState says what is unknown about a resource with a state or a request that is not in our tables.
+// unlistedHAState returns the sentence for an HA resource whose state or requested state Quorate does not know.
 func (s State) unlistedHAState(v pve.HAService) string {
 	word := string(v.State)
 	if v.Requested.IsUnlisted() {
@@ -83,7 +83,8 @@ func (s State) haInactive() string {
 	return ""
 }
 
-// managerProblems is an HA manager that does not work. A lost master is replaced without help.
+// managerProblems returns a problem if HA is disarmed or has no working master. A master on an offline node is only a warning until
+// failoverLimit, because another node takes over by itself.
 func (s State) managerProblems() []Problem {
 	p := Problem{Code: HAManagerDead, Severity: Critical, Subject: "HA", Text: s.haInactive()}
 	age := s.At.Sub(s.HA.Updated)
@@ -118,7 +119,7 @@ func (s State) waitsForFailover(v pve.HAService) bool {
 	return v.Requested == pve.HARequestStarted && v.State != pve.HAServiceError && s.isOffline(v.Node)
 }
 
-// failoverProblems are the HA guests of nodes that are offline. Guests with the same future are one problem.
+// failoverProblems returns the problems of HA guests whose node is offline. The guests of one node with the same Outlook share a problem.
 func (s State) failoverProblems() (all []Problem) {
 	outlooks := s.Outlooks()
 	for _, v := range s.HA.Services {
@@ -161,12 +162,13 @@ func (s State) isStarting(v pve.HAService) bool {
 	}
 
 	g, _ := s.guestByID(v.SID)
-	isBusy := g.Lock.IsSet() && v.FailedNodes == 0 // after a failed start, the lock is from the move to the next node
+	// A lock means that a task works on the guest. After a failed start, it is only the lock of the relocation, and the guest is down.
+	isBusy := g.Lock.IsSet() && v.FailedNodes == 0
 	return g.IsOff() && !isBusy && !s.isOffline(g.Node)
 }
 
-// notAsRequested says why an HA guest is not in the requested state, or is "". That the HA manager stops or moves a guest is no
-// reason: it ends that without help, or changes the state.
+// notAsRequested says how an HA guest differs from its requested state, or returns "". A stop or migration in progress does not count: the
+// HA manager either finishes it, or sets another state.
 func (s State) notAsRequested(v pve.HAService) string {
 	switch {
 	case !v.Requested.IsManaged():
@@ -183,7 +185,7 @@ func (s State) notAsRequested(v pve.HAService) string {
 	return ""
 }
 
-// NotAsRequested are the HA guests that are not in the requested state.
+// NotAsRequested returns a line for each HA guest that is not in its requested state.
 func (s State) NotAsRequested() (all []Line) {
 	for _, v := range s.HA.Services {
 		l := Line{Severity: Warning, Name: v.SID, Text: s.notAsRequested(v)}

@@ -13,8 +13,8 @@ import (
 type HaltedVM struct {
 	VMID           string
 	Status         pve.GuestStatus
-	AfterMigration time.Duration // for which it has been paused since its migration, 0 if it was not paused by one
-	Silent         time.Duration // for which its QEMU has not answered, with the Status NoAnswer
+	AfterMigration time.Duration // how long it has been paused since its migration; 0 if no migration has paused it
+	Silent         time.Duration // how long its QEMU has not answered, if Status is NoAnswer
 }
 
 func (vm HaltedVM) id() pve.GuestID { return pve.GuestIDOfKind(pve.KindVM, vm.VMID) }
@@ -22,7 +22,7 @@ func (vm HaltedVM) id() pve.GuestID { return pve.GuestIDOfKind(pve.KindVM, vm.VM
 // NoAnswer is the Status of a HaltedVM whose QEMU does not answer.
 const NoAnswer = "no-answer"
 
-// maxQEMUSilence is the time after which such a VM is a problem, as in the alert VMStoppedByError.
+// maxQEMUSilence is how long QEMU may fail to answer before its VM is a problem. The alert VMStoppedByError has the same limit.
 const maxQEMUSilence = 10 * time.Minute
 
 // maxResumeTime is the time in which Proxmox VE resumes a VM after its migration, as in the alert VMPausedAfterMigration.
@@ -31,7 +31,7 @@ const maxResumeTime = 30 * time.Second
 // hasCurrentStatus reports whether the status of a guest is current. Proxmox VE repeats the last one of a lost node for minutes.
 func (s State) hasCurrentStatus(g pve.Guest) bool { return s.HasQuorum() && !s.isOffline(g.Node) }
 
-// haltedVMs adds to Halted the VMs that Proxmox VE lists as stopped by an error. That also covers nodes without an exporter.
+// haltedVMs returns Halted, plus the VMs that Proxmox VE lists with an error status. That covers nodes without an exporter too.
 func (s State) haltedVMs() []HaltedVM {
 	all := slices.Clone(s.Halted)
 	for _, g := range s.Guests {
@@ -46,8 +46,8 @@ func (s State) haltedVMs() []HaltedVM {
 	return all
 }
 
-// haltProblems are VMs that QEMU has stopped after an error, or that were not resumed after a migration. Others were paused or
-// suspended on purpose.
+// haltProblems returns a problem for each VM that hangs, that QEMU has stopped after an error, or that was not resumed after a migration.
+// All other halted VMs were paused or suspended on purpose.
 func (s State) haltProblems() (all []Problem) {
 	for _, vm := range s.haltedVMs() {
 		g := Guest{ID: vm.id().String()}
@@ -68,7 +68,8 @@ func (s State) haltProblems() (all []Problem) {
 			p.Code = VMStoppedByError
 			p.Text = fmt.Sprintf("QEMU has stopped %s with the status %s", g, vm.Status)
 			p.Next = "it does not continue by itself"
-		case vm.AfterMigration > maxResumeTime && s.Pager == nil: // only the rules know whether it ran before
+		case vm.AfterMigration > maxResumeTime && s.Pager == nil:
+			// With a pager, its alert decides instead: only the rules know whether the VM ran before the migration.
 			p.Code = VMPausedAfterMigration
 			p.Since = s.At.Add(-vm.AfterMigration)
 			p.Text = fmt.Sprintf("%s has been paused since its migration", g)
@@ -82,7 +83,8 @@ func (s State) haltProblems() (all []Problem) {
 	return all
 }
 
-// statusProblems are the VMs that wait for a migration which has ended, and the guests with a status that is not in our table.
+// statusProblems returns a problem for each VM that still waits for a migration which has ended, and for each guest with a status that
+// Quorate does not know.
 func (s State) statusProblems() (all []Problem) {
 	for _, g := range s.Guests {
 		var p Problem
@@ -111,9 +113,11 @@ func (s State) statusProblems() (all []Problem) {
 // isLeftByMigration reports whether a VM waits for the task of a migration that no longer runs.
 func (s State) isLeftByMigration(g pve.Guest) bool {
 	switch g.Activity() {
-	case pve.Arriving: // HA can have moved its configuration to the target, and removed the lock
+	case pve.Arriving:
+		// The VM can be without a lock here: HA can have moved its configuration to the target, and removed the lock.
 		return !s.hasReasonForLock(g)
-	case pve.Departed: // after a success, the lock is gone some seconds before this status
+	case pve.Departed:
+		// After a successful migration, this status lasts some seconds longer than the lock. So only a lock that is left over counts.
 		return s.hasLeftOverLock(g)
 	}
 

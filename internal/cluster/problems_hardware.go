@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// The used part of the metadata of a thin pool, as in the alerts ThinPoolMetadataNearFull and ThinPoolMetadataFull.
+// Limits for the used fraction of a thin pool's metadata, as in the alerts ThinPoolMetadataNearFull and ThinPoolMetadataFull.
 const (
 	thinNearFull = 0.8
 	thinFull     = 0.95
@@ -18,7 +18,7 @@ const (
 type LocalPool struct {
 	Node, Name   string
 	ZFSState     string  // as in `zpool status`; "" for a thin pool
-	ThinMetadata float64 // used part, 0 to 1
+	ThinMetadata float64 // used fraction of the metadata of a thin pool, 0 to 1
 	ThinFailed   bool
 }
 
@@ -31,7 +31,7 @@ func (p LocalPool) isUnavailable() bool {
 // isBroken reports whether guests cannot use their disks in the pool.
 func (p LocalPool) isBroken() bool { return p.isFull() || p.isUnavailable() }
 
-// lostDiskOf returns the use of the lost disk that an OSD needs, or "".
+// lostDiskOf returns the Disk.Use of the lost disk that belongs to an OSD, or "" if the OSD has lost no disk.
 func (s State) lostDiskOf(o pve.OSD) string {
 	hasOSD := func(node, use string) bool {
 		return node == o.Node && slices.Contains(strings.Split(use, ", "), pve.OSDID(o.ID).String())
@@ -42,12 +42,12 @@ func (s State) lostDiskOf(o pve.OSD) string {
 	if s.Pager == nil {
 		return ""
 	}
-	// The status page has only the disks of its own node.
+	// The exporter's state has only the disks of its own node. The alerts show the lost disks of the other nodes.
 	a, _ := find(s.Pager.Alerts, func(a Alert) bool { return a.Code == DiskLost && hasOSD(a.Node, a.DiskUse) })
 	return a.DiskUse
 }
 
-// hardwareProblems are lost disks, local pools that are broken, and exporters that fail to report them.
+// hardwareProblems returns the problems of lost disks, of degraded or broken local pools, and of exporters that fail to report their node.
 func (s State) hardwareProblems() (all []Problem) {
 	for _, d := range s.Disks {
 		if d.Lost {

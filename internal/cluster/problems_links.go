@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// linkProblems are the corosync links that are down between the reader and nodes that are online.
+// linkProblems returns the problems of corosync links that are down between Reader and an online node.
 func (s State) linkProblems() (all []Problem) {
 	for _, l := range s.Links {
 		if peer, _ := s.Node(l.Peer); !peer.Online {
@@ -35,8 +35,8 @@ func (s State) linkProblem(l Link) Problem {
 	return p
 }
 
-// brokenEnd returns the node at fault for a link that is down. A port that is down decides. Else it is the reader if it reaches none
-// of several nodes on that link.
+// brokenEnd returns the node that is at fault for a link that is down. If one end has no working port for the link, it is that end.
+// Otherwise it is Reader if Reader has several peers and reaches none of them on this link, and else the peer.
 func (s State) brokenEnd(l Link) string {
 	switch {
 	case s.linkFault(l.Peer, l) != "":

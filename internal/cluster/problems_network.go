@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// The names of the networks. That of a corosync link is followed by its number.
+// The names of the networks. The name of a corosync network is CorosyncNetwork followed by the link number, such as corosync0.
 const (
 	CorosyncNetwork    = "corosync"
 	CephPublicNetwork  = "ceph-public"
@@ -27,7 +27,7 @@ const (
 	NetworkPortMissing  Code = "NetworkPortMissing"
 )
 
-// A Network is what a node reports about its connection to one network. The exporter knows only those of its own node.
+// A Network is what a node reports about its connection to one network. The exporter's state has only the networks of its own node.
 type Network struct {
 	Node, Name string
 	Ports      []string
@@ -49,9 +49,9 @@ type NetworkPeer struct {
 // A BadPort is a physical port that does not work, or that is configured and does not exist.
 type BadPort struct {
 	Node, Name string
-	Of         string // its bond; of a missing port also its bridge or VLAN
+	Of         string // the bond that it belongs to; for a missing port, this can also be a bridge or VLAN
 	Missing    bool
-	Direct     bool // its cable ends at another node
+	Direct     bool // its cable goes directly to another node, as in a full mesh
 }
 
 func cephNetworkName(network string) string {
@@ -66,13 +66,14 @@ func (s State) network(node, name string) (Network, bool) {
 	return find(s.Networks, func(n Network) bool { return n.Node == node && n.Name == name })
 }
 
-// networkProblems are those of ports and of Ceph's networks.
+// networkProblems returns the problems of Ceph's networks, of their MTUs, and of ports.
 func (s State) networkProblems() []Problem {
 	ceph := s.cephNetworkProblems()
 	return slices.Concat(ceph, s.mtuProblems(ceph), s.portProblems())
 }
 
-// cephNetworkProblems are the networks that Ceph cannot use. If both fail in the same way, only the public one is named.
+// cephNetworkProblems returns the faults that keep Ceph from using its networks. If the public and the cluster network have the same fault,
+// only the public one is reported.
 func (s State) cephNetworkProblems() (all []Problem) {
 	if len(s.Nodes) < 2 || !s.HasQuorum() {
 		return nil
@@ -89,6 +90,8 @@ func (s State) cephNetworkProblems() (all []Problem) {
 	return all
 }
 
+// problemsOfCephNetwork returns one problem if a Ceph network is down on all nodes. Otherwise it returns a problem for each node that is
+// cut off, and one for the bad paths between the other nodes.
 func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 	var reports, down []Network
 	silent := 0 // nodes that report no network at all
@@ -139,7 +142,8 @@ const (
 	FaultOfMTU  = "it loses full-size packets, so an MTU is wrong"
 )
 
-// networkAlerts returns the alerts about a network that the pager reports. It knows all nodes, and an exporter only its own.
+// networkAlerts returns the pager's alerts with a code about a network that is still broken. They add to s.Networks, because the pager sees
+// all nodes, and an exporter only its own.
 func (s State) networkAlerts(code Code, network string) (all []Alert) {
 	if s.Pager == nil {
 		return nil
@@ -152,7 +156,7 @@ func (s State) networkAlerts(code Code, network string) (all []Alert) {
 	return all
 }
 
-// SetRepaired notes that the network of an alert works again. Such an alert fires for 2 more minutes, to suppress its effects.
+// SetRepaired marks an alert whose network works again. The alert keeps firing for 2 minutes, to inhibit the alerts of its effects.
 func (a *Alert) SetRepaired() {
 	a.Repaired = true
 	a.Severity = Warning
@@ -163,7 +167,8 @@ func (a *Alert) SetRepaired() {
 	a.Summary += " works again, and its alert ends within 2 minutes"
 }
 
-// whyCutOff returns why a node cannot use a network of Ceph, or "".
+// whyCutOff returns why a node cannot use a Ceph network at all, or "". The reason is a fault of its ports, or that the probes to its peers
+// all fail in the same way.
 func (s State) whyCutOff(n Network) string {
 	if n.Fault != "" {
 		return n.Fault
@@ -191,7 +196,8 @@ func (s State) whyCutOff(n Network) string {
 	return faults[0]
 }
 
-// hasOnlySilentPeer reports whether the only bad path ends at a node that reports nothing. The fault can then be at either end.
+// hasOnlySilentPeer reports whether a node has exactly one bad path, and the peer on that path reports nothing about the network. The fault
+// can then be at either end.
 func (s State) hasOnlySilentPeer(n Network) bool {
 	var bad []string
 	for _, p := range n.Peers {
@@ -206,15 +212,15 @@ func (s State) hasOnlySilentPeer(n Network) bool {
 	return !reported
 }
 
-// losesLarge reports whether full-size packets are lost although the peer has no smaller MTU. TCP adapts to that of the peer.
+// losesLarge reports whether full-size packets to a peer are lost. A peer with a smaller MTU does not count, because TCP adapts to it.
 func (s State) losesLarge(n Network, p NetworkPeer) bool {
 	peer, _ := s.network(p.Node, n.Name)
 	hasSmallerMTU := peer.MTU != 0 && peer.MTU < n.MTU
 	return p.OnlySmall && !hasSmallerMTU
 }
 
-// isBadPath reports whether Ceph cannot use the path to a peer whose ports are not known to be down. A peer that has just failed
-// does not answer either, but corosync shows that at once.
+// isBadPath reports whether Ceph cannot use the path from a node to a peer, and no known fault of the peer explains that. A peer that has
+// just died does not answer probes either; its corosync links, which are all down at once, show that case.
 func (s State) isBadPath(n Network, p NetworkPeer) bool {
 	node, _ := s.Node(p.Node)
 	peer, _ := s.network(p.Node, n.Name)
@@ -237,7 +243,7 @@ func (s State) hasCutOffAlert(node, network string) bool {
 	return slices.ContainsFunc(s.networkAlerts(CephNetworkDown, network), func(a Alert) bool { return a.Node == node && a.Firing })
 }
 
-// hasNoLinkTo reports whether all corosync links of the reader to a node are down.
+// hasNoLinkTo reports whether all corosync links from Reader to a node are down.
 func (s State) hasNoLinkTo(node string) bool {
 	links := 0
 	for _, n := range s.Networks {
@@ -267,6 +273,7 @@ func (s State) cephFailsOn(node string) bool {
 	return false
 }
 
+// outageProblem returns the problem of a Ceph network that is down on all nodes, with its most likely cause.
 func outageProblem(name string, down []Network) Problem {
 	p := Problem{Code: CephNetworkOutage, Subject: "Ceph", Next: "guests with disks in Ceph hang until it is back"}
 	why := "probably its switch has failed"
@@ -293,7 +300,8 @@ func outageProblem(name string, down []Network) Problem {
 	return p
 }
 
-// partialProblems are bad paths between nodes that are not cut off. If the peer does not report, only its OSDs show that it matters.
+// partialProblems returns one problem for all bad paths between nodes that are not cut off. If the peer of a path reports nothing, the path
+// counts only if the peer is unreachable and Ceph fails there too.
 func (s State) partialProblems(name string, reports, down []Network) []Problem {
 	isDown := func(node string) bool {
 		return slices.ContainsFunc(down, func(n Network) bool { return n.Node == node })
@@ -303,8 +311,8 @@ func (s State) partialProblems(name string, reports, down []Network) []Problem {
 		for _, p := range n.Peers {
 			_, peerReports := s.network(p.Node, name)
 			// Lost large packets are no evidence here: a peer that does not report can have a smaller MTU.
-			peerLostItsOSDs := p.Unreachable && s.cephFailsOn(p.Node)
-			hasEvidence := peerReports || peerLostItsOSDs
+			cephMissesPeer := p.Unreachable && s.cephFailsOn(p.Node)
+			hasEvidence := peerReports || cephMissesPeer
 			if s.isBadPath(n, p) && !isDown(n.Node) && !isDown(p.Node) && hasEvidence {
 				paths = append(paths, n.Node+" does not reach "+p.Node)
 			}
@@ -322,8 +330,8 @@ const (
 	bothCephNetworks  = false // for OSDs
 )
 
-// networkCauseOn returns the network whose failure explains that a daemon on a node is down, or zero. Monitors and clients use only
-// the public network.
+// networkCauseOn returns the failure of a Ceph network that explains why a daemon or client on a node does not work, or zero. With
+// needsOnlyPublic, it ignores the cluster network, which only OSDs use.
 func (s State) networkCauseOn(node string, needsOnlyPublic bool) Cause {
 	for _, p := range s.cephNetworkProblems() {
 		isDownOnNode := p.Code == CephNetworkDown && p.Subject == node
@@ -336,7 +344,8 @@ func (s State) networkCauseOn(node string, needsOnlyPublic bool) Cause {
 	return Cause{}
 }
 
-// mtuProblems are nodes with another MTU than most, and nodes that lose full-size packets while Ceph still works.
+// mtuProblems returns a problem for each node whose MTU on a Ceph network differs from that of most nodes, or that loses full-size packets
+// to all peers. worse are the problems of Ceph's networks; if there are any, lost packets are not reported again.
 func (s State) mtuProblems(worse []Problem) (all []Problem) {
 	for _, n := range s.Networks {
 		isOfCeph := n.Name == CephPublicNetwork || n.Name == CephClusterNetwork
@@ -361,7 +370,8 @@ func (s State) mtuProblems(worse []Problem) (all []Problem) {
 	return all
 }
 
-// otherMTUs names the nodes with another MTU. It is "" if most nodes have the same one as n. In a tie, nothing shows which is wrong.
+// otherMTUs lists the nodes whose MTU differs from that of n. It returns "" if most nodes have the MTU of n. isTie is true if as many nodes
+// agree with n as differ from it, so that it is unknown which MTU is wrong.
 func (s State) otherMTUs(n Network) (text string, isTie bool) {
 	var others []string
 	same := 0
@@ -380,7 +390,8 @@ func (s State) otherMTUs(n Network) (text string, isTie bool) {
 	return strings.Join(others, ", "), same == len(others)
 }
 
-// losesLargeToAll needs two peers. With one, nothing shows which end is wrong.
+// losesLargeToAll reports whether a node loses full-size packets to all peers that it reaches. It needs at least two such peers: with one,
+// the fault can be at either end.
 func (s State) losesLargeToAll(n Network) bool {
 	losing := 0
 	for _, p := range n.Peers {
@@ -393,10 +404,11 @@ func (s State) losesLargeToAll(n Network) bool {
 	return losing > 1
 }
 
-// portProblems leaves out the ports that the problem of a corosync link or of Ceph's network names.
+// portProblems returns the problems of ports that are down or missing. It omits a port that the problem of a corosync link or of a Ceph
+// network names already.
 func (s State) portProblems() (all []Problem) {
 	for _, port := range s.BadPorts {
-		var down []string // networks of the port
+		var down []string // the networks of this port that have no working port left
 		for _, n := range s.Networks {
 			hasPort := slices.Contains(n.Ports, port.Name) || slices.Contains(n.Missing, port.Name)
 			if n.Node == port.Node && n.Fault != "" && hasPort {

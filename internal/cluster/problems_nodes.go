@@ -22,7 +22,8 @@ func (s State) isOffline(name string) bool {
 	return known && !n.Online
 }
 
-// causeOn returns the loss of a node as a cause, or zero if the node is online.
+// causeOn returns the cause for a problem on an offline node: the loss of that node or, without quorum, the loss of quorum. It returns zero
+// if the node is not offline.
 func (s State) causeOn(node string) Cause {
 	switch {
 	case !s.isOffline(node):
@@ -33,7 +34,8 @@ func (s State) causeOn(node string) Cause {
 	return nodeDown(node)
 }
 
-// serviceProblems are services of the reader that do not answer. Without them, it has no quorum or cannot read the cluster.
+// serviceProblems returns a problem for corosync and for pve-cluster if they do not answer on Reader. Without them, Reader has no quorum or
+// cannot read the cluster.
 func (s State) serviceProblems() (all []Problem) {
 	for _, unit := range s.Down {
 		p := Problem{Code: QuorateSourceDown, Severity: Critical, Subject: s.reader()}
@@ -71,7 +73,8 @@ func (s State) quorumProblems() []Problem {
 	return []Problem{p}
 }
 
-// qdeviceProblems is a problem if a member lacks the vote of the quorum device. If another member has it, the server of the device works.
+// qdeviceProblems returns a problem if a member lacks the vote of the quorum device. If another member has that vote, the server of the
+// device works, so the text points to corosync-qdevice on the members without it.
 func (s State) qdeviceProblems() []Problem {
 	v := s.Votes
 	if v == nil || !v.QDevice {
@@ -89,7 +92,8 @@ func (s State) qdeviceProblems() []Problem {
 	return []Problem{p}
 }
 
-// withoutQuorum says which nodes are known to have no quorum. Those that do not answer can have it.
+// withoutQuorum returns the sentence for a loss of quorum. It claims that only for the nodes that have answered, because the others can
+// still have quorum.
 func (s State) withoutQuorum() string {
 	switch {
 	case s.Answers == nil:
@@ -100,7 +104,7 @@ func (s State) withoutQuorum() string {
 	return "no node has quorum: no guest can start"
 }
 
-// shutdownProblems is the time between `quorate shutdown` and the end of the start that follows it.
+// shutdownProblems returns a problem from the beginning of `quorate shutdown` until the following start of the cluster is complete.
 func (s State) shutdownProblems() []Problem {
 	if s.Shutdown.IsZero() {
 		return nil
@@ -142,7 +146,7 @@ func (s State) nodeProblems() (all []Problem) {
 		}
 		if !n.Online && s.lacksMajority() {
 			p.Text = n.Name + " is not reached"
-			p.Since = time.Time{} // it can be in the cluster of the others
+			p.Since = time.Time{} // the node may not be down: it can have quorum with the other nodes
 			p.Next = s.reader() + " has quorum without a majority, so the other nodes can have quorum too"
 			p = s.withUnknownGuests(p)
 		}
@@ -162,8 +166,8 @@ func (s State) nodeProblems() (all []Problem) {
 	return all
 }
 
-// lacksMajority reports whether at most half of the votes are with the reader. If it has quorum, as after
-// `pvecm expected 1`, that says nothing about the other nodes.
+// lacksMajority reports whether the partition of Reader has at most half of all votes. It can still have quorum, for example after `pvecm
+// expected 1`. The nodes that it shows as offline can then be running, with a quorum of their own.
 func (s State) lacksMajority() bool {
 	if s.Votes == nil {
 		return false
@@ -197,7 +201,8 @@ func (n Node) silence() string {
 	return "pvestatd on " + n.Name + " reports nothing, so the state of its guests and storages is unknown"
 }
 
-// unreachedProblems names the nodes that a reader without quorum does not reach, and their guests. They may be off, or have quorum.
+// unreachedProblems returns a problem for each node that an exporter without quorum does not reach. Such a node may be off, or may have
+// quorum with others. A command asks each node itself, and gets answerProblems instead.
 func (s State) unreachedProblems() (all []Problem) {
 	if s.Quorate == nil || s.Answers != nil {
 		return nil
@@ -211,7 +216,8 @@ func (s State) unreachedProblems() (all []Problem) {
 	return all
 }
 
-// withUnknownGuests adds the guests that ran on the node that is the subject of a problem.
+// withUnknownGuests takes a problem whose subject is an unreachable node. It adds the guests that ran there, and says in the text what is
+// known about them.
 func (s State) withUnknownGuests(p Problem) Problem {
 	for _, g := range s.Guests {
 		if g.Node == p.Subject && !g.Template && !g.IsOff() {
@@ -231,7 +237,8 @@ func (s State) withUnknownGuests(p Problem) Problem {
 	return p
 }
 
-// answerProblems are nodes that do not answer, or that have no quorum or another cluster.
+// answerProblems returns the problems in the nodes' own answers: a node does not answer, has no quorum, has a separate quorum, or belongs
+// to another cluster.
 func (s State) answerProblems() (all []Problem) {
 	for _, a := range s.Answers {
 		_, known := s.Node(a.Node)
@@ -261,7 +268,8 @@ func (s State) answerProblems() (all []Problem) {
 			p.Text = a.Node + " is not a member of the cluster, and does not answer; remove it from the cluster file"
 		default:
 			p.Text = a.Node + " does not answer, neither its API nor SSH"
-			if i := slices.IndexFunc(s.Links, func(l Link) bool { return l.Peer == a.Node }); i >= 0 { // on the same network
+			if i := slices.IndexFunc(s.Links, func(l Link) bool { return l.Peer == a.Node }); i >= 0 {
+				// The API and SSH probably use the same network as the corosync link that is down.
 				p.Cause = Cause{Code: CorosyncLinkDown, Subject: s.brokenEnd(s.Links[i])}
 			}
 			if !s.HasQuorum() {
@@ -274,7 +282,7 @@ func (s State) answerProblems() (all []Problem) {
 	return all
 }
 
-// Named is the name of a cluster in a sentence.
+// Named returns the words for a cluster in a sentence: cluster "prod", or "no cluster" for an empty name.
 func Named(cluster string) string {
 	if cluster == "" {
 		return "no cluster"

@@ -6,10 +6,11 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// guestShutdownTime is how long before its departure a node can have begun to stop its guests.
+// guestShutdownTime is how long before it leaves the cluster a node that shuts down can begin to stop its guests.
 const guestShutdownTime = 10 * time.Minute
 
-// wasShutDown reports whether a node that is offline has left in good order. A node that still runs has only stopped corosync.
+// wasShutDown reports whether an offline node was shut down or rebooted, and did not fail. It is false for a node that still runs, because
+// then only its corosync was stopped.
 func (s State) wasShutDown(node string) bool {
 	own := absenceIn(s.Absences, node)
 	var fromPager Absence
@@ -23,8 +24,8 @@ func (s State) wasShutDown(node string) bool {
 	return own.How == ShutDown || fromPager.How == ShutDown
 }
 
-// shutDownGuestProblems are the guests without HA that have stopped before their node left. Only that node knows whether its shutdown
-// or a person has stopped them.
+// shutDownGuestProblems returns one problem for the guests without HA that stopped around the time at which their node was shut down. Other
+// nodes cannot see whether the shutdown or a person has stopped them.
 func (s State) shutDownGuestProblems(node string) []Problem {
 	left := s.absence(node).Since
 	if !s.wasShutDown(node) || left.IsZero() {

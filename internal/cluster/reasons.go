@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
-// Codes of the alerts about events. They are risks: nothing is broken now.
+// Codes of the alerts about past events. They count as risks, because nothing is broken now.
 const (
 	NodeRebootedUnexpectedly Code = "NodeRebootedUnexpectedly"
 	WatchdogNearlyExpired    Code = "WatchdogNearlyExpired"
@@ -33,7 +33,8 @@ func (s State) LastBoot(n Node) (last Boot, known bool) {
 		}
 	}
 
-	// Prometheus can still have an earlier boot. The uptime from Proxmox VE is some seconds old, and clocks differ.
+	// The newest boot that Prometheus has can be an earlier one, so compare it with the uptime. The tolerance is needed because the uptime
+	// from Proxmox VE is some seconds old, and because clocks differ.
 	const tolerance = 2 * time.Minute
 	booted := s.At.Add(-time.Duration(n.Uptime) * time.Second)
 	isCurrent := n.Online && n.Uptime > 0 && last.At.After(booted.Add(-tolerance))
@@ -49,10 +50,10 @@ type GuestFailure struct {
 	Node  string    `json:"node"`
 	Cause string    `json:"cause"` // OutOfMemory, or the class of the error
 	At    time.Time `json:"at"`
-	Error string    `json:"-"` // of the task; only `quorate status` reads it
+	Error string    `json:"-"` // the error of the start task; only `quorate status` sets it
 }
 
-// NewGuestFailure returns the failure of a guest with the ID that it has in metrics, such as qemu/100.
+// NewGuestFailure returns the failure of a guest. id has the form that metrics use, such as qemu/100.
 func NewGuestFailure(id, node, cause string, at time.Time) GuestFailure {
 	return GuestFailure{Guest: pve.SIDOfLabel(id), Node: node, Cause: cause, At: at}
 }
@@ -67,7 +68,7 @@ func (f GuestFailure) sentence() string {
 	return "its start on " + f.Node + " failed, class of the error: " + f.Cause
 }
 
-// addGuestReasons adds the reason to each problem about one guest that does not run.
+// addGuestReasons appends the latest GuestFailure to the text of each problem that is about a single guest that does not run.
 func (s State) addGuestReasons(problems []Problem) {
 	all := s.GuestFailures
 	if s.Pager != nil {
@@ -90,7 +91,7 @@ func (s State) addGuestReasons(problems []Problem) {
 	}
 }
 
-// eventRisk returns the risk that an alert about an event reports.
+// eventRisk returns the risk for an alert about a past event, such as an unexpected reboot. The second result is false for other alerts.
 func (s State) eventRisk(a Alert) (p Problem, is bool) {
 	if a.Code != NodeRebootedUnexpectedly && a.Code != WatchdogNearlyExpired {
 		return p, false

@@ -7,9 +7,9 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// When a disk is a risk.
+// Limits from which a disk is a risk.
 const (
-	wearOutLimit     = 0.85 // of the rated endurance
+	wearOutLimit     = 0.85 // used fraction of the rated endurance
 	mediumErrorLimit = 50   // as in the alert DiskDamaged
 )
 
@@ -22,12 +22,12 @@ type Disk struct {
 	Use      string
 	Failing  bool
 	SpareLow bool
-	Lost     bool      // it was there before, and is missing or cannot be read
+	Lost     bool      // the disk was seen before, and is missing or cannot be read
 	Pending  int       // sectors that cannot be read
-	Errors   int       // of the medium
-	Wear     pve.Float // 0 to 1, or more
+	Errors   int       // media errors
+	Wear     pve.Float // used fraction of the rated endurance; can exceed 1
 	Celsius  pve.Float
-	Limit    pve.Float // of Celsius
+	Limit    pve.Float // the highest allowed temperature, in °C
 }
 
 func (d Disk) name() string {
@@ -61,7 +61,8 @@ func (d Disk) Risks() (all []Problem) {
 	return all
 }
 
-// risks are all except that of the loss of a node. Those of the severity Info follow from how the cluster was built.
+// risks returns the risks that need no forecast: those of guests, storages, pools, disks and the delivery of alerts. A risk with the
+// severity Info follows from how the cluster was built, and is not a defect.
 func (s State) risks() (all []Problem) {
 	if s.HasQuorum() {
 		all = append(s.guestRisks(), s.lockRisks()...)
@@ -89,7 +90,7 @@ func (s State) risks() (all []Problem) {
 	return append(all, s.Growth.risks()...)
 }
 
-// guestRisks are guests without HA, which do not start on another node if theirs fails.
+// guestRisks returns a risk for each node that runs guests without HA. These stay off if the node fails.
 func (s State) guestRisks() (all []Problem) {
 	if s.HA == nil {
 		return nil
@@ -114,7 +115,7 @@ func (s State) guestRisks() (all []Problem) {
 	return all
 }
 
-// poolRisks are pools that stop, or have only one copy left, if a node fails.
+// poolRisks returns a risk for each replicated pool that stops, or has only one copy left, if a node fails.
 func (s State) poolRisks() (all []Problem) {
 	if !s.Ceph.Runs() {
 		return nil

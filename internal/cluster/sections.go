@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A Section is the state of one subject, for people.
+// A Section is one part of the status for people, such as quorum or Ceph: a summary, and lines with details.
 type Section struct {
 	Title    string
 	Severity Severity
@@ -18,13 +18,13 @@ type Section struct {
 	Lines    []Line
 }
 
-// A Line is about one thing of a section.
+// A Line is one detail of a Section, such as the state of one node.
 type Line struct {
 	Severity   Severity
 	Name, Text string
 }
 
-// Sections are what people see of a State besides the problems. They contain only subjects that the cluster has.
+// Sections returns the parts of the status that follow the problems. It omits what the cluster does not have, such as Ceph or a pager.
 func (s State) Sections() []Section {
 	all := []Section{s.quorumSection()}
 	if s.HasQuorum() {
@@ -223,7 +223,7 @@ func (s State) cephSection() Section {
 		Line{countSeverity(ceph.Up, ceph.Num), "OSDs", fmt.Sprintf("%d of %d up, %d in", ceph.Up, ceph.Num, ceph.In)},
 		ceph.pgLine())
 
-	// Ceph is HEALTH_OK when an OSD that is down is out, and in the first seconds without a monitor.
+	// Ceph can be HEALTH_OK although a daemon is down: if the OSD is also out, and in the first seconds after the loss of a monitor.
 	c.Severity = Worst(c.Severity, countSeverity(ceph.Up, ceph.Num), countSeverity(len(ceph.Quorum), ceph.Monitors))
 	if blocked := ceph.BlockedPGs(); blocked > 0 {
 		c.Severity = Critical
@@ -263,7 +263,7 @@ func (c *Ceph) recoveryLine() Line {
 	return l
 }
 
-// countSeverity is OK if nothing is missing.
+// countSeverity returns Warning if fewer than all votes or daemons are present, and OK otherwise.
 func countSeverity(have, all int) Severity {
 	if have < all {
 		return Warning
@@ -271,6 +271,7 @@ func countSeverity(have, all int) Severity {
 	return OK
 }
 
+// lossSection says whether the cluster survives the loss of each node. Its lines are the reasons why not, and then the accepted risks.
 func lossSection(losses []Loss) Section {
 	notTolerated, unknown, why := classifyLosses(losses)
 	c := Section{Title: "Node loss", Severity: OK}
@@ -310,10 +311,10 @@ func lossSection(losses []Loss) Section {
 	return c
 }
 
-// maxLossLines is the number of reasons that the section of the node loss shows.
+// maxLossLines is the highest number of reasons that the section "Node loss" shows.
 const maxLossLines = 20
 
-// addLossLine adds a line. A reason that several nodes share is one line.
+// addLossLine adds a line. If a line that is shown has the same text, it adds the node to the name of that line instead.
 func (c *Section) addLossLine(l Line) {
 	shown := c.Lines[:min(len(c.Lines), maxLossLines)]
 	if i := slices.IndexFunc(shown, func(have Line) bool { return have.Text == l.Text }); i >= 0 {

@@ -1,9 +1,3 @@
-// Package cluster gives one answer to each question about a whole cluster: which node has quorum (Find), what is wrong
-// (State.Verdict), whether an operation may start (State.Obstacles), and whether the cluster survives the loss of a node
-// (State.Losses). No other package has a threshold for one moment; the alert rules judge time.
-//
-// A State is plain data. Commands fill it from the API of Proxmox VE, the exporter fills it from its metrics, and both add what the
-// pager reports. So `quorate status`, the status page, the metrics and the checks of all commands agree. The package does no I/O.
 package cluster
 
 import (
@@ -21,58 +15,58 @@ import (
 // A State is a cluster at one moment, as one node sees it. A part that could not be read is nil.
 type State struct {
 	At     time.Time
-	Name   string // of the cluster, "" if it is unknown or if the node is not in a cluster
-	Reader string // node that the state comes from, "" if no node with quorum answers
+	Name   string // of the cluster; "" if it is unknown, or if the node is not in a cluster
+	Reader string // the node from which the state was read; "" if no node with quorum answers
 
-	Quorate  *bool // of Reader
+	Quorate  *bool // whether Reader has quorum
 	Votes    *pve.Votes
 	Nodes    []Node
 	HA       *pve.HA
 	Guests   []pve.Guest // ordered by VMID; empty, not nil, in a cluster without guests
 	Ceph     *Ceph
-	Pager    *Pager        // also nil if the cluster has none
-	Failover *pve.Failover // what guests need, and what nodes have
+	Pager    *Pager        // also nil if the cluster has no pager
+	Failover *pve.Failover // for the forecast: what each guest needs to start, and what each node provides
 
 	Storages   []Storage
-	Agents     []pve.HALRM // the last status of the HA agents, also without quorum; only the exporter has it
+	Agents     []pve.HALRM // the last status of each HA agent (LRM), also without quorum; only in the exporter
 	Down       []string    // systemd units of Reader that do not answer: corosync, pve-cluster
-	Answers    []Answer    // of the nodes themselves; the exporter reads only from its own node
+	Answers    []Answer    // what each node reports about itself; nil in the exporter, which reads only its own node
 	Links      []Link      // corosync links of Reader that are down
-	Halted     []HaltedVM  // the exporter only knows those on Reader, as of Crashed and Disks
+	Halted     []HaltedVM  // in the exporter, Halted, Crashed and Disks have only those of Reader
 	Crashed    []pve.Guest // see AddCrashed
 	LocalPools []LocalPool
 	Disks      []Disk
 	Networks   []Network
 	BadPorts   []BadPort
-	LastSeen   []LastSeen                  // of guests whose node reports nothing
-	Locking    map[string]pve.LockingTasks // by node, as far as they are known
-	Shutdown   time.Time                   // of a `quorate shutdown` after which the guests have not been started; else zero
+	LastSeen   []LastSeen                  // the last known name and status of guests, for when their node reports nothing
+	Locking    map[string]pve.LockingTasks // the running tasks that can lock a guest, by node; no entry if they are unknown
+	Shutdown   time.Time                   // when `quorate shutdown` began; zero once the guests have been started again
 	Unread     map[Part]error              // why parts could not be read
 
-	// The tracker of the exporter knows these.
+	// The next fields come from the exporter's memory of faults (faults.Tracker).
 	Absences    []Absence
-	RingChanged time.Time  // when a node last joined or left
-	Ended       []GuestEnd // of guests that do not start at boot
-	Missing     []GuestEnd // of guests that have to run
+	RingChanged time.Time  // when a node last joined or left the corosync ring
+	Ended       []GuestEnd // guests without "Start at boot" that have stopped without a task
+	Missing     []GuestEnd // guests with "Start at boot" that are off, although no task has stopped them
 
-	Boots         []Boot // the exporter only knows that of Reader, as of GuestFailures
+	Boots         []Boot // in the exporter, Boots and GuestFailures have only those of Reader
 	GuestFailures []GuestFailure
 
 	Probes map[Link]LinkProbes // of the corosync links of Reader; only the exporter has them
 
-	Migrations []migration.Progress // only the views read them
+	Migrations []migration.Progress // filled only for `quorate status`, the status page and messages
 
-	// Only `quorate status` reads these.
+	// Only `quorate status` fills the next fields.
 	Undelivered []Undelivered
 	Growth      Growth
-	Unchecked   []string // failed reads of disks, local pools and growth, whose risks are then unknown
+	Unchecked   []string // the disks, local pools and growth that could not be read, so that their risks are unknown
 	Blind       []BlindExporter
 
 	trustsOfflineOSDs bool
-	lastStarts        map[int]time.Time // of Crashed, by VMID
+	lastStarts        map[int]time.Time // when each guest in Crashed was last started, by VMID
 }
 
-// A BlindExporter is an exporter that should report something about its node, and does not.
+// A BlindExporter is an exporter that fails to report a part of its node, such as its disks. What names the part, and Why the error.
 type BlindExporter struct{ Node, What, Why string }
 
 // An Undelivered is a receiver to which the pager of a node cannot send alerts.
@@ -94,9 +88,10 @@ const (
 	PartAlerts   Part = "the alerts" // of the user's own Prometheus
 )
 
+// A Node is a node of the cluster.
 type Node struct {
 	Name       string `json:"name"`
-	Online     bool   `json:"online"`       // for corosync and for the cluster file system
+	Online     bool   `json:"online"`       // in corosync and in the cluster file system
 	HA         string `json:"ha,omitempty"` // state in the HA manager, "" if HA was never used
 	Uptime     int64  `json:"uptimeSeconds"`
 	Memory     int64  `json:"memoryBytes"` // 0 if the node is offline
@@ -114,26 +109,28 @@ type Node struct {
 type Answer struct {
 	Node    string   `json:"node"`
 	API     bool     `json:"api"`             // its API answers
-	SSH     bool     `json:"ssh,omitempty"`   // tried only if the API does not answer
+	SSH     bool     `json:"ssh,omitempty"`   // SSH works; tried only if the API does not answer
 	Error   string   `json:"error,omitempty"` // of the API
 	Quorate *bool    `json:"quorate,omitempty"`
-	Reaches []string `json:"hears,omitempty"`         // nodes that it reaches
-	Guests  *int     `json:"runningGuests,omitempty"` // on it, read only without quorum
+	Reaches []string `json:"hears,omitempty"`         // the nodes that it sees as online
+	Guests  *int     `json:"runningGuests,omitempty"` // running guests on the node; read only if no node has quorum
 	Cluster string   `json:"-"`                       // name of its cluster, "" if it is in none
 }
 
+// A Link is a corosync link from Reader to the node Peer. Number is its link number in corosync.conf.
 type Link struct{ Peer, Number string }
 
-// LinkProbes are the probes of a Link in the last minute.
+// LinkProbes summarizes the probes that the exporter has sent over a Link in the last minute.
 type LinkProbes struct {
 	Sent, Lost int
-	RTT        time.Duration // median of those that were answered
+	RTT        time.Duration // median of the answered probes
 }
 
+// Ceph is the state of the Ceph cluster.
 type Ceph struct {
 	Absent bool `json:"-"` // Ceph is not installed, or has no monitors yet
 	Silent bool `json:"-"` // no monitor with quorum answers, so nothing else is known
-	// LastAnswer is the state shortly before Ceph fell Silent. Only the exporter has it.
+	// LastAnswer is set if Ceph is Silent and has answered a short time ago. It is the state from that answer. Only the exporter sets it.
 	LastAnswer *Ceph `json:"-"`
 
 	Health       string   `json:"health"` // HEALTH_OK, HEALTH_WARN or HEALTH_ERR
@@ -146,29 +143,29 @@ type Ceph struct {
 	PGs          int      `json:"pgs"`
 	Unclean      int      `json:"pgsNotClean"`           // not active and clean
 	Inactive     int      `json:"pgsInactive,omitempty"` // not active, or stale; without UnknownPGs
-	Peering      int      `json:"-"`                     // of Inactive: about to become active
+	Peering      int      `json:"-"`                     // the part of Inactive that is about to become active
 	UnknownPGs   int      `json:"pgsUnknown,omitempty"`
 	Degraded     int      `json:"pgsDegraded,omitempty"` // with too few copies
 	NoPGs        bool     `json:"-"`                     // the manager does not answer, so the numbers of placement groups are missing
 	States       []string `json:"pgStatesNotClean,omitempty"`
-	ToRecover    int      `json:"objectCopiesToRecover,omitempty"` // missing, or not on the OSDs that CRUSH selects
+	ToRecover    int      `json:"objectCopiesToRecover,omitempty"` // copies of objects that are missing or misplaced
 	RecoveryRate float64  `json:"objectsRecoveredPerSecond,omitempty"`
 	Flags        []string `json:"flags,omitempty"` // of the OSD map: noout, norebalance, …
 
 	GroupFlags       []cephhealth.GroupFlag `json:"-"`
-	GroupFlagsUnread bool                   `json:"-"` // Ceph reports that there are some, but GroupFlags may lack them
+	GroupFlagsUnread bool                   `json:"-"` // Ceph reports flags on single OSDs or CRUSH buckets, but they could not be read
 
-	Node     string     `json:"-"` // that was asked; not every node needs to have Ceph's programs
+	Node     string     `json:"-"` // the node through which Ceph was read; not every node has Ceph installed
 	MonNodes []string   `json:"-"` // nodes with a monitor in quorum
-	MonsDown []Monitor  `json:"-"` // not in quorum
+	MonsDown []Monitor  `json:"-"` // monitors that are not in quorum
 	OSDs     []pve.OSD  `json:"-"`
 	Pools    []pve.Pool `json:"-"` // nil if they were not read
-	// Needed is true for a node if placement groups would go offline without its OSDs. Unsure says why it is unknown for a
-	// node that is missing.
+	// Needed is true for a node if placement groups would go offline without its OSDs. A node has no entry if that is unknown, and Unsure
+	// then says why.
 	Needed map[string]bool `json:"-"`
 	Unsure string          `json:"-"`
 
-	Layout   *crush.Layout `json:"-"`                  // nil if it was not read; the exporter knows only Rebuilds
+	Layout   *crush.Layout `json:"-"`                  // nil if it was not read; the exporter sets only Rebuilds
 	Rebuilds []Rebuild     `json:"rebuilds,omitempty"` // see WorstRebuilds
 }
 
@@ -183,7 +180,7 @@ type Check struct {
 // A Monitor is a monitor of Ceph.
 type Monitor struct{ Name, Node string }
 
-// CountPGs counts placement groups that are in a state such as active+undersized+degraded.
+// CountPGs adds n placement groups to the counters for their state, such as active+undersized+degraded.
 func (c *Ceph) CountPGs(state string, n int) {
 	has := func(flags ...string) bool {
 		return slices.ContainsFunc(strings.Split(state, "+"), func(flag string) bool { return slices.Contains(flags, flag) })
@@ -218,10 +215,10 @@ func (c *Ceph) SetOSDs(all []pve.OSD) {
 	}
 }
 
-// Runs reports whether there is a Ceph that answers.
+// Runs reports whether Ceph was read, is installed and answers. c may be nil.
 func (c *Ceph) Runs() bool { return c != nil && !c.Absent && !c.Silent }
 
-// UpOSDs are the OSDs of a node that are up.
+// UpOSDs returns the sorted IDs of the OSDs of a node that are up.
 func (c *Ceph) UpOSDs(node string) (ids []int) {
 	if c.Runs() {
 		for _, o := range c.OSDs {
@@ -234,7 +231,7 @@ func (c *Ceph) UpOSDs(node string) (ids []int) {
 	return ids
 }
 
-// Accept returns the state in which some health checks of Ceph are muted.
+// Accept returns a copy of the state in which the Ceph health checks with these codes count as muted.
 func (s State) Accept(codes []string) State {
 	if s.Ceph == nil {
 		return s
@@ -270,14 +267,17 @@ func (s *State) SetGuests(all []pve.Guest) {
 // HasQuorum reports whether the state was read from a node with quorum.
 func (s State) HasQuorum() bool { return s.Quorate != nil && *s.Quorate }
 
+// Node returns the node with a name, and whether the cluster has it.
 func (s State) Node(name string) (Node, bool) {
 	return find(s.Nodes, func(n Node) bool { return n.Name == name })
 }
 
+// silentNode returns the first node that is online, but whose pvestatd reports nothing.
 func (s State) silentNode() (Node, bool) {
 	return find(s.Nodes, func(n Node) bool { return n.Silent })
 }
 
+// NodeNames returns the names of all nodes, also of those that are offline.
 func (s State) NodeNames() (names []string) {
 	for _, n := range s.Nodes {
 		names = append(names, n.Name)
@@ -285,11 +285,13 @@ func (s State) NodeNames() (names []string) {
 	return names
 }
 
+// Guest returns the guest with a VMID, and whether it exists.
 func (s State) Guest(vmid int) (pve.Guest, bool) {
 	if i, found := s.guestIndex(vmid); found {
 		return s.Guests[i], true
 	}
-	return find(s.Guests, func(g pve.Guest) bool { return g.VMID == vmid }) // a caller may have changed the order
+	// The binary search can miss the guest if a caller has changed the order of Guests.
+	return find(s.Guests, func(g pve.Guest) bool { return g.VMID == vmid })
 }
 
 func find[T any](all []T, is func(T) bool) (found T, ok bool) {
@@ -306,10 +308,11 @@ func (s State) UnderHA(g pve.Guest) bool {
 	return ok && v.Requested != pve.HARequestIgnored
 }
 
-// AddCrashed adds a guest to Crashed if it starts at boot, but does not run although no task has stopped it since its last start.
-// The alert GuestDown has these conditions too, but does not need to know the last start.
+// AddCrashed adds a guest to Crashed if it has the option "Start at boot" and is off, although no task has stopped it since its last start.
+// started and stopped are the times of its last start task and stop task. The alert GuestDown has the same conditions, except that it does
+// not need the time of the last start.
 func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time) {
-	const settled = 3 * time.Minute // until then, Proxmox VE may still show the old status
+	const settled = 3 * time.Minute // for this long after a start, Proxmox VE can still show the guest as stopped
 	if s.IsOff(g) && onBoot && started.After(stopped) && s.At.Sub(started) > settled {
 		s.Crashed = append(s.Crashed, g)
 		if s.lastStarts == nil {
@@ -319,12 +322,12 @@ func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time)
 	}
 }
 
-// Unreachable reports whether a node answers neither its API nor SSH. More requests to it would only take time.
+// Unreachable reports whether neither the API of a node nor SSH answers. Further requests to that node would only time out.
 func (s State) Unreachable(node string) bool {
 	return slices.ContainsFunc(s.Answers, func(a Answer) bool { return a.Node == node && !a.API && !a.SSH })
 }
 
-// Answering are the online nodes that are not Unreachable.
+// Answering returns the names of the online nodes that are not Unreachable.
 func (s State) Answering() (names []string) {
 	for _, n := range s.Nodes {
 		if n.Online && !s.Unreachable(n.Name) {
@@ -339,7 +342,8 @@ const guestStartupPeriod = 15 * time.Minute
 
 func (n Node) uptime() time.Duration { return time.Duration(n.Uptime) * time.Second }
 
-// IsOff reports whether a guest does not run, and HA, a lock, a recent boot of its node or the tag no-alert do not explain it.
+// IsOff reports whether a guest without HA is off, and nothing in the state explains that. It is false for a template, for a guest that is
+// hibernated or locked by a running task, for one with the tag no-alert, and if the node is offline or has just booted.
 func (s State) IsOff(g pve.Guest) bool {
 	if !g.IsOff() || g.Template || s.hasReasonForLock(g) {
 		return false
@@ -355,7 +359,7 @@ func (s State) IsOff(g pve.Guest) bool {
 	return isWithoutHA && !hasNoAlertTag(g)
 }
 
-// Running are the guests that are on, see pve.Guest.IsOn.
+// Running returns the guests of a node that have a process, also paused ones (see pve.Guest.IsOn).
 func (s State) Running(node string) (out []pve.Guest) {
 	for _, g := range s.Guests {
 		if g.Node == node && g.IsOn() {
@@ -365,7 +369,7 @@ func (s State) Running(node string) (out []pve.Guest) {
 	return out
 }
 
-// HAGuests are the guests on a node that the HA manager keeps running.
+// HAGuests returns the running guests of a node whose requested HA state is "started".
 func (s State) HAGuests(node string) []pve.Guest {
 	if s.HA == nil {
 		return nil
@@ -383,16 +387,16 @@ func (n Node) Usable() bool {
 	return n.Online && haAllowsGuests
 }
 
-// Room is the memory in bytes that a node has for more guests.
+// Room returns the memory in bytes that a node has for more guests.
 func (s State) Room(n Node) int64 { return s.freeMemoryByNode()[n.Name] }
 
-// freeMemoryByNode is the Room of each node.
+// freeMemoryByNode returns the memory in bytes that each node has for more guests.
 func (s State) freeMemoryByNode() map[string]int64 {
 	promised, osds := map[string]int64{}, map[string]int{}
 	for _, g := range s.Guests {
 		if g.IsOn() {
 			promised[g.Node] += g.MemoryNeeded()
-			if g.MemoryNeeded() == 0 { // unknown, so it may use all
+			if g.MemoryNeeded() == 0 { // the need is unknown, so assume that the guest takes the whole node
 				n, _ := s.Node(g.Node)
 				promised[g.Node] += n.Memory
 			}
@@ -412,7 +416,7 @@ func (s State) freeMemoryByNode() map[string]int64 {
 	return rooms
 }
 
-// Homeless are the guests for which no node has enough memory, if all of them move to nodes other than except.
+// Homeless distributes guests over the usable nodes other than except, and returns those for which no node has enough memory.
 func (s State) Homeless(guests []pve.Guest, except string) []pve.Guest {
 	free := s.freeMemoryByNode()
 	for _, n := range s.Nodes {
@@ -424,7 +428,7 @@ func (s State) Homeless(guests []pve.Guest, except string) []pve.Guest {
 	return left
 }
 
-// Found are the answers of nodes to Find.
+// Found is the result of Find: the answers of the nodes that it has asked.
 type Found struct {
 	Quorate pve.Members   // of the first node with quorum; its Node is "" if there is none
 	Without []pve.Members // of nodes without quorum
@@ -432,8 +436,8 @@ type Found struct {
 	Failed  []error       // of nodes that did not answer
 }
 
-// Find reads the members that nodes see, until one node is in the cluster and has quorum. Only such a node has current
-// values, and accepts changes. Without a cluster name, any cluster counts.
+// Find asks the nodes in turn which members they see, and stops at the first one that is in the cluster and has quorum. Only a node with
+// quorum has current values and accepts changes. If cluster is "", a node of any cluster is accepted.
 func Find(ctx context.Context, cluster string, nodes []string, read func(context.Context, string) (pve.Members, error)) (f Found) {
 	for _, n := range nodes {
 		m, err := read(ctx, n)

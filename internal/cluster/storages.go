@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// When a storage is a problem or a risk. The first two are the limits of the alerts StorageFull and StorageNearFull.
+// Limits from which a storage is a problem or a risk. The first two are those of the alerts StorageFull and StorageNearFull.
 const (
 	storageFull     = 0.98
 	storageNearFull = 0.9
@@ -31,7 +31,7 @@ type Storage struct {
 	Content   string // images, rootdir, backup, …, separated by commas
 	Shared    bool
 	Available bool
-	Size      int64 // bytes, as Used
+	Size      int64 // Size and Used are in bytes
 	Used      int64
 
 	usageUnknown bool
@@ -43,7 +43,8 @@ func (v Storage) hasGuestDisks() bool {
 	return strings.Contains(v.Content, "images") || strings.Contains(v.Content, "rootdir")
 }
 
-// use is the used part from 0 to 1. It is 0 for thick LVM, where each disk has its space from the start.
+// use returns the used fraction, from 0 to 1. It returns 0 for thick LVM: each disk has all its space from the start there, so a full
+// storage stops no guest.
 func (v Storage) use() float64 {
 	if v.Size <= 0 || v.Type == "lvm" {
 		return 0
@@ -51,13 +52,13 @@ func (v Storage) use() float64 {
 	return float64(v.Used) / float64(v.Size)
 }
 
-// A StorageCondition is the state of a storage. A shared one has one for the whole cluster, without Node.
+// A StorageCondition is the state of a storage. A shared storage has one condition for the whole cluster, whose Node is "".
 type StorageCondition struct {
 	Storage
 	Condition
 	code    Code     // of its problem or risk, "" if it has none of its own
 	missing []string // online nodes on which it is not available
-	guests  []Guest  // that run on these nodes and have disks there
+	guests  []Guest  // the guests that run on the nodes in missing and have disks on the storage
 }
 
 func (c StorageCondition) title() string {
@@ -67,7 +68,8 @@ func (c StorageCondition) title() string {
 	return "storage " + c.Name + " on " + c.Node
 }
 
-// StorageConditions returns the state of each storage, ordered by name and node. Only nodes that report count.
+// StorageConditions returns the state of each storage, ordered by name and node. It ignores the reports of nodes that are offline or whose
+// pvestatd hangs.
 func (s State) StorageConditions() (all []StorageCondition) {
 	type key struct{ name, node string }
 	reports := map[key][]Storage{}
@@ -97,7 +99,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 	for _, v := range reports {
 		switch n, _ := s.Node(v.Node); {
 		case !n.Online || n.Silent:
-		case v.Available && v.usageUnknown && c.Available: // another node has reported the storage
+		case v.Available && v.usageUnknown && c.Available: // keep the report of the other node, which can have the usage
 		case v.Available:
 			c.Storage = v
 		default:
@@ -136,7 +138,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		if c.Available {
 			c.Text += " on " + human.ShortList(c.missing)
 		}
-	case c.inCeph() && s.Ceph.hasCheck(cephhealth.PoolFull): // the check does not say which
+	case c.inCeph() && s.Ceph.hasCheck(cephhealth.PoolFull): // the health check does not name the pool
 		c.Condition = Condition{Warning, "a pool in Ceph is full"}
 	case !c.Available, c.inCeph() && pgsAreUnknown:
 		c.Condition = Condition{Unknown, "unknown"}
@@ -151,7 +153,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 	return c
 }
 
-// storageProblems are storages and root file systems that are full or not available.
+// storageProblems returns the problems of storages and root file systems that are full or not available.
 func (s State) storageProblems() (all []Problem) {
 	for _, p := range s.storageFindings() {
 		if p.Code != StorageNearFull {
@@ -161,7 +163,7 @@ func (s State) storageProblems() (all []Problem) {
 	return all
 }
 
-// storageFindings are the problems and risks of storages and root file systems.
+// storageFindings returns both the problems and the risks of storages and root file systems. The risks have the code StorageNearFull.
 func (s State) storageFindings() (all []Problem) {
 	for _, c := range s.StorageConditions() {
 		n, _ := s.Node(c.Node)
@@ -182,7 +184,7 @@ func (s State) storageFindings() (all []Problem) {
 				p.otherAlerts = append(p.otherAlerts, CephNodeCutOff)
 			}
 		case c.Type == "dir" && c.Size == n.RootSize:
-			continue // it is on the root file system
+			continue // a directory with the size of the root file system is on it; rootFindings reports that
 		default:
 			p.Text = fmt.Sprintf("%s is %s: %.0f %% of %s are used", c.title(), c.Text, 100*c.use(), human.Size(c.Size))
 		}
@@ -222,7 +224,7 @@ type Growth struct {
 	Size    float64
 }
 
-// risks is a storage that will be nearly full soon, if it grows as it did.
+// risks returns a risk if the storage is nearly full, or will be within growthHorizon at its past rate of growth.
 func (g Growth) risks() []Problem {
 	p := Problem{Code: StorageGrowth, Severity: Warning, Subject: "storage " + g.Storage}
 	switch left, ok := fullIn(g.Times, g.Used, g.Size*cephNearFull); {
@@ -237,8 +239,8 @@ func (g Growth) risks() []Problem {
 	return []Problem{p}
 }
 
-// fullIn is the time until a regression line through the used bytes reaches a limit. ok is false if the history is too short,
-// or if the line does not rise.
+// fullIn returns the time until the used bytes reach a limit, at the rate of their regression line. ok is false if the history is too
+// short, or if the line does not rise.
 func fullIn(times, used []float64, limit float64) (left time.Duration, ok bool) {
 	last := len(times) - 1
 	switch {

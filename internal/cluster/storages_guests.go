@@ -17,8 +17,8 @@ func (s State) disksOn(g pve.Guest) (storages []string, known bool) {
 	return storages, known
 }
 
-// guestsWithDisks returns the guests that run on some nodes and have disks on a storage. If the disks of a guest are unknown, they
-// count as in Ceph, as in the alert GuestStorageLost.
+// guestsWithDisks returns the guests that run on these nodes and have disks on a storage. A guest whose disks are unknown is assumed to use
+// each RBD storage, as in the alert GuestStorageLost.
 func (s State) guestsWithDisks(v Storage, nodes []string) (all []Guest) {
 	if len(nodes) == 0 {
 		return nil
@@ -51,7 +51,7 @@ func (s State) isInPool(storage string, p LocalPool) bool {
 	return false
 }
 
-// brokenPoolOf returns the local pool of a storage, if guests cannot use it.
+// brokenPoolOf returns the ZFS pool or thin pool that holds a storage, if that pool is broken.
 func (s State) brokenPoolOf(v Storage) (LocalPool, bool) {
 	return find(s.LocalPools, func(p LocalPool) bool { return p.Node == v.Node && p.isBroken() && s.isInPool(v.Name, p) })
 }
@@ -72,7 +72,8 @@ func (s State) criticalStorages() []StorageCondition {
 	return slices.DeleteFunc(s.StorageConditions(), func(c StorageCondition) bool { return c.Severity != Critical })
 }
 
-// diskCondition returns the state of a running guest whose disks do not work, or may not. critical are the criticalStorages.
+// diskCondition returns the state of a running guest whose disks do not work, or may not work. The second result is false for other guests.
+// critical is the result of criticalStorages.
 func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Condition, bool) {
 	storages, known := s.disksOn(g)
 	for _, c := range critical {
@@ -99,7 +100,7 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 	return Condition{}, false
 }
 
-// onlyReaderMayLackCeph reports whether a fault of Reader explains that Ceph does not answer. Other nodes can still reach it then.
+// onlyReaderMayLackCeph reports whether Ceph does not answer because Reader is cut off from it. The other nodes may still reach Ceph.
 func (s State) onlyReaderMayLackCeph() bool {
 	if s.Ceph == nil || !s.Ceph.Silent {
 		return false

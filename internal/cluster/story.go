@@ -6,19 +6,19 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A Story is the verdict as the lines of a message.
+// A Story is the Verdict in the form of lines for the body of an alert message.
 type Story struct {
 	// Lines has each cause before its effects, which begin with "- ". The affected guests are last.
 	Lines []string `json:"lines"`
-	// Explains is true if the lines have the fault of the alert itself. Its description is not needed then.
+	// Explains is true if Lines describe the fault of the alert itself. The message can then omit the alert's own description.
 	Explains bool `json:"explains,omitempty"`
 }
 
-// maxStoryLines is the number of problems in a message. The page and `quorate status` have all.
+// maxStoryLines is the highest number of problems in a message. The status page and `quorate status` show all.
 const maxStoryLines = 16
 
-// Story returns what a message about an alert says. A critical alert gets all that is wrong. A warning gets only the effects of its
-// fault. The zero Alert stands for the end of a critical one.
+// Story returns the body of the message for an alert. For a critical alert, it lists all that is wrong. For a warning, it lists only the
+// effects of that fault. Pass the zero Alert for the message that a critical alert has ended.
 func (s State) Story(about Alert) Story {
 	problems := s.Verdict().Problems
 	if about.Severity == Warning {
@@ -27,7 +27,8 @@ func (s State) Story(about Alert) Story {
 
 	var story Story
 	var listed []Problem
-	var known []Problem // the reader has them in the title, or has silenced them
+	// These problems are not listed, because they are in the title or were silenced. Their guests are not listed as affected either.
+	var known []Problem
 	for _, p := range problems {
 		isOwn := about.Code != "" && p.isReportedBy(about)
 		isTitle := isOwn && p.onlyAlert
@@ -43,7 +44,8 @@ func (s State) Story(about Alert) Story {
 			story.Explains = true
 		}
 	}
-	if about.Code == ClusterQuorumLost { // only its description has the ports of the nodes that this one does not reach
+	if about.Code == ClusterQuorumLost {
+		// Keep the description of this alert. Only that has the state of the ports on the nodes that Reader does not reach.
 		story.Explains = false
 	}
 
@@ -69,8 +71,9 @@ func effectsOf(a Alert, problems []Problem) (effects []Problem) {
 	return effects
 }
 
-// belongsInMessage reports whether a problem is known to exist now, and matters beside another fault. A warning that only an alert
-// reports, such as an old backup, has its own message.
+// belongsInMessage reports whether the message about another alert should list a problem. It should not if the problem is unknown or
+// silenced. A problem that only an alert reports is listed if it stops guests, or is critical and current. Other such problems, for example
+// an old backup, have only their own message.
 func (p Problem) belongsInMessage() bool {
 	switch {
 	case p.Severity == Unknown, p.Silenced:
@@ -86,7 +89,7 @@ func (p Problem) stopsGuests() bool {
 	return p.Severity == Critical || p.Code == GuestDown || p.Code == GuestStillDown
 }
 
-// problemLines returns a line for each problem. If there are too many, those with guests are kept first.
+// problemLines returns a line for each problem, up to maxStoryLines. If there are more, the problems that affect guests are preferred.
 func problemLines(all []Problem) (lines []string) {
 	linesForOthers := maxStoryLines // what is left for the problems without guests
 	for _, p := range all {
@@ -95,7 +98,7 @@ func problemLines(all []Problem) (lines []string) {
 		}
 	}
 
-	causes := map[Cause]bool{} // that have a line
+	causes := map[Cause]bool{} // the problems that have a line; only their effects are indented
 	for _, p := range all {
 		if p.Guests == nil {
 			linesForOthers--

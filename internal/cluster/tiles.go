@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// A Tile is a Section in a few words, for a view that also shows the problems. Its Lines have only what these do not say.
+// A Tile is the short form of a Section, for the status page. The page shows the problems too, so Lines has only what they do not say.
 type Tile struct {
 	Section
 	Value string // one figure or state
@@ -20,7 +20,7 @@ func newTile(c Section) Tile {
 	return Tile{Section: c, Value: c.Text}
 }
 
-// UnknownTile is the tile of a subject that was not read.
+// UnknownTile returns the tile of a subject that was not read.
 func UnknownTile(title, why string) Tile {
 	return Tile{Section: Section{Title: title, Severity: Unknown, Text: "unknown"}, Value: "unknown", Note: why}
 }
@@ -149,7 +149,7 @@ func (s State) cephTile(problems []Problem) Tile {
 
 	t.Value = ceph.Health
 	t.Note = fmt.Sprintf("%d of %d OSDs up", ceph.Up, ceph.Num)
-	for _, p := range problems { // Ceph's own health can be better than what the guests see
+	for _, p := range problems { // guests can be affected while Ceph reports HEALTH_OK
 		if p.Subject == "Ceph" || p.network != "" {
 			t.Severity = Worst(t.Severity, p.Severity)
 		}
@@ -168,7 +168,7 @@ func (s State) cephTile(problems []Problem) Tile {
 
 	var checks []string
 	for _, check := range ceph.Checks {
-		// The problem of a check has only its code.
+		// The exporter's problem for a health check has only its code, so the tile adds the explanation.
 		if p, is := find(problems, func(p Problem) bool { return p.check == check.Code }); is {
 			t.Lines = append(t.Lines, Line{p.Severity, check.Code, check.explanation()})
 			continue
@@ -182,7 +182,7 @@ func (s State) cephTile(problems []Problem) Tile {
 		t.Lines = append(t.Lines, Line{Info, "health checks", strings.Join(checks, ", ")})
 	}
 
-	if ceph.ToRecover > 0 && ceph.Degraded == 0 { // else the problem of the missing copies has the time
+	if ceph.ToRecover > 0 && ceph.Degraded == 0 { // with degraded data, the problem CephPGsDegraded shows the recovery time
 		t.Lines = append(t.Lines, ceph.recoveryLine())
 	}
 	if flags := ceph.allFlags(); len(flags) > 0 {

@@ -2,7 +2,7 @@ package cluster
 
 import "github.com/quorate/quorate/internal/pve"
 
-// Usage returns a size and its used part. If one of them is unknown, both are 0: a size of 0 is neither shown nor judged.
+// Usage returns a size and its used bytes. If either is unknown, it returns 0 for both, because a size of 0 is neither shown nor judged.
 func Usage(size, used pve.Int) (sizeBytes, usedBytes int64) {
 	if !size.Known || !used.Known {
 		return 0, 0
@@ -10,7 +10,7 @@ func Usage(size, used pve.Int) (sizeBytes, usedBytes int64) {
 	return size.V, used.V
 }
 
-// WithUsage returns the storage with its size and the used part.
+// WithUsage returns a copy of the storage with its size and used bytes set.
 func (v Storage) WithUsage(size, used pve.Int) Storage {
 	v.Size, v.Used = Usage(size, used)
 	v.usageUnknown = !size.Known || !used.Known

@@ -9,17 +9,17 @@ import (
 
 // A Verdict is what is wrong with a cluster.
 type Verdict struct {
-	// Problems are broken now, or unknown. The worst are first, and each cause is followed by its effects.
+	// Problems are the things that are broken now, or unknown. The worst are first, and each cause is followed by its effects.
 	Problems []Problem
-	// Risks break at the next failure. One that is an effect of a problem, or whose alert fires, is among the problems instead.
-	// The alerts of the forecast and those about past events are exceptions.
+	// Risks are the things that break at the next failure. A risk is listed in Problems instead if it is the effect of a problem, or if it
+	// has an alert. Alerts about a forecast or about a past event stay in Risks.
 	Risks []Problem
 }
 
 // Healthy reports whether nothing is broken, and all that is needed to say so was read.
 func (v Verdict) Healthy() bool { return len(v.Problems) == 0 }
 
-// Problems are those of the Verdict.
+// Problems returns the problems of the Verdict.
 func (s State) Problems() []Problem { return s.Verdict().Problems }
 
 // Verdict judges the state, and adds the alerts of the pager.
@@ -29,7 +29,7 @@ func (s State) Verdict() Verdict {
 
 	losses := s.Losses()
 	for _, p := range s.lossRisks(losses) {
-		if p.Code == FailoverUnknown { // the health does not depend on what guests need on other nodes
+		if p.Code == FailoverUnknown { // unknown needs of guests do not make the cluster unhealthy
 			v.Risks = append(v.Risks, p)
 			continue
 		}
@@ -60,7 +60,7 @@ func (s State) Verdict() Verdict {
 	return v
 }
 
-// ownProblems are those that the state shows without the pager.
+// ownProblems returns the problems that the state shows, before the alerts of the pager are merged in.
 func (s State) ownProblems() []Problem {
 	all := slices.Concat(s.serviceProblems(), s.quorumProblems(), s.shutdownProblems(), s.haltProblems(), s.hardwareProblems(), s.networkProblems())
 	if !s.HasQuorum() {
@@ -70,7 +70,7 @@ func (s State) ownProblems() []Problem {
 		s.cephProblems(), s.storageProblems(), s.linkProblems())
 }
 
-// lossCauses are the problems that can take away the reserve for the loss of a node.
+// lossCauses returns the problems that reduce the redundancy of the cluster, and so can be why it does not survive the loss of a node.
 func (s State) lossCauses(all []Problem) (causes []Cause) {
 	reducing := []Code{
 		NodeDown, NodeAway, CorosyncQdeviceLost, HADisarmed, HAManagerDead, HANoMaster,
@@ -92,7 +92,8 @@ func (s State) lossCauses(all []Problem) (causes []Cause) {
 	return causes
 }
 
-// soleCause returns the cause if there is exactly one. An effect of several causes stands alone, because none of them explains it.
+// soleCause returns the cause if all elements are the same, and zero otherwise. A problem with several causes is listed on its own, because
+// no single one explains it.
 func soleCause(causes []Cause) Cause {
 	if len(causes) == 0 {
 		return Cause{}
@@ -105,7 +106,8 @@ func soleCause(causes []Cause) Cause {
 	return causes[0]
 }
 
-// rank is the place of a cause in the list. First is what stops guests and does not end by itself.
+// rank returns the sort key of a problem; the lowest is listed first. The order is: what stops guests and does not end by itself, other
+// critical problems, warnings, unknown values and information, accepted risks.
 func rank(p Problem) int {
 	switch {
 	case p.Accepted:
@@ -120,7 +122,8 @@ func rank(p Problem) int {
 	return 2
 }
 
-// orderByCause returns the causes by their rank, each followed by its effects. The effect of an effect is one of the first cause.
+// orderByCause sorts the problems without a cause by their rank, and puts the effects of each behind it. The effect of an effect is listed
+// under the root cause.
 func orderByCause(all []Problem) []Problem {
 	var causes, effects []Problem
 	for _, p := range all {
@@ -147,8 +150,8 @@ func orderByCause(all []Problem) []Problem {
 	return out
 }
 
-// firstCause follows a chain of causes to the problem that has none. It is zero if the list has no such problem, so that an
-// effect is never lost.
+// firstCause follows a chain of causes to its root: the problem that has no cause. It returns zero if the list lacks that problem, so that
+// the effect is listed on its own and is not dropped.
 func firstCause(all []Problem, c Cause) Cause {
 	for range all { // a chain without a cycle has at most this many steps
 		if slices.ContainsFunc(all, func(p Problem) bool { return p.asCause() == c && !p.IsEffect() }) {
@@ -169,7 +172,7 @@ func addRunbooks(all []Problem) {
 	}
 }
 
-// Runbook returns the path of the runbook at an exporter, or "" if the code has none.
+// Runbook returns the URL path at which an exporter serves the runbook of the code, or "" if the code has none.
 func (c Code) Runbook() string {
 	if !manual.HasRunbook(string(c)) {
 		return ""

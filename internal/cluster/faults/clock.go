@@ -2,17 +2,17 @@ package faults
 
 import "time"
 
-// maxClockSkew is how far a right time can be after that of a reading: a scrape takes time, and the clocks of two nodes differ.
+// maxClockSkew is how far a valid time can be ahead of the time of a reading: a scrape takes time, and the clocks of nodes differ.
 const maxClockSkew = 3 * time.Minute
 
-// isAhead reports whether a time is from a clock that has been set back since. It compares the times that people see, and not those of
-// the monotonic clock.
+// isAhead reports whether a time is too far in the future, which means that the clock has been set back since it was recorded. Round(0)
+// strips the monotonic reading, so that wall-clock times are compared.
 func isAhead(at, now time.Time) bool { return at.Round(0).Sub(now) > maxClockSkew }
 
-// dropFutureTimes corrects the times of a clock that was ahead. The faults stay.
+// dropFutureTimes corrects the recorded times after the clock was set back. It keeps the faults themselves.
 //
-// A time becomes unknown if the facts can say that. The others become the present: zero would mean that a fault is over, or would end
-// a wait at once. The times of boots stay, because they only identify a boot.
+// A time in the future becomes zero where zero means "unknown". Elsewhere it becomes now, because zero would mean that a fault is over, or
+// would end a wait at once. Boot times are not changed, because they only identify a boot.
 func (t *Tracker) dropFutureTimes(now time.Time) {
 	changed := false
 	replace := func(at, with time.Time) time.Time {
@@ -38,7 +38,8 @@ func (t *Tracker) dropFutureTimes(now time.Time) {
 		g.Off.Until = replace(g.Off.Until, now)
 		g.Off.Due = replace(g.Off.Due, now)
 
-		// The tasks of the last minute still count, and a start after the end stays after it.
+		// Since goes back a further minute, so that the tasks of the last minute still count as new. The order of Since and EndedAt is
+		// kept, because it shows whether the guest was started again after its end.
 		startedAgain := g.Own.Since.After(g.Own.EndedAt)
 		g.Own.Since = replace(g.Own.Since, now.Add(-time.Minute))
 		if startedAgain {
@@ -52,7 +53,7 @@ func (t *Tracker) dropFutureTimes(now time.Time) {
 	}
 
 	for i, s := range m.Failures {
-		if isAhead(s.Last, now) { // the periods count from First
+		if isAhead(s.Last, now) { // move First too, so that the series keeps its length
 			m.Failures[i].First = now.Add(-s.Last.Sub(s.First))
 		}
 		m.Failures[i].Last = replace(s.Last, now)

@@ -8,22 +8,22 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A LostGuest ran on a node that is absent now.
+// A LostGuest is a guest that ran on a node that is absent now. Its Outlook says what HA does with it.
 type LostGuest struct {
 	ID         pve.GuestID
 	Name, Node string
 	cluster.Outlook
 }
 
-// An OffGuest does not run on its node, although nobody has stopped it.
+// An OffGuest is a guest that is off although nobody has stopped it, or that was until a few minutes ago.
 type OffGuest struct {
 	ID         pve.GuestID
 	Name, Node string
 	Cause      Cause
-	Since      time.Time // zero in the first minutes after the end of that
+	Since      time.Time // since when the guest is off; zero if the outage has ended
 }
 
-// AddTo adds the end of the guest to a state, unless the verdict sees its cause without the tracker.
+// AddTo adds a guest that is still off to s.Ended or s.Missing. It ignores the other causes, which the verdict finds without the tracker.
 func (g OffGuest) AddTo(s *cluster.State) {
 	end := cluster.GuestEnd{VMID: g.ID.VMID, At: g.Since}
 	switch {
@@ -35,16 +35,16 @@ func (g OffGuest) AddTo(s *cluster.State) {
 	}
 }
 
-// addGuests adds the facts about guests. f has the absences.
+// addGuests adds the facts about guests to f. f.Absences must be set already.
 func (t *Tracker) addGuests(f *Facts, r Reading) {
 	s := r.State
 	f.ShouldRun = map[pve.GuestID]bool{}
 	for id, g := range t.memory.Guests {
-		if g.Name != "" { // else its status was never known
+		if g.Name != "" { // a guest without a name was never listed with a status
 			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran, Stopped: g.Stopped})
 		}
 
-		if !s.HasQuorum() && !g.staysOn(s.Reader) { // its files can be old
+		if !s.HasQuorum() && !g.staysOn(s.Reader) { // without quorum, the data about HA guests and guests of other nodes can be outdated
 			continue
 		}
 		if cause := g.Own.cause(); r.Own != nil && g.Own.Wish != "" {
@@ -76,6 +76,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 	}
 }
 
+// lostGuests returns the guests of absent nodes that ran there or wait for their failover, each with what HA does about it.
 func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGuest) {
 	reboots := map[string]bool{}
 	for _, l := range agents {

@@ -10,19 +10,20 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A guest is what is known about a guest of any node.
+// A guest is what the tracker remembers about a guest, on any node of the cluster.
 type guest struct {
 	Name string        `json:"name,omitempty"`
 	Node string        `json:"node"`
-	Ran  bool          `json:"ran,omitempty"` // in its last status
+	Ran  bool          `json:"ran,omitempty"` // it was running in its last known status
 	HA   pve.HARequest `json:"ha,omitempty"`
 	Off  outage        `json:"off,omitzero"`
-	Own  intent        `json:"own,omitzero"` // only of a guest of this node
+	Own  intent        `json:"own,omitzero"` // set only for a guest of this node
 
 	Stopped time.Time `json:"stopped,omitzero"` // when Ran became false
 }
 
-// staysOn reports whether a guest is on a node, and HA does not move it. That node knows its state also without quorum.
+// staysOn reports whether the guest is on a node and is not under HA. Nothing moves such a guest away, so that node knows its state even
+// without quorum.
 func (g guest) staysOn(node string) bool { return g.Node == node && g.HA == "" }
 
 // An outage is a time in which a guest does not run, although nobody has stopped it.
@@ -30,34 +31,35 @@ type outage struct {
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"`
 	Cause Cause     `json:"cause"`
-	Due   time.Time `json:"due,omitzero"` // since when a guest that was off on purpose has waited for its start
+	// Due is set before an outage begins. It is since when a guest that was off on purpose should run again, but has not started.
+	Due time.Time `json:"due,omitzero"`
 }
 
 func (o outage) isOngoing() bool { return o.Cause != "" && o.Until.IsZero() }
 
-// A Cause says why a guest that is off counts.
+// A Cause says why it is reported that a guest is off: why the guest should run, or how it has ended.
 type Cause string
 
 // The causes.
 const (
 	UnderHA      Cause = "ha"          // HA should keep it running
 	StartsAtBoot Cause = "onboot"      // it has the option "Start at boot"
-	Killed       Cause = "oom_kill"    // the kernel has killed it
-	Interrupted  Cause = "interrupted" // it ran when its node failed
-	NodeLost     Cause = "node_lost"   // the same, as another node has seen it
+	Killed       Cause = "oom_kill"    // the kernel has killed it for lack of memory
+	Interrupted  Cause = "interrupted" // it ran when this node failed, and has not started since the boot
+	NodeLost     Cause = "node_lost"   // it ran on another node when that node failed
 	Ended        Cause = "ended"       // it has crashed, or was shut down from inside
 )
 
 const (
-	// statusSettleTime is the time for which Proxmox VE can show an old status after a task, or after the return of a node.
+	// statusSettleTime is how long Proxmox VE can show the old status of a guest after a task, or after the return of its node.
 	statusSettleTime = 45 * time.Second
-	// guestStartTimeout is the time in which HA or a boot starts a guest, and Proxmox VE shows that.
+	// guestStartTimeout is how long HA or a boot may take to start a guest, including the time until Proxmox VE shows it as running.
 	guestStartTimeout = 75 * time.Second
-	// endedOutageRetention is the time for which an outage that is over stays among the facts, so that each Prometheus reads its end.
+	// endedOutageRetention is how long an outage stays in the Facts after its end, so that each Prometheus scrapes that end.
 	endedOutageRetention = 10 * time.Minute
 )
 
-// observeGuests updates all guests.
+// observeGuests updates what the tracker remembers about each guest from a reading: its node, its intent, its outage and whether it runs.
 func (t *Tracker) observeGuests(r Reading) {
 	before := t.memory.Guests
 	all, listed := t.listGuests(r)
@@ -80,7 +82,8 @@ func (t *Tracker) observeGuests(r Reading) {
 			g.Own = t.intentOf(id, status, r)
 		}
 		wasDisabled := before[id].HA != "" && before[id].HA != pve.HARequestStarted
-		if wasDisabled && g.HA == pve.HARequestStarted && g.Own.Wish == wishStop { // a request to HA is not a task of this node
+		if wasDisabled && g.HA == pve.HARequestStarted && g.Own.Wish == wishStop {
+			// The guest was enabled in HA again. Such a request creates no start task on this node, so the intent would miss it.
 			g.Own.Wish = wishRun
 		}
 
@@ -135,7 +138,8 @@ func (t *Tracker) noteBoot(own *OwnGuests) {
 	t.changes++
 }
 
-// listGuests returns the guests that exist now with their nodes and names, and what Proxmox VE shows of them.
+// listGuests returns the remembered record of each guest that exists now, with its current node and name. listed has what Proxmox VE shows
+// of the guests, without the left-over locks on this node. If the list of guests was not read, all remembered guests are kept.
 func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[pve.GuestID]pve.Guest) {
 	all = make(map[pve.GuestID]guest, len(t.memory.Guests))
 	listed = make(map[pve.GuestID]pve.Guest, len(r.State.Guests))
@@ -170,16 +174,17 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 	return all, listed
 }
 
-// A status is the state of a guest, as far as it is current.
+// A status is the current state of a guest. It is unknown if what Proxmox VE shows can be outdated.
 type status int
 
 const (
 	unknown status = iota
 	running
 	stopped
-	locked // it does not run, or only for its backup
+	locked // the guest is off and has a lock, or runs only for its backup
 )
 
+// statusOf returns the current status of a guest. g is its remembered record, and shown is what Proxmox VE shows of it.
 func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	since, online := t.onlineSince[g.Node]
 	// Just after the return of a node, "running" can be its status from before the loss. A status that has changed is never that old.
@@ -201,6 +206,8 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	return unknown
 }
 
+// noteBackups records which guests have the lock of a backup. It keeps each for a while after the lock is gone, because the status of the
+// guest lags behind.
 func (t *Tracker) noteBackups(r Reading) {
 	now := r.State.At
 	maps.DeleteFunc(t.backupAt, func(_ pve.GuestID, at time.Time) bool { return now.Sub(at) > 2*statusSettleTime })
@@ -211,13 +218,15 @@ func (t *Tracker) noteBackups(r Reading) {
 	}
 }
 
-// runsForBackup reports whether a guest may only seem to run. A backup starts a stopped VM in paused mode.
+// runsForBackup reports whether a guest was off before its backup, and so may only seem to run. To back up a stopped VM, Proxmox VE starts
+// it in paused mode.
 func (t *Tracker) runsForBackup(g guest, shown pve.Guest) bool {
 	_, inBackup := t.backupAt[shown.ID()]
 	return inBackup && !g.Ran
 }
 
-// hasRun reports whether a guest runs in its last status. A backup does not change that: in mode stop, it starts the guest again.
+// hasRun returns the new value of guest.Ran. A backup does not change it: in the mode "stop" it stops a running guest only for a short
+// time, and it starts a stopped VM only in paused mode.
 func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 	_, known := t.memory.Guests[shown.ID()]
 	switch {
@@ -229,10 +238,11 @@ func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 	return g.Ran
 }
 
-// causeOf returns why a guest counts if it is off, or "". Each node knows that of an HA guest. Only its own node knows that of another one.
+// causeOf returns the Cause to report if the guest is off, or "" if it may be off. Each node can decide that for an HA guest, and for a
+// guest that was lost with its node. For other guests, only their own node can.
 func (t *Tracker) causeOf(g guest, r Reading) Cause {
 	switch {
-	case r.isDisarmed() && g.Own.Wish == wishStop: // then people stop HA guests with tasks
+	case r.isDisarmed() && g.Own.Wish == wishStop: // while HA is disarmed, a task can stop an HA guest on purpose
 		return ""
 	case g.HA == pve.HARequestStarted:
 		return UnderHA
@@ -246,7 +256,8 @@ func (t *Tracker) causeOf(g guest, r Reading) Cause {
 
 func (r Reading) isDisarmed() bool { return r.HA != nil && r.HA.Arming == pve.HADisarmed }
 
-// mayBeStopped reports whether HA can have stopped a guest on purpose, or has let a task do that.
+// mayBeStopped reports whether an HA guest can be off on purpose: HA has stopped or frozen it, or HA is disarmed and a task can have
+// stopped it.
 func (r Reading) mayBeStopped(g guest, service pve.HAService) bool {
 	if r.isDisarmed() && g.HA != "" {
 		return g.Own.Wish != wishRun
@@ -254,11 +265,12 @@ func (r Reading) mayBeStopped(g guest, service pve.HAService) bool {
 	if service.State != pve.HAServiceFreeze {
 		return service.State == pve.HAServiceStopped
 	}
-	// HA freezes its guests for a reboot of their node. That is over when its agent is active again.
+	// HA freezes the guests of a node for its reboot. The reboot is over when the HA agent of that node is active again.
 	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && l.Mode == pve.LRMModeActive })
 }
 
-// outageOf returns the outage of a guest after a reading.
+// outageOf returns the outage of a guest after a reading. g is the guest's updated record, before its record from the last reading, and s
+// its current status.
 func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r Reading) outage {
 	now := r.State.At
 	cause := t.causeOf(g, r)
@@ -294,7 +306,8 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 	return o
 }
 
-// isLostWithNode reports whether a guest has not run since the failure of its node, which can be back.
+// isLostWithNode reports whether a guest went down with its node, and has not run since. That stays true when the node is back, for at most
+// guestEndRetention.
 func (t *Tracker) isLostWithNode(g guest, now time.Time) bool {
 	if g.Ran && t.memory.Absent[g.Node].How == cluster.Failed {
 		return true
@@ -302,7 +315,7 @@ func (t *Tracker) isLostWithNode(g guest, now time.Time) bool {
 	return g.Off.isOngoing() && g.Off.Cause == NodeLost && now.Sub(g.Off.Since) < guestEndRetention
 }
 
-// lossTimeOf returns when a running guest was lost with its node. It is zero if it was not, or if that is unknown.
+// lossTimeOf returns when a running guest was lost with its node. It returns zero if the guest was not lost, or if the time is unknown.
 func (t *Tracker) lossTimeOf(g guest) time.Time {
 	if !g.Ran {
 		return time.Time{}

@@ -10,13 +10,15 @@ import (
 )
 
 const (
-	// cephDetectionTime is the time in which Ceph marks the daemons of a dead node down.
+	// cephDetectionTime is how long Ceph needs to mark the daemons of a dead node down.
 	cephDetectionTime = time.Minute
-	// maxCephReadDelay is the longest time from then until a reading has it: one scrape reads Ceph, and the next one uses that.
+	// maxCephReadDelay is how long a change in Ceph can take to appear in a Reading. Ceph usually has a scrape of its own, and only the
+	// next scrape of the node uses that result.
 	maxCephReadDelay = 2 * time.Minute
 )
 
-// noteSilence notes since when each node has not answered in Ceph or on its networks.
+// noteSilence records since when each node has been dead according to Ceph or to the probes on Ceph's networks. If nothing is known about a
+// node, its earlier time stays.
 func (t *Tracker) noteSilence(r Reading) {
 	since := map[string]time.Time{}
 	for _, n := range r.State.Nodes {
@@ -36,7 +38,8 @@ func (t *Tracker) noteSilence(r Reading) {
 	}
 }
 
-// noteFate notes what is first known about a node after its departure.
+// noteFate records once whether a node was dead or alive after it left the cluster. Dead is recorded at once. Alive is recorded only after
+// the time in which a dead node can still look alive.
 func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
 	d, isAbsent := t.memory.Absent[node]
 	if !isAbsent || d.Fate != "" || life == "" {
@@ -53,8 +56,9 @@ func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
 	}
 }
 
-// lifeOnCephNetwork combines the probes, which notice a death within seconds, with Ceph. A frozen kernel can answer probes. If no node
-// answers them, the fault can be on this one.
+// lifeOnCephNetwork returns whether a node runs, from Ceph and from the probes on Ceph's networks. The probes notice a death within
+// seconds. But a frozen kernel can still answer them, so a node that is down in Ceph is dead in any case. Lost probes count only if another
+// node answers; otherwise the fault can be on this node.
 func (r Reading) lifeOnCephNetwork(node string) cluster.Life {
 	answers, probed := r.Probes[node]
 	anyNodeAnswers := slices.Contains(slices.Collect(maps.Values(r.Probes)), true)
@@ -92,8 +96,8 @@ func (t *Tracker) departureTime(a cluster.Absence, now time.Time) time.Time {
 	return cmp.Or(a.Since, t.memory.RingChanged, t.offlineAt[a.Node])
 }
 
-// lifeOf returns whether a node outside of the cluster still runs. It counts as dead only if it fell silent on all networks together.
-// One that has lost them one after the other can have two broken networks.
+// lifeOf returns whether a node that has left the cluster still runs, or "" if that is unknown. The node counts as dead only if corosync
+// and Ceph's networks lost it at about the same time. If they lost it one after the other, it can be running with two broken networks.
 func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 	life := r.lifeOnCephNetwork(a.Node)
 	left := t.departureTime(a, r.State.At)
@@ -116,7 +120,7 @@ func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 	return ""
 }
 
-// noteJoin notes that this node has had quorum since its boot.
+// noteJoin records that this node has had quorum in its current boot.
 func (t *Tracker) noteJoin(r Reading) {
 	if r.State.HasQuorum() && !t.memory.JoinedBoot.Equal(t.memory.Boot) {
 		t.memory.JoinedBoot = t.memory.Boot
@@ -124,7 +128,8 @@ func (t *Tracker) noteJoin(r Reading) {
 	}
 }
 
-// hasNotJoined reports whether this node has had no quorum since its boot. A guest that has started shows a quorum that was not seen.
+// hasNotJoined reports whether this node has had no quorum since its boot. Guests start only with quorum. So if one has started since the
+// boot, the node had quorum, even if the tracker did not see that.
 func (t *Tracker) hasNotJoined(r Reading) bool {
 	if r.Own == nil || t.memory.JoinedBoot.IsZero() || t.memory.JoinedBoot.Equal(t.memory.Boot) {
 		return false

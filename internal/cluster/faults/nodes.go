@@ -10,25 +10,27 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
-// A departure is when and how a node has left the ring of this one. What was not seen is zero.
+// A departure is when and how another node has left the corosync ring of this node. A field is zero if the tracker did not see its value.
 type departure struct {
 	At     time.Time         `json:"at,omitzero"`
 	How    cluster.Departure `json:"how,omitempty"`
-	Guests int               `json:"guests,omitempty"` // that ran there
-	Fate   cluster.Life      `json:"fate,omitempty"`   // whether it still answered in Ceph afterwards
+	Guests int               `json:"guests,omitempty"` // how many guests ran on the node
+	Fate   cluster.Life      `json:"fate,omitempty"`   // whether the node still answered on Ceph's networks after it left
 }
 
 const (
-	// maxPause is the longest time between two readings of the ring in which nothing is missed.
+	// maxPause is the longest time between two snapshots of the ring in which a lost token cannot go unnoticed.
 	maxPause = 6 * time.Second
-	// ringFormationTimeout is the time after the last sign of a lost token in which the new ring is a result of that loss.
+	// ringFormationTimeout is how long corosync needs to form a new ring after the last sign of a lost token. A node that leaves the ring
+	// within this time has failed.
 	ringFormationTimeout = 10 * time.Second
-	// qdeviceVoteTimeout is the same for the first ring after the loss. Corosync can wait 30 s for a quorum device before it shows that, and
-	// does not answer in this time.
+	// qdeviceVoteTimeout replaces ringFormationTimeout for the first new ring after a lost token, if the cluster has a quorum device.
+	// Corosync can wait 30 s for the vote of the device before it shows the new ring, and does not answer during that time.
 	qdeviceVoteTimeout = time.Minute
 )
 
-// ObserveRing takes the state of corosync. It needs the members, the quorum, the ring and the statistics of the token.
+// ObserveRing records which nodes have left the corosync ring, when and how, and when this node lost quorum. The snapshot must have the
+// members, the quorum, the ring ID and the token statistics.
 func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -97,14 +99,17 @@ func (t *Tracker) departuresFromRing(now time.Time, before corosync.Snapshot, pa
 	return absent
 }
 
+// isRingCurrent reports whether the last snapshot of the ring is recent enough to use. The limit allows for the time in which corosync does
+// not answer because it waits for the quorum device.
 func (t *Tracker) isRingCurrent(now time.Time) bool { return now.Sub(t.ringAt) <= qdeviceVoteTimeout }
 
 func isMember(s corosync.Snapshot, node string) bool {
 	return slices.ContainsFunc(s.Members, func(m corosync.Member) bool { return m.Name == node && m.Up })
 }
 
-// noteToken notes signs of a lost token. Often only one survivor counts the loss, but each waits for the token until the new ring exists.
-// An idle ring holds the token for a fifth of its timeout.
+// noteToken records the signs of a lost token, which distinguish the failure of a node from its shutdown. Corosync's counters of lost
+// tokens often rise on only one survivor. But every survivor waits for the token until the new ring exists, so a wait of more than half the
+// token timeout is a sign too. An idle ring holds the token for only a fifth of the timeout.
 func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
 	countersChanged := s.TokenLost != before.TokenLost || s.ConsensusTimeouts != before.ConsensusTimeouts
 	counted := before.TokenLost.Known && countersChanged
@@ -118,7 +123,8 @@ func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
 	t.tokenLostAt = now
 }
 
-// departureAt returns the departure of a node that has just left the ring.
+// departureAt returns the time and kind of the departure of a node that has just left the ring. The node has failed if the token was lost
+// shortly before. Otherwise it has left in order, as in a shutdown.
 func (t *Tracker) departureAt(now time.Time) departure {
 	totem := t.ring.Totem
 	sinceLoss := now.Sub(t.tokenLostAt)
@@ -127,7 +133,8 @@ func (t *Tracker) departureAt(now time.Time) departure {
 
 	switch {
 	case sinceLoss <= ringFormationTimeout, mayHaveWaitedForQDevice:
-		// On a bad network, the token can have been late for minutes before a node is lost.
+		// The node failed when the token stalled. But on a bad network the token can have been late for minutes before that, so go back at
+		// most as long as corosync needs to drop a node.
 		earliest := t.tokenLostAt.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringFormationTimeout)
 		return departure{At: latest(t.stalledAt, earliest), How: cluster.Failed}
 	case totem.SinceToken.Known:
@@ -138,8 +145,9 @@ func (t *Tracker) departureAt(now time.Time) departure {
 
 func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.Compare) }
 
-// correctDepartures compares them with the last status of each HA agent. In a shutdown, that changes its mode first, also in a cluster
-// without HA guests (shutdown_request in LRM.pm). If it has not, only corosync was stopped.
+// correctDepartures corrects the recorded departures with the last status of each HA agent. A node that shuts down first changes the mode
+// of its agent, even in a cluster without HA guests (shutdown_request in LRM.pm). If the mode is still "active", only corosync was stopped,
+// and the departure counts as a failure.
 func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 	for _, lrm := range agents {
 		d := t.memory.Absent[lrm.Node]
@@ -166,7 +174,8 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 	}
 }
 
-// absences returns the nodes that are not in the ring. An exporter that cannot read corosync has those that Proxmox VE shows as offline.
+// absences returns the nodes that Proxmox VE shows as offline, and that are not in the corosync ring. If corosync cannot be read, it
+// returns all offline nodes, without the time and kind of their departure.
 func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
 	watches := t.isRingCurrent(r.State.At)
 	for _, n := range r.State.Nodes {
@@ -185,7 +194,7 @@ func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
 	return all
 }
 
-// noteOnline notes since when each node is in the cluster together with this one.
+// noteOnline records since when each node has been online without interruption, while this node had quorum.
 func (t *Tracker) noteOnline(s cluster.State) {
 	if s.Quorate == nil {
 		return

@@ -9,37 +9,38 @@ import (
 // OwnGuests is what only this node knows about its guests: from their files, its tasks and its journal.
 type OwnGuests struct {
 	Boot     time.Time
-	ShutDown time.Time         // the last shutdown of all guests before the boot; can be zero
-	Tasks    *pve.LockingTasks // that run; nil if they are unknown
+	ShutDown time.Time         // when all guests were last shut down before the boot; can be zero
+	Tasks    *pve.LockingTasks // the running tasks that can lock a guest; nil if they are unknown
 	Guests   map[pve.GuestID]OwnGuest
 }
 
-// hasNoReasonFor reports whether it is known that no task explains a lock. own can be nil.
+// hasNoReasonFor reports whether the running tasks are known, and neither they nor a hibernation explain a lock. own may be nil.
 func (own *OwnGuests) hasNoReasonFor(lock pve.GuestLock) bool {
 	return own != nil && own.Tasks != nil && !own.Tasks.Explain(lock)
 }
 
-// An OwnGuest has the times of the last events of a guest. They are zero once the task lists have rotated.
+// An OwnGuest has the times of the last events of a guest of this node. A time is zero if its task is not in the task lists any more.
 type OwnGuest struct {
 	OnBoot                   bool
 	Started, Stopped, Killed time.Time
-	// MayStopLater is true if Stopped is the end of a shutdown that has given up waiting for the guest.
+	// MayStopLater is true if Stopped is the end of a shutdown task that timed out while the guest still ran.
 	MayStopLater bool
-	// Interrupted is true if the tasks show that it ran until the node failed, and StoppedBeforeBoot if they show the opposite.
+	// Interrupted is true if the tasks show that the guest ran until this node failed. StoppedBeforeBoot is true if they show that it was
+	// stopped before the last boot. Both are false if the tasks show neither.
 	Interrupted, StoppedBeforeBoot bool
 }
 
-// An intent is whether people want a guest to run.
+// An intent says whether a guest of this node should run, judged by its last start or stop, and how it has ended if no task stopped it.
 type intent struct {
 	Wish    wish      `json:"wish,omitempty"`
-	Since   time.Time `json:"since,omitzero"`    // of the event that has set Wish
-	SeenOff bool      `json:"seenOff,omitempty"` // since then
+	Since   time.Time `json:"since,omitzero"`    // time of the event that has set Wish
+	SeenOff bool      `json:"seenOff,omitempty"` // the guest has been seen off after Since
 	OnBoot  bool      `json:"onBoot,omitempty"`
-	EndedBy Cause     `json:"endedBy,omitempty"` // if it has ended without a task
+	EndedBy Cause     `json:"endedBy,omitempty"` // set if the guest has ended without a task
 	EndedAt time.Time `json:"endedAt,omitzero"`
 }
 
-// A wish is "" for a guest that has come from another node while it was off.
+// A wish says whether a guest should run. It is "" if that is unknown: the guest has come from another node while it was off.
 type wish string
 
 const (
@@ -48,40 +49,43 @@ const (
 )
 
 const (
-	// guestEndRetention is the time for which the end of a guest counts that does not start at boot, unless it has a critical alert.
+	// guestEndRetention is how long a guest without "Start at boot" is reported as off after its end. On its own node, the causes Killed
+	// and NodeLost do not expire, because they have a critical alert.
 	guestEndRetention = 24 * time.Hour
-	// maxStatusAge is longer than Proxmox VE repeats the last status of a guest if pvestatd hangs.
+	// maxStatusAge is a little longer than the five minutes for which Proxmox VE repeats the last status of a guest if pvestatd hangs.
 	maxStatusAge = 6 * time.Minute
-	// slowShutdownTime is the time after a shutdown that has timed out in which the end of the guest counts as its result.
+	// slowShutdownTime is how long a guest may take to stop after its shutdown task has timed out. Within this time, the stop is not a
+	// crash.
 	slowShutdownTime = 15 * time.Minute
 )
 
-// cause returns why the guest counts if it is off, or "".
+// cause returns the Cause to report if the guest is off, or "" if it may be off.
 func (i intent) cause() Cause {
 	if i.OnBoot && i.Wish == wishRun {
 		return StartsAtBoot
 	}
-	if i.EndedBy == NodeLost && !i.Since.After(i.EndedAt) { // nobody has tried to start it here
+	if i.EndedBy == NodeLost && !i.Since.After(i.EndedAt) { // the guest came from a dead node, and nobody has tried to start it here
 		return ""
 	}
 	return i.EndedBy
 }
 
-// bootDiffers allows for small corrections of the clock, from which the time of the boot is calculated.
+// bootDiffers reports whether the boot time of this node differs from the remembered one. The boot time is calculated from the clock, so a
+// small difference is only a correction of the clock.
 func (t *Tracker) bootDiffers(own *OwnGuests) bool {
 	return own.Boot.Sub(t.memory.Boot).Abs() > 30*time.Second
 }
 
-// intentOf returns the intent of a guest of this node after a reading.
+// intentOf returns the intent of a guest of this node after a reading. s is the current status of the guest.
 func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	now := r.State.At
 	i := t.intentBefore(id, r.State.Reader)
 	own, exists := r.Own.Guests[id]
-	if !exists { // it moves just now
+	if !exists { // the guest is just moving to or from this node
 		return i
 	}
 
-	// The clock can have been set back.
+	// A time in the future is from before the clock was set back. Such a task is ignored, and such a Since is corrected.
 	horizon := now.Add(time.Minute)
 	if i.Since.After(horizon) {
 		i.Since = now.Add(-time.Minute)
@@ -123,7 +127,8 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	return i
 }
 
-// intentBefore returns the intent of the last reading. If the guest is new here, older tasks are of an earlier stay, or of another guest.
+// intentBefore returns the intent that a guest had before this reading. For a guest that is new on this node, Since is the time of its
+// arrival. That excludes older tasks, which are from an earlier stay here or from another guest with the same VMID.
 func (t *Tracker) intentBefore(id pve.GuestID, self string) intent {
 	before, known := t.memory.Guests[id]
 	var arrived time.Time
@@ -133,11 +138,11 @@ func (t *Tracker) intentBefore(id pve.GuestID, self string) intent {
 	switch {
 	case t.memory.Boot.IsZero():
 		return intent{Wish: wishRun}
-	case !known: // it was created, cloned or restored
+	case !known: // the guest was created, cloned or restored
 		return intent{Wish: wishStop, Since: arrived, SeenOff: true}
 	case before.Node == self:
 		return before.Own
-	case before.Ran && t.onlineSince[before.Node].IsZero(): // it was taken from a dead node
+	case before.Ran && t.onlineSince[before.Node].IsZero(): // the guest was taken over from a dead node
 		return intent{Wish: wishRun, Since: arrived, EndedBy: NodeLost, EndedAt: arrived}
 	case before.Ran:
 		return intent{Wish: wishRun, Since: arrived}
@@ -150,7 +155,7 @@ func (i intent) awaitsShutdown(g OwnGuest, now time.Time) bool {
 	return g.MayStopLater && i.Wish == wishStop && !i.SeenOff && now.Sub(g.Stopped) <= slowShutdownTime
 }
 
-// withStatus returns the intent of a guest that has a status now. ran is its last one.
+// withStatus updates the intent with the current status s of the guest. ran is true if the guest was running in the last reading.
 func (i intent) withStatus(s status, ran bool, now time.Time) intent {
 	switch {
 	case s == running && i.trustsRunning(now): // whoever has started the guest, it should run from now on
@@ -166,7 +171,8 @@ func (i intent) withStatus(s status, ran bool, now time.Time) intent {
 	return i
 }
 
-// trustsRunning reports whether the status "running" is from after the last stop or end of the guest. Not each start is a task.
+// trustsRunning reports whether the status "running" is newer than the last stop or end of the guest, and not a status that Proxmox VE
+// still repeats. The tasks alone cannot show that, because a guest can be started without a task.
 func (i intent) trustsRunning(now time.Time) bool {
 	if i.Wish != wishRun {
 		return i.SeenOff || now.Sub(i.Since) > maxStatusAge
@@ -174,8 +180,8 @@ func (i intent) trustsRunning(now time.Time) bool {
 	return i.Since.After(i.EndedAt) || now.Sub(i.EndedAt) >= statusSettleTime
 }
 
-// afterBoot returns the intent in a new boot of the node. restarts is true if the boot or HA should start the guest, and ran is its last
-// known state before the boot.
+// afterBoot updates the intent after a reboot of this node. restarts is true if the boot or HA should start the guest. ran is true if the
+// guest was running before the reboot. wasShutDown is true if the node has shut down all guests in order.
 func (i intent) afterBoot(g OwnGuest, boot time.Time, restarts, ran, wasShutDown bool) intent {
 	if i.Since.After(boot) {
 		return i
@@ -189,7 +195,7 @@ func (i intent) afterBoot(g OwnGuest, boot time.Time, restarts, ran, wasShutDown
 		i.EndedBy = Interrupted
 		i.EndedAt = boot
 	}
-	if restarts && g.Stopped.IsZero() { // the stops of the shutdown are not in Stopped
+	if restarts && g.Stopped.IsZero() { // Stopped has no stop by the node's shutdown, so zero means that nobody stopped the guest
 		i.Wish = wishRun
 	}
 	return i

@@ -9,15 +9,16 @@ import (
 )
 
 const (
-	// failurePeriod is the time in which all failures of a part count as one, so that a burst does not look like a lasting fault.
+	// failurePeriod is the time in which all failures of a part count as one, so that a short burst does not look like a lasting fault.
 	failurePeriod = 15 * time.Minute
-	// seriesQuietTime without a failure ends a series.
+	// seriesQuietTime is the time without a failure after which a FailureSeries ends.
 	seriesQuietTime = 90 * time.Minute
-	// endedSeriesRetention is as long as the rules look back for the last value.
+	// endedSeriesRetention is how long an ended series is still reported, with 0 periods. The alert rules look back this far for the last
+	// value of a series.
 	endedSeriesRetention = 24 * time.Hour
-	// causeWindow is the longest time between a failure and the sign of its cause, in either order.
+	// causeWindow is the longest time between a failure and the event that explains it. Either can be seen first.
 	causeWindow = 3 * time.Minute
-	// A node that is absent for a time between these two probably reboots.
+	// A node that has been absent for between shortestReboot and longestReboot is probably rebooting.
 	shortestReboot, longestReboot = 20 * time.Second, 20 * time.Minute
 	// osdReportTimeout is the time after which the monitors mark an OSD down that no other OSD has reported (mon_osd_report_timeout).
 	osdReportTimeout = 15 * time.Minute
@@ -50,52 +51,56 @@ func (p Part) isOSD() bool {
 // A PartState is a part in one scrape.
 type PartState struct {
 	Part
-	Up        bool
-	Changes   float64 // a port's carrier changes, or the epoch in which an OSD came up, else 0; an increase shows a failure between two scrapes
-	CephNeeds bool    // a network of Ceph has no other port
-	Direct    bool    // the cable of the port ends at another node
+	Up bool
+	// Changes increases if the part has failed between two scrapes. It is the number of carrier changes of a port, or the epoch in which an
+	// OSD came up. It is 0 for other parts.
+	Changes   float64
+	CephNeeds bool // the part is the only port of a Ceph network
+	Direct    bool // the cable of the port ends at another node
 }
 
 // A PartLog has the last events of a daemon in the journal. A time is zero if there was no such event.
 type PartLog struct {
 	Part
 	Crashed, Stopped time.Time
-	Dead             bool // it has not started since the crash
+	Dead             bool // the daemon has not started since the crash
 }
 
-// A FailureSeries is the failures of a part with less than 90 minutes between them.
+// A FailureSeries is a sequence of failures of one part, with less than 90 minutes between one and the next.
 type FailureSeries struct {
 	Part
 	First   time.Time `json:"first"`
 	Last    time.Time `json:"last"`
-	Periods int       `json:"periods"`        // of 15 minutes from First on that had a failure; 0 after the end
+	Periods int       `json:"periods"`        // how many 15-minute periods since First had a failure; 0 once the series has ended
 	Dead    bool      `json:"dead,omitempty"` // see PartLog
 }
 
-// partWatch finds failures. It is not saved, so a restart of the exporter or of its node never looks like one.
+// partWatch finds failures by comparing each scrape with the last one. It is not saved, so a restart of the exporter or of its node never
+// looks like a failure.
 type partWatch struct {
-	began    time.Time // the first scrape
-	at       time.Time // of the last scrape
+	began    time.Time // time of the first scrape
+	at       time.Time // time of the last scrape
 	last     map[Part]seenPart
 	stopped  map[Part]time.Time
-	pending  []partFailure // their cause can still appear
-	rebootAt time.Time     // the last sign that another node reboots
-	repairAt time.Time     // the same for longer work, in which its firmware can reset its ports many times
-	cutOffAt time.Time     // the last sign that Ceph may not reach this node
+	pending  []partFailure // failures that are not counted yet, because their cause can still appear
+	rebootAt time.Time     // when another node last seemed to be rebooting
+	repairAt time.Time     // when another node last seemed to be in repair, during which its firmware can reset its ports many times
+	cutOffAt time.Time     // when this node last seemed to be cut off from Ceph
 }
 
 func newPartWatch() partWatch {
 	return partWatch{last: map[Part]seenPart{}, stopped: map[Part]time.Time{}}
 }
 
+// A seenPart is the state of a part in the last scrape that had it.
 type seenPart struct {
 	PartState
 	at      time.Time
 	firstAt time.Time // of the first scrape that had the part
-	changed bool      // since then
+	changed bool      // the state has changed since firstAt
 }
 
-// next returns the part after a further scrape. p is zero before the first one.
+// next returns the seenPart after a further scrape. For the first scrape of a part, p is zero.
 func (p seenPart) next(s PartState, now time.Time) seenPart {
 	if p.at.IsZero() {
 		return seenPart{PartState: s, at: now, firstAt: now}
@@ -104,8 +109,9 @@ func (p seenPart) next(s PartState, now time.Time) seenPart {
 	return seenPart{PartState: s, at: now, firstAt: p.firstAt, changed: changed}
 }
 
-// isEarly reports whether the state of a Ceph daemon is one of the first that were read. After a boot, these can be from before it: the
-// monitors begin with the maps that they had, in which each daemon is up, until they notice its restart.
+// isEarly reports whether the state of a Ceph daemon was read so soon after the first scrape that it can be from before the boot. The
+// monitors start with their old maps, in which each daemon is up, and mark a daemon down only when they notice its restart. That change is
+// not a failure.
 func (p seenPart) isEarly() bool {
 	age := p.at.Sub(p.firstAt)
 	switch {
@@ -117,14 +123,15 @@ func (p seenPart) isEarly() bool {
 	return age < causeWindow
 }
 
-// A partFailure has happened between two scrapes.
+// A partFailure is a failure that has happened between two scrapes, at the times after and before.
 type partFailure struct {
 	PartState
 	after, before time.Time
-	early         bool // see seenPart.isEarly, of the scrape before it
+	early         bool // seenPart.isEarly was true in the scrape before the failure
 }
 
-// ObserveParts takes the parts that a scrape has read, which need not be all.
+// ObserveParts counts the failures of this node's ports and daemons. states and logs are what one scrape has read, and need not cover all
+// parts.
 func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -165,7 +172,8 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	}
 }
 
-// followClock forgets the last scrapes after the clock was set back. Their times would hide all failures until then.
+// followClock records the time of a scrape. If the clock was set back, it forgets the earlier scrapes: their times are in the future, and
+// would hide all failures until the clock has caught up.
 func (t *Tracker) followClock(now time.Time) {
 	if t.parts.at.Sub(now) > maxClockSkew {
 		t.parts = newPartWatch()
@@ -182,7 +190,8 @@ func (s PartState) hasFailedSince(last PartState) bool {
 	return s.Changes > last.Changes
 }
 
-// isExplained reports whether a failure is normal work, or the effect of another one.
+// isExplained reports whether a failure is not the fault of the part: it follows from planned work, such as a stop or a reboot, or from
+// another failure.
 func (t *Tracker) isExplained(f partFailure) bool {
 	w := &t.parts
 	from := f.after.Add(-causeWindow)
@@ -206,8 +215,8 @@ func (t *Tracker) isExplained(f partFailure) bool {
 // beganWithBoot reports whether the scrapes began soon after the boot of this node, and not with a restart of the exporter alone.
 func (t *Tracker) beganWithBoot() bool { return t.parts.began.Sub(t.memory.Boot) < longestReboot }
 
-// noteReboot notes that another node may reboot. That affects direct cables, the elections of Ceph and the quorum device.
-// Without quorum, this node can be the one that is away.
+// noteReboot records that another node may be rebooting or in repair. That explains failures of direct cables, of Ceph monitors in an
+// election, and of the quorum device. If this node has no quorum, it can be the one that is cut off, also from Ceph.
 func (t *Tracker) noteReboot(now time.Time) {
 	for _, d := range t.memory.Absent {
 		away := now.Sub(d.At)
@@ -223,7 +232,8 @@ func (t *Tracker) noteReboot(now time.Time) {
 	}
 }
 
-// countFailure can get the same failure several times.
+// countFailure adds a failure to the series of a part. A failure that is not newer than the last one is ignored, so the same failure can be
+// passed several times.
 func (t *Tracker) countFailure(p Part, at time.Time) {
 	i := slices.IndexFunc(t.memory.Failures, func(s FailureSeries) bool { return s.Part == p })
 	if i < 0 {
@@ -244,7 +254,8 @@ func (t *Tracker) countFailure(p Part, at time.Time) {
 	t.changes++
 }
 
-// noteDead saves whether a daemon is dead, because a new exporter can be scraped before it has read the journal.
+// noteDead stores in the saved memory whether a daemon is dead. After a restart, the exporter can be scraped before it has read the
+// journal.
 func (t *Tracker) noteDead(l PartLog) {
 	for i, s := range t.memory.Failures {
 		if s.Part == l.Part && s.Dead != l.Dead {
@@ -254,7 +265,8 @@ func (t *Tracker) noteDead(l PartLog) {
 	}
 }
 
-// endFailures ends each series whose part has been quiet.
+// endFailures ends each series whose part has not failed for long enough, and removes old ended series. The series of a Ceph daemon does
+// not end while Ceph does not answer.
 func (t *Tracker) endFailures(r Reading) {
 	cephIsSilent := r.State.Ceph != nil && r.State.Ceph.Silent
 	var kept []FailureSeries
@@ -273,18 +285,21 @@ func (t *Tracker) endFailures(r Reading) {
 	t.memory.Failures = kept
 }
 
-// FailuresAreDue reports whether a scrape can change the failures although no part has changed.
+// FailuresAreDue reports whether the next scrape changes the failures only because time has passed: a pending failure is counted, or a
+// series ends.
 func (t *Tracker) FailuresAreDue(now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.parts.hasDueFailure(now) || slices.ContainsFunc(t.memory.Failures, func(s FailureSeries) bool { return t.parts.isOver(s, now) })
 }
 
+// hasDueFailure reports whether the oldest pending failure has waited long enough for a cause.
 func (w *partWatch) hasDueFailure(now time.Time) bool {
 	return len(w.pending) > 0 && now.Sub(w.pending[0].before) >= causeWindow
 }
 
-// isOver reports whether a series is over. A part that stays down is quiet, but not repaired.
+// isOver reports whether a series should end now. A part that stays down has no new failures, but is not repaired, so its series ends only
+// after longestRepair.
 func (w *partWatch) isOver(s FailureSeries, now time.Time) bool {
 	down := s.Dead
 	if last, scraped := w.last[s.Part]; scraped {

@@ -1,9 +1,3 @@
-// Package faults remembers what the exporter of one node has seen: which nodes have left the cluster, when and how, which guests ran
-// there, and which guests are off although nobody has stopped them. Proxmox VE forgets that, and a Prometheus can have missed it.
-// It also counts the failures of ports and daemons that fail again and again.
-//
-// A Tracker gets the ring of corosync each second, and the state of the cluster with each scrape. It does no I/O and has no
-// goroutine: its owner saves its Memory. The alert rules combine the Facts of all nodes, and decide when a fault needs a message.
 package faults
 
 import (
@@ -18,22 +12,22 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
-// A Tracker is safe for concurrent use.
+// A Tracker remembers the faults that the exporter of one node has seen. It is safe for concurrent use.
 type Tracker struct {
 	mu      sync.Mutex
 	memory  memory
-	changes uint64 // of memory
+	changes uint64 // counts the changes of memory
 	unsaved bool
 
-	ring        corosync.Snapshot // the last one that was read
+	ring        corosync.Snapshot // the last snapshot that was read
 	ringAt      time.Time
-	ownReadAt   time.Time // of the last reading with the guests of this node
+	ownReadAt   time.Time // time of the last reading that had the guests of this node
 	newRingAt   time.Time
-	tokenLostAt time.Time                 // the last sign of a lost token
-	stalledAt   time.Time                 // the last token before that loss
-	onlineSince map[string]time.Time      // of the nodes with quorum, while this one has it
-	offlineAt   map[string]time.Time      // the first reading in which a node was offline
-	backupAt    map[pve.GuestID]time.Time // of the guests that have the lock of a backup, or have just had it
+	tokenLostAt time.Time                 // when a sign of a lost token was last seen
+	stalledAt   time.Time                 // when the last token before that loss arrived
+	onlineSince map[string]time.Time      // since when each node has been online; empty while this node has no quorum
+	offlineAt   map[string]time.Time      // when each offline node was first read as offline
+	backupAt    map[pve.GuestID]time.Time // when each guest last had the lock of a backup; only recent ones
 	parts       partWatch
 }
 
@@ -44,7 +38,7 @@ const memoryVersion = 1
 type memory struct {
 	Version     int                   `json:"version"`
 	Began       time.Time             `json:"began"`
-	Ring        uint64                `json:"ring"` // its sequence number
+	Ring        uint64                `json:"ring"` // sequence number of the last corosync ring
 	RingChanged time.Time             `json:"ringChanged,omitzero"`
 	QuorumLost  time.Time             `json:"quorumLost,omitzero"`
 	Absent      map[string]departure  `json:"absent"`
@@ -55,7 +49,8 @@ type memory struct {
 	Failures    []FailureSeries       `json:"failures,omitempty"`
 }
 
-// New returns a Tracker that continues with a saved Memory, which can be empty. Beside an error, it returns one that begins anew.
+// New returns a Tracker that continues from a saved Memory, which can be empty. If the Memory is damaged, it returns an error together with
+// a usable Tracker that remembers nothing.
 func New(saved []byte, now time.Time) (*Tracker, error) {
 	t := &Tracker{changes: 1, backupAt: map[pve.GuestID]time.Time{}}
 	t.parts = newPartWatch()
@@ -82,7 +77,7 @@ func (t *Tracker) Changes() uint64 {
 	return t.changes
 }
 
-// Memory returns what New needs to continue.
+// Memory returns the state to save, as JSON. New continues from it.
 func (t *Tracker) Memory() ([]byte, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -99,16 +94,16 @@ func (t *Tracker) SetUnsaved(unsaved bool) {
 // A Reading is what one scrape has read. A part that was not read is nil.
 type Reading struct {
 	State    cluster.State
-	HA       *pve.HA              // only with quorum
-	Agents   []pve.HALRM          // also without quorum, as they were at its loss
+	HA       *pve.HA              // nil without quorum
+	Agents   []pve.HALRM          // the last status of each HA agent; without quorum, that from before its loss
 	Probes   map[string]bool      // whether a node answers on a network of Ceph
-	Answered map[string]time.Time // when it last did: Probes changes only after several lost probes
+	Answered map[string]time.Time // when a node last answered; Probes changes only after several lost probes
 	Own      *OwnGuests
 }
 
-// Facts are what a Tracker knows.
+// Facts are the results of a Tracker after a reading. The exporter publishes them as metrics.
 type Facts struct {
-	Began       time.Time // it knows nothing of the time before
+	Began       time.Time // when the tracker began to remember; earlier faults are unknown
 	Unsaved     bool
 	QuorumLost  time.Time // when this node lost quorum; zero if it has quorum, or did not see the loss
 	NotJoined   bool      // this node has had no quorum since its boot, so no guest has started
@@ -116,13 +111,13 @@ type Facts struct {
 	Absences    []cluster.Absence
 	Guests      []cluster.LastSeen // ordered by VMID
 	Lost        []LostGuest
-	RanOn       map[string]int // the number of guests with which a node has left, also after HA has moved them
+	RanOn       map[string]int // by failed node: how many guests ran there, even if HA has moved them since
 	Off         []OffGuest
-	ShouldRun   map[pve.GuestID]bool // of the guests of this node, whatever HA requests
+	ShouldRun   map[pve.GuestID]bool // whether each guest of this node should run; ignores the requests of HA
 	Failures    []FailureSeries
 }
 
-// Observe takes a reading, and returns the facts after it.
+// Observe updates the memory with a reading, and returns the resulting facts.
 func (t *Tracker) Observe(r Reading) Facts {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// CriticalProblems returns a sentence for each critical problem that Read finds, for the plan or the result of an operation, and for
-// each part that it cannot read. It leaves out the problems that the caller has shown already.
+// CriticalProblems reads the cluster for the plan or the result of an operation. It returns a sentence for each critical problem, and for
+// each part that could not be read. It omits the problems in shown, which the caller has printed already.
 func CriticalProblems(ctx context.Context, c *operation.Cluster, shown ...cluster.Problem) (sentences []string) {
 	r, err := readReport(ctx, c, readForProblems, nil)
 	if err != nil {
@@ -30,7 +30,8 @@ func CriticalProblems(ctx context.Context, c *operation.Cluster, shown ...cluste
 	return sentences
 }
 
-// readForProblems is the part of readRisks that problems depend on. The growth of Ceph and its room for a rebuild are only risks.
+// readForProblems is a faster replacement for readRisks that reads only what problems depend on. It skips the growth of Ceph and its room
+// for a rebuild, which can only be risks.
 func readForProblems(ctx context.Context, c *operation.Cluster, s *cluster.State) []string {
 	c.LocateQDevice(ctx, s)
 	c.ReadFailover(ctx, s)

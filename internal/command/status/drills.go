@@ -78,7 +78,7 @@ func (r *Report) drillSection() (s cluster.Section) {
 	return s
 }
 
-// writesNote follows each pass that shows nothing about writes.
+// writesNote returns the remark for a passed drill that did not measure writes, and "" for other runs.
 func writesNote(run DrillRun) string {
 	if run.Writes != pve.WritesNotMeasured {
 		return ""

@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/internal/text/promtext"
 )
 
-// exporterFacts is what only the exporter of a node knows.
+// exporterFacts names, for messages, what only the exporter of a node can report.
 const exporterFacts = "the disks, local pools, ports and halted VMs"
 
 // curlTimedOut is the exit code of curl if the server does not answer in time.
 const curlTimedOut = 28
 
-// collectorOff is in the error of curl if the exporter does not have a collector.
+// collectorOff is part of curl's error message if the requested collector is turned off in the exporter.
 const collectorOff = "returned error: 400"
 
 // readExporter reads the disks, the local pools, the ports and the halted VMs of a node.
@@ -106,7 +106,8 @@ func parseCollector(answer string, readErr error) (collector.Facts, error) {
 	return facts, nil
 }
 
-// readWhyNoExporter finds out whether the exporter should run on a node that has no such process.
+// readWhyNoExporter handles a node without an exporter process. If the systemd unit is enabled, the exporter should run, which is a
+// problem. Otherwise the exporter counts as not installed.
 func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, node string) {
 	const unit = "quorate"
 	units, err := nodes.ReadUnits(ctx, shell, unit)
@@ -120,7 +121,7 @@ func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, n
 	}
 }
 
-// skip records something that was not read, although nothing shows that a part of the node is broken.
+// skip records something that could not be read. It does not make the cluster unhealthy, because nothing shows that the node has a fault.
 func (n *nodeReport) skip(text string) {
 	n.notRead = append(n.notRead, text)
 	n.unchecked = append(n.unchecked, text)

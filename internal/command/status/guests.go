@@ -18,14 +18,15 @@ import (
 // maxParallelGuests is the number of guests that Read reads at the same time. The API of a node has three workers.
 const maxParallelGuests = 6
 
-// A stoppedGuest is a guest that is off, and what shows whether that is on purpose.
+// A stoppedGuest has the data that shows whether a guest is off on purpose: its option "Start at boot", and its last start and stop task.
 type stoppedGuest struct {
 	onBoot           bool
 	started, stopped time.Time
 	err              error
 }
 
-// readCrashed reads the configuration and the tasks of guests that are off. It returns the first error.
+// readCrashed reads the configuration and the tasks of the guests that are off, and adds those that have crashed to s.Crashed. It continues
+// after an error, and returns the first one.
 func readCrashed(ctx context.Context, c *operation.Cluster, s *cluster.State) (err error) {
 	var off []pve.Guest
 	for _, g := range s.Guests {
@@ -34,7 +35,7 @@ func readCrashed(ctx context.Context, c *operation.Cluster, s *cluster.State) (e
 		}
 	}
 	found, _ := parallel.MapLimit(off, maxParallelGuests, func(g pve.Guest) (stoppedGuest, error) {
-		return readStopped(ctx, c.Nodes.API(s.Reader), g), nil // each has its own error
+		return readStopped(ctx, c.Nodes.API(s.Reader), g), nil // the error is in the result
 	})
 	for i, g := range found {
 		if g.err == nil {
@@ -61,8 +62,8 @@ func readStopped(ctx context.Context, api pve.API, g pve.Guest) stoppedGuest {
 	return stoppedGuest{onBoot: true, started: started, stopped: stopped}
 }
 
-// readNames reads the names of guests from their configuration files on a node. The API has no names for the guests of a node that
-// has reported nothing for five minutes.
+// readNames fills in missing names of guests from their configuration files, which it reads over SSH on the node from. The API has no names
+// for the guests of a node that has reported nothing for five minutes.
 func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from string) error {
 	var nameless []*pve.Guest
 	for i, g := range s.Guests {

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// exporterTimeout is longer than the default time limit of the exporter, which answers in time also if its sources hang.
+	// exporterTimeout is longer than the default scrape timeout of the exporter, which answers within that time even if its sources hang.
 	exporterTimeout = 12 * time.Second
-	// localFileTimeout is the time by which a cluster file system that hangs can delay the verdict.
+	// localFileTimeout limits a read from the cluster file system, so that the verdict is not delayed for long if that hangs.
 	localFileTimeout = time.Second
 	// maxAnswerAge is the age at which an answer of the exporter is outdated.
 	maxAnswerAge = 30 * time.Second
@@ -27,13 +27,14 @@ const (
 
 // A LocalNode is the node on which the command runs.
 type LocalNode struct {
-	Members pve.Members // as this node sees them; only Node is required
+	Members pve.Members // the members as this node sees them; only the field Node is required
 	Shell   nodes.Shell
 	Now     func() time.Time
 }
 
-// ReadLocal returns the verdict of the exporter on this node, for Text and OK. The report lacks most fields for programs. After an
-// error, the caller has to use Read: the exporter does not answer, or it finds no problem and cannot rule one out.
+// ReadLocal returns the verdict of the exporter on this node. The report is sufficient for Text and OK, but lacks most fields of the JSON
+// output. ReadLocal fails if the exporter does not answer, or if it finds no problem but cannot rule one out. The caller must then use
+// Read.
 func ReadLocal(ctx context.Context, n LocalNode, accept ...string) (*Report, error) {
 	exporter, answer, err := n.askExporter(ctx, accept)
 	if err != nil {
@@ -94,7 +95,7 @@ func (n LocalNode) askExporter(ctx context.Context, accept []string) (exporter n
 	return exporter, answer, nil
 }
 
-// reportOf returns the report with the text of an answer.
+// reportOf converts the answer of an exporter into a report that has the fields that Text needs.
 func reportOf(a nodestatus.Answer) *Report {
 	r := &Report{
 		At:         a.At,
@@ -103,7 +104,7 @@ func reportOf(a nodestatus.Answer) *Report {
 		Migrations: a.Migrations,
 		Risks:      a.Risks,
 		NotRead:    slices.Concat(a.Gaps, a.NotRead),
-		Pager:      &cluster.Pager{}, // an exporter without one has no verdict
+		Pager:      &cluster.Pager{}, // not nil: an exporter gives a verdict only if it has a source of alerts
 		answer:     &a,
 	}
 
@@ -124,8 +125,8 @@ func reportOf(a nodestatus.Answer) *Report {
 	return r
 }
 
-// checkConclusive returns an error unless the exporter has found a problem, or has all it needs for "healthy". Its forecast sees
-// less than one that inspects each node, so a risk alone must not change the exit code.
+// checkConclusive returns an error unless the exporter has found a problem, or has read all that is needed to call the cluster healthy. A
+// risk alone is not conclusive: the exporter's forecast sees less than that of Read, and must not decide the exit code.
 func checkConclusive(r *Report, gaps []string) error {
 	switch {
 	case len(r.Problems) > 0:
@@ -140,8 +141,8 @@ func checkConclusive(r *Report, gaps []string) error {
 	return nil
 }
 
-// checkNoShutdown returns an error if `quorate shutdown` may have stopped guests. The exporter gets that fact only from a pager, not
-// from the user's own Prometheus.
+// checkNoShutdown returns an error if `quorate shutdown` may have stopped guests. The exporter can miss that: it learns of a shutdown from
+// a pager, but not from the user's own Prometheus.
 func (n LocalNode) checkNoShutdown(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, localFileTimeout)
 	defer cancel()

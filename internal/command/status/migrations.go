@@ -11,11 +11,12 @@ import (
 	"github.com/quorate/quorate/internal/pve/migration"
 )
 
-// readMigrations reads the logs through the node with quorum, which is known to answer.
+// readMigrations reads the progress of the current migrations from their task logs. It sends all requests to the reader, because that node
+// is known to answer.
 func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks []pve.Task) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
-	tasks = slices.DeleteFunc(migration.Current(tasks, r.At), pve.Task.Failed) // they are in Report.Failed
+	tasks = slices.DeleteFunc(migration.Current(tasks, r.At), pve.Task.Failed) // failed ones are in Report.Failed
 	follower := migration.Follower{API: func(string) pve.API { return c.Nodes.API(r.Reader) }, Now: c.Clock.Now}
 	r.Migrations = follower.Read(ctx, tasks, r.state)
 	r.state.Migrations = r.Migrations

@@ -30,15 +30,15 @@ type nodeReport struct {
 	badPorts    []cluster.BadPort
 	undelivered []cluster.Undelivered
 	pager       *cluster.Pager
-	pagerErr    error // the node has a pager or may have one, which cannot be read
+	pagerErr    error // why the pager could not be read, if the node has or may have one
 	notRead     []string
 	unchecked   []string // see cluster.State.Unchecked
 	blind       []cluster.BlindExporter
 	exporter    *nodes.Exporter // nil if none runs
-	noExporter  bool            // none is installed
+	noExporter  bool            // no exporter is installed
 }
 
-// readFromNodes reads the exporters and pagers over SSH. Nodes that do not answer are not asked again.
+// readFromNodes reads the exporter and the pager of each node over SSH. It skips the nodes that did not answer before.
 func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	var names []string
 	for _, a := range r.Answers {
@@ -59,7 +59,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		if sshWorks := report.readPager(ctx, c, node); sshWorks {
 			report.readExporter(ctx, c.Nodes.Shell(node), node)
 		}
-		return report, nil // it has its own errors
+		return report, nil // the errors are in the report
 	})
 
 	// A pager reports the guests that have ended without a task. Without a pager, only the exporters have them.

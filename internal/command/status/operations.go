@@ -14,7 +14,8 @@ import (
 // An Operation is a long operation, such as a rolling update, and what it waits for.
 type Operation = progress.Operation
 
-// readOperations reads the long operations. Without quorum their records get old, and are then not shown as running.
+// readOperations reads the records of long operations, such as a rolling update. Without quorum, an operation cannot update its record. The
+// record then gets old, and the operation is not shown as running.
 func readOperations(ctx context.Context, c *operation.Cluster, r *Report) {
 	node := r.Reader
 	if i := firstReadable(r.Answers, c.Name); node == "" && i >= 0 {

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// readFailedStarts reads the errors of the guests that should run and do not. It returns the first error.
+// readFailedStarts reads why the last start has failed, for each guest that should run and is off. It adds the results to s.GuestFailures,
+// continues after an error, and returns the first one.
 func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.State) (err error) {
 	var off []pve.Guest
 	for _, g := range s.Guests {
@@ -29,7 +30,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 	}
 	found, _ := parallel.MapLimit(off, maxParallelGuests, func(g pve.Guest) (last lastStart, _ error) {
 		last.task, last.failed, last.err = pve.ReadFailedStart(ctx, c.Nodes.API(s.Reader), g)
-		return last, nil // each has its own error
+		return last, nil // the error is in the result
 	})
 
 	var failures []cluster.GuestFailure
@@ -39,7 +40,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 		if err == nil {
 			err = last.err
 		}
-		// A kill from before the last task is not the reason.
+		// An out-of-memory kill is not why the guest is off if a task has run since, or may have.
 		s.GuestFailures = slices.DeleteFunc(s.GuestFailures, func(f cluster.GuestFailure) bool {
 			mayBeOutdated := last.err != nil || f.At.Before(at)
 			return f.Guest == g.SID() && mayBeOutdated
@@ -71,8 +72,8 @@ func shouldRun(s *cluster.State, g pve.Guest) bool {
 	return isLost || hasAlert
 }
 
-// readReasons reads the reason for the boot of a node, and its killed guests. Older exporters do not have them, and the health
-// does not depend on them. So a failure only leaves them out.
+// readReasons reads why a node has booted, and which of its guests the kernel has killed. It ignores errors: older exporters lack this
+// collector, and the health does not depend on it.
 func (n *nodeReport) readReasons(ctx context.Context, exporter nodes.Exporter) {
 	out, err := exporter.Read(ctx, "boot")
 	facts, _ := parseCollector(out.Stdout, err)
@@ -80,8 +81,8 @@ func (n *nodeReport) readReasons(ctx context.Context, exporter nodes.Exporter) {
 	n.failures = facts.ClusterGuestFailures()
 }
 
-// readEnded asks the exporters of the nodes with a stopped guest which guests have ended without a task. That needs all their
-// collectors. The health does not depend on it, so a failure only leaves them out.
+// readEnded adds the guests that have ended without a task. The exporter needs a full scrape for that, so only the nodes with a stopped
+// guest are asked. Errors are ignored, because the health does not depend on the result.
 func readEnded(ctx context.Context, s *cluster.State, names []string, reports []nodeReport) {
 	var exporters []*nodes.Exporter
 	for i, report := range reports {

@@ -21,7 +21,7 @@ type Report struct {
 	Unknown  []string  `json:"unknown,omitempty"` // values that the health depends on and that could not be read
 	NotRead  []string  `json:"notRead,omitempty"` // other values that could not be read
 
-	// Operations are the long operations that have not ended, and unread results.
+	// Operations are the long operations that have not ended, and those whose result the user has not seen yet.
 	Operations []Operation `json:"operations,omitempty"`
 
 	Answers []cluster.Answer `json:"voices"` // of the nodes in the cluster file
@@ -37,19 +37,19 @@ type Report struct {
 	Losses  []Loss         `json:"losses,omitempty"`
 	Next    []string       `json:"next,omitempty"` // risks that are no problem yet
 
-	// Migrations are those that run, and the last that have succeeded in the last two minutes.
+	// Migrations are the running migrations, and the latest of those that have succeeded in the last two minutes.
 	Migrations []migration.Progress `json:"migrations,omitempty"`
 
-	// Drills has the kinds of drills that have run. It is missing if it could not be read.
+	// Drills has the last results of each kind of drill that has run. It is nil if they could not be read.
 	Drills []Drill `json:"drills,omitzero"`
 
-	// Details has Problems and Unknown as data, in the order of the text. Risks has Next as data.
+	// Details has the entries of Problems and Unknown as structured data, in the order of the text. Risks has those of Next.
 	Details []cluster.Problem `json:"details,omitempty"`
 	Risks   []cluster.Problem `json:"risks,omitempty"`
-	Pager   *cluster.Pager    `json:"pager,omitempty"` // its alerts; missing if no pager was read
+	Pager   *cluster.Pager    `json:"pager,omitempty"` // the alerts; missing if no pager was read
 
 	state     cluster.State
-	exporters map[string]*nodes.Exporter // those that work, by node
+	exporters map[string]*nodes.Exporter // the exporters that work, by node
 	answer    *nodestatus.Answer         // nil unless the report is from ReadLocal
 }
 
@@ -68,11 +68,11 @@ type Task = nodestatus.Task
 type Loss struct {
 	Node      string   `json:"node"`
 	Tolerated bool     `json:"bearable"`
-	Reasons   []string `json:"reasons,omitempty"` // why not
+	Reasons   []string `json:"reasons,omitempty"` // why the loss is not tolerated
 }
 
-// OK reports whether the cluster is healthy and survives the loss of a node. Scripts check the exit code before they take
-// a node down, so this risk counts too, unless the user has accepted it.
+// OK reports whether the cluster is healthy and survives the loss of any node. It decides the exit code, which scripts check before they
+// take a node down. So the risk of a node loss makes it false too, unless the user has accepted that risk.
 func (r *Report) OK() bool {
 	notTolerated := func(p cluster.Problem) bool {
 		isOpenRisk := p.Code == cluster.NodeLossNotTolerated && !p.Accepted
@@ -84,7 +84,7 @@ func (r *Report) OK() bool {
 // State returns all that was read.
 func (r *Report) State() cluster.State { return r.state }
 
-// fill finds the problems, and fills the fields for programs.
+// fill judges the state that was read, and sets the exported fields from it. The Ceph health checks in accept count as muted.
 func (r *Report) fill(accept []string) {
 	s := r.state
 	verdict := s.Accept(accept).Verdict()

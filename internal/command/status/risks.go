@@ -10,10 +10,11 @@ import (
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
-// A riskReader adds a part to the state. It returns a sentence for each part that it could not read.
+// A riskReader adds data that the risks need to the state. It returns a sentence for each part that it could not read.
 type riskReader func(context.Context, *operation.Cluster, *cluster.State) []string
 
-// readRisks adds to the state what only its risks need. It returns a sentence for each part that could not be read.
+// readRisks reads what the risks and the forecast need: Ceph's pools, growth and CRUSH layout, the location of the quorum device, and the
+// needs of the guests. It returns a sentence for each part that could not be read.
 func readRisks(ctx context.Context, c *operation.Cluster, s *cluster.State) (unread []string) {
 	for _, read := range []riskReader{readPools, readGrowth} {
 		_ = operation.Within(ctx, nodeTimeout, func(ctx context.Context) error {
@@ -64,7 +65,7 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 
 	g := cluster.Growth{Storage: storage}
 	for _, p := range points {
-		if p.Total > 0 && p.Used.Known() { // 0 if nothing was recorded
+		if p.Total > 0 && p.Used.Known() { // the total is 0 for a time without data
 			g.Times = append(g.Times, float64(p.Time.V))
 			g.Used = append(g.Used, float64(p.Used))
 			g.Size = float64(p.Total)

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// linkRunbooks turns the paths of the runbooks into addresses, if an exporter has answered.
+// linkRunbooks turns the paths of the runbooks into URLs at an exporter, if one has answered. views are the members as each node sees them.
 func (r *Report) linkRunbooks(views []pve.Members) {
 	base := r.runbookBase(views)
 	for _, problems := range [][]cluster.Problem{r.Details, r.Risks} {
@@ -20,7 +20,7 @@ func (r *Report) linkRunbooks(views []pve.Members) {
 	}
 }
 
-// runbookBase returns the address of an exporter, or "". It prefers a node with quorum, because others can be reset.
+// runbookBase returns the URL of a working exporter, or "". It prefers a node with quorum, because the watchdog can reset the others.
 func (r *Report) runbookBase(views []pve.Members) string {
 	withoutQuorum := ""
 	for _, view := range views {

@@ -17,19 +17,19 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 )
 
-// Time limits of Read, because people wait for it.
+// Timeouts of Read. They are short, because a person waits for the result.
 const (
 	nodeTimeout = 10 * time.Second // for the answer of one node
 	partTimeout = 20 * time.Second // for one part of the state
 )
 
-// Read reads the state of the cluster. It fails only if no node answers, or if the nodes belong to another cluster. The Ceph
-// health checks in accept are no problem.
+// Read reads the state of the cluster. It fails only if no node answers, if the API refuses the login, if the nodes belong to another
+// cluster, or if ctx ends. The Ceph health checks in accept do not count as problems.
 func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report, error) {
 	return readReport(ctx, c, readRisks, accept)
 }
 
-// readReport is Read. readMore reads what the forecast needs, if the rest of the state is known.
+// readReport implements Read. It calls readMore last, to read what the risks need, and only if HA, the guests and Ceph were read.
 func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, accept []string) (*Report, error) {
 	r := &Report{At: c.Clock.Now(), Cluster: c.Name, Answers: make([]cluster.Answer, len(c.Names))}
 
@@ -53,7 +53,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 		return nil, c.NotFound(found)
 	}
 
-	// A wrong login is no problem of the cluster.
+	// If no API accepts the login, return an error. A report would show a wrong login as a problem of the cluster.
 	refused := slices.IndexFunc(errs, func(err error) bool { return pve.IsKind(err, pve.Unauthorized) || pve.IsKind(err, pve.Forbidden) })
 	if refused >= 0 && !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.API }) {
 		return nil, fmt.Errorf("the API refuses the login: %w", errs[refused])
@@ -93,7 +93,8 @@ func firstReadable(answers []cluster.Answer, clusterName string) int {
 	return slices.IndexFunc(answers, func(a cluster.Answer) bool { return isReadable(a, clusterName) })
 }
 
-// largestPartitionFirst returns the nodes in the order in which they are read. A node with a forced quorum sees only itself.
+// largestPartitionFirst orders the nodes by how many members they see, the most first. So a node whose quorum was forced with `pvecm
+// expected`, and which sees only itself, is not chosen as the reader if a larger partition has quorum.
 func largestPartitionFirst(answers []cluster.Answer) (names []string) {
 	byReach := func(a, b cluster.Answer) int { return len(b.Reaches) - len(a.Reaches) }
 	for _, a := range slices.SortedStableFunc(slices.Values(answers), byReach) {
@@ -130,11 +131,11 @@ func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.
 		}
 		return err
 	})
-	a.SSH = nodes.RunsCommands(ctx, c.Nodes.Shell(node), sshErr) // also if corosync is stopped or hangs
+	a.SSH = nodes.RunsCommands(ctx, c.Nodes.Shell(node), sshErr) // true even if corosync is stopped or hangs
 	return a, m, errors.Join(err, sshErr)
 }
 
-// readOptional reads a value that the health does not depend on.
+// readOptional calls do with a timeout, for a value that the health does not depend on. An error is only added to NotRead.
 func (r *Report) readOptional(ctx context.Context, what string, do func(context.Context) error) {
 	if err := operation.Within(ctx, partTimeout, do); err != nil {
 		r.NotRead = append(r.NotRead, what+": "+err.Error())
@@ -172,8 +173,8 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 	c.ReadAllNeeded(ctx, r.state)
 }
 
-// readWithoutQuorum reads what the nodes know about themselves, and Ceph. What they report about HA and about other nodes is
-// from the time when quorum was lost.
+// readWithoutQuorum reads what each node reports about itself, and the state of Ceph. It does not read HA and the state of other nodes:
+// without quorum, those values are from the time at which quorum was lost.
 func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 	r.state = cluster.State{At: r.At, Name: c.Name, Unread: map[cluster.Part]error{cluster.PartCeph: errors.New("no API answers")}}
 	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.Quorate != nil && *a.Quorate }) {
@@ -193,7 +194,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 			return err
 		})
 
-		if r.state.Guests == nil { // to name those of the nodes that do not answer
+		if r.state.Guests == nil { // the list is needed to name the guests of the nodes that do not answer
 			r.readOptional(ctx, "guests of the cluster", func(ctx context.Context) error {
 				guests, err := pve.ReadGuests(ctx, c.Nodes.API(a.Node))
 				if err != nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// How many tasks and risks the text contains, so that it fits on a screen. JSON contains all.
+// How many tasks and risks the text lists, so that it fits on a screen. The JSON output has all.
 const (
 	shownTasks = 5
 	shownRisks = 6
 )
 
-// Highlights returns the verdict in Text.
+// Highlights returns the part of Text that a terminal shows in color: the headline with the verdict.
 func (r *Report) Highlights() []ui.Highlight { return []ui.Highlight{r.headline()} }
 
 func (r *Report) headline() ui.Highlight {
@@ -34,7 +34,8 @@ func (r *Report) headline() ui.Highlight {
 		but = append(but, "the loss of a node is a risk")
 	}
 	if r.Pager == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return pve.TaskType(t.Type) == pve.TaskBackup }) {
-		// It is not counted as a problem, because a later backup may have saved the guests. The alert BackupFailed checks that.
+		// A failed backup task is not a problem by itself, because a later backup may have saved the guests. With a pager, the alert
+		// BackupFailed checks that instead.
 		but = append(but, "a backup failed in the last 24 hours")
 	}
 	if but != nil {
@@ -88,7 +89,7 @@ func writeSection(b *strings.Builder, s cluster.Section) {
 	_ = table.Flush() // a strings.Builder does not fail
 }
 
-// note returns the note of a problem in Details.
+// note returns the note for r.Details[i]: since when the problem exists, and which of its alerts fire.
 func (r *Report) note(i int) string {
 	if r.answer != nil {
 		return r.answer.Problems[i].NoteText
@@ -131,7 +132,7 @@ func (r *Report) taskSection() (s cluster.Section) {
 		add("locked guests", strings.Join(locked, ", "))
 	}
 
-	if r.answer == nil { // else sourceSection has them
+	if r.answer == nil { // in a report from ReadLocal, sourceSection has these lines
 		s.Lines = append(s.Lines, r.notReadLines()...)
 	}
 	return s
@@ -144,7 +145,7 @@ func (r *Report) notReadLines() (lines []cluster.Line) {
 	return lines
 }
 
-// withoutHASection names the running guests without HA. Most clusters have some on purpose, so they are no warning.
+// withoutHASection names the running guests without HA. Most clusters have some on purpose, so they are not listed as warnings.
 func (r *Report) withoutHASection() cluster.Section {
 	var guests []string
 	for _, p := range r.Risks {
@@ -157,7 +158,7 @@ func (r *Report) withoutHASection() cluster.Section {
 	return cluster.Section{Title: "Without HA", Text: human.ShortList(guests)}
 }
 
-// riskSection lists the first risks.
+// riskSection lists the first risks, except the guests without HA, which have their own section.
 func (r *Report) riskSection() (s cluster.Section) {
 	warnings := slices.Clone(r.Next)
 	for _, p := range r.Risks {
