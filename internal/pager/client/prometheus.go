@@ -42,10 +42,11 @@ func (e explained) Do(ctx context.Context, request *http.Request) (*http.Respons
 		return nil, nil, err
 	}
 	// Prometheus gives the cause of a refused or failed query with these two codes, and client_golang reads it.
-	ofQuery := answer.StatusCode == http.StatusBadRequest || answer.StatusCode == http.StatusUnprocessableEntity
+	isQueryError := answer.StatusCode == http.StatusBadRequest || answer.StatusCode == http.StatusUnprocessableEntity
+	hasAPIStatus := isQueryError || answer.StatusCode == http.StatusOK
 	isJSON := bytes.HasPrefix(bytes.TrimSpace(text), []byte("{"))
 	switch {
-	case isJSON && (ofQuery || answer.StatusCode == http.StatusOK):
+	case isJSON && hasAPIStatus:
 		return answer, text, nil
 	case answer.StatusCode == http.StatusOK:
 		return answer, nil, errors.New("the answer is not from Prometheus: it is no JSON")

@@ -58,7 +58,8 @@ func (m matcher) guest() int {
 	vmid, _, _ := strings.Cut(m.Value, "-")
 	byID := m.IsRegex && m.Name == "id" && m.Value == guestPattern(vmid)
 	byVMID := !m.IsRegex && m.Name == "vmid" && m.Value == vmid
-	if m.isNegated() || !(byID || byVMID) {
+	selectsGuest := byID || byVMID
+	if m.isNegated() || !selectsGuest {
 		return 0
 	}
 	id, _ := pve.ParseGuestID(vmid)

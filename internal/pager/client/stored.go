@@ -50,10 +50,12 @@ func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 	// The counter begins again with each start. Prometheus deletes whole blocks, of up to a tenth of the retention.
 	limit := number("retention_limit_bytes")
 	used := number("storage_blocks_bytes") + number("wal_storage_size_bytes") + number("head_chunks_storage_size_bytes")
+	hasDeletedForSize := number("size_retentions_total") > 0
+	isNearLimit := limit > 0 && used > 0.8*limit
 	return Stored{
 		Age:       time.Duration(max(float64(now.Unix())-oldest, 0)) * time.Second, // without data, the time is far in the future
 		Retention: time.Duration(retention),
-		Full:      number("size_retentions_total") > 0 || limit > 0 && used > 0.8*limit,
+		Full:      hasDeletedForSize || isNearLimit,
 	}, nil
 }
 

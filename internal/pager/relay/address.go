@@ -64,7 +64,10 @@ func (a Address) queues() bool {
 		return true
 	}
 	u, err := url.Parse(a.URL)
-	return err == nil && u.Scheme == "smtp" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+	if err != nil || u.Scheme != "smtp" {
+		return false
+	}
+	return u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
 }
 
 // split returns an address for each chat, room or mailbox, so that a refusal of one does not repeat the others.
@@ -101,7 +104,7 @@ func (a Address) split() []Address {
 
 func (a Address) check() error {
 	if a.For == pager.HeartbeatReceiver {
-		if u, err := url.Parse(a.URL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+		if !isHTTPURL(a.URL) {
 			return errors.New("the heartbeat needs a URL that begins with https:// or http://")
 		}
 		return nil
@@ -134,7 +137,7 @@ func (a Address) check() error {
 		return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/03-alerts.md, such as ntfy://ntfy.sh/TOPIC")
 	}
 
-	if u, err := url.Parse(a.URL); err != nil || u.Fragment != "" && !namesChannel(u) {
+	if u, err := url.Parse(a.URL); err != nil || hasUnescapedHash(u) {
 		return fmt.Errorf("%s: a password or token has a character with a special meaning in URLs: write %%23 for #, %%25 for %%, %%2F for / and %%3F for ? (expected: %s)", a.Kind(), form(a.Kind()))
 	}
 	var err error
@@ -149,9 +152,21 @@ func (a Address) check() error {
 	return nil
 }
 
-// namesChannel reports whether the part of a URL after # is a channel, as two services have it. Otherwise, the # is in a secret.
-func namesChannel(u *url.URL) bool {
-	return (u.Scheme == "rocketchat" || u.Scheme == "pushbullet") && !strings.Contains(u.Fragment, "@")
+// isHTTPURL reports whether a text is an http:// or https:// URL with a host.
+func isHTTPURL(text string) bool {
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" {
+		return false
+	}
+	return u.Scheme == "https" || u.Scheme == "http"
+}
+
+// hasUnescapedHash reports whether a URL has a # that probably belongs to a password or token, and must be written as %23.
+// Only the addresses of Rocket.Chat and Pushbullet use a # on purpose, before the name of a channel.
+func hasUnescapedHash(u *url.URL) bool {
+	hasChannels := u.Scheme == "rocketchat" || u.Scheme == "pushbullet"
+	isChannel := hasChannels && !strings.Contains(u.Fragment, "@")
+	return u.Fragment != "" && !isChannel
 }
 
 // form returns an example of an address, as in docs/03-alerts.md.

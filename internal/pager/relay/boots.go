@@ -15,8 +15,10 @@ const maxBootsInEnd = 3
 // then. A boot that the user has made critical must ring, which an end does not.
 func (a Alert) endsWithBoot(boot Alert) bool {
 	isBoot := boot.Labels["subject"] == EventSubject && boot.Labels["boot"] != "" && boot.Labels["severity"] == "warning"
-	hitsNode := a.isAboutOutage() || (a.isAboutLostNode() && a.Labels["node"] == boot.Labels["node"])
-	return isBoot && hitsNode && a.Labels["cluster"] == boot.Labels["cluster"] && boot.StartsAt.After(a.firstBegan())
+	isLossOfBootedNode := a.isAboutLostNode() && a.Labels["node"] == boot.Labels["node"]
+	affectsBootedNode := a.isAboutOutage() || isLossOfBootedNode
+	isSameCluster := a.Labels["cluster"] == boot.Labels["cluster"]
+	return isBoot && affectsBootedNode && isSameCluster && boot.StartsAt.After(a.firstBegan())
 }
 
 // bootsOf returns the boots that belong into a message whose title is an end. Those that do not fit get their own message.

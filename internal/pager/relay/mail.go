@@ -103,7 +103,8 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 	defer end()
 
 	security := &tls.Config{ServerName: c.Host, InsecureSkipVerify: c.SkipTLSVerify}
-	fromStart := c.Encryption == library.EncMethods.ImplicitTLS || c.Encryption == library.EncMethods.Auto && c.Port == library.ImplicitTLSPort
+	portImpliesTLS := c.Encryption == library.EncMethods.Auto && c.Port == library.ImplicitTLSPort
+	fromStart := c.Encryption == library.EncMethods.ImplicitTLS || portImpliesTLS
 	if fromStart {
 		conn = tls.Client(conn, security)
 	}

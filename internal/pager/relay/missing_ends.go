@@ -179,8 +179,11 @@ func (e *evidence) isGone(ctx context.Context, a Alert) bool {
 	if since, err := e.firesSince(ctx, a); err != nil || !since.IsZero() {
 		return false
 	}
-	if a.isAboutLostNode() && (e.stateOfNode(ctx, a, e.now) == endNodeUnknown || e.mayBeSplit(ctx)) {
-		return false
+	if a.isAboutLostNode() {
+		mayStillBeLost := e.stateOfNode(ctx, a, e.now) == endNodeUnknown || e.mayBeSplit(ctx)
+		if mayStillBeLost {
+			return false
+		}
 	}
 	if a.isAboutOutage() && e.mayBeForced(ctx) {
 		return false

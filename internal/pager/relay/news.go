@@ -107,8 +107,13 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 	}
 	if a.Status == "firing" {
 		a.earlierEnd = state.earlierEnd
-		if state.isOpen() {
-			a.known = e.relay.sentLog.has(t, a) || (err == nil && e.startWasSent(ctx, a, state))
+		switch {
+		case !state.isOpen():
+			// The receiver has no start without an end, so the alert is new to it.
+		case e.relay.sentLog.has(t, a):
+			a.known = true
+		default:
+			a.known = err == nil && e.startWasSent(ctx, a, state)
 		}
 		return a, e.classifyStart(ctx, t, a, state)
 	}
@@ -168,7 +173,8 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 // classifyPastStart is for an alert that has ended while Alertmanager waited for its peers. If the relay confirms the webhook, the
 // Alertmanagers take it for the last message and post the end, also a second time. Only a start that was sent without a webhook needs that.
 func classifyPastStart(a Alert) relevance {
-	if a.isUrgent() || a.isLossWithGuests() && !a.firstStart.IsZero() {
+	isSentNodeLoss := a.isLossWithGuests() && !a.firstStart.IsZero()
+	if a.isUrgent() || isSentNodeLoss {
 		return isOutdated
 	}
 	return mustWait

@@ -29,8 +29,12 @@ func (e *evidence) wasOffAt(ctx context.Context, at time.Time) bool {
 		ran, err := e.query(ctx, `group(present_over_time(up[1m]))`, end)
 		return err == nil && len(ran) == 0
 	}
-	after := at.Add(time.Minute)
-	return lacksMinuteUntil(at) || after.Before(e.now) && lacksMinuteUntil(after)
+	if lacksMinuteUntil(at) {
+		return true
+	}
+
+	minuteLater := at.Add(time.Minute)
+	return minuteLater.Before(e.now) && lacksMinuteUntil(minuteLater)
 }
 
 // isFromOldData returns whether an alert was ended while this pager was off, and nothing confirms that it has begun again. A rule
