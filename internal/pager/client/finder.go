@@ -109,9 +109,11 @@ func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
 		ctx, cancel := context.WithTimeout(ctx, localLimit)
 		defer cancel()
 		p, err := f.Local.Problems(ctx, name)
-		expected := f.Expected != nil && f.Expected()
+		if f.Expected != nil && f.Expected() {
+			return p, err
+		}
+
 		switch {
-		case expected:
 		case errors.Is(err, syscall.ECONNREFUSED):
 			return nil, nil
 		case err == nil:

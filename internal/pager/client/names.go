@@ -39,7 +39,9 @@ func (c *cachedNames) get(ctx context.Context, api v1.API) (rulegen.Names, error
 		return rulegen.Names{}, err
 	}
 	names := rulegen.DefaultNames()
-	if found, _ := value.(model.Vector); len(found) > 0 && found[0].Metric[model.MetricNameLabel] == rulegen.NamesRecord {
+	found, _ := value.(model.Vector)
+	hasNamesRecord := len(found) > 0 && found[0].Metric[model.MetricNameLabel] == rulegen.NamesRecord
+	if hasNamesRecord {
 		if names, err = rulegen.NamesOfRecord(found[0].Metric); err != nil {
 			return names, err
 		}

@@ -26,26 +26,70 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 		return nil, fmt.Errorf("its Prometheus does not answer: %w", err)
 	}
 
-	out := &cluster.Pager{Alerts: []cluster.Alert{}}
-	var problems []*model.Sample
-	firing := map[identity]bool{}
-	pending := map[identity]time.Time{}
-	starts := map[identity]time.Time{}
-	causes := networkCauses{}
-	works := map[nodeNetwork]bool{} // without a node: on any node
+	out := &cluster.Pager{}
+	var managed []Alert
+	if p.Alertmanager != "" {
+		if managed, err = p.Alerts(ctx); err != nil {
+			out.Broken = "Alertmanager does not answer: " + err.Error()
+		}
+	}
+	out.Alerts = mergeAlerts(alertRowsOf(rows), managed)
+
+	addNodes(out, rows)
+	addGuests(out, rows)
+	addNetworkStates(out, rows)
+	addSight(out, rows)
+	return out, nil
+}
+
+// alertRows are the results of problemsQuery that are about alerts.
+type alertRows struct {
+	problems []*model.Sample        // the series of quorate:problem; each value is the time since which the problem is seen
+	firing   map[identity]bool      // the alerts that fire in Prometheus
+	pending  map[identity]time.Time // when each alert became pending
+	starts   map[identity]time.Time // when a node or the quorum was lost, if an exporter saw it happen
+}
+
+func alertRowsOf(rows model.Vector) alertRows {
+	found := alertRows{firing: map[identity]bool{}, pending: map[identity]time.Time{}, starts: map[identity]time.Time{}}
 	for _, row := range rows {
 		switch row.Metric["part"] {
 		case "problem":
-			problems = append(problems, row)
+			found.problems = append(found.problems, row)
 		case "outage":
-			addStart(starts, row, "ClusterQuorumLost", "ClusterUnreachable")
+			addStart(found.starts, row, "ClusterQuorumLost", "ClusterUnreachable")
 		case "lost":
-			addStart(starts, row, "NodeDown", "NodeNotBack", "NodeCorosyncDown")
-			out.Absences = withAbsence(out.Absences, row)
+			addStart(found.starts, row, "NodeDown", "NodeNotBack", "NodeCorosyncDown")
 		case "firing":
-			firing[identify(row.Metric)] = true
+			found.firing[identify(row.Metric)] = true
 		case "pending":
-			pending[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
+			found.pending[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
+		}
+	}
+	return found
+}
+
+// addNodes adds the results of problemsQuery about absent nodes, boots, the corosync ring and the last `quorate shutdown`.
+func addNodes(out *cluster.Pager, rows model.Vector) {
+	for _, row := range rows {
+		switch row.Metric["part"] {
+		case "lost", "absent", "failed", "alive":
+			out.Absences = withAbsence(out.Absences, row)
+		case "ring":
+			out.RingChanged = time.Unix(int64(row.Value), 0)
+		case "boot":
+			why := bootreason.SummaryOf(string(row.Metric["reason"]), string(row.Metric["before"]), string(row.Metric["journal"]))
+			out.Boots = append(out.Boots, cluster.Boot{Node: string(row.Metric["node"]), At: time.Unix(int64(row.Value), 0), Why: why})
+		case "shutdown":
+			out.Shutdown = time.Unix(int64(row.Value), 0)
+		}
+	}
+}
+
+// addGuests adds the results of problemsQuery about guests that are off, ran on an absent node, or have failed.
+func addGuests(out *cluster.Pager, rows model.Vector) {
+	for _, row := range rows {
+		switch row.Metric["part"] {
 		case "guest":
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
 				out.Lost = append(out.Lost, cluster.LastSeen{VMID: id.VMID, Name: string(row.Metric["name"]), Ran: true})
@@ -61,18 +105,22 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
 				out.Ended = append(out.Ended, cluster.GuestEnd{VMID: id.VMID, At: time.Unix(int64(row.Value), 0)})
 			}
-		case "absent", "failed", "alive":
-			out.Absences = withAbsence(out.Absences, row)
-		case "ring":
-			out.RingChanged = time.Unix(int64(row.Value), 0)
-		case "boot":
-			why := bootreason.SummaryOf(string(row.Metric["reason"]), string(row.Metric["before"]), string(row.Metric["journal"]))
-			out.Boots = append(out.Boots, cluster.Boot{Node: string(row.Metric["node"]), At: time.Unix(int64(row.Value), 0), Why: why})
 		case "failure":
-			id, node, cause := string(row.Metric["id"]), string(row.Metric["node"]), string(row.Metric["cause"])
+			id := string(row.Metric["id"])
+			node := string(row.Metric["node"])
+			cause := string(row.Metric["cause"])
 			out.Failures = append(out.Failures, cluster.NewGuestFailure(id, node, cause, time.Unix(int64(row.Value), 0)))
-		case "shutdown":
-			out.Shutdown = time.Unix(int64(row.Value), 0)
+		}
+	}
+}
+
+// addNetworkStates completes the alerts in out about a Ceph network that is down. It adds the likely cause, and marks an alert as
+// repaired if its network works again.
+func addNetworkStates(out *cluster.Pager, rows model.Vector) {
+	causes := networkCauses{}
+	works := map[nodeNetwork]bool{} // a key without a node means that the network works on at least one node
+	for _, row := range rows {
+		switch row.Metric["part"] {
 		case "works":
 			network := string(row.Metric["network"])
 			works[nodeNetwork{string(row.Metric["node"]), network}] = true
@@ -86,13 +134,6 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 		}
 	}
 
-	var managed []Alert
-	if p.Alertmanager != "" {
-		if managed, err = p.Alerts(ctx); err != nil {
-			out.Broken = "Alertmanager does not answer: " + err.Error()
-		}
-	}
-	out.Alerts = mergeAlerts(problems, firing, pending, starts, managed)
 	for i, a := range out.Alerts {
 		if a.Code == cluster.CephNetworkDown {
 			out.Alerts[i].Reason = causes[nodeNetwork{a.Node, a.Network}].text
@@ -102,9 +143,6 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			out.Alerts[i].SetRepaired()
 		}
 	}
-
-	addSight(out, rows)
-	return out, nil
 }
 
 // problemsQuery reads all that is needed from Prometheus at one time. The label part says what a row is. The value of a cause of a
@@ -207,14 +245,14 @@ func identify(labels model.Metric) identity {
 
 // mergeAlerts returns the alerts of Alertmanager with their start from Prometheus, and the problems that Alertmanager does not have.
 // An alert that is not among the problems is seen since it became pending.
-func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending, starts map[identity]time.Time, managed []Alert) []cluster.Alert {
+func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 	seen := map[identity]time.Time{}
-	for _, row := range problems {
+	for _, row := range rows.problems {
 		seen[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
 	}
 
 	all := []cluster.Alert{}
-	sent := map[identity]bool{}
+	inAlertmanager := map[identity]bool{}
 	for _, m := range managed {
 		labels := model.Metric{}
 		for name, value := range m.Labels {
@@ -222,23 +260,23 @@ func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending, st
 		}
 		id := identify(labels)
 		a := newAlert(labels)
-		a.Since = cmp.Or(starts[id], seen[id], pending[id], m.StartsAt)
-		a.OnlySeen = starts[id].IsZero()
+		a.Since = cmp.Or(rows.starts[id], seen[id], rows.pending[id], m.StartsAt)
+		a.OnlySeen = rows.starts[id].IsZero()
 		a.Firing = true
 		a.Silenced = len(m.Status.SilencedBy) > 0
 		a.Inhibited = len(m.Status.InhibitedBy) > 0
 		// The page and the status are about one cluster, and do not repeat its name.
 		a.Summary = cmp.Or(strings.TrimSuffix(m.Annotations["summary"], " ("+m.Labels["cluster"]+")"), a.Summary)
-		sent[id] = true
+		inAlertmanager[id] = true
 		all = append(all, a)
 	}
 
-	for _, row := range problems {
-		if id := identify(row.Metric); !sent[id] {
+	for _, row := range rows.problems {
+		if id := identify(row.Metric); !inAlertmanager[id] {
 			a := newAlert(row.Metric)
-			a.Since = cmp.Or(starts[id], seen[id])
-			a.OnlySeen = starts[id].IsZero()
-			a.Firing = firing[id]
+			a.Since = cmp.Or(rows.starts[id], seen[id])
+			a.OnlySeen = rows.starts[id].IsZero()
+			a.Firing = rows.firing[id]
 			all = append(all, a)
 		}
 	}
@@ -275,7 +313,8 @@ func newAlert(labels model.Metric) cluster.Alert {
 		a.Detail = id.id
 	}
 
-	a.Summary = cmp.Or(strings.TrimSuffix(runbooks.PlainText(runbooks.Meaning(id.name)), "."), id.name)
+	meaning := runbooks.PlainText(runbooks.Meaning(id.name))
+	a.Summary = cmp.Or(strings.TrimSuffix(meaning, "."), id.name)
 	if guest, _ := pve.ParseGuestID(id.id); guest.Kind != "" {
 		a.Guest = cluster.Guest{ID: guest.String(), Name: string(labels["name"])}
 	} else if what := labels["what"]; what != "" && what != "cluster" {

@@ -31,7 +31,8 @@ func addSight(p *cluster.Pager, rows model.Vector) {
 		if topic := row.Metric["subject"]; topic != "" {
 			topics[cluster.Code(row.Metric["alertname"])] = string(topic)
 		}
-		switch node := string(row.Metric["node"]); row.Metric["part"] {
+		node := string(row.Metric["node"])
+		switch row.Metric["part"] {
 		case "answering":
 			p.Sight.Answering = append(p.Sight.Answering, node)
 		case "starting":

@@ -80,19 +80,19 @@ func (a Address) split() []Address {
 		return out
 	}
 
-	names := map[string][]string{"telegram": {"chats", "channels"}, "matrix": {"rooms", "room"}, "smtp": {"to", "toaddresses"}}[a.Kind()]
+	listOptions := recipientOptions(a.Kind())
 	u, err := url.Parse(a.URL)
-	if err != nil || len(names) == 0 {
+	if err != nil || len(listOptions) == 0 {
 		return []Address{a}
 	}
 	query := u.Query()
 	for key, values := range query {
-		all := strings.FieldsFunc(strings.Join(values, ","), func(r rune) bool { return r == ',' })
-		if !slices.Contains(names, strings.ToLower(key)) || len(all) < 2 {
+		recipients := strings.FieldsFunc(strings.Join(values, ","), func(r rune) bool { return r == ',' })
+		if !slices.Contains(listOptions, strings.ToLower(key)) || len(recipients) < 2 {
 			continue
 		}
 		var out []Address
-		for _, one := range all {
+		for _, one := range recipients {
 			query.Set(key, one)
 			u.RawQuery = query.Encode()
 			out = append(out, Address{For: a.For, URL: u.String()})
@@ -100,6 +100,19 @@ func (a Address) split() []Address {
 		return out
 	}
 	return []Address{a}
+}
+
+// recipientOptions returns the options in the URL of a kind of service that can list several recipients.
+func recipientOptions(kind string) []string {
+	switch kind {
+	case "telegram":
+		return []string{"chats", "channels"}
+	case "matrix":
+		return []string{"rooms", "room"}
+	case "smtp":
+		return []string{"to", "toaddresses"}
+	}
+	return nil
 }
 
 func (a Address) check() error {
@@ -124,17 +137,8 @@ func (a Address) check() error {
 	if u := a.workflow(); u != nil {
 		return checkWorkflow(u)
 	}
-	if k := a.Kind(); k == "https" || k == "http" {
-		_, rest, _ := strings.Cut(a.URL, "://")
-		host, _, _ := strings.Cut(rest, "/")
-		services := map[string]string{"ntfy.sh": "ntfy", "hooks.slack.com": "slack", "discord.com": "discord", "api.telegram.org": "telegram"}
-		if strings.HasSuffix(host, ".webhook.office.com") {
-			return errors.New("this is an Office 365 connector, which Microsoft has retired: create a workflow in Teams, and write its link")
-		}
-		if kind := services[host]; kind != "" {
-			return fmt.Errorf("write the address of %s as %s", kind, form(kind))
-		}
-		return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/03-alerts.md, such as ntfy://ntfy.sh/TOPIC")
+	if kind := a.Kind(); kind == "https" || kind == "http" {
+		return plainURLError(a.URL)
 	}
 
 	if u, err := url.Parse(a.URL); err != nil || hasUnescapedHash(u) {
@@ -150,6 +154,21 @@ func (a Address) check() error {
 		return fmt.Errorf("%s: %s (expected: %s)", a.Kind(), a.clean(err), form(a.Kind()))
 	}
 	return nil
+}
+
+// plainURLError says what to write in place of an http:// or https:// URL. Such a URL does not show which protocol the service speaks.
+func plainURLError(address string) error {
+	_, rest, _ := strings.Cut(address, "://")
+	host, _, _ := strings.Cut(rest, "/")
+	if strings.HasSuffix(host, ".webhook.office.com") {
+		return errors.New("this is an Office 365 connector, which Microsoft has retired: create a workflow in Teams, and write its link")
+	}
+
+	kindOfHost := map[string]string{"ntfy.sh": "ntfy", "hooks.slack.com": "slack", "discord.com": "discord", "api.telegram.org": "telegram"}
+	if kind := kindOfHost[host]; kind != "" {
+		return fmt.Errorf("write the address of %s as %s", kind, form(kind))
+	}
+	return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/03-alerts.md, such as ntfy://ntfy.sh/TOPIC")
 }
 
 // isHTTPURL reports whether a text is an http:// or https:// URL with a host.
@@ -182,7 +201,8 @@ func form(kind string) string {
 		"ntfy":     "ntfy://ntfy.sh/TOPIC",
 		"matrix":   "matrix://USER:PASSWORD@matrix.example.com/?rooms=!ROOM",
 	}
-	return cmp.Or(forms[kind], "an address of "+strings.Join(slices.Sorted(maps.Keys(forms)), ", ")+", or of a webhook, as in docs/03-alerts.md")
+	knownKinds := strings.Join(slices.Sorted(maps.Keys(forms)), ", ")
+	return cmp.Or(forms[kind], "an address of "+knownKinds+", or of a webhook, as in docs/03-alerts.md")
 }
 
 func (a Address) service() (types.Service, error) {
@@ -190,12 +210,13 @@ func (a Address) service() (types.Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	scheme, _, custom := strings.Cut(u.Scheme, "+")
+
+	scheme, _, isCustomURL := strings.Cut(u.Scheme, "+") // such as generic+https
 	s, err := (&router.ServiceRouter{}).NewService(scheme)
 	if err != nil {
 		return nil, errors.New("unknown service")
 	}
-	if c, ok := s.(types.CustomURLService); ok && custom {
+	if c, ok := s.(types.CustomURLService); ok && isCustomURL {
 		if u, err = c.GetConfigURLFromCustom(u); err != nil {
 			return nil, err
 		}
@@ -214,13 +235,30 @@ func (a Address) clean(err error) string {
 		return "not a valid URL"
 	}
 
+	// Replace the longest first, so that no part remains of a secret that contains a shorter one.
+	const minSecretLength = 6
+	secrets := a.possibleSecrets(u)
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) })
+	for _, secret := range secrets {
+		if len(secret) >= minSecretLength {
+			text = strings.ReplaceAll(text, secret, "***")
+			text = strings.ReplaceAll(text, url.QueryEscape(secret), "***")
+		}
+	}
+	return text
+}
+
+// possibleSecrets returns each part of the parsed URL of an address that can be a token, a user or a password.
+func (a Address) possibleSecrets(u *url.URL) []string {
 	var parts []string
-	if a.Kind() != "smtp" { // an e-mail address is no secret
+	if a.Kind() != "smtp" { // the options of smtp:// are e-mail addresses and settings, which are not secret
 		parts = strings.FieldsFunc(u.Path+"/"+u.RawQuery, func(r rune) bool { return strings.ContainsRune("/?&=,:@", r) })
 		for _, values := range u.Query() {
 			parts = append(parts, values...)
 		}
-		if !strings.Contains(u.Host, ".") && u.Host != a.Kind() && u.Host != "webhook" { // a key, not the name of a host
+		// Some services have a key in the place of the host. Others have a fixed word there, as in telegram://TOKEN@telegram.
+		hostIsKey := !strings.Contains(u.Host, ".") && u.Host != a.Kind() && u.Host != "webhook"
+		if hostIsKey {
 			parts = append(parts, u.Host)
 		}
 	}
@@ -228,14 +266,5 @@ func (a Address) clean(err error) string {
 		password, _ := u.User.Password()
 		parts = append(parts, password, u.User.Username())
 	}
-
-	// The longest first, so that no half of a secret is left.
-	slices.SortFunc(parts, func(a, b string) int { return len(b) - len(a) })
-	for _, p := range parts {
-		if len(p) >= 6 {
-			text = strings.ReplaceAll(text, p, "***")
-			text = strings.ReplaceAll(text, url.QueryEscape(p), "***")
-		}
-	}
-	return text
+	return parts
 }

@@ -72,7 +72,8 @@ func (e *evidence) aftermath(ctx context.Context, a Alert, began time.Time) (lin
 		}
 	}
 	guests := func(query string) []string {
-		return e.guestsOf(ctx, fmt.Sprintf(query, a.Labels["cluster"], began.Unix(), max(e.now.Unix()-began.Unix(), 1)))
+		seconds := max(e.now.Unix()-began.Unix(), 1) // PromQL has no range of 0 s
+		return e.guestsOf(ctx, fmt.Sprintf(query, a.Labels["cluster"], began.Unix(), seconds))
 	}
 
 	if a.isAboutOutage() {

@@ -36,6 +36,7 @@ func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState)
 	case a.Labels["alertname"] == "WatchdogNearlyExpired":
 		return e.lastNearMissIsBefore(ctx, a, state.start)
 	}
+	// The label "boot" identifies one boot, so any earlier message about this alert was about the same boot.
 	return a.Labels["boot"] != "" && !state.start.IsZero()
 }
 
@@ -50,7 +51,9 @@ func (e *evidence) lastNearMissIsBefore(ctx context.Context, a Alert, sentAt tim
 func sentBoots(records []sentRecord, now time.Time) (all []collector.PagerMessage) {
 	boots := map[collector.SentBoot]time.Time{}
 	for _, r := range records {
-		if labels := r.Alert.Labels; labels["subject"] == EventSubject && labels["boot"] != "" && now.Sub(r.At) <= bootLasts {
+		labels := r.Alert.Labels
+		isBoot := labels["subject"] == EventSubject && labels["boot"] != ""
+		if isBoot && now.Sub(r.At) <= bootLasts {
 			boot := collector.SentBoot{To: r.To, Node: labels["node"], Number: labels["boot"]}
 			boots[boot] = later(boots[boot], r.At)
 		}

@@ -71,12 +71,14 @@ func (e *evidence) byFingerprint(ctx context.Context, query string, at time.Time
 	if err != nil {
 		return nil, err
 	}
+
 	index := map[string]float64{}
 	for _, s := range all {
 		labels := s.Metric.Clone()
 		delete(labels, model.MetricNameLabel)
 		delete(labels, "alertstate")
-		index[cmp.Or(string(labels["fingerprint"]), labels.Fingerprint().String())] = float64(s.Value)
+		fingerprint := cmp.Or(string(labels["fingerprint"]), labels.Fingerprint().String())
+		index[fingerprint] = float64(s.Value)
 	}
 	e.indexes[q] = index
 	return index, nil
@@ -93,9 +95,11 @@ func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 func (a Alert) isSlow() bool { return a.timing().interval >= time.Minute }
 
 // evaluations returns a range or an offset in which the rule of an alert runs n times, with a further time.
-func (a Alert) evaluations(n int, further time.Duration) string {
+func (a Alert) evaluations(n int, extra time.Duration) string {
 	const usualInterval = 15 * time.Second
-	return fmt.Sprintf("%.0fs", (time.Duration(n)*max(a.timing().interval, usualInterval) + further).Seconds())
+	interval := max(a.timing().interval, usualInterval)
+	total := time.Duration(n)*interval + extra
+	return fmt.Sprintf("%.0fs", total.Seconds())
 }
 
 // isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager keeps it for some minutes, and
@@ -104,9 +108,12 @@ func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
 	if a.isSlow() {
 		return false
 	}
-	old := `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) present_over_time(ALERTS{alertname=%[1]q}[` + a.evaluations(3, 0) + `])`
-	is, err := e.has(ctx, a, old, e.now)
-	return is && err == nil && e.writesAlerts(ctx, a)
+
+	// An instant query still returns the series, but the last three evaluations have not written it.
+	recently := `present_over_time(ALERTS{alertname=%[1]q}[` + a.evaluations(3, 0) + `])`
+	leftOver := `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) ` + recently
+	isLeftOver, err := e.has(ctx, a, leftOver, e.now)
+	return isLeftOver && err == nil && e.writesAlerts(ctx, a)
 }
 
 // writesAlerts returns whether Prometheus has run long enough: after its start, it needs a scrape and three evaluations until it
@@ -145,12 +152,13 @@ func (e *evidence) endOf(ctx context.Context, a Alert) end {
 	if e.relay.Prometheus == "" {
 		return endSolved
 	}
-	end, condition := e.endOfRule(ctx, a), a.endText().If
-	if end != endSolved || condition == "" {
-		return end
+	reason := e.endOfRule(ctx, a)
+	proofQuery := a.endText().If
+	if reason != endSolved || proofQuery == "" {
+		return reason
 	}
 
-	switch proof, err := e.query(ctx, condition, e.now); {
+	switch proof, err := e.query(ctx, proofQuery, e.now); {
 	case err != nil:
 		return endUnknown
 	case len(proof) == 0:
@@ -193,7 +201,8 @@ func (e *evidence) endOfRule(ctx context.Context, a Alert) end {
 }
 
 func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
-	if active, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[`+a.evaluations(2, 0)+`])`, e.now); active && err == nil {
+	recently := `present_over_time(ALERTS{alertname=%q}[` + a.evaluations(2, 0) + `])`
+	if isActive, err := e.has(ctx, a, recently, e.now); isActive && err == nil {
 		return endNotOver
 	}
 	if a.isSlow() || !e.writesAlerts(ctx, a) {
@@ -204,8 +213,8 @@ func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
 
 // endOfNode also looks at the present: a node can be lost again, and the new installation of a removed one can have joined.
 func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) end {
-	if then := e.stateOfNode(ctx, a, at); then == endNodeUnknown {
-		return then
+	if e.stateOfNode(ctx, a, at) == endNodeUnknown {
+		return endNodeUnknown
 	}
 	// This series shows a loss of quorum before those of the nodes do.
 	quorum, err := e.query(ctx, fmt.Sprintf("quorate:cluster_quorate{cluster=%q}", a.Labels["cluster"]), e.now)

@@ -47,6 +47,7 @@ func (e *evidence) shownTime(ctx context.Context, a Alert) collector.FaultTime {
 	if !start.IsZero() {
 		return collector.FaultTime{At: start, Kind: collector.FaultStart}
 	}
+
 	series := fmt.Sprintf("quorate:problem:since{alertname=%q}", a.Labels["alertname"])
 	if boot := a.Labels["boot"]; boot != "" { // all boots of a node are one problem
 		series = fmt.Sprintf("quorate:boot_unexpected:timestamp_seconds{boot=%q}", boot)
@@ -63,6 +64,7 @@ func (e *evidence) timeOfSubject(ctx context.Context, a Alert, series string) ti
 		query = "last_over_time(" + series + "[1m])"
 		at = cmp.Or(a.EndsAt, at)
 	}
+
 	all, _ := e.query(ctx, query, at) // the message must not wait for Prometheus
 	for _, s := range all {
 		if since := time.Unix(int64(s.Value), 0); a.hasSubject(s.Metric) && !since.After(a.StartsAt) {
@@ -89,13 +91,16 @@ var startRules = sync.OnceValue(func() map[string]string {
 
 // sentTime returns the time that any pager has named in the message about an open alert, or zero.
 func (e *evidence) sentTime(ctx context.Context, t receiver, a Alert) collector.FaultTime {
-	if own := e.relay.sentLog.last(t, a).Named; !a.firstStart.IsZero() && !own.At.IsZero() {
+	own := e.relay.sentLog.last(t, a).Named
+	isOpenInOwnLog := !a.firstStart.IsZero()
+	if isOpenInOwnLog && !own.At.IsZero() {
 		return own
 	}
 	state, err := e.stateOf(ctx, t, a)
 	if err != nil || !state.isOpen() {
 		return collector.FaultTime{}
 	}
+
 	// A pager that was off can still export the time of an earlier fault.
 	const named = `topk by (fingerprint) (1, last_over_time(` + metricname.PagerAlertSinceTimestamp + `{alertname=%q, to=%q}[%ds]))`
 	ago := max(int(e.now.Sub(state.start).Seconds()), 1)

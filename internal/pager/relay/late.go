@@ -61,18 +61,22 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 	e := newEvidence(r)
 	var others []outboxEntry
 	for _, entry := range gone {
-		switch waited := e.now.Sub(entry.goneAt); {
-		case waited < settleTime:
+		waited := e.now.Sub(entry.goneAt)
+		if waited < settleTime {
+			continue
+		}
+
+		switch {
 		case e.wasReported(ctx, t, entry):
 			r.outbox.settle(t.path, entry.Alert)
 		case entry.Alert.isUrgent():
-			back := e.hasQuorum(ctx, entry.Alert) && !e.mayBeForced(ctx)
-			wait := quorumWait
-			if back { // the pagers can have the same entry
-				wait = settleTime + time.Duration(r.position(ctx))*PeerTimeout
+			quorumIsBack := e.hasQuorum(ctx, entry.Alert) && !e.mayBeForced(ctx)
+			delay := quorumWait
+			if quorumIsBack {
+				delay = settleTime + r.peerDelay(ctx)
 			}
-			if waited >= wait {
-				return []outboxEntry{entry}, e.lateQuorumNote(ctx, entry, back)
+			if waited >= delay {
+				return []outboxEntry{entry}, e.lateQuorumNote(ctx, entry, quorumIsBack)
 			}
 		case waited >= otherWait:
 			if pending, _ := e.isPending(ctx, entry.Alert); !pending { // without Prometheus, no other message comes
@@ -81,11 +85,16 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 		}
 	}
 
-	// The pagers can have the same entries. As in Alertmanager, each waits for those before it.
-	if others == nil || e.now.Sub(others[0].goneAt) < otherWait+time.Duration(r.position(ctx))*PeerTimeout {
+	if others == nil || e.now.Sub(others[0].goneAt) < otherWait+r.peerDelay(ctx) {
 		return nil, note{}
 	}
 	return others, e.lateNote(ctx, others)
+}
+
+// peerDelay returns how long this pager waits before a late message. Several pagers can have the same outbox entry. So they take
+// turns, as Alertmanagers do: each waits PeerTimeout for each older pager.
+func (r *Relay) peerDelay(ctx context.Context) time.Duration {
+	return time.Duration(r.position(ctx)) * PeerTimeout
 }
 
 // position returns the number of Alertmanagers that have started before this one, or 0 if it is unknown. The name of an Alertmanager
@@ -106,34 +115,53 @@ func (r *Relay) position(ctx context.Context) (before int) {
 // wasReported returns whether another pager has sent the alert of an entry, or has reported this node as lost while the cluster went
 // on without it. Without an answer of Prometheus, the result is false.
 func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
-	if state, err := e.stateOf(ctx, t, entry.Alert); err == nil {
-		isRepetition := state.isOpen() && !entry.Alert.isUrgent()
-		wasOpenThroughout := state.isEnded() && !state.start.IsZero() && state.end.After(entry.goneAt.Add(-pagersDiffer))
-		if isRepetition || wasOpenThroughout || state.start.After(entry.Since.Add(-pagersDiffer)) {
-			return true
-		}
+	return e.logsShowAlertSent(ctx, t, entry) || e.otherPagerSentAlertName(ctx, t, entry) || e.otherPagerSentNodeLoss(ctx, t, entry)
+}
+
+// logsShowAlertSent returns whether the logs of the pagers have a message to this receiver that covers the alert of an entry.
+func (e *evidence) logsShowAlertSent(ctx context.Context, t receiver, entry outboxEntry) bool {
+	state, err := e.stateOf(ctx, t, entry.Alert)
+	if err != nil {
+		return false
 	}
 
-	name := entry.Alert.Labels["alertname"]
-	// For the urgent alert, only running relays count: an old record can be one of this node, about another receiver.
+	isStillOpen := state.isOpen() && !entry.Alert.isUrgent()
+	wasOpenThroughout := state.isEnded() && !state.start.IsZero() && state.end.After(entry.goneAt.Add(-pagersDiffer))
+	wasSentSinceStart := state.start.After(entry.Since.Add(-pagersDiffer))
+	return isStillOpen || wasOpenThroughout || wasSentSinceStart
+}
+
+// otherPagerSentAlertName returns whether, since the start of an entry, another pager has sent an alert of the same name through the
+// receiver's kind of service.
+func (e *evidence) otherPagerSentAlertName(ctx context.Context, t receiver, entry outboxEntry) bool {
+	// For a loss of quorum, only what running relays export counts. An older sample can be from this relay before its reset, about
+	// a message to another receiver of the same kind.
 	window := longestRepeat
 	if entry.Alert.isUrgent() {
 		window = 30 * time.Second
 	}
+
 	const sameAlert = `max_over_time(` + metricname.PagerSentTimestamp + `{alertname=%q, kind=%q}[%ds])`
-	// A node that has booted since then was a part of the outage, and has not seen it.
+	query := fmt.Sprintf(sameAlert, entry.Alert.Labels["alertname"], t.to.Kind(), int(window.Seconds()))
+	return e.hasMessageOfOtherPager(ctx, query, entry.Since)
+}
+
+// otherPagerSentNodeLoss returns whether, since the start of an entry, another pager has reported a lost node through the receiver's kind
+// of service. A pager whose node has booted since then does not count: it went down in the outage, and could not report it.
+func (e *evidence) otherPagerSentNodeLoss(ctx context.Context, t receiver, entry outboxEntry) bool {
 	const lostNode = `quorate_pager_sent_timestamp_seconds{alertname=~"NodeDown|NodeCorosyncDown", kind=%q}
 		and on (cluster, instance) (last_over_time(quorate_boot_timestamp_seconds[30s]) < %d)`
+	return e.hasMessageOfOtherPager(ctx, fmt.Sprintf(lostNode, t.to.Kind(), entry.Since.Unix()), entry.Since)
+}
 
-	byOthersSince := func(query string) bool {
-		records, _ := e.query(ctx, query, e.now) // two messages are better than none
-		return slices.ContainsFunc(records, func(record *model.Sample) bool {
-			sent := time.Unix(int64(record.Value), 0)
-			return sent.After(entry.Since.Add(-pagersDiffer)) && !e.relay.hasSent(string(record.Metric["alertname"]), sent)
-		})
-	}
-	return byOthersSince(fmt.Sprintf(sameAlert, name, t.to.Kind(), int(window.Seconds()))) ||
-		byOthersSince(fmt.Sprintf(lostNode, t.to.Kind(), entry.Since.Unix()))
+// hasMessageOfOtherPager runs a query whose values are the times of messages. It returns whether one of these messages was sent after
+// the start of an alert, and not by this process.
+func (e *evidence) hasMessageOfOtherPager(ctx context.Context, query string, alertStart time.Time) bool {
+	records, _ := e.query(ctx, query, e.now) // after an error, the result is false: a duplicate message is better than none
+	return slices.ContainsFunc(records, func(record *model.Sample) bool {
+		sentAt := time.Unix(int64(record.Value), 0)
+		return sentAt.After(alertStart.Add(-pagersDiffer)) && !e.relay.hasSent(string(record.Metric["alertname"]), sentAt)
+	})
 }
 
 // hasSent returns whether the last message of this process about an alert was sent in a second.
@@ -168,22 +196,28 @@ func (e *evidence) isPending(ctx context.Context, a Alert) (bool, error) {
 }
 
 // lateQuorumNote says only what this node has seen: it cannot tell an outage from the loss of its own network.
-func (e *evidence) lateQuorumNote(ctx context.Context, entry outboxEntry, back bool) note {
+func (e *evidence) lateQuorumNote(ctx context.Context, entry outboxEntry, quorumIsBack bool) note {
 	node := e.relay.nodeName()
 	title := "CRITICAL Quorum was lost on " + node
 	state := "The pager does not know whether quorum is back: run `quorate status`."
-	if back {
+	if quorumIsBack {
 		title += ", and the cluster has quorum now"
-		state = strings.Join(slices.Insert(e.aftermath(ctx, entry.Alert, entry.Since), 0, "The cluster has quorum now."), "\n")
+		state = "The cluster has quorum now."
+		for _, line := range e.aftermath(ctx, entry.Alert, entry.Since) {
+			state += "\n" + line
+		}
 	}
 	if cluster := entry.Alert.Labels["cluster"]; cluster != "" {
 		title += " (" + cluster + ")"
 	}
+
+	lostAt := human.Clock(entry.Since, e.now)
 	lines := []string{
-		fmt.Sprintf("At %s, the cluster had no quorum, or %s was cut off from it. This message could not be sent then.", human.Clock(entry.Since, e.now), node),
+		fmt.Sprintf("At %s, the cluster had no quorum, or %s was cut off from it. This message could not be sent then.", lostAt, node),
 		state,
 	}
-	return note{title, strings.Join(append(lines, e.earlierText(ctx, entry.Alert)...), "\n"), true}
+	lines = append(lines, e.earlierText(ctx, entry.Alert)...)
+	return note{title: title, body: strings.Join(lines, "\n"), rings: true}
 }
 
 func (e *evidence) lateNote(ctx context.Context, entries []outboxEntry) note {
@@ -194,6 +228,7 @@ func (e *evidence) lateNote(ctx context.Context, entries []outboxEntry) note {
 		"The alert has not fired again. `quorate status` shows the current state.",
 	}
 	lines = append(lines, e.earlierText(ctx, first.Alert)...)
+
 	if others := entries[1:]; len(others) > 0 {
 		title += fmt.Sprintf(" (and %d more)", len(others))
 		lines = append(lines, "", "Other earlier alerts:")
@@ -204,7 +239,7 @@ func (e *evidence) lateNote(ctx context.Context, entries []outboxEntry) note {
 			lines = append(lines, fmt.Sprintf("… and %d more", len(others)-maxListed))
 		}
 	}
-	return note{title, strings.Join(lines, "\n"), true}
+	return note{title: title, body: strings.Join(lines, "\n"), rings: true}
 }
 
 // earlierText returns the lines of a late message that come from the rule.

@@ -52,8 +52,14 @@ func (s *secondLossSender) isDue(ctx context.Context, entry outboxEntry) bool {
 	if s.relay.Now().Sub(a.StartsAt) >= PeerTimeout { // it can be the turn of the next pager
 		return false
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	state, err := newEvidence(s.relay).stateOf(ctx, s.to, a)
-	return err == nil && state.isEnded() && a.StartsAt.Sub(state.end) < groupLasts && s.relay.position(ctx) == 0
+	if err != nil {
+		return false
+	}
+
+	followsRecentEnd := state.isEnded() && a.StartsAt.Sub(state.end) < groupLasts
+	return followsRecentEnd && s.relay.position(ctx) == 0
 }

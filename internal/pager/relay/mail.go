@@ -99,13 +99,13 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	end := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	defer end()
+	stopClosing := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stopClosing()
 
 	security := &tls.Config{ServerName: c.Host, InsecureSkipVerify: c.SkipTLSVerify}
 	portImpliesTLS := c.Encryption == library.EncMethods.Auto && c.Port == library.ImplicitTLSPort
-	fromStart := c.Encryption == library.EncMethods.ImplicitTLS || portImpliesTLS
-	if fromStart {
+	implicitTLS := c.Encryption == library.EncMethods.ImplicitTLS || portImpliesTLS
+	if implicitTLS {
 		conn = tls.Client(conn, security)
 	}
 	client, err := smtp.NewClient(conn, c.Host)
@@ -120,11 +120,11 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 	if err := client.Hello(cmp.Or(name, "localhost")); err != nil {
 		return mailError(err)
 	}
-	if offered, _ := client.Extension("STARTTLS"); c.UseStartTLS && !fromStart && offered {
+	if offered, _ := client.Extension("STARTTLS"); c.UseStartTLS && !implicitTLS && offered {
 		if err := client.StartTLS(security); err != nil {
 			return mailError(err)
 		}
-	} else if c.RequireStartTLS && !fromStart {
+	} else if c.RequireStartTLS && !implicitTLS {
 		return &refusedError{"the mail server does not offer STARTTLS"}
 	}
 
@@ -134,7 +134,11 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 			return mailError(err)
 		}
 	}
+	return submitMail(client, c, n)
+}
 
+// submitMail hands one mail to a server to which the client is connected and logged in, and ends the session.
+func submitMail(client *smtp.Client, c *library.Config, n note) error {
 	if err := client.Mail("<" + c.FromAddress + ">"); err != nil {
 		return mailError(err)
 	}

@@ -56,6 +56,8 @@ func inUnits(text string) int {
 // displace the first step and the other alerts below it. Then it removes the lines before the first step.
 func fit(text string, limit int, size func(string) int) string {
 	lines := strings.Split(text, "\n")
+
+	// Cut the longest lines, by 10 % in each round.
 	for width := limit; size(text) > limit && width >= minCutLine; width = width * 9 / 10 {
 		for i, line := range lines {
 			if !isAdvice(line) {
@@ -65,12 +67,14 @@ func fit(text string, limit int, size func(string) int) string {
 		text = strings.Join(lines, "\n")
 	}
 
+	// Replace the lines directly above the advice with "…", one more in each round.
 	const keptAtStart = 2 // the title and the time
 	advice := slices.IndexFunc(lines, isAdvice)
 	for kept := advice - 1; size(text) > limit && kept >= keptAtStart; kept-- {
 		text = strings.Join(slices.Concat(lines[:kept], []string{"…"}, lines[advice:]), "\n")
 	}
 
+	// As the last resort, cut the end of the text, by 5 % in each round.
 	for length := limit; size(text) > limit; length = length * 19 / 20 {
 		text = plaintext.Cut(text, max(length, 1))
 	}

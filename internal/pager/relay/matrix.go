@@ -43,7 +43,8 @@ func (r *Relay) matrix(ctx context.Context, c *matrix.Config, n note) error {
 
 	if server.token != "" {
 		err := server.send(ctx, c.Rooms, n)
-		if c.User == "" || err == nil || !strings.Contains(err.Error(), "token") { // another login helps only if the token has expired
+		tokenIsRejected := err != nil && strings.Contains(err.Error(), "token")
+		if c.User == "" || !tokenIsRejected { // a new login needs a user, and helps only if the token has expired
 			return err
 		}
 	}
@@ -66,22 +67,31 @@ type matrixServer struct {
 // call sends a request and reads the field of the answer that confirms it.
 func (s matrixServer) call(ctx context.Context, method, path string, body any, field string, into any) error {
 	u := s.base
-	u.Path, u.RawPath = "/_matrix/client/v3/"+path, ""
+	u.Path = "/_matrix/client/v3/" + path
+	u.RawPath = ""
 	header := http.Header{}
 	if s.token != "" {
 		header.Set("Authorization", "Bearer "+s.token)
 	}
-	return s.relay.do(ctx, method, request{url: u.String(), header: header, body: body, confirmed: func(_ int, answer []byte) bool {
+
+	decodeField := func(_ int, answer []byte) bool {
 		var fields map[string]json.RawMessage
-		return json.Unmarshal(answer, &fields) == nil && len(fields[field]) > 0 && json.Unmarshal(bytes.TrimSpace(fields[field]), into) == nil
-	}})
+		if json.Unmarshal(answer, &fields) != nil || len(fields[field]) == 0 {
+			return false
+		}
+		return json.Unmarshal(bytes.TrimSpace(fields[field]), into) == nil
+	}
+	return s.relay.do(ctx, method, request{url: u.String(), header: header, body: body, confirmed: decodeField})
 }
 
 func (s *matrixServer) login(ctx context.Context, user, password string) error {
 	s.token = ""
-	return s.call(ctx, http.MethodPost, "login", map[string]any{
-		"type": "m.login.password", "identifier": map[string]string{"type": "m.id.user", "user": user}, "password": password,
-	}, "access_token", &s.token)
+	body := map[string]any{
+		"type":       "m.login.password",
+		"identifier": map[string]string{"type": "m.id.user", "user": user},
+		"password":   password,
+	}
+	return s.call(ctx, http.MethodPost, "login", body, "access_token", &s.token)
 }
 
 type matrixMessage struct {

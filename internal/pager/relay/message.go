@@ -52,7 +52,8 @@ type Alert struct {
 func (a Alert) id() string { return fmt.Sprint(a.Labels, a.StartsAt.UnixMilli()) }
 
 func (m Message) only(name string) bool {
-	return len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Labels["alertname"] != name })
+	hasOtherName := func(a Alert) bool { return a.Labels["alertname"] != name }
+	return len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, hasOtherName)
 }
 
 // rings returns whether the message needs action now, also at night.
@@ -63,8 +64,9 @@ func (m Message) rings() bool {
 
 // onlyEndsAreNew returns whether the message has an end, and the receiver knows all of its alerts that fire.
 func (m Message) onlyEndsAreNew() bool {
-	return slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status != "firing" }) &&
-		!slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status == "firing" && !a.known })
+	hasEnd := slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status != "firing" })
+	hasNewStart := slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status == "firing" && !a.known })
+	return hasEnd && !hasNewStart
 }
 
 const maxListed = 8
@@ -98,104 +100,141 @@ func (m Message) titleEnds() []Alert {
 // is about what is new.
 func (m Message) Text(now time.Time) (title, body string) {
 	firing, ended := m.split()
-	var b strings.Builder
-	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	list := func(head string, all []Alert, text func(Alert) string) {
-		if len(all) == 0 {
-			return
-		}
-		line("\n%s", head)
-		for i, a := range all {
-			if i == maxListed-1 && len(all) > maxListed {
-				line("… and %d more", len(all)-i)
-				break
-			}
-			line("- %s", plaintext.Line(text(a)))
-		}
-	}
-
-	tell := func(head string) {
-		if len(m.story.Lines) == 0 {
-			return
-		}
-		line("%s", head)
-		for _, text := range m.story.Lines {
-			line("%s", plaintext.Line(text))
-		}
-		line("")
-	}
-	listEnds := func(solvedHead, otherHead string, all []Alert) {
-		head := solvedHead
-		if slices.ContainsFunc(all, func(a Alert) bool { return a.end != endSolved }) {
-			head = otherHead
-		}
-		list(head, all, Alert.solved)
-	}
-
-	if len(firing) > 0 && !m.onlyEndsAreNew() {
-		a := firing[0]
-		title = a.summary()
-		if a.Labels["severity"] == "critical" {
-			title = "CRITICAL " + title
-		}
-		line("%s", a.age(now))
-		if d := strings.TrimSpace(a.Annotations["description"]); d != "" && m.needsDescription(a) {
-			line("%s", d)
-		}
-		if a.Labels["severity"] == "critical" {
-			tell("\nWhat is wrong:")
-		} else {
-			tell("\nEffects:")
-		}
-
-		// Rules of an earlier version do not have the annotation.
-		if do := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); do != "" {
-			line("First step: %s", do)
-		}
-		if u := a.Annotations["runbook_url"]; u != "" {
-			line("Runbook: %s", u)
-		}
-
-		if len(firing) > 1 {
-			title += fmt.Sprintf(" (and %d more)", len(firing)-1)
-		}
-		list("Other alerts:", firing[1:], Alert.summary)
-		listEnds("Solved:", "Ended:", ended)
-	} else if len(ended) > 0 {
-		a := ended[0]
-		title = "Solved: " + a.solved()
-		if a.end != endSolved {
-			title = "Ended: " + a.solved()
-		} else if m.Truncated > 0 {
-			title = "Partly solved: " + a.solved()
-		}
-
-		line("%s", a.period(now))
-		for _, boot := range m.boots {
-			line("%s", plaintext.Line(boot.Annotations["summary"]))
-			if boot.Labels["before"] != "" { // only the description has the fault before the boot
-				line("%s", plaintext.Line(boot.Annotations["description"]))
-			}
-		}
-		for _, text := range m.aftermath {
-			line("%s", plaintext.Line(text))
-		}
-		tell("\nStill wrong:")
-		if m.lacksStory {
-			line("The pager could not read whether other problems remain: run `quorate status`.")
-		}
-
-		if len(ended) > 1 {
-			title += fmt.Sprintf(" (and %d more)", len(ended)-1)
-		}
-		listEnds("Also solved:", "Also ended:", ended[1:])
-		list("Not solved:", firing, Alert.summary)
+	var b bodyBuilder
+	switch {
+	case len(firing) > 0 && !m.onlyEndsAreNew():
+		title = startTitle(firing)
+		m.writeStartBody(&b, firing, ended, now)
+	case len(ended) > 0:
+		title = m.endTitle(ended)
+		m.writeEndBody(&b, firing, ended, now)
 	}
 
 	if m.Truncated > 0 {
-		line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
+		b.line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
 	}
 	return title, strings.TrimSpace(strings.ReplaceAll(b.String(), "\n\n\n", "\n\n"))
+}
+
+// startTitle returns the title of a message about firing alerts. It names the first of them.
+func startTitle(firing []Alert) string {
+	title := firing[0].summary()
+	if firing[0].Labels["severity"] == "critical" {
+		title = "CRITICAL " + title
+	}
+	if len(firing) > 1 {
+		title += fmt.Sprintf(" (and %d more)", len(firing)-1)
+	}
+	return title
+}
+
+// writeStartBody describes the first firing alert in detail, and then lists the other alerts.
+func (m Message) writeStartBody(b *bodyBuilder, firing, ended []Alert, now time.Time) {
+	a := firing[0]
+	b.line("%s", a.age(now))
+	if description := strings.TrimSpace(a.Annotations["description"]); description != "" && m.needsDescription(a) {
+		b.line("%s", description)
+	}
+	if a.Labels["severity"] == "critical" {
+		b.story("\nWhat is wrong:", m.story)
+	} else {
+		b.story("\nEffects:", m.story)
+	}
+
+	// Rules of an earlier version have no annotation first_step. The step then comes from the embedded runbook.
+	if step := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); step != "" {
+		b.line("First step: %s", step)
+	}
+	if runbook := a.Annotations["runbook_url"]; runbook != "" {
+		b.line("Runbook: %s", runbook)
+	}
+
+	b.list("Other alerts:", firing[1:], Alert.summary)
+	b.listEnds("Solved:", "Ended:", ended)
+}
+
+// endTitle returns the title of a message about ended alerts. It names the first of them, and says "Solved" only for a verified repair.
+func (m Message) endTitle(ended []Alert) string {
+	var title string
+	switch a := ended[0]; {
+	case a.end != endSolved:
+		title = "Ended: " + a.solved()
+	case m.Truncated > 0:
+		title = "Partly solved: " + a.solved()
+	default:
+		title = "Solved: " + a.solved()
+	}
+
+	if len(ended) > 1 {
+		title += fmt.Sprintf(" (and %d more)", len(ended)-1)
+	}
+	return title
+}
+
+// writeEndBody describes the first ended alert in detail, says what is still wrong, and then lists the other alerts.
+func (m Message) writeEndBody(b *bodyBuilder, firing, ended []Alert, now time.Time) {
+	b.line("%s", ended[0].period(now))
+	for _, boot := range m.boots {
+		b.line("%s", plaintext.Line(boot.Annotations["summary"]))
+		// The label "before" is set if a fault, such as a hung driver, preceded the boot. Only the description names that fault.
+		if boot.Labels["before"] != "" {
+			b.line("%s", plaintext.Line(boot.Annotations["description"]))
+		}
+	}
+	for _, text := range m.aftermath {
+		b.line("%s", plaintext.Line(text))
+	}
+
+	b.story("\nStill wrong:", m.story)
+	if m.lacksStory {
+		b.line("The pager could not read whether other problems remain: run `quorate status`.")
+	}
+
+	b.listEnds("Also solved:", "Also ended:", ended[1:])
+	b.list("Not solved:", firing, Alert.summary)
+}
+
+// A bodyBuilder collects the lines of the body of a message.
+type bodyBuilder struct{ strings.Builder }
+
+func (b *bodyBuilder) line(format string, args ...any) { fmt.Fprintf(b, format+"\n", args...) }
+
+// list writes a heading and one line for each alert, at most maxListed lines. Without alerts, it writes nothing.
+func (b *bodyBuilder) list(heading string, all []Alert, text func(Alert) string) {
+	if len(all) == 0 {
+		return
+	}
+
+	b.line("\n%s", heading)
+	for i, a := range all {
+		if i == maxListed-1 && len(all) > maxListed {
+			b.line("… and %d more", len(all)-i)
+			break
+		}
+		b.line("- %s", plaintext.Line(text(a)))
+	}
+}
+
+// listEnds lists ended alerts. It uses solvedHeading only if all of them are verified repairs.
+func (b *bodyBuilder) listEnds(solvedHeading, otherHeading string, all []Alert) {
+	heading := solvedHeading
+	if slices.ContainsFunc(all, func(a Alert) bool { return a.end != endSolved }) {
+		heading = otherHeading
+	}
+	b.list(heading, all, Alert.solved)
+}
+
+// story writes a heading and the problems that an exporter has reported. Without problems, it writes nothing.
+func (b *bodyBuilder) story(heading string, story cluster.Story) {
+	if len(story.Lines) == 0 {
+		return
+	}
+
+	b.line("%s", heading)
+	for _, text := range story.Lines {
+		b.line("%s", plaintext.Line(text))
+	}
+	b.line("")
 }
 
 // needsDescription returns whether the story leaves something to say about the alert in the title. A second message about quorum
@@ -219,9 +258,11 @@ func (a Alert) age(now time.Time) string {
 
 // period says when the fault of an alert has begun or was first seen, and when it has ended if that is known.
 func (a Alert) period(now time.Time) string {
-	withoutEnd, withEnd := "It was seen at %s.", "Seen from %s to %s (%s)."
+	withoutEnd := "It was seen at %s."
+	withEnd := "Seen from %s to %s (%s)."
 	if a.since.Kind == collector.FaultStart {
-		withoutEnd, withEnd = "It began at %s.", "From %s to %s (%s)."
+		withoutEnd = "It began at %s."
+		withEnd = "From %s to %s (%s)."
 	}
 	from := human.Clock(a.began(), now)
 	if a.EndsAt.IsZero() {
@@ -232,7 +273,8 @@ func (a Alert) period(now time.Time) string {
 
 // summary is one line about the alert, with the name of the cluster.
 func (a Alert) summary() string {
-	text, cluster := cmp.Or(a.Annotations["summary"], a.Labels["alertname"]), a.Labels["cluster"]
+	text := cmp.Or(a.Annotations["summary"], a.Labels["alertname"])
+	cluster := a.Labels["cluster"]
 	if cluster == "" || strings.Contains(text, cluster) {
 		return text
 	}
@@ -276,7 +318,8 @@ func (a Alert) began() time.Time {
 	if a.Status != "firing" {
 		fired = cmp.Or(a.firstStart, fired)
 	}
-	return cmp.Or(a.since.At, fired.Add(-a.timing().wait))
+	becamePending := fired.Add(-a.timing().wait)
+	return cmp.Or(a.since.At, becamePending)
 }
 
 // A ruleID distinguishes rules. NodeDown has two, of which one sets the label guests.
@@ -299,7 +342,7 @@ var timings = sync.OnceValue(func() map[ruleID]timing {
 		interval, _ := model.ParseDuration(g.Interval) // each group has one
 		for _, r := range g.Rules {
 			if d, err := model.ParseDuration(r.For); err == nil {
-				all[ruleOf(r.Alert, r.Labels)] = timing{time.Duration(d), time.Duration(interval)}
+				all[ruleOf(r.Alert, r.Labels)] = timing{wait: time.Duration(d), interval: time.Duration(interval)}
 			}
 		}
 	}

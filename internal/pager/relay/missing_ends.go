@@ -101,9 +101,10 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 	defer cancel()
 	e := newEvidence(k.relay)
 	// The pagers can have the same records. As in Alertmanager, each waits for those before it.
-	turn := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.position(ctx)) * endTurn })
+	peerDelay := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.position(ctx)) * endTurn })
 
-	before := k.goneAt
+	// The map is rebuilt in each check, so the wait for an alert begins again if a pager has that alert again.
+	previous := k.goneAt
 	k.goneAt = map[string]time.Time{}
 	for _, record := range k.openButNotFiring() {
 		a := record.Alert
@@ -117,16 +118,17 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 			continue
 		}
 
-		goneAt, was := before[a.key()]
-		if !was {
+		goneAt, wasGone := previous[a.key()]
+		if !wasGone {
 			goneAt = e.now
 		}
 		k.goneAt[a.key()] = goneAt
 
-		gone := e.now.Sub(goneAt)
-		isOverdue := gone >= record.endWait() && gone >= record.endWait()+turn()
-		needsNoTurn := gone >= settleTime && e.isOnlySurvivor(ctx, record)
-		if isOverdue || needsNoTurn {
+		goneFor := e.now.Sub(goneAt)
+		// The first comparison only saves the request to Alertmanager that peerDelay makes.
+		isOverdue := goneFor >= record.endWait() && goneFor >= record.endWait()+peerDelay()
+		hasNoOtherSender := goneFor >= settleTime && e.isOnlySurvivor(ctx, record)
+		if isOverdue || hasNoOtherSender {
 			ends = append(ends, e.missingEnd(ctx, record))
 		}
 	}

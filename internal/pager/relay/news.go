@@ -48,31 +48,38 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	defer cancel()
 
 	e := newEvidence(r)
-	all := map[relevance][]Alert{}
+	byRelevance := map[relevance][]Alert{}
 	for _, a := range m.Alerts {
-		a, is := e.classify(ctx, t, a)
-		all[is] = append(all[is], a)
+		a, class := e.classify(ctx, t, a)
+		byRelevance[class] = append(byRelevance[class], a)
 	}
+	hasNew := byRelevance[isNews] != nil
+	hasUndecided := byRelevance[isUndecided] != nil
+	hasDeferred := byRelevance[mustWait] != nil
+	hasOutdated := byRelevance[isOutdated] != nil
 
-	listed := slices.Concat(all[isNews], all[isKnown], all[isUndecided]) // Alertmanager does not list these again
+	// A message includes the undecided alerts, because Alertmanager does not post an end again once its webhook has succeeded.
+	listed := slices.Concat(byRelevance[isNews], byRelevance[isKnown], byRelevance[isUndecided])
 	switch {
 	case m.Truncated > 0 && listed == nil:
-		// The news can be among the alerts that are not listed. Nothing has checked the listed ends.
+		// Alertmanager has cut the list, and a new alert can be in the missing part. So a message is needed, and it takes the alerts of
+		// the webhook as they are. Their ends are not verified, so they must not be called solved.
 		for _, a := range m.Alerts {
 			a.end = endUnknown
 			listed = append(listed, a)
 		}
-	case m.Truncated > 0, all[isNews] != nil:
-	case all[isUndecided] != nil, all[mustWait] != nil:
+	case m.Truncated > 0, hasNew:
+		// Send the listed alerts.
+	case hasUndecided, hasDeferred:
 		return Message{}, errUndecided
-	case all[isOutdated] == nil && listed != nil && r.needsSecondLook(t, listed[0]):
+	case !hasOutdated && listed != nil && r.needsSecondLook(t, listed[0]):
 		return Message{}, errUndecided
 	default:
 		return Message{}, nil
 	}
 
 	m.Alerts = listed
-	if all[mustWait] != nil {
+	if hasDeferred {
 		return m, errUndecided
 	}
 	return m, nil
@@ -82,11 +89,12 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 // sent its end too early, which the next scrape shows. The webhook of the urgent alert always repeats the courier's message.
 func (r *Relay) needsSecondLook(t receiver, a Alert) bool {
 	if a.isLossWithGuests() && r.sentLog.has(t, a) && r.Now().Sub(a.StartsAt) < turnOfAllPagers {
-		return false // it was sent before its webhook
+		return false // a secondLossSender may have sent the alert ahead of this webhook, which explains the repetition
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.firstLooks, func(_ recordKey, at time.Time) bool { return r.Now().Sub(at) > otherEndWait })
+
 	key := recordKey{t.path, a.key()}
 	if _, isSecond := r.firstLooks[key]; isSecond || a.isUrgent() {
 		delete(r.firstLooks, key)
@@ -121,18 +129,17 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 }
 
 // classifyEnd takes an end for news if the state is not known.
-func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state receiverState, known bool) (Alert, relevance) {
-	switch {
-	case e.relay.sentLog.has(t, a), e.relay.firing.hasLater(a, e.now): // Prometheus repeats an end for 15 minutes
-		return a, isOutdated
-	case !known, state.isOpen():
-	case state.end.After(a.StartsAt):
-		return a, isOutdated
-	case a.StartsAt.Before(e.relay.sentLog.addressSince(t.path)): // the same person may have got the start at the old address
-	case !e.earlierVersionMayHaveSent(ctx, a): // Alertmanager also lists the end of an alert that was suppressed
+func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state receiverState, stateIsKnown bool) (Alert, relevance) {
+	// Prometheus repeats an end for 15 minutes. In that time, this relay can have sent the end, or the alert can have fired again.
+	if e.relay.sentLog.has(t, a) || e.relay.firing.hasLater(a, e.now) {
 		return a, isOutdated
 	}
-	if a.end = e.endOf(ctx, a); a.end == endNotOver {
+	if stateIsKnown && !e.receiverAwaitsEnd(ctx, t, a, state) {
+		return a, isOutdated
+	}
+
+	a.end = e.endOf(ctx, a)
+	if a.end == endNotOver {
 		a.end = endUnknown
 		return a, isUndecided
 	}
@@ -142,9 +149,26 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 	return a, isNews
 }
 
+// receiverAwaitsEnd returns whether a receiver has got, or may have got, the start of a resolved alert but not yet its end.
+// Alertmanager also posts the end of an alert that was suppressed, and whose start was therefore never sent.
+func (e *evidence) receiverAwaitsEnd(ctx context.Context, t receiver, a Alert, state receiverState) bool {
+	switch {
+	case state.isOpen():
+		return true
+	case state.end.After(a.StartsAt):
+		return false // a pager has sent this end already
+	case a.StartsAt.Before(e.relay.sentLog.addressSince(t.path)):
+		return true // the address was changed during the alert, and the same person may have got the start at the old one
+	}
+	return e.earlierVersionMayHaveSent(ctx, a)
+}
+
 // lastsElsewhere returns whether another pager still has an alert that has ended here. It would send the start again after the end.
 func (e *evidence) lastsElsewhere(ctx context.Context, a Alert) bool {
-	if ago := e.now.Sub(a.EndsAt); a.isUrgent() || ago < endSpreads+pagersDiffer || ago > longestEndWait {
+	endedAgo := e.now.Sub(a.EndsAt)
+	isTooEarlyToTell := endedAgo < endSpreads+pagersDiffer // the other pagers may just not have noticed the end yet
+	hasWaitedLongEnough := endedAgo > longestEndWait
+	if a.isUrgent() || isTooEarlyToTell || hasWaitedLongEnough {
 		return false
 	}
 	since, err := e.firesSince(ctx, a)
@@ -158,14 +182,18 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 	switch {
 	case wasReported && e.isOver(ctx, a):
 		return classifyPastStart(a)
-	case a.known && a.Labels["subject"] == EventSubject, state.isOpen() && e.isAboutVMOfLostNode(ctx, a):
+	case a.known && a.Labels["subject"] == EventSubject:
+		return isOutdated // an event, such as a boot, gets no reminders
+	case state.isOpen() && e.isAboutVMOfLostNode(ctx, a):
 		return isOutdated
 	case a.known:
 		return e.classifyRepetition(ctx, a, e.now.Sub(state.start))
 	case e.isLeftToOlderPager(ctx, a), e.relay.waitsForEnd(t, a):
 		return mustWait
-	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.isFromOldData(ctx, a, state):
-		return mustWait // the fault can be over
+	case hasJustEnded && !a.isUrgent():
+		return mustWait // another pager has just sent the end, so the alert is probably about to end here too
+	case e.isFromBeforeRestart(ctx, a), e.isFromOldData(ctx, a, state):
+		return mustWait // the alert can be left over from before a restart, although its fault is gone
 	}
 	return isNews
 }
@@ -195,10 +223,16 @@ func (e *evidence) isAboutVMOfLostNode(ctx context.Context, a Alert) bool {
 
 func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {
 	switch {
-	case sentAgo >= warningReminderAfter, sentAgo >= reminderAfter && a.Labels["severity"] != "warning":
+	case sentAgo >= warningReminderAfter:
 		return isNews
-	case a.isUrgent(), e.hasJustStarted(), !e.mayMissAPager(ctx): // a new Alertmanager posts each alert again
+	case sentAgo >= reminderAfter && a.Labels["severity"] != "warning":
+		return isNews
+	case a.isUrgent():
 		return isKnown
+	case e.hasJustStarted():
+		return isKnown // after a restart, Alertmanager posts each alert again
+	case !e.mayMissAPager(ctx):
+		return isKnown // the logs of all pagers are readable, and show no end
 	case sentAgo >= blindReminderAfter:
 		return isNews
 	}
@@ -211,7 +245,9 @@ func (e *evidence) startWasSent(ctx context.Context, a Alert, state receiverStat
 	if a.isUrgent() { // a pager that is cut off has this alert too
 		return false
 	}
-	if a.Labels["severity"] == "warning" && state.start.After(later(a.began(), e.relay.startedAt)) { // it was pending or firing here
+
+	wasActiveHereWhenSent := state.start.After(later(a.began(), e.relay.startedAt)) // pending or firing
+	if a.Labels["severity"] == "warning" && wasActiveHereWhenSent {
 		return true
 	}
 

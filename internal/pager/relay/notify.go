@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/text/textfile"
@@ -55,7 +56,8 @@ func ParseInstalled(text string) []Address {
 func parseLine(line string) (Address, error) {
 	var a Address
 	words := strings.Fields(textfile.Unquote(line))
-	if len(words) > 1 && slices.Contains([]string{pager.PageReceiver, pager.DayReceiver, pager.HeartbeatReceiver}, strings.ToLower(words[0])) {
+	prefixes := []string{pager.PageReceiver, pager.DayReceiver, pager.HeartbeatReceiver}
+	if len(words) > 1 && slices.Contains(prefixes, strings.ToLower(words[0])) {
 		a.For = strings.ToLower(words[0])
 		words = words[1:]
 	}
@@ -71,8 +73,9 @@ func parseLine(line string) (Address, error) {
 		return a, errors.New("write one address in a line; only page, day or heartbeat may stand before it")
 	}
 	if a.isMail() && strings.ContainsFunc(a.URL, notInMail) {
-		sign := []rune(a.URL[strings.IndexFunc(a.URL, notInMail):])[0]
-		return a, fmt.Errorf("the e-mail address contains the character %U: remove it", sign)
+		at := strings.IndexFunc(a.URL, notInMail)
+		character, _ := utf8.DecodeRuneInString(a.URL[at:])
+		return a, fmt.Errorf("the e-mail address contains the character %U: remove it", character)
 	}
 	if hasLoneQuote(a.essentialPart()) {
 		return a, errors.New("the line contains a quote without its partner: remove it")
@@ -109,10 +112,14 @@ func (a Address) Upgraded() Address {
 	if err != nil || a.problem != "" {
 		return a
 	}
-	from, to := u.Query().Get("from"), u.Query().Get("to")
-	stored := url.Values{"from": {from}, "to": {to}, "auth": {"None"}, "encryption": {"None"}, "starttls": {"No"}}
+
+	from := u.Query().Get("from")
+	to := u.Query().Get("to")
+	oldOptions := url.Values{"from": {from}, "to": {to}, "auth": {"None"}, "encryption": {"None"}, "starttls": {"No"}}
+	isOldForm := a.URL == "smtp://127.0.0.1:25/?"+oldOptions.Encode() && strings.HasPrefix(from, "quorate@")
+
 	plain := Address{For: a.For, URL: to}
-	if a.URL == "smtp://127.0.0.1:25/?"+stored.Encode() && strings.HasPrefix(from, "quorate@") && plain.isMail() && plain.check() == nil {
+	if isOldForm && plain.isMail() && plain.check() == nil {
 		return plain
 	}
 	return a

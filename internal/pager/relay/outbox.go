@@ -130,35 +130,51 @@ func (o *outbox) update(l listing) {
 	}
 
 	for key, e := range o.entries {
-		switch {
-		case active[key], !l.covers(e.Alert):
-		case e.restored && l.at.Sub(e.goneAt) < settleTime: // Prometheus may not run yet
-		case len(e.Owed) == 0, l.at.Sub(e.Since) > outboxLasts:
-			delete(o.entries, key)
-		case !e.restored && !e.Alert.isUrgent():
-			delete(o.entries, key) // it has ended, and Alertmanager decides about its message
-		case e.goneAt.IsZero():
-			e.goneAt = l.at
-			o.put(e)
+		if !active[key] && l.covers(e.Alert) {
+			o.updateGone(key, e, l.at)
 		}
 	}
+}
+
+// updateGone removes an entry whose alert Alertmanager no longer has, or keeps it for a late message. The caller holds o.mu.
+func (o *outbox) updateGone(key string, e outboxEntry, now time.Time) {
+	switch {
+	case e.isJustRestored(now):
+		// Prometheus may not run yet, so the absence of the alert means nothing.
+	case len(e.Owed) == 0, now.Sub(e.Since) > outboxLasts:
+		delete(o.entries, key)
+	case !e.restored && !e.Alert.isUrgent():
+		delete(o.entries, key) // the alert has ended without a restart, so Alertmanager decides whether a message is due
+	case e.goneAt.IsZero():
+		e.goneAt = now
+		o.put(e)
+	}
+}
+
+// isJustRestored returns whether the entry was loaded from the file so recently that Prometheus may still be starting.
+func (e outboxEntry) isJustRestored(now time.Time) bool {
+	return e.restored && now.Sub(e.goneAt) < settleTime
 }
 
 // updateActive notes an alert that fires. The caller holds o.mu.
 func (o *outbox) updateActive(a Alert, l listing) {
 	e, exists := o.entries[a.key()]
-	if e.restored && l.at.Sub(e.goneAt) < settleTime {
-		return // the alert can be made of values from before the reset
+	if e.isJustRestored(l.at) {
+		return // so soon after a reset, Prometheus can fire the alert from samples that are older than the reset
 	}
-	if !exists || e.Alert.id() != a.id() {
-		if len(e.Owed) == 0 {
+
+	isNewStart := !exists || e.Alert.id() != a.id()
+	if isNewStart {
+		if len(e.Owed) == 0 { // an entry that is still unsent keeps its first start
 			e.Since = a.StartsAt
 		}
 		e.Owed = l.lacking(a)
 	}
+
+	// Each pager has had its turn to send the alert. So a receiver has got it from another pager, unless deliveries to it fail here.
 	if !a.isUrgent() && l.at.Sub(a.StartsAt) > turnOfAllPagers {
-		// If no attempt of this relay has failed, another pager has sent it.
-		if e.Owed = onlyThose(e.Owed, l.failing); len(e.Owed) == 0 {
+		e.Owed = onlyThose(e.Owed, l.failing)
+		if len(e.Owed) == 0 {
 			delete(o.entries, a.key())
 			return
 		}

@@ -33,6 +33,7 @@ func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 		all = append(all, collector.PagerMessage{Alert: m.alert, Kind: m.kind, At: at})
 	}
 	r.mu.Unlock()
+
 	r.sentLog.expire(r.Now())
 	records := r.sentLog.list()
 	all = append(all, sentBoots(records, r.Now())...)
@@ -69,47 +70,51 @@ func (s receiverState) with(other receiverState) receiverState {
 }
 
 // stateOf combines the logs of this relay with what the pagers have exported since. With an error, it has only its own messages.
-func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiverState, err error) {
-	own := e.relay.sentLog.last(t, a)
-	s.earlierEnd = own.EarlierEnd
+func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (receiverState, error) {
+	record := e.relay.sentLog.last(t, a)
+	own := receiverState{earlierEnd: record.EarlierEnd}
 	switch {
-	case e.isInFuture(own.At):
-		s.earlierEnd = later(s.earlierEnd, own.At)
-		return s, errClock
-	case own.Alert.Status == "firing":
-		s.start = own.At
+	case e.isInFuture(record.At):
+		own.earlierEnd = later(own.earlierEnd, record.At)
+		return own, errClock
+	case record.Alert.Status == "firing":
+		own.start = record.At
 	default:
-		s.end = own.At
+		own.end = record.At
 	}
 
+	start, err := e.lastExportedMessage(ctx, t, a, "firing")
+	if err != nil {
+		return own, err
+	}
+	end, err := e.lastExportedMessage(ctx, t, a, "resolved")
+	if err != nil {
+		return own, err
+	}
+	shared := e.relay.sharedLog.state(t, a).with(receiverState{start: start, end: end})
+
+	// An end with a time in the future comes from a wrong clock. Remember it, and ignore it once that time has passed: it would
+	// look newer than a start that was really sent after it. The comparison allows for the rounding of exported times to milliseconds.
+	if e.isInFuture(shared.end) {
+		own.earlierEnd = shared.end
+	} else if shared.end.Sub(own.earlierEnd) < time.Millisecond {
+		shared.end = time.Time{}
+	}
+	if e.isInFuture(later(shared.start, shared.end)) {
+		return own, errClock
+	}
+	return own.with(shared), nil
+}
+
+// lastExportedMessage asks Prometheus when any pager last sent an alert with a status to a receiver. It reads only the samples that
+// the sharedLog can lack. The result is zero if there was no message, or if the message went to a former address of the receiver.
+func (e *evidence) lastExportedMessage(ctx context.Context, t receiver, a Alert, status string) (time.Time, error) {
 	const sent = `max by (fingerprint) (max_over_time(` + metricname.PagerAlertSentTimestamp + `{alertname=%q, to=%q, status=%q}[%s]))`
-	lastSent := func(status string) (time.Time, error) {
-		at, err := e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, e.unread))
-		if at.Before(e.relay.sentLog.addressSince(t.path)) {
-			return time.Time{}, err
-		}
-		return at, err
+	at, err := e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, e.unread))
+	if at.Before(e.relay.sentLog.addressSince(t.path)) {
+		return time.Time{}, err
 	}
-
-	start, err := lastSent("firing")
-	if err != nil {
-		return s, err
-	}
-	end, err := lastSent("resolved")
-	if err != nil {
-		return s, err
-	}
-
-	all := e.relay.sharedLog.state(t, a).with(receiverState{start: start, end: end})
-	if e.isInFuture(all.end) {
-		s.earlierEnd = all.end
-	} else if all.end.Sub(s.earlierEnd) < time.Millisecond { // Prometheus has rounded times
-		all.end = time.Time{}
-	}
-	if e.isInFuture(later(all.start, all.end)) {
-		return s, errClock
-	}
-	return s.with(all), nil
+	return at, err
 }
 
 var errClock = errors.New("a message has a time in the future, so the order of the messages is unknown")
@@ -161,5 +166,6 @@ func (e *evidence) earlierVersionMayHaveSent(ctx context.Context, a Alert) bool 
 	const afterEachLog = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%[1]q}[%[2]ds])
 		> scalar(max(max_over_time(quorate_pager_alert_sent_timestamp_seconds{status="firing", alertname=%[1]q}[%[2]ds])) or vector(0))`
 	records, err := e.query(ctx, fmt.Sprintf(afterEachLog, a.Labels["alertname"], int(longestRepeat.Seconds())), e.now)
-	return err != nil || slices.ContainsFunc(records, func(s *model.Sample) bool { return e.now.Sub(time.Unix(int64(s.Value), 0)) < longestRepeat })
+	isRecent := func(s *model.Sample) bool { return e.now.Sub(time.Unix(int64(s.Value), 0)) < longestRepeat }
+	return err != nil || slices.ContainsFunc(records, isRecent)
 }

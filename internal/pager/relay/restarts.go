@@ -49,7 +49,9 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 
 	// Alertmanager waits for its peers with the alerts that it had before.
 	firing, known := e.relay.firing.current(e.now)
-	if _, fires := firing[a.key()]; known && !fires && e.now.Sub(a.StartsAt) > 2*othersEvery {
+	_, fires := firing[a.key()]
+	shouldBeListed := e.now.Sub(a.StartsAt) > 2*othersEvery // the list was read after the start of the alert
+	if known && !fires && shouldBeListed {
 		return true
 	}
 	if a.Labels["severity"] == "critical" && e.now.Sub(a.StartsAt) >= RetryInterval {

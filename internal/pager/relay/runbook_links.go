@@ -63,8 +63,9 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 func (r *Relay) bestBase(exporters []exporter, all []Alert) string {
 	var own, other string
 	for _, e := range exporters {
+		isLost := slices.ContainsFunc(all, func(a Alert) bool { return a.isAboutLostNode() && a.Labels["node"] == e.node })
 		switch {
-		case !e.up, slices.ContainsFunc(all, func(a Alert) bool { return a.isAboutLostNode() && a.Labels["node"] == e.node }):
+		case !e.up, isLost:
 			continue
 		case e.node == r.Node:
 			own = e.base
@@ -90,7 +91,7 @@ func (r *Relay) exporters(ctx context.Context) (all []exporter) {
 			continue
 		}
 		if u, err := url.Parse(t.ScrapeURL); err == nil && u.Path == "/metrics" {
-			all = append(all, exporter{instance, node, u.Scheme + "://" + u.Host, t.Health == v1.HealthGood})
+			all = append(all, exporter{instance: instance, node: node, base: u.Scheme + "://" + u.Host, up: t.Health == v1.HealthGood})
 		}
 	}
 	return all

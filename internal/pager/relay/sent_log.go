@@ -108,7 +108,12 @@ func (l *sentLog) adopt(t receiver, a Alert, at time.Time) {
 }
 
 func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
-	short := Alert{Status: a.Status, Labels: a.Labels, Annotations: map[string]string{"summary": a.Annotations["summary"]}, StartsAt: a.StartsAt}
+	short := Alert{
+		Status:      a.Status,
+		Labels:      a.Labels,
+		Annotations: map[string]string{"summary": a.Annotations["summary"]},
+		StartsAt:    a.StartsAt,
+	}
 	return sentRecord{
 		To:         t.path,
 		Address:    t.checksum(),
@@ -153,7 +158,9 @@ func (l *sentLog) list() (all []sentRecord) {
 
 // load reads the records of the last process. It leaves out those of other addresses.
 func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error {
-	file, err := readSentLog(from)
+	file, err := readSentLog(from) // after an error, the file is empty, and the current addresses are still noted
+
+	// Note the current address of each receiver, and the time if it has changed.
 	addresses := map[string]addressRecord{}
 	for _, t := range receivers {
 		address := file.Addresses[t.path]

@@ -122,6 +122,9 @@ func (a Address) option(name string) string {
 	return ""
 }
 
+// hasSuccessStatus confirms a request by its status alone, for services without a documented answer.
+func hasSuccessStatus(status int, _ []byte) bool { return status < 300 }
+
 func hasID(_ int, answer []byte) bool {
 	var a struct{ ID json.RawMessage }
 	return json.Unmarshal(answer, &a) == nil && len(a.ID) > 0
@@ -158,7 +161,8 @@ func slackRequest(c *slack.Config, n note) request {
 
 	q := request{url: c.Token.WebhookURL(), body: m, confirmed: func(_ int, answer []byte) bool { return string(answer) == "ok" }}
 	if c.Token.IsAPIToken() {
-		q.url, q.header = "https://slack.com/api/chat.postMessage", http.Header{"Authorization": {c.Token.Authorization()}}
+		q.url = "https://slack.com/api/chat.postMessage"
+		q.header = http.Header{"Authorization": {c.Token.Authorization()}}
 		q.confirmed = isOK
 	}
 	return q
@@ -193,15 +197,17 @@ func discordRequest(c *discord.Config, n note) request {
 		query.Set("thread_id", c.ThreadID)
 	}
 	return request{
-		url:  "https://discord.com/api/webhooks/" + url.PathEscape(c.WebhookID) + "/" + url.PathEscape(c.Token) + "?" + query.Encode(),
-		body: message, confirmed: func(status int, answer []byte) bool { return status == http.StatusNoContent || hasID(status, answer) },
+		url:       "https://discord.com/api/webhooks/" + url.PathEscape(c.WebhookID) + "/" + url.PathEscape(c.Token) + "?" + query.Encode(),
+		body:      message,
+		confirmed: func(status int, answer []byte) bool { return status == http.StatusNoContent || hasID(status, answer) },
 	}
 }
 
 func pushoverRequest(c *pushover.Config, n note, fixedPriority bool) request {
+	const low, high, emergency = -1, 1, 2
 	priority := int(c.Priority)
 	if !fixedPriority {
-		priority = pick(n.rings, 1, -1)
+		priority = pick(n.rings, high, low)
 	}
 
 	form := url.Values{
@@ -211,7 +217,7 @@ func pushoverRequest(c *pushover.Config, n note, fixedPriority bool) request {
 		"message":  {fit(cmp.Or(n.body, n.title), maxPushover, utf8.RuneCountInString)},
 		"priority": {strconv.Itoa(priority)},
 	}
-	if priority == 2 { // the service repeats such a message until somebody confirms it
+	if priority == emergency { // the service repeats such a message until somebody confirms it
 		form.Set("retry", "60")
 		form.Set("expire", "3600")
 	}
@@ -230,6 +236,7 @@ func gotifyRequest(c *gotify.Config, n note, fixedPriority bool) request {
 	if !fixedPriority {
 		priority = pick(n.rings, 8, 3) // the app rings from 4 on, and vibrates from 8 on
 	}
+
 	message := map[string]any{"title": n.title, "message": cmp.Or(n.body, n.title), "priority": priority}
 	if len(c.Extras) > 0 {
 		message["extras"] = c.Extras
@@ -237,8 +244,10 @@ func gotifyRequest(c *gotify.Config, n note, fixedPriority bool) request {
 	if display, _ := c.Extras["client::display"].(map[string]any); display["contentType"] == "text/markdown" {
 		message["message"] = fitEscaped(cmp.Or(n.body, n.title), maxUnlimited, escapeMarkdown)
 	}
+
 	u := url.URL{Scheme: pick(c.DisableTLS, "http", "https"), Host: c.Host, Path: c.Path + "/message"}
-	return request{url: u.String(), header: http.Header{"X-Gotify-Key": {c.Token}}, body: message, confirmed: hasID, insecure: c.InsecureSkipVerify}
+	header := http.Header{"X-Gotify-Key": {c.Token}}
+	return request{url: u.String(), header: header, body: message, confirmed: hasID, insecure: c.InsecureSkipVerify}
 }
 
 func ntfyRequest(c *ntfy.Config, n note, fixedPriority bool) request {
@@ -246,17 +255,28 @@ func ntfyRequest(c *ntfy.Config, n note, fixedPriority bool) request {
 	if !fixedPriority {
 		priority = pick(n.rings, "urgent", "low")
 	}
+
+	optionalHeaders := map[string]string{
+		"Title":    n.title,
+		"Tags":     strings.Join(c.Tags, ","),
+		"Delay":    c.Delay,
+		"Actions":  strings.Join(c.Actions, ";"),
+		"Click":    c.Click,
+		"Attach":   c.Attach,
+		"Icon":     c.Icon,
+		"Filename": c.Filename,
+		"Email":    c.Email,
+		"Cache":    pick(c.Cache, "", "no"),
+		"Firebase": pick(c.Firebase, "", "no"),
+	}
 	h := http.Header{"Priority": {priority}}
-	for name, value := range map[string]string{
-		"Title": n.title, "Tags": strings.Join(c.Tags, ","), "Delay": c.Delay, "Actions": strings.Join(c.Actions, ";"), "Click": c.Click,
-		"Attach": c.Attach, "Icon": c.Icon, "Filename": c.Filename, "Email": c.Email, "Cache": pick(c.Cache, "", "no"), "Firebase": pick(c.Firebase, "", "no"),
-	} {
+	for name, value := range optionalHeaders {
 		if value != "" {
 			h.Set(name, mime.BEncoding.Encode("utf-8", value))
 		}
 	}
 	if c.Username != "" || c.Password != "" {
-		req := http.Request{Header: h}
+		req := http.Request{Header: h} // only to let SetBasicAuth write into h
 		req.SetBasicAuth(c.Username, c.Password)
 	}
 	return request{url: c.GetAPIURL(), header: h, body: fit(n.body, maxNtfy, inBytes), confirmed: hasID, insecure: c.DisableTLSVerification}
@@ -274,6 +294,7 @@ func (r *Relay) webhook(ctx context.Context, a Address, s *generic.Service, n no
 	if err != nil {
 		return err
 	}
+
 	h := http.Header{"Content-Type": {pick(s.Config.Template == "", "text/plain", s.Config.ContentType)}}
 	if u, err := url.Parse(a.URL); err == nil {
 		for key, values := range u.Query() {
@@ -282,7 +303,9 @@ func (r *Relay) webhook(ctx context.Context, a Address, s *generic.Service, n no
 			}
 		}
 	}
-	return r.do(ctx, s.Config.RequestMethod, request{url: s.Config.WebhookURL().String(), header: h, body: string(text), confirmed: func(status int, _ []byte) bool { return status < 300 }})
+
+	q := request{url: s.Config.WebhookURL().String(), header: h, body: string(text), confirmed: hasSuccessStatus}
+	return r.do(ctx, s.Config.RequestMethod, q)
 }
 
 func (r *Relay) post(ctx context.Context, q request) error { return r.do(ctx, http.MethodPost, q) }
@@ -291,26 +314,16 @@ const maxAnswer = 1 << 20
 
 // do sends a request. It returns a *refusedError if the service refused the message for a reason that stays.
 func (r *Relay) do(ctx context.Context, method string, q request) error {
-	var body []byte
-	kind := "application/json"
-	switch b := q.body.(type) {
-	case nil:
-	case string:
-		body, kind = []byte(b), "text/plain; charset=utf-8"
-	case url.Values:
-		body, kind = []byte(b.Encode()), "application/x-www-form-urlencoded"
-	default:
-		var err error
-		if body, err = json.Marshal(b); err != nil {
-			return err
-		}
+	body, contentType, err := q.encodeBody()
+	if err != nil {
+		return err
 	}
 
 	req, err := http.NewRequestWithContext(ctx, method, q.url, bytes.NewReader(body))
 	if err != nil {
 		return &refusedError{"the address is not a valid URL"}
 	}
-	req.Header.Set("Content-Type", kind)
+	req.Header.Set("Content-Type", contentType)
 	maps.Copy(req.Header, q.header)
 
 	client := r.Client
@@ -333,17 +346,33 @@ func (r *Relay) do(ctx context.Context, method string, q request) error {
 	return answerError(resp, answer)
 }
 
+func (q request) encodeBody() (body []byte, contentType string, err error) {
+	switch b := q.body.(type) {
+	case nil:
+		return nil, "application/json", nil
+	case string:
+		return []byte(b), "text/plain; charset=utf-8", nil
+	case url.Values:
+		return []byte(b.Encode()), "application/x-www-form-urlencoded", nil
+	}
+	body, err = json.Marshal(q.body)
+	return body, "application/json", err
+}
+
 func insecure(c *http.Client) *http.Client {
 	t, ok := c.Transport.(*http.Transport)
 	if !ok {
 		return c
 	}
 	t = t.Clone()
-	t.TLSClientConfig, t.DisableKeepAlives = &tls.Config{InsecureSkipVerify: true}, true
+	t.TLSClientConfig = &tls.Config{InsecureSkipVerify: true}
+	t.DisableKeepAlives = true
 	return &http.Client{Transport: t}
 }
 
-func answerError(resp *http.Response, answer []byte) error {
+// reasonInAnswer returns the error text in the answer of a service: a field of its JSON, or the whole answer if that is a short
+// text without HTML. The result is "" for any other answer, such as a login page.
+func reasonInAnswer(answer []byte) string {
 	reason := ""
 	var fields map[string]any
 	if json.Unmarshal(answer, &fields) == nil {
@@ -358,7 +387,13 @@ func answerError(resp *http.Response, answer []byte) error {
 	} else if text := strings.TrimSpace(string(answer)); len(text) < 100 && !strings.Contains(text, "<") {
 		reason = text
 	}
+	return reason
+}
 
+// answerError returns the error for an answer that does not confirm a message. The error is a *refusedError if the service gives a
+// reason, and its status is not that of a temporary failure.
+func answerError(resp *http.Response, answer []byte) error {
+	reason := reasonInAnswer(answer)
 	switch {
 	case reason == "":
 		return fmt.Errorf("the service did not confirm the message (it answered %s, %s): check the address, and whether a proxy or a login page answers instead",

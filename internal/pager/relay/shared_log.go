@@ -40,7 +40,8 @@ type sharedLog struct {
 func (l *sharedLog) unread(now time.Time) model.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return model.Duration(min(now.Sub(l.readAt).Abs(), longestRepeat).Truncate(time.Second) + sharedEvery)
+	sinceLastRead := min(now.Sub(l.readAt).Abs(), longestRepeat)
+	return model.Duration(sinceLastRead.Truncate(time.Second) + sharedEvery)
 }
 
 // merge takes a result of Prometheus, and removes the old records.
@@ -48,7 +49,8 @@ func (l *sharedLog) merge(times map[sharedKey]time.Time, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for key, at := range l.times {
-		if at.Sub(now) <= checkTimeout { // otherwise the clock has gone back
+		isInFuture := at.Sub(now) > checkTimeout // the clock was set back, so the time is wrong
+		if !isInFuture {
 			times[key] = later(times[key], at)
 		}
 	}
@@ -77,7 +79,11 @@ func (l *sharedLog) listWith(own []sentRecord) (all []collector.PagerMessage) {
 		all = append(all, collector.PagerMessage{Alert: key.name, At: at, One: &key.PagerAlert})
 	}
 	slices.SortFunc(all, func(a, b collector.PagerMessage) int {
-		return cmp.Or(cmp.Compare(a.One.Fingerprint, b.One.Fingerprint), cmp.Compare(a.One.To, b.One.To), cmp.Compare(a.One.Status, b.One.Status))
+		return cmp.Or(
+			cmp.Compare(a.One.Fingerprint, b.One.Fingerprint),
+			cmp.Compare(a.One.To, b.One.To),
+			cmp.Compare(a.One.Status, b.One.Status),
+		)
 	})
 	return all
 }
@@ -92,11 +98,18 @@ func (r *Relay) readSharedLog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	times := map[sharedKey]time.Time{}
 	for _, s := range all {
-		one := collector.PagerAlert{Fingerprint: string(s.Metric["fingerprint"]), To: string(s.Metric["to"]), Status: string(s.Metric["status"])}
-		if at := timeOfSeconds(float64(s.Value)); !e.isInFuture(at) && at.After(r.sentLog.addressSince(one.To)) {
-			times[sharedKey{string(s.Metric["alertname"]), one}] = at
+		alert := collector.PagerAlert{
+			Fingerprint: string(s.Metric["fingerprint"]),
+			To:          string(s.Metric["to"]),
+			Status:      string(s.Metric["status"]),
+		}
+		// Skip the times of a wrong clock, and the messages that went to a former address of the receiver.
+		sentAt := timeOfSeconds(float64(s.Value))
+		if !e.isInFuture(sentAt) && sentAt.After(r.sentLog.addressSince(alert.To)) {
+			times[sharedKey{string(s.Metric["alertname"]), alert}] = sentAt
 		}
 	}
 	r.sharedLog.merge(times, e.now)

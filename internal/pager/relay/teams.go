@@ -12,7 +12,10 @@ import (
 // Microsoft has retired. The path identifies a workflow, because its host differs by cloud and by year.
 func (a Address) workflow() *url.URL {
 	u, err := url.Parse(a.URL)
-	if err != nil || a.IsHeartbeat() || u.Host == "" || !strings.Contains(u.Path, "/workflows/") || !strings.Contains(u.Path, "/triggers/") {
+	if err != nil || a.IsHeartbeat() || u.Host == "" {
+		return nil
+	}
+	if !strings.Contains(u.Path, "/workflows/") || !strings.Contains(u.Path, "/triggers/") {
 		return nil
 	}
 	switch u.Scheme {
@@ -86,7 +89,10 @@ func (c *adaptiveCard) addLine(spacing string, run textRun) {
 
 // teamsSize returns the most bytes that a text can take in a card.
 func teamsSize(text string) int {
-	const perLine, perEscape = 90, len(`\u003c`)
+	const (
+		perLine   = 90 // the JSON of one richTextBlock around its text
+		perEscape = len(`\u003c`)
+	)
 	size := len(text) + perLine*strings.Count(text, "\n")
 	for _, r := range text {
 		if strings.ContainsRune("<>&\"\\\t", r) {

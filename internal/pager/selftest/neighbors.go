@@ -27,38 +27,53 @@ func installedPeers() (peers []string) {
 // ReportNeighbors reports the exporters and Alertmanagers of other nodes that this node cannot reach. Messages still arrive, but false
 // ones can be among them, and a message can come several times.
 func (c Chain) ReportNeighbors(ctx context.Context) {
+	c.reportUnreadExporters(ctx)
+	c.reportAlertmanagerPeers(ctx)
+}
+
+// reportUnreadExporters reports the exporters that Prometheus cannot scrape, in one line for each reason.
+func (c Chain) reportUnreadExporters(ctx context.Context) {
 	targets, err := c.Targets(ctx)
 	if err != nil {
 		c.Report("WARNING: cannot read the targets of Prometheus: " + err.Error())
 	}
 
-	unread, address := map[string][]string{}, map[string]string{} // by reason
+	pagerJobs := []string{pager.RelayJob, pager.PrometheusJob, pager.AlertmanagerJob}
+	nodesByReason := map[string][]string{}
+	addressByReason := map[string]string{} // of one of these nodes, for the advice
 	for _, t := range targets {
-		if t.Health != "down" || slices.Contains([]string{pager.RelayJob, pager.PrometheusJob, pager.AlertmanagerJob}, string(t.Labels["job"])) {
+		if t.Health != "down" || slices.Contains(pagerJobs, string(t.Labels["job"])) {
 			continue
 		}
+		// The last part of the error, such as "connection refused", has no address, so nodes can share it.
 		reason := strings.TrimSpace(t.LastError[strings.LastIndex(t.LastError, ":")+1:])
 		_, rest, _ := strings.Cut(t.ScrapeURL, "://")
-		address[reason], _, _ = strings.Cut(rest, "/")
+		addressByReason[reason], _, _ = strings.Cut(rest, "/")
 		node, _, _ := net.SplitHostPort(string(t.Labels["instance"]))
-		if !slices.Contains(unread[reason], node) { // there are two scrapes of each exporter
-			unread[reason] = append(unread[reason], node)
+		if !slices.Contains(nodesByReason[reason], node) { // Prometheus has two targets for each exporter
+			nodesByReason[reason] = append(nodesByReason[reason], node)
 		}
 	}
 
-	for reason, names := range unread {
+	for reason, names := range nodesByReason {
 		slices.Sort(names)
-		c.Report(fmt.Sprintf("WARNING: Prometheus cannot read the exporter of %s: %s. %s", strings.Join(names, ", "), reason, access(address[reason], reason)))
+		advice := access(addressByReason[reason], reason)
+		c.Report(fmt.Sprintf("WARNING: Prometheus cannot read the exporter of %s: %s. %s", strings.Join(names, ", "), reason, advice))
 	}
+}
 
+// reportAlertmanagerPeers reports the peers of Alertmanager that are not pagers of this cluster, and the pagers that are not connected.
+func (c Chain) reportAlertmanagerPeers(ctx context.Context) {
 	status, err := c.Status(ctx)
 	if err != nil {
-		return // the test of the chain reports it
+		return // Test reports an Alertmanager that does not answer
 	}
+
 	connected := map[string]bool{}
 	for _, p := range status.Cluster.Peers {
 		connected[p.Address] = true
-		if len(c.Peers) > 0 && p.Name != status.Cluster.Name && !slices.Contains(c.Peers, p.Address) {
+		isSelf := p.Name == status.Cluster.Name
+		if len(c.Peers) > 0 && !isSelf && !slices.Contains(c.Peers, p.Address) {
 			c.Report(fmt.Sprintf("WARNING: %s is connected to Alertmanager and can silence alerts, but is not a pager of this cluster. "+
 				"Run `quorate pager install`, and block port %d for other machines in the firewall.", p.Address, pager.GossipPort))
 		}
@@ -66,7 +81,8 @@ func (c Chain) ReportNeighbors(ctx context.Context) {
 
 	for _, address := range c.Peers {
 		if !connected[address] {
-			c.Report(fmt.Sprintf("WARNING: Alertmanager has no connection to %s, so each message can come several times. %s", address, access(address, "")))
+			advice := access(address, "")
+			c.Report(fmt.Sprintf("WARNING: Alertmanager has no connection to %s, so each message can come several times. %s", address, advice))
 		}
 	}
 }
@@ -80,6 +96,8 @@ func access(address, reason string) string {
 	if err != nil {
 		return ""
 	}
+
+	// The firewall rule allows the local network that contains the address, or only that address if there is no such network.
 	source := to.Addr().String()
 	networks, _ := net.InterfaceAddrs() // without them, the address has to do
 	for _, n := range networks {

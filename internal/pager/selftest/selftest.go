@@ -70,10 +70,11 @@ func (c Chain) Test(ctx context.Context) error {
 }
 
 // until calls ask each second until it succeeds. At the time limit, it returns the last error.
-func until(ctx context.Context, limit time.Duration, ask func() error) error {
+func until(ctx context.Context, limit time.Duration, attempt func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return wait.Retry(ctx, wait.Policy{Tries: math.MaxInt, Pauses: []time.Duration{time.Second}}, func(context.Context) error { return ask() })
+	eachSecond := wait.Policy{Tries: math.MaxInt, Pauses: []time.Duration{time.Second}}
+	return wait.Retry(ctx, eachSecond, func(context.Context) error { return attempt() })
 }
 
 func (c Chain) fires(ctx context.Context, id string) error {
@@ -127,12 +128,12 @@ func (c Chain) accepted(ctx context.Context, report func(string, ...any)) error 
 		if i < 0 {
 			return nil
 		}
-		r := trial.Results[i]
-		do := "correct the address: " + setAddresses
-		if r.Error == "" {
-			r.Error, do = "Alertmanager has not sent the message yet", "check `journalctl -u "+pager.AlertmanagerUnit+"`"
+		missing := trial.Results[i]
+		link := fmt.Sprintf("%s, %s", missing.To(), missing.Kind)
+		if missing.Error == "" {
+			return broken(link, "Alertmanager has not sent the message yet", "check `journalctl -u "+pager.AlertmanagerUnit+"`")
 		}
-		return broken(fmt.Sprintf("%s, %s", r.To(), r.Kind), r.Error, do)
+		return broken(link, missing.Error, "correct the address: "+setAddresses)
 	})
 }
 
