@@ -100,7 +100,7 @@ func withScheme(address string) string {
 }
 
 // page returns for people the URL of a page of a program, without the user and the password of its address.
-func page(address, path string) string {
+func pageURL(address, path string) string {
 	base, err := url.Parse(withScheme(address))
 	if err != nil {
 		return path

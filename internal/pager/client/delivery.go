@@ -55,7 +55,7 @@ func (p Pager) RuleDelay(ctx context.Context, name string) (time.Duration, error
 	return time.Duration(r.Duration * float64(time.Second)), err
 }
 
-func (p Pager) fired(ctx context.Context, name string, last time.Duration) bool {
+func (p Pager) hasFired(ctx context.Context, name string, last time.Duration) bool {
 	expr := fmt.Sprintf(`count_over_time(ALERTS{alertname=%q, alertstate="firing"}[%ds])`, name, int(last.Seconds()))
 	found, err := p.Query(ctx, expr, time.Time{})
 	return err == nil && len(found) > 0
@@ -68,9 +68,9 @@ func (p Pager) WhyNotReceived(ctx context.Context, name string, last time.Durati
 	case err != nil:
 		return err
 	case r.Health == v1.RuleHealthBad:
-		return &BrokenError{"rule", name + " cannot be evaluated: " + r.LastError, "see " + page(p.Prometheus, "/rules")}
-	case r.State != string(v1.AlertStateFiring) && !p.fired(ctx, name, last):
-		return &BrokenError{"rule", name + " did not fire", "check that Prometheus can scrape the exporters: " + page(p.Prometheus, "/targets")}
+		return &BrokenError{"rule", name + " cannot be evaluated: " + r.LastError, "see " + pageURL(p.Prometheus, "/rules")}
+	case r.State != string(v1.AlertStateFiring) && !p.hasFired(ctx, name, last):
+		return &BrokenError{"rule", name + " did not fire", "check that Prometheus can scrape the exporters: " + pageURL(p.Prometheus, "/targets")}
 	}
 	if _, err := p.Alerts(ctx); err != nil {
 		return NotAnswering("Alertmanager", err)
@@ -96,7 +96,7 @@ func (p Pager) CheckRoute(ctx context.Context, a Alert) error {
 		}
 	}
 	if err := yaml.Unmarshal([]byte(status.Config.Original), &config); err != nil {
-		return &BrokenError{"Alertmanager", "cannot read its configuration: " + err.Error(), "see " + page(p.Alertmanager, "/#/status")}
+		return &BrokenError{"Alertmanager", "cannot read its configuration: " + err.Error(), "see " + pageURL(p.Alertmanager, "/#/status")}
 	}
 
 	receivers := a.ReceiverNames()

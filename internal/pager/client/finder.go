@@ -23,10 +23,10 @@ import (
 const FinderPath = "/alerts"
 
 const (
-	localLimit = 2 * time.Second
-	peerLimit  = 3 * time.Second // includes localLimit of the other node
-	// keepFor protects the pager from clients that ask all the time.
-	keepFor = 2 * time.Second
+	localTimeout = 2 * time.Second
+	peerTimeout  = 3 * time.Second // includes localTimeout of the other node
+	// cacheDuration protects the pager from clients that ask all the time.
+	cacheDuration = 2 * time.Second
 	// maxPeerAnswer limits the size of a list of alerts, in bytes.
 	maxPeerAnswer = 4 << 20
 	// maxScrapers limits the memory for ScrapedBy.
@@ -44,24 +44,24 @@ type Finder struct {
 	// Get requests FinderPath from the exporter at an IP address. It is nil if other exporters cannot be asked.
 	Get func(ctx context.Context, ip string) (*http.Response, error)
 
-	local, anywhere recent
+	localCache, clusterCache cachedPager
 
 	mu     sync.Mutex
 	pagers map[string]bool // IP addresses at which a pager was seen
 }
 
 // A recent keeps an answer for a short time.
-type recent struct {
+type cachedPager struct {
 	mu    sync.Mutex
 	at    time.Time
 	pager *cluster.Pager
 	err   error
 }
 
-func (r *recent) get(read func() (*cluster.Pager, error)) (*cluster.Pager, error) {
+func (r *cachedPager) get(read func() (*cluster.Pager, error)) (*cluster.Pager, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if time.Since(r.at) > keepFor {
+	if time.Since(r.at) > cacheDuration {
 		r.pager, r.err = read()
 		r.at = time.Now()
 	}
@@ -104,9 +104,9 @@ func (f *Finder) members(ctx context.Context) pve.Members {
 // ReadLocal reads the pager of this node. The result is nil if there is none. The caller must not change it.
 func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
 	ctx = context.WithoutCancel(ctx) // the result is for other requests too
-	return f.local.get(func() (*cluster.Pager, error) {
+	return f.localCache.get(func() (*cluster.Pager, error) {
 		name := f.members(ctx).Name
-		ctx, cancel := context.WithTimeout(ctx, localLimit)
+		ctx, cancel := context.WithTimeout(ctx, localTimeout)
 		defer cancel()
 		p, err := f.Local.Problems(ctx, name)
 		if f.Expected != nil && f.Expected() {
@@ -127,7 +127,7 @@ func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
 // caller must not change it.
 func (f *Finder) Read(ctx context.Context) (*cluster.Pager, error) {
 	ctx = context.WithoutCancel(ctx)
-	return f.anywhere.get(func() (*cluster.Pager, error) {
+	return f.clusterCache.get(func() (*cluster.Pager, error) {
 		local, localErr := f.ReadLocal(ctx)
 		if local != nil && local.Broken == "" {
 			return local, nil
@@ -174,7 +174,7 @@ func (f *Finder) readPeers(ctx context.Context) ([]*cluster.Pager, error) {
 	}
 
 	m := f.members(ctx)
-	ctx, cancel := context.WithTimeout(ctx, peerLimit)
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	return parallel.Map(m.Nodes, func(n pve.Member) (*cluster.Pager, error) {
 		if n.Name == m.Node || n.IP == "" {

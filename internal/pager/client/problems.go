@@ -45,13 +45,13 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 // alertRows are the results of problemsQuery that are about alerts.
 type alertRows struct {
 	problems []*model.Sample        // the series of quorate:problem; each value is the time since which the problem is seen
-	firing   map[identity]bool      // the alerts that fire in Prometheus
-	pending  map[identity]time.Time // when each alert became pending
-	starts   map[identity]time.Time // when a node or the quorum was lost, if an exporter saw it happen
+	firing   map[alertKey]bool      // the alerts that fire in Prometheus
+	pending  map[alertKey]time.Time // when each alert became pending
+	starts   map[alertKey]time.Time // when a node or the quorum was lost, if an exporter saw it happen
 }
 
 func alertRowsOf(rows model.Vector) alertRows {
-	found := alertRows{firing: map[identity]bool{}, pending: map[identity]time.Time{}, starts: map[identity]time.Time{}}
+	found := alertRows{firing: map[alertKey]bool{}, pending: map[alertKey]time.Time{}, starts: map[alertKey]time.Time{}}
 	for _, row := range rows {
 		switch row.Metric["part"] {
 		case "problem":
@@ -61,9 +61,9 @@ func alertRowsOf(rows model.Vector) alertRows {
 		case "lost":
 			addStart(found.starts, row, "NodeDown", "NodeNotBack", "NodeCorosyncDown")
 		case "firing":
-			found.firing[identify(row.Metric)] = true
+			found.firing[alertKeyOf(row.Metric)] = true
 		case "pending":
-			found.pending[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
+			found.pending[alertKeyOf(row.Metric)] = time.Unix(int64(row.Value), 0)
 		}
 	}
 	return found
@@ -177,9 +177,9 @@ func problemsQuery(clusterName string) string {
 }
 
 // addStart notes a row as the start of some alerts. Alertmanager can have them before the list of problems does.
-func addStart(starts map[identity]time.Time, row *model.Sample, alerts ...string) {
+func addStart(starts map[alertKey]time.Time, row *model.Sample, alerts ...string) {
 	for _, name := range alerts {
-		starts[identity{name: name, node: string(row.Metric["node"])}] = time.Unix(int64(row.Value), 0)
+		starts[alertKey{name: name, node: string(row.Metric["node"])}] = time.Unix(int64(row.Value), 0)
 	}
 }
 
@@ -227,10 +227,10 @@ func (c networkCauses) add(row *model.Sample, text string) {
 }
 
 // An identity has the labels that quorate:problem keeps of an alert.
-type identity struct{ name, node, link, daemon, id string }
+type alertKey struct{ name, node, link, daemon, id string }
 
-func identify(labels model.Metric) identity {
-	i := identity{
+func alertKeyOf(labels model.Metric) alertKey {
+	i := alertKey{
 		name:   string(labels["alertname"]),
 		node:   string(labels["node"]),
 		link:   string(labels["link"]),
@@ -246,19 +246,19 @@ func identify(labels model.Metric) identity {
 // mergeAlerts returns the alerts of Alertmanager with their start from Prometheus, and the problems that Alertmanager does not have.
 // An alert that is not among the problems is seen since it became pending.
 func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
-	seen := map[identity]time.Time{}
+	seen := map[alertKey]time.Time{}
 	for _, row := range rows.problems {
-		seen[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
+		seen[alertKeyOf(row.Metric)] = time.Unix(int64(row.Value), 0)
 	}
 
 	all := []cluster.Alert{}
-	inAlertmanager := map[identity]bool{}
+	inAlertmanager := map[alertKey]bool{}
 	for _, m := range managed {
 		labels := model.Metric{}
 		for name, value := range m.Labels {
 			labels[model.LabelName(name)] = model.LabelValue(value)
 		}
-		id := identify(labels)
+		id := alertKeyOf(labels)
 		a := newAlert(labels)
 		a.Since = cmp.Or(rows.starts[id], seen[id], rows.pending[id], m.StartsAt)
 		a.OnlySeen = rows.starts[id].IsZero()
@@ -272,7 +272,7 @@ func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 	}
 
 	for _, row := range rows.problems {
-		if id := identify(row.Metric); !inAlertmanager[id] {
+		if id := alertKeyOf(row.Metric); !inAlertmanager[id] {
 			a := newAlert(row.Metric)
 			a.Since = cmp.Or(rows.starts[id], seen[id])
 			a.OnlySeen = rows.starts[id].IsZero()
@@ -301,7 +301,7 @@ func isNoProblem(a cluster.Alert) bool {
 
 // newAlert returns the alert with some labels. Its summary is the first sentence of its runbook.
 func newAlert(labels model.Metric) cluster.Alert {
-	id := identify(labels)
+	id := alertKeyOf(labels)
 	a := cluster.Alert{Code: cluster.Code(id.name), Severity: cluster.Severity(labels["severity"]), Node: id.node, Daemon: id.daemon}
 	a.Network = string(labels["network"])
 	a.DiskUse = string(labels["use"])

@@ -21,7 +21,7 @@ func (p Pager) prometheus() (v1.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.renaming(v1.NewAPI(onlyGet{explained{prometheus}})), nil
+	return p.renaming(v1.NewAPI(getOnlyClient{explainingClient{prometheus}})), nil
 }
 
 // Unlimited returns the API of Prometheus for long queries over long periods. Only the context limits a request.
@@ -30,13 +30,13 @@ func (p Pager) Unlimited() (v1.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.renaming(v1.NewAPI(explained{prometheus})), nil
+	return p.renaming(v1.NewAPI(explainingClient{prometheus})), nil
 }
 
 // explained names the cause if something other than the API of Prometheus answers, such as a proxy. client_golang would give only a code.
-type explained struct{ program }
+type explainingClient struct{ program }
 
-func (e explained) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
+func (e explainingClient) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
 	answer, text, err := e.program.Do(ctx, request)
 	if err != nil {
 		return nil, nil, err
@@ -54,10 +54,10 @@ func (e explained) Do(ctx context.Context, request *http.Request) (*http.Respons
 	return answer, nil, newStatusError(answer, text)
 }
 
-// onlyGet sends the form of a query in the URL. client_golang sends it as the body of a POST, which is lost in a redirect.
-type onlyGet struct{ api.Client }
+// getOnlyClient sends the form of a query in the URL. client_golang sends it as the body of a POST, which is lost in a redirect.
+type getOnlyClient struct{ api.Client }
 
-func (c onlyGet) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
+func (c getOnlyClient) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
 	if request.Method != http.MethodPost {
 		return c.Client.Do(ctx, request)
 	}

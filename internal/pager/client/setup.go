@@ -105,7 +105,7 @@ func (p Pager) Alertmanagers(ctx context.Context) ([]*url.URL, error) {
 }
 
 // WithoutLogin returns an address without its user and password, or "" if it is not a URL.
-func WithoutLogin(address string) string { return page(address, "") }
+func WithoutLogin(address string) string { return pageURL(address, "") }
 
 // HasStatus reports whether an error is an answer with an HTTP status.
 func HasStatus(err error, code int) bool {

@@ -85,8 +85,8 @@ func (m matcher) String() string {
 	return m.Name + "=" + m.Value
 }
 
-// forPeople is String, with the kind and the name of a guest that is one of guests.
-func (m matcher) forPeople(guests []pve.Guest) string {
+// displayText is String, with the kind and the name of a guest that is one of guests.
+func (m matcher) displayText(guests []pve.Guest) string {
 	vmid := m.guest()
 	for _, g := range guests {
 		if g.VMID == vmid {

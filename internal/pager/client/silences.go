@@ -35,11 +35,11 @@ type Silence struct {
 	Subject string `json:"-"` // Matches for people
 }
 
-// shortID is the number of characters of an ID that people see.
-const shortID = 8
+// shortIDLength is the number of characters of an ID that people see.
+const shortIDLength = 8
 
 // ID returns the beginning of the first ID, which is enough to end the silence.
-func (s Silence) ID() string { return s.IDs[0][:min(shortID, len(s.IDs[0]))] }
+func (s Silence) ID() string { return s.IDs[0][:min(shortIDLength, len(s.IDs[0]))] }
 
 // Describe returns one line about a silence, with times in the zone of now.
 func (s Silence) Describe(now time.Time) string {
@@ -169,7 +169,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 		var subjects []string
 		for _, m := range slices.SortedFunc(slices.Values(s.Matchers), compareMatchers) {
 			one.Matches = append(one.Matches, m.String())
-			subjects = append(subjects, m.forPeople(guests))
+			subjects = append(subjects, m.displayText(guests))
 		}
 		one.Subject = strings.Join(subjects, ", ")
 

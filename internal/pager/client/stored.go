@@ -38,7 +38,7 @@ func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 		return v
 	}
 
-	flags, err := v1.NewAPI(explained{prometheus}).Flags(ctx)
+	flags, err := v1.NewAPI(explainingClient{prometheus}).Flags(ctx)
 	if err != nil {
 		return Stored{}, err
 	}

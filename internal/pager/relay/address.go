@@ -48,7 +48,7 @@ func (a Address) Kind() string {
 	if a.isMail() {
 		return "smtp"
 	}
-	if a.workflow() != nil {
+	if a.teamsWorkflow() != nil {
 		return "teams"
 	}
 	kind, _, _ := strings.Cut(a.URL, ":")
@@ -59,7 +59,7 @@ func (a Address) Kind() string {
 func (a Address) isMail() bool { return !strings.Contains(a.URL, ":") && strings.Contains(a.URL, "@") }
 
 // queues reports whether the node's own mail server accepts the messages, which says nothing about their delivery.
-func (a Address) queues() bool {
+func (a Address) usesLocalMailServer() bool {
 	if a.isMail() {
 		return true
 	}
@@ -134,7 +134,7 @@ func (a Address) check() error {
 	if !strings.Contains(a.URL, "://") {
 		return errors.New("not an address: write an e-mail address or a URL such as ntfy://ntfy.sh/TOPIC")
 	}
-	if u := a.workflow(); u != nil {
+	if u := a.teamsWorkflow(); u != nil {
 		return checkWorkflow(u)
 	}
 	if kind := a.Kind(); kind == "https" || kind == "http" {
@@ -142,7 +142,7 @@ func (a Address) check() error {
 	}
 
 	if u, err := url.Parse(a.URL); err != nil || hasUnescapedHash(u) {
-		return fmt.Errorf("%s: a password or token has a character with a special meaning in URLs: write %%23 for #, %%25 for %%, %%2F for / and %%3F for ? (expected: %s)", a.Kind(), form(a.Kind()))
+		return fmt.Errorf("%s: a password or token has a character with a special meaning in URLs: write %%23 for #, %%25 for %%, %%2F for / and %%3F for ? (expected: %s)", a.Kind(), exampleAddress(a.Kind()))
 	}
 	var err error
 	if a.Kind() == "matrix" {
@@ -151,7 +151,7 @@ func (a Address) check() error {
 		_, err = a.service()
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %s (expected: %s)", a.Kind(), a.clean(err), form(a.Kind()))
+		return fmt.Errorf("%s: %s (expected: %s)", a.Kind(), a.redact(err), exampleAddress(a.Kind()))
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func plainURLError(address string) error {
 
 	kindOfHost := map[string]string{"ntfy.sh": "ntfy", "hooks.slack.com": "slack", "discord.com": "discord", "api.telegram.org": "telegram"}
 	if kind := kindOfHost[host]; kind != "" {
-		return fmt.Errorf("write the address of %s as %s", kind, form(kind))
+		return fmt.Errorf("write the address of %s as %s", kind, exampleAddress(kind))
 	}
 	return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/03-alerts.md, such as ntfy://ntfy.sh/TOPIC")
 }
@@ -189,7 +189,7 @@ func hasUnescapedHash(u *url.URL) bool {
 }
 
 // form returns an example of an address, as in docs/03-alerts.md.
-func form(kind string) string {
+func exampleAddress(kind string) string {
 	forms := map[string]string{
 		"telegram": "telegram://123456789:TOKEN@telegram?chats=CHAT",
 		"discord":  "discord://TOKEN@WEBHOOK",
@@ -225,7 +225,7 @@ func (a Address) service() (types.Service, error) {
 }
 
 // clean returns the text of an error without the address and its secrets.
-func (a Address) clean(err error) string {
+func (a Address) redact(err error) string {
 	if a.problem != "" {
 		return a.problem
 	}

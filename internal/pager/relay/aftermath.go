@@ -46,18 +46,18 @@ func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	ctx, cancel := context.WithTimeout(ctx, aftermathTimeout)
 	defer cancel()
 
-	first := slices.MinFunc(ended, func(a, b Alert) int { return a.firstBegan().Compare(b.firstBegan()) })
-	return newEvidence(r).aftermath(ctx, first, first.firstBegan())
+	first := slices.MinFunc(ended, func(a, b Alert) int { return a.earliestFaultStart().Compare(b.earliestFaultStart()) })
+	return newEvidence(r).aftermath(ctx, first, first.earliestFaultStart())
 }
 
-// firstBegan returns the start of a fault if an exporter has seen it. Otherwise a message after a reset has a later time than the
+// earliestFaultStart returns the start of a fault if an exporter has seen it. Otherwise a message after a reset has a later time than the
 // first message, and the earlier of the two counts.
-func (a Alert) firstBegan() time.Time {
-	isWitnessed := a.since.Kind == collector.FaultStart
-	if !isWitnessed && !a.firstStart.IsZero() && a.firstStart.Before(a.began()) {
+func (a Alert) earliestFaultStart() time.Time {
+	isWitnessed := a.faultTime.Kind == collector.FaultStart
+	if !isWitnessed && !a.firstStart.IsZero() && a.firstStart.Before(a.faultStart()) {
 		return a.firstStart
 	}
-	return a.began()
+	return a.faultStart()
 }
 
 // aftermath says which guests a fault has hit since its start, and what is not back. The nodes get some minutes to boot after an

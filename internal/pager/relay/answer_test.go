@@ -109,7 +109,7 @@ func TestTelegramGroupBecomesASupergroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := New(Config{Client: &http.Client{Transport: toServer{u}}})
-	if err := r.send(t.Context(), Address{URL: "telegram://" + telegramToken + "@telegram?chats=-1234"}, note{}); err != nil {
+	if err := r.send(t.Context(), Address{URL: "telegram://" + telegramToken + "@telegram?chats=-1234"}, notification{}); err != nil {
 		t.Error(err)
 	}
 }
@@ -118,7 +118,7 @@ func TestServiceWithACertificateOfAnOwnCA(t *testing.T) {
 	service := httptest.NewTLSServer(http.NotFoundHandler())
 	defer service.Close()
 	r := New(Config{Client: http.DefaultClient})
-	err := r.send(t.Context(), Address{URL: "ntfy://" + service.Listener.Addr().String() + "/home"}, note{})
+	err := r.send(t.Context(), Address{URL: "ntfy://" + service.Listener.Addr().String() + "/home"}, notification{})
 	if err == nil || !strings.Contains(err.Error(), "update-ca-certificates") {
 		t.Error(err)
 	}

@@ -267,7 +267,7 @@ func TestTheEndOfASplitBrainSpeaksOnlyOfNodesThatAnswer(t *testing.T) {
 		"CorosyncConfigDiffers":       "no node that answers and has quorum uses an older corosync.conf",
 		"CorosyncExpectedVotesForced": "no node that answers has lowered expected votes",
 	} {
-		if got := (Alert{Labels: map[string]string{"alertname": alert}}).solved(); got != want {
+		if got := (Alert{Labels: map[string]string{"alertname": alert}}).endSummary(); got != want {
 			t.Errorf("%s ends with %q, want %q", alert, got, want)
 		}
 	}

@@ -13,11 +13,11 @@ import (
 // EventSubject is that of the alerts about something that has happened. They end after some time, and that solves nothing.
 const EventSubject = "boot"
 
-// bootLasts is longer than the alert about a boot fires.
-const bootLasts = 2 * time.Hour
+// bootRecordRetention is longer than the alert about a boot fires.
+const bootRecordRetention = 2 * time.Hour
 
-// hasEnd returns whether the end of an alert is news.
-func (a Alert) hasEnd() bool {
+// needsEndMessage returns whether the end of an alert is news.
+func (a Alert) needsEndMessage() bool {
 	switch a.Labels["alertname"] {
 	case pager.TestAlert, pager.StartedAlert, pager.ShutdownAlert:
 		return false
@@ -53,7 +53,7 @@ func sentBoots(records []sentRecord, now time.Time) (all []collector.PagerMessag
 	for _, r := range records {
 		labels := r.Alert.Labels
 		isBoot := labels["subject"] == EventSubject && labels["boot"] != ""
-		if isBoot && now.Sub(r.At) <= bootLasts {
+		if isBoot && now.Sub(r.At) <= bootRecordRetention {
 			boot := collector.SentBoot{To: r.To, Node: labels["node"], Number: labels["boot"]}
 			boots[boot] = later(boots[boot], r.At)
 		}

@@ -23,11 +23,11 @@ func (r *Relay) withFaultTimes(ctx context.Context, t receiver, m Message) Messa
 	e := newEvidence(r)
 	all := make([]Alert, len(m.Alerts))
 	for i, a := range m.Alerts {
-		if a.known || a.Status != "firing" {
-			a.since = e.sentTime(ctx, t, a)
+		if a.alreadySent || a.Status != "firing" {
+			a.faultTime = e.sentFaultTime(ctx, t, a)
 		}
-		if a.since.At.IsZero() {
-			a.since = e.shownTime(ctx, a)
+		if a.faultTime.At.IsZero() {
+			a.faultTime = e.statusFaultTime(ctx, a)
 		}
 		all[i] = a
 	}
@@ -35,14 +35,14 @@ func (r *Relay) withFaultTimes(ctx context.Context, t receiver, m Message) Messa
 	return m
 }
 
-// shownTime returns the time that the views show for an alert. Without an answer, it is the time at which the alert became pending.
-func (e *evidence) shownTime(ctx context.Context, a Alert) collector.FaultTime {
+// statusFaultTime returns the time that the views show for an alert. Without an answer, it is the time at which the alert became pending.
+func (e *evidence) statusFaultTime(ctx context.Context, a Alert) collector.FaultTime {
 	var start time.Time
 	switch {
 	case a.isAboutLostNode():
-		start = e.timeOfSubject(ctx, a, "quorate:node_lost:start")
+		start = e.recordedTime(ctx, a, "quorate:node_lost:start")
 	case a.isAboutOutage():
-		start = e.timeOfSubject(ctx, a, "quorate:quorum_lost:start")
+		start = e.recordedTime(ctx, a, "quorate:quorum_lost:start")
 	}
 	if !start.IsZero() {
 		return collector.FaultTime{At: start, Kind: collector.FaultStart}
@@ -52,12 +52,12 @@ func (e *evidence) shownTime(ctx context.Context, a Alert) collector.FaultTime {
 	if boot := a.Labels["boot"]; boot != "" { // all boots of a node are one problem
 		series = fmt.Sprintf("quorate:boot_unexpected:timestamp_seconds{boot=%q}", boot)
 	}
-	seen := e.timeOfSubject(ctx, a, series)
-	return collector.FaultTime{At: cmp.Or(seen, a.began()), Kind: collector.FaultSeen}
+	seen := e.recordedTime(ctx, a, series)
+	return collector.FaultTime{At: cmp.Or(seen, a.faultStart()), Kind: collector.FaultSeen}
 }
 
-// timeOfSubject returns the value of a recorded series for an alert, or zero.
-func (e *evidence) timeOfSubject(ctx context.Context, a Alert, series string) time.Time {
+// recordedTime returns the value of a recorded series for an alert, or zero.
+func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) time.Time {
 	query := cmp.Or(startRules()[series], series)
 	at := e.now
 	if a.Status != "firing" {
@@ -89,8 +89,8 @@ var startRules = sync.OnceValue(func() map[string]string {
 	return all
 })
 
-// sentTime returns the time that any pager has named in the message about an open alert, or zero.
-func (e *evidence) sentTime(ctx context.Context, t receiver, a Alert) collector.FaultTime {
+// sentFaultTime returns the time that any pager has named in the message about an open alert, or zero.
+func (e *evidence) sentFaultTime(ctx context.Context, t receiver, a Alert) collector.FaultTime {
 	own := e.relay.sentLog.last(t, a).Named
 	isOpenInOwnLog := !a.firstStart.IsZero()
 	if isOpenInOwnLog && !own.At.IsZero() {
@@ -114,8 +114,8 @@ func (e *evidence) sentTime(ctx context.Context, t receiver, a Alert) collector.
 	return collector.FaultTime{}
 }
 
-// withNamedTimes adds the times of the open alerts to the messages about single alerts, for the other pagers.
-func withNamedTimes(all []collector.PagerMessage, records []sentRecord) []collector.PagerMessage {
+// withSentFaultTimes adds the times of the open alerts to the messages about single alerts, for the other pagers.
+func withSentFaultTimes(all []collector.PagerMessage, records []sentRecord) []collector.PagerMessage {
 	named := map[collector.PagerAlert]collector.FaultTime{}
 	for _, r := range records {
 		if r.isOpen() {

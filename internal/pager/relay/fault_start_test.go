@@ -26,13 +26,13 @@ func TestAnEndHasTheTimeOfTheFirstMessage(t *testing.T) {
 	since := collector.FaultTime{At: endNow().Add(-34 * time.Minute), Kind: collector.FaultStart}
 	sentAt := endNow().Add(-30 * time.Minute)
 	to := receiver{path: "phone"}
-	start := Alert{Status: "firing", Labels: map[string]string{"alertname": "NodeDown", "node": "pve3"}, StartsAt: sentAt, since: since}
+	start := Alert{Status: "firing", Labels: map[string]string{"alertname": "NodeDown", "node": "pve3"}, StartsAt: sentAt, faultTime: since}
 	end := Alert{Status: "resolved", Labels: start.Labels, StartsAt: endNow().Add(-time.Minute), EndsAt: endNow(), firstStart: sentAt}
 
 	sender := newEndLab(t)
 	sender.relay.sentLog.add(to, start, sentAt)
 	records := sender.relay.sentLog.list()
-	exported := withNamedTimes(sender.relay.singleAlerts(records), records)[0].Since
+	exported := withSentFaultTimes(sender.relay.singleAlerts(records), records)[0].Since
 
 	other := newEndLab(t)
 	const row = `[{"metric":{"fingerprint":%q,"kind":%q},"value":[0,"%d"]}]`
@@ -61,8 +61,8 @@ func TestEachBootHasItsOwnTime(t *testing.T) {
 func TestTheGuestsOfAnEndAreFromBeforeItsTimeOnlyIfTheStartIsUnknown(t *testing.T) {
 	first, second := endNow().Add(-time.Hour), endNow().Add(-time.Minute)
 	for kind, want := range map[collector.FaultTimeKind]time.Time{collector.FaultStart: second, collector.FaultSeen: first} {
-		a := Alert{Status: "resolved", firstStart: first, since: collector.FaultTime{At: second, Kind: kind}}
-		if got := a.firstBegan(); !got.Equal(want) {
+		a := Alert{Status: "resolved", firstStart: first, faultTime: collector.FaultTime{At: second, Kind: kind}}
+		if got := a.earliestFaultStart(); !got.Equal(want) {
 			t.Errorf("%s: %s, want %s", kind, got, want)
 		}
 	}

@@ -17,20 +17,20 @@ import (
 
 // A late message is about an alert of the outbox that Alertmanager no longer has.
 const (
-	// settleTime is the time in which Prometheus starts, reads each exporter, and evaluates the rules about quorum.
-	settleTime = 45 * time.Second
-	// quorumWait is the time for which the late message about quorum waits for the alert to fire again, or for quorum.
-	quorumWait = 2 * time.Minute
-	// otherWait is the time for which other alerts can take to fire again.
-	otherWait = 5 * time.Minute
-	// lateEvery is the time between two checks of these conditions, and lateRetry the time after a failed attempt.
-	lateEvery = 5 * time.Second
-	lateRetry = 30 * time.Second
+	// prometheusStartupTime is the time in which Prometheus starts, reads each exporter, and evaluates the rules about quorum.
+	prometheusStartupTime = 45 * time.Second
+	// lateQuorumDelay is the time for which the late message about quorum waits for the alert to fire again, or for quorum.
+	lateQuorumDelay = 2 * time.Minute
+	// lateAlertDelay is the time for which other alerts can take to fire again.
+	lateAlertDelay = 5 * time.Minute
+	// lateCheckInterval is the time between two checks of these conditions, and lateRetryInterval the time after a failed attempt.
+	lateCheckInterval = 5 * time.Second
+	lateRetryInterval = 30 * time.Second
 )
 
 // sendLate sends one message about the entries that have waited long enough, and that no other pager has reported.
 func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) error {
-	if last := r.lastFailure(t); last.pauses(r.Now()) {
+	if last := r.lastFailure(t); last.isInBackoff(r.Now()) {
 		return nil
 	}
 	due, n := r.lateMessage(ctx, t, gone)
@@ -43,18 +43,18 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 
 	r.mu.Lock()
 	for _, entry := range due {
-		r.sent[message{entry.Alert.Labels["alertname"], t.to.Kind()}] = r.Now()
+		r.lastSent[lastSentKey{entry.Alert.Labels["alertname"], t.to.Kind()}] = r.Now()
 	}
 	r.mu.Unlock()
 	for _, entry := range due {
 		r.sentLog.addEnd(t, entry.Alert, r.Now())
-		r.outbox.settle(t.path, entry.Alert)
+		r.outbox.markDone(t.path, entry.Alert)
 	}
 	return nil
 }
 
 // lateMessage returns the next message and its entries, or no entries. It settles those that need no message.
-func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, note) {
+func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, notification) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 
@@ -62,44 +62,44 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 	var others []outboxEntry
 	for _, entry := range gone {
 		waited := e.now.Sub(entry.goneAt)
-		if waited < settleTime {
+		if waited < prometheusStartupTime {
 			continue
 		}
 
 		switch {
 		case e.wasReported(ctx, t, entry):
-			r.outbox.settle(t.path, entry.Alert)
-		case entry.Alert.isUrgent():
+			r.outbox.markDone(t.path, entry.Alert)
+		case entry.Alert.isQuorumLoss():
 			quorumIsBack := e.hasQuorum(ctx, entry.Alert) && !e.mayBeForced(ctx)
-			delay := quorumWait
+			delay := lateQuorumDelay
 			if quorumIsBack {
-				delay = settleTime + r.peerDelay(ctx)
+				delay = prometheusStartupTime + r.peerDelay(ctx)
 			}
 			if waited >= delay {
-				return []outboxEntry{entry}, e.lateQuorumNote(ctx, entry, quorumIsBack)
+				return []outboxEntry{entry}, e.lateQuorumNotification(ctx, entry, quorumIsBack)
 			}
-		case waited >= otherWait:
+		case waited >= lateAlertDelay:
 			if pending, _ := e.isPending(ctx, entry.Alert); !pending { // without Prometheus, no other message comes
 				others = append(others, entry)
 			}
 		}
 	}
 
-	if others == nil || e.now.Sub(others[0].goneAt) < otherWait+r.peerDelay(ctx) {
-		return nil, note{}
+	if others == nil || e.now.Sub(others[0].goneAt) < lateAlertDelay+r.peerDelay(ctx) {
+		return nil, notification{}
 	}
-	return others, e.lateNote(ctx, others)
+	return others, e.lateNotification(ctx, others)
 }
 
 // peerDelay returns how long this pager waits before a late message. Several pagers can have the same outbox entry. So they take
 // turns, as Alertmanagers do: each waits PeerTimeout for each older pager.
 func (r *Relay) peerDelay(ctx context.Context) time.Duration {
-	return time.Duration(r.position(ctx)) * PeerTimeout
+	return time.Duration(r.peerPosition(ctx)) * PeerTimeout
 }
 
 // position returns the number of Alertmanagers that have started before this one, or 0 if it is unknown. The name of an Alertmanager
 // begins with the time of its start.
-func (r *Relay) position(ctx context.Context) (before int) {
+func (r *Relay) peerPosition(ctx context.Context) (before int) {
 	status, err := r.pager().Status(ctx)
 	if err != nil {
 		return 0
@@ -125,9 +125,9 @@ func (e *evidence) logsShowAlertSent(ctx context.Context, t receiver, entry outb
 		return false
 	}
 
-	isStillOpen := state.isOpen() && !entry.Alert.isUrgent()
-	wasOpenThroughout := state.isEnded() && !state.start.IsZero() && state.end.After(entry.goneAt.Add(-pagersDiffer))
-	wasSentSinceStart := state.start.After(entry.Since.Add(-pagersDiffer))
+	isStillOpen := state.isOpen() && !entry.Alert.isQuorumLoss()
+	wasOpenThroughout := state.isEnded() && !state.start.IsZero() && state.end.After(entry.goneAt.Add(-maxEvaluationSkew))
+	wasSentSinceStart := state.start.After(entry.Since.Add(-maxEvaluationSkew))
 	return isStillOpen || wasOpenThroughout || wasSentSinceStart
 }
 
@@ -136,8 +136,8 @@ func (e *evidence) logsShowAlertSent(ctx context.Context, t receiver, entry outb
 func (e *evidence) otherPagerSentAlertName(ctx context.Context, t receiver, entry outboxEntry) bool {
 	// For a loss of quorum, only what running relays export counts. An older sample can be from this relay before its reset, about
 	// a message to another receiver of the same kind.
-	window := longestRepeat
-	if entry.Alert.isUrgent() {
+	window := recordRetention
+	if entry.Alert.isQuorumLoss() {
 		window = 30 * time.Second
 	}
 
@@ -160,15 +160,15 @@ func (e *evidence) hasMessageOfOtherPager(ctx context.Context, query string, ale
 	records, _ := e.query(ctx, query, e.now) // after an error, the result is false: a duplicate message is better than none
 	return slices.ContainsFunc(records, func(record *model.Sample) bool {
 		sentAt := time.Unix(int64(record.Value), 0)
-		return sentAt.After(alertStart.Add(-pagersDiffer)) && !e.relay.hasSent(string(record.Metric["alertname"]), sentAt)
+		return sentAt.After(alertStart.Add(-maxEvaluationSkew)) && !e.relay.hasSentAt(string(record.Metric["alertname"]), sentAt)
 	})
 }
 
-// hasSent returns whether the last message of this process about an alert was sent in a second.
-func (r *Relay) hasSent(alert string, second time.Time) bool {
+// hasSentAt returns whether the last message of this process about an alert was sent in a second.
+func (r *Relay) hasSentAt(alert string, second time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for m, at := range r.sent {
+	for m, at := range r.lastSent {
 		if m.alert == alert && at.Unix() == second.Unix() {
 			return true
 		}
@@ -192,11 +192,11 @@ func (e *evidence) mayBeForced(ctx context.Context) bool {
 
 // isPending returns whether Prometheus has an alert again, so that Alertmanager is going to send it.
 func (e *evidence) isPending(ctx context.Context, a Alert) (bool, error) {
-	return e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[90s])`, e.now)
+	return e.hasSeries(ctx, a, `present_over_time(ALERTS{alertname=%q}[90s])`, e.now)
 }
 
-// lateQuorumNote says only what this node has seen: it cannot tell an outage from the loss of its own network.
-func (e *evidence) lateQuorumNote(ctx context.Context, entry outboxEntry, quorumIsBack bool) note {
+// lateQuorumNotification says only what this node has seen: it cannot tell an outage from the loss of its own network.
+func (e *evidence) lateQuorumNotification(ctx context.Context, entry outboxEntry, quorumIsBack bool) notification {
 	node := e.relay.nodeName()
 	title := "CRITICAL Quorum was lost on " + node
 	state := "The pager does not know whether quorum is back: run `quorate status`."
@@ -216,18 +216,18 @@ func (e *evidence) lateQuorumNote(ctx context.Context, entry outboxEntry, quorum
 		fmt.Sprintf("At %s, the cluster had no quorum, or %s was cut off from it. This message could not be sent then.", lostAt, node),
 		state,
 	}
-	lines = append(lines, e.earlierText(ctx, entry.Alert)...)
-	return note{title: title, body: strings.Join(lines, "\n"), rings: true}
+	lines = append(lines, e.annotationLines(ctx, entry.Alert)...)
+	return notification{title: title, body: strings.Join(lines, "\n"), highPriority: true}
 }
 
-func (e *evidence) lateNote(ctx context.Context, entries []outboxEntry) note {
+func (e *evidence) lateNotification(ctx context.Context, entries []outboxEntry) notification {
 	first := entries[0]
 	title := "CRITICAL Earlier alert: " + first.Alert.summary()
 	lines := []string{
 		fmt.Sprintf("The pager on %s had this alert at %s, and restarted before it was sent.", e.relay.nodeName(), human.Clock(first.Since, e.now)),
 		"The alert has not fired again. `quorate status` shows the current state.",
 	}
-	lines = append(lines, e.earlierText(ctx, first.Alert)...)
+	lines = append(lines, e.annotationLines(ctx, first.Alert)...)
 
 	if others := entries[1:]; len(others) > 0 {
 		title += fmt.Sprintf(" (and %d more)", len(others))
@@ -239,11 +239,11 @@ func (e *evidence) lateNote(ctx context.Context, entries []outboxEntry) note {
 			lines = append(lines, fmt.Sprintf("… and %d more", len(others)-maxListed))
 		}
 	}
-	return note{title: title, body: strings.Join(lines, "\n"), rings: true}
+	return notification{title: title, body: strings.Join(lines, "\n"), highPriority: true}
 }
 
-// earlierText returns the lines of a late message that come from the rule.
-func (e *evidence) earlierText(ctx context.Context, a Alert) (lines []string) {
+// annotationLines returns the lines of a late message that come from the rule.
+func (e *evidence) annotationLines(ctx context.Context, a Alert) (lines []string) {
 	if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
 		lines = append(lines, "The alert at that time: "+d)
 	}

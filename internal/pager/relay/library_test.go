@@ -39,7 +39,7 @@ func TestTheLibrarySendsTheTitle(t *testing.T) {
 	} {
 		service := &recorder{}
 		http.DefaultTransport = service
-		err := New(Config{}).send(t.Context(), Address{URL: address}, note{title: title, body: "Since 03:00"})
+		err := New(Config{}).send(t.Context(), Address{URL: address}, notification{title: title, body: "Since 03:00"})
 		for _, want := range []string{title, "Since 03:00", also} {
 			if !strings.Contains(service.request, want) {
 				t.Errorf("%s: no %q in the request %q (%v)", address, want, service.request, err)

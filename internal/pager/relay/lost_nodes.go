@@ -7,10 +7,10 @@ import (
 )
 
 const (
-	// groupLasts is the time after an end for which Alertmanager can keep its group: Prometheus repeats an end for 15 minutes.
-	groupLasts = 15*time.Minute + 2*RetryInterval
-	// secondLossEvery is the time between two checks for a second loss.
-	secondLossEvery = 5 * time.Second
+	// groupRetention is the time after an end for which Alertmanager can keep its group: Prometheus repeats an end for 15 minutes.
+	groupRetention = 15*time.Minute + 2*RetryInterval
+	// secondLossInterval is the time between two checks for a second loss.
+	secondLossInterval = 5 * time.Second
 )
 
 func (a Alert) isLossWithGuests() bool {
@@ -30,7 +30,7 @@ func (s *secondLossSender) sendNext(ctx context.Context) {
 	if r.Now().Before(s.next) {
 		return
 	}
-	s.next = r.Now().Add(secondLossEvery)
+	s.next = r.Now().Add(secondLossInterval)
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	for _, entry := range r.outbox.list() {
@@ -60,6 +60,6 @@ func (s *secondLossSender) isDue(ctx context.Context, entry outboxEntry) bool {
 		return false
 	}
 
-	followsRecentEnd := state.isEnded() && a.StartsAt.Sub(state.end) < groupLasts
-	return followsRecentEnd && s.relay.position(ctx) == 0
+	followsRecentEnd := state.isEnded() && a.StartsAt.Sub(state.end) < groupRetention
+	return followsRecentEnd && s.relay.peerPosition(ctx) == 0
 }

@@ -87,7 +87,7 @@ func NewClient(proxy *url.URL) *http.Client {
 // sendMail sends a message to the mailbox of an address smtp://. It ends with ctx.
 //
 // It uses the package smtp of go-mail, but not its Client, which sends the default sender root as <root@>.
-func sendMail(ctx context.Context, c *library.Config, n note) error {
+func sendMail(ctx context.Context, c *library.Config, n notification) error {
 	if len(c.ToAddresses) == 0 {
 		return &refusedError{"the address has no recipient"}
 	}
@@ -138,7 +138,7 @@ func sendMail(ctx context.Context, c *library.Config, n note) error {
 }
 
 // submitMail hands one mail to a server to which the client is connected and logged in, and ends the session.
-func submitMail(client *smtp.Client, c *library.Config, n note) error {
+func submitMail(client *smtp.Client, c *library.Config, n notification) error {
 	if err := client.Mail("<" + c.FromAddress + ">"); err != nil {
 		return mailError(err)
 	}
@@ -182,7 +182,7 @@ func mailError(err error) error {
 }
 
 // mailMessage returns the mail for a note. go-mail adds the date and a Message-ID.
-func mailMessage(c *library.Config, n note) *gomail.Msg {
+func mailMessage(c *library.Config, n notification) *gomail.Msg {
 	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	// go-mail refuses an address without a domain, which the mail server completes.
 	from := mail.Address{Name: c.FromName, Address: c.FromAddress}
@@ -190,7 +190,7 @@ func mailMessage(c *library.Config, n note) *gomail.Msg {
 	m.SetGenHeaderPreformatted("To", "<"+c.ToAddresses[0]+">")
 	m.Subject(strings.Join(strings.Fields(n.title), " "))
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
-	if n.rings {
+	if n.highPriority {
 		m.SetImportance(gomail.ImportanceHigh)
 	}
 	if c.UseHTML {

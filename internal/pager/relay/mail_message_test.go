@@ -17,7 +17,7 @@ func TestMailCanBeReadBack(t *testing.T) {
 	c := &library.Config{FromAddress: "pve@example.com", FromName: "Büro", ToAddresses: []string{"me@example.com"}}
 	title := strings.Repeat("Knoten ausgefallen in Köln ", 5) + "\r\nBcc: other@example.com"
 	var text bytes.Buffer
-	if _, err := mailMessage(c, note{title: title, body: "größer = 1\n.\nend", rings: true}).WriteTo(&text); err != nil {
+	if _, err := mailMessage(c, notification{title: title, body: "größer = 1\n.\nend", highPriority: true}).WriteTo(&text); err != nil {
 		t.Fatal(err)
 	}
 	m, err := mail.ReadMessage(&text)

@@ -48,7 +48,7 @@ func TestMailHasTheSenderOfTheCluster(t *testing.T) {
 		}
 		sender, _ := ReadDatacenter(file)
 		to := strings.Replace(mailURL("me+pve@example.com", sender), "127.0.0.1:25", server, 1)
-		if err := r.send(t.Context(), Address{URL: to}, note{}); err != nil {
+		if err := r.send(t.Context(), Address{URL: to}, notification{}); err != nil {
 			t.Fatal(err)
 		}
 		got := <-mails
@@ -66,7 +66,7 @@ func TestMailThroughMicrosoft365(t *testing.T) {
 	server, mails := mailServer(t)
 	r := New(Config{Now: time.Now, Client: http.DefaultClient})
 	to := "smtp://me@example.com:secret@" + server + "/?from=me@example.com&to=me+alerts@example.com"
-	if err := r.send(t.Context(), Address{URL: to}, note{}); err != nil {
+	if err := r.send(t.Context(), Address{URL: to}, notification{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := <-mails; !slices.Equal(got.To, []string{"me+alerts@example.com"}) {
@@ -93,7 +93,7 @@ func TestMailInAQueueIsNotReportedAsDelivered(t *testing.T) {
 		"ntfy://ntfy.sh/home": "accepted by ntfy",
 	} {
 		a := Address{URL: url}
-		if got := (Result{Kind: a.Kind(), Queued: a.queues()}).AcceptedBy(); !strings.HasPrefix(got, want) {
+		if got := (Result{Kind: a.Kind(), Queued: a.usesLocalMailServer()}).AcceptedBy(); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s", url, got)
 		}
 	}

@@ -35,16 +35,16 @@ const (
 )
 
 // plain returns the note without control characters, and with a title and a body of a length that is useful anywhere.
-func (n note) plain() note {
+func (n notification) sanitized() notification {
 	n.title = plaintext.Cut(plaintext.Line(n.title), maxTitle)
-	n.body = fit(plaintext.Lines(n.body), maxUnlimited, inBytes)
+	n.body = fit(plaintext.Lines(n.body), maxUnlimited, byteLength)
 	return n
 }
 
-func inBytes(text string) int { return len(text) }
+func byteLength(text string) int { return len(text) }
 
-// inUnits counts as JavaScript does: an emoji is two characters. That is safe also where it is one.
-func inUnits(text string) int {
+// utf16Length counts as JavaScript does: an emoji is two characters. That is safe also where it is one.
+func utf16Length(text string) int {
 	n := 0
 	for _, r := range text {
 		n += utf16.RuneLen(r)
@@ -88,11 +88,11 @@ func isAdvice(line string) bool {
 
 // fitEscaped returns a text with escapes that has at most limit UTF-16 units. It never cuts an escape.
 func fitEscaped(text string, limit int, escape func(string) string) string {
-	return escape(fit(text, limit, func(text string) int { return inUnits(escape(text)) }))
+	return escape(fit(text, limit, func(text string) int { return utf16Length(escape(text)) }))
 }
 
 // backslashes puts a backslash before each character of special.
-func backslashes(text, special string) string {
+func escapeWithBackslashes(text, special string) string {
 	var b strings.Builder
 	for _, r := range text {
 		if strings.ContainsRune(special, r) {
@@ -104,18 +104,18 @@ func backslashes(text, special string) string {
 }
 
 // link matches a URL that services show as it is. A backslash in it would become a part of the link.
-var link = regexp.MustCompile(`\bhttps?://(?:[A-Za-z0-9]|\[[0-9a-f:]+\]:)[A-Za-z0-9._~/%#?=&:+@-]*`)
+var linkPattern = regexp.MustCompile(`\bhttps?://(?:[A-Za-z0-9]|\[[0-9a-f:]+\]:)[A-Za-z0-9._~/%#?=&:+@-]*`)
 
 // escapeMarkdown returns Markdown that shows a text as it is.
 func escapeMarkdown(text string) string {
 	var b strings.Builder
 	done := 0
-	for _, at := range link.FindAllStringIndex(text, -1) {
-		b.WriteString(backslashes(text[done:at[0]], markdownSyntax))
+	for _, at := range linkPattern.FindAllStringIndex(text, -1) {
+		b.WriteString(escapeWithBackslashes(text[done:at[0]], markdownSyntax))
 		b.WriteString(text[at[0]:at[1]])
 		done = at[1]
 	}
-	b.WriteString(backslashes(text[done:], markdownSyntax))
+	b.WriteString(escapeWithBackslashes(text[done:], markdownSyntax))
 	return b.String()
 }
 
@@ -130,29 +130,29 @@ func htmlLines(text string) string {
 }
 
 // telegramText returns a note in the format that the address asks for, and the name of that format. The default is HTML.
-func telegramText(c *telegram.Config, n note) (text, format string) {
+func telegramText(c *telegram.Config, n notification) (text, format string) {
 	switch c.ParseMode {
 	case telegram.ParseModes.Markdown:
-		return backslashes(n.title+"\n"+n.body, "_*`["), c.ParseMode.String()
+		return escapeWithBackslashes(n.title+"\n"+n.body, "_*`["), c.ParseMode.String()
 	case telegram.ParseModes.MarkdownV2:
-		return backslashes(n.title+"\n"+n.body, "\\_*[]()~`>#+-=|{}.!"), c.ParseMode.String()
+		return escapeWithBackslashes(n.title+"\n"+n.body, "\\_*[]()~`>#+-=|{}.!"), c.ParseMode.String()
 	}
 	return "<b>" + html.EscapeString(n.title) + "</b>\n" + html.EscapeString(n.body), "HTML"
 }
 
 // mention matches the beginning of what notifies a whole channel in Mattermost, Rocket.Chat, Zulip and Google Chat.
-var mention = regexp.MustCompile(`(?i)(@)((?:all|channel|here|everyone)\b|\*)|(<)(users/|https?:)`)
+var mentionPattern = regexp.MustCompile(`(?i)(@)((?:all|channel|here|everyone)\b|\*)|(<)(users/|https?:)`)
 
 // withoutMentions puts an invisible character into mentions, for services that have no escape for them.
 func withoutMentions(text string) string {
-	return mention.ReplaceAllString(text, "${1}${3}"+wordJoiner+"${2}${4}")
+	return mentionPattern.ReplaceAllString(text, "${1}${3}"+wordJoiner+"${2}${4}")
 }
 
-// withoutTitle are the services for which the library drops a title, or refuses a message that has one.
-var withoutTitle = []string{"googlechat", "hangouts", "ifttt", "mattermost", "pagerduty", "rocketchat", "signal", "wecom", "zulip"}
+// servicesWithoutTitle are the services for which the library drops a title, or refuses a message that has one.
+var servicesWithoutTitle = []string{"googlechat", "hangouts", "ifttt", "mattermost", "pagerduty", "rocketchat", "signal", "wecom", "zulip"}
 
 // forLibrary returns a note as the library must get it for a kind of service. The library escapes nothing.
-func (n note) forLibrary(kind string) note {
+func (n notification) forLibrary(kind string) notification {
 	escape := func(text string) string { return text }
 	limit := maxOtherBody
 	switch kind {
@@ -168,7 +168,7 @@ func (n note) forLibrary(kind string) note {
 		limit = maxPagerDuty
 	}
 
-	if slices.Contains(withoutTitle, kind) { // only the title says what has happened
+	if slices.Contains(servicesWithoutTitle, kind) { // only the title says what has happened
 		n.body = n.title + "\n" + n.body
 		n.title = ""
 	}
@@ -178,7 +178,7 @@ func (n note) forLibrary(kind string) note {
 }
 
 // libraryMessage returns the arguments with which the library sends a note to an address.
-func (a Address) libraryMessage(n note) (string, *types.Params) {
+func (a Address) libraryMessage(n notification) (string, *types.Params) {
 	kind, _, _ := strings.Cut(a.Kind(), "+")
 	params := types.Params{}
 	if kind == "zulip" && a.option("topic") == "" {

@@ -98,7 +98,7 @@ func TestMarkupInAnAlertStaysText(t *testing.T) {
 func TestHTMLMailShowsTagsAsText(t *testing.T) {
 	var b strings.Builder
 	c := &smtp.Config{UseHTML: true, FromAddress: "root", ToAddresses: []string{"me@example.com"}}
-	if _, err := mailMessage(c, note{title: "a", body: "<img> &\nb"}).WriteTo(&b); err != nil {
+	if _, err := mailMessage(c, notification{title: "a", body: "<img> &\nb"}).WriteTo(&b); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(b.String(), "&lt;img&gt; &amp;<br>\r\nb") {
@@ -116,12 +116,12 @@ func TestMessagesFitEachService(t *testing.T) {
 			}
 		}
 		embed := sendAlert(t, discordAddress, long, long).json.Embeds[0]
-		within("title of Discord", embed.Title, inUnits(embed.Title), 256, "…")
-		within("Discord", embed.Description, inUnits(embed.Description), 4096, "Runbook")
+		within("title of Discord", embed.Title, utf16Length(embed.Title), 256, "…")
+		within("Discord", embed.Description, utf16Length(embed.Description), 4096, "Runbook")
 
 		text := sendAlert(t, telegramAddress, long, long).json.Text
 		text = strings.NewReplacer("<b>", "", "</b>", "", "&amp;", "&").Replace(text)
-		within("Telegram", text, inUnits(text), 4096, "Runbook")
+		within("Telegram", text, utf16Length(text), 4096, "Runbook")
 
 		s := sendAlert(t, "ntfy://SERVER/home?scheme=http", long, long)
 		title, _ := new(mime.WordDecoder).DecodeHeader(s.header.Get("Title"))
@@ -141,8 +141,8 @@ func TestMessagesFitEachService(t *testing.T) {
 }
 
 func TestServicesOfTheLibraryGetTextThatTheyAccept(t *testing.T) {
-	n := note{title: strings.Repeat("t", 61), body: "@channel *a* <users/all> me@allianz.example"}
-	for kind, want := range map[string]note{
+	n := notification{title: strings.Repeat("t", 61), body: "@channel *a* <users/all> me@allianz.example"}
+	for kind, want := range map[string]notification{
 		"mattermost": {body: n.title + "\n@\u2060channel \\*a\\* \\<\u2060users/all\\> me@allianz.example"},
 		"googlechat": {body: n.title + "\n@\u2060channel *a* <\u2060users/all> me@allianz.example"},
 		"zulip":      {body: n.title + "\n@\u2060channel *a* <\u2060users/all> me@allianz.example"},
@@ -159,7 +159,7 @@ func TestAShortenedMessageKeepsItsWholeAdvice(t *testing.T) {
 	advice := "\nFirst step: " + strings.Repeat("Look. ", 25) + "Do not reset it.\nRunbook: http://192.0.2.11:9921/runbooks/NodeDown"
 	for problems := range 17 {
 		text := "Since 03:15.\n\nWhat is wrong:\n" + strings.Repeat(strings.Repeat("x", 150)+"\n", problems) + advice
-		if got := fit(text, 1024, inUnits); inUnits(got) > 1024 || !strings.HasSuffix(got, advice) {
+		if got := fit(text, 1024, utf16Length); utf16Length(got) > 1024 || !strings.HasSuffix(got, advice) {
 			t.Fatalf("with %d problems:\n%s", problems, got)
 		}
 	}

@@ -32,7 +32,7 @@ func (a Address) matrixConfig() (*matrix.Config, error) {
 }
 
 // matrix sends a message to a room, or to all rooms of the user. It logs in once, because servers allow few logins.
-func (r *Relay) matrix(ctx context.Context, c *matrix.Config, n note) error {
+func (r *Relay) sendMatrix(ctx context.Context, c *matrix.Config, n notification) error {
 	server := matrixServer{relay: r, base: url.URL{Scheme: pick(c.DisableTLS, "http", "https"), Host: c.Host}}
 	r.mu.Lock()
 	server.token = r.tokens[c.Host+c.User]
@@ -81,7 +81,7 @@ func (s matrixServer) call(ctx context.Context, method, path string, body any, f
 		}
 		return json.Unmarshal(bytes.TrimSpace(fields[field]), into) == nil
 	}
-	return s.relay.do(ctx, method, request{url: u.String(), header: header, body: body, confirmed: decodeField})
+	return s.relay.sendRequest(ctx, method, request{url: u.String(), header: header, body: body, confirmed: decodeField})
 }
 
 func (s *matrixServer) login(ctx context.Context, user, password string) error {
@@ -102,16 +102,16 @@ type matrixMessage struct {
 	Mentions struct{} `json:"m.mentions"` // without it, @room in the text notifies the whole room
 }
 
-func (s matrixServer) send(ctx context.Context, rooms []string, n note) error {
+func (s matrixServer) send(ctx context.Context, rooms []string, n notification) error {
 	if len(rooms) == 0 {
 		if err := s.call(ctx, http.MethodGet, "joined_rooms", nil, "joined_rooms", &rooms); err != nil {
 			return err
 		}
 	}
 
-	n.body = fit(n.body, maxMatrix, inBytes)
+	n.body = fit(n.body, maxMatrix, byteLength)
 	message := matrixMessage{
-		Type:   pick(n.rings, "m.text", "m.notice"),
+		Type:   pick(n.highPriority, "m.text", "m.notice"),
 		Body:   n.title + "\n" + n.body,
 		Format: "org.matrix.custom.html",
 		HTML:   "<b>" + html.EscapeString(n.title) + "</b><br>" + strings.ReplaceAll(html.EscapeString(n.body), "\n", "<br>"),

@@ -39,25 +39,25 @@ type Alert struct {
 	StartsAt    time.Time         `json:"startsAt"`
 	EndsAt      time.Time         `json:"endsAt"`
 
-	suppressed bool // in the list of Alertmanager
-	known      bool // it fires, and the receiver has got its start
-	end        end  // why it is resolved
+	suppressed  bool      // in the list of Alertmanager
+	alreadySent bool      // it fires, and the receiver has got its start
+	end         endReason // why it is resolved
 	// firstStart is the start in an earlier message that had no end. It can be zero.
 	firstStart time.Time
 	earlierEnd time.Time           // see sentRecord
-	since      collector.FaultTime // can be zero
+	faultTime  collector.FaultTime // can be zero
 }
 
 // id distinguishes an alert from others, and from the same alert at another time. The API of Alertmanager has only milliseconds.
 func (a Alert) id() string { return fmt.Sprint(a.Labels, a.StartsAt.UnixMilli()) }
 
-func (m Message) only(name string) bool {
+func (m Message) hasOnly(name string) bool {
 	hasOtherName := func(a Alert) bool { return a.Labels["alertname"] != name }
 	return len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, hasOtherName)
 }
 
 // rings returns whether the message needs action now, also at night.
-func (m Message) rings() bool {
+func (m Message) isHighPriority() bool {
 	critical := func(a Alert) bool { return a.Status == "firing" && a.Labels["severity"] == "critical" }
 	return !m.onlyEndsAreNew() && slices.ContainsFunc(m.Alerts, critical)
 }
@@ -65,7 +65,7 @@ func (m Message) rings() bool {
 // onlyEndsAreNew returns whether the message has an end, and the receiver knows all of its alerts that fire.
 func (m Message) onlyEndsAreNew() bool {
 	hasEnd := slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status != "firing" })
-	hasNewStart := slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status == "firing" && !a.known })
+	hasNewStart := slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status == "firing" && !a.alreadySent })
 	return hasEnd && !hasNewStart
 }
 
@@ -78,7 +78,7 @@ func (m Message) split() (firing, ended []Alert) {
 		switch {
 		case a.Status != "firing":
 			ended = append(ended, a)
-		case a.known:
+		case a.alreadySent:
 			known = append(known, a)
 		default:
 			firing = append(firing, a)
@@ -131,7 +131,7 @@ func startTitle(firing []Alert) string {
 // writeStartBody describes the first firing alert in detail, and then lists the other alerts.
 func (m Message) writeStartBody(b *bodyBuilder, firing, ended []Alert, now time.Time) {
 	a := firing[0]
-	b.line("%s", a.age(now))
+	b.line("%s", a.sinceText(now))
 	if description := strings.TrimSpace(a.Annotations["description"]); description != "" && m.needsDescription(a) {
 		b.line("%s", description)
 	}
@@ -158,11 +158,11 @@ func (m Message) endTitle(ended []Alert) string {
 	var title string
 	switch a := ended[0]; {
 	case a.end != endSolved:
-		title = "Ended: " + a.solved()
+		title = "Ended: " + a.endSummary()
 	case m.Truncated > 0:
-		title = "Partly solved: " + a.solved()
+		title = "Partly solved: " + a.endSummary()
 	default:
-		title = "Solved: " + a.solved()
+		title = "Solved: " + a.endSummary()
 	}
 
 	if len(ended) > 1 {
@@ -173,7 +173,7 @@ func (m Message) endTitle(ended []Alert) string {
 
 // writeEndBody describes the first ended alert in detail, says what is still wrong, and then lists the other alerts.
 func (m Message) writeEndBody(b *bodyBuilder, firing, ended []Alert, now time.Time) {
-	b.line("%s", ended[0].period(now))
+	b.line("%s", ended[0].periodText(now))
 	for _, boot := range m.boots {
 		b.line("%s", plaintext.Line(boot.Annotations["summary"]))
 		// The label "before" is set if a fault, such as a hung driver, preceded the boot. Only the description names that fault.
@@ -221,7 +221,7 @@ func (b *bodyBuilder) listEnds(solvedHeading, otherHeading string, all []Alert) 
 	if slices.ContainsFunc(all, func(a Alert) bool { return a.end != endSolved }) {
 		heading = otherHeading
 	}
-	b.list(heading, all, Alert.solved)
+	b.list(heading, all, Alert.endSummary)
 }
 
 // story writes a heading and the problems that an exporter has reported. Without problems, it writes nothing.
@@ -240,7 +240,7 @@ func (b *bodyBuilder) story(heading string, story cluster.Story) {
 // needsDescription returns whether the story leaves something to say about the alert in the title. A second message about quorum
 // usually follows a reset. Prometheus has then made the description from old values, and it would announce that reset again.
 func (m Message) needsDescription(a Alert) bool {
-	repeatsQuorumLoss := a.isUrgent() && !a.firstStart.IsZero()
+	repeatsQuorumLoss := a.isQuorumLoss() && !a.firstStart.IsZero()
 	if repeatsQuorumLoss && len(m.story.Lines) > 0 {
 		return false
 	}
@@ -248,27 +248,27 @@ func (m Message) needsDescription(a Alert) bool {
 }
 
 // age says since when the fault of an alert exists, or is seen.
-func (a Alert) age(now time.Time) string {
-	since := fmt.Sprintf("%s (%s).", human.Clock(a.began(), now), human.RoundedDuration(now.Sub(a.began())))
-	if a.since.Kind == collector.FaultStart {
+func (a Alert) sinceText(now time.Time) string {
+	since := fmt.Sprintf("%s (%s).", human.Clock(a.faultStart(), now), human.RoundedDuration(now.Sub(a.faultStart())))
+	if a.faultTime.Kind == collector.FaultStart {
 		return "Since " + since
 	}
 	return "Seen since " + since
 }
 
 // period says when the fault of an alert has begun or was first seen, and when it has ended if that is known.
-func (a Alert) period(now time.Time) string {
+func (a Alert) periodText(now time.Time) string {
 	withoutEnd := "It was seen at %s."
 	withEnd := "Seen from %s to %s (%s)."
-	if a.since.Kind == collector.FaultStart {
+	if a.faultTime.Kind == collector.FaultStart {
 		withoutEnd = "It began at %s."
 		withEnd = "From %s to %s (%s)."
 	}
-	from := human.Clock(a.began(), now)
+	from := human.Clock(a.faultStart(), now)
 	if a.EndsAt.IsZero() {
 		return fmt.Sprintf(withoutEnd, from)
 	}
-	return fmt.Sprintf(withEnd, from, human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.began())))
+	return fmt.Sprintf(withEnd, from, human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.faultStart())))
 }
 
 // summary is one line about the alert, with the name of the cluster.
@@ -282,7 +282,7 @@ func (a Alert) summary() string {
 }
 
 // solved is one line about the end of the alert.
-func (a Alert) solved() string {
+func (a Alert) endSummary() string {
 	text := a.endText().Title
 	switch a.end {
 	case endUnknown:
@@ -313,13 +313,13 @@ func (a Alert) endText() rulegen.End {
 var shippedEnds = sync.OnceValues(rulegen.ReadEnds)
 
 // began is the time of the fault. An alert fires later, after the "for" of its rule.
-func (a Alert) began() time.Time {
+func (a Alert) faultStart() time.Time {
 	fired := a.StartsAt
 	if a.Status != "firing" {
 		fired = cmp.Or(a.firstStart, fired)
 	}
-	becamePending := fired.Add(-a.timing().wait)
-	return cmp.Or(a.since.At, becamePending)
+	becamePending := fired.Add(-a.timing().forDuration)
+	return cmp.Or(a.faultTime.At, becamePending)
 }
 
 // A ruleID distinguishes rules. NodeDown has two, of which one sets the label guests.
@@ -328,12 +328,12 @@ type ruleID struct{ alert, guests string }
 func ruleOf(alert string, labels map[string]string) ruleID { return ruleID{alert, labels["guests"]} }
 
 // A timing has the "for" of a rule, and the interval of its group.
-type timing struct{ wait, interval time.Duration }
+type ruleTiming struct{ forDuration, interval time.Duration }
 
-func (a Alert) timing() timing { return timings()[ruleOf(a.Labels["alertname"], a.Labels)] }
+func (a Alert) timing() ruleTiming { return timings()[ruleOf(a.Labels["alertname"], a.Labels)] }
 
-var timings = sync.OnceValue(func() map[ruleID]timing {
-	all := map[ruleID]timing{}
+var timings = sync.OnceValue(func() map[ruleID]ruleTiming {
+	all := map[ruleID]ruleTiming{}
 	groups, err := alerts.Load(alerts.Rules())
 	if err != nil {
 		return all // tests load the same rules
@@ -342,7 +342,7 @@ var timings = sync.OnceValue(func() map[ruleID]timing {
 		interval, _ := model.ParseDuration(g.Interval) // each group has one
 		for _, r := range g.Rules {
 			if d, err := model.ParseDuration(r.For); err == nil {
-				all[ruleOf(r.Alert, r.Labels)] = timing{wait: time.Duration(d), interval: time.Duration(interval)}
+				all[ruleOf(r.Alert, r.Labels)] = ruleTiming{forDuration: time.Duration(d), interval: time.Duration(interval)}
 			}
 		}
 	}

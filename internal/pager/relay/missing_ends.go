@@ -14,12 +14,12 @@ import (
 // Alertmanager sends no end of an alert that is suppressed at that moment, or that ends while it is off. The relay then sends it.
 const (
 	// These are longer than Alertmanager needs for an end: a group_interval, and the wait for two peers.
-	criticalEndWait = RetryInterval + 3*PeerTimeout
-	otherEndWait    = 5*time.Minute + 3*PeerTimeout
-	// endTurn is the time for which a pager waits for each one before it. They notice an end, and its message, at different scrapes.
-	endTurn = 2 * PeerTimeout
-	// missingEndsEvery is the time between two checks.
-	missingEndsEvery = 10 * time.Second
+	criticalEndTimeout = RetryInterval + 3*PeerTimeout
+	warningEndTimeout  = 5*time.Minute + 3*PeerTimeout
+	// endPeerDelay is the time for which a pager waits for each one before it. They notice an end, and its message, at different scrapes.
+	endPeerDelay = 2 * PeerTimeout
+	// missingEndsInterval is the time between two checks.
+	missingEndsInterval = 10 * time.Second
 )
 
 // firingAlerts are those of the pager's own Alertmanager, also the suppressed ones. They are safe for concurrent use.
@@ -40,7 +40,7 @@ func (f *firingAlerts) set(alerts map[string]Alert, now time.Time) {
 func (f *firingAlerts) current(now time.Time) (map[string]Alert, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if now.Sub(f.readAt) > 2*othersEvery {
+	if now.Sub(f.readAt) > 2*alertPollInterval {
 		return nil, false
 	}
 	return f.alerts, true
@@ -52,8 +52,8 @@ func (f *firingAlerts) hasLater(a Alert, now time.Time) bool {
 	return alerts[a.key()].StartsAt.After(a.StartsAt)
 }
 
-// An endKeeper sends one receiver the ends for which no webhook has come.
-type endKeeper struct {
+// An missingEndSender sends one receiver the ends for which no webhook has come.
+type missingEndSender struct {
 	relay  *Relay
 	to     receiver
 	goneAt map[string]time.Time // by labels: since when no pager has an open alert
@@ -61,12 +61,12 @@ type endKeeper struct {
 }
 
 // sendNext sends at most one message.
-func (k *endKeeper) sendNext(ctx context.Context) {
+func (k *missingEndSender) sendNext(ctx context.Context) {
 	r := k.relay
-	if r.Now().Before(k.next) || r.lastFailure(k.to).pauses(r.Now()) {
+	if r.Now().Before(k.next) || r.lastFailure(k.to).isInBackoff(r.Now()) {
 		return
 	}
-	k.next = r.Now().Add(missingEndsEvery)
+	k.next = r.Now().Add(missingEndsInterval)
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 
@@ -86,22 +86,22 @@ func (k *endKeeper) sendNext(ctx context.Context) {
 }
 
 // adoptStarts notes the firing alerts that other pagers have sent. Each relay sends the urgent alert itself.
-func (k *endKeeper) adoptStarts() {
+func (k *missingEndSender) adoptStarts() {
 	firing, _ := k.relay.firing.current(k.relay.Now())
 	for _, a := range firing {
-		if state := k.relay.sharedLog.state(k.to, a); state.isOpen() && a.hasEnd() && !a.isUrgent() {
+		if state := k.relay.sharedLog.state(k.to, a); state.isOpen() && a.needsEndMessage() && !a.isQuorumLoss() {
 			k.relay.sentLog.adopt(k.to, a, state.start)
 		}
 	}
 }
 
 // missingEnds returns the ends that are due, and notes those that another pager has sent.
-func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
+func (k *missingEndSender) missingEnds(ctx context.Context) (ends []Alert) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	e := newEvidence(k.relay)
 	// The pagers can have the same records. As in Alertmanager, each waits for those before it.
-	peerDelay := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.position(ctx)) * endTurn })
+	peerDelay := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.peerPosition(ctx)) * endPeerDelay })
 
 	// The map is rebuilt in each check, so the wait for an alert begins again if a pager has that alert again.
 	previous := k.goneAt
@@ -126,8 +126,8 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 
 		goneFor := e.now.Sub(goneAt)
 		// The first comparison only saves the request to Alertmanager that peerDelay makes.
-		isOverdue := goneFor >= record.endWait() && goneFor >= record.endWait()+peerDelay()
-		hasNoOtherSender := goneFor >= settleTime && e.isOnlySurvivor(ctx, record)
+		isOverdue := goneFor >= record.endTimeout() && goneFor >= record.endTimeout()+peerDelay()
+		hasNoOtherSender := goneFor >= prometheusStartupTime && e.isOnlySenderAndRestarted(ctx, record)
 		if isOverdue || hasNoOtherSender {
 			ends = append(ends, e.missingEnd(ctx, record))
 		}
@@ -139,7 +139,7 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 	return ends
 }
 
-func (k *endKeeper) openButNotFiring() (all []sentRecord) {
+func (k *missingEndSender) openButNotFiring() (all []sentRecord) {
 	firing, known := k.relay.firing.current(k.relay.Now())
 	if !known {
 		return nil
@@ -152,22 +152,22 @@ func (k *endKeeper) openButNotFiring() (all []sentRecord) {
 	return all
 }
 
-// endWait lets the pager that has sent the start go first.
-func (r sentRecord) endWait() time.Duration {
-	wait := otherEndWait
+// endTimeout lets the pager that has sent the start go first.
+func (r sentRecord) endTimeout() time.Duration {
+	wait := warningEndTimeout
 	if r.Alert.Labels["severity"] == "critical" {
-		wait = criticalEndWait
+		wait = criticalEndTimeout
 	}
 	if r.Adopted {
-		wait += 3 * endTurn
+		wait += 3 * endPeerDelay
 	}
 	return wait
 }
 
-// isOnlySurvivor returns whether only this pager has sent a loss of quorum, and has restarted since. No webhook and no other pager
+// isOnlySenderAndRestarted returns whether only this pager has sent a loss of quorum, and has restarted since. No webhook and no other pager
 // will then bring the end.
-func (e *evidence) isOnlySurvivor(ctx context.Context, record sentRecord) bool {
-	if !record.Alert.isUrgent() || !record.At.Before(e.relay.startedAt) {
+func (e *evidence) isOnlySenderAndRestarted(ctx context.Context, record sentRecord) bool {
+	if !record.Alert.isQuorumLoss() || !record.At.Before(e.relay.startedAt) {
 		return false
 	}
 	// A pager exports this series only for the open alerts that it has sent itself.
@@ -182,7 +182,7 @@ func (e *evidence) isGone(ctx context.Context, a Alert) bool {
 		return false
 	}
 	if a.isAboutLostNode() {
-		mayStillBeLost := e.stateOfNode(ctx, a, e.now) == endNodeUnknown || e.mayBeSplit(ctx)
+		mayStillBeLost := e.endFromNodeState(ctx, a, e.now) == endNodeUnknown || e.mayBeSplit(ctx)
 		if mayStillBeLost {
 			return false
 		}
@@ -207,7 +207,7 @@ func (e *evidence) missingEnd(ctx context.Context, record sentRecord) Alert {
 	a.firstStart = record.Since
 	switch {
 	case a.isAboutLostNode():
-		a.end = e.stateOfNode(ctx, a, e.now)
+		a.end = e.endFromNodeState(ctx, a, e.now)
 	case !a.isAboutOutage():
 		a.end = endUnknown
 	}

@@ -24,7 +24,7 @@ func ParseNotify(text string) ([]Address, error) {
 		}
 		a, err := parseLine(line)
 		// Not in parseLine, because an installed address can work with a password that is not UTF-8.
-		if cause := textfile.LoginCause(a.URL); cause != "" && textfile.Cause(a.essentialPart()) == "" {
+		if cause := textfile.LoginCause(a.URL); cause != "" && textfile.Cause(a.withoutFreeText()) == "" {
 			err = errors.New("the user or password " + cause)
 		}
 		if err != nil {
@@ -63,7 +63,7 @@ func parseLine(line string) (Address, error) {
 	}
 	a.URL = textfile.Unquote(strings.Join(words, " "))
 
-	if cause := textfile.Cause(a.essentialPart()); cause != "" {
+	if cause := textfile.Cause(a.withoutFreeText()); cause != "" {
 		return a, errors.New("the line " + cause)
 	}
 	if strings.HasPrefix(line, "```") {
@@ -72,12 +72,12 @@ func parseLine(line string) (Address, error) {
 	if len(words) != 1 {
 		return a, errors.New("write one address in a line; only page, day or heartbeat may stand before it")
 	}
-	if a.isMail() && strings.ContainsFunc(a.URL, notInMail) {
-		at := strings.IndexFunc(a.URL, notInMail)
+	if a.isMail() && strings.ContainsFunc(a.URL, isInvalidInMail) {
+		at := strings.IndexFunc(a.URL, isInvalidInMail)
 		character, _ := utf8.DecodeRuneInString(a.URL[at:])
 		return a, fmt.Errorf("the e-mail address contains the character %U: remove it", character)
 	}
-	if hasLoneQuote(a.essentialPart()) {
+	if hasLoneQuote(a.withoutFreeText()) {
 		return a, errors.New("the line contains a quote without its partner: remove it")
 	}
 
@@ -87,8 +87,8 @@ func parseLine(line string) (Address, error) {
 	return a, a.check()
 }
 
-// shownText matches the options of an address that are names or texts for people.
-var shownText = regexp.MustCompile(`(?i)[?&](title|subject|fromname|botname|username|tags|actions|stream|topic|channel|devices?|` +
+// freeTextOptions matches the options of an address that are names or texts for people.
+var freeTextOptions = regexp.MustCompile(`(?i)[?&](title|subject|fromname|botname|username|tags|actions|stream|topic|channel|devices?|` +
 	`group|category|filename|source|client|description|note|entity|alias|details|value\d|\$[^=&]*)=[^&]*`)
 
 // hasLoneQuote returns whether an address begins or ends with a quote that was copied with it.
@@ -97,13 +97,13 @@ func hasLoneQuote(address string) bool {
 	return len(address)-len(inner) == 1 && !strings.ContainsAny(inner, "\"'`")
 }
 
-// notInMail returns whether a character is a sign that no e-mail address has, such as a quote of another language.
-func notInMail(r rune) bool {
+// isInvalidInMail returns whether a character is a sign that no e-mail address has, such as a quote of another language.
+func isInvalidInMail(r rune) bool {
 	return r > unicode.MaxASCII && !unicode.In(r, unicode.L, unicode.M, unicode.N)
 }
 
-// essentialPart returns the address without the options in which any character is harmless.
-func (a Address) essentialPart() string { return shownText.ReplaceAllString(a.URL, "") }
+// withoutFreeText returns the address without the options in which any character is harmless.
+func (a Address) withoutFreeText() string { return freeTextOptions.ReplaceAllString(a.URL, "") }
 
 // Upgraded returns the address as this version writes it. The first release stored an e-mail address as a URL of the local mail
 // server, with a sender without a domain, which many servers refuse.

@@ -202,7 +202,7 @@ func TestAddressesOfTheDocumentation(t *testing.T) {
 			t.Errorf("%q: %v", line, err)
 		}
 		kind, _, _ := strings.Cut(line, ":")
-		if expected := form(kind); strings.Contains(expected, "://") && strings.TrimSpace(line) != expected {
+		if expected := exampleAddress(kind); strings.Contains(expected, "://") && strings.TrimSpace(line) != expected {
 			t.Errorf("errors say %q, the page %q", expected, line)
 		}
 	}

@@ -15,10 +15,10 @@ import (
 const (
 	outboxName    = "outbox.json"
 	outboxVersion = 1
-	// turnOfAllPagers is the time after the start of an alert in which each Alertmanager has tried to send it.
-	turnOfAllPagers = 2 * time.Minute
-	// outboxLasts is the age at which a message is given up.
-	outboxLasts = 7 * 24 * time.Hour
+	// allPagersTimeout is the time after the start of an alert in which each Alertmanager has tried to send it.
+	allPagersTimeout = 2 * time.Minute
+	// outboxRetention is the age at which a message is given up.
+	outboxRetention = 7 * 24 * time.Hour
 )
 
 type outboxFile struct {
@@ -65,7 +65,7 @@ func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 	for _, e := range file.Entries {
 		e.restored = true
 		e.goneAt = now
-		e.Owed = onlyThose(e.Owed, receivers)
+		e.Owed = intersect(e.Owed, receivers)
 		o.put(e)
 	}
 	return nil
@@ -106,17 +106,17 @@ func (o *outbox) list() []outboxEntry {
 }
 
 // A listing is the answer of Alertmanager about one class of alerts, with the state of the receivers.
-type listing struct {
+type alertListing struct {
 	at         time.Time
 	covers     func(Alert) bool // whether an alert is of this class
 	active     []Alert
 	suppressed []Alert
-	lacking    func(Alert) []string // the receivers to which this relay has not sent an alert
+	unsentTo   func(Alert) []string // the receivers to which this relay has not sent an alert
 	failing    []string             // the receivers whose last message failed
 }
 
 // update makes the entries of one class of alerts agree with Alertmanager.
-func (o *outbox) update(l listing) {
+func (o *outbox) update(l alertListing) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, a := range l.suppressed {
@@ -141,9 +141,9 @@ func (o *outbox) updateGone(key string, e outboxEntry, now time.Time) {
 	switch {
 	case e.isJustRestored(now):
 		// Prometheus may not run yet, so the absence of the alert means nothing.
-	case len(e.Owed) == 0, now.Sub(e.Since) > outboxLasts:
+	case len(e.Owed) == 0, now.Sub(e.Since) > outboxRetention:
 		delete(o.entries, key)
-	case !e.restored && !e.Alert.isUrgent():
+	case !e.restored && !e.Alert.isQuorumLoss():
 		delete(o.entries, key) // the alert has ended without a restart, so Alertmanager decides whether a message is due
 	case e.goneAt.IsZero():
 		e.goneAt = now
@@ -153,11 +153,11 @@ func (o *outbox) updateGone(key string, e outboxEntry, now time.Time) {
 
 // isJustRestored returns whether the entry was loaded from the file so recently that Prometheus may still be starting.
 func (e outboxEntry) isJustRestored(now time.Time) bool {
-	return e.restored && now.Sub(e.goneAt) < settleTime
+	return e.restored && now.Sub(e.goneAt) < prometheusStartupTime
 }
 
 // updateActive notes an alert that fires. The caller holds o.mu.
-func (o *outbox) updateActive(a Alert, l listing) {
+func (o *outbox) updateActive(a Alert, l alertListing) {
 	e, exists := o.entries[a.key()]
 	if e.isJustRestored(l.at) {
 		return // so soon after a reset, Prometheus can fire the alert from samples that are older than the reset
@@ -168,12 +168,12 @@ func (o *outbox) updateActive(a Alert, l listing) {
 		if len(e.Owed) == 0 { // an entry that is still unsent keeps its first start
 			e.Since = a.StartsAt
 		}
-		e.Owed = l.lacking(a)
+		e.Owed = l.unsentTo(a)
 	}
 
 	// Each pager has had its turn to send the alert. So a receiver has got it from another pager, unless deliveries to it fail here.
-	if !a.isUrgent() && l.at.Sub(a.StartsAt) > turnOfAllPagers {
-		e.Owed = onlyThose(e.Owed, l.failing)
+	if !a.isQuorumLoss() && l.at.Sub(a.StartsAt) > allPagersTimeout {
+		e.Owed = intersect(e.Owed, l.failing)
 		if len(e.Owed) == 0 {
 			delete(o.entries, a.key())
 			return
@@ -191,7 +191,7 @@ func (o *outbox) firesAgain(a Alert) bool {
 }
 
 // settle notes that a receiver needs no further message about an alert.
-func (o *outbox) settle(receiver string, a Alert) {
+func (o *outbox) markDone(receiver string, a Alert) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if e, exists := o.entries[a.key()]; exists {
@@ -200,8 +200,8 @@ func (o *outbox) settle(receiver string, a Alert) {
 	}
 }
 
-// onlyThose returns the paths that are also in allowed.
-func onlyThose(paths, allowed []string) (both []string) {
+// intersect returns the paths that are also in allowed.
+func intersect(paths, allowed []string) (both []string) {
 	for _, path := range paths {
 		if slices.Contains(allowed, path) {
 			both = append(both, path)

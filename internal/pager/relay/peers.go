@@ -29,7 +29,7 @@ func (a Alert) fingerprint() string {
 func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 	all := []collector.PagerMessage{}
 	r.mu.Lock()
-	for m, at := range r.sent {
+	for m, at := range r.lastSent {
 		all = append(all, collector.PagerMessage{Alert: m.alert, Kind: m.kind, At: at})
 	}
 	r.mu.Unlock()
@@ -38,7 +38,7 @@ func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 	records := r.sentLog.list()
 	all = append(all, sentBoots(records, r.Now())...)
 	if withAlerts {
-		all = append(all, withNamedTimes(r.singleAlerts(records), records)...)
+		all = append(all, withSentFaultTimes(r.singleAlerts(records), records)...)
 	}
 	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
 }
@@ -63,7 +63,7 @@ type receiverState struct {
 func (s receiverState) isOpen() bool  { return s.start.After(s.end) }
 func (s receiverState) isEnded() bool { return !s.end.IsZero() && !s.isOpen() }
 
-func (s receiverState) with(other receiverState) receiverState {
+func (s receiverState) mergedWith(other receiverState) receiverState {
 	s.start = later(s.start, other.start)
 	s.end = later(s.end, other.end)
 	return s
@@ -91,7 +91,7 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (receiverSt
 	if err != nil {
 		return own, err
 	}
-	shared := e.relay.sharedLog.state(t, a).with(receiverState{start: start, end: end})
+	shared := e.relay.sharedLog.state(t, a).mergedWith(receiverState{start: start, end: end})
 
 	// An end with a time in the future comes from a wrong clock. Remember it, and ignore it once that time has passed: it would
 	// look newer than a start that was really sent after it. The comparison allows for the rounding of exported times to milliseconds.
@@ -103,14 +103,14 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (receiverSt
 	if e.isInFuture(later(shared.start, shared.end)) {
 		return own, errClock
 	}
-	return own.with(shared), nil
+	return own.mergedWith(shared), nil
 }
 
 // lastExportedMessage asks Prometheus when any pager last sent an alert with a status to a receiver. It reads only the samples that
 // the sharedLog can lack. The result is zero if there was no message, or if the message went to a former address of the receiver.
 func (e *evidence) lastExportedMessage(ctx context.Context, t receiver, a Alert, status string) (time.Time, error) {
 	const sent = `max by (fingerprint) (max_over_time(` + metricname.PagerAlertSentTimestamp + `{alertname=%q, to=%q, status=%q}[%s]))`
-	at, err := e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, e.unread))
+	at, err := e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, e.unreadRange))
 	if at.Before(e.relay.sentLog.addressSince(t.path)) {
 		return time.Time{}, err
 	}
@@ -122,9 +122,9 @@ var errClock = errors.New("a message has a time in the future, so the order of t
 // isInFuture returns whether a time is that of a wrong clock. A message can have been sent while the evidence was read.
 func (e *evidence) isInFuture(t time.Time) bool { return t.Sub(e.now) > checkTimeout }
 
-// mayMissAPager returns whether the exporter of a node in the cluster has not answered for a minute. A node that has just lost
+// mayHaveUnreadPager returns whether the exporter of a node in the cluster has not answered for a minute. A node that has just lost
 // power still counts as a member.
-func (e *evidence) mayMissAPager(ctx context.Context) bool {
+func (e *evidence) mayHaveUnreadPager(ctx context.Context) bool {
 	const unread = `quorate:instance_node and on (cluster, instance) (max_over_time(up{job="proxmox"}[1m]) == 0)
 		and on (cluster, node) (quorate:node_up == 1)`
 	nodes, _ := e.query(ctx, unread, e.now) // without Prometheus, the alert ends in 4 minutes
@@ -165,7 +165,7 @@ func timeOfSeconds(seconds float64) time.Time {
 func (e *evidence) earlierVersionMayHaveSent(ctx context.Context, a Alert) bool {
 	const afterEachLog = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%[1]q}[%[2]ds])
 		> scalar(max(max_over_time(quorate_pager_alert_sent_timestamp_seconds{status="firing", alertname=%[1]q}[%[2]ds])) or vector(0))`
-	records, err := e.query(ctx, fmt.Sprintf(afterEachLog, a.Labels["alertname"], int(longestRepeat.Seconds())), e.now)
-	isRecent := func(s *model.Sample) bool { return e.now.Sub(time.Unix(int64(s.Value), 0)) < longestRepeat }
+	records, err := e.query(ctx, fmt.Sprintf(afterEachLog, a.Labels["alertname"], int(recordRetention.Seconds())), e.now)
+	isRecent := func(s *model.Sample) bool { return e.now.Sub(time.Unix(int64(s.Value), 0)) < recordRetention }
 	return err != nil || slices.ContainsFunc(records, isRecent)
 }

@@ -89,7 +89,7 @@ func TestAnEndWaitsForAPagerThatStillHasTheAlert(t *testing.T) {
 	l, a := newLabWithOpenAlert(t, "CephOSDFull")
 	l.results[firesOnAPager] = timeFor(a, a.StartsAt)
 	a.Status = "resolved"
-	for ago, want := range map[time.Duration]relevance{time.Second: isNews, 2 * time.Minute: mustWait, 20 * time.Minute: isNews} {
+	for ago, want := range map[time.Duration]relevance{time.Second: alertNew, 2 * time.Minute: alertDeferred, 20 * time.Minute: alertNew} {
 		a.EndsAt = l.now
 		e := newEvidence(l.relay)
 		e.now = l.now.Add(ago)
@@ -136,7 +136,7 @@ func TestAnAlertThatWasEndedWhileThePagerWasOffNeedsNewData(t *testing.T) {
 }
 
 func TestAWarningIsNotRepeatedAsOftenAsACriticalAlert(t *testing.T) {
-	for after, want := range map[time.Duration]relevance{5 * time.Hour: isKnown, 24 * time.Hour: isNews} {
+	for after, want := range map[time.Duration]relevance{5 * time.Hour: alertKnown, 24 * time.Hour: alertNew} {
 		a := Alert{Labels: map[string]string{"severity": "warning"}}
 		if got := newEvidence(newResetLab(t).relay).classifyRepetition(t.Context(), a, after); got != want {
 			t.Errorf("after %s: relevance %d, want %d", after, got, want)
@@ -169,7 +169,7 @@ func TestANewPagerLeavesWarningsToAnOlderOne(t *testing.T) {
 	}{
 		"it reaches an older one":   {"CephSlowOps", "warning", olderPeer, time.Minute, nil},
 		"it is the oldest":          {"CephSlowOps", "warning", youngerPeer, time.Minute, toBoth("home: CephSlowOps")},
-		"it has run for 20 minutes": {"CephSlowOps", "warning", olderPeer, refiresIn, toBoth("home: CephSlowOps")},
+		"it has run for 20 minutes": {"CephSlowOps", "warning", olderPeer, refireWindow, toBoth("home: CephSlowOps")},
 		"a critical alert":          {"CephOSDFull", "critical", olderPeer, time.Minute, toBoth("CRITICAL home: CephOSDFull")},
 		"a notice of a start":       {pager.StartedAlert, "warning", olderPeer, time.Minute, toBoth("home: " + pager.StartedAlert)},
 	} {

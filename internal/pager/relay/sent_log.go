@@ -17,8 +17,8 @@ import (
 const (
 	sentLogName    = "sent.json"
 	sentLogVersion = 1
-	// longestRepeat is longer than each repeat_interval: an alert that was sent and still fires was sent in this time.
-	longestRepeat = 25 * time.Hour
+	// recordRetention is longer than each repeat_interval: an alert that was sent and still fires was sent in this time.
+	recordRetention = 25 * time.Hour
 )
 
 type sentLogFile struct {
@@ -49,7 +49,7 @@ type sentRecord struct {
 }
 
 // isOpen returns whether the end of the alert is still to be sent.
-func (r sentRecord) isOpen() bool { return r.Alert.Status == "firing" && r.Alert.hasEnd() }
+func (r sentRecord) isOpen() bool { return r.Alert.Status == "firing" && r.Alert.needsEndMessage() }
 
 type recordKey struct{ to, labels string }
 
@@ -120,7 +120,7 @@ func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
 		Alert:      short,
 		Since:      cmp.Or(a.firstStart, a.StartsAt),
 		At:         at,
-		Named:      a.since,
+		Named:      a.faultTime,
 		EarlierEnd: a.earlierEnd,
 	}
 }
@@ -142,7 +142,7 @@ func (l *sentLog) put(r sentRecord) {
 func (l *sentLog) expire(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.records, func(_ recordKey, r sentRecord) bool { return !r.isOpen() && now.Sub(r.At) > longestRepeat })
+	maps.DeleteFunc(l.records, func(_ recordKey, r sentRecord) bool { return !r.isOpen() && now.Sub(r.At) > recordRetention })
 }
 
 // list returns the records, sorted by receiver and labels.
@@ -172,7 +172,7 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 	}
 
 	for _, r := range file.Records {
-		if r.Adopted && now.Sub(r.At) > longestRepeat {
+		if r.Adopted && now.Sub(r.At) > recordRetention {
 			continue // the record of its end can have expired; it is adopted again if it still fires
 		}
 		if address, exists := addresses[r.To]; exists && address.Checksum == r.Address {

@@ -31,9 +31,9 @@ import (
 )
 
 // A note is a message for a receiver. rings is true if the phone must ring, unless the address says otherwise.
-type note struct {
-	title, body string
-	rings       bool
+type notification struct {
+	title, body  string
+	highPriority bool
 }
 
 // A request sends a note. The service confirms it with a documented answer; other answers come from a proxy or a login
@@ -52,13 +52,13 @@ type refusedError struct{ reason string }
 func (e *refusedError) Error() string { return "message refused: " + e.reason }
 
 // send returns when the service has confirmed the message.
-func (r *Relay) send(ctx context.Context, a Address, n note) error {
-	n = n.plain()
+func (r *Relay) send(ctx context.Context, a Address, n notification) error {
+	n = n.sanitized()
 	if a.isMail() {
 		a.URL = mailURL(a.URL, r.Sender)
 	}
 
-	if u := a.workflow(); u != nil {
+	if u := a.teamsWorkflow(); u != nil {
 		return r.post(ctx, teamsRequest(u, n))
 	}
 	if a.Kind() == "matrix" {
@@ -66,7 +66,7 @@ func (r *Relay) send(ctx context.Context, a Address, n note) error {
 		if err != nil {
 			return &refusedError{err.Error()}
 		}
-		return r.matrix(ctx, c, n)
+		return r.sendMatrix(ctx, c, n)
 	}
 
 	s, err := a.service()
@@ -75,7 +75,7 @@ func (r *Relay) send(ctx context.Context, a Address, n note) error {
 	}
 	switch s := s.(type) {
 	case *telegram.Service:
-		return r.telegram(ctx, s.Config, n)
+		return r.sendTelegram(ctx, s.Config, n)
 	case *slack.Service:
 		return r.post(ctx, slackRequest(s.Config, n))
 	case *discord.Service:
@@ -87,7 +87,7 @@ func (r *Relay) send(ctx context.Context, a Address, n note) error {
 	case *ntfy.Service:
 		return r.post(ctx, ntfyRequest(s.Config, n, a.option("priority") != ""))
 	case *generic.Service:
-		return r.webhook(ctx, a, s, n)
+		return r.sendGeneric(ctx, a, s, n)
 	case *smtp.Service:
 		if s.Config.Auth != smtp.AuthTypes.OAuth2 {
 			return sendMail(ctx, s.Config, n)
@@ -143,7 +143,7 @@ type slackLine struct {
 	MarkupIn []string `json:"mrkdwn_in"` // the fields with markup
 }
 
-func slackRequest(c *slack.Config, n note) request {
+func slackRequest(c *slack.Config, n notification) request {
 	var m slackMessage
 	m.Text = escapeSlack(n.title)
 	m.BotName = c.BotName
@@ -174,21 +174,21 @@ func isOK(_ int, answer []byte) bool {
 	return json.Unmarshal(answer, &a) == nil && a.OK
 }
 
-func discordRequest(c *discord.Config, n note) request {
+func discordRequest(c *discord.Config, n notification) request {
 	const suppressNotifications = 1 << 12
 	message := map[string]any{
 		"username": cmp.Or(c.Username, "Quorate"),
 		"embeds": []any{map[string]any{
 			"title":       fitEscaped(n.title, maxTitle, escapeMarkdown),
 			"description": fitEscaped(n.body, maxDiscord, escapeMarkdown),
-			"color":       pick(n.rings, c.ColorError, c.Color),
+			"color":       pick(n.highPriority, c.ColorError, c.Color),
 		}},
 		"allowed_mentions": map[string][]string{"parse": {}},
 	}
 	if c.Avatar != "" {
 		message["avatar_url"] = c.Avatar
 	}
-	if !n.rings {
+	if !n.highPriority {
 		message["flags"] = suppressNotifications
 	}
 
@@ -203,11 +203,11 @@ func discordRequest(c *discord.Config, n note) request {
 	}
 }
 
-func pushoverRequest(c *pushover.Config, n note, fixedPriority bool) request {
+func pushoverRequest(c *pushover.Config, n notification, fixedPriority bool) request {
 	const low, high, emergency = -1, 1, 2
 	priority := int(c.Priority)
 	if !fixedPriority {
-		priority = pick(n.rings, high, low)
+		priority = pick(n.highPriority, high, low)
 	}
 
 	form := url.Values{
@@ -231,10 +231,10 @@ func pushoverRequest(c *pushover.Config, n note, fixedPriority bool) request {
 	}}
 }
 
-func gotifyRequest(c *gotify.Config, n note, fixedPriority bool) request {
+func gotifyRequest(c *gotify.Config, n notification, fixedPriority bool) request {
 	priority := c.Priority
 	if !fixedPriority {
-		priority = pick(n.rings, 8, 3) // the app rings from 4 on, and vibrates from 8 on
+		priority = pick(n.highPriority, 8, 3) // the app rings from 4 on, and vibrates from 8 on
 	}
 
 	message := map[string]any{"title": n.title, "message": cmp.Or(n.body, n.title), "priority": priority}
@@ -250,10 +250,10 @@ func gotifyRequest(c *gotify.Config, n note, fixedPriority bool) request {
 	return request{url: u.String(), header: header, body: message, confirmed: hasID, insecure: c.InsecureSkipVerify}
 }
 
-func ntfyRequest(c *ntfy.Config, n note, fixedPriority bool) request {
+func ntfyRequest(c *ntfy.Config, n notification, fixedPriority bool) request {
 	priority := strings.ToLower(c.Priority.String())
 	if !fixedPriority {
-		priority = pick(n.rings, "urgent", "low")
+		priority = pick(n.highPriority, "urgent", "low")
 	}
 
 	optionalHeaders := map[string]string{
@@ -279,13 +279,13 @@ func ntfyRequest(c *ntfy.Config, n note, fixedPriority bool) request {
 		req := http.Request{Header: h} // only to let SetBasicAuth write into h
 		req.SetBasicAuth(c.Username, c.Password)
 	}
-	return request{url: c.GetAPIURL(), header: h, body: fit(n.body, maxNtfy, inBytes), confirmed: hasID, insecure: c.DisableTLSVerification}
+	return request{url: c.GetAPIURL(), header: h, body: fit(n.body, maxNtfy, byteLength), confirmed: hasID, insecure: c.DisableTLSVerification}
 }
 
-var upperCase = regexp.MustCompile(`([a-z])([A-Z])`)
+var camelCaseBoundary = regexp.MustCompile(`([a-z])([A-Z])`)
 
 // webhook sends to an address generic://. Options that begin with @ are HTTP headers.
-func (r *Relay) webhook(ctx context.Context, a Address, s *generic.Service, n note) error {
+func (r *Relay) sendGeneric(ctx context.Context, a Address, s *generic.Service, n notification) error {
 	body, err := s.GetPayload(s.Config, types.Params{s.Config.TitleKey: n.title, s.Config.MessageKey: n.body})
 	if err != nil {
 		return &refusedError{err.Error()}
@@ -299,21 +299,23 @@ func (r *Relay) webhook(ctx context.Context, a Address, s *generic.Service, n no
 	if u, err := url.Parse(a.URL); err == nil {
 		for key, values := range u.Query() {
 			if name, ok := strings.CutPrefix(key, "@"); ok && name != "" {
-				h.Set(upperCase.ReplaceAllString(name, "$1-$2"), values[0])
+				h.Set(camelCaseBoundary.ReplaceAllString(name, "$1-$2"), values[0])
 			}
 		}
 	}
 
 	q := request{url: s.Config.WebhookURL().String(), header: h, body: string(text), confirmed: hasSuccessStatus}
-	return r.do(ctx, s.Config.RequestMethod, q)
+	return r.sendRequest(ctx, s.Config.RequestMethod, q)
 }
 
-func (r *Relay) post(ctx context.Context, q request) error { return r.do(ctx, http.MethodPost, q) }
+func (r *Relay) post(ctx context.Context, q request) error {
+	return r.sendRequest(ctx, http.MethodPost, q)
+}
 
 const maxAnswer = 1 << 20
 
 // do sends a request. It returns a *refusedError if the service refused the message for a reason that stays.
-func (r *Relay) do(ctx context.Context, method string, q request) error {
+func (r *Relay) sendRequest(ctx context.Context, method string, q request) error {
 	body, contentType, err := q.encodeBody()
 	if err != nil {
 		return err
@@ -328,7 +330,7 @@ func (r *Relay) do(ctx context.Context, method string, q request) error {
 
 	client := r.Client
 	if q.insecure {
-		client = insecure(r.Client)
+		client = insecureClient(r.Client)
 	}
 	resp, err := client.Do(req)
 	if err != nil {
@@ -359,7 +361,7 @@ func (q request) encodeBody() (body []byte, contentType string, err error) {
 	return body, "application/json", err
 }
 
-func insecure(c *http.Client) *http.Client {
+func insecureClient(c *http.Client) *http.Client {
 	t, ok := c.Transport.(*http.Transport)
 	if !ok {
 		return c
@@ -421,14 +423,14 @@ func withCertificateHelp(err error) error {
 }
 
 // telegram sends a message to one chat. If the text does not fit the format in the address, it sends plain text.
-func (r *Relay) telegram(ctx context.Context, c *telegram.Config, n note) error {
+func (r *Relay) sendTelegram(ctx context.Context, c *telegram.Config, n notification) error {
 	if len(c.Chats) == 0 {
 		return &refusedError{"the address has no chat"}
 	}
 
 	chat, thread, _ := strings.Cut(c.Chats[0], ":")
-	n.body = fit(n.body, maxTelegram-inUnits(n.title+"\n"), inUnits)
-	m := map[string]any{"chat_id": chat, "disable_web_page_preview": !c.Preview, "disable_notification": !c.Notification || !n.rings}
+	n.body = fit(n.body, maxTelegram-utf16Length(n.title+"\n"), utf16Length)
+	m := map[string]any{"chat_id": chat, "disable_web_page_preview": !c.Preview, "disable_notification": !c.Notification || !n.highPriority}
 	if id, err := strconv.Atoi(thread); err == nil {
 		m["message_thread_id"] = id
 	}

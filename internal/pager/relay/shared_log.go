@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// sharedEvery is the time between two reads of the messages of all pagers.
-const sharedEvery = time.Minute
+// sharedLogInterval is the time between two reads of the messages of all pagers.
+const sharedLogInterval = time.Minute
 
 // A sharedKey is the start or the end of one alert for one receiver.
 type sharedKey struct {
@@ -37,11 +37,11 @@ type sharedLog struct {
 }
 
 // unread returns the range of a query for the records that the log can lack.
-func (l *sharedLog) unread(now time.Time) model.Duration {
+func (l *sharedLog) unreadRange(now time.Time) model.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	sinceLastRead := min(now.Sub(l.readAt).Abs(), longestRepeat)
-	return model.Duration(sinceLastRead.Truncate(time.Second) + sharedEvery)
+	sinceLastRead := min(now.Sub(l.readAt).Abs(), recordRetention)
+	return model.Duration(sinceLastRead.Truncate(time.Second) + sharedLogInterval)
 }
 
 // merge takes a result of Prometheus, and removes the old records.
@@ -54,7 +54,7 @@ func (l *sharedLog) merge(times map[sharedKey]time.Time, now time.Time) {
 			times[key] = later(times[key], at)
 		}
 	}
-	maps.DeleteFunc(times, func(_ sharedKey, at time.Time) bool { return now.Sub(at) > longestRepeat })
+	maps.DeleteFunc(times, func(_ sharedKey, at time.Time) bool { return now.Sub(at) > recordRetention })
 	l.times = times
 	l.readAt = now
 }
@@ -94,7 +94,7 @@ func (r *Relay) readSharedLog(ctx context.Context) error {
 	defer cancel()
 	e := newEvidence(r)
 	const sent = `max by (alertname, fingerprint, to, status) (max_over_time(` + metricname.PagerAlertSentTimestamp + `[%s]))`
-	all, err := e.query(ctx, fmt.Sprintf(sent, e.unread), e.now)
+	all, err := e.query(ctx, fmt.Sprintf(sent, e.unreadRange), e.now)
 	if err != nil {
 		return err
 	}

@@ -14,9 +14,9 @@ const allSent = "(alertname, fingerprint, to, status)"
 func (l *resetLab) hearStart(a Alert, at time.Time) {
 	labels := fmt.Sprintf(`"alertname":%q,"fingerprint":%q,"to":"0","status":"firing"`, a.Labels["alertname"], a.fingerprint())
 	l.results[allSent] = samples(labels, at.Unix())
-	l.pass(2 * sharedEvery)
+	l.pass(2 * sharedLogInterval)
 	delete(l.results, allSent)
-	l.pass(2 * sharedEvery)
+	l.pass(2 * sharedLogInterval)
 }
 
 func (l *resetLab) exportsRecordOf(a Alert) bool {
@@ -31,7 +31,7 @@ func TestTheRecordOfADeadPagerIsPassedOnForADay(t *testing.T) {
 	if !l.exportsRecordOf(monDown()) {
 		t.Error("the record is not exported")
 	}
-	l.now = l.now.Add(longestRepeat)
+	l.now = l.now.Add(recordRetention)
 	l.hearStart(monDown(), endNow())
 	if l.exportsRecordOf(monDown()) {
 		t.Error("the record is still exported after a day")

@@ -47,8 +47,8 @@ func (d StateDir) Save(name string, data []byte) error {
 	return atomicfile.Write(d.file(name), data, 0o644)
 }
 
-// saveLimit is the time after which a save that has not returned counts as failed.
-const saveLimit = time.Minute
+// saveTimeout is the time after which a save that has not returned counts as failed.
+const saveTimeout = time.Minute
 
 // A fileState is the state of one file of the Storage.
 type fileState struct {
@@ -95,8 +95,8 @@ func (r *Relay) saveFile(name string, data []byte) error {
 	return err
 }
 
-// noteLost reports a file that cannot be read. The relay continues without its content, and replaces it.
-func (r *Relay) noteLost(name, message string, err error) {
+// reportLostFile reports a file that cannot be read. The relay continues without its content, and replaces it.
+func (r *Relay) reportLostFile(name, message string, err error) {
 	r.Log.Error(message, "file", name, "err", err)
 	r.files.update(name, func(s *fileState) { s.lostAt = r.Now() })
 }
@@ -110,7 +110,7 @@ func (r *Relay) listFiles() []collector.PagerFile {
 
 	for _, name := range []string{outboxName, sentLogName} {
 		s := r.files.get(name)
-		hangs := !s.savingSince.IsZero() && r.Now().Sub(s.savingSince) >= saveLimit
+		hangs := !s.savingSince.IsZero() && r.Now().Sub(s.savingSince) >= saveTimeout
 		all = append(all, collector.PagerFile{Node: r.Node, Name: name, Unsaved: s.saveErr != nil || hangs, LostAt: s.lostAt})
 	}
 	return all

@@ -53,8 +53,8 @@ func (a Alert) isAboutCluster() bool {
 	return !slices.Contains(notices, a.Labels["alertname"])
 }
 
-// wellInformed selects the exporters that have quorum and read the API. Only the API has the names of the guests on other nodes.
-const wellInformed = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0`
+// completeViewQuery selects the exporters that have quorum and read the API. Only the API has the names of the guests on other nodes.
+const completeViewQuery = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0`
 
 // askBestExporter prefers one that is well informed, and then that of the pager's node.
 func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (cluster.Story, error) {
@@ -62,7 +62,7 @@ func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (
 	if len(answering) == 0 {
 		return cluster.Story{}, errors.New("no exporter answers Prometheus")
 	}
-	informed, err := r.pager().Query(ctx, wellInformed, r.Now())
+	informed, err := r.pager().Query(ctx, completeViewQuery, r.Now())
 	if err != nil {
 		return cluster.Story{}, err
 	}

@@ -33,7 +33,7 @@ func (l *storyLab) RoundTrip(req *http.Request) (*http.Response, error) {
 		fmt.Fprintf(w, `{"status":"success","data":{"activeTargets":[`+target+`,%s]}}`, "pve1", fmt.Sprintf(target, "pve2"))
 	case "/api/v1/query":
 		result := "[]"
-		if req.FormValue("query") == wellInformed {
+		if req.FormValue("query") == completeViewQuery {
 			result = samples(`"instance":"`+l.quorate+`:9921"`, 1)
 		}
 		fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, result)

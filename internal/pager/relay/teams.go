@@ -10,7 +10,7 @@ import (
 
 // workflow returns the URL of the workflow of a Teams address, or nil. The library knows only the Office 365 connectors, which
 // Microsoft has retired. The path identifies a workflow, because its host differs by cloud and by year.
-func (a Address) workflow() *url.URL {
+func (a Address) teamsWorkflow() *url.URL {
 	u, err := url.Parse(a.URL)
 	if err != nil || a.IsHeartbeat() || u.Host == "" {
 		return nil
@@ -27,7 +27,7 @@ func (a Address) workflow() *url.URL {
 }
 
 // signature matches Base64 for URLs.
-var signature = regexp.MustCompile(`^[\w=-]+$`)
+var signaturePattern = regexp.MustCompile(`^[\w=-]+$`)
 
 // checkWorkflow refuses the URL of a workflow that would accept no message.
 func checkWorkflow(u *url.URL) error {
@@ -39,7 +39,7 @@ func checkWorkflow(u *url.URL) error {
 		return errors.New("teams: the address has no api-version=: " + again)
 	case query.Get("sig") == "":
 		return errors.New("teams: the address has no sig=: let Anyone trigger the workflow, and " + again)
-	case !signature.MatchString(query.Get("sig")):
+	case !signaturePattern.MatchString(query.Get("sig")):
 		return errors.New("teams: sig= has a character that no signature has, such as a comma or a dot at its end: " + again)
 	case strings.HasPrefix(u.Path, "//"):
 		return errors.New("teams: write the link of the workflow as it is, with nothing before https://")
@@ -102,10 +102,10 @@ func teamsSize(text string) int {
 	return size
 }
 
-func teamsRequest(workflow *url.URL, n note) request {
+func teamsRequest(workflow *url.URL, n notification) request {
 	card := adaptiveCard{Schema: "http://adaptivecards.io/schemas/adaptive-card.json", Type: "AdaptiveCard", Version: "1.2"}
 	card.Teams.Width = "Full"
-	card.addLine("None", textRun{Text: n.title, Weight: "Bolder", Color: pick(n.rings, "Attention", "")})
+	card.addLine("None", textRun{Text: n.title, Weight: "Bolder", Color: pick(n.highPriority, "Attention", "")})
 
 	spacing := "Default"
 	for line := range strings.SplitSeq(fit(n.body, maxTeams, teamsSize), "\n") {

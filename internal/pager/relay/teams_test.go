@@ -13,7 +13,7 @@ const workflowPath = "/powerautomate/automations/direct/workflows/0123456789abcd
 	"?api-version=1&sp=%2Ftriggers%2Fmanual%2Frun&sv=1.0&sig=secret99-_x"
 
 // sendToWorkflow sends a note to a local workflow with a fixed answer, and returns the body of the request.
-func sendToWorkflow(t *testing.T, scheme string, n note, status int, answer string) (string, error) {
+func sendToWorkflow(t *testing.T, scheme string, n notification, status int, answer string) (string, error) {
 	t.Helper()
 	var body []byte
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -40,7 +40,7 @@ func TestTeamsGetsACardWithoutMarkup(t *testing.T) {
 		`{"type":"RichTextBlock","spacing":"Default","inlines":[{"type":"TextRun","text":"_a_ [b](c)"}]},` +
 		`{"type":"RichTextBlock","spacing":"None","inlines":[{"type":"TextRun","text":"d"}]}],"msteams":{"width":"Full"}}}]}`
 	for _, scheme := range []string{"https", "teams", "teams+https"} {
-		got, err := sendToWorkflow(t, scheme, note{title: "pve2 is down", body: "_a_ [b](c)\nd\n", rings: true}, http.StatusAccepted, "")
+		got, err := sendToWorkflow(t, scheme, notification{title: "pve2 is down", body: "_a_ [b](c)\nd\n", highPriority: true}, http.StatusAccepted, "")
 		if err != nil || got != want {
 			t.Errorf("%s: %v\n%s", scheme, err, got)
 		}
@@ -50,9 +50,9 @@ func TestTeamsGetsACardWithoutMarkup(t *testing.T) {
 func TestACardFitsIntoAMessageOfTeams(t *testing.T) {
 	for _, part := range []string{"a\n", "<", "ä"} {
 		long := strings.Repeat(part, 30_000)
-		got, err := sendToWorkflow(t, "https", note{title: long, body: long}, http.StatusAccepted, "")
-		if err != nil || 2*inUnits(got) > 28_000 {
-			t.Errorf("%q: %d units, %v", part, inUnits(got), err)
+		got, err := sendToWorkflow(t, "https", notification{title: long, body: long}, http.StatusAccepted, "")
+		if err != nil || 2*utf16Length(got) > 28_000 {
+			t.Errorf("%q: %d units, %v", part, utf16Length(got), err)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestOnlyTheWorkflowConfirmsAMessage(t *testing.T) {
 		{429, `{"error":{"code":"Throttled","message":"Try later."}}`, "Requests: Try later.", false},
 		{400, `{"error":{"code":"WorkflowTriggerIsNotEnabled","message":"It is off."}}`, "refused: It is off.", true},
 	} {
-		_, err := sendToWorkflow(t, "https", note{title: "a"}, tt.status, tt.answer)
+		_, err := sendToWorkflow(t, "https", notification{title: "a"}, tt.status, tt.answer)
 		if _, refused := errors.AsType[*refusedError](err); err == nil || refused != tt.refused || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%d: %v", tt.status, err)
 		}

@@ -40,13 +40,13 @@ type Shells interface {
 }
 
 // tunnels are Shells that can forward connections.
-type tunnels interface {
+type tunnelDialer interface {
 	Dial(ctx context.Context, node, address string) (net.Conn, error)
 }
 
 // FindPager returns the pager of the first of some nodes that has one, or nil. It is reached through a tunnel.
 func FindPager(ctx context.Context, shells Shells, names ...string) *client.Pager {
-	through, ok := shells.(tunnels)
+	through, ok := shells.(tunnelDialer)
 	if !ok {
 		return nil
 	}
@@ -60,7 +60,7 @@ func FindPager(ctx context.Context, shells Shells, names ...string) *client.Page
 	return nil
 }
 
-func tunnelTo(through tunnels, node string) client.Pager {
+func tunnelTo(through tunnelDialer, node string) client.Pager {
 	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
 		return through.Dial(ctx, node, address)
 	}
@@ -69,7 +69,7 @@ func tunnelTo(through tunnels, node string) client.Pager {
 
 // HistorySources returns the nodes that have a pager, and those that cannot be reached.
 func HistorySources(ctx context.Context, shells Shells, names ...string) []history.Source {
-	through, ok := shells.(tunnels)
+	through, ok := shells.(tunnelDialer)
 	if !ok {
 		return nil
 	}
@@ -87,15 +87,15 @@ func HistorySources(ctx context.Context, shells Shells, names ...string) []histo
 
 // ReadOnly returns the pager of a node for a few reads. It needs no tunnel, so it works also if sshd forbids forwarding.
 func ReadOnly(node nodes.Shell) client.Pager {
-	p := client.Local(curl{node})
+	p := client.Local(curlTransport{node})
 	p.Timeout = 10 * time.Second // longer than the limit of curl, whose error has the cause
 	return p
 }
 
 // curl is a transport that runs curl on a node.
-type curl struct{ node nodes.Shell }
+type curlTransport struct{ node nodes.Shell }
 
-func (c curl) RoundTrip(request *http.Request) (*http.Response, error) {
+func (c curlTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if request.Body != nil {
 		defer func() { _ = request.Body.Close() }()
 	}

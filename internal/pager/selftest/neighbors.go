@@ -57,7 +57,7 @@ func (c Chain) reportUnreadExporters(ctx context.Context) {
 
 	for reason, names := range nodesByReason {
 		slices.Sort(names)
-		advice := access(addressByReason[reason], reason)
+		advice := accessAdvice(addressByReason[reason], reason)
 		c.Report(fmt.Sprintf("WARNING: Prometheus cannot read the exporter of %s: %s. %s", strings.Join(names, ", "), reason, advice))
 	}
 }
@@ -81,14 +81,14 @@ func (c Chain) reportAlertmanagerPeers(ctx context.Context) {
 
 	for _, address := range c.Peers {
 		if !connected[address] {
-			advice := access(address, "")
+			advice := accessAdvice(address, "")
 			c.Report(fmt.Sprintf("WARNING: Alertmanager has no connection to %s, so each message can come several times. %s", address, advice))
 		}
 	}
 }
 
 // access returns what to do if a program of another node cannot be reached.
-func access(address, reason string) string {
+func accessAdvice(address, reason string) string {
 	if strings.Contains(reason, "status 40") || strings.Contains(reason, "HTTPS client") || strings.Contains(reason, "certificate") {
 		return "Run `quorate setup`: the pager and the exporter have different settings for TLS or the login."
 	}

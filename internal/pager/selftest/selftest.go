@@ -32,13 +32,13 @@ func Local(report func(string)) Chain {
 // Time limits of the steps. A scrape and an evaluation take up to 15 s each. Alertmanager may wait for the group_interval, and
 // for the other pagers, and try a second time.
 const (
-	ruleLimit   = 60 * time.Second
-	handOver    = 30 * time.Second
-	acceptLimit = 2 * time.Minute
+	ruleTimeout         = 60 * time.Second
+	alertmanagerTimeout = 30 * time.Second
+	deliveryTimeout     = 2 * time.Minute
 )
 
-// setAddresses is how to change an address.
-const setAddresses = "run `quorate pager install` with --notify for each address that you want to keep, because they replace the installed ones"
+// setAddressesAdvice is how to change an address.
+const setAddressesAdvice = "run `quorate pager install` with --notify for each address that you want to keep, because they replace the installed ones"
 
 // Test sends an alert through the chain until the receivers accept it. It returns a *BrokenError for the first failed step.
 func (c Chain) Test(ctx context.Context) error {
@@ -52,33 +52,33 @@ func (c Chain) Test(ctx context.Context) error {
 		return broken("relay", err.Error(), "install the pager with `quorate pager install`, or check `journalctl -u "+pager.RelayUnit+"`")
 	}
 	if len(trial.Results) == 0 {
-		return broken("receivers", "no address receives critical alerts", "add one: "+setAddresses)
+		return broken("receivers", "no address receives critical alerts", "add one: "+setAddressesAdvice)
 	}
 
-	if err := c.fires(ctx, trial.ID); err != nil {
+	if err := c.waitForRule(ctx, trial.ID); err != nil {
 		return err
 	}
 	report("Prometheus fires the test alert")
-	if err := c.arrives(ctx, trial.ID); err != nil {
+	if err := c.waitForAlertmanager(ctx, trial.ID); err != nil {
 		return err
 	}
 	report("Alertmanager has received the alert and sends it to the receiver %s", pager.PageReceiver)
 
 	c.ReportNeighbors(ctx)
 	c.ReportSilences(ctx)
-	return c.accepted(ctx, report)
+	return c.waitForReceivers(ctx, report)
 }
 
 // until calls ask each second until it succeeds. At the time limit, it returns the last error.
-func until(ctx context.Context, limit time.Duration, attempt func() error) error {
+func retryUntilSuccess(ctx context.Context, limit time.Duration, attempt func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	eachSecond := wait.Policy{Tries: math.MaxInt, Pauses: []time.Duration{time.Second}}
 	return wait.Retry(ctx, eachSecond, func(context.Context) error { return attempt() })
 }
 
-func (c Chain) fires(ctx context.Context, id string) error {
-	return until(ctx, ruleLimit, func() error {
+func (c Chain) waitForRule(ctx context.Context, id string) error {
+	return retryUntilSuccess(ctx, ruleTimeout, func() error {
 		r, err := c.Rule(ctx, pager.TestAlert)
 		if err != nil {
 			return err
@@ -90,8 +90,8 @@ func (c Chain) fires(ctx context.Context, id string) error {
 	})
 }
 
-func (c Chain) arrives(ctx context.Context, id string) error {
-	return until(ctx, handOver, func() error {
+func (c Chain) waitForAlertmanager(ctx context.Context, id string) error {
+	return retryUntilSuccess(ctx, alertmanagerTimeout, func() error {
 		all, err := c.Alerts(ctx)
 		if err != nil {
 			return broken("Alertmanager", err.Error(), "check `journalctl -u "+pager.AlertmanagerUnit+"`")
@@ -109,9 +109,9 @@ func (c Chain) arrives(ctx context.Context, id string) error {
 	})
 }
 
-func (c Chain) accepted(ctx context.Context, report func(string, ...any)) error {
+func (c Chain) waitForReceivers(ctx context.Context, report func(string, ...any)) error {
 	reported := map[string]bool{}
-	return until(ctx, acceptLimit, func() error {
+	return retryUntilSuccess(ctx, deliveryTimeout, func() error {
 		trial, err := client.AskRelay[relay.Trial](ctx, c.Pager, http.MethodGet, "/test")
 		if err != nil {
 			return broken("relay", err.Error(), "check `journalctl -u "+pager.RelayUnit+"`")
@@ -133,7 +133,7 @@ func (c Chain) accepted(ctx context.Context, report func(string, ...any)) error 
 		if missing.Error == "" {
 			return broken(link, "Alertmanager has not sent the message yet", "check `journalctl -u "+pager.AlertmanagerUnit+"`")
 		}
-		return broken(link, missing.Error, "correct the address: "+setAddresses)
+		return broken(link, missing.Error, "correct the address: "+setAddressesAdvice)
 	})
 }
 

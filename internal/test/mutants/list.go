@@ -203,8 +203,8 @@ func Faults() []Fault {
 		{
 			Name: "a message adds the waiting time of a rule to the start of the fault",
 			File: "internal/pager/relay/fault_start.go",
-			Old:  `cmp.Or(seen, a.began())`,
-			New:  `cmp.Or(seen, a.began()).Add(a.timing().wait)`,
+			Old:  `cmp.Or(seen, a.faultStart())`,
+			New:  `cmp.Or(seen, a.faultStart()).Add(a.timing().forDuration)`,
 		},
 	}
 }

@@ -13,25 +13,25 @@ import (
 )
 
 const (
-	// urgentRetry is the time between two attempts to send the urgent alert. After urgentAttempts, it is slowRetry.
-	urgentRetry    = 5 * time.Second
-	urgentAttempts = 12
-	slowRetry      = 45 * time.Second
+	// fastRetryInterval is the time between two attempts to send the urgent alert. After maxFastAttempts, it is slowRetryInterval.
+	fastRetryInterval = 5 * time.Second
+	maxFastAttempts   = 12
+	slowRetryInterval = 45 * time.Second
 )
 
-// A courier sends one receiver the messages of the outbox for which no webhook comes in time: the urgent alert, and late messages.
-type courier struct {
+// A outboxSender sends one receiver the messages of the outbox for which no webhook comes in time: the urgent alert, and late messages.
+type outboxSender struct {
 	relay *Relay
 	to    receiver
 
-	urgentID   string // of the alert that the next two fields are about
-	attempts   int
-	nextUrgent time.Time
-	nextLate   time.Time
+	quorumAlertID string // of the alert that the next two fields are about
+	attempts      int
+	nextAttempt   time.Time
+	nextLate      time.Time
 }
 
 // sendNext sends at most one message.
-func (c *courier) sendNext(ctx context.Context) {
+func (c *outboxSender) sendNext(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 
@@ -43,43 +43,43 @@ func (c *courier) sendNext(ctx context.Context) {
 		switch {
 		case !e.goneAt.IsZero():
 			gone = append(gone, e)
-		case e.Alert.isUrgent():
-			c.sendUrgent(ctx, e.Alert)
+		case e.Alert.isQuorumLoss():
+			c.sendQuorumLoss(ctx, e.Alert)
 			return
 		}
 	}
 
 	if now := c.relay.Now(); gone != nil && !now.Before(c.nextLate) {
-		c.nextLate = now.Add(lateEvery)
+		c.nextLate = now.Add(lateCheckInterval)
 		if err := c.relay.sendLate(ctx, c.to, gone); err != nil {
-			c.nextLate = c.relay.Now().Add(lateRetry)
+			c.nextLate = c.relay.Now().Add(lateRetryInterval)
 			c.relay.logFailure(c.to, err)
 		}
 	}
 }
 
-func (c *courier) sendUrgent(ctx context.Context, a Alert) {
+func (c *outboxSender) sendQuorumLoss(ctx context.Context, a Alert) {
 	r := c.relay
-	if c.urgentID != a.id() {
-		c.urgentID = a.id()
+	if c.quorumAlertID != a.id() {
+		c.quorumAlertID = a.id()
 		c.attempts = 0
-	} else if r.Now().Before(c.nextUrgent) {
+	} else if r.Now().Before(c.nextAttempt) {
 		return
 	}
 
 	err := r.sendBeforeWebhook(ctx, c.to, a)
 	if err == nil {
-		r.outbox.settle(c.to.path, a)
+		r.outbox.markDone(c.to.path, a)
 		return
 	}
 
 	r.logFailure(c.to, err)
 	c.attempts++
-	c.nextUrgent = r.Now().Add(urgentRetry)
+	c.nextAttempt = r.Now().Add(fastRetryInterval)
 	// A node without a network has this alert also if the others have quorum. Frequent attempts would always succeed in the seconds
 	// between the return of the network and the end of the alert.
-	if c.attempts >= urgentAttempts || ctx.Err() != nil || isCutOff(err) {
-		c.nextUrgent = r.Now().Add(slowRetry)
+	if c.attempts >= maxFastAttempts || ctx.Err() != nil || isCutOff(err) {
+		c.nextAttempt = r.Now().Add(slowRetryInterval)
 	}
 }
 
@@ -96,47 +96,47 @@ func isCutOff(err error) bool {
 
 // sendBeforeWebhook sends an alert, unless its webhook has come first.
 func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) error {
-	lock := r.turns.of(t, a)
+	lock := r.sendLocks.of(t, a)
 	lock.Lock()
 	defer lock.Unlock()
 	if r.sentLog.has(t, a) {
 		return nil
 	}
-	return r.sendOnce(ctx, t, Message{Status: "firing", Alerts: []Alert{a}})
+	return r.sendIfNew(ctx, t, Message{Status: "firing", Alerts: []Alert{a}})
 }
 
-// sendWebhook sends a message of Alertmanager, unless the courier has sent it or a later start.
+// sendWebhook sends a message of Alertmanager, unless the outboxSender has sent it or a later start.
 func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
-	if m.only(pager.QuorumAlert) || m.only("NodeDown") {
-		lock := r.turns.of(t, m.Alerts[0])
+	if m.hasOnly(pager.QuorumAlert) || m.hasOnly("NodeDown") {
+		lock := r.sendLocks.of(t, m.Alerts[0])
 		lock.Lock()
 		defer lock.Unlock()
 	}
-	if m.only(pager.QuorumAlert) {
-		// Alertmanager waits for its peers with the alerts that it had before, and the courier does not.
+	if m.hasOnly(pager.QuorumAlert) {
+		// Alertmanager waits for its peers with the alerts that it had before, and the outboxSender does not.
 		if m.Status != "firing" && slices.ContainsFunc(m.Alerts, r.outbox.firesAgain) {
 			return errUndecided
 		}
 	}
-	return r.sendOnce(ctx, t, m)
+	return r.sendIfNew(ctx, t, m)
 }
 
-// sendTurns let the watch and the webhook send an alert once between them. They are safe for concurrent use.
-type sendTurns struct {
+// sendLocks let the watch and the webhook send an alert once between them. They are safe for concurrent use.
+type sendLocks struct {
 	mu    sync.Mutex
-	turns map[recordKey]*sync.Mutex
+	locks map[recordKey]*sync.Mutex
 }
 
 // of returns the lock that is held while an alert is sent to a receiver.
-func (s *sendTurns) of(t receiver, a Alert) *sync.Mutex {
+func (s *sendLocks) of(t receiver, a Alert) *sync.Mutex {
 	key := recordKey{t.path, a.Labels["alertname"] + " " + a.Labels["node"]}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.turns == nil {
-		s.turns = map[recordKey]*sync.Mutex{}
+	if s.locks == nil {
+		s.locks = map[recordKey]*sync.Mutex{}
 	}
-	if s.turns[key] == nil {
-		s.turns[key] = &sync.Mutex{}
+	if s.locks[key] == nil {
+		s.locks[key] = &sync.Mutex{}
 	}
-	return s.turns[key]
+	return s.locks[key]
 }
