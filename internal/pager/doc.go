@@ -10,12 +10,12 @@
 //
 // The parts are:
 //
-//   - install makes the configuration files and units.
-//   - relay words the messages and delivers them.
+//   - install generates the configuration files and systemd units.
+//   - relay writes the text of each message and delivers it.
 //   - client is the only client of Prometheus and Alertmanager.
-//   - remote finds a pager in the cluster, and gives the client a way to it through SSH.
+//   - remote finds a pager in the cluster, and connects the client to it through SSH.
 //   - history reads from Prometheus what has happened.
 //   - selftest sends a test alert through one pager.
 //
-// The relay, the client and history run in services that must not reach other nodes, so they do not import package nodes.
+// The relay, the client and history run in services that must not run commands on nodes, so they do not import package nodes.
 package pager

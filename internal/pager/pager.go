@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/collector"
 )
 
-// The ports. Only GossipPort, with which the Alertmanagers synchronize, is open for other machines: the other pagers.
+// The ports of a pager. Only GossipPort, over which the Alertmanagers synchronize, is reachable from other machines.
 const (
 	PrometheusPort   = 9922
 	AlertmanagerPort = 9923
@@ -14,14 +14,14 @@ const (
 	RelayPort        = collector.PagerPort
 )
 
-// Local returns the address at which a program of the pager listens on its node.
+// Local returns the loopback address with a port. Prometheus, Alertmanager and the relay listen only there.
 func Local(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 
 // The files that more than one part of the pager needs.
 const (
-	Dir        = "/etc/quorate-pager" // not below /etc/quorate, which holds secrets and may be closed to the services
-	NotifyFile = Dir + "/notify"      // mode 0600: addresses may hold passwords
-	// UndeliveredFile has a line for each receiver that gets no messages.
+	Dir        = "/etc/quorate-pager" // not below /etc/quorate, which holds secrets and may be unreadable for the pager's services
+	NotifyFile = Dir + "/notify"      // the addresses for messages; mode 0600, because they can contain passwords
+	// UndeliveredFile has a line for each receiver to which the relay cannot deliver messages.
 	UndeliveredFile = "/run/quorate-relay/undelivered"
 	UnitDir         = "/etc/systemd/system/"
 	// AlertmanagerUnitFile exists on each node with a pager.
@@ -31,7 +31,7 @@ const (
 // FileHeader is the first line of the files that the installation writes.
 const FileHeader = "# Written by `quorate pager install`, which overwrites your changes.\n"
 
-// The services, in the order in which they start.
+// The systemd units of a pager, in the order in which they start.
 const (
 	RelayUnit        = "quorate-relay.service"
 	AlertmanagerUnit = "quorate-alertmanager.service"
@@ -39,14 +39,14 @@ const (
 	TargetsUnit      = "quorate-targets.service"
 )
 
-// The jobs with which Prometheus scrapes the pager itself.
+// The Prometheus jobs that scrape the pager's own programs.
 const (
 	RelayJob        = "pager"
 	PrometheusJob   = "pager-prometheus"
 	AlertmanagerJob = "pager-alertmanager"
 )
 
-// The alerts that have their own route, or that the relay handles in their own way.
+// The alerts that have their own route in Alertmanager, or that the relay treats specially.
 const (
 	HeartbeatAlert   = "Heartbeat"
 	TestAlert        = "PagerTest"
@@ -57,13 +57,13 @@ const (
 	QuorumAlert      = "ClusterQuorumLost"
 )
 
-// The receivers of the shipped configuration of Alertmanager, and the one of the heartbeat.
+// The names of the receivers in the configuration of the pager's Alertmanager.
 const (
-	PageReceiver      = "page"      // critical: wakes somebody
-	DayReceiver       = "day"       // warnings: read in the morning
-	HeartbeatReceiver = "heartbeat" // a service that misses it when it stops
-	EveryReceiver     = "all"       // all but the heartbeat
+	PageReceiver      = "page"      // critical alerts, which should wake somebody
+	DayReceiver       = "day"       // warnings, which can wait until the morning
+	HeartbeatReceiver = "heartbeat" // an external service that raises an alarm when the heartbeat stops
+	EveryReceiver     = "all"       // each address except that of the heartbeat
 )
 
-// Wanted is the number of pagers in a cluster that has as many nodes. A message is then sent even if two nodes fail.
+// Wanted is the number of pagers in a cluster with three or more nodes. With three pagers, a message is sent even if two nodes fail.
 const Wanted = 3

@@ -13,7 +13,7 @@ func (p Pager) alertmanager(l limits) (program, error) {
 	return p.program("Alertmanager", p.Alertmanager, l)
 }
 
-// An Alert is an alert that Alertmanager has.
+// An Alert is an alert as the API of Alertmanager lists it.
 type Alert struct {
 	Labels      map[string]string
 	Annotations map[string]string
@@ -31,7 +31,7 @@ func (a Alert) Name() string { return a.Labels["alertname"] }
 // IsSuppressed reports whether Alertmanager sends no message about the alert.
 func (a Alert) IsSuppressed() bool { return a.Status.State == "suppressed" }
 
-// SuppressedBy returns for people what prevents messages, or "".
+// SuppressedBy describes what suppresses the alert, such as "another alert". It returns "" if the alert is not suppressed.
 func (a Alert) SuppressedBy() string {
 	switch {
 	case len(a.Status.SilencedBy) > 0:
@@ -53,7 +53,7 @@ func (a Alert) ReceiverNames() []string {
 	return names
 }
 
-// Alerts returns the alerts that fire, also the suppressed ones. Each filter is a matcher, such as severity="critical".
+// Alerts returns the firing alerts, including the suppressed ones. Each filter is a matcher, such as severity="critical".
 func (p Pager) Alerts(ctx context.Context, filters ...string) ([]Alert, error) {
 	alertmanager, err := p.alertmanager(p.limits())
 	if err != nil {
@@ -66,7 +66,7 @@ func (p Pager) Alerts(ctx context.Context, filters ...string) ([]Alert, error) {
 	return receive[[]Alert](ctx, alertmanager, r)
 }
 
-// AlertsOf returns the alerts of a cluster, or of all clusters for "". Alerts without the label belong to each cluster.
+// AlertsOf returns the alerts of a cluster, or all alerts if cluster is "". An alert without the label "cluster" is always included.
 func (p Pager) AlertsOf(ctx context.Context, cluster string) ([]Alert, error) {
 	all, err := p.Alerts(ctx)
 	var own []Alert
@@ -81,12 +81,12 @@ func (p Pager) AlertsOf(ctx context.Context, cluster string) ([]Alert, error) {
 // A Status is the state of an Alertmanager.
 type Status struct {
 	Cluster struct {
-		Name   string                           // of this Alertmanager
-		Status string                           // ready, or settling after the start
-		Peers  []struct{ Name, Address string } // it is one of them
+		Name   string                           // the name of this Alertmanager among its peers
+		Status string                           // "ready", or "settling" shortly after the start
+		Peers  []struct{ Name, Address string } // includes this Alertmanager
 	}
 	Config struct {
-		Original string // YAML
+		Original string // the configuration as YAML
 	}
 }
 
@@ -105,7 +105,7 @@ type NewAlert struct {
 	Annotations map[string]string `json:"annotations"`
 }
 
-// SendAlert gives an alert to Alertmanager. It ends after Alertmanager's resolve_timeout, by default 5 minutes.
+// SendAlert posts an alert to Alertmanager. The alert ends after Alertmanager's resolve_timeout, by default 5 minutes.
 func (p Pager) SendAlert(ctx context.Context, a NewAlert) error {
 	alertmanager, err := p.alertmanager(p.limits())
 	if err != nil {

@@ -1,7 +1,3 @@
-// Package client is the only client of Prometheus and Alertmanager. Requests to Prometheus use the API of client_golang.
-//
-// Both programs of a pager listen only on the loopback address of their node. Package remote gives a Pager a way to them through SSH.
-// The exporter of a node without a pager asks the exporters of the other nodes (Finder). No goroutine outlives a call.
 package client
 
 import (
@@ -24,16 +20,16 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// A Pager is a Prometheus with the rules of Quorate, its Alertmanager and its relay.
+// A Pager is a client for a Prometheus that has the rules of Quorate, for its Alertmanager, and for the relay.
 type Pager struct {
 	Prometheus, Alertmanager, Relay string // each a URL or HOST:PORT, or "" if it is unknown
 	Client                          *http.Client
-	Timeout                         time.Duration // of one request; 0 is 5 seconds
+	Timeout                         time.Duration // the limit for one request; 0 means 5 seconds
 
-	names *cachedNames // nil: the default names
+	names *cachedNames // set by WithBundleNames; if nil, queries are sent unchanged
 }
 
-// Local returns the pager on the loopback address of the machine that a transport reaches.
+// Local returns a client for the pager's ports on the loopback address. The transport decides which machine that is.
 func Local(transport http.RoundTripper) Pager {
 	return Pager{
 		Prometheus:   "http://" + pager.Local(pager.PrometheusPort),
@@ -46,34 +42,34 @@ func Local(transport http.RoundTripper) Pager {
 // Here returns the pager of this machine.
 func Here() Pager { return Local(&http.Transport{}) }
 
-// Direct returns the programs at addresses that a user has given.
+// Direct returns a client for a Prometheus and an Alertmanager at addresses that the user has given. It uses no proxy.
 func Direct(prometheus, alertmanager string) Pager {
 	return Pager{Prometheus: prometheus, Alertmanager: alertmanager, Client: &http.Client{Transport: &http.Transport{}}}
 }
 
-// Proxied is Direct with the proxy of the environment.
+// Proxied is like Direct, but uses the HTTP proxy that the environment variables name.
 func Proxied(prometheus, alertmanager string) Pager {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment}
 	return Pager{Prometheus: prometheus, Alertmanager: alertmanager, Client: &http.Client{Transport: transport}}
 }
 
-// A BrokenError names the link at which the way of an alert ends.
+// A BrokenError says where an alert gets stuck between Prometheus and the receiver. Link names that step, Why the cause, and Do the remedy.
 type BrokenError struct{ Link, Why, Do string }
 
 func (e *BrokenError) Error() string { return fmt.Sprintf("%s: %s (%s)", e.Link, e.Why, e.Do) }
 
-// limits are those of one request. A zero is no limit.
+// limits are the time and size limits of one request. Zero means no limit.
 type limits struct {
 	time  time.Duration
-	bytes int64 // of the answer
+	bytes int64 // the size of the answer
 }
 
 func (p Pager) limits() limits {
 	return limits{time: cmp.Or(p.Timeout, 5*time.Second), bytes: 16 << 20}
 }
 
-// A program is Prometheus, Alertmanager or the relay. It is an api.Client whose errors do not have the URL, which can be long and
-// contain a password.
+// A program is the HTTP client for one of Prometheus, Alertmanager and the relay. It implements api.Client. Its errors omit the URL, which
+// can be long and contain a password.
 type program struct {
 	api.Client // builds the URLs
 	name       string
@@ -99,7 +95,7 @@ func withScheme(address string) string {
 	return "http://" + address
 }
 
-// page returns for people the URL of a page of a program, without the user and the password of its address.
+// pageURL returns the URL of a web page at address, to be shown to the user. It omits the user and the password of the address.
 func pageURL(address, path string) string {
 	base, err := url.Parse(withScheme(address))
 	if err != nil {
@@ -137,7 +133,7 @@ func (p program) Do(ctx context.Context, request *http.Request) (*http.Response,
 	return answer, text, nil
 }
 
-// A request is one for which client_golang has no method.
+// A request is an HTTP request that is sent directly, because client_golang has no method for it.
 type request struct {
 	method string // "" is GET
 	path   string
@@ -145,7 +141,7 @@ type request struct {
 	body   []byte // JSON
 }
 
-// A statusError is an answer with another status than 200.
+// A statusError is the error for an answer whose HTTP status is not 200.
 type statusError struct {
 	code int
 	text string
@@ -158,7 +154,7 @@ func newStatusError(answer *http.Response, body []byte) error {
 
 func (e *statusError) Error() string { return e.text }
 
-// send returns the answer to a request. A status other than 200 is an error.
+// send sends a request, and returns the body of the answer. A status other than 200 is an error.
 func (p program) send(ctx context.Context, r request) ([]byte, error) {
 	address := p.URL(r.path, nil)
 	if r.query != nil {

@@ -16,8 +16,8 @@ func NotAnswering(program string, err error) error {
 	return &BrokenError{program, err.Error(), "start it, or check its log"}
 }
 
-// ClusterLabel returns the value of the label "cluster" for a cluster. If Prometheus monitors only one cluster, the label can
-// have another value, or be missing.
+// ClusterLabel returns the value of the label "cluster" under which Prometheus has a cluster. That is normally the name of the cluster. If
+// Prometheus monitors only one cluster, any value is accepted, and the result is "" if the label is missing.
 func (p Pager) ClusterLabel(ctx context.Context, cluster string) (string, error) {
 	names, err := p.LabelValues(ctx, "cluster")
 	switch {
@@ -55,13 +55,15 @@ func (p Pager) RuleDelay(ctx context.Context, name string) (time.Duration, error
 	return time.Duration(r.Duration * float64(time.Second)), err
 }
 
+// hasFired returns whether an alert with this name has fired within the period last, counted back from now.
 func (p Pager) hasFired(ctx context.Context, name string, last time.Duration) bool {
 	expr := fmt.Sprintf(`count_over_time(ALERTS{alertname=%q, alertstate="firing"}[%ds])`, name, int(last.Seconds()))
 	found, err := p.Query(ctx, expr, time.Time{})
 	return err == nil && len(found) > 0
 }
 
-// WhyNotReceived returns the reason why Alertmanager did not receive an expected alert.
+// WhyNotReceived returns an error that explains why Alertmanager has not received an alert. The alert was expected to fire within the
+// period last, counted back from now.
 func (p Pager) WhyNotReceived(ctx context.Context, name string, last time.Duration) error {
 	r, err := p.Rule(ctx, name)
 	switch {
@@ -92,7 +94,7 @@ func (p Pager) CheckRoute(ctx context.Context, a Alert) error {
 	var config struct {
 		Receivers []struct {
 			Name string
-			Ways map[string]yaml.Node `yaml:",inline"` // such as email_configs
+			Ways map[string]yaml.Node `yaml:",inline"` // the integrations of the receiver, such as email_configs
 		}
 	}
 	if err := yaml.Unmarshal([]byte(status.Config.Original), &config); err != nil {

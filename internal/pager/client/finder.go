@@ -24,20 +24,20 @@ const FinderPath = "/alerts"
 
 const (
 	localTimeout = 2 * time.Second
-	peerTimeout  = 3 * time.Second // includes localTimeout of the other node
-	// cacheDuration protects the pager from clients that ask all the time.
+	peerTimeout  = 3 * time.Second // longer than localTimeout, which the other node's exporter may need itself
+	// cacheDuration is how long a result is reused, so that frequent requests do not overload the pager.
 	cacheDuration = 2 * time.Second
 	// maxPeerAnswer limits the size of a list of alerts, in bytes.
 	maxPeerAnswer = 4 << 20
-	// maxScrapers limits the memory for ScrapedBy.
+	// maxScrapers limits the number of addresses that a Finder remembers as pagers.
 	maxScrapers = 64
 )
 
-// A Finder reads the alerts for an exporter: from the pager of its own node, else through the exporter of a node that has one. It is
-// safe for concurrent use.
+// A Finder reads the alerts for an exporter. It asks the pager of its own node, and if that is missing or broken, the exporters of the
+// other nodes. It is safe for concurrent use.
 type Finder struct {
 	Local Pager
-	// Expected reports whether Local must answer. If not, a refused connection means that this node has no pager.
+	// Expected reports whether Local is supposed to exist. If it is not, a refused connection only means that this node has no pager.
 	Expected func() bool
 	// Members returns the nodes of the cluster. It is nil if this machine is not a node.
 	Members func(context.Context) (pve.Members, error)
@@ -50,7 +50,7 @@ type Finder struct {
 	pagers map[string]bool // IP addresses at which a pager was seen
 }
 
-// A recent keeps an answer for a short time.
+// A cachedPager keeps the result of a read for cacheDuration.
 type cachedPager struct {
 	mu    sync.Mutex
 	at    time.Time
@@ -68,7 +68,8 @@ func (r *cachedPager) get(read func() (*cluster.Pager, error)) (*cluster.Pager, 
 	return r.pager, r.err
 }
 
-// ScrapedBy notes the address of a Prometheus. If it is that of a node, the node has a pager, also if it cannot be asked later.
+// ScrapedBy records that a Prometheus at ip has scraped this exporter. If ip belongs to a node, that node counts as having a pager, so a
+// later failure to reach it is reported as an error.
 func (f *Finder) ScrapedBy(ip string) { f.setPager(ip, true) }
 
 func (f *Finder) setPager(ip string, has bool) {
@@ -90,20 +91,20 @@ func (f *Finder) hasPager(ip string) bool {
 	return f.pagers[ip]
 }
 
-// members returns no nodes if they cannot be read.
+// members returns the nodes of the cluster, or none if they cannot be read.
 func (f *Finder) members(ctx context.Context) pve.Members {
 	if f.Members == nil {
 		return pve.Members{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	m, _ := f.Members(ctx) // the page reports a cluster file system that does not answer
+	m, _ := f.Members(ctx) // the status page reports an unreadable cluster file system elsewhere
 	return m
 }
 
-// ReadLocal reads the pager of this node. The result is nil if there is none. The caller must not change it.
+// ReadLocal reads the pager of this node. The result is nil if this node has none. The result is cached, so the caller must not change it.
 func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
-	ctx = context.WithoutCancel(ctx) // the result is for other requests too
+	ctx = context.WithoutCancel(ctx) // other requests share the result, so this one must not cancel the read
 	return f.localCache.get(func() (*cluster.Pager, error) {
 		name := f.members(ctx).Name
 		ctx, cancel := context.WithTimeout(ctx, localTimeout)
@@ -117,14 +118,14 @@ func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
 		case errors.Is(err, syscall.ECONNREFUSED):
 			return nil, nil
 		case err == nil:
-			p.Broken = "" // a Prometheus that is not the pager's needs no Alertmanager on this node
+			p.Broken = "" // this is the user's own Prometheus, whose Alertmanager need not be on this node
 		}
 		return p, err
 	})
 }
 
-// Read reads any pager of the cluster. The result is nil if there is none, and an error if there is one but none can be read. The
-// caller must not change it.
+// Read reads any pager of the cluster, preferably that of this node. It returns nil if the cluster has no pager, and an error if it has
+// pagers but none can be read. The result is cached, so the caller must not change it.
 func (f *Finder) Read(ctx context.Context) (*cluster.Pager, error) {
 	ctx = context.WithoutCancel(ctx)
 	return f.clusterCache.get(func() (*cluster.Pager, error) {
@@ -140,8 +141,8 @@ func (f *Finder) Read(ctx context.Context) (*cluster.Pager, error) {
 	})
 }
 
-// Best returns the first pager that works, else the first that answers, else nil. One that has just started can lack alerts, so it
-// comes after the others that work.
+// Best returns the most reliable of the pagers, or nil. It prefers one that works. Next is one that has just started, which can still lack
+// alerts. Last is one whose Alertmanager does not answer.
 func Best(all []*cluster.Pager) *cluster.Pager {
 	var starting, broken *cluster.Pager
 	for _, p := range all {
@@ -166,8 +167,8 @@ func OneLine(err error) error {
 	return errors.New(strings.ReplaceAll(err.Error(), "\n", "; "))
 }
 
-// readPeers asks the exporters of the other nodes. Errors count only for nodes that are known to have a pager: the others need not
-// have an exporter.
+// readPeers asks the exporters of the other nodes for their pagers. It returns errors only for nodes that are known to have a pager,
+// because the other nodes need not run an exporter.
 func (f *Finder) readPeers(ctx context.Context) ([]*cluster.Pager, error) {
 	if f.Get == nil {
 		return nil, nil
@@ -185,7 +186,7 @@ func (f *Finder) readPeers(ctx context.Context) ([]*cluster.Pager, error) {
 		case err == nil:
 			f.setPager(n.IP, p != nil)
 			if p != nil && p.Broken == "" && !p.Sight.Starting {
-				cancel() // one is enough
+				cancel() // one working pager is enough, so stop the other requests
 			}
 			return p, nil
 		case f.hasPager(n.IP):
@@ -208,7 +209,7 @@ func (f *Finder) readPeer(ctx context.Context, n pve.Member) (*cluster.Pager, er
 		return nil, nil
 	case http.StatusBadGateway:
 		f.setPager(n.IP, true)
-		text, _ := io.ReadAll(io.LimitReader(answer.Body, 300)) // the status is enough without it
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, 300)) // if the body cannot be read, the error just has no text
 		return nil, errors.New(strings.TrimSpace(string(text)))
 	default:
 		return nil, fmt.Errorf("its exporter answers %s", answer.Status)
@@ -223,7 +224,7 @@ func (f *Finder) readPeer(ctx context.Context, n pve.Member) (*cluster.Pager, er
 	return &p, nil
 }
 
-// Answer returns the handler that writes a result of ReadLocal as the answer for FinderPath.
+// Answer returns a handler that writes a result of ReadLocal as the answer to a request for FinderPath.
 func Answer(p *cluster.Pager, err error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		switch {

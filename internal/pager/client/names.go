@@ -11,16 +11,17 @@ import (
 	"github.com/quorate/quorate/internal/rulegen"
 )
 
-// namesMaxAge is how long the names of a Prometheus are used before they are read again.
+// namesMaxAge is how long the job and metric names that were read from a Prometheus are cached.
 const namesMaxAge = time.Minute
 
-// WithBundleNames returns a Pager for the user's own Prometheus, in which a bundle can have changed the names of jobs and metrics. Its
-// queries are written with the default names, and are sent with those of that Prometheus.
+// WithBundleNames returns a Pager for the user's own Prometheus, where `quorate bundle` may have given jobs and metrics other names.
+// Callers write queries with the default names, and the Pager translates them to the names of that Prometheus.
 func (p Pager) WithBundleNames() Pager {
 	p.names = &cachedNames{}
 	return p
 }
 
+// cachedNames has the job and metric names of one Prometheus. The rules of a bundle publish them in the series rulegen.NamesRecord.
 type cachedNames struct {
 	mu     sync.Mutex
 	names  rulegen.Names
@@ -59,7 +60,7 @@ func (p Pager) renaming(api v1.API) v1.API {
 	return renamingAPI{api, p.names}
 }
 
-// A renamingAPI gives each query the names of its Prometheus.
+// A renamingAPI translates the default job and metric names in each query to those that its Prometheus uses.
 type renamingAPI struct {
 	v1.API
 	names *cachedNames

@@ -18,8 +18,9 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
-// Problems returns what the pager reports about a cluster, for `quorate status` and the status page. Prometheus has the problems with
-// their start, and Alertmanager has the silences. The name matters only if Prometheus monitors several clusters, and may be "".
+// Problems returns what the pager reports about a cluster, for `quorate status` and the status page. The problems and their start come from
+// Prometheus, and silences and inhibitions from Alertmanager. clusterName matters only if Prometheus monitors several clusters, and may be
+// "".
 func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager, error) {
 	rows, err := p.Query(ctx, problemsQuery(clusterName), time.Time{})
 	if err != nil {
@@ -145,8 +146,11 @@ func addNetworkStates(out *cluster.Pager, rows model.Vector) {
 	}
 }
 
-// problemsQuery reads all that is needed from Prometheus at one time. The label part says what a row is. The value of a cause of a
-// network's fault is its rank: the newest fault of a port is the highest.
+// problemsQuery returns one query for all that Problems needs, so that all results are from the same moment. The label "part" of a result
+// says which subquery it is from.
+//
+// The parts "port fault", "small only" (a wrong MTU) and "bad path" are possible causes of a network fault. Their value is a rank, and the
+// highest wins. A port fault has its timestamp as the value, so it ranks above the other two.
 func problemsQuery(clusterName string) string {
 	expr := `label_replace(quorate:problem, "part", "problem", "", "")
 		or label_replace(ALERTS{alertstate="firing", severity=~"critical|warning"}, "part", "firing", "", "")
@@ -169,6 +173,7 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`
 
 	expr += sightQuery
+	// Drop the results of each other cluster that this Prometheus monitors.
 	if clusterName != "" {
 		id := strconv.Quote("cluster/" + clusterName)
 		expr = fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)
@@ -176,14 +181,15 @@ func problemsQuery(clusterName string) string {
 	return strings.Join(strings.Fields(expr), " ")
 }
 
-// addStart notes a row as the start of some alerts. Alertmanager can have them before the list of problems does.
+// addStart records the time in a row as the start of the fault for each of the named alerts. The start is not taken from quorate:problem,
+// because Alertmanager can have these alerts before that series does.
 func addStart(starts map[alertKey]time.Time, row *model.Sample, alerts ...string) {
 	for _, name := range alerts {
 		starts[alertKey{name: name, node: string(row.Metric["node"])}] = time.Unix(int64(row.Value), 0)
 	}
 }
 
-// withAbsence adds a row to the absence of its node.
+// withAbsence stores the fact in a row in the Absence of the row's node. If the list has no Absence for that node yet, it appends one.
 func withAbsence(all []cluster.Absence, row *model.Sample) []cluster.Absence {
 	node := string(row.Metric["node"])
 	i := slices.IndexFunc(all, func(a cluster.Absence) bool { return a.Node == node })
@@ -201,7 +207,7 @@ func withAbsence(all []cluster.Absence, row *model.Sample) []cluster.Absence {
 		all[i].How = cluster.Failed
 	case part == "failed":
 		all[i].How = cluster.ShutDown
-	case row.Value == 1:
+	case row.Value == 1: // the part is "alive", here and in the default case
 		all[i].Life = cluster.Alive
 	default:
 		all[i].Life = cluster.Dead
@@ -216,7 +222,7 @@ type rankedCause struct {
 	text string
 }
 
-// networkCauses has the best known cause for each network that is down.
+// networkCauses has the cause with the highest rank for each network that is down on a node.
 type networkCauses map[nodeNetwork]rankedCause
 
 func (c networkCauses) add(row *model.Sample, text string) {
@@ -226,7 +232,7 @@ func (c networkCauses) add(row *model.Sample, text string) {
 	}
 }
 
-// An identity has the labels that quorate:problem keeps of an alert.
+// An alertKey matches an alert with its series of quorate:problem. It has only the labels that both have.
 type alertKey struct{ name, node, link, daemon, id string }
 
 func alertKeyOf(labels model.Metric) alertKey {
@@ -243,8 +249,9 @@ func alertKeyOf(labels model.Metric) alertKey {
 	return i
 }
 
-// mergeAlerts returns the alerts of Alertmanager with their start from Prometheus, and the problems that Alertmanager does not have.
-// An alert that is not among the problems is seen since it became pending.
+// mergeAlerts returns the alerts that Alertmanager has (managed), and the problems that only Prometheus has, sorted by their start. The
+// start of an alert is the first of these that is known: when an exporter saw the fault begin, when the problem was first seen, when the
+// alert became pending, and when it fired.
 func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 	seen := map[alertKey]time.Time{}
 	for _, row := range rows.problems {
@@ -265,7 +272,7 @@ func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 		a.Firing = true
 		a.Silenced = len(m.Status.SilencedBy) > 0
 		a.Inhibited = len(m.Status.InhibitedBy) > 0
-		// The page and the status are about one cluster, and do not repeat its name.
+		// Drop the name of the cluster from the summary: the status page and `quorate status` show only one cluster.
 		a.Summary = cmp.Or(strings.TrimSuffix(m.Annotations["summary"], " ("+m.Labels["cluster"]+")"), a.Summary)
 		inAlertmanager[id] = true
 		all = append(all, a)
@@ -288,7 +295,8 @@ func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 	return all
 }
 
-// isNoProblem reports whether an alert is only a notice, or is sent by the pager about itself.
+// isNoProblem reports whether an alert describes no fault: a test, a notice about a planned shutdown or start, or an alert that is neither
+// critical nor a warning, such as the heartbeat.
 func isNoProblem(a cluster.Alert) bool {
 	switch a.Code {
 	case pager.TestAlert, pager.ShutdownAlert:
@@ -299,7 +307,7 @@ func isNoProblem(a cluster.Alert) bool {
 	return a.Severity != cluster.Critical && a.Severity != cluster.Warning
 }
 
-// newAlert returns the alert with some labels. Its summary is the first sentence of its runbook.
+// newAlert builds a cluster.Alert from the labels of an alert. Its summary is the first sentence of the alert's runbook.
 func newAlert(labels model.Metric) cluster.Alert {
 	id := alertKeyOf(labels)
 	a := cluster.Alert{Code: cluster.Code(id.name), Severity: cluster.Severity(labels["severity"]), Node: id.node, Daemon: id.daemon}

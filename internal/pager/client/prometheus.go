@@ -24,7 +24,7 @@ func (p Pager) prometheus() (v1.API, error) {
 	return p.renaming(v1.NewAPI(getOnlyClient{explainingClient{prometheus}})), nil
 }
 
-// Unlimited returns the API of Prometheus for long queries over long periods. Only the context limits a request.
+// Unlimited returns the API of Prometheus without limits for time and size, for queries over long periods. Only the context ends a request.
 func (p Pager) Unlimited() (v1.API, error) {
 	prometheus, err := p.program("Prometheus", p.Prometheus, limits{})
 	if err != nil {
@@ -33,7 +33,8 @@ func (p Pager) Unlimited() (v1.API, error) {
 	return p.renaming(v1.NewAPI(explainingClient{prometheus})), nil
 }
 
-// explained names the cause if something other than the API of Prometheus answers, such as a proxy. client_golang would give only a code.
+// An explainingClient returns a descriptive error if something other than the API of Prometheus answers, such as a proxy. The error of
+// client_golang would have only the status code.
 type explainingClient struct{ program }
 
 func (e explainingClient) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
@@ -41,7 +42,7 @@ func (e explainingClient) Do(ctx context.Context, request *http.Request) (*http.
 	if err != nil {
 		return nil, nil, err
 	}
-	// Prometheus gives the cause of a refused or failed query with these two codes, and client_golang reads it.
+	// For an invalid or failed query, Prometheus answers 400 or 422 with the cause as JSON, which client_golang reports well.
 	isQueryError := answer.StatusCode == http.StatusBadRequest || answer.StatusCode == http.StatusUnprocessableEntity
 	hasAPIStatus := isQueryError || answer.StatusCode == http.StatusOK
 	isJSON := bytes.HasPrefix(bytes.TrimSpace(text), []byte("{"))
@@ -54,7 +55,8 @@ func (e explainingClient) Do(ctx context.Context, request *http.Request) (*http.
 	return answer, nil, newStatusError(answer, text)
 }
 
-// getOnlyClient sends the form of a query in the URL. client_golang sends it as the body of a POST, which is lost in a redirect.
+// A getOnlyClient turns each POST into a GET with the form in the URL. client_golang sends a query as the body of a POST, and a redirect
+// would drop that body.
 type getOnlyClient struct{ api.Client }
 
 func (c getOnlyClient) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
@@ -72,7 +74,7 @@ func (c getOnlyClient) Do(ctx context.Context, request *http.Request) (*http.Res
 	return c.Client.Do(ctx, get)
 }
 
-// Query returns the results of an expression at a time. The zero time is the present time of Prometheus.
+// Query evaluates an expression at a time. If the time is zero, Prometheus uses its own current time.
 func (p Pager) Query(ctx context.Context, expr string, at time.Time) (model.Vector, error) {
 	prometheus, err := p.prometheus()
 	if err != nil {
@@ -131,7 +133,8 @@ func (p Pager) Targets(ctx context.Context) ([]v1.ActiveTarget, error) {
 	return targets.Active, err
 }
 
-// Guests returns the kind, VMID and name of each guest that has a name. For the guests of a lost node, it is that of the last hour.
+// Guests returns the kind, VMID and name of each guest that has a name. Proxmox VE reports no name for a guest on a lost node, so such a
+// guest gets the name that it had in the last hour.
 func (p Pager) Guests(ctx context.Context) ([]pve.Guest, error) {
 	const named = `group by (id, name) (pve_guest_info{name!=""})
 		or on (id) (group by (id, name) (last_over_time(pve_guest_info{name!=""}[1h])) and on (id) pve_guest_info)`

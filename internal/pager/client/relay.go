@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/collector"
 )
 
-// AskRelay returns the answer of the relay to a request without a body.
+// AskRelay sends the relay a request without a body, and decodes the JSON of its answer.
 func AskRelay[T any](ctx context.Context, p Pager, method, path string) (T, error) {
 	return askRelay[T](ctx, p, request{method: method, path: path})
 }
@@ -24,18 +24,19 @@ func askRelay[T any](ctx context.Context, p Pager, r request) (answer T, err err
 	return receive[T](ctx, relay, r)
 }
 
-// SentMessages returns the last messages that the relay has sent. There are none if no relay runs, or one of an earlier version.
+// SentMessages returns the last messages that the relay has sent. The list is empty if no relay runs, or if the relay is too old to list
+// them.
 func (p Pager) SentMessages(ctx context.Context) ([]collector.PagerMessage, error) {
 	r := request{path: collector.PagerMessagesPath, query: url.Values{collector.PagerAlertsParameter: {"1"}}}
 	return relayList[collector.PagerMessage](ctx, p, r)
 }
 
-// RelayFiles returns the state of the files of the relay. There are none if no relay runs, or one of an earlier version.
+// RelayFiles returns the state of the relay's files. The list is empty if no relay runs, or if the relay is too old to list them.
 func (p Pager) RelayFiles(ctx context.Context) ([]collector.PagerFile, error) {
 	return relayList[collector.PagerFile](ctx, p, request{path: collector.PagerFilesPath})
 }
 
-// relayList returns an empty list if no relay runs, or if it does not have the path.
+// relayList requests a list from the relay. A refused connection and status 404 are not errors, and give an empty list.
 func relayList[T any](ctx context.Context, p Pager, r request) ([]T, error) {
 	all, err := askRelay[[]T](ctx, p, r)
 	status, answered := errors.AsType[*statusError](err)

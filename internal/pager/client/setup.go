@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// A Target is an active target of Prometheus. The type of client_golang has no interval.
+// A Target is an active target of Prometheus. It adds the scrape interval, which the type of client_golang lacks.
 type Target struct {
 	v1.ActiveTarget
 	ScrapeInterval model.Duration // 0 if the server does not report it
@@ -26,7 +26,7 @@ type RuleGroup struct {
 	Rules      []LoadedRule
 }
 
-// A LoadedRule is an alert or a recording rule.
+// A LoadedRule is an alert rule or a recording rule that Prometheus has loaded.
 type LoadedRule struct {
 	Name, Query         string
 	Labels, Annotations map[string]string
@@ -34,10 +34,10 @@ type LoadedRule struct {
 	LastError           string
 }
 
-// prometheusData returns the data of an answer of Prometheus.
+// prometheusData sends a request to the API of Prometheus, and decodes the field "data" of the answer.
 func prometheusData[T any](ctx context.Context, p Pager, r request) (data T, err error) {
 	l := p.limits()
-	l.bytes = 256 << 20 // in Kubernetes, each of thousands of targets has all labels of its pod
+	l.bytes = 256 << 20 // the answer can be huge: in Kubernetes, each of thousands of targets has all labels of its pod
 	prometheus, err := p.program("Prometheus", p.Prometheus, l)
 	if err != nil {
 		return data, err
@@ -99,7 +99,7 @@ func (p Pager) Alertmanagers(ctx context.Context) ([]*url.URL, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the address of an Alertmanager: %w", withoutURL(err))
 		}
-		all = append(all, address.JoinPath("../../..")) // it ends with api/v2/alerts
+		all = append(all, address.JoinPath("../../..")) // removes the path api/v2/alerts from the end
 	}
 	return all, nil
 }
@@ -107,7 +107,7 @@ func (p Pager) Alertmanagers(ctx context.Context) ([]*url.URL, error) {
 // WithoutLogin returns an address without its user and password, or "" if it is not a URL.
 func WithoutLogin(address string) string { return pageURL(address, "") }
 
-// HasStatus reports whether an error is an answer with an HTTP status.
+// HasStatus reports whether an error was caused by an answer with the given HTTP status code.
 func HasStatus(err error, code int) bool {
 	status, ok := errors.AsType[*statusError](err)
 	return ok && status.code == code

@@ -6,8 +6,11 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// sightQuery is the part of problemsQuery that shows how current the alerts are. Prometheus repeats the last value of an alert for
-// 5 minutes if it has ended during a restart, and Alertmanager keeps it for 4. Each alert rule runs at least once a minute.
+// sightQuery is the part of problemsQuery that shows whether the pager's alerts can be out of date: which exporters it could read recently,
+// whether it has just started, and which alerts are stale.
+//
+// An alert is stale if Prometheus has not written it for 90 s, although each alert rule runs at least once a minute. That happens if the
+// alert has ended during a restart: queries then return its last sample for 5 minutes, and Alertmanager keeps it for 4.
 const sightQuery = `
 	or label_replace(quorate:instance_node and on (cluster, instance) last_over_time(up{job="proxmox"}[75s]) == 1, "part", "answering", "", "")
 	or label_replace(quorate:instance_node unless on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 1, "part", "missed node", "", "")
@@ -17,7 +20,7 @@ const sightQuery = `
 	or label_replace(quorate:node_reset, "part", "reset", "", "")
 	or label_replace(time() - timestamp(ALERTS_FOR_STATE{subject!=""}) > 90, "part", "stale", "", "")`
 
-// addSight adds the results of sightQuery to a pager that has its alerts.
+// addSight fills p.Sight from the results of sightQuery, and sets Topic and Stale in each alert. p.Alerts must be complete.
 func addSight(p *cluster.Pager, rows model.Vector) {
 	topics := map[cluster.Code]string{}
 	type key struct {

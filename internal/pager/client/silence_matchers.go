@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A Selector selects the alerts that meet all of its conditions. Empty fields are no conditions.
+// A Selector selects the alerts that meet all of its conditions. An empty field matches each alert.
 type Selector struct {
 	Alert  string
 	Node   string
-	Guest  int // its VMID
+	Guest  int // a VMID
 	Labels map[string]string
 }
 
@@ -22,13 +22,14 @@ type matcher struct {
 	Name    string `json:"name"`
 	Value   string `json:"value"`
 	IsRegex bool   `json:"isRegex"`
-	IsEqual *bool  `json:"isEqual,omitempty"` // true if it is missing
+	IsEqual *bool  `json:"isEqual,omitempty"` // nil means true
 }
 
-// guestPattern returns the expression for the label id of a guest and of its replication jobs.
+// guestPattern returns a regular expression for the label "id" that matches a guest (qemu/100, lxc/100) and its replication jobs (100-0).
 func guestPattern(vmid string) string { return vmid + "-[0-9]+|(qemu|lxc)/" + vmid }
 
-// matchers returns the conditions of each silence that the selector needs.
+// matchers returns one list of matchers for each silence that Alertmanager needs for the selector. A guest needs two silences, because some
+// alerts name it in the label "id" and others in the label "vmid".
 func (s Selector) matchers() [][]matcher {
 	var common []matcher
 	if s.Alert != "" {
@@ -53,7 +54,7 @@ func (s Selector) matchers() [][]matcher {
 
 func (m matcher) isNegated() bool { return m.IsEqual != nil && !*m.IsEqual }
 
-// guest returns the VMID if m is one of the two forms of a guest, else 0.
+// guest returns the VMID if m selects a guest in the way that Selector.matchers does, by the label "id" or "vmid". Otherwise it returns 0.
 func (m matcher) guest() int {
 	vmid, _, _ := strings.Cut(m.Value, "-")
 	byID := m.IsRegex && m.Name == "id" && m.Value == guestPattern(vmid)
@@ -66,7 +67,8 @@ func (m matcher) guest() int {
 	return id.VMID
 }
 
-// String returns the same text for both forms of a guest.
+// String describes the matcher, such as "node pve2". The matchers for a guest's labels "id" and "vmid" both give "guest VMID", so that
+// mergeSilences can join their silences.
 func (m matcher) String() string {
 	switch {
 	case m.guest() != 0:
@@ -85,7 +87,7 @@ func (m matcher) String() string {
 	return m.Name + "=" + m.Value
 }
 
-// displayText is String, with the kind and the name of a guest that is one of guests.
+// displayText is like String, but shows the kind and the name of a guest that is in guests.
 func (m matcher) displayText(guests []pve.Guest) string {
 	vmid := m.guest()
 	for _, g := range guests {

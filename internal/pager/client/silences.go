@@ -17,25 +17,25 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// silenceLimits allow Alertmanager more time, because a person waits for the answer and no message does.
+// silenceLimits returns the limits of requests about silences. They allow more time than usual, because a slow answer delays no message.
 func (p Pager) silenceLimits() limits { return limits{time: 10 * time.Second, bytes: p.limits().bytes} }
 
-// A Silence keeps the messages of some alerts from being sent. Alertmanager passes it on to its peers.
+// A Silence suppresses the messages about some alerts. Alertmanager passes it on to its peers.
 //
-// An alert names a guest with the label id or with the label vmid, and a silence of Alertmanager cannot match one or the other. So a
-// Silence for a guest consists of two of them.
+// Some alerts name a guest in the label "id" and others in the label "vmid", and the matchers of one Alertmanager silence cannot express
+// "or". So a Silence for a guest consists of two silences in Alertmanager.
 type Silence struct {
-	IDs     []string  `json:"ids"`     // in Alertmanager; the first one stands for all
+	IDs     []string  `json:"ids"`     // the IDs of its silences in Alertmanager; users see the first
 	Matches []string  `json:"matches"` // its conditions, such as "node pve2"
 	Begins  time.Time `json:"begins"`
 	Ends    time.Time `json:"ends"`
 	By      string    `json:"by"`
 	Comment string    `json:"comment"`
 
-	Subject string `json:"-"` // Matches for people
+	Subject string `json:"-"` // Matches as one line, with the names of guests
 }
 
-// shortIDLength is the number of characters of an ID that people see.
+// shortIDLength is the number of characters of a silence's ID that are shown to the user.
 const shortIDLength = 8
 
 // ID returns the beginning of the first ID, which is enough to end the silence.
@@ -79,7 +79,8 @@ func (p Pager) Silences(ctx context.Context) ([]Silence, error) {
 	return mergeSilences(stored, p.guestsIn(ctx, stored)), nil
 }
 
-// guestsIn returns the guests that Prometheus has, if one of some silences is about a guest. Silences work also without them.
+// guestsIn reads the guests from Prometheus if any of the silences is about a guest. The guests only supply names for display, so after an
+// error the result is just empty.
 func (p Pager) guestsIn(ctx context.Context, stored []apiSilence) []pve.Guest {
 	isAboutGuest := func(s apiSilence) bool {
 		return slices.ContainsFunc(s.Matchers, func(m matcher) bool { return m.guest() != 0 })
@@ -98,7 +99,7 @@ type NewSilence struct {
 	By, Comment  string
 }
 
-// AddSilence adds a silence, which is active at once. After an error, it tries to leave no part of it.
+// AddSilence adds a silence, which is active at once. If the second of a guest's two silences fails, it tries to remove the first.
 func (p Pager) AddSilence(ctx context.Context, n NewSilence) (Silence, error) {
 	alternatives := n.matchers()
 	if len(alternatives[0]) == 0 {
@@ -107,7 +108,8 @@ func (p Pager) AddSilence(ctx context.Context, n NewSilence) (Silence, error) {
 
 	var added []apiSilence
 	for _, matchers := range alternatives {
-		// Alertmanager replaces a start in the past by its own time. So the silence does not wait if the clock here is ahead.
+		// The start is set a day back, so that the silence is active at once even if this machine's clock is ahead. Alertmanager replaces a
+		// start in the past with its own current time.
 		s := apiSilence{Matchers: matchers, StartsAt: n.Begins.Add(-24 * time.Hour), EndsAt: n.Ends, CreatedBy: n.By, Comment: n.Comment}
 		id, err := p.postSilence(ctx, s)
 		if err != nil {
@@ -155,7 +157,8 @@ func (p Pager) EndSilence(ctx context.Context, s Silence) error {
 	return nil
 }
 
-// mergeSilences makes one Silence of those that differ only in their ID. The first to end is first.
+// mergeSilences converts the silences of Alertmanager, and sorts them by their end. Those with the same subject, author, comment and end,
+// such as the two for one guest, become one Silence.
 func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 	type key struct {
 		subject, by, comment string

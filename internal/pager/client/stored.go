@@ -12,14 +12,14 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
-// Stored is what the Prometheus of a pager has on its disk.
+// Stored describes the data that the Prometheus of a pager has on its disk.
 type Stored struct {
-	Age       time.Duration // of the oldest sample
+	Age       time.Duration // the age of the oldest sample
 	Retention time.Duration
-	Full      bool // the limit of the size deletes data
+	Full      bool // Prometheus deletes data because of its size limit, or soon will
 }
 
-// ReadStored reads the metrics and the flags of Prometheus.
+// ReadStored returns how much history Prometheus has, from its own metrics and flags.
 func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 	prometheus, err := p.program("Prometheus", p.Prometheus, p.limits())
 	if err != nil {
@@ -47,20 +47,22 @@ func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 		return Stored{}, fmt.Errorf("its retention: %w", err)
 	}
 
-	// The counter begins again with each start. Prometheus deletes whole blocks, of up to a tenth of the retention.
+	// The counter of deletions for size restarts at 0 with Prometheus, so the used space is checked too. A full database can be well below
+	// its limit, because Prometheus deletes whole blocks, each of up to a tenth of the retention.
 	limit := number("retention_limit_bytes")
 	used := number("storage_blocks_bytes") + number("wal_storage_size_bytes") + number("head_chunks_storage_size_bytes")
 	hasDeletedForSize := number("size_retentions_total") > 0
 	isNearLimit := limit > 0 && used > 0.8*limit
 	return Stored{
-		Age:       time.Duration(max(float64(now.Unix())-oldest, 0)) * time.Second, // without data, the time is far in the future
+		// Without any data, Prometheus reports an oldest sample far in the future. The age is then 0.
+		Age:       time.Duration(max(float64(now.Unix())-oldest, 0)) * time.Second,
 		Retention: time.Duration(retention),
 		Full:      hasDeletedForSize || isNearLimit,
 	}, nil
 }
 
-// ReadPagers returns the number of pagers that work together, and the number that the cluster should have. That one is 0 if the
-// nodes are unknown.
+// ReadPagers returns the number of pagers whose Alertmanagers are connected, and the number that the cluster should have. want is 0 if
+// Prometheus has no list of the nodes.
 func (p Pager) ReadPagers(ctx context.Context) (have, want int, err error) {
 	status, err := p.Status(ctx)
 	if err != nil {

@@ -13,13 +13,15 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// StoryPath is where an exporter serves a cluster.Story as JSON. The parameters are the labels of an alert.
+// StoryPath is where an exporter serves a cluster.Story, the list of problems for a message, as JSON. The query parameters are the labels
+// of the alert that the message is about.
 const StoryPath = "/story"
 
 // maxStory limits the size of a story, in bytes.
 const maxStory = 1 << 20
 
-// ReadStory asks the exporter at a URL what a message about an alert says. No labels stand for the end of a critical alert.
+// ReadStory asks the exporter at a base URL for the problems to list in a message about the alert with these labels. Without labels, it
+// asks for the problems that remain after the end of a critical alert.
 func ReadStory(ctx context.Context, c *http.Client, exporter string, labels map[string]string) (cluster.Story, error) {
 	parameters := url.Values{}
 	for name, value := range labels {
@@ -46,7 +48,7 @@ func ReadStory(ctx context.Context, c *http.Client, exporter string, labels map[
 	return story, nil
 }
 
-// AlertOfStory returns the alert that the parameters of a request for StoryPath are about.
+// AlertOfStory returns the alert whose labels are the query parameters of a request for StoryPath.
 func AlertOfStory(parameters url.Values) cluster.Alert {
 	labels := model.Metric{}
 	for name := range parameters {

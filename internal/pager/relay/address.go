@@ -18,22 +18,23 @@ import (
 
 // An Address is where messages go: one line of a notify file.
 type Address struct {
-	For string // page, day or heartbeat; "" is page and day
-	URL string // may hold a password: it is never shown
+	For string // which messages it gets: page, day or heartbeat; "" means both page and day
+	URL string // can contain a password, so it is never shown
 
-	// problem says why a line of an installed file cannot be used. URL is the whole line then.
+	// problem says why a line of an installed notify file cannot be used, or is "". With a problem, URL can be any text of that line.
 	problem string
 }
 
-// Problem returns why no message can be sent to an address of ParseInstalled, or "".
+// Problem returns why no message can be sent to the address, or "". Only ParseInstalled returns addresses with a problem.
 func (a Address) Problem() string { return a.problem }
 
-// Same reports whether two addresses get the same messages in the same place.
+// Same reports whether two addresses have the same URL and get the same messages.
 func (a Address) Same(b Address) bool { return a.For == b.For && a.URL == b.URL }
 
 // IsHeartbeat reports whether the address gets the heartbeat, and no messages.
 func (a Address) IsHeartbeat() bool { return a.For == pager.HeartbeatReceiver }
 
+// receivers returns the names of the Alertmanager receivers whose alerts go to the address.
 func (a Address) receivers() []string {
 	if a.For == "" {
 		return []string{pager.PageReceiver, pager.DayReceiver}
@@ -41,9 +42,10 @@ func (a Address) receivers() []string {
 	return []string{a.For}
 }
 
+// Kind returns the kind of service, such as "smtp" or "ntfy". It contains no secret, so it can be shown in logs and metrics.
 func (a Address) Kind() string {
 	if a.problem != "" {
-		return "invalid" // any part of the line can be a secret
+		return "invalid" // not the scheme: any part of an invalid line can be a secret
 	}
 	if a.isMail() {
 		return "smtp"
@@ -58,7 +60,8 @@ func (a Address) Kind() string {
 // isMail reports whether this is an e-mail address and not a URL. Its messages go through the mail server of the node.
 func (a Address) isMail() bool { return !strings.Contains(a.URL, ":") && strings.Contains(a.URL, "@") }
 
-// queues reports whether the node's own mail server accepts the messages, which says nothing about their delivery.
+// usesLocalMailServer reports whether the messages go to the node's own mail server. That server only queues a message, so its acceptance
+// does not prove a delivery.
 func (a Address) usesLocalMailServer() bool {
 	if a.isMail() {
 		return true
@@ -70,7 +73,8 @@ func (a Address) usesLocalMailServer() bool {
 	return u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
 }
 
-// split returns an address for each chat, room or mailbox, so that a refusal of one does not repeat the others.
+// split returns one address for each chat, room or mailbox of the address. Each then has its own webhook, so a retry for one of them does
+// not repeat the message to the others.
 func (a Address) split() []Address {
 	if a.problem == "" && a.isMail() {
 		var out []Address
@@ -115,6 +119,7 @@ func recipientOptions(kind string) []string {
 	return nil
 }
 
+// check returns an error if no message can be sent to the address. It opens no connection.
 func (a Address) check() error {
 	if a.For == pager.HeartbeatReceiver {
 		if !isHTTPURL(a.URL) {
@@ -188,7 +193,7 @@ func hasUnescapedHash(u *url.URL) bool {
 	return u.Fragment != "" && !isChannel
 }
 
-// form returns an example of an address, as in docs/03-alerts.md.
+// exampleAddress returns an example of an address for a kind of service, as in docs/03-alerts.md.
 func exampleAddress(kind string) string {
 	forms := map[string]string{
 		"telegram": "telegram://123456789:TOKEN@telegram?chats=CHAT",
@@ -205,6 +210,7 @@ func exampleAddress(kind string) string {
 	return cmp.Or(forms[kind], "an address of "+knownKinds+", or of a webhook, as in docs/03-alerts.md")
 }
 
+// service returns the shoutrrr service for the address, configured from its URL.
 func (a Address) service() (types.Service, error) {
 	u, err := url.Parse(a.URL)
 	if err != nil {
@@ -224,7 +230,7 @@ func (a Address) service() (types.Service, error) {
 	return s, s.Initialize(u, nil)
 }
 
-// clean returns the text of an error without the address and its secrets.
+// redact returns the text of an error without the address and its secrets.
 func (a Address) redact(err error) string {
 	if a.problem != "" {
 		return a.problem

@@ -12,12 +12,14 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// aftermathTimeout limits the queries about the guests in the message about an end. The end is right without their answers.
+// aftermathTimeout limits the queries for the nodes and guests that a fault has affected. After it, the end is sent without these lists.
 const aftermathTimeout = 2 * time.Second
 
-// Queries about the time of a fault. %[1]q is the cluster, %[2]d the start in Unix seconds, and %[3]d the seconds since then.
+// Queries for the guests that a fault has affected. %[1]q is the cluster, %[2]d the start of the fault in Unix seconds, and %[3]d the
+// number of seconds since then.
 const (
-	// A node that does not answer can run its guests. So only its boot shows that they were off.
+	// guestsThatWereOff counts a guest only if its node has booted since the fault began. A node that was merely unreachable may have kept
+	// its guests running.
 	guestsThatWereOff = `group by (id, name) (
 		(
 			max_over_time(quorate:guest_off{cluster=%[1]q}[%[3]ds])
@@ -25,19 +27,21 @@ const (
 		)
 		and on (node) quorate_boot_timestamp_seconds{cluster=%[1]q} > %[2]d
 	)`
-	// Proxmox VE repeats the last status of a guest until its node reports again. So a guest is back only if it has started since.
+	// guestsNotBack counts a guest as back only if its uptime shows a start since the fault began. Its status is no proof: Proxmox VE
+	// repeats the last status of a guest until the node reports again.
 	guestsNotBack = `group by (id, name) (
 		quorate:guest_off{cluster=%[1]q}
 		or on (id) (` + guestsThatWereOff + ` unless on (id) (0 < pve_uptime_seconds{cluster=%[1]q} < %[3]d))
 	)`
-	// The story has those that still lack their storage.
+	// guestsWithoutStorage selects the guests whose storage has failed and works again. Those whose storage still fails are in the
+	// message's list of current problems.
 	guestsWithoutStorage = `group by (id, name) (
 		max_over_time(quorate_guest_affected_info{cluster=%[1]q, effect="storage"}[%[3]ds])
 		unless on (id) quorate_guest_affected_info{cluster=%[1]q, effect="storage"}
 	)`
 )
 
-// readAftermath returns the lines about the nodes and guests for a message whose title is the end of a critical alert.
+// readAftermath returns the lines that name the affected nodes and guests, if the title of a message is the end of a critical alert.
 func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	ended := m.titleEnds()
 	if ended == nil {
@@ -50,8 +54,8 @@ func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	return newEvidence(r).aftermath(ctx, first, first.earliestFaultStart())
 }
 
-// earliestFaultStart returns the start of a fault if an exporter has seen it. Otherwise a message after a reset has a later time than the
-// first message, and the earlier of the two counts.
+// earliestFaultStart returns the start of a fault if an exporter has seen it begin. Otherwise the start is an estimate, and a reset of the
+// pager moves that estimate to a later time. So the start in the first message about the alert counts if it is earlier.
 func (a Alert) earliestFaultStart() time.Time {
 	isWitnessed := a.faultTime.Kind == collector.FaultStart
 	if !isWitnessed && !a.firstStart.IsZero() && a.firstStart.Before(a.faultStart()) {
@@ -60,8 +64,8 @@ func (a Alert) earliestFaultStart() time.Time {
 	return a.faultStart()
 }
 
-// aftermath says which guests a fault has hit since its start, and what is not back. The nodes get some minutes to boot after an
-// outage before NodeDown fires.
+// aftermath returns lines that name the guests that a fault has affected since began, and the nodes and guests that are not back. The end
+// of an outage must name the missing nodes itself, because NodeDown gives them some minutes to boot before it fires.
 func (e *evidence) aftermath(ctx context.Context, a Alert, began time.Time) (lines []string) {
 	if a.Labels["severity"] != "critical" || !a.isAboutCluster() {
 		return nil
@@ -87,7 +91,7 @@ func (e *evidence) aftermath(ctx context.Context, a Alert, began time.Time) (lin
 	return lines
 }
 
-// shortList names as many as a problem of the verdict does.
+// shortList joins up to 30 names, and counts the rest. The lists of guests in `quorate status` have the same limit.
 func shortList(names []string) string {
 	const most = 30
 	if len(names) <= most {
@@ -97,7 +101,7 @@ func shortList(names []string) string {
 }
 
 func (e *evidence) offlineNodes(ctx context.Context, cluster string) (names []string) {
-	all, _ := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q} == 0", cluster), e.now) // the end is right without this
+	all, _ := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q} == 0", cluster), e.now) // after an error, the list is omitted
 	for _, s := range all {
 		names = append(names, string(s.Metric["node"]))
 	}
@@ -107,7 +111,7 @@ func (e *evidence) offlineNodes(ctx context.Context, cluster string) (names []st
 
 // guestsOf returns each guest in the result of a query once, ordered by VMID.
 func (e *evidence) guestsOf(ctx context.Context, query string) (names []string) {
-	all, _ := e.query(ctx, query, e.now) // the end is right without this
+	all, _ := e.query(ctx, query, e.now) // after an error, the list is omitted
 	var guests []pve.Guest
 	for _, s := range all {
 		if id, ok := pve.ParseGuestID(string(s.Metric["id"])); ok {
@@ -115,7 +119,8 @@ func (e *evidence) guestsOf(ctx context.Context, query string) (names []string) 
 		}
 	}
 
-	// Proxmox VE forgets the name of a guest on a lost node, so a guest can also have a series without it.
+	// Proxmox VE forgets the name of a guest on a lost node, so a guest can have one series with its name and one without. Sort the one
+	// with the name first, and keep only that.
 	slices.SortFunc(guests, func(a, b pve.Guest) int { return cmp.Or(cmp.Compare(a.VMID, b.VMID), cmp.Compare(b.Name, a.Name)) })
 	for _, g := range slices.CompactFunc(guests, func(a, b pve.Guest) bool { return a.VMID == b.VMID }) {
 		names = append(names, g.String())

@@ -5,14 +5,16 @@ import (
 	"slices"
 )
 
-// A node that was lost has usually booted when it is back. The message about the end has the reason of that boot, so the warning
-// about the boot needs no message of its own.
+// A node that was lost has usually rebooted when it is back. The message about the end of the loss includes the reason for that boot, so
+// the warning about the boot needs no message of its own.
 
-// maxBootsInEnd leaves room for what is not back, also with a service that takes only 1,024 characters.
+// maxBootsInEnd limits the boots in the message about an end. This leaves room for the nodes and guests that are not back, even with a
+// service that accepts only 1,024 characters.
 const maxBootsInEnd = 3
 
-// endIncludesBoot returns whether an alert is about an outage or a lost node, and the other a warning about a boot of that node since
-// then. A boot that the user has made critical must ring, which an end does not.
+// endIncludesBoot returns whether the message about the end of a should include the warning boot. That is so if a is about an outage or
+// about the loss of the booted node, and the warning began after that fault. If the user has made the alert about boots critical, it is not
+// included: it must be sent with high priority, which an end does not have.
 func (a Alert) endIncludesBoot(boot Alert) bool {
 	isBoot := boot.Labels["subject"] == EventSubject && boot.Labels["boot"] != "" && boot.Labels["severity"] == "warning"
 	isLossOfBootedNode := a.isAboutLostNode() && a.Labels["node"] == boot.Labels["node"]
@@ -21,8 +23,9 @@ func (a Alert) endIncludesBoot(boot Alert) bool {
 	return isBoot && affectsBootedNode && isSameCluster && boot.StartsAt.After(a.earliestFaultStart())
 }
 
-// bootsForEnd returns the boots that belong into a message whose title is an end. Those that do not fit get their own message.
-// A boot that the receiver has got can be from before the fault: a restart of the pager gives its alert a new start.
+// bootsForEnd returns the warnings about boots to include in a message whose title is an end. Those that do not fit get their own message.
+// A boot that the receiver has already got is left out. It can be older than the fault, because a restart of the pager gives its alert a
+// new start.
 func (r *Relay) bootsForEnd(t receiver, m Message) (boots []Alert) {
 	ended := m.titleEnds()
 	firing, _ := r.firing.current(r.Now())
@@ -38,7 +41,8 @@ func (r *Relay) bootsForEnd(t receiver, m Message) (boots []Alert) {
 	return boots
 }
 
-// bootWaitsForEnd returns whether a new warning about a boot waits, because the end can still come.
+// bootWaitsForEnd returns whether a new warning about a boot is held back, because the receiver still awaits the end of an outage or of a
+// lost node, which will include that boot. The warning is held back for at most allPagersTimeout.
 func (r *Relay) bootWaitsForEnd(t receiver, boot Alert) bool {
 	if boot.Labels["subject"] != EventSubject || r.Now().Sub(boot.StartsAt) >= allPagersTimeout {
 		return false

@@ -10,13 +10,14 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// EventSubject is that of the alerts about something that has happened. They end after some time, and that solves nothing.
+// EventSubject is the value of the label "subject" of alerts about a past event, such as an unexpected boot. Such an alert simply expires
+// after some time, so its end is not a repair and gets no message.
 const EventSubject = "boot"
 
-// bootRecordRetention is longer than the alert about a boot fires.
+// bootRecordRetention is how long the relay exports that it has reported a boot. It is longer than the alert about a boot fires.
 const bootRecordRetention = 2 * time.Hour
 
-// needsEndMessage returns whether the end of an alert is news.
+// needsEndMessage returns whether the end of an alert gets a message. The ends of tests, notices and events do not.
 func (a Alert) needsEndMessage() bool {
 	switch a.Labels["alertname"] {
 	case pager.TestAlert, pager.StartedAlert, pager.ShutdownAlert:
@@ -25,8 +26,9 @@ func (a Alert) needsEndMessage() bool {
 	return a.Labels["subject"] != EventSubject
 }
 
-// isOldEvent returns whether an alert is the end of an event, or an event that the receiver knows. Alertmanager forgets what it has
-// sent when it restarts, and when Prometheus is off for some minutes. If Prometheus does not answer, a boot is sent again.
+// isOldEvent returns whether an alert is about an event, such as a boot, and needs no message: it is resolved, or the receiver has got it.
+// Alertmanager posts an event again after its own restart, and after Prometheus was off for some minutes. If Prometheus does not answer,
+// the messages of other pagers are unknown, and the event can be sent twice.
 func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState) bool {
 	switch {
 	case a.Labels["subject"] != EventSubject:
@@ -40,14 +42,15 @@ func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState)
 	return a.Labels["boot"] != "" && !state.start.IsZero()
 }
 
-// lastNearMissIsBefore takes the place of a label: the alerts about all near misses of a node are equal.
+// lastNearMissIsBefore returns whether the watchdog of the alert's node last nearly expired before the message at sentAt. Only the time
+// distinguishes two such events, because their alerts have equal labels.
 func (e *evidence) lastNearMissIsBefore(ctx context.Context, a Alert, sentAt time.Time) bool {
 	const before = `max(last_over_time(` + metricname.WatchdogNearMissTimestamp + `{cluster=%q, node=%q}[1h])) < %d`
 	misses, err := e.query(ctx, fmt.Sprintf(before, a.Labels["cluster"], a.Labels["node"], sentAt.Unix()), e.now)
 	return err == nil && len(misses) > 0
 }
 
-// sentBoots returns the recent messages about boots. Each has the last time of its alerts.
+// sentBoots returns the recent messages about boots, one for each boot and receiver. If a boot has several alerts, the latest time counts.
 func sentBoots(records []sentRecord, now time.Time) (all []collector.PagerMessage) {
 	boots := map[collector.SentBoot]time.Time{}
 	for _, r := range records {

@@ -13,13 +13,14 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
-// An evidence asks the pager's Prometheus about the alerts of one message. It makes each query once.
+// An evidence answers questions about the alerts of one message, from the relay's logs and the pager's Prometheus. It has one fixed time
+// for "now", and caches the result of each query.
 type evidence struct {
 	relay       *Relay
 	now         time.Time
-	unreadRange model.Duration // by the shared log
+	unreadRange model.Duration // how far back a query must look for messages that the shared log lacks
 	results     map[queryKey]model.Vector
-	indexes     map[queryKey]map[string]float64
+	indexes     map[queryKey]map[string]float64 // the results of byFingerprint
 }
 
 type queryKey struct {
@@ -54,14 +55,15 @@ func (e *evidence) query(ctx context.Context, query string, at time.Time) (model
 	return result, nil
 }
 
-// has returns whether an expression has a series with the labels of an alert. In format, %q stands for the name of the alert.
+// hasSeries returns whether the result of a query has a series for the alert a. In format, %q stands for the name of the alert.
 func (e *evidence) hasSeries(ctx context.Context, a Alert, format string, at time.Time) (bool, error) {
 	all, err := e.byFingerprint(ctx, fmt.Sprintf(format, a.Labels["alertname"]), at)
 	_, has := all[a.fingerprint()]
 	return has, err
 }
 
-// byFingerprint returns the values of a query whose series have the labels of alerts, or their fingerprints.
+// byFingerprint runs a query, and returns its values by the fingerprint of their alert. Each series must either have the label
+// "fingerprint", or have the labels of its alert, as the series ALERTS does.
 func (e *evidence) byFingerprint(ctx context.Context, query string, at time.Time) (map[string]float64, error) {
 	q := queryKey{query, model.TimeFromUnixNano(at.UnixNano())}
 	if index, known := e.indexes[q]; known {
@@ -84,17 +86,18 @@ func (e *evidence) byFingerprint(ctx context.Context, query string, at time.Time
 	return index, nil
 }
 
-// isOver returns whether Prometheus has ended an alert in the last minutes.
+// isOver returns whether an alert has fired in Prometheus in the last 5 minutes, and is now neither firing nor pending.
 func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 	const ended = `present_over_time(ALERTS{alertname=%q, alertstate="firing"}[5m]) unless ignoring (alertstate) ALERTS`
 	over, err := e.hasSeries(ctx, a, ended, e.now)
 	return over && err == nil
 }
 
-// hasSlowRule returns whether the rule of an alert runs only once a minute. Its series is often older than 45 s.
+// hasSlowRule returns whether the rule of an alert is evaluated at most once a minute. Its series ALERTS is then often older than 45 s in
+// normal operation, so the age of that series does not show whether the alert has ended.
 func (a Alert) hasSlowRule() bool { return a.timing().interval >= time.Minute }
 
-// evaluations returns a range or an offset in which the rule of an alert runs n times, with a further time.
+// evaluationRange returns the time of n evaluations of the alert's rule plus extra, as a duration for PromQL.
 func (a Alert) evaluationRange(n int, extra time.Duration) string {
 	const usualInterval = 15 * time.Second
 	interval := max(a.timing().interval, usualInterval)
@@ -102,8 +105,8 @@ func (a Alert) evaluationRange(n int, extra time.Duration) string {
 	return fmt.Sprintf("%.0fs", total.Seconds())
 }
 
-// isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager keeps it for some minutes, and
-// sends it if another alert no longer suppresses it.
+// isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager gets no end then, and keeps the alert
+// for some minutes. If the alert was inhibited and the inhibition ends in that time, Alertmanager posts it as new.
 func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
 	if a.hasSlowRule() {
 		return false
@@ -116,38 +119,40 @@ func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
 	return isLeftOver && err == nil && e.hasFinishedStartup(ctx, a)
 }
 
-// hasFinishedStartup returns whether Prometheus has run long enough: after its start, it needs a scrape and three evaluations until it
-// writes its alerts again.
+// hasFinishedStartup returns whether Prometheus has run long enough to write the series ALERTS for an alert that still fires. After a
+// start, that takes one scrape and three evaluations of the rule.
 func (e *evidence) hasFinishedStartup(ctx context.Context, a Alert) bool {
 	const firstScrape = 25 * time.Second
 	ran, err := e.query(ctx, `group(present_over_time(up[20s] offset `+a.evaluationRange(3, firstScrape)+`))`, e.now)
 	return len(ran) > 0 && err == nil
 }
 
-// maxEvaluationSkew is the time by which an alert can start earlier on another pager, which evaluates its rules at other times.
+// maxEvaluationSkew is how much the start of one alert can differ between pagers, because they evaluate their rules at different times.
 const maxEvaluationSkew = 30 * time.Second
 
-// An end is the reason why Alertmanager reports an alert as resolved.
+// An endReason says why Alertmanager reports an alert as resolved.
 type endReason int
 
 const (
-	endSolved        endReason = iota
-	endNodeRemoved             // from the cluster
-	endNodeUnknown             // the alert about a lost node has ended, but the node is not known to be online
-	endUnknown                 // the alert has expired because Prometheus did not repeat it, or its series are missing
-	endWithoutRepair           // its subject is not seen to work, such as a guest that was deleted, or stopped on purpose
-	endNotOver                 // Prometheus has it again
+	endSolved        endReason = iota // the fault is repaired
+	endNodeRemoved                    // the lost node was removed from the cluster
+	endNodeUnknown                    // the alert about a lost node has ended, but the node is not known to be online
+	endUnknown                        // the alert has expired because Prometheus did not repeat it, or its series are missing
+	endWithoutRepair                  // nothing shows a repair, for example because the guest was deleted or stopped on purpose
+	endNotOver                        // the alert is pending or firing in Prometheus again
 )
 
 func (a Alert) isAboutLostNode() bool {
 	return slices.Contains([]string{"NodeDown", "NodeNotBack", "NodeCorosyncDown"}, a.Labels["alertname"])
 }
 
+// isAboutOutage returns whether an alert says that the whole cluster has no quorum or does not answer.
 func (a Alert) isAboutOutage() bool {
 	return slices.Contains([]string{pager.QuorumAlert, "ClusterUnreachable"}, a.Labels["alertname"])
 }
 
-// endOf returns endSolved only if the text of the end is true.
+// endOf returns why an alert has ended. The text of some ends claims a repair, such as that a guest runs again, and comes with a query that
+// proves it. Such an end is endSolved only if that query has a result.
 func (e *evidence) endOf(ctx context.Context, a Alert) endReason {
 	if e.relay.Prometheus == "" {
 		return endSolved
@@ -169,7 +174,7 @@ func (e *evidence) endOf(ctx context.Context, a Alert) endReason {
 
 // endOfRule returns why Prometheus has ended an alert.
 func (e *evidence) endOfRule(ctx context.Context, a Alert) endReason {
-	// The end can be minutes ago, and the fault may have come again.
+	// Query the time just after the end, not the present: the end can be minutes ago, and the fault may have returned since.
 	afterEnd := a.EndsAt.Add(time.Second)
 	switch {
 	case a.isAboutLostNode():
@@ -182,7 +187,8 @@ func (e *evidence) endOfRule(ctx context.Context, a Alert) endReason {
 		return endSolved
 	}
 
-	// If a rule ends an alert, its series ends too. After the end of Prometheus it stays for longer than Alertmanager keeps the alert.
+	// If the rule has ended the alert, the series ALERTS has ended too. If that series still exists, Prometheus has stopped and the alert
+	// has only expired in Alertmanager: queries return the last sample for 5 minutes, but Alertmanager keeps an alert for only 4.
 	expired, err := e.hasSeries(ctx, a, `ALERTS{alertname=%q}`, afterEnd)
 	switch {
 	case err != nil:
@@ -200,6 +206,8 @@ func (e *evidence) endOfRule(ctx context.Context, a Alert) endReason {
 	return endSolved
 }
 
+// endOfExpired judges an alert that has expired in Alertmanager because Prometheus had stopped. The alert counts as solved only if
+// Prometheus has run long enough since then to fire it again, and has not.
 func (e *evidence) endOfExpired(ctx context.Context, a Alert) endReason {
 	recently := `present_over_time(ALERTS{alertname=%q}[` + a.evaluationRange(2, 0) + `])`
 	if isActive, err := e.hasSeries(ctx, a, recently, e.now); isActive && err == nil {
@@ -211,12 +219,13 @@ func (e *evidence) endOfExpired(ctx context.Context, a Alert) endReason {
 	return endSolved
 }
 
-// endOfNode also looks at the present: a node can be lost again, and the new installation of a removed one can have joined.
+// endOfNode returns why the alert about a lost node has ended at a time. It also checks the present state: the node can be lost again, or a
+// removed node can have been reinstalled and have joined again.
 func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) endReason {
 	if e.endFromNodeState(ctx, a, at) == endNodeUnknown {
 		return endNodeUnknown
 	}
-	// This series shows a loss of quorum before those of the nodes do.
+	// If the cluster has just lost quorum, quorate:node_up can still show the node as online. quorate:cluster_quorate changes sooner.
 	quorum, err := e.query(ctx, fmt.Sprintf("quorate:cluster_quorate{cluster=%q}", a.Labels["cluster"]), e.now)
 	if err == nil && len(quorum) > 0 && quorum[0].Value == 0 {
 		return endNodeUnknown
@@ -224,6 +233,8 @@ func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) endReas
 	return e.endFromNodeState(ctx, a, e.now)
 }
 
+// endFromNodeState looks up the node of an alert at a time. It returns endSolved if the node is online, endNodeRemoved if the cluster no
+// longer has it, and otherwise endNodeUnknown.
 func (e *evidence) endFromNodeState(ctx context.Context, a Alert, at time.Time) endReason {
 	nodes, err := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q}", a.Labels["cluster"]), at)
 	i := slices.IndexFunc(nodes, func(s *model.Sample) bool { return string(s.Metric["node"]) == a.Labels["node"] })

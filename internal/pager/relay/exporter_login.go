@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/secure"
 )
 
-// NewExporterClient returns a client that reads the exporters as the pager's Prometheus does. It reads both files for each request,
-// and does without one that does not exist.
+// NewExporterClient returns a client that connects to the exporters with the password and the CA that the pager's Prometheus uses. It reads
+// both files again for each request. Either file may be missing.
 func NewExporterClient(passwordFile, caFile string) *http.Client {
 	return &http.Client{
 		Transport:     exporterLogin{passwordFile, caFile},
@@ -20,6 +20,7 @@ func NewExporterClient(passwordFile, caFile string) *http.Client {
 	}
 }
 
+// exporterLogin is an http.RoundTripper that adds the pager's login and TLS settings to each request.
 type exporterLogin struct{ passwordFile, caFile string }
 
 func (l exporterLogin) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -41,7 +42,8 @@ func (l exporterLogin) RoundTrip(request *http.Request) (*http.Response, error) 
 	return transport.RoundTrip(request)
 }
 
-// trust verifies nothing without a CA. The user's own certificate is for the name of a node, and often from a CA that only the user knows.
+// trust returns the TLS settings for the exporters. If there is no CA file, certificates are not verified: the exporters may then have the
+// user's own certificates, which are for a host name instead of the IP address, and often from a CA that the pager does not have.
 func (l exporterLogin) trust() (*tls.Config, error) {
 	ca, err := os.ReadFile(l.caFile)
 	switch {

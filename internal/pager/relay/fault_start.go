@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// withFaultTimes adds the time of its fault to each alert of a message. A new alert has the time that the views show. A reminder and an
-// end have that of the first message.
+// withFaultTimes sets the time of the fault in each alert of a message. A new alert gets the time that `quorate status` and the status page
+// show. A reminder and an end repeat the time that the first message gave.
 func (r *Relay) withFaultTimes(ctx context.Context, t receiver, m Message) Message {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -35,7 +35,8 @@ func (r *Relay) withFaultTimes(ctx context.Context, t receiver, m Message) Messa
 	return m
 }
 
-// statusFaultTime returns the time that the views show for an alert. Without an answer, it is the time at which the alert became pending.
+// statusFaultTime returns the time of the fault that `quorate status` shows for an alert. If Prometheus does not have that time, it returns
+// when the alert became pending.
 func (e *evidence) statusFaultTime(ctx context.Context, a Alert) collector.FaultTime {
 	var start time.Time
 	switch {
@@ -49,14 +50,15 @@ func (e *evidence) statusFaultTime(ctx context.Context, a Alert) collector.Fault
 	}
 
 	series := fmt.Sprintf("quorate:problem:since{alertname=%q}", a.Labels["alertname"])
-	if boot := a.Labels["boot"]; boot != "" { // all boots of a node are one problem
+	if boot := a.Labels["boot"]; boot != "" { // quorate:problem:since has only one time for all boots of a node
 		series = fmt.Sprintf("quorate:boot_unexpected:timestamp_seconds{boot=%q}", boot)
 	}
 	seen := e.recordedTime(ctx, a, series)
 	return collector.FaultTime{At: cmp.Or(seen, a.faultStart()), Kind: collector.FaultSeen}
 }
 
-// recordedTime returns the value of a recorded series for an alert, or zero.
+// recordedTime returns the time that a recording rule has for the node, guest or daemon of an alert. It returns zero if there is none, or
+// if that time is after the start of the alert and so belongs to a later fault.
 func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) time.Time {
 	query := cmp.Or(startRules()[series], series)
 	at := e.now
@@ -65,7 +67,7 @@ func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) tim
 		at = cmp.Or(a.EndsAt, at)
 	}
 
-	all, _ := e.query(ctx, query, at) // the message must not wait for Prometheus
+	all, _ := e.query(ctx, query, at) // after an error, the caller estimates the time
 	for _, s := range all {
 		if since := time.Unix(int64(s.Value), 0); a.hasSubject(s.Metric) && !since.After(a.StartsAt) {
 			return since
@@ -74,10 +76,11 @@ func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) tim
 	return time.Time{}
 }
 
-// startRules has the expressions of the rules about starts, by name. A message about quorum can leave before their next evaluation.
+// startRules returns the expressions of the recording rules for the start of a fault, by the name of the rule. The relay runs such an
+// expression itself, because it can send a loss of quorum before Prometheus has evaluated the rule.
 var startRules = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
-	groups, _ := alerts.Load(alerts.Rules()) // tests load the same rules
+	groups, _ := alerts.Load(alerts.Rules()) // cannot fail: the rules are embedded, and tests load them
 	for _, g := range groups {
 		if g.Name != "quorate-starts" {
 			continue
@@ -89,7 +92,8 @@ var startRules = sync.OnceValue(func() map[string]string {
 	return all
 })
 
-// sentFaultTime returns the time that any pager has named in the message about an open alert, or zero.
+// sentFaultTime returns the time of the fault that any pager gave in its message about the start of an alert. It returns zero if no such
+// message is known, or if the end was sent since.
 func (e *evidence) sentFaultTime(ctx context.Context, t receiver, a Alert) collector.FaultTime {
 	own := e.relay.sentLog.last(t, a).Named
 	isOpenInOwnLog := !a.firstStart.IsZero()
@@ -101,10 +105,11 @@ func (e *evidence) sentFaultTime(ctx context.Context, t receiver, a Alert) colle
 		return collector.FaultTime{}
 	}
 
-	// A pager that was off can still export the time of an earlier fault.
+	// Take the latest time, because a pager that was off can still export the time of an earlier fault.
 	const named = `topk by (fingerprint) (1, last_over_time(` + metricname.PagerAlertSinceTimestamp + `{alertname=%q, to=%q}[%ds]))`
 	ago := max(int(e.now.Sub(state.start).Seconds()), 1)
-	all, _ := e.query(ctx, fmt.Sprintf(named, a.Labels["alertname"], t.path, ago), e.now) // the views have a time too
+	// After an error, the caller uses the time that `quorate status` shows.
+	all, _ := e.query(ctx, fmt.Sprintf(named, a.Labels["alertname"], t.path, ago), e.now)
 	fingerprint := a.fingerprint()
 	for _, s := range all {
 		if string(s.Metric["fingerprint"]) == fingerprint {
@@ -114,7 +119,8 @@ func (e *evidence) sentFaultTime(ctx context.Context, t receiver, a Alert) colle
 	return collector.FaultTime{}
 }
 
-// withSentFaultTimes adds the times of the open alerts to the messages about single alerts, for the other pagers.
+// withSentFaultTimes adds to each exported start the time of the fault that this relay gave in its message. Other pagers repeat that time
+// in their reminders and ends.
 func withSentFaultTimes(all []collector.PagerMessage, records []sentRecord) []collector.PagerMessage {
 	named := map[collector.PagerAlert]collector.FaultTime{}
 	for _, r := range records {
@@ -128,7 +134,7 @@ func withSentFaultTimes(all []collector.PagerMessage, records []sentRecord) []co
 	return all
 }
 
-// hasSubject returns whether a series is about the same thing as the alert.
+// hasSubject returns whether a series is about the same cluster, node, link, Ceph daemon and guest as the alert.
 func (a Alert) hasSubject(series model.Metric) bool {
 	for _, name := range []string{"cluster", "node", "link", "ceph_daemon"} {
 		if string(series[model.LabelName(name)]) != a.Labels[name] {

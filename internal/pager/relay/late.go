@@ -15,20 +15,23 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// A late message is about an alert of the outbox that Alertmanager no longer has.
+// A late message reports a critical alert that is still in the outbox, but that Alertmanager no longer has. Usually the node was reset, or
+// had no network, before the alert could be sent.
 const (
-	// prometheusStartupTime is the time in which Prometheus starts, reads each exporter, and evaluates the rules about quorum.
+	// prometheusStartupTime is how long Prometheus needs to start, scrape each exporter, and evaluate the rules about quorum.
 	prometheusStartupTime = 45 * time.Second
-	// lateQuorumDelay is the time for which the late message about quorum waits for the alert to fire again, or for quorum.
+	// lateQuorumDelay is how long a late message about quorum waits for quorum to return, or for the alert to fire again.
 	lateQuorumDelay = 2 * time.Minute
-	// lateAlertDelay is the time for which other alerts can take to fire again.
+	// lateAlertDelay is how long a late message about any alert but a loss of quorum waits to see whether the alert fires again.
 	lateAlertDelay = 5 * time.Minute
-	// lateCheckInterval is the time between two checks of these conditions, and lateRetryInterval the time after a failed attempt.
+	// lateCheckInterval is how often the relay checks whether a late message is due.
 	lateCheckInterval = 5 * time.Second
+	// lateRetryInterval is the pause after a late message could not be delivered.
 	lateRetryInterval = 30 * time.Second
 )
 
-// sendLate sends one message about the entries that have waited long enough, and that no other pager has reported.
+// sendLate sends at most one message about the outbox entries in gone, whose alerts Alertmanager no longer has. It covers the entries that
+// have waited long enough, and that no other pager has reported.
 func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) error {
 	if last := r.lastFailure(t); last.isInBackoff(r.Now()) {
 		return nil
@@ -53,7 +56,8 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 	return nil
 }
 
-// lateMessage returns the next message and its entries, or no entries. It settles those that need no message.
+// lateMessage returns the next late message that is due, and the entries that it reports. If none is due, it returns no entries. It also
+// marks the entries as done that another pager has reported. A loss of quorum gets a message of its own; all other alerts share one.
 func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, notification) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -79,7 +83,8 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 				return []outboxEntry{entry}, e.lateQuorumNotification(ctx, entry, quorumIsBack)
 			}
 		case waited >= lateAlertDelay:
-			if pending, _ := e.isPending(ctx, entry.Alert); !pending { // without Prometheus, no other message comes
+			// If Prometheus does not answer, no regular message will come either, so the late message is sent.
+			if pending, _ := e.isPending(ctx, entry.Alert); !pending {
 				others = append(others, entry)
 			}
 		}
@@ -97,8 +102,8 @@ func (r *Relay) peerDelay(ctx context.Context) time.Duration {
 	return time.Duration(r.peerPosition(ctx)) * PeerTimeout
 }
 
-// position returns the number of Alertmanagers that have started before this one, or 0 if it is unknown. The name of an Alertmanager
-// begins with the time of its start.
+// peerPosition returns how many of the connected Alertmanagers have started before this pager's, or 0 if that is unknown. It compares their
+// names, which begin with the time of their start.
 func (r *Relay) peerPosition(ctx context.Context) (before int) {
 	status, err := r.pager().Status(ctx)
 	if err != nil {
@@ -112,8 +117,8 @@ func (r *Relay) peerPosition(ctx context.Context) (before int) {
 	return before
 }
 
-// wasReported returns whether another pager has sent the alert of an entry, or has reported this node as lost while the cluster went
-// on without it. Without an answer of Prometheus, the result is false.
+// wasReported returns whether another pager has made the late message about an entry unnecessary. That is so if it has sent the same alert,
+// or has reported a lost node while its own node kept running. If Prometheus does not answer, the result is false.
 func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
 	return e.logsShowAlertSent(ctx, t, entry) || e.otherPagerSentAlertName(ctx, t, entry) || e.otherPagerSentNodeLoss(ctx, t, entry)
 }
@@ -164,7 +169,7 @@ func (e *evidence) hasMessageOfOtherPager(ctx context.Context, query string, ale
 	})
 }
 
-// hasSentAt returns whether the last message of this process about an alert was sent in a second.
+// hasSentAt returns whether this process sent its last message about an alert name at the given time, compared in whole seconds.
 func (r *Relay) hasSentAt(alert string, second time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -176,12 +181,14 @@ func (r *Relay) hasSentAt(alert string, second time.Time) bool {
 	return false
 }
 
+// hasQuorum returns whether Prometheus has a sample of the last 15 s in which the cluster of an alert has quorum.
 func (e *evidence) hasQuorum(ctx context.Context, a Alert) bool {
 	quorum, err := e.query(ctx, fmt.Sprintf("last_over_time(quorate:cluster_quorate{cluster=%q}[15s]) == 1", a.Labels["cluster"]), e.now)
 	return err == nil && len(quorum) > 0
 }
 
-// mayBeForced returns whether a node can have quorum only because of `pvecm expected`.
+// mayBeForced returns whether a node may have quorum only because somebody has lowered the expected votes with `pvecm expected`. If
+// Prometheus does not answer, the result is true.
 func (e *evidence) mayBeForced(ctx context.Context) bool {
 	const lowered = `corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
 		unless corosync_expected_votes >= corosync_configured_votes
@@ -190,12 +197,13 @@ func (e *evidence) mayBeForced(ctx context.Context) bool {
 	return err != nil || len(forced) > 0
 }
 
-// isPending returns whether Prometheus has an alert again, so that Alertmanager is going to send it.
+// isPending returns whether an alert was pending or firing in Prometheus in the last 90 s, so that a regular message can still come.
 func (e *evidence) isPending(ctx context.Context, a Alert) (bool, error) {
 	return e.hasSeries(ctx, a, `present_over_time(ALERTS{alertname=%q}[90s])`, e.now)
 }
 
-// lateQuorumNotification says only what this node has seen: it cannot tell an outage from the loss of its own network.
+// lateQuorumNotification returns the late message about a loss of quorum. The text names two possible causes, because a node cannot
+// distinguish an outage of the cluster from the loss of its own network.
 func (e *evidence) lateQuorumNotification(ctx context.Context, entry outboxEntry, quorumIsBack bool) notification {
 	node := e.relay.nodeName()
 	title := "CRITICAL Quorum was lost on " + node
@@ -220,6 +228,7 @@ func (e *evidence) lateQuorumNotification(ctx context.Context, entry outboxEntry
 	return notification{title: title, body: strings.Join(lines, "\n"), highPriority: true}
 }
 
+// lateNotification returns the late message about critical alerts other than a loss of quorum. It describes the first, and lists the rest.
 func (e *evidence) lateNotification(ctx context.Context, entries []outboxEntry) notification {
 	first := entries[0]
 	title := "CRITICAL Earlier alert: " + first.Alert.summary()
@@ -242,7 +251,7 @@ func (e *evidence) lateNotification(ctx context.Context, entries []outboxEntry) 
 	return notification{title: title, body: strings.Join(lines, "\n"), highPriority: true}
 }
 
-// annotationLines returns the lines of a late message that come from the rule.
+// annotationLines returns the description and the runbook link of an alert, as lines of a late message.
 func (e *evidence) annotationLines(ctx context.Context, a Alert) (lines []string) {
 	if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
 		lines = append(lines, "The alert at that time: "+d)

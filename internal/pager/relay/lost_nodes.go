@@ -7,18 +7,20 @@ import (
 )
 
 const (
-	// groupRetention is the time after an end for which Alertmanager can keep its group: Prometheus repeats an end for 15 minutes.
+	// groupRetention is how long Alertmanager can keep the group of an alert that has ended. Prometheus repeats an end for 15 minutes.
 	groupRetention = 15*time.Minute + 2*RetryInterval
-	// secondLossInterval is the time between two checks for a second loss.
+	// secondLossInterval is how often the relay checks whether a node that has just come back is lost again.
 	secondLossInterval = 5 * time.Second
 )
 
+// isLossWithGuests returns whether an alert is about a lost node on which guests were running.
 func (a Alert) isLossWithGuests() bool {
 	return a.Labels["alertname"] == "NodeDown" && a.Labels["guests"] != ""
 }
 
-// A secondLossSender sends one receiver the loss of a node that was back only for minutes. Alertmanager still has the group of the
-// first loss, and would wait for its next interval. Only the first pager does this. If it fails, the webhooks follow.
+// A secondLossSender tells one receiver at once if a node with guests is lost again, only minutes after it came back. Alertmanager still
+// has the group of the first loss then, and would wait for the next group_interval. Only the oldest pager sends this message. If that
+// fails, the usual webhooks follow.
 type secondLossSender struct {
 	relay *Relay
 	to    receiver
@@ -44,12 +46,13 @@ func (s *secondLossSender) sendNext(ctx context.Context) {
 	}
 }
 
+// isDue returns whether an outbox entry is a second loss of a node that this pager must send now.
 func (s *secondLossSender) isDue(ctx context.Context, entry outboxEntry) bool {
 	a := entry.Alert
 	if !a.isLossWithGuests() || !entry.goneAt.IsZero() || !slices.Contains(entry.Owed, s.to.path) {
 		return false
 	}
-	if s.relay.Now().Sub(a.StartsAt) >= PeerTimeout { // it can be the turn of the next pager
+	if s.relay.Now().Sub(a.StartsAt) >= PeerTimeout { // from now on, the next pager may send the alert, and it would come twice
 		return false
 	}
 

@@ -23,12 +23,13 @@ import (
 	"github.com/wneessen/go-mail/smtp"
 )
 
-// DatacenterConfig has the sender of Proxmox VE's own mail, as email_from.
+// DatacenterConfig is the file with the cluster-wide options of Proxmox VE, among them the sender of mail and the HTTP proxy.
 const DatacenterConfig = "/etc/pve/datacenter.cfg"
 
 // mailAddress matches one e-mail address without a name, brackets or quotes.
 var mailAddress = regexp.MustCompile(`^[^<>()",;:=@'][^<>()",;:=@]*@[^<>()",;:=@']+$`)
 
+// mailURL returns the smtp:// address that sends to a plain e-mail address through the node's own mail server.
 func mailURL(to string, from mail.Address) string {
 	q := url.Values{
 		"from": {from.Address}, "fromname": {cmp.Or(from.Name, "Quorate")},
@@ -37,8 +38,8 @@ func mailURL(to string, from mail.Address) string {
 	return "smtp://127.0.0.1:25/?" + q.Encode()
 }
 
-// ReadDatacenter returns two options of the datacenter.cfg at path: the sender of Proxmox VE's own mail, else root, and the
-// HTTP proxy, or nil. The mail server adds the node's domain to a sender without one.
+// ReadDatacenter returns the options email_from and http_proxy of the datacenter.cfg at path. The default sender is root, to which the mail
+// server adds the node's domain. The default proxy is nil.
 func ReadDatacenter(path string) (sender mail.Address, proxy *url.URL) {
 	sender.Address = "root"
 	text, _ := os.ReadFile(path) // without the file, the defaults apply
@@ -50,7 +51,7 @@ func ReadDatacenter(path string) (sender mail.Address, proxy *url.URL) {
 			if u, err := url.Parse(strings.Trim(value, `"' `)); err == nil && u.Host != "" {
 				proxy = u
 			}
-		case "email_from": // a name before the address and quotes are allowed
+		case "email_from": // the value can be quoted, and can have the form NAME <ADDRESS>
 			const around = `"'<> `
 			name, address, ok := strings.Cut(value, "<")
 			if !ok {
@@ -64,12 +65,13 @@ func ReadDatacenter(path string) (sender mail.Address, proxy *url.URL) {
 	return sender, proxy
 }
 
-// NewClient returns a client that uses proxy for hosts on the internet. Hosts in private networks are reached directly.
+// NewClient returns a client that uses proxy for hosts on the internet, and reaches hosts in private networks directly. If proxy is nil,
+// the proxy of the environment applies.
 func NewClient(proxy *url.URL) *http.Client {
 	t := &http.Transport{IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second, ForceAttemptHTTP2: true}
 	t.Proxy = http.ProxyFromEnvironment
 	if proxy != nil {
-		vpn := netip.MustParsePrefix("100.64.0.0/10") // of Tailscale, and of providers
+		vpn := netip.MustParsePrefix("100.64.0.0/10") // shared address space (RFC 6598), used by Tailscale and carrier-grade NAT
 		t.Proxy = func(req *http.Request) (*url.URL, error) {
 			addresses, err := (&net.Resolver{}).LookupNetIP(req.Context(), "ip", req.URL.Hostname())
 			if err == nil && len(addresses) > 0 {
@@ -84,14 +86,14 @@ func NewClient(proxy *url.URL) *http.Client {
 	return &http.Client{Transport: t}
 }
 
-// sendMail sends a message to the mailbox of an address smtp://. It ends with ctx.
+// sendMail sends a message to the mailbox of an smtp:// address. It closes the connection if ctx ends.
 //
-// It uses the package smtp of go-mail, but not its Client, which sends the default sender root as <root@>.
+// It uses go-mail's package smtp directly, because go-mail's Client would send the default sender root as <root@>.
 func sendMail(ctx context.Context, c *library.Config, n notification) error {
 	if len(c.ToAddresses) == 0 {
 		return &refusedError{"the address has no recipient"}
 	}
-	c.FixEmailTags() // a plus sign in a URL is read as a blank
+	c.FixEmailTags() // restores the + in user+tag@example.com, which URL decoding has turned into a space
 
 	server := net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port)))
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", server)
@@ -157,13 +159,13 @@ func submitMail(client *smtp.Client, c *library.Config, n notification) error {
 		return mailError(err)
 	}
 
-	_ = client.Quit() // the server has accepted the mail
+	_ = client.Quit() // the server has accepted the mail, so an error here does not matter
 	return nil
 }
 
-// mailLogin chooses one of the methods that the server offers. Microsoft 365 and Exchange offer LOGIN, but not PLAIN.
+// mailLogin chooses an authentication method that the server offers. Microsoft 365 and Exchange offer LOGIN, but not PLAIN.
 func mailLogin(c *library.Config, offered []string) smtp.Auth {
-	const withoutTLS = false // except on localhost
+	const withoutTLS = false // go-mail then sends the password only over TLS, or to localhost
 	switch {
 	case c.Auth == library.AuthTypes.CRAMMD5:
 		return smtp.CRAMMD5Auth(c.Username, c.Password)
@@ -173,7 +175,7 @@ func mailLogin(c *library.Config, offered []string) smtp.Auth {
 	return smtp.PlainAuth("", c.Username, c.Password, c.Host, withoutTLS)
 }
 
-// mailError returns a *refusedError for an answer of the mail server that stays (5xx).
+// mailError turns a permanent error of the mail server (5xx) into a *refusedError.
 func mailError(err error) error {
 	if answer, ok := errors.AsType[*textproto.Error](err); ok && answer.Code >= 500 {
 		return &refusedError{answer.Error()}
@@ -181,10 +183,10 @@ func mailError(err error) error {
 	return withCertificateHelp(err)
 }
 
-// mailMessage returns the mail for a note. go-mail adds the date and a Message-ID.
+// mailMessage returns the mail for a notification. go-mail adds the date and a Message-ID.
 func mailMessage(c *library.Config, n notification) *gomail.Msg {
 	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	// go-mail refuses an address without a domain, which the mail server completes.
+	// From and To are set as raw headers, because go-mail refuses an address without a domain. The mail server adds the domain.
 	from := mail.Address{Name: c.FromName, Address: c.FromAddress}
 	m.SetGenHeaderPreformatted("From", strings.ReplaceAll(from.String(), "@>", ">"))
 	m.SetGenHeaderPreformatted("To", "<"+c.ToAddresses[0]+">")

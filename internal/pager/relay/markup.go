@@ -13,28 +13,28 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// The limits of the services, which docs/reference/files.md lists. A service refuses a longer message, or shows it as an attachment.
+// The size limits of the services, which docs/reference/files.md lists. A service refuses a longer message, or shows it as an attachment.
 const (
 	maxTitle       = 250    // characters: Pushover allows 250, Discord 256 and ntfy 1,024 bytes
 	maxZulipTitle  = 60     // characters of a topic
 	maxPushover    = 1024   // characters
-	maxDiscord     = 4096   // characters with their escapes
+	maxDiscord     = 4096   // characters, including the backslashes of escapes
 	maxTelegram    = 4096   // UTF-16 units of title and body, without markup
 	maxSlack       = 4000   // characters
 	maxSlackLines  = 100    // each line is an attachment
-	maxNtfy        = 4095   // bytes: the server takes a body that fills its 4,096 for an attachment
-	maxMatrix      = 8000   // bytes: an event has 65,536, and contains the text twice, once with the escapes of HTML
-	maxTeams       = 10_000 // bytes of JSON: a message has 28 KB, counted in UTF-16
+	maxNtfy        = 4095   // bytes: the server turns a body of 4,096 or more into an attachment
+	maxMatrix      = 8000   // bytes: an event may have 65,536, and contains the text twice, once escaped as HTML
+	maxTeams       = 10_000 // bytes of JSON: a message may have 28 KB, which Teams counts in UTF-16
 	maxWeCom       = 2048   // bytes
 	maxPagerDuty   = 1024   // characters of the summary, counted here as bytes
-	maxOtherBody   = 4000   // bytes for the services of the library
+	maxOtherBody   = 4000   // bytes, for the other services, to which shoutrrr sends
 	maxUnlimited   = 60_000 // bytes for mail, Gotify and webhooks
-	minCutLine     = 100    // characters that remain of a line that is too long
+	minCutLine     = 100    // characters that fit leaves of a line when it cuts the longest lines
 	wordJoiner     = "\u2060"
 	markdownSyntax = "\\*_~`|[]<>#"
 )
 
-// plain returns the note without control characters, and with a title and a body of a length that is useful anywhere.
+// sanitized returns the notification without control characters, and cut to the limits that apply to all services.
 func (n notification) sanitized() notification {
 	n.title = plaintext.Cut(plaintext.Line(n.title), maxTitle)
 	n.body = fit(plaintext.Lines(n.body), maxUnlimited, byteLength)
@@ -43,7 +43,8 @@ func (n notification) sanitized() notification {
 
 func byteLength(text string) int { return len(text) }
 
-// utf16Length counts as JavaScript does: an emoji is two characters. That is safe also where it is one.
+// utf16Length returns the length of a text in UTF-16 units, in which an emoji counts as two. That is never less than the number of
+// characters, so it is also safe for services that count characters.
 func utf16Length(text string) int {
 	n := 0
 	for _, r := range text {
@@ -52,8 +53,8 @@ func utf16Length(text string) int {
 	return n
 }
 
-// fit shortens a text until its size is at most limit. It cuts the longest lines first, so that a long description does not
-// displace the first step and the other alerts below it. Then it removes the lines before the first step.
+// fit shortens a text until its size is at most limit. It keeps the advice (the first step and the runbook link) for as long as possible.
+// It cuts the longest lines first, so that a long description does not displace the lines below it.
 func fit(text string, limit int, size func(string) int) string {
 	lines := strings.Split(text, "\n")
 
@@ -81,17 +82,17 @@ func fit(text string, limit int, size func(string) int) string {
 	return text
 }
 
-// isAdvice returns whether a line would mislead or be useless without its end.
+// isAdvice returns whether a line is the first step or the runbook link. If such a line were cut, it would mislead or be useless.
 func isAdvice(line string) bool {
 	return strings.HasPrefix(line, "First step: ") || strings.HasPrefix(line, "Runbook: ")
 }
 
-// fitEscaped returns a text with escapes that has at most limit UTF-16 units. It never cuts an escape.
+// fitEscaped shortens and escapes a text, so that the result has at most limit UTF-16 units. It never cuts through an escape sequence.
 func fitEscaped(text string, limit int, escape func(string) string) string {
 	return escape(fit(text, limit, func(text string) int { return utf16Length(escape(text)) }))
 }
 
-// backslashes puts a backslash before each character of special.
+// escapeWithBackslashes puts a backslash before each character of text that is in special.
 func escapeWithBackslashes(text, special string) string {
 	var b strings.Builder
 	for _, r := range text {
@@ -103,10 +104,10 @@ func escapeWithBackslashes(text, special string) string {
 	return b.String()
 }
 
-// link matches a URL that services show as it is. A backslash in it would become a part of the link.
+// linkPattern matches a URL that services turn into a link. Such a URL must not be escaped: the backslash would become a part of the link.
 var linkPattern = regexp.MustCompile(`\bhttps?://(?:[A-Za-z0-9]|\[[0-9a-f:]+\]:)[A-Za-z0-9._~/%#?=&:+@-]*`)
 
-// escapeMarkdown returns Markdown that shows a text as it is.
+// escapeMarkdown escapes the Markdown syntax in a text, except within URLs, so that the text is shown literally.
 func escapeMarkdown(text string) string {
 	var b strings.Builder
 	done := 0
@@ -129,7 +130,7 @@ func htmlLines(text string) string {
 	return strings.ReplaceAll(html.EscapeString(text), "\n", "<br>\n")
 }
 
-// telegramText returns a note in the format that the address asks for, and the name of that format. The default is HTML.
+// telegramText returns a notification in the parse mode that the address asks for, and the name of that mode. The default is HTML.
 func telegramText(c *telegram.Config, n notification) (text, format string) {
 	switch c.ParseMode {
 	case telegram.ParseModes.Markdown:
@@ -140,18 +141,19 @@ func telegramText(c *telegram.Config, n notification) (text, format string) {
 	return "<b>" + html.EscapeString(n.title) + "</b>\n" + html.EscapeString(n.body), "HTML"
 }
 
-// mention matches the beginning of what notifies a whole channel in Mattermost, Rocket.Chat, Zulip and Google Chat.
+// mentionPattern matches the start of a mention, such as @all, or of a link in angle brackets. Mattermost, Rocket.Chat, Zulip and Google
+// Chat would notify a whole channel for a mention.
 var mentionPattern = regexp.MustCompile(`(?i)(@)((?:all|channel|here|everyone)\b|\*)|(<)(users/|https?:)`)
 
-// withoutMentions puts an invisible character into mentions, for services that have no escape for them.
+// withoutMentions disables mentions by inserting an invisible character. It is for services that have no way to escape them.
 func withoutMentions(text string) string {
 	return mentionPattern.ReplaceAllString(text, "${1}${3}"+wordJoiner+"${2}${4}")
 }
 
-// servicesWithoutTitle are the services for which the library drops a title, or refuses a message that has one.
+// servicesWithoutTitle are the services for which shoutrrr drops a title, or refuses a message that has one.
 var servicesWithoutTitle = []string{"googlechat", "hangouts", "ifttt", "mattermost", "pagerduty", "rocketchat", "signal", "wecom", "zulip"}
 
-// forLibrary returns a note as the library must get it for a kind of service. The library escapes nothing.
+// forLibrary escapes and shortens a notification for a kind of service to which shoutrrr sends. shoutrrr itself escapes nothing.
 func (n notification) forLibrary(kind string) notification {
 	escape := func(text string) string { return text }
 	limit := maxOtherBody
@@ -168,7 +170,7 @@ func (n notification) forLibrary(kind string) notification {
 		limit = maxPagerDuty
 	}
 
-	if slices.Contains(servicesWithoutTitle, kind) { // only the title says what has happened
+	if slices.Contains(servicesWithoutTitle, kind) { // move the title into the body, because only the title says what has happened
 		n.body = n.title + "\n" + n.body
 		n.title = ""
 	}
@@ -177,12 +179,12 @@ func (n notification) forLibrary(kind string) notification {
 	return n
 }
 
-// libraryMessage returns the arguments with which the library sends a note to an address.
+// libraryMessage returns the arguments for shoutrrr's Send: the body, and the parameters with the title.
 func (a Address) libraryMessage(n notification) (string, *types.Params) {
 	kind, _, _ := strings.Cut(a.Kind(), "+")
 	params := types.Params{}
 	if kind == "zulip" && a.option("topic") == "" {
-		params["topic"] = plaintext.Cut(n.title, maxZulipTitle) // a topic has no markup
+		params["topic"] = plaintext.Cut(n.title, maxZulipTitle) // not escaped, because Zulip interprets no markup in a topic
 	}
 	n = n.forLibrary(kind)
 	if n.title != "" {

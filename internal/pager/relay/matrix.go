@@ -15,7 +15,7 @@ import (
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/matrix"
 )
 
-// matrixConfig reads the address. The library would log in for that.
+// matrixConfig parses a matrix:// address. It avoids shoutrrr's Initialize, which would also log in to the server.
 func (a Address) matrixConfig() (*matrix.Config, error) {
 	u, err := url.Parse(a.URL)
 	if err != nil {
@@ -31,7 +31,8 @@ func (a Address) matrixConfig() (*matrix.Config, error) {
 	return c, nil
 }
 
-// matrix sends a message to a room, or to all rooms of the user. It logs in once, because servers allow few logins.
+// sendMatrix sends a message to the room of the address, or to all rooms of the user if the address names none. It reuses the access token
+// of an earlier login, because servers limit the rate of logins. In an address without a user, the password is the access token.
 func (r *Relay) sendMatrix(ctx context.Context, c *matrix.Config, n notification) error {
 	server := matrixServer{relay: r, base: url.URL{Scheme: pick(c.DisableTLS, "http", "https"), Host: c.Host}}
 	r.mu.Lock()
@@ -64,7 +65,8 @@ type matrixServer struct {
 	token string
 }
 
-// call sends a request and reads the field of the answer that confirms it.
+// call sends a request to the Matrix client API, and decodes one field of the JSON answer into into. An answer without that field is an
+// error.
 func (s matrixServer) call(ctx context.Context, method, path string, body any, field string, into any) error {
 	u := s.base
 	u.Path = "/_matrix/client/v3/" + path
@@ -99,7 +101,7 @@ type matrixMessage struct {
 	Body     string   `json:"body"`
 	Format   string   `json:"format"`
 	HTML     string   `json:"formatted_body"`
-	Mentions struct{} `json:"m.mentions"` // without it, @room in the text notifies the whole room
+	Mentions struct{} `json:"m.mentions"` // always empty; if it were absent, "@room" in the text would notify the whole room
 }
 
 func (s matrixServer) send(ctx context.Context, rooms []string, n notification) error {
@@ -124,7 +126,7 @@ func (s matrixServer) send(ctx context.Context, rooms []string, n notification) 
 			failed = append(failed, err)
 			continue
 		}
-		// The server ignores a second message with the same transaction.
+		// The transaction ID is a hash of the message. The server ignores a repeated ID, so a retry causes no duplicate.
 		transaction := fmt.Sprintf("%x", sha256.Sum256([]byte(id+n.title+n.body)))
 		failed = append(failed, s.call(ctx, http.MethodPut, "rooms/"+id+"/send/m.room.message/"+transaction, message, "event_id", &event))
 	}

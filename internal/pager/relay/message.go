@@ -26,12 +26,13 @@ type Message struct {
 	// Truncated is the number of further alerts of the group, which Alertmanager has left out.
 	Truncated int `json:"truncatedAlerts,omitempty"`
 
-	story      cluster.Story
-	lacksStory bool     // it needs one, but no exporter has answered
-	aftermath  []string // of an end
-	boots      []Alert  // of the nodes that an end is about
+	story      cluster.Story // the current problems of the cluster, from an exporter
+	lacksStory bool          // the message should have a story, but no exporter has answered
+	aftermath  []string      // for an end: lines about the affected nodes and guests
+	boots      []Alert       // for an end: the warnings about the boots of the affected nodes
 }
 
+// An Alert is one alert of a Message. The relay fills the unexported fields while it prepares the message.
 type Alert struct {
 	Status      string            `json:"status"` // firing or resolved
 	Labels      map[string]string `json:"labels"`
@@ -39,36 +40,41 @@ type Alert struct {
 	StartsAt    time.Time         `json:"startsAt"`
 	EndsAt      time.Time         `json:"endsAt"`
 
-	suppressed  bool      // in the list of Alertmanager
-	alreadySent bool      // it fires, and the receiver has got its start
-	end         endReason // why it is resolved
-	// firstStart is the start in an earlier message that had no end. It can be zero.
+	suppressed  bool      // Alertmanager lists the alert as silenced or inhibited
+	alreadySent bool      // the alert fires, and the receiver has got its start
+	end         endReason // for a resolved alert: why it has ended
+	// firstStart is the start of this alert in an earlier message whose end was not sent, or zero. It differs from StartsAt after a restart
+	// of Prometheus.
 	firstStart time.Time
-	earlierEnd time.Time           // see sentRecord
-	faultTime  collector.FaultTime // can be zero
+	earlierEnd time.Time           // see sentRecord.EarlierEnd
+	faultTime  collector.FaultTime // when the fault began or was first seen; zero until withFaultTimes sets it
 }
 
-// id distinguishes an alert from others, and from the same alert at another time. The API of Alertmanager has only milliseconds.
+// id identifies one occurrence of an alert by its labels and its start. The start is cut to milliseconds, because Alertmanager's API has no
+// more digits, while its webhooks do.
 func (a Alert) id() string { return fmt.Sprint(a.Labels, a.StartsAt.UnixMilli()) }
 
+// hasOnly returns whether the message has alerts, and all of them have the given name.
 func (m Message) hasOnly(name string) bool {
 	hasOtherName := func(a Alert) bool { return a.Labels["alertname"] != name }
 	return len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, hasOtherName)
 }
 
-// rings returns whether the message needs action now, also at night.
+// isHighPriority returns whether the message should make a phone ring, even at night: it has a firing critical alert, and is not just about
+// the end of another alert.
 func (m Message) isHighPriority() bool {
 	critical := func(a Alert) bool { return a.Status == "firing" && a.Labels["severity"] == "critical" }
 	return !m.onlyEndsAreNew() && slices.ContainsFunc(m.Alerts, critical)
 }
 
-// onlyEndsAreNew returns whether the message has an end, and the receiver knows all of its alerts that fire.
+// onlyEndsAreNew returns whether the message has a resolved alert, and the receiver has already got each of its firing alerts.
 func (m Message) onlyEndsAreNew() bool {
 	hasEnd := slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status != "firing" })
 	hasNewStart := slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status == "firing" && !a.alreadySent })
 	return hasEnd && !hasNewStart
 }
 
+// maxListed limits the length of a list of alerts in a message.
 const maxListed = 8
 
 // split returns the alerts that fire, with the new ones first, and those that have ended.
@@ -87,7 +93,7 @@ func (m Message) split() (firing, ended []Alert) {
 	return append(firing, known...), ended
 }
 
-// titleEnds returns the alerts that have ended, unless the title is about a new alert.
+// titleEnds returns the resolved alerts if the title of the message is about an end. If the title is about a firing alert, it returns nil.
 func (m Message) titleEnds() []Alert {
 	if !m.onlyEndsAreNew() {
 		return nil
@@ -96,8 +102,8 @@ func (m Message) titleEnds() []Alert {
 	return ended
 }
 
-// Text returns a title for a lock screen, and a body with the time, what is wrong, the first step and the other alerts. The title
-// is about what is new.
+// Text returns the title and the body of the message. The title is about what is new, and is short enough for a lock screen. The body has
+// the time, what is wrong, the first step of the runbook, and the other alerts.
 func (m Message) Text(now time.Time) (title, body string) {
 	firing, ended := m.split()
 	var b bodyBuilder
@@ -237,8 +243,11 @@ func (b *bodyBuilder) story(heading string, story cluster.Story) {
 	b.line("")
 }
 
-// needsDescription returns whether the story leaves something to say about the alert in the title. A second message about quorum
-// usually follows a reset. Prometheus has then made the description from old values, and it would announce that reset again.
+// needsDescription returns whether the body needs the description of the alert a, in addition to the exporter's list of problems (the
+// story). It does not if that list explains the alert.
+//
+// A repeated message about a loss of quorum also omits the description if there is a list. Such a message usually follows a reset of the
+// node, and the description, made from samples before the reset, would announce that reset again.
 func (m Message) needsDescription(a Alert) bool {
 	repeatsQuorumLoss := a.isQuorumLoss() && !a.firstStart.IsZero()
 	if repeatsQuorumLoss && len(m.story.Lines) > 0 {
@@ -247,7 +256,7 @@ func (m Message) needsDescription(a Alert) bool {
 	return !m.story.Explains
 }
 
-// age says since when the fault of an alert exists, or is seen.
+// sinceText returns the line that says when the fault of a firing alert began, or when it was first seen if its start is unknown.
 func (a Alert) sinceText(now time.Time) string {
 	since := fmt.Sprintf("%s (%s).", human.Clock(a.faultStart(), now), human.RoundedDuration(now.Sub(a.faultStart())))
 	if a.faultTime.Kind == collector.FaultStart {
@@ -256,7 +265,7 @@ func (a Alert) sinceText(now time.Time) string {
 	return "Seen since " + since
 }
 
-// period says when the fault of an alert has begun or was first seen, and when it has ended if that is known.
+// periodText returns the line that says when the fault of a resolved alert began or was first seen, and when it ended if that is known.
 func (a Alert) periodText(now time.Time) string {
 	withoutEnd := "It was seen at %s."
 	withEnd := "Seen from %s to %s (%s)."
@@ -281,7 +290,7 @@ func (a Alert) summary() string {
 	return cluster + ": " + text
 }
 
-// solved is one line about the end of the alert.
+// endSummary is one line about the end of the alert. It claims a repair only if one was verified.
 func (a Alert) endSummary() string {
 	text := a.endText().Title
 	switch a.end {
@@ -303,16 +312,18 @@ func (a Alert) endSummary() string {
 	return text
 }
 
-// endText is zero for an alert that has none, such as one of the user's own rules.
+// endText returns the text that the shipped rules define for the end of the alert. It is zero for other alerts, such as those of the user's
+// own rules.
 func (a Alert) endText() rulegen.End {
-	all, _ := shippedEnds()    // tests read the same source,
-	end, _ := all.Of(a.Labels) // and run each template
+	all, _ := shippedEnds()    // cannot fail: the source is embedded, and tests read it
+	end, _ := all.Of(a.Labels) // cannot fail: tests run each template
 	return end
 }
 
 var shippedEnds = sync.OnceValues(rulegen.ReadEnds)
 
-// began is the time of the fault. An alert fires later, after the "for" of its rule.
+// faultStart returns when the fault began. If a.faultTime is not set, it estimates that: the time at which the alert fired, minus the "for"
+// of its rule.
 func (a Alert) faultStart() time.Time {
 	fired := a.StartsAt
 	if a.Status != "firing" {
@@ -322,24 +333,25 @@ func (a Alert) faultStart() time.Time {
 	return cmp.Or(a.faultTime.At, becamePending)
 }
 
-// A ruleID distinguishes rules. NodeDown has two, of which one sets the label guests.
+// A ruleID identifies an alert rule. The name is not enough: NodeDown has rules with different "for", with and without the label guests.
 type ruleID struct{ alert, guests string }
 
 func ruleOf(alert string, labels map[string]string) ruleID { return ruleID{alert, labels["guests"]} }
 
-// A timing has the "for" of a rule, and the interval of its group.
+// A ruleTiming has the "for" of an alert rule, and the evaluation interval of its group.
 type ruleTiming struct{ forDuration, interval time.Duration }
 
 func (a Alert) timing() ruleTiming { return timings()[ruleOf(a.Labels["alertname"], a.Labels)] }
 
+// timings returns the timing of each shipped alert rule that has a "for".
 var timings = sync.OnceValue(func() map[ruleID]ruleTiming {
 	all := map[ruleID]ruleTiming{}
 	groups, err := alerts.Load(alerts.Rules())
 	if err != nil {
-		return all // tests load the same rules
+		return all // cannot happen: the rules are embedded, and tests load them
 	}
 	for _, g := range groups {
-		interval, _ := model.ParseDuration(g.Interval) // each group has one
+		interval, _ := model.ParseDuration(g.Interval) // each shipped group has an interval
 		for _, r := range g.Rules {
 			if d, err := model.ParseDuration(r.For); err == nil {
 				all[ruleOf(r.Alert, r.Labels)] = ruleTiming{forDuration: time.Duration(d), interval: time.Duration(interval)}

@@ -11,22 +11,26 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// Alertmanager sends no end of an alert that is suppressed at that moment, or that ends while it is off. The relay then sends it.
+// Alertmanager posts no webhook for an alert that ends while it is suppressed, or while Alertmanager is off. The relay sends these missing
+// ends itself, once it is sure that no webhook will come.
 const (
-	// These are longer than Alertmanager needs for an end: a group_interval, and the wait for two peers.
+	// criticalEndTimeout and warningEndTimeout are how long the relay waits for the webhook with an end. They are longer than Alertmanager
+	// needs: one group_interval, and the wait for two peers.
 	criticalEndTimeout = RetryInterval + 3*PeerTimeout
 	warningEndTimeout  = 5*time.Minute + 3*PeerTimeout
-	// endPeerDelay is the time for which a pager waits for each one before it. They notice an end, and its message, at different scrapes.
+	// endPeerDelay is how long a pager waits for each older pager before it sends a missing end. It is more than PeerTimeout, because the
+	// pagers notice the end, and each other's messages, at different scrapes.
 	endPeerDelay = 2 * PeerTimeout
-	// missingEndsInterval is the time between two checks.
+	// missingEndsInterval is how often the relay looks for missing ends.
 	missingEndsInterval = 10 * time.Second
 )
 
-// firingAlerts are those of the pager's own Alertmanager, also the suppressed ones. They are safe for concurrent use.
+// firingAlerts are the alerts that the pager's own Alertmanager had at the last poll, including the suppressed ones. They are safe for
+// concurrent use.
 type firingAlerts struct {
 	mu     sync.Mutex
 	readAt time.Time
-	alerts map[string]Alert // by labels; it is replaced, and never changed
+	alerts map[string]Alert // by Alert.key; the map is only ever replaced, so readers need no copy
 }
 
 func (f *firingAlerts) set(alerts map[string]Alert, now time.Time) {
@@ -36,7 +40,7 @@ func (f *firingAlerts) set(alerts map[string]Alert, now time.Time) {
 	f.readAt = now
 }
 
-// current returns false if Alertmanager does not answer.
+// current returns the alerts of the last poll. It returns false if that poll is too old, because Alertmanager does not answer.
 func (f *firingAlerts) current(now time.Time) (map[string]Alert, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -46,17 +50,17 @@ func (f *firingAlerts) current(now time.Time) (map[string]Alert, bool) {
 	return f.alerts, true
 }
 
-// hasLater returns whether an alert fires with a later start.
+// hasLater returns whether a newer occurrence of the alert a fires: one with the same labels and a later start.
 func (f *firingAlerts) hasLater(a Alert, now time.Time) bool {
 	alerts, _ := f.current(now)
 	return alerts[a.key()].StartsAt.After(a.StartsAt)
 }
 
-// An missingEndSender sends one receiver the ends for which no webhook has come.
+// A missingEndSender sends one receiver the ends of alerts for which Alertmanager has posted no webhook.
 type missingEndSender struct {
 	relay  *Relay
 	to     receiver
-	goneAt map[string]time.Time // by labels: since when no pager has an open alert
+	goneAt map[string]time.Time // by Alert.key: since when no pager has an alert whose end is still to be sent
 	next   time.Time
 }
 
@@ -76,7 +80,9 @@ func (k *missingEndSender) sendNext(ctx context.Context) {
 		return
 	}
 
-	if slices.ContainsFunc(ends, func(a Alert) bool { return a.end == endSolved }) { // the others must not stand under "Solved"
+	// If some ends are verified repairs, send only those: the others must not appear under the title "Solved". They follow in the next
+	// check.
+	if slices.ContainsFunc(ends, func(a Alert) bool { return a.end == endSolved }) {
 		ends = slices.DeleteFunc(ends, func(a Alert) bool { return a.end != endSolved })
 	}
 	if err := r.sendAlerts(ctx, k.to, Message{Status: "resolved", Alerts: ends}); err != nil {
@@ -85,7 +91,8 @@ func (k *missingEndSender) sendNext(ctx context.Context) {
 	}
 }
 
-// adoptStarts notes the firing alerts that other pagers have sent. Each relay sends the urgent alert itself.
+// adoptStarts copies into this relay's log the firing alerts whose start another pager has sent, so that this relay can send the end if
+// that pager dies. A loss of quorum is left out, because each relay sends its start itself.
 func (k *missingEndSender) adoptStarts() {
 	firing, _ := k.relay.firing.current(k.relay.Now())
 	for _, a := range firing {
@@ -95,12 +102,12 @@ func (k *missingEndSender) adoptStarts() {
 	}
 }
 
-// missingEnds returns the ends that are due, and notes those that another pager has sent.
+// missingEnds returns the ends that this relay must send now. If another pager has sent an end, it records that in the log instead.
 func (k *missingEndSender) missingEnds(ctx context.Context) (ends []Alert) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	e := newEvidence(k.relay)
-	// The pagers can have the same records. As in Alertmanager, each waits for those before it.
+	// Several pagers can miss the same end. So they take turns, as Alertmanagers do: each waits for the older ones.
 	peerDelay := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.peerPosition(ctx)) * endPeerDelay })
 
 	// The map is rebuilt in each check, so the wait for an alert begins again if a pager has that alert again.
@@ -134,11 +141,13 @@ func (k *missingEndSender) missingEnds(ctx context.Context) (ends []Alert) {
 	}
 
 	if ctx.Err() != nil {
-		return nil // some answers are missing
+		return nil // some queries have timed out, so the result is not reliable
 	}
 	return ends
 }
 
+// openButNotFiring returns the records of the alerts whose end the receiver still needs, and that this pager's Alertmanager no longer has.
+// It returns none if Alertmanager does not answer.
 func (k *missingEndSender) openButNotFiring() (all []sentRecord) {
 	firing, known := k.relay.firing.current(k.relay.Now())
 	if !known {
@@ -152,7 +161,8 @@ func (k *missingEndSender) openButNotFiring() (all []sentRecord) {
 	return all
 }
 
-// endTimeout lets the pager that has sent the start go first.
+// endTimeout returns how long an alert must be gone before this relay sends its missing end. If another pager has sent the start, the time
+// is longer, so that this other pager goes first.
 func (r sentRecord) endTimeout() time.Duration {
 	wait := warningEndTimeout
 	if r.Alert.Labels["severity"] == "critical" {
@@ -164,19 +174,20 @@ func (r sentRecord) endTimeout() time.Duration {
 	return wait
 }
 
-// isOnlySenderAndRestarted returns whether only this pager has sent a loss of quorum, and has restarted since. No webhook and no other pager
-// will then bring the end.
+// isOnlySenderAndRestarted returns whether a record is about a loss of quorum that only this pager has sent, before it restarted. Neither a
+// webhook nor another pager will then bring the end, so the relay need not wait for them.
 func (e *evidence) isOnlySenderAndRestarted(ctx context.Context, record sentRecord) bool {
 	if !record.Alert.isQuorumLoss() || !record.At.Before(e.relay.startedAt) {
 		return false
 	}
-	// A pager exports this series only for the open alerts that it has sent itself.
+	// A pager exports this series only for the alerts whose start it has sent itself, and whose end is still to be sent.
 	const count = `count by (fingerprint) (` + metricname.PagerAlertSinceTimestamp + `{alertname=%q, to=%q})`
 	senders, err := e.byFingerprint(ctx, fmt.Sprintf(count, record.Alert.Labels["alertname"], record.To), e.now)
 	return err == nil && senders[record.Alert.fingerprint()] == 1
 }
 
-// isGone returns whether no pager has an alert, although this one reads a cluster with quorum. That about a node waits for the node.
+// isGone returns whether an alert is certainly over: no pager has it, it is not pending, and the cluster has quorum. An alert about a lost
+// node also needs that node to be back or removed. An alert about an outage needs a quorum that is not forced.
 func (e *evidence) isGone(ctx context.Context, a Alert) bool {
 	if since, err := e.firesSince(ctx, a); err != nil || !since.IsZero() {
 		return false
@@ -194,13 +205,15 @@ func (e *evidence) isGone(ctx context.Context, a Alert) bool {
 	return err == nil && !pending && e.hasQuorum(ctx, a)
 }
 
-// mayBeSplit returns whether a node can have a quorum of its own. It then counts as online, although it is not back.
+// mayBeSplit returns whether a node may have a quorum of its own, for example after `pvecm expected 1`. The metrics then show that node as
+// online, although it has not rejoined the cluster.
 func (e *evidence) mayBeSplit(ctx context.Context) bool {
 	split, err := e.query(ctx, `ALERTS{alertname="ClusterSplitView"}`, e.now)
 	return err != nil || len(split) > 0
 }
 
-// missingEnd returns an end without its time. Only quorum and nodes show that they are repaired: another alert can lack its data.
+// missingEnd returns the alert of a record as resolved. EndsAt stays zero, because the time of the end is unknown. Only an outage and a
+// lost node can count as solved, because the metrics show their repair. Any other alert may have ended only for lack of data.
 func (e *evidence) missingEnd(ctx context.Context, record sentRecord) Alert {
 	a := record.Alert
 	a.Status = "resolved"

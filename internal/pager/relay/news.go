@@ -12,37 +12,40 @@ import (
 )
 
 const (
-	// checkTimeout limits all requests to Prometheus for one message.
+	// checkTimeout limits the total time of the Prometheus queries that decide whether one message is sent.
 	checkTimeout = 3 * time.Second
-	// criticalReminderInterval is the time after which a critical alert may be sent again. It is less than its repeat_interval.
+	// criticalReminderInterval is the shortest time between two messages about one firing critical alert. It is less than Alertmanager's
+	// repeat_interval of 4 hours, so that the relay lets the regular reminder through.
 	criticalReminderInterval = 3 * time.Hour
-	// warningReminderInterval is the same for a warning, which is repeated once a day.
+	// warningReminderInterval is the shortest time between two messages about one firing warning, whose repeat_interval is a day.
 	warningReminderInterval = 12 * time.Hour
-	// unverifiedReminderInterval takes their place while another pager may have sent an end unseen.
+	// unverifiedReminderInterval is the shortest time between two messages about one firing alert while the log of another pager may be
+	// unreadable. That pager may have sent an end, and the receiver would then believe that the fault is over.
 	unverifiedReminderInterval = 15 * time.Minute
-	// endPropagationTime is the time in which an alert that has ended on one pager ends on the others.
+	// endPropagationTime is how long an alert that has ended on one pager can still fire on the others.
 	endPropagationTime = time.Minute
-	// maxEndDelay is the time for which an end waits for a pager that still has the alert.
+	// maxEndDelay is the longest time for which the relay holds back an end because the alert still fires on another pager.
 	maxEndDelay = 10 * time.Minute
 )
 
-// errUndecided makes Alertmanager try again with its next interval.
+// errUndecided makes the relay fail a webhook on purpose, so that Alertmanager posts its alerts again at the next group_interval.
 var errUndecided = errors.New("it is not known yet whether the alert is over")
 
-// A relevance is what an alert of a webhook means for a receiver.
+// A relevance says what the relay does with one alert of a webhook, given what the receiver has already got.
 type relevance int
 
 const (
-	alertNew       relevance = iota
-	alertKnown               // it is listed only beside news
-	alertUndecided           // the same, but it must be checked again
-	alertDeferred            // it is not listed, and must be checked again
-	alertOutdated            // it would mislead
+	alertNew       relevance = iota // causes a message
+	alertKnown                      // causes no message, but is listed if another alert causes one
+	alertUndecided                  // is listed if another alert causes a message; otherwise Alertmanager must post it again
+	alertDeferred                   // is not listed, and Alertmanager must post it again
+	alertOutdated                   // is dropped, because it would mislead
 )
 
-// withOnlyNews compares a webhook with what its receiver has got from all pagers. Alertmanager knows only the last message of each
-// group, and forgets it when it restarts. The result has no alerts if nothing is new. The error is errUndecided if an alert must be
-// checked again, also beside news.
+// withOnlyNews compares a webhook with what its receiver has got from all pagers, and returns the message to send. That message has no
+// alerts if nothing is new. Alertmanager cannot decide this: it remembers only the last message of each group, and only until it restarts.
+//
+// The error is errUndecided if Alertmanager must post the webhook again. That error can come together with a message to send.
 func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Message, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -85,14 +88,19 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	return m, nil
 }
 
-// deferFirstRepeat returns true for the first of two webhooks that only repeat an alert. The cause can be that another pager has just
-// sent its end too early, which the next scrape shows. The webhook of the urgent alert always repeats the outboxSender's message.
+// deferFirstRepeat is called for a webhook that only repeats known alerts. It returns true for the first such webhook, so that Alertmanager
+// posts it again, and false for the second. The reason: Alertmanager also repeats an alert if another pager has just sent its end too
+// early. This relay sees that end only after the next scrape, and must then send the start again.
+//
+// A loss of quorum is never deferred: its webhook always repeats what the outboxSender has sent.
 func (r *Relay) deferFirstRepeat(t receiver, a Alert) bool {
 	if a.isLossWithGuests() && r.sentLog.has(t, a) && r.Now().Sub(a.StartsAt) < allPagersTimeout {
 		return false // a secondLossSender may have sent the alert ahead of this webhook, which explains the repetition
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	// Forget the first webhooks whose second is overdue.
 	maps.DeleteFunc(r.firstRepeats, func(_ recordKey, at time.Time) bool { return r.Now().Sub(at) > warningEndTimeout })
 
 	key := recordKey{t.path, a.key()}
@@ -104,12 +112,14 @@ func (r *Relay) deferFirstRepeat(t receiver, a Alert) bool {
 	return true
 }
 
-// classify returns an alert with what its text needs, and its relevance.
+// classify returns the relevance of an alert for a receiver. It also returns the alert, with the fields that its message text needs.
 func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, relevance) {
 	state, err := e.stateOf(ctx, t, a)
 	if e.isOldEvent(ctx, a, state) {
 		return a, alertOutdated
 	}
+
+	// If this relay's log has a start that no pager has ended, the alert continues that fault.
 	if own := e.relay.sentLog.last(t, a); own.isOpen() && own.At.After(state.end) {
 		a.firstStart = own.Since
 	}
@@ -128,7 +138,8 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 	return e.classifyEnd(ctx, t, a, state, err == nil)
 }
 
-// classifyEnd takes an end for news if the state is not known.
+// classifyEnd classifies a resolved alert. If the messages of the other pagers could not be read (stateIsKnown is false), it assumes that
+// the receiver still needs the end.
 func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state receiverState, stateIsKnown bool) (Alert, relevance) {
 	// Prometheus repeats an end for 15 minutes. In that time, this relay can have sent the end, or the alert can have fired again.
 	if e.relay.sentLog.has(t, a) || e.relay.firing.hasLater(a, e.now) {
@@ -163,7 +174,8 @@ func (e *evidence) receiverAwaitsEnd(ctx context.Context, t receiver, a Alert, s
 	return e.earlierVersionMayHaveSent(ctx, a)
 }
 
-// firesOnOtherPager returns whether another pager still has an alert that has ended here. It would send the start again after the end.
+// firesOnOtherPager returns whether an alert that has ended here still fires on another pager. If this relay sent the end now, the other
+// pager would send the start again.
 func (e *evidence) firesOnOtherPager(ctx context.Context, a Alert) bool {
 	endedAgo := e.now.Sub(a.EndsAt)
 	isTooEarlyToTell := endedAgo < endPropagationTime+maxEvaluationSkew // the other pagers may just not have noticed the end yet
@@ -171,10 +183,12 @@ func (e *evidence) firesOnOtherPager(ctx context.Context, a Alert) bool {
 	if a.isQuorumLoss() || isTooEarlyToTell || hasWaitedLongEnough {
 		return false
 	}
+
 	since, err := e.firesSince(ctx, a)
 	return err == nil && !since.IsZero() && since.Before(a.EndsAt)
 }
 
+// classifyStart classifies a firing alert. state has the last messages of all pagers about that alert.
 func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state receiverState) relevance {
 	wasReported := state.isOpen() || state.start.After(a.StartsAt.Add(-maxEvaluationSkew)) || state.end.After(a.StartsAt)
 	hasJustEnded := state.isEnded() && a.StartsAt.Before(state.end) && e.now.Sub(state.end) < endPropagationTime
@@ -198,8 +212,11 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 	return alertNew
 }
 
-// classifyPastStart is for an alert that has ended while Alertmanager waited for its peers. If the relay confirms the webhook, the
-// Alertmanagers take it for the last message and post the end, also a second time. Only a start that was sent without a webhook needs that.
+// classifyPastStart classifies an alert that a webhook lists as firing, although it has ended while Alertmanager waited for its peers. The
+// start is not sent. The question is only whether the webhook succeeds, because after a success, the Alertmanagers post the end.
+//
+// A start that the relay has sent without a webhook needs that success, or no webhook would bring its end. Any other start has had its own
+// webhook, so a success could make the Alertmanagers post the end a second time.
 func classifyPastStart(a Alert) relevance {
 	isSentNodeLoss := a.isLossWithGuests() && !a.firstStart.IsZero()
 	if a.isQuorumLoss() || isSentNodeLoss {
@@ -208,8 +225,8 @@ func classifyPastStart(a Alert) relevance {
 	return alertDeferred
 }
 
-// isAboutVMOfLostNode returns whether an alert is about the state of a VM whose node has since been lost. The rule keeps the last
-// state that it has read, so a further message would describe a VM that is off.
+// isAboutVMOfLostNode returns whether an alert is about the state of a VM whose node has since been lost. The alert rule keeps the last
+// state that it has read, so a further message would describe a VM as halted or paused when it is off.
 func (e *evidence) isAboutVMOfLostNode(ctx context.Context, a Alert) bool {
 	if a.Labels["vmid"] == "" {
 		return false
@@ -217,10 +234,11 @@ func (e *evidence) isAboutVMOfLostNode(ctx context.Context, a Alert) bool {
 
 	id := pve.GuestIDOfKind(pve.KindVM, a.Labels["vmid"])
 	query := fmt.Sprintf(`quorate:guest_node_lost{cluster=%q, id=%q}`, a.Labels["cluster"], id.Label())
-	lost, _ := e.query(ctx, query, e.now) // two messages are better than none
+	lost, _ := e.query(ctx, query, e.now) // after an error, the alert is sent: a duplicate is better than no message
 	return len(lost) > 0
 }
 
+// classifyRepetition decides whether a reminder is due for a firing alert that the receiver got sentAgo ago.
 func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {
 	switch {
 	case sentAgo >= warningReminderInterval:
@@ -239,16 +257,18 @@ func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time
 	return alertUndecided
 }
 
-// startWasSent returns whether an alert has lasted without a break, on any pager, since a message about it. Otherwise it can be a new
-// fault. Two messages are better than none.
+// startWasSent returns whether the last message about an alert was about the present fault. That is certain only if the alert has been
+// active on some pager ever since that message. In doubt the result is false, because a duplicate message is better than none.
 func (e *evidence) startWasSent(ctx context.Context, a Alert, state receiverState) bool {
-	if a.isQuorumLoss() { // a pager that is cut off has this alert too
+	if a.isQuorumLoss() { // a pager that is cut off has this alert all the time, so its duration proves nothing
 		return false
 	}
 
-	wasActiveHereWhenSent := state.start.After(later(a.faultStart(), e.relay.startedAt)) // pending or firing
-	if a.Labels["severity"] == "warning" && wasActiveHereWhenSent {
-		return true
+	if a.Labels["severity"] == "warning" {
+		activeHereSince := later(a.faultStart(), e.relay.startedAt) // includes the time in which the alert was pending
+		if state.start.After(activeHereSince) {
+			return true
+		}
 	}
 
 	since, err := e.firesSince(ctx, a)

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// ParseNotify reads one address in each line: a URL of shoutrrr, or e-mail addresses with commas between them. It can follow
-// `page` or `day`, if it gets only these messages, or `heartbeat`. Errors contain the number of the line, but not the address.
+// ParseNotify parses a notify file. Each line has one address: a shoutrrr URL, or e-mail addresses separated by commas. The word `page`,
+// `day` or `heartbeat` before an address restricts it to those messages. An error has the number of the line, but not the address, which
+// can be secret.
 func ParseNotify(text string) ([]Address, error) {
 	var out []Address
 	for n, line := range textfile.Lines([]byte(text)) {
@@ -23,7 +24,8 @@ func ParseNotify(text string) ([]Address, error) {
 			continue
 		}
 		a, err := parseLine(line)
-		// Not in parseLine, because an installed address can work with a password that is not UTF-8.
+		// Only new addresses get this check. It is not in parseLine, because an installed address can work with a password that is not
+		// UTF-8, and must keep working.
 		if cause := textfile.LoginCause(a.URL); cause != "" && textfile.Cause(a.withoutFreeText()) == "" {
 			err = errors.New("the user or password " + cause)
 		}
@@ -35,8 +37,8 @@ func ParseNotify(text string) ([]Address, error) {
 	return out, nil
 }
 
-// ParseInstalled reads the notify file of a pager, which an earlier version can have written. One bad line must not stop the
-// messages to other addresses. So such a line becomes an address with a Problem, and the others keep their numbers.
+// ParseInstalled parses the notify file of an installed pager, which an earlier version may have written. One bad line must not stop the
+// messages to the other addresses. So a bad line becomes an address with a Problem, and the others keep their numbers.
 func ParseInstalled(text string) []Address {
 	var out []Address
 	for n, line := range textfile.Lines([]byte(text)) {
@@ -52,7 +54,7 @@ func ParseInstalled(text string) []Address {
 	return out
 }
 
-// parseLine reads a line of textfile.Lines. It returns the address also beside an error.
+// parseLine parses one line of a notify file, as textfile.Lines returns it. Even with an error, it returns what it has read of the address.
 func parseLine(line string) (Address, error) {
 	var a Address
 	words := strings.Fields(textfile.Unquote(line))
@@ -81,32 +83,33 @@ func parseLine(line string) (Address, error) {
 		return a, errors.New("the line contains a quote without its partner: remove it")
 	}
 
-	if a.isMail() { // a sentence ends with a dot, but a domain does not
+	if a.isMail() { // drop a full stop that was copied from the end of a sentence
 		a.URL = strings.ReplaceAll(strings.TrimSuffix(a.URL, "."), ".,", ",")
 	}
 	return a, a.check()
 }
 
-// freeTextOptions matches the options of an address that are names or texts for people.
+// freeTextOptions matches the options of an address whose values are free text, such as a title or the name of a channel.
 var freeTextOptions = regexp.MustCompile(`(?i)[?&](title|subject|fromname|botname|username|tags|actions|stream|topic|channel|devices?|` +
 	`group|category|filename|source|client|description|note|entity|alias|details|value\d|\$[^=&]*)=[^&]*`)
 
-// hasLoneQuote returns whether an address begins or ends with a quote that was copied with it.
+// hasLoneQuote returns whether an address has a single quotation mark at its start or end, which was probably copied by mistake.
 func hasLoneQuote(address string) bool {
 	inner := strings.Trim(address, "\"'`")
 	return len(address)-len(inner) == 1 && !strings.ContainsAny(inner, "\"'`")
 }
 
-// isInvalidInMail returns whether a character is a sign that no e-mail address has, such as a quote of another language.
+// isInvalidInMail returns whether a character is non-ASCII punctuation or a symbol, such as a typographic quote. No e-mail address has one.
 func isInvalidInMail(r rune) bool {
 	return r > unicode.MaxASCII && !unicode.In(r, unicode.L, unicode.M, unicode.N)
 }
 
-// withoutFreeText returns the address without the options in which any character is harmless.
+// withoutFreeText returns the URL without its free-text options. The checks for stray characters skip these, because any character is valid
+// there.
 func (a Address) withoutFreeText() string { return freeTextOptions.ReplaceAllString(a.URL, "") }
 
-// Upgraded returns the address as this version writes it. The first release stored an e-mail address as a URL of the local mail
-// server, with a sender without a domain, which many servers refuse.
+// Upgraded returns the address in the form that this version writes. The first release stored an e-mail address as an smtp:// URL of the
+// local mail server, with a sender that many servers refuse because it has no full domain. Such a URL becomes the plain e-mail address.
 func (a Address) Upgraded() Address {
 	u, err := url.Parse(a.URL)
 	if err != nil || a.problem != "" {
@@ -125,8 +128,8 @@ func (a Address) Upgraded() Address {
 	return a
 }
 
-// Addresses reads the entries of --notify: e-mail addresses, ntfy://HOST/TOPIC and files for ParseNotify. An address that can
-// contain a secret must be in a file. heartbeat can be "".
+// Addresses parses the values of --notify. Each is an e-mail address, ntfy://HOST/TOPIC, or the path of a notify file. An address that can
+// contain a secret is accepted only in a file. heartbeat is the URL of the heartbeat service, or "".
 func Addresses(notify []string, heartbeat string, read func(path string) ([]byte, error)) ([]Address, error) {
 	var out []Address
 	for _, entry := range notify {
@@ -146,6 +149,7 @@ func Addresses(notify []string, heartbeat string, read func(path string) ([]byte
 	return out, nil
 }
 
+// readEntry returns the addresses that one value of --notify stands for.
 func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address, error) {
 	isTopic := strings.HasPrefix(entry, "ntfy://") && !strings.Contains(entry, "@")
 	isMail := strings.Contains(entry, "@") && !strings.ContainsAny(entry, ":/")
@@ -154,7 +158,7 @@ func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address,
 	case isTopic, isMail:
 		all, err := ParseNotify(entry)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", entry, errors.Unwrap(err)) // without the number of the line
+			return nil, fmt.Errorf("%s: %w", entry, errors.Unwrap(err)) // Unwrap drops the line number, as there is no file
 		}
 		if len(all) == 0 {
 			return nil, fmt.Errorf("%s: not an address", entry)
@@ -180,6 +184,7 @@ func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address,
 	return all, nil
 }
 
+// NotifyText returns the content of the notify file for a list of addresses.
 func NotifyText(all []Address) []byte {
 	var b strings.Builder
 	b.WriteString(pager.FileHeader)

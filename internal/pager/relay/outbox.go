@@ -15,9 +15,9 @@ import (
 const (
 	outboxName    = "outbox.json"
 	outboxVersion = 1
-	// allPagersTimeout is the time after the start of an alert in which each Alertmanager has tried to send it.
+	// allPagersTimeout is the time after the start of an alert by which the Alertmanager of each pager has tried to send it.
 	allPagersTimeout = 2 * time.Minute
-	// outboxRetention is the age at which a message is given up.
+	// outboxRetention is the age at which the relay gives up an unsent alert that no longer fires.
 	outboxRetention = 7 * 24 * time.Hour
 )
 
@@ -29,23 +29,25 @@ type outboxFile struct {
 // An outboxEntry is a critical alert that a receiver may not have got.
 type outboxEntry struct {
 	Alert Alert     `json:"alert"`
-	Since time.Time `json:"since"` // the first start: a restart of Prometheus changes that of the alert
-	Owed  []string  `json:"owed"`  // paths of the receivers
+	Since time.Time `json:"since"` // the first start of the alert; a restart of Prometheus resets Alert.StartsAt
+	Owed  []string  `json:"owed"`  // paths of the receivers that still need the alert
 
-	restored bool      // it is from before the start of this process
-	goneAt   time.Time // since when Alertmanager does not have the alert; zero while it has it
+	restored bool      // the entry was loaded from the file of the previous relay process
+	goneAt   time.Time // when the alert disappeared from Alertmanager, or the entry was loaded; zero while the alert fires
 }
 
-// An outbox has the critical alerts that are on their way. It is safe for concurrent use.
+// An outbox has the critical alerts that may not have reached each receiver yet. It is saved, so that these alerts survive a reset of the
+// node. It is safe for concurrent use.
 type outbox struct {
 	mu      sync.Mutex
-	entries map[string]outboxEntry // by labels
-	saved   []byte
+	entries map[string]outboxEntry // by Alert.key
+	saved   []byte                 // the content of the last successful save
 }
 
+// key identifies an alert by its labels. Unlike id, it is the same for each occurrence of the alert.
 func (a Alert) key() string { return fmt.Sprint(a.Labels) }
 
-// load reads the entries of the last process. receivers are the paths that exist now.
+// load reads the entries that the previous relay process has saved. receivers are the paths that are configured now; others are dropped.
 func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 	data, err := from.Load(outboxName)
 	if err != nil || data == nil {
@@ -71,14 +73,14 @@ func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 	return nil
 }
 
-// save writes the entries if they have changed. Only the watch calls it, so an older list never replaces a newer one.
+// save writes the entries if they have changed. Only the polling goroutine calls it, so an older list never replaces a newer one.
 func (o *outbox) save(write saveFunc) error {
 	data, err := json.Marshal(outboxFile{Version: outboxVersion, Entries: o.list()})
 	if err != nil || bytes.Equal(data, o.saved) {
 		return err
 	}
 	if err := write(outboxName, data); err != nil {
-		o.saved = nil // the file can have the old or the new content
+		o.saved = nil // the content of the file is unknown, so the next call must write it
 		return err
 	}
 	o.saved = data
@@ -105,14 +107,14 @@ func (o *outbox) list() []outboxEntry {
 	return all
 }
 
-// A listing is the answer of Alertmanager about one class of alerts, with the state of the receivers.
+// An alertListing is the result of one poll of Alertmanager for one class of alerts, with the state of the receivers at that time.
 type alertListing struct {
 	at         time.Time
-	covers     func(Alert) bool // whether an alert is of this class
+	covers     func(Alert) bool // whether an alert is of the polled class
 	active     []Alert
 	suppressed []Alert
-	unsentTo   func(Alert) []string // the receivers to which this relay has not sent an alert
-	failing    []string             // the receivers whose last message failed
+	unsentTo   func(Alert) []string // paths of the receivers to which this relay has not sent an alert
+	failing    []string             // paths of the receivers whose last message failed
 }
 
 // update makes the entries of one class of alerts agree with Alertmanager.
@@ -120,7 +122,7 @@ func (o *outbox) update(l alertListing) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, a := range l.suppressed {
-		delete(o.entries, a.key()) // a silence, or the message about its cause replaces it
+		delete(o.entries, a.key()) // no message is due: the alert is silenced, or inhibited by the alert about its cause
 	}
 
 	active := map[string]bool{}
@@ -156,7 +158,7 @@ func (e outboxEntry) isJustRestored(now time.Time) bool {
 	return e.restored && now.Sub(e.goneAt) < prometheusStartupTime
 }
 
-// updateActive notes an alert that fires. The caller holds o.mu.
+// updateActive adds or updates the entry of a firing alert, or removes it if another pager has sent the alert. The caller holds o.mu.
 func (o *outbox) updateActive(a Alert, l alertListing) {
 	e, exists := o.entries[a.key()]
 	if e.isJustRestored(l.at) {
@@ -182,7 +184,7 @@ func (o *outbox) updateActive(a Alert, l alertListing) {
 	o.put(outboxEntry{Alert: a, Since: e.Since, Owed: e.Owed})
 }
 
-// firesAgain returns whether Alertmanager has an alert with a later start.
+// firesAgain returns whether Alertmanager has a newer occurrence of the alert a: one with the same labels and a later start.
 func (o *outbox) firesAgain(a Alert) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -190,7 +192,7 @@ func (o *outbox) firesAgain(a Alert) bool {
 	return exists && e.goneAt.IsZero() && e.Alert.StartsAt.After(a.StartsAt)
 }
 
-// settle notes that a receiver needs no further message about an alert.
+// markDone records that a receiver needs no further message from the outbox about an alert.
 func (o *outbox) markDone(receiver string, a Alert) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -13,24 +13,25 @@ import (
 )
 
 const (
-	// fastRetryInterval is the time between two attempts to send the urgent alert. After maxFastAttempts, it is slowRetryInterval.
+	// A failed message about a loss of quorum is retried every fastRetryInterval, and after maxFastAttempts every slowRetryInterval.
 	fastRetryInterval = 5 * time.Second
 	maxFastAttempts   = 12
 	slowRetryInterval = 45 * time.Second
 )
 
-// A outboxSender sends one receiver the messages of the outbox for which no webhook comes in time: the urgent alert, and late messages.
+// An outboxSender sends one receiver the alerts of the outbox for which no webhook comes in time. These are a current loss of quorum, and
+// the alerts that Alertmanager no longer has (late messages).
 type outboxSender struct {
 	relay *Relay
 	to    receiver
 
-	quorumAlertID string // of the alert that the next two fields are about
+	quorumAlertID string // the loss of quorum that attempts and nextAttempt belong to
 	attempts      int
 	nextAttempt   time.Time
-	nextLate      time.Time
+	nextLate      time.Time // the earliest time of the next check for late messages
 }
 
-// sendNext sends at most one message.
+// sendNext sends at most one message. A current loss of quorum has priority over late messages.
 func (c *outboxSender) sendNext(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
@@ -58,6 +59,7 @@ func (c *outboxSender) sendNext(ctx context.Context) {
 	}
 }
 
+// sendQuorumLoss makes one attempt to send a loss of quorum, unless the pause after a failed attempt is still running.
 func (c *outboxSender) sendQuorumLoss(ctx context.Context, a Alert) {
 	r := c.relay
 	if c.quorumAlertID != a.id() {
@@ -76,8 +78,8 @@ func (c *outboxSender) sendQuorumLoss(ctx context.Context, a Alert) {
 	r.logFailure(c.to, err)
 	c.attempts++
 	c.nextAttempt = r.Now().Add(fastRetryInterval)
-	// A node without a network has this alert also if the others have quorum. Frequent attempts would always succeed in the seconds
-	// between the return of the network and the end of the alert.
+	// Retry slowly after many attempts, or if this node seems to have no network. A node without network has the alert even if the other
+	// nodes have quorum. When the network returns, the alert lasts some more seconds, and fast retries would always send that false alarm.
 	if c.attempts >= maxFastAttempts || ctx.Err() != nil || isCutOff(err) {
 		c.nextAttempt = r.Now().Add(slowRetryInterval)
 	}
@@ -94,7 +96,7 @@ func isCutOff(err error) bool {
 	return errors.Is(err, syscall.ENETUNREACH) || errors.Is(err, syscall.EHOSTUNREACH)
 }
 
-// sendBeforeWebhook sends an alert, unless its webhook has come first.
+// sendBeforeWebhook sends an alert without waiting for Alertmanager's webhook. It does nothing if this relay has sent the alert already.
 func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) error {
 	lock := r.sendLocks.of(t, a)
 	lock.Lock()
@@ -105,7 +107,8 @@ func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) erro
 	return r.sendIfNew(ctx, t, Message{Status: "firing", Alerts: []Alert{a}})
 }
 
-// sendWebhook sends a message of Alertmanager, unless the outboxSender has sent it or a later start.
+// sendWebhook sends the message of a webhook. The relay can also send a loss of quorum or of a node without a webhook, so for these alerts
+// it holds the lock that sendBeforeWebhook takes.
 func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 	if m.hasOnly(pager.QuorumAlert) || m.hasOnly("NodeDown") {
 		lock := r.sendLocks.of(t, m.Alerts[0])
@@ -113,7 +116,8 @@ func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 		defer lock.Unlock()
 	}
 	if m.hasOnly(pager.QuorumAlert) {
-		// Alertmanager waits for its peers with the alerts that it had before, and the outboxSender does not.
+		// Alertmanager selects the alerts of a webhook before it waits for its peers. So the end of one loss of quorum can arrive after the
+		// outboxSender has sent the next loss. That end must not be sent, because the cluster has no quorum.
 		if m.Status != "firing" && slices.ContainsFunc(m.Alerts, r.outbox.firesAgain) {
 			return errUndecided
 		}
@@ -121,7 +125,8 @@ func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 	return r.sendIfNew(ctx, t, m)
 }
 
-// sendLocks let the watch and the webhook send an alert once between them. They are safe for concurrent use.
+// sendLocks keep a webhook handler and a background sender from sending the same alert at the same time, which would duplicate the message.
+// They are safe for concurrent use.
 type sendLocks struct {
 	mu    sync.Mutex
 	locks map[recordKey]*sync.Mutex

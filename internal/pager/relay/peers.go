@@ -17,15 +17,17 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// The relays do not talk to each other. The exporter beside each one exports its shared log, and the alerts of its Alertmanager. Each
-// relay reads those of all pagers from its own Prometheus. That takes one scrape, which is less than PeerTimeout.
+// The relays do not talk to each other. The exporter on the node of each relay exports which messages that relay knows of, and which alerts
+// its Alertmanager has. Each relay reads these metrics of all pagers from its own Prometheus. The delay is one scrape interval, which is
+// less than PeerTimeout, so a pager learns of a message before its own turn to send it.
 
-// fingerprint is the same for an alert on all pagers.
+// fingerprint returns a hash of the labels of an alert. It is the same on all pagers.
 func (a Alert) fingerprint() string {
 	return model.Fingerprint(model.LabelsToSignature(a.Labels)).String()
 }
 
-// writeSent writes what the exporter exports. One of an earlier version does not ask for the single alerts.
+// writeSent writes the sent messages as JSON, for the exporter to turn into metrics. It includes the records of single alerts only if
+// withAlerts is set, because an exporter of an earlier version would turn them into duplicate series.
 func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 	all := []collector.PagerMessage{}
 	r.mu.Lock()
@@ -43,6 +45,8 @@ func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
 }
 
+// singleAlerts returns an item for each start and end that any pager has sent, and one without a receiver for each alert that this pager's
+// Alertmanager has now.
 func (r *Relay) singleAlerts(records []sentRecord) []collector.PagerMessage {
 	all := r.sharedLog.listWith(records)
 	firing, _ := r.firing.current(r.Now())
@@ -57,10 +61,13 @@ func (r *Relay) singleAlerts(records []sentRecord) []collector.PagerMessage {
 // A receiverState has the times of the last messages of all pagers about one alert to one receiver. A time is zero if there was none.
 type receiverState struct {
 	start, end time.Time
-	earlierEnd time.Time // of a wrong clock; it closes no start that this relay has sent since it was known
+	earlierEnd time.Time // the time of an end that a wrong clock has put after later starts; stateOf ignores that end
 }
 
-func (s receiverState) isOpen() bool  { return s.start.After(s.end) }
+// isOpen returns whether the last message about the alert was its start.
+func (s receiverState) isOpen() bool { return s.start.After(s.end) }
+
+// isEnded returns whether the last message about the alert was its end.
 func (s receiverState) isEnded() bool { return !s.end.IsZero() && !s.isOpen() }
 
 func (s receiverState) mergedWith(other receiverState) receiverState {
@@ -69,7 +76,8 @@ func (s receiverState) mergedWith(other receiverState) receiverState {
 	return s
 }
 
-// stateOf combines the logs of this relay with what the pagers have exported since. With an error, it has only its own messages.
+// stateOf returns when any pager last sent the start and the end of an alert to a receiver. It combines this relay's log, the shared log,
+// and the newest samples in Prometheus. With an error, the state has only this relay's own messages.
 func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (receiverState, error) {
 	record := e.relay.sentLog.last(t, a)
 	own := receiverState{earlierEnd: record.EarlierEnd}
@@ -119,15 +127,16 @@ func (e *evidence) lastExportedMessage(ctx context.Context, t receiver, a Alert,
 
 var errClock = errors.New("a message has a time in the future, so the order of the messages is unknown")
 
-// isInFuture returns whether a time is that of a wrong clock. A message can have been sent while the evidence was read.
+// isInFuture returns whether a time is so far after e.now that it must come from a wrong clock. A few seconds are allowed, because a
+// message can be sent while the queries run.
 func (e *evidence) isInFuture(t time.Time) bool { return t.Sub(e.now) > checkTimeout }
 
-// mayHaveUnreadPager returns whether the exporter of a node in the cluster has not answered for a minute. A node that has just lost
-// power still counts as a member.
+// mayHaveUnreadPager returns whether the exporter of an online node has not answered for a minute. That node can have a pager whose
+// messages this relay does not see. The minute excludes a node that has just lost power, which still counts as online for some seconds.
 func (e *evidence) mayHaveUnreadPager(ctx context.Context) bool {
 	const unread = `quorate:instance_node and on (cluster, instance) (max_over_time(up{job="proxmox"}[1m]) == 0)
 		and on (cluster, node) (quorate:node_up == 1)`
-	nodes, _ := e.query(ctx, unread, e.now) // without Prometheus, the alert ends in 4 minutes
+	nodes, _ := e.query(ctx, unread, e.now) // if Prometheus is down, the alert expires in 4 minutes anyway
 	return len(nodes) > 0
 }
 
@@ -140,13 +149,13 @@ func later(a, b time.Time) time.Time {
 
 // firesSince returns the earliest start of an alert on the pagers that have it now, or zero if none has it.
 func (e *evidence) firesSince(ctx context.Context, a Alert) (time.Time, error) {
-	// A series that has ended during a restart of Prometheus stays for 5 minutes.
+	// Require a recent sample: if a series ends during a restart of Prometheus, queries still return its last sample for 5 minutes.
 	const starts = `min by (fingerprint) (quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}
 		and present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}[65s]))`
 	return e.timeOf(ctx, a, fmt.Sprintf(starts, a.Labels["alertname"]))
 }
 
-// timeOf returns the value that a query has for the fingerprint of an alert, or zero.
+// timeOf runs a query whose values are Unix times, and returns the time for the alert a, or zero if the result has none.
 func (e *evidence) timeOf(ctx context.Context, a Alert, query string) (time.Time, error) {
 	values, err := e.byFingerprint(ctx, query, e.now)
 	seconds, has := values[a.fingerprint()]
@@ -160,8 +169,9 @@ func timeOfSeconds(seconds float64) time.Time {
 	return time.UnixMilli(int64(math.Round(seconds * 1000)))
 }
 
-// earlierVersionMayHaveSent returns whether the last message with the name of an alert is in no log, and at most a day old. If Prometheus
-// does not answer, the result is true.
+// earlierVersionMayHaveSent returns whether a relay of an earlier version may have sent an alert in the last day. Such a relay exports only
+// the name of a sent alert. So the sign is a message with that name that is newer than each start in the logs of single alerts. If
+// Prometheus does not answer, the result is true.
 func (e *evidence) earlierVersionMayHaveSent(ctx context.Context, a Alert) bool {
 	const afterEachLog = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%[1]q}[%[2]ds])
 		> scalar(max(max_over_time(quorate_pager_alert_sent_timestamp_seconds{status="firing", alertname=%[1]q}[%[2]ds])) or vector(0))`

@@ -7,15 +7,15 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
-// refireWindow is the time after a restart of the pager in which an alert that lasts fires again. It is longer than `for` of most rules.
+// refireWindow is how long after a restart of the pager an alert can take to fire again. It is longer than the "for" of most rules.
 const refireWindow = 20 * time.Minute
 
-// hasJustStarted returns whether alerts from before the restart can still fire again.
+// hasJustStarted returns whether this pager has started so recently that alerts from before its restart may still be firing anew.
 func (e *evidence) hasJustStarted() bool { return e.now.Sub(e.relay.startedAt) < refireWindow }
 
-// isLeftToOlderPager returns whether a warning waits, because this pager has just started and reaches one that has run for longer.
-// A new pager has gaps in its data, and can have a warning before the alert that explains it. The older pager does not have
-// the warnings of this one about itself.
+// isLeftToOlderPager returns whether this pager holds back a warning, because it has just started and is connected to an older pager. A new
+// pager has gaps in its data, so it can have a warning before it has the alert that would inhibit that warning. Warnings about this pager
+// itself are not held back, because the older pager does not have them.
 func (e *evidence) isLeftToOlderPager(ctx context.Context, a Alert) bool {
 	if a.Labels["alertname"] == pager.UndeliveredAlert || a.Labels["subject"] == "pager" {
 		return false
@@ -23,7 +23,7 @@ func (e *evidence) isLeftToOlderPager(ctx context.Context, a Alert) bool {
 	return a.Labels["severity"] == "warning" && a.isAboutCluster() && e.hasJustStarted() && e.relay.peerPosition(ctx) > 0
 }
 
-// wasOffAt returns whether Prometheus has no scrape in the minute before a time, or in the minute after it.
+// wasOffAt returns whether this pager's Prometheus was off at about a time: it has no scrape in the minute before, or in the minute after.
 func (e *evidence) wasOffAt(ctx context.Context, at time.Time) bool {
 	lacksMinuteUntil := func(end time.Time) bool {
 		ran, err := e.query(ctx, `group(present_over_time(up[1m]))`, end)
@@ -37,8 +37,9 @@ func (e *evidence) wasOffAt(ctx context.Context, at time.Time) bool {
 	return minuteLater.Before(e.now) && lacksMinuteUntil(minuteLater)
 }
 
-// isFromOldData returns whether an alert was ended while this pager was off, and nothing confirms that it has begun again. A rule
-// keeps a fault until it reads a new value.
+// isFromOldData returns whether a firing alert may rest only on samples from before this pager was off. That is so if another pager has
+// sent the end in the meantime, and nothing confirms that the fault has returned. Such an alert fires because a rule keeps the last known
+// state until it reads a new one.
 func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverState) bool {
 	if a.isQuorumLoss() || !state.isEnded() || !e.hasJustStarted() || !e.wasOffAt(ctx, state.end) {
 		return false
@@ -47,7 +48,7 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 		return true
 	}
 
-	// Alertmanager waits for its peers with the alerts that it had before.
+	// Alertmanager selects the alerts of a webhook before it waits for its peers. New samples can have ended the alert during that wait.
 	firing, known := e.relay.firing.current(e.now)
 	_, fires := firing[a.key()]
 	shouldBeListed := e.now.Sub(a.StartsAt) > 2*alertPollInterval // the list was read after the start of the alert
@@ -55,10 +56,11 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 		return true
 	}
 	if a.Labels["severity"] == "critical" && e.now.Sub(a.StartsAt) >= RetryInterval {
-		return false // another pager also lacks the alert if its Prometheus is off
+		return false // wait no longer for the other pagers: one of them can lack the alert just because its Prometheus is off
 	}
 
-	// A series that has ended while Prometheus was off stays for 5 minutes.
+	// The alert is in doubt if a pager that knows of its end does not have it now. The ranges of 65 s require recent samples: if a series
+	// has ended while Prometheus was off, queries still return its last sample for 5 minutes.
 	const onlySomePagers = `present_over_time(quorate_pager_alert_sent_timestamp_seconds{status="resolved", alertname=%[1]q}[65s])
 		and on (fingerprint) quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}
 		unless on (instance, fingerprint) present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}[65s])`

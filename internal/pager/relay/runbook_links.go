@@ -17,20 +17,20 @@ import (
 
 const (
 	runbookAnnotation = "runbook_url"
-	// linkTimeout is short, because a message must not wait for Prometheus.
+	// linkTimeout limits the request to Prometheus for the list of exporters. It is short, because the message waits for it.
 	linkTimeout = 500 * time.Millisecond
 )
 
-// An exporter serves the runbooks, and the stories.
+// An exporter is a Quorate exporter that Prometheus scrapes. Besides metrics, it serves the runbooks and the list of current problems.
 type exporter struct {
 	instance string
 	node     string
-	base     string // scheme, address and port
+	base     string // the start of its URLs: scheme, address and port
 	up       bool
 }
 
-// withLiveLinks returns alerts whose runbooks are at an exporter that answers. The rules link to the node of the pager, but that can
-// be the one with the fault. Links to other servers stay, and so do all links if Prometheus does not answer.
+// withLiveLinks returns the alerts with their runbook links pointing to an exporter that answers. The rules link to the pager's own node,
+// but that can be the node with the fault. Links to other servers are not changed. If Prometheus does not answer, no link is changed.
 func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 	if r.Prometheus == "" || !slices.ContainsFunc(all, func(a Alert) bool { return a.Annotations[runbookAnnotation] != "" }) {
 		return all
@@ -44,7 +44,8 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 
 	all = slices.Clone(all)
 	for i, a := range all {
-		link := manual.Rebase(a.Annotations[runbookAnnotation], base) // for the rules of an earlier release
+		// The rules of an earlier release link to the source repository, and not to an exporter.
+		link := manual.Rebase(a.Annotations[runbookAnnotation], base)
 		if link == "" {
 			continue
 		}
@@ -59,7 +60,8 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 	return all
 }
 
-// bestBase prefers the node of the pager. It skips a lost node that still answers, because its watchdog can reset it. It can return "".
+// bestBase returns the base URL of the exporter to link to, or "" if there is none. It prefers the pager's own node. It skips a node that
+// one of the alerts reports as lost, even if its exporter still answers, because the watchdog may be about to reset that node.
 func (r *Relay) bestBase(exporters []exporter, all []Alert) string {
 	var own, other string
 	for _, e := range exporters {
@@ -76,7 +78,7 @@ func (r *Relay) bestBase(exporters []exporter, all []Alert) string {
 	return cmp.Or(own, other)
 }
 
-// exporters returns those that Prometheus scrapes, or none if it does not answer.
+// exporters returns the exporters that Prometheus scrapes, or none if Prometheus does not answer.
 func (r *Relay) exporters(ctx context.Context) (all []exporter) {
 	ctx, cancel := context.WithTimeout(ctx, linkTimeout)
 	defer cancel()
@@ -87,7 +89,7 @@ func (r *Relay) exporters(ctx context.Context) (all []exporter) {
 	for _, t := range targets {
 		instance := string(t.Labels["instance"])
 		node, _, err := net.SplitHostPort(instance)
-		if err != nil { // the services of the pager have no port there
+		if err != nil { // not an exporter: the label instance of the pager's own programs has no port
 			continue
 		}
 		if u, err := url.Parse(t.ScrapeURL); err == nil && u.Path == "/metrics" {

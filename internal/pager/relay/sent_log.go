@@ -17,54 +17,58 @@ import (
 const (
 	sentLogName    = "sent.json"
 	sentLogVersion = 1
-	// recordRetention is longer than each repeat_interval: an alert that was sent and still fires was sent in this time.
+	// recordRetention is how long the record of a message is kept. It is longer than each repeat_interval, so an alert that was sent and
+	// still fires always has a record.
 	recordRetention = 25 * time.Hour
 )
 
 type sentLogFile struct {
 	Version   int                      `json:"version"`
 	Records   []sentRecord             `json:"records"`
-	Addresses map[string]addressRecord `json:"addresses"` // by path
+	Addresses map[string]addressRecord `json:"addresses"` // by the path of the receiver
 }
 
-// An addressRecord is the address that the path of a receiver has.
+// An addressRecord identifies the address behind the path of a receiver, so that the relay notices when the user changes that address.
 type addressRecord struct {
 	Checksum string    `json:"checksum"`
-	Since    time.Time `json:"since,omitzero"` // zero if no other address is known
+	Since    time.Time `json:"since,omitzero"` // when the address was changed; zero if no change is known
 }
 
 // A sentRecord is the last message of this relay about one alert to one receiver.
 type sentRecord struct {
-	To      string    `json:"to"`      // path of the receiver
-	Address string    `json:"address"` // its checksum
-	Alert   Alert     `json:"alert"`   // its status is that in the message
-	Since   time.Time `json:"since"`   // the first start without an end: a restart of Prometheus changes that of the alert
-	At      time.Time `json:"at"`
-	// Adopted is true if another pager has sent the start. This relay sends the end if that one does not.
+	To      string `json:"to"`      // path of the receiver
+	Address string `json:"address"` // checksum of the receiver's address
+	Alert   Alert  `json:"alert"`   // its status shows whether the message was a start or an end
+	// Since is the start in the first message about this fault. Alert.StartsAt can be later, because a restart of Prometheus resets it.
+	Since time.Time `json:"since"`
+	At    time.Time `json:"at"` // when the message was sent
+	// Adopted is true if another pager has sent the start. If that pager does not send the end, this relay does.
 	Adopted bool `json:"adopted,omitempty"`
-	// Named is the time of the fault in the message. It is zero if this relay has not sent that.
+	// Named is the time that the message gave for the start of the fault. It is zero if another pager has sent the message.
 	Named collector.FaultTime `json:"named,omitzero"`
-	// EarlierEnd is the time of an end that was sent before this message. After a step of a clock, it can be later than At.
+	// EarlierEnd is the time of an end that was sent before this message, by a clock that was ahead. It can be later than At, so the relay
+	// remembers it in order not to take that end for the newer message.
 	EarlierEnd time.Time `json:"earlier_end,omitzero"`
 }
 
-// isOpen returns whether the end of the alert is still to be sent.
+// isOpen returns whether the start of the alert was sent, and its end is still to be sent.
 func (r sentRecord) isOpen() bool { return r.Alert.Status == "firing" && r.Alert.needsEndMessage() }
 
 type recordKey struct{ to, labels string }
 
-// A sentLog has what this relay has sent in the last day, and each open alert. It is safe for concurrent use.
+// A sentLog has the last message of this relay about each alert to each receiver. It keeps a record for a day, or for as long as the end of
+// its alert is still to be sent. It is safe for concurrent use.
 type sentLog struct {
 	mu        sync.Mutex
 	records   map[recordKey]sentRecord
-	addresses map[string]addressRecord // it is not changed after load
-	changes   int
+	addresses map[string]addressRecord // by the path of the receiver; not changed after load
+	changes   int                      // counts the changes, so that save can skip an unchanged log
 
 	saving sync.Mutex
-	saved  int // the changes that are on the disk
+	saved  int // the value of changes at the last successful save
 }
 
-// checksum changes if a path gets another address. It is too short to show the secret of the address.
+// checksum identifies the address of a receiver. It has only two bytes, so that it cannot reveal a secret in the address.
 func (r receiver) checksum() string {
 	sum := sha256.Sum256([]byte(r.to.URL))
 	return fmt.Sprintf("%x", sum[:2])
@@ -77,13 +81,13 @@ func (l *sentLog) last(t receiver, a Alert) sentRecord {
 	return l.records[recordKey{t.path, a.key()}]
 }
 
-// has returns whether the last message about an alert had the same start and status.
+// has returns whether this relay's last message about an alert was about the same occurrence (the same StartsAt) with the same status.
 func (l *sentLog) has(t receiver, a Alert) bool {
 	last := l.last(t, a)
 	return !last.Adopted && last.Alert.id() == a.id() && last.Alert.Status == a.Status
 }
 
-// addressSince returns the time before which the messages to a path went to another address.
+// addressSince returns when the receiver at a path got its current address, or zero. Earlier messages went to another address.
 func (l *sentLog) addressSince(path string) time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,7 +97,8 @@ func (l *sentLog) addressSince(path string) time.Time {
 // add notes that a receiver has got the start or the end of an alert.
 func (l *sentLog) add(t receiver, a Alert, at time.Time) { l.put(newSentRecord(t, a, at)) }
 
-// adopt notes a start that another pager has sent, unless the alert is open or has a later record.
+// adopt records a start that another pager has sent, so that this relay can send the end. It does nothing if the log already awaits the end
+// of that alert, or has a later message about it.
 func (l *sentLog) adopt(t receiver, a Alert, at time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -125,7 +130,7 @@ func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
 	}
 }
 
-// addEnd notes that a receiver needs no further end of an alert.
+// addEnd records that a receiver has got the end of an alert, or a message that replaces the end.
 func (l *sentLog) addEnd(t receiver, a Alert, at time.Time) {
 	a.Status = "resolved"
 	l.add(t, a, at)
@@ -138,7 +143,7 @@ func (l *sentLog) put(r sentRecord) {
 	l.changes++
 }
 
-// expire removes the old records that need no further message.
+// expire removes the records that are older than recordRetention, unless the end of their alert is still to be sent.
 func (l *sentLog) expire(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -156,7 +161,7 @@ func (l *sentLog) list() (all []sentRecord) {
 	return all
 }
 
-// load reads the records of the last process. It leaves out those of other addresses.
+// load reads the records that the previous relay process has saved. It drops those of a receiver whose address has changed.
 func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error {
 	file, err := readSentLog(from) // after an error, the file is empty, and the current addresses are still noted
 
@@ -173,7 +178,8 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 
 	for _, r := range file.Records {
 		if r.Adopted && now.Sub(r.At) > recordRetention {
-			continue // the record of its end can have expired; it is adopted again if it still fires
+			// Another pager may have sent the end so long ago that no record shows it. If the alert still fires, it is adopted again.
+			continue
 		}
 		if address, exists := addresses[r.To]; exists && address.Checksum == r.Address {
 			l.put(r)
@@ -187,7 +193,7 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 	return err
 }
 
-// readSentLog returns an empty file if there is none, and with an error.
+// readSentLog returns the saved log. The result is empty if nothing was saved, or if there is an error.
 func readSentLog(from Storage) (sentLogFile, error) {
 	data, err := from.Load(sentLogName)
 	if err != nil || data == nil {
@@ -203,8 +209,8 @@ func readSentLog(from Storage) (sentLogFile, error) {
 	return file, nil
 }
 
-// save writes the records if they have changed. It does nothing while another call waits for the disk, so an older list never
-// replaces a newer one.
+// save writes the records if they have changed. It does nothing while another save is running, so that an older list never replaces a newer
+// one.
 func (l *sentLog) save(write saveFunc) error {
 	if !l.saving.TryLock() {
 		return nil

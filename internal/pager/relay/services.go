@@ -30,28 +30,29 @@ import (
 	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 )
 
-// A note is a message for a receiver. rings is true if the phone must ring, unless the address says otherwise.
+// A notification is the finished text of a message. If highPriority is set, the phone should ring, unless the address sets its own
+// priority.
 type notification struct {
 	title, body  string
 	highPriority bool
 }
 
-// A request sends a note. The service confirms it with a documented answer; other answers come from a proxy or a login
-// page, and are no success.
+// A request is an HTTP request to a messaging service. It succeeds only if confirmed recognizes the answer that the service documents. Any
+// other answer can come from a proxy or a login page, even with status 200.
 type request struct {
 	url       string
 	header    http.Header
-	body      any // a string or url.Values as it is, else JSON
+	body      any // a string is sent as text, url.Values as a form, and anything else as JSON
 	confirmed func(status int, answer []byte) bool
-	insecure  bool // do not verify the certificate, because the address says so
+	insecure  bool // the address has turned off the verification of the certificate
 }
 
-// A refusedError is the answer of a service that will refuse the same message again.
+// A refusedError is a permanent failure: the service would refuse the same message again.
 type refusedError struct{ reason string }
 
 func (e *refusedError) Error() string { return "message refused: " + e.reason }
 
-// send returns when the service has confirmed the message.
+// send sends a notification to an address, and returns nil once the service has confirmed it.
 func (r *Relay) send(ctx context.Context, a Address, n notification) error {
 	n = n.sanitized()
 	if a.isMail() {
@@ -97,7 +98,7 @@ func (r *Relay) send(ctx context.Context, a Address, n notification) error {
 		}
 	}
 
-	// The library sends to all other services. It does not end with ctx.
+	// shoutrrr sends to all other services. Its Send takes no context, so it runs in a goroutine that is left behind if ctx ends.
 	done := make(chan error, 1)
 	go func() { done <- s.Send(a.libraryMessage(n)) }()
 	select {
@@ -125,12 +126,13 @@ func (a Address) option(name string) string {
 // hasSuccessStatus confirms a request by its status alone, for services without a documented answer.
 func hasSuccessStatus(status int, _ []byte) bool { return status < 300 }
 
+// hasID returns whether the answer is JSON with the field "id". Discord, Gotify and ntfy confirm a message in this way.
 func hasID(_ int, answer []byte) bool {
 	var a struct{ ID json.RawMessage }
 	return json.Unmarshal(answer, &a) == nil && len(a.ID) > 0
 }
 
-// A slackMessage is the message of the library with Slack's own markup switched off, for which Slack has no escapes.
+// A slackMessage is shoutrrr's message with Slack's markup switched off. Slack has no way to escape characters such as * and _.
 type slackMessage struct {
 	slack.MessagePayload
 	Markup bool        `json:"mrkdwn"`
@@ -140,7 +142,7 @@ type slackMessage struct {
 type slackLine struct {
 	Text     string   `json:"text"`
 	Color    string   `json:"color,omitempty"`
-	MarkupIn []string `json:"mrkdwn_in"` // the fields with markup
+	MarkupIn []string `json:"mrkdwn_in"` // the fields in which Slack interprets markup; always empty
 }
 
 func slackRequest(c *slack.Config, n notification) request {
@@ -192,7 +194,7 @@ func discordRequest(c *discord.Config, n notification) request {
 		message["flags"] = suppressNotifications
 	}
 
-	query := url.Values{"wait": {"true"}} // else Discord confirms messages that it drops
+	query := url.Values{"wait": {"true"}} // without wait, Discord also confirms a message that it then drops
 	if c.ThreadID != "" {
 		query.Set("thread_id", c.ThreadID)
 	}
@@ -217,7 +219,7 @@ func pushoverRequest(c *pushover.Config, n notification, fixedPriority bool) req
 		"message":  {fit(cmp.Or(n.body, n.title), maxPushover, utf8.RuneCountInString)},
 		"priority": {strconv.Itoa(priority)},
 	}
-	if priority == emergency { // the service repeats such a message until somebody confirms it
+	if priority == emergency { // Pushover repeats such a message until it is acknowledged, and requires both times
 		form.Set("retry", "60")
 		form.Set("expire", "3600")
 	}
@@ -234,7 +236,7 @@ func pushoverRequest(c *pushover.Config, n notification, fixedPriority bool) req
 func gotifyRequest(c *gotify.Config, n notification, fixedPriority bool) request {
 	priority := c.Priority
 	if !fixedPriority {
-		priority = pick(n.highPriority, 8, 3) // the app rings from 4 on, and vibrates from 8 on
+		priority = pick(n.highPriority, 8, 3) // Gotify's app plays a sound from priority 4, and also vibrates from 8
 	}
 
 	message := map[string]any{"title": n.title, "message": cmp.Or(n.body, n.title), "priority": priority}
@@ -284,7 +286,8 @@ func ntfyRequest(c *ntfy.Config, n notification, fixedPriority bool) request {
 
 var camelCaseBoundary = regexp.MustCompile(`([a-z])([A-Z])`)
 
-// webhook sends to an address generic://. Options that begin with @ are HTTP headers.
+// sendGeneric sends to the user's own webhook, at an address generic://. An option that begins with @ becomes an HTTP header:
+// @contentType=… sets Content-Type.
 func (r *Relay) sendGeneric(ctx context.Context, a Address, s *generic.Service, n notification) error {
 	body, err := s.GetPayload(s.Config, types.Params{s.Config.TitleKey: n.title, s.Config.MessageKey: n.body})
 	if err != nil {
@@ -314,7 +317,7 @@ func (r *Relay) post(ctx context.Context, q request) error {
 
 const maxAnswer = 1 << 20
 
-// do sends a request. It returns a *refusedError if the service refused the message for a reason that stays.
+// sendRequest sends a request and checks the answer. It returns a *refusedError if the service has refused the message permanently.
 func (r *Relay) sendRequest(ctx context.Context, method string, q request) error {
 	body, contentType, err := q.encodeBody()
 	if err != nil {
@@ -361,6 +364,7 @@ func (q request) encodeBody() (body []byte, contentType string, err error) {
 	return body, "application/json", err
 }
 
+// insecureClient returns a client with the transport settings of c that does not verify certificates.
 func insecureClient(c *http.Client) *http.Client {
 	t, ok := c.Transport.(*http.Transport)
 	if !ok {
@@ -378,7 +382,7 @@ func reasonInAnswer(answer []byte) string {
 	reason := ""
 	var fields map[string]any
 	if json.Unmarshal(answer, &fields) == nil {
-		if inner, _ := fields["error"].(map[string]any); inner["message"] != nil { // as Microsoft writes it
+		if inner, _ := fields["error"].(map[string]any); inner["message"] != nil { // Microsoft nests it: {"error": {"message": …}}
 			fields = inner
 		}
 		for _, name := range []string{"errorDescription", "description", "error", "message", "errors"} {
@@ -414,7 +418,7 @@ func withoutURL(err error) error {
 	return withCertificateHelp(err)
 }
 
-// withCertificateHelp adds what to do if the certificate of a service has an unknown CA.
+// withCertificateHelp adds advice to the error about a certificate from an unknown CA. It returns other errors unchanged.
 func withCertificateHelp(err error) error {
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
 		return fmt.Errorf("%w (if it is your own CA, copy its certificate to /usr/local/share/ca-certificates/NAME.crt on each node with a pager, and run: update-ca-certificates && systemctl restart quorate-relay)", err)
@@ -422,7 +426,7 @@ func withCertificateHelp(err error) error {
 	return err
 }
 
-// telegram sends a message to one chat. If the text does not fit the format in the address, it sends plain text.
+// sendTelegram sends a message to one chat. If Telegram cannot parse the markup of the message, it is sent again as plain text.
 func (r *Relay) sendTelegram(ctx context.Context, c *telegram.Config, n notification) error {
 	if len(c.Chats) == 0 {
 		return &refusedError{"the address has no chat"}
@@ -446,7 +450,7 @@ func (r *Relay) sendTelegram(ctx context.Context, c *telegram.Config, n notifica
 	}}
 
 	err := r.post(ctx, q)
-	if id := answer.Parameters.NewChat.String(); err != nil && id != "" { // the group has become a supergroup
+	if id := answer.Parameters.NewChat.String(); err != nil && id != "" { // the group has become a supergroup, with a new ID
 		m["chat_id"] = id
 		err = r.post(ctx, q)
 	}
@@ -458,6 +462,7 @@ func (r *Relay) sendTelegram(ctx context.Context, c *telegram.Config, n notifica
 	return err
 }
 
+// pick returns a if first is true, and otherwise b.
 func pick[T any](first bool, a, b T) T {
 	if first {
 		return a

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// sharedLogInterval is the time between two reads of the messages of all pagers.
+// sharedLogInterval is how often the relay reads from Prometheus which messages the pagers have sent.
 const sharedLogInterval = time.Minute
 
-// A sharedKey is the start or the end of one alert for one receiver.
+// A sharedKey identifies a message: the start or the end of one alert, sent to one receiver.
 type sharedKey struct {
 	name string
 	collector.PagerAlert
@@ -28,15 +28,16 @@ func sharedKeyOf(to string, a Alert, status string) sharedKey {
 	return sharedKey{a.Labels["alertname"], collector.PagerAlert{Fingerprint: a.fingerprint(), To: to, Status: status}}
 }
 
-// A sharedLog has the times of the last messages of all pagers. Each relay exports it, so the records of a dead pager still reach one
-// that is new or was off. After a restart, it is read from Prometheus again. It is safe for concurrent use.
+// A sharedLog has the time at which any pager last sent the start or the end of each alert to each receiver. Each relay exports its whole
+// sharedLog, so a pager that is new or was off also learns the messages of a pager that has since died. The log is not saved: after a
+// restart, it is read from Prometheus again. It is safe for concurrent use.
 type sharedLog struct {
 	mu     sync.Mutex
 	times  map[sharedKey]time.Time
 	readAt time.Time
 }
 
-// unread returns the range of a query for the records that the log can lack.
+// unreadRange returns how far back a query must look to find the messages that the log does not have yet: to the last read, plus a margin.
 func (l *sharedLog) unreadRange(now time.Time) model.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -44,7 +45,7 @@ func (l *sharedLog) unreadRange(now time.Time) model.Duration {
 	return model.Duration(sinceLastRead.Truncate(time.Second) + sharedLogInterval)
 }
 
-// merge takes a result of Prometheus, and removes the old records.
+// merge adds times that were read from Prometheus, and removes the expired ones. The log takes over the map times.
 func (l *sharedLog) merge(times map[sharedKey]time.Time, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -65,7 +66,7 @@ func (l *sharedLog) state(t receiver, a Alert) receiverState {
 	return receiverState{start: l.times[sharedKeyOf(t.path, a, "firing")], end: l.times[sharedKeyOf(t.path, a, "resolved")]}
 }
 
-// listWith returns the records, sorted, together with those of this relay.
+// listWith returns the records of the shared log and this relay's own records as one sorted list, with the later time for each message.
 func (l *sharedLog) listWith(own []sentRecord) (all []collector.PagerMessage) {
 	times := map[sharedKey]time.Time{}
 	l.mu.Lock()
@@ -88,7 +89,7 @@ func (l *sharedLog) listWith(own []sentRecord) (all []collector.PagerMessage) {
 	return all
 }
 
-// readSharedLog adds what the pagers have exported since its last success.
+// readSharedLog updates the shared log with the messages that the pagers have exported since the last successful read.
 func (r *Relay) readSharedLog(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()

@@ -25,7 +25,8 @@ type Storage interface {
 // A StateDir is a Storage in a directory.
 type StateDir string
 
-// OpenStateDir removes the temporary files that a reset has left. No other relay may use the directory.
+// OpenStateDir returns the Storage in dir, and removes the temporary files of saves that a reset has interrupted. No other relay may use
+// the directory.
 func OpenStateDir(dir string) StateDir {
 	atomicfile.RemoveLeftovers(dir)
 	return StateDir(dir)
@@ -42,7 +43,7 @@ func (d StateDir) Load(name string) ([]byte, error) {
 	return data, err
 }
 
-// Save implements Storage. The data is on the disk when it returns: a watchdog does not wait for the kernel to write it.
+// Save implements Storage. It syncs the data to the disk, because a reset by the watchdog discards the page cache.
 func (d StateDir) Save(name string, data []byte) error {
 	return atomicfile.Write(d.file(name), data, 0o644)
 }
@@ -52,12 +53,13 @@ const saveTimeout = time.Minute
 
 // A fileState is the state of one file of the Storage.
 type fileState struct {
-	lostAt      time.Time // when it could not be read; zero if it could, or did not exist
-	savingSince time.Time // zero between saves
-	saveErr     error     // of the last save that has returned
+	lostAt      time.Time // when the relay failed to read the file; zero if the file was readable or did not exist
+	savingSince time.Time // the start of the running save; zero if none is running
+	saveErr     error     // the result of the last finished save
 }
 
-// fileStates are kept in memory, so they can be reported when the disk fails. They are safe for concurrent use.
+// fileStates has the state of each file. It is only in memory, so that it can be reported when the disk fails. It is safe for concurrent
+// use.
 type fileStates struct {
 	mu     sync.Mutex
 	byName map[string]fileState
@@ -80,7 +82,7 @@ func (s *fileStates) update(name string, change func(*fileState)) {
 // A saveFunc replaces a file of the Storage.
 type saveFunc func(name string, data []byte) error
 
-// saveFile is a saveFunc that notes the result.
+// saveFile saves a file in the Storage, and records the start and the result, so that a failing or hanging disk shows in the metrics.
 func (r *Relay) saveFile(name string, data []byte) error {
 	r.files.update(name, func(s *fileState) { s.savingSince = r.Now() })
 	err := r.Storage.Save(name, data)
@@ -95,7 +97,7 @@ func (r *Relay) saveFile(name string, data []byte) error {
 	return err
 }
 
-// reportLostFile reports a file that cannot be read. The relay continues without its content, and replaces it.
+// reportLostFile logs and records that a file cannot be read. The relay continues without its content, and overwrites it at the next save.
 func (r *Relay) reportLostFile(name, message string, err error) {
 	r.Log.Error(message, "file", name, "err", err)
 	r.files.update(name, func(s *fileState) { s.lostAt = r.Now() })
@@ -116,7 +118,8 @@ func (r *Relay) listFiles() []collector.PagerFile {
 	return all
 }
 
-// fileMetrics returns listFiles as metrics. The exporter has them too, because the Prometheus on a full disk stores nothing.
+// fileMetrics returns the state of each file as metrics. The exporter of this node exports that state too, for the other pagers: if the
+// disk is full, this pager's Prometheus cannot store it.
 func (r *Relay) fileMetrics() string {
 	var unsaved, lost strings.Builder
 	for _, f := range r.listFiles() {

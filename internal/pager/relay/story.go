@@ -13,10 +13,12 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-// storyTimeout is the time for which a message waits for an exporter. After it, the message has the description of its alert.
+// storyTimeout is how long a message waits for an exporter's list of current problems. After it, the message is sent with only the
+// description of its alert.
 const storyTimeout = 2 * time.Second
 
-// withStory adds what an exporter says to a message. The message is sent also if none answers in time.
+// withStory adds the current problems of the cluster (the story) to a message. If no exporter answers in time, it only notes that in the
+// message.
 func (r *Relay) withStory(ctx context.Context, m Message) Message {
 	var err error
 	if m.story, err = r.readStory(ctx, m); err != nil {
@@ -26,7 +28,8 @@ func (r *Relay) withStory(ctx context.Context, m Message) Message {
 	return m
 }
 
-// readStory returns what an exporter says about the alert in the title of a message. It is zero if the message needs none.
+// readStory asks an exporter for the problems that belong to the alert in the title of a message. The result is zero if the message needs
+// no such list.
 func (r *Relay) readStory(ctx context.Context, m Message) (cluster.Story, error) {
 	labels, needsStory := m.storyLabels()
 	if !needsStory || r.Exporters == nil || r.Prometheus == "" {
@@ -38,7 +41,8 @@ func (r *Relay) readStory(ctx context.Context, m Message) (cluster.Story, error)
 	return r.askBestExporter(ctx, labels)
 }
 
-// storyLabels returns the labels of the alert in the title, or none for the end of a critical alert.
+// storyLabels returns whether a message needs a list of problems from an exporter, and the labels with which to ask for it. These are the
+// labels of the firing alert in the title. For the end of a critical alert they are nil, which asks for all remaining problems.
 func (m Message) storyLabels() (labels map[string]string, needsStory bool) {
 	firing, ended := m.split()
 	if len(firing) > 0 && !m.onlyEndsAreNew() {
@@ -47,16 +51,19 @@ func (m Message) storyLabels() (labels map[string]string, needsStory bool) {
 	return nil, slices.ContainsFunc(ended, func(a Alert) bool { return a.Labels["severity"] == "critical" && a.isAboutCluster() })
 }
 
-// isAboutCluster is false for a test, and for the notices of `quorate shutdown`, in which the cluster is down on purpose.
+// isAboutCluster returns whether an alert is about a fault. It is false for a test, and for the notices that the cluster was shut down or
+// started on purpose.
 func (a Alert) isAboutCluster() bool {
 	notices := []string{pager.TestAlert, pager.ShutdownAlert, pager.StartedAlert, pager.OffAlert}
 	return !slices.Contains(notices, a.Labels["alertname"])
 }
 
-// completeViewQuery selects the exporters that have quorum and read the API. Only the API has the names of the guests on other nodes.
+// completeViewQuery selects the exporters whose node has quorum, and that can read the Proxmox VE API. Only the API has the names of the
+// guests on other nodes.
 const completeViewQuery = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0`
 
-// askBestExporter prefers one that is well informed, and then that of the pager's node.
+// askBestExporter reads the list of problems from one exporter. It prefers an exporter with quorum and a working API, and among equals the
+// one on the pager's own node.
 func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (cluster.Story, error) {
 	answering := slices.DeleteFunc(r.exporters(ctx), func(e exporter) bool { return !e.up })
 	if len(answering) == 0 {

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// workflow returns the URL of the workflow of a Teams address, or nil. The library knows only the Office 365 connectors, which
-// Microsoft has retired. The path identifies a workflow, because its host differs by cloud and by year.
+// teamsWorkflow returns the HTTPS URL if the address is that of a Microsoft Teams workflow, and otherwise nil. A workflow is recognized by
+// its path, because the host differs between Microsoft's clouds and has changed over time. shoutrrr cannot be used here: it supports only
+// the Office 365 connectors, which Microsoft has retired.
 func (a Address) teamsWorkflow() *url.URL {
 	u, err := url.Parse(a.URL)
 	if err != nil || a.IsHeartbeat() || u.Host == "" {
@@ -26,10 +27,10 @@ func (a Address) teamsWorkflow() *url.URL {
 	return nil
 }
 
-// signature matches Base64 for URLs.
+// signaturePattern matches the parameter sig of a workflow's URL, which is URL-safe Base64.
 var signaturePattern = regexp.MustCompile(`^[\w=-]+$`)
 
-// checkWorkflow refuses the URL of a workflow that would accept no message.
+// checkWorkflow returns an error if the URL of a workflow is incomplete or was damaged by copying, so that Teams would accept no message.
 func checkWorkflow(u *url.URL) error {
 	const again = "copy the whole link of the workflow again"
 	switch query := u.Query(); {
@@ -68,7 +69,7 @@ type adaptiveCard struct {
 	} `json:"msteams"`
 }
 
-// A richTextBlock is a paragraph. Unlike a TextBlock, it has no Markdown.
+// A richTextBlock is a paragraph of an Adaptive Card. Unlike in a TextBlock, Teams interprets no Markdown in it.
 type richTextBlock struct {
 	Type    string    `json:"type"`
 	Spacing string    `json:"spacing"`
@@ -87,7 +88,7 @@ func (c *adaptiveCard) addLine(spacing string, run textRun) {
 	c.Body = append(c.Body, richTextBlock{Type: "RichTextBlock", Spacing: spacing, Inlines: []textRun{run}})
 }
 
-// teamsSize returns the most bytes that a text can take in a card.
+// teamsSize returns an upper bound for the bytes that a text needs in the JSON of a card.
 func teamsSize(text string) int {
 	const (
 		perLine   = 90 // the JSON of one richTextBlock around its text
@@ -121,7 +122,8 @@ func teamsRequest(workflow *url.URL, n notification) request {
 	return request{
 		url:  workflow.String(),
 		body: teamsMessage{Type: "message", Summary: n.title, Attachments: []teamsAttachment{attachment}},
-		// A workflow answers 202 before it runs. One with the action Response can answer 200, but a login page has content.
+		// A workflow usually answers 202, before it runs. A workflow with the action "Response" can answer 200 instead. That counts only
+		// with an empty body, because a login page also answers 200.
 		confirmed: func(status int, answer []byte) bool { return status == http.StatusAccepted || len(answer) == 0 },
 	}
 }

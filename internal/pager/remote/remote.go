@@ -1,4 +1,4 @@
-// Package remote finds the pagers of a cluster, and gives the client a way to them through SSH.
+// Package remote finds the pagers of a cluster, and connects a client.Pager to them through SSH.
 package remote
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 )
 
-// ProgramOf returns the path of quorate in the pager of a node, or "" if the node has no pager.
+// ProgramOf returns the path of the quorate program that runs the relay on a node, or "" if the node has no pager.
 func ProgramOf(ctx context.Context, node nodes.Shell) (string, error) {
 	unit, err := nodes.Read(ctx, node, pager.UnitDir+pager.RelayUnit)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -34,17 +34,18 @@ func ProgramOf(ctx context.Context, node nodes.Shell) (string, error) {
 	return "", err
 }
 
-// Shells are the nodes of a cluster.
+// Shells gives a shell on each node of a cluster.
 type Shells interface {
 	Shell(node string) nodes.Shell
 }
 
-// tunnels are Shells that can forward connections.
+// tunnelDialer is implemented by those Shells that can forward TCP connections to a node.
 type tunnelDialer interface {
 	Dial(ctx context.Context, node, address string) (net.Conn, error)
 }
 
-// FindPager returns the pager of the first of some nodes that has one, or nil. It is reached through a tunnel.
+// FindPager returns a client for the first of the named nodes that has a pager. The client connects through an SSH tunnel. The result is
+// nil if no pager is found, or if shells cannot forward connections.
 func FindPager(ctx context.Context, shells Shells, names ...string) *client.Pager {
 	through, ok := shells.(tunnelDialer)
 	if !ok {
@@ -67,7 +68,8 @@ func tunnelTo(through tunnelDialer, node string) client.Pager {
 	return client.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
 }
 
-// HistorySources returns the nodes that have a pager, and those that cannot be reached.
+// HistorySources returns a source for each named node that has a pager. A node that cannot be reached may have one too, so it is returned
+// with its error.
 func HistorySources(ctx context.Context, shells Shells, names ...string) []history.Source {
 	through, ok := shells.(tunnelDialer)
 	if !ok {
@@ -75,7 +77,8 @@ func HistorySources(ctx context.Context, shells Shells, names ...string) []histo
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	all, _ := parallel.Map(names, func(node string) (history.Source, error) { // each source has its own error
+	// The function never fails: the error of a node is stored in its Source.
+	all, _ := parallel.Map(names, func(node string) (history.Source, error) {
 		program, err := ProgramOf(ctx, shells.Shell(node))
 		if err == nil && program == "" {
 			return history.Source{}, nil
@@ -85,14 +88,15 @@ func HistorySources(ctx context.Context, shells Shells, names ...string) []histo
 	return slices.DeleteFunc(all, func(s history.Source) bool { return s.Node == "" })
 }
 
-// ReadOnly returns the pager of a node for a few reads. It needs no tunnel, so it works also if sshd forbids forwarding.
+// ReadOnly returns a client for the pager of a node that runs curl on that node for each request. It supports only GET, and is slow. But it
+// needs no tunnel, so it works even if sshd forbids forwarding.
 func ReadOnly(node nodes.Shell) client.Pager {
 	p := client.Local(curlTransport{node})
-	p.Timeout = 10 * time.Second // longer than the limit of curl, whose error has the cause
+	p.Timeout = 10 * time.Second // longer than curl's own time limit, because curl's error names the cause
 	return p
 }
 
-// curl is a transport that runs curl on a node.
+// curlTransport is an http.RoundTripper that runs curl on a node.
 type curlTransport struct{ node nodes.Shell }
 
 func (c curlTransport) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -104,7 +108,7 @@ func (c curlTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 	}
 	body, err := nodes.Run(request.Context(), c.node, nodes.Get(request.URL.String()))
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
-		return nil, errors.New(strings.TrimSpace(failed.Stderr)) // the command has the whole query
+		return nil, errors.New(strings.TrimSpace(failed.Stderr)) // only stderr: the command line would contain the whole query
 	}
 	if err != nil {
 		return nil, err

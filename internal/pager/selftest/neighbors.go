@@ -15,17 +15,17 @@ import (
 
 var peerFlag = regexp.MustCompile(`--cluster\.peer=(\S+)`)
 
-// installedPeers returns the addresses of the other Alertmanagers, from the service on this node.
+// installedPeers returns the addresses of the other Alertmanagers, from the systemd unit of this node's Alertmanager.
 func installedPeers() (peers []string) {
-	text, _ := os.ReadFile(pager.AlertmanagerUnitFile) // the test reports it if there is no pager
+	text, _ := os.ReadFile(pager.AlertmanagerUnitFile) // if this node has no pager, Test reports that
 	for _, found := range peerFlag.FindAllStringSubmatch(string(text), -1) {
 		peers = append(peers, found[1])
 	}
 	return peers
 }
 
-// ReportNeighbors reports the exporters and Alertmanagers of other nodes that this node cannot reach. Messages still arrive, but false
-// ones can be among them, and a message can come several times.
+// ReportNeighbors warns of the exporters and Alertmanagers on other nodes that this node cannot reach. These are only warnings, because
+// messages still arrive. But some of them can be false alarms or duplicates.
 func (c Chain) ReportNeighbors(ctx context.Context) {
 	c.reportUnreadExporters(ctx)
 	c.reportAlertmanagerPeers(ctx)
@@ -87,7 +87,7 @@ func (c Chain) reportAlertmanagerPeers(ctx context.Context) {
 	}
 }
 
-// access returns what to do if a program of another node cannot be reached.
+// accessAdvice returns what the user should do if the program at address cannot be reached. reason is the error of the scrape, or "".
 func accessAdvice(address, reason string) string {
 	if strings.Contains(reason, "status 40") || strings.Contains(reason, "HTTPS client") || strings.Contains(reason, "certificate") {
 		return "Run `quorate setup`: the pager and the exporter have different settings for TLS or the login."
@@ -99,7 +99,7 @@ func accessAdvice(address, reason string) string {
 
 	// The firewall rule allows the local network that contains the address, or only that address if there is no such network.
 	source := to.Addr().String()
-	networks, _ := net.InterfaceAddrs() // without them, the address has to do
+	networks, _ := net.InterfaceAddrs() // after an error, the rule allows only the one address
 	for _, n := range networks {
 		if p, err := netip.ParsePrefix(n.String()); err == nil && p.Contains(to.Addr()) {
 			source = p.Masked().String()

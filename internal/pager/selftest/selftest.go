@@ -17,11 +17,11 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A Chain is the way of an alert on one node.
+// A Chain is the path of an alert through the pager of one node: Prometheus, Alertmanager, the relay and the receivers.
 type Chain struct {
 	client.Pager
 	Peers  []string     // addresses of the other Alertmanagers
-	Report func(string) // called with each successful step
+	Report func(string) // called with a line for each successful step, warning and note
 }
 
 // Local returns the chain of this node.
@@ -29,18 +29,19 @@ func Local(report func(string)) Chain {
 	return Chain{Pager: client.Here(), Peers: installedPeers(), Report: report}
 }
 
-// Time limits of the steps. A scrape and an evaluation take up to 15 s each. Alertmanager may wait for the group_interval, and
-// for the other pagers, and try a second time.
+// The time limits of the steps of a test. The rule needs a scrape and an evaluation, which take up to 15 s each. Before the delivery,
+// Alertmanager may wait for the group_interval and for the other pagers, and may need a second attempt.
 const (
 	ruleTimeout         = 60 * time.Second
 	alertmanagerTimeout = 30 * time.Second
 	deliveryTimeout     = 2 * time.Minute
 )
 
-// setAddressesAdvice is how to change an address.
+// setAddressesAdvice tells the user how to add or change an address.
 const setAddressesAdvice = "run `quorate pager install` with --notify for each address that you want to keep, because they replace the installed ones"
 
-// Test sends an alert through the chain until the receivers accept it. It returns a *BrokenError for the first failed step.
+// Test sends a test alert, and waits until each receiver of critical alerts has accepted it. It returns a *client.BrokenError for the first
+// step that fails.
 func (c Chain) Test(ctx context.Context) error {
 	began := time.Now()
 	report := func(format string, args ...any) {
@@ -69,7 +70,7 @@ func (c Chain) Test(ctx context.Context) error {
 	return c.waitForReceivers(ctx, report)
 }
 
-// until calls ask each second until it succeeds. At the time limit, it returns the last error.
+// retryUntilSuccess calls attempt each second until it succeeds. At the time limit, it returns the last error.
 func retryUntilSuccess(ctx context.Context, limit time.Duration, attempt func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -77,6 +78,7 @@ func retryUntilSuccess(ctx context.Context, limit time.Duration, attempt func() 
 	return wait.Retry(ctx, eachSecond, func(context.Context) error { return attempt() })
 }
 
+// waitForRule waits until Prometheus fires the alert of the test with this id.
 func (c Chain) waitForRule(ctx context.Context, id string) error {
 	return retryUntilSuccess(ctx, ruleTimeout, func() error {
 		r, err := c.Rule(ctx, pager.TestAlert)
@@ -84,12 +86,13 @@ func (c Chain) waitForRule(ctx context.Context, id string) error {
 			return err
 		}
 		if slices.ContainsFunc(r.Alerts, func(a *v1.Alert) bool { return string(a.Labels["test"]) == id }) {
-			return nil // the rule has no "for", so the alert fires
+			return nil // the rule has no "for", so a listed alert is firing
 		}
 		return broken("rule", "the test alert does not fire, because Prometheus cannot scrape the relay", "see "+c.Prometheus+"/targets for the reason")
 	})
 }
 
+// waitForAlertmanager waits until Alertmanager has the alert of the test with this id, and routes it to the receiver of critical alerts.
 func (c Chain) waitForAlertmanager(ctx context.Context, id string) error {
 	return retryUntilSuccess(ctx, alertmanagerTimeout, func() error {
 		all, err := c.Alerts(ctx)
@@ -109,6 +112,7 @@ func (c Chain) waitForAlertmanager(ctx context.Context, id string) error {
 	})
 }
 
+// waitForReceivers waits until each receiver has accepted the test message, and reports each of them once.
 func (c Chain) waitForReceivers(ctx context.Context, report func(string, ...any)) error {
 	reported := map[string]bool{}
 	return retryUntilSuccess(ctx, deliveryTimeout, func() error {
@@ -137,7 +141,7 @@ func (c Chain) waitForReceivers(ctx context.Context, report func(string, ...any)
 	})
 }
 
-// ReportSilences names the silences. The test alert passes them, but real alerts do not.
+// ReportSilences lists the silences. They can hide real alerts even though the test alert arrives.
 func (c Chain) ReportSilences(ctx context.Context) {
 	all, err := c.Silences(ctx)
 	if err != nil {
