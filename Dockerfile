@@ -17,7 +17,8 @@ RUN apt-get update && apt-get install -y --no-install-recommends \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
-ARG VERSION=dev
+# Without VERSION, the program has the version of its source.
+ARG VERSION
 RUN go build -trimpath -ldflags "-s -w -X github.com/prometheus/common/version.Version=${VERSION}" -o /quorate ./cmd/quorate
 
 FROM debian:bookworm-slim

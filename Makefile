@@ -6,7 +6,7 @@ STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 TESTSUM     := gotest.tools/gotestsum@v1.13.0
 FUZZTIME    ?= 5s
 VERSION     ?= $(shell .ci/version)
-REVISION    := $(shell git rev-parse --short HEAD 2>/dev/null)
+REVISION    := $(shell .ci/revision)
 LDFLAGS     := -s -w -X github.com/prometheus/common/version.Version=$(VERSION) -X github.com/prometheus/common/version.Revision=$(REVISION)
 
 # The programs have no debug data, so the compiler need not make it. That and fewer garbage collections shorten the first build.
@@ -29,7 +29,7 @@ build: ## build bin/quorate and bin/quorate-lab
 
 deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debian release of this machine
 	@.ci/licences >bin/LICENSES.txt
-	@bin/quorate-deb bin/quorate bin/LICENSES.txt '$(VERSION)' bin
+	@bin/quorate-deb bin/quorate bin/LICENSES.txt '$(VERSION)' bin '$(REVISION)'
 
 release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9, programs for other machines, checksums
 	@.ci/release '$(VERSION)' '$(REVISION)'

@@ -71,6 +71,7 @@ type Deb struct {
 	Program   []byte // built with cgo
 	Copyright []byte // licences of the program and of its modules
 	Version   string // as --version prints it
+	Revision  string // as --version prints it; optional
 }
 
 // debFile is a file of an archive. A directory has the mode 0 and no data.
@@ -144,7 +145,7 @@ func (d Deb) controlFiles(arch string, installed []debFile) []debFile {
 		}
 	}
 	sizeKiB := size >> 10
-	fill := strings.NewReplacer("@VERSION@", DebVersion(d.Version), "@ARCH@", arch, "@SIZE@", fmt.Sprint(sizeKiB))
+	fill := strings.NewReplacer("@VERSION@", d.packageVersion(), "@ARCH@", arch, "@SIZE@", fmt.Sprint(sizeKiB))
 	control := fill.Replace(string(embeddedDebFile("deb/control")))
 
 	return []debFile{
@@ -177,10 +178,23 @@ func directories(files []debFile) (dirs []debFile) {
 	return dirs
 }
 
-// debFileName returns the file name of the package, with a dot for each ~. GitHub makes the same replacement in the files of a release,
-// so a name with ~ in SHA256SUMS would not match the download.
+// debFileName returns the file name of the package, without the revision and with a dot for each ~. GitHub makes the same replacement in
+// the files of a release, so a name with ~ in SHA256SUMS would not match the download.
 func debFileName(version, arch string) string {
 	return fmt.Sprintf("quorate_%s_%s.deb", strings.ReplaceAll(DebVersion(version), "~", "."), arch)
+}
+
+// orderedRevision matches a revision that .ci/revision has printed. It begins with the time of the commit.
+var orderedRevision = regexp.MustCompile(`^[0-9]{14}\.[0-9]+\.[0-9a-f]+(-dirty)?$`)
+
+// packageVersion returns the field Version of the package, such as 0.9.0-20260102030405.17.abc1234. The part after the dash is the Debian
+// revision, by which apt orders the builds of one version. A revision without a time, such as a plain commit hash, has no order and is
+// omitted.
+func (d Deb) packageVersion() string {
+	if !orderedRevision.MatchString(d.Revision) {
+		return DebVersion(d.Version)
+	}
+	return DebVersion(d.Version) + "-" + strings.ReplaceAll(d.Revision, "-", "+")
 }
 
 var prerelease = regexp.MustCompile(`-(alpha|beta|rc)`)

@@ -15,48 +15,138 @@ func needDpkg(t *testing.T) {
 	}
 }
 
-func TestANewerCommitIsANewerPackage(t *testing.T) {
+// wantNewer asks dpkg whether newer is a valid version, and an upgrade of older.
+func wantNewer(t *testing.T, older, newer string) {
+	t.Helper()
+	command(t, "dpkg", "--validate-version", newer)
+	if err := exec.CommandContext(t.Context(), "dpkg", "--compare-versions", older, "lt", newer).Run(); err != nil {
+		t.Errorf("%s is no upgrade of %s: %v", newer, older, err)
+	}
+}
+
+func TestTheVersionIsAnUpgradeOfEachPackageWithoutANumber(t *testing.T) {
 	needDpkg(t)
-	script, err := filepath.Abs("../.ci/version")
+	earlier := []string{
+		// The hash of a commit.
+		"0~e515c1a", "0~e4aa08b+dirty", "0~fffffff+dirty", "0~9999999",
+		// The time of a commit, the number of commits, and the hash.
+		"0~git20261227072538.971.8a97bdc", "0~git20261229212546.1612.687bd9d4", "0~git20991231235959.1.fffffff+dirty",
+		// A source archive.
+		"0~dev",
+		// The package that `quorate setup` makes of a program from `go build` or `go install`.
+		"0.0.0+20261229212546+687bd9d4ffff", "0.0.0+20261229212546+687bd9d4ffff+dirty",
+	}
+	version := command(t, "../.ci/version")
+
+	for _, older := range earlier {
+		wantNewer(t, older, Deb{Version: version}.packageVersion())
+		wantNewer(t, older, Deb{Version: version, Revision: "20260102030405.1.0000000"}.packageVersion())
+	}
+}
+
+func TestALaterVersionIsAnUpgradeOfEachRevision(t *testing.T) {
+	needDpkg(t)
+	versions := []string{"0.9.0", "0.9.1", "0.10.0", "1.0.0-rc1", "1.0.0"}
+	for i, later := range versions[1:] {
+		older := Deb{Version: versions[i], Revision: "20991231235959.9999.fffffff-dirty"}.packageVersion()
+		wantNewer(t, older, Deb{Version: later}.packageVersion())
+		wantNewer(t, older, Deb{Version: later, Revision: "20260102030405.1.0000000"}.packageVersion())
+	}
+}
+
+func TestOnlyARevisionWithATimeIsInTheControlFile(t *testing.T) {
+	for revision, want := range map[string]string{
+		"20260102030405.17.abc1234":          "0.9.0-20260102030405.17.abc1234",
+		"20260102030405.17.abc1234-dirty":    "0.9.0-20260102030405.17.abc1234+dirty",
+		"":                                   "0.9.0",
+		"abc1234":                            "0.9.0",
+		"(devel)":                            "0.9.0",
+		"v0.0.0-20260102030405-abc1234abc12": "0.9.0",
+	} {
+		var control string
+		for _, file := range (Deb{Version: "0.9.0", Revision: revision}).controlFiles("amd64", nil) {
+			if file.name == "control" {
+				control = string(file.data)
+			}
+		}
+		if !strings.Contains(control, "\nVersion: "+want+"\n") {
+			t.Errorf("revision %q: want version %s in\n%s", revision, want, control)
+		}
+	}
+}
+
+// runWithCommitDate runs a program in a directory, without the user's settings of git. A commit that it makes has this date.
+func runWithCommitDate(t *testing.T, directory, date string, argv ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
+	cmd.Dir = directory
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "GIT_COMMITTER_DATE=" + date,
+		"GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.com", "GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.com",
+	}
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", argv, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// revisionOf returns what .ci/revision prints in a directory.
+func revisionOf(t *testing.T, directory string) string {
+	t.Helper()
+	script, err := filepath.Abs("../.ci/revision")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return runWithCommitDate(t, directory, "", script)
+}
+
+func TestANewerCommitIsANewerPackage(t *testing.T) {
+	needDpkg(t)
 	repository := t.TempDir()
-	run := func(date string, argv ...string) string {
-		t.Helper()
-		cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
-		cmd.Dir = repository
-		cmd.Env = []string{
-			"PATH=" + os.Getenv("PATH"), "GIT_COMMITTER_DATE=" + date,
-			"GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.com", "GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.com",
-		}
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("%v: %v\n%s", argv, err, out)
-		}
-		return strings.TrimSpace(string(out))
-	}
-	run("", "git", "init", "-q")
-	// Packages without a tag had only a hash. This one sorts after all others.
-	older := "0~fffffff+dirty"
+	runWithCommitDate(t, repository, "", "git", "init", "-q")
+
+	older := "0.9.0"
 	for _, commit := range []struct{ date, tag string }{
 		{date: "2026-01-02T10:00:00+0900"},
 		{date: "2026-01-02T02:00:00+0000"},
 		{date: "2026-01-02T02:00:00+0000"},
 		{date: "2026-01-02T02:00:00+0000", tag: "tested"},
-		{date: "2026-01-03T02:00:00+0000", tag: "v0.1.0-rc1"},
-		{date: "2026-01-04T02:00:00+0000"},
-		{date: "2026-01-05T02:00:00+0000", tag: "v0.1.0"},
+		{date: "2026-01-05T02:00:00+0000", tag: "v0.9.0"},
 		{date: "2026-01-06T02:00:00+0000"},
 	} {
-		run(commit.date, "git", "commit", "-q", "--allow-empty", "-m", "a change")
+		runWithCommitDate(t, repository, commit.date, "git", "commit", "-q", "--allow-empty", "-m", "a change")
 		if commit.tag != "" {
-			run(commit.date, "git", "tag", commit.tag)
+			runWithCommitDate(t, repository, commit.date, "git", "tag", commit.tag)
 		}
-		newer := DebVersion(run("", script))
-		run("", "dpkg", "--validate-version", newer)
-		run("", "dpkg", "--compare-versions", older, "lt", newer)
+		newer := Deb{Version: "0.9.0", Revision: revisionOf(t, repository)}.packageVersion()
+		wantNewer(t, older, newer)
 		older = newer
+	}
+}
+
+func TestASourceArchiveHasNoRevisionEvenInsideAnotherRepository(t *testing.T) {
+	repository := t.TempDir()
+	runWithCommitDate(t, repository, "", "git", "init", "-q")
+	runWithCommitDate(t, repository, "2026-01-02T02:00:00+0000", "git", "commit", "-q", "--allow-empty", "-m", "another project")
+	source := filepath.Join(repository, "quorate")
+	if err := os.Mkdir(source, 0o755); err != nil {
+		t.Fatal(err)
+	}
+
+	if revision := revisionOf(t, source); revision != "" {
+		t.Errorf("the revision is %q", revision)
+	}
+}
+
+func TestTheChangelogHasAnEntryForTheVersion(t *testing.T) {
+	changelog, err := os.ReadFile("../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	version, _, _ := strings.Cut(command(t, "../.ci/version"), "-") // a release candidate has the entry of its release
+	if !strings.Contains(string(changelog), "\n## "+version+"\n") {
+		t.Errorf("CHANGELOG.md has no heading for %s", version)
 	}
 }
 

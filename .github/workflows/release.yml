@@ -17,7 +17,9 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
-      - run: make release VERSION="$GITHUB_REF_NAME"
+      - name: check that the tag is the version of the source
+        run: test "$GITHUB_REF_NAME" = "v$(.ci/version)"
+      - run: make release
       - run: .ci/notes "$GITHUB_REF_NAME" >notes.md
       - uses: actions/upload-artifact@v4
         with:

@@ -1,6 +1,9 @@
 // Command quorate-deb builds the Debian package of a compiled program and prints its path:
 //
-//	quorate-deb PROGRAM COPYRIGHT VERSION DIRECTORY
+//	quorate-deb PROGRAM COPYRIGHT VERSION DIRECTORY [REVISION]
+//
+// PROGRAM is a quorate that was built with cgo, and VERSION and REVISION are what its --version prints. COPYRIGHT is the file with the
+// licences. The package is written into DIRECTORY.
 package main
 
 import (
@@ -21,21 +24,28 @@ func main() {
 	fmt.Println(file)
 }
 
+// build writes the package that the arguments describe, and returns its path.
 func build(args []string) (file string, err error) {
-	if len(args) != 4 {
-		return "", errors.New("usage: quorate-deb PROGRAM COPYRIGHT VERSION DIRECTORY")
+	if len(args) != 4 && len(args) != 5 {
+		return "", errors.New("usage: quorate-deb PROGRAM COPYRIGHT VERSION DIRECTORY [REVISION]")
 	}
-	d := packaging.Deb{Version: args[2]}
-	if d.Program, err = os.ReadFile(args[0]); err != nil {
+	programFile, copyrightFile, version, directory := args[0], args[1], args[2], args[3]
+
+	deb := packaging.Deb{Version: version}
+	if len(args) == 5 {
+		deb.Revision = args[4]
+	}
+	if deb.Program, err = os.ReadFile(programFile); err != nil {
 		return "", err
 	}
-	if d.Copyright, err = os.ReadFile(args[1]); err != nil {
+	if deb.Copyright, err = os.ReadFile(copyrightFile); err != nil {
 		return "", err
 	}
-	name, archive, err := d.Build()
+
+	name, archive, err := deb.Build()
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", args[0], err)
+		return "", fmt.Errorf("%s: %w", programFile, err)
 	}
-	file = filepath.Join(args[3], name)
+	file = filepath.Join(directory, name)
 	return file, os.WriteFile(file, archive, 0o644)
 }

@@ -26,6 +26,7 @@ func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
 // run is main with the arguments and the outputs as parameters, so that tests can call it. It returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
+	setDefaultVersion()
 	app, all := newApplication()
 	switch {
 	case len(args) == 0:

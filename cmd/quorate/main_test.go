@@ -15,8 +15,8 @@ func TestHelpAndVersionAreOnStandardOutput(t *testing.T) {
 	for _, tt := range []struct {
 		arg, begins, lacks string
 	}{
-		{"--version", "quorate, version ", "usage:"},
-		{"version", "quorate, version ", "usage:"},
+		{"--version", "quorate, version " + releaseVersion + " (", "usage:"},
+		{"version", "quorate, version " + releaseVersion + " (", "usage:"},
 		{"--help", "usage: quorate", "platform:"},
 	} {
 		var out, errs strings.Builder

@@ -65,7 +65,7 @@ func collectReport(d *display, period report.Period, w io.Writer) (gaps []string
 	d.cluster.Nodes = nodes.ReadOnly(d.cluster.Nodes)
 	r, err := report.Collect(d.interruptible, d.cluster, report.Request{
 		Period:  period,
-		Version: cmp.Or(version.Version, "(unknown version)"),
+		Version: version.Version,
 		Status: func(ctx context.Context) (string, error) {
 			current, err := status.Read(ctx, d.cluster)
 			if err != nil {

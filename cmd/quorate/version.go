@@ -9,6 +9,10 @@ import (
 	"github.com/prometheus/common/version"
 )
 
+// releaseVersion is the version of Quorate. The Makefile, the Debian package and the files of a release get it through .ci/version, which
+// reads this line.
+const releaseVersion = "0.9.0"
+
 func newVersionCommand(app *kingpin.Application) subcommand {
 	return subcommand{app.Command("version", "Show the version."), func(stdout, _ io.Writer) (int, error) {
 		_, err := fmt.Fprintln(stdout, versionText())
@@ -16,12 +20,22 @@ func newVersionCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// versionText returns the output of --version. A program that was built by `go install` has no version from the linker, so it sets
-// version.Version to the version of the Go module.
-func versionText() string {
-	if info, ok := debug.ReadBuildInfo(); ok && version.Version == "" {
-		version.Version = info.Main.Version
+// setDefaultVersion completes the version of a program that was built without the Makefile, by `go build` or `go install`.
+func setDefaultVersion() {
+	if version.Version != "" {
+		return
 	}
+	version.Version = releaseVersion
+
+	// `go install MODULE@COMMIT` records no revision, but the module's version names the commit. Without a revision, an operation would
+	// take two different programs for the same one, and send its request to a node that may not understand it.
+	if info, ok := debug.ReadBuildInfo(); ok && version.GetRevision() == "unknown" {
+		version.Revision = info.Main.Version
+	}
+}
+
+// versionText returns the output of --version.
+func versionText() string {
 	text := version.Print("quorate")
 	if !withCgo {
 		text += "\n" + noCgo

@@ -72,7 +72,7 @@ pve_ha_service_node_info{id=%[1]q,node=%[2]q} 1`, m[1], m[2])
 		}
 	}
 	v := viewOf(told(t, with(b.String(), changes...)), now, known)
-	v.Version = "git20260304120000.972.8cb55514"
+	v.Version = "0.9.0"
 	v.addHistory(history.Day{Events: sampleEvents(now), Charts: sampleCharts()}, nil)
 	return v
 }

@@ -26,7 +26,7 @@ type Program struct {
 
 // Package builds the Debian package from which the program was installed. The program contains all its files, except the licences.
 func (p Program) Package() (name string, data []byte, err error) {
-	d := packaging.Deb{Program: p.Data, Version: version.Version}
+	d := packaging.Deb{Program: p.Data, Version: version.Version, Revision: version.Revision}
 	if d.Copyright, err = os.ReadFile(packaging.PackagedCopyright); errors.Is(err, fs.ErrNotExist) {
 		d.Copyright, err = []byte("Apache-2.0\n"), nil // dpkg can be configured not to install documentation
 	}
