@@ -18,9 +18,13 @@ const Index = "runbooks/README.md"
 // Contents is the page that lists the chapters.
 const Contents = "docs/README.md"
 
-// movedPage matches the stub pages that keep the links of earlier releases working. It matches no chapter, because the name of a chapter
-// begins with a number.
-var movedPage = regexp.MustCompile(`^docs/[a-z-]+\.md$`)
+// unnumberedPage matches the pages beside the chapters. It matches no chapter, because the name of a chapter begins with a number.
+var unnumberedPage = regexp.MustCompile(`^docs/[a-z-]+\.md$`)
+
+// hasMoved reports whether a file is one of the stub pages that keep the links of earlier releases working.
+func hasMoved(file string) bool {
+	return unnumberedPage.MatchString(file) && file != "docs/upgrade.md"
+}
 
 // A Topic is a page, or a section of a page.
 type Topic struct {
@@ -63,7 +67,7 @@ func wholePage(file string) Topic {
 func Topics() []Topic {
 	all := pagerAlerts()
 	for _, file := range Names() {
-		if path.Ext(file) == ".md" && !movedPage.MatchString(file) {
+		if path.Ext(file) == ".md" && !hasMoved(file) {
 			all = append(all, wholePage(file))
 		}
 	}
@@ -92,7 +96,7 @@ func Find(name string) (Topic, bool) {
 		}
 	}
 	for _, file := range Names() {
-		if movedPage.MatchString(file) && lookupKey(file) == want {
+		if hasMoved(file) && lookupKey(file) == want {
 			return wholePage(file), true
 		}
 	}

@@ -136,7 +136,7 @@ func TestTheContentsAndTheChaptersLeadThroughTheManual(t *testing.T) {
 		if listed := strings.Contains(contents, `href="`+page+`"`); listed != current {
 			t.Errorf("%s: in the contents %t, want %t", file, listed, current)
 		}
-		if current && !strings.Contains(page, "/") {
+		if isNumbered := page[0] >= '0' && page[0] <= '9'; isNumbered {
 			chapters = append(chapters, page)
 		}
 	}
