@@ -54,7 +54,7 @@ func ceph() Dashboard {
 }
 
 func cephTiles() []Panel {
-	return append([]Panel{
+	return []Panel{
 		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum, NO LOGIN that the exporters cannot log in.", cephNow).words(cephWords()...).none("no Ceph data").detail(uidCeph),
 		tile("Monitors down", "Monitors that are not in quorum.", `sum(ceph_daemon:ceph_mon_quorum_status:max{CLUSTER} == bool 0)`).
 			steps(first(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk").unknownWhile(cephIsSilent),
@@ -62,12 +62,11 @@ func cephTiles() []Panel {
 			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
 		tile("Can lose hosts", "How many more hosts can fail before guests hang. If a pool uses another failure domain, such as OSDs, these are counted instead.",
 			`min(min by (cluster, failure_domain) (quorate_ceph_osd_down_survivable{CLUSTER}))`).runbooks("CephNextHostLossInactive"),
-	}, sized(4, 4,
 		tile("Space used", "Used share of the total disk space.",
 			`sum(max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER})) / sum(max by (cluster) (ceph_cluster_total_bytes{CLUSTER}))`).unit("percentunit"),
 		tile("Fullest pool", "How full the fullest pool is.", `max(pool:ceph_pool_percent_used:max{CLUSTER})`).
 			unit("percentunit").steps(from(0.85, orange, "CephPoolNearFull")).unknownWhile(cephIsSilent),
-	)...)
+	}
 }
 
 // healthChecks are there only while they are raised; Ceph's health as a whole always is.
@@ -86,7 +85,7 @@ func osdTable() Panel {
 		Column{Title: "PGs", Expr: osd("ceph_osd_numpg") + onHosts},
 		Column{Title: "Write time", Expr: osd("ceph_osd_commit_latency_ms") + onHosts, Unit: "ms"},
 		Column{Title: "Weight", Expr: osd("ceph_osd_weight") + onHosts},
-	).sorted("Up", false)
+	).ascending("Up")
 }
 
 func poolTable() Panel {

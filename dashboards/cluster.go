@@ -12,7 +12,7 @@ func cluster() Dashboard {
 			{Title: "Now", Panels: slices.Concat(
 				[]Panel{problemTable()},
 				clusterTiles(),
-				[]Panel{guestsOffTable().size(12, 7), nodeTable(".+", false).size(12, 7)},
+				[]Panel{guestsOffTable().size(12, 7), nodeTable(".+").size(12, 7)},
 			)},
 			{Title: "Selected time range", Panels: []Panel{
 				timeline("Nodes", "Nodes that were not online all the time. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
@@ -42,7 +42,7 @@ func problemTable() Panel {
 		problemKeys(), Column{Title: "Seen since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
 		Column{Title: "Guests hit", Expr: namingGuests(guestsOffByProblem), Words: []Word{{0, "-", grey, ""}}, Plain: true},
 		Column{Title: "What happens next", Expr: namingGuests(outlookExpr()), Words: outlookWords(), Plain: true}).
-		none("no problem is reported, or the rules give no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
+		none("no problem is reported, or the rules give no data").size(24, 6).ascending("Severity").shows(WhileAlerting)
 }
 
 // guestsOffByProblem counts the guests that are off because of each problem. 0 is not shown: guests that run can be hit too.
@@ -84,19 +84,19 @@ or ` + guestsOff + ` > bool 0`,
 			Unit:  "suffix: s",
 			Words: []Word{{-2, "unknown", grey, ""}, {-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
 			Plain: true,
-		}).none("no guest is reported, or the rules give no data").sorted("Guest", false).shows(WhileAlerting)
+		}).none("no guest is reported, or the rules give no data").ascending("Guest").shows(WhileAlerting)
 }
 
 func pastTable() Panel {
 	// Both series have the same interval, also in a store that keeps fewer samples.
-	const long = `
+	const unlessBrief = `
   unless count_over_time(quorate:problem{CLUSTER}[$__range]) <= on (cluster) group_left ()
     max by (cluster) (count_over_time(quorate:cluster_quorate{CLUSTER}[45s]))`
 	return table("Problems in this time range", "All problems that existed for more than 45 seconds in the selected time range, the newest first.",
 		problemKeys(),
-		Column{Title: "Seen since", Expr: namingGuests(`max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + long), Unit: "time:MM-DD HH:mm"},
-		Column{Title: "Times", Expr: namingGuests(`changes(quorate:problem{CLUSTER}[$__range]) + 1` + long)}).
-		none("no problem is reported, or the rules give no data").sorted("Seen since", true).shows(WhileAlerting)
+		Column{Title: "Seen since", Expr: namingGuests(`max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + unlessBrief), Unit: "time:MM-DD HH:mm"},
+		Column{Title: "Times", Expr: namingGuests(`changes(quorate:problem{CLUSTER}[$__range]) + 1` + unlessBrief)}).
+		none("no problem is reported, or the rules give no data").descending("Seen since").shows(WhileAlerting)
 }
 
 func problemKeys() []Key {
@@ -135,8 +135,8 @@ func sized(width, height int, tiles ...Panel) []Panel {
 	return tiles
 }
 
-// nodeTable is of the nodes that match, with all that is known of them or with what matters first.
-func nodeTable(nodes string, full bool) Panel {
+// nodeTable shows the state, the guests and the memory of the nodes that match a regular expression, and then any further columns.
+func nodeTable(nodes string, further ...Column) Panel {
 	columns := []Column{
 		{Title: "State", Expr: `max by (cluster, node) (` + nodeStates + `)
 and on (cluster, node) (quorate:node_up{node=~"` + nodes + `"} or quorate:instance_node{node=~"` + nodes + `"})`, Words: nodeWords()},
@@ -145,13 +145,18 @@ and on (cluster, node) (quorate:node_up{node=~"` + nodes + `"} or quorate:instan
 or 0 * (` + guestsOn(nodes) + `)`, Steps: []Step{first(red, "GuestDown")}},
 		{Title: "Memory", Expr: nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", nodes), Unit: "percentunit", Bar: true},
 	}
-	if full {
-		columns = append(columns,
-			Column{Title: "CPU", Expr: nodeFact("pve_cpu_usage_ratio", nodes), Unit: "percentunit", Bar: true},
-			Column{Title: "Root disk", Expr: nodeShare("pve_disk_usage_bytes", "pve_disk_size_bytes", nodes), Unit: "percentunit", Bar: true},
-			Column{Title: "Uptime", Expr: nodeFact("pve_uptime_seconds", nodes), Unit: "dtdurations"},
-			Column{Title: "OSDs up", Expr: `sum by (cluster, node) (ceph_daemon:ceph_osd_up:max{CLUSTER, node=~"` + nodes + `"})`})
-	}
+	columns = append(columns, further...)
+
 	return table("Nodes", "Each node with its load, the number of its running guests, and of those that are off or lost.",
-		[]Key{{Label: "node", Title: "Node", Link: uidGuests}}, columns...).sorted("State", false) // nodes that are down first
+		[]Key{{Label: "node", Title: "Node", Link: uidGuests}}, columns...).ascending("State") // nodes that are down first
+}
+
+// detailedNodeTable is nodeTable with the columns for which the overview has no room.
+func detailedNodeTable(nodes string) Panel {
+	return nodeTable(nodes,
+		Column{Title: "CPU", Expr: nodeFact("pve_cpu_usage_ratio", nodes), Unit: "percentunit", Bar: true},
+		Column{Title: "Root disk", Expr: nodeShare("pve_disk_usage_bytes", "pve_disk_size_bytes", nodes), Unit: "percentunit", Bar: true},
+		Column{Title: "Uptime", Expr: nodeFact("pve_uptime_seconds", nodes), Unit: "dtdurations"},
+		Column{Title: "OSDs up", Expr: `sum by (cluster, node) (ceph_daemon:ceph_osd_up:max{CLUSTER, node=~"` + nodes + `"})`},
+	)
 }

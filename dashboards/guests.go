@@ -20,7 +20,7 @@ func guestsAndNodes() Dashboard {
 		Rows: []Row{
 			{Title: "Current state", Panels: guestTiles()},
 			{Title: "Nodes", Panels: []Panel{
-				nodeTable("$node", true),
+				detailedNodeTable("$node"),
 				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeFact("pve_cpu_usage_ratio", "$node"), "{{node}}")),
 				graph("Memory of nodes", "Used share of the memory. If a node fails, the other nodes need memory for its HA guests.", "percentunit",
 					line(nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", "$node"), "{{node}}")),
@@ -123,9 +123,12 @@ or 3 * group by (cluster, id) ` + withoutQuorum
 
 // guestsWithActivity has the VMs whose status has one of these meanings. pve_up is 1 also for a VM that QEMU has halted.
 func guestsWithActivity(activities ...pve.Activity) string {
-	statuses := slices.DeleteFunc(pve.GuestStatuses(), func(status string) bool {
-		return !slices.Contains(activities, pve.GuestStatus(status).Activity())
-	})
+	var statuses []string
+	for _, status := range pve.GuestStatuses() {
+		if slices.Contains(activities, pve.GuestStatus(status).Activity()) {
+			statuses = append(statuses, status)
+		}
+	}
 
 	return `group by (cluster, id) (quorate_guest_status{CLUSTER, status=~"` + strings.Join(statuses, "|") + `"}` + unlessOutvoted + `)`
 }

@@ -38,7 +38,7 @@ func ha() Dashboard {
 // haNodes has a value of haNodeWords for each node. A lost master stays online in its own last status, until there is a new one.
 func haNodes() string {
 	return `2 * ` + offlineNodes + ` and on (cluster, node) cluster_node_state:pve_ha_state:max{state="online"}
-or ` + coded("cluster_node_state:pve_ha_state:max", "node", "", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`)
+or ` + coded("cluster_node_state:pve_ha_state:max", "node", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`)
 }
 
 func haTiles() []Panel {
@@ -100,5 +100,5 @@ func haTable() Panel {
 		Column{Title: "Failed starts", Expr: guest("pve_ha_service_failed_starts")},
 		Column{Title: "Max. restarts", Expr: guest("pve_ha_service_max_restart")},
 		Column{Title: "Max. relocations", Expr: guest("pve_ha_service_max_relocate")},
-	).sorted("State", true)
+	).descending("State")
 }

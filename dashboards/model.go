@@ -101,15 +101,22 @@ type Key struct {
 	guest bool // the label is the ID of a guest, which is shown as vm:100
 }
 
+// cellPadding is the space at both sides of the text in a table's cell together, in pixels.
+const cellPadding = 16
+
 // minWidth is what the longest of the texts takes, in pixels.
 func (k Key) minWidth() int {
-	longest := 12
+	const (
+		minCharacters      = 12
+		pixelsPerCharacter = 7
+	)
+	longest := minCharacters
 	if k.Texts != nil {
 		for _, text := range k.Texts() {
 			longest = max(longest, len(text))
 		}
 	}
-	return 7*longest + 16
+	return pixelsPerCharacter*longest + cellPadding
 }
 
 // A Column is a query's value in a table.
@@ -127,21 +134,29 @@ type Column struct {
 
 // width is that of the column in pixels: what its longest value takes.
 func (c Column) width() int {
+	const (
+		barPixels          = 90
+		minPixels          = 70
+		pixelsPerCharacter = 8
+		durationCharacters = 10
+	)
+	if c.Bar {
+		return barPixels
+	}
+
 	longest := len(c.Title)
 	for _, w := range c.Words {
 		longest = max(longest, len(w.Text))
 	}
 	switch {
-	case c.Bar:
-		return 90
 	case c.Unit == "dtdurations":
-		longest = max(longest, 10)
-	case strings.HasPrefix(c.Unit, "time:"):
+		longest = max(longest, durationCharacters)
+	case strings.HasPrefix(c.Unit, "time:"): // a format such as MM-DD follows, which is as long as the text
 		longest = max(longest, len(c.Unit)-len("time:"))
-	case c.Unit == "dateTimeFromNow": // "a few seconds ago"
-		longest = max(longest, 17)
+	case c.Unit == "dateTimeFromNow":
+		longest = max(longest, len("a few seconds ago"))
 	}
-	return max(70, 8*longest+16)
+	return max(minPixels, pixelsPerCharacter*longest+cellPadding)
 }
 
 // When says in which state of a cluster a panel has data. Tests prove each.
@@ -208,11 +223,12 @@ unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $
 		problem := `quorate:problem{CLUSTER, severity="` + severity + `"}`
 		return `max by (cluster, alertname, what) (` + namingGuests(problem+` unless `+problem+` offset $__interval`) + `)`
 	}
+
 	return []Annotation{
-		{"Fenced nodes", yellow, fences, "{{node}} was fenced", "", AfterFailover, true},
-		{"Critical problems", red, problems("critical"), "{{alertname}}", "{{what}}", WhilePaging, true},
-		{"Failovers", blue, byGuest(failovers), "failover of {{what}}", "", WhileFailingOver, false},
-		{"Warnings", orange, problems("warning"), "{{alertname}}", "{{what}}", WhileAlerting, false},
+		{Name: "Fenced nodes", Colour: yellow, Expr: fences, Title: "{{node}} was fenced", Shows: AfterFailover, On: true},
+		{Name: "Critical problems", Colour: red, Expr: problems("critical"), Title: "{{alertname}}", Text: "{{what}}", Shows: WhilePaging, On: true},
+		{Name: "Failovers", Colour: blue, Expr: byGuest(failovers), Title: "failover of {{what}}", Shows: WhileFailingOver},
+		{Name: "Warnings", Colour: orange, Expr: problems("warning"), Title: "{{alertname}}", Text: "{{what}}", Shows: WhileAlerting},
 	}
 }
 

@@ -57,7 +57,8 @@ func withoutData() []outlook {
 		ofOneNode    = `subject=~"hardware|migration|network"`
 	)
 	while := func(alerts, missed string) outlook {
-		return outlook{".+", `and on (cluster, alertname, node) quorate:alert:since{` + alerts + `} and ` + missed, lastKnownState, purple}
+		condition := `and on (cluster, alertname, node) quorate:alert:since{` + alerts + `} and ` + missed
+		return outlook{alerts: ".+", condition: condition, text: lastKnownState, colour: purple}
 	}
 	return []outlook{
 		// These two alerts report the missing data.

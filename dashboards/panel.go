@@ -32,7 +32,9 @@ func graph(title, about, unit string, queries ...Query) Panel {
 func line(expr, legend string) Query { return Query{Expr: expr, Legend: legend} }
 
 // coloured is a line that means the same wherever it is drawn.
-func coloured(colour, expr, legend string) Query { return Query{expr, legend, colour} }
+func coloured(colour, expr, legend string) Query {
+	return Query{Expr: expr, Legend: legend, Colour: colour}
+}
 
 // pgGraph is Ceph's data by what is wrong with it.
 func pgGraph(title string) Panel {
@@ -74,14 +76,23 @@ func (p Panel) bars() Panel                     { p.Bars = true; return p }
 func (p Panel) points() Panel                   { p.Points = true; return p }
 func (p Panel) matrix() Panel                   { p.Matrix = true; return p }
 
-func (p Panel) sorted(column string, newest bool) Panel {
-	p.Sort, p.Newest = column, newest
+// ascending sorts a table by the column with this title, the lowest value first.
+func (p Panel) ascending(column string) Panel {
+	p.Sort = column
+	return p
+}
+
+// descending sorts a table by the column with this title, the highest value first.
+func (p Panel) descending(column string) Panel {
+	p.Sort = column
+	p.Newest = true
 	return p
 }
 
 // name shows the legend of the value instead of the value.
 func (p Panel) name(legend string) Panel {
-	p.Queries[0].Legend, p.Name = legend, true
+	p.Queries[0].Legend = legend
+	p.Name = true
 	return p
 }
 

@@ -167,10 +167,10 @@ const frozen = ` and on (cluster, job, instance) (pve_ha_quorate == 1)`
 
 // coded gives the first of the states 0, the next one 1 and so on, of series with label state that are
 // 1 in the one that holds.
-func coded(metric, label, and string, states ...string) string {
+func coded(metric, label string, states ...string) string {
 	var all []string
 	for i, state := range states {
-		all = append(all, fmt.Sprintf("  ((%s{CLUSTER, %s} == 1)%s) * 0 + %d", metric, state, and, i))
+		all = append(all, fmt.Sprintf("  ((%s{CLUSTER, %s} == 1)) * 0 + %d", metric, state, i))
 	}
 	return "max by (cluster, " + label + ") (\n" + strings.Join(all, "\n  or\n") + "\n)"
 }
@@ -209,6 +209,7 @@ func guestMenu(selector string) Variable {
 // namingGuests sets the label what of a guest's series to the form that all other output has: vm:100 (mail), or vm:100 if the
 // series has no label name. Other series keep their label what.
 func namingGuests(expr string) string {
+	// Join the three labels to ID;NAME;WHAT. The first pattern that matches replaces that text, and no later one matches the result.
 	expr = `label_join(` + expr + `, "what", ";", "id", "name", "what")`
 	for _, r := range []struct{ from, to string }{
 		{`qemu/([^;]+);(VM [1-9][0-9][0-9]+)?;.*`, "vm:$1"}, // Proxmox VE makes up such names for guests without one

@@ -60,7 +60,8 @@ func softMax(unit string) float64 {
 // legend is a line below where the queries name their series. Else there may be many: then it is beside the
 // graph, the worst first. The tooltip has all.
 func (p Panel) legend() cog.Builder[common.VizLegendOptions] {
-	if !slices.ContainsFunc(p.Queries, func(q Query) bool { return q.Colour == "" }) {
+	mayHaveManySeries := slices.ContainsFunc(p.Queries, func(q Query) bool { return q.Colour == "" })
+	if !mayHaveManySeries {
 		return legendBelow()
 	}
 	return common.NewVizLegendOptionsBuilder().

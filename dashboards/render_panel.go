@@ -43,12 +43,17 @@ type panelBuilder[B any] interface {
 
 // newPanel sets what all panel types have.
 func newPanel[B panelBuilder[B]](b B, p Panel) B {
+	// The SDK refuses a size of 0.
+	const (
+		defaultWidth  = 12
+		defaultHeight = 9
+	)
 	return b.Title(p.Title).
 		Description(p.About).
 		Datasource(source()).
 		Targets(p.targets()).
-		Span(uint32(cmp.Or(p.Width, 12))). // the SDK refuses a size of 0
-		Height(uint32(cmp.Or(p.Height, 9))).
+		Span(uint32(cmp.Or(p.Width, defaultWidth))).
+		Height(uint32(cmp.Or(p.Height, defaultHeight))).
 		Unit(p.Unit).
 		NoValue(p.None)
 }
@@ -111,7 +116,8 @@ func (p Panel) targets() []cog.Builder[variants.Dataquery] {
 	return all
 }
 
-func refID(place int) string { return string(rune('A' + place)) }
+// refID returns Grafana's name for the query with this index: A, B and so on.
+func refID(index int) string { return string(rune('A' + index)) }
 
 // links returns links to the dashboard with the details and to the runbooks.
 func (p Panel) links() []cog.Builder[dashboard.DashboardLink] {
@@ -167,6 +173,7 @@ func wordMap(words []Word) []dashboard.ValueMapping {
 
 // unknown is the text and the colour of a tile without a value. What does not exist is no worry.
 func unknown(text string) dashboard.ValueMapping {
+	const afterAllWords = 99 // the position of this mapping among those of the tile
 	colour := grey
 	if text == "unknown" {
 		colour = purple
@@ -175,7 +182,7 @@ func unknown(text string) dashboard.ValueMapping {
 		Type: dashboard.MappingTypeSpecialValue,
 		Options: dashboard.DashboardSpecialValueMapOptions{
 			Match:  dashboard.SpecialValueMatchNullAndNan,
-			Result: dashboard.ValueMappingResult{Text: new(text), Color: new(colour), Index: new(int32(99))},
+			Result: dashboard.ValueMappingResult{Text: new(text), Color: new(colour), Index: new(int32(afterAllWords))},
 		},
 	}}
 }

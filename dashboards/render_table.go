@@ -108,7 +108,8 @@ func (k Key) properties() []property {
 		all = append(all, width(k.Width))
 	} else {
 		// The length of a label has no limit. With inspect, a click shows all of it.
-		all = append(all, property{Id: "custom.minWidth", Value: k.minWidth()}, property{Id: "custom.inspect", Value: k.Texts == nil})
+		showsLabel := k.Texts == nil
+		all = append(all, property{Id: "custom.minWidth", Value: k.minWidth()}, property{Id: "custom.inspect", Value: showsLabel})
 	}
 
 	if k.Runbook {

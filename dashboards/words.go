@@ -65,6 +65,7 @@ func haNodeWords() []Word {
 	}
 }
 
-func upWords(text, down, colour, alert string) []Word {
-	return []Word{{0, down, colour, alert}, {1, text, green, ""}}
+// upWords are the texts for a metric that is 1 (up) or 0 (down). The colour and the alert are those of the value 0.
+func upWords(up, down, colour, alert string) []Word {
+	return []Word{{0, down, colour, alert}, {1, up, green, ""}}
 }
