@@ -57,7 +57,7 @@ func cephTiles() []Panel {
 	return []Panel{
 		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum, NO LOGIN that the exporters cannot log in.", cephNow).words(cephWords()...).none("no Ceph data").detail(uidCeph),
 		tile("Monitors down", "Monitors that are not in quorum.", `sum(ceph_daemon:ceph_mon_quorum_status:max{CLUSTER} == bool 0)`).
-			steps(first(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk").unknownWhile(cephIsSilent),
+			steps(fromOne(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk").unknownWhile(cephIsSilent),
 		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.", `min(max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}))`).
 			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
 		tile("Can lose hosts", "How many more hosts can fail before guests hang. If a pool uses another failure domain, such as OSDs, these are counted instead.",
@@ -98,8 +98,8 @@ func poolTable() Panel {
 		Column{Title: "Quota", Expr: pool("ceph_pool_quota_bytes"), Unit: "bytes", Words: []Word{{0, "none", grey, ""}}},
 		Column{Title: "Objects", Expr: pool("ceph_pool_objects"), Unit: "short"},
 		Column{Title: "PGs", Expr: pool("ceph_pg_total")},
-		Column{Title: "Inactive", Expr: byPool(`max by (cluster, pool_id) (pool:ceph_pg_inactive:max{CLUSTER})`), Steps: []Step{first(red, "CephPGsInactive")}},
-		Column{Title: "Undersized", Expr: pool("ceph_pg_undersized"), Steps: []Step{first(orange, "CephPGsUndersized")}},
+		Column{Title: "Inactive", Expr: byPool(`max by (cluster, pool_id) (pool:ceph_pg_inactive:max{CLUSTER})`), Steps: []Step{fromOne(red, "CephPGsInactive")}},
+		Column{Title: "Undersized", Expr: pool("ceph_pg_undersized"), Steps: []Step{fromOne(orange, "CephPGsUndersized")}},
 		Column{Title: "Recovery", Expr: pool("ceph_pool_recovering_bytes_per_sec"), Unit: "Bps"},
 	)
 }

@@ -21,7 +21,7 @@ func cluster() Dashboard {
 					haWorst, "worst", haWords()...).size(6, 5).detail(uidHA),
 				pgGraph("PGs with problems").size(6, 5).detail(uidCeph),
 				recoveryGraph().size(6, 5).detail(uidCeph),
-				pastTable().size(24, 5),
+				pastProblemTable().size(24, 5),
 			}},
 		},
 	}
@@ -87,7 +87,7 @@ or ` + guestsOff + ` > bool 0`,
 		}).none("no guest is reported, or the rules give no data").ascending("Guest").shows(WhileAlerting)
 }
 
-func pastTable() Panel {
+func pastProblemTable() Panel {
 	// Both series have the same interval, also in a store that keeps fewer samples.
 	const unlessBrief = `
   unless count_over_time(quorate:problem{CLUSTER}[$__range]) <= on (cluster) group_left ()
@@ -113,9 +113,9 @@ func clusterTiles() []Panel {
 			words(quorumWords()...).detail(uidQuorum),
 		canLoseNode().detail(uidQuorum),
 		tile("Nodes down", "Nodes that failed or lost contact with the cluster, not those that were shut down normally. Without quorum: nodes that do not answer.", nodesDown).
-			steps(first(red, "NodeDown")).unknownWhile(quorumIsLost).detail(uidQuorum),
+			steps(fromOne(red, "NodeDown")).unknownWhile(quorumIsLost).detail(uidQuorum),
 		tile("Guests off/lost", "Guests that are off or do not answer, although no task has stopped them, and those of lost nodes. Without quorum there can be more.", guestsDown).
-			steps(first(red, "GuestDown")).unknownWhile(quorumIsLost).detail(uidGuests),
+			steps(fromOne(red, "GuestDown")).unknownWhile(quorumIsLost).detail(uidGuests),
 		tile("HA guests", "The worst state of all HA guests.", haNow).
 			words(haWords()...).none("no HA data").unknownWhile(quorumIsLost).detail(uidHA),
 		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum, NO LOGIN that the exporters cannot log in.", cephNow).
@@ -124,7 +124,7 @@ func clusterTiles() []Panel {
 }
 
 func canLoseNode() Panel {
-	return tile("Can lose a node", "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. `quorate status` shows the reasons.", spareNode).words(spareWords()...)
+	return tile("Can lose a node", "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. `quorate status` shows the reasons.", nodeLossTolerated).words(nodeLossWords()...)
 }
 
 // sized gives tiles the same size.
@@ -140,9 +140,9 @@ func nodeTable(nodes string, further ...Column) Panel {
 	columns := []Column{
 		{Title: "State", Expr: `max by (cluster, node) (` + nodeStates + `)
 and on (cluster, node) (quorate:node_up{node=~"` + nodes + `"} or quorate:instance_node{node=~"` + nodes + `"})`, Words: nodeWords()},
-		{Title: "Guests up", Expr: guestsOn(nodes)},
+		{Title: "Guests up", Expr: runningGuestCount(nodes)},
 		{Title: "Off/lost", Expr: `count by (cluster, node) (` + guestsOff + ` and quorate:guest_off{node=~"` + nodes + `"})
-or 0 * (` + guestsOn(nodes) + `)`, Steps: []Step{first(red, "GuestDown")}},
+or 0 * (` + runningGuestCount(nodes) + `)`, Steps: []Step{fromOne(red, "GuestDown")}},
 		{Title: "Memory", Expr: nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", nodes), Unit: "percentunit", Bar: true},
 	}
 	columns = append(columns, further...)

@@ -30,7 +30,7 @@ func guestsAndNodes() Dashboard {
 				zfsPoolTable(),
 				thinPoolTable(),
 				graph("Temperatures of nodes", "Hottest sensor of each node, without disks.", "celsius",
-					line(`max by (cluster, node) (`+onNodes(`max by (cluster, instance) (node_hwmon_temp_celsius{CLUSTER})`)+`)`, "{{node}}")).
+					line(`max by (cluster, node) (`+onChosenNodes(`max by (cluster, instance) (node_hwmon_temp_celsius{CLUSTER})`)+`)`, "{{node}}")).
 					runbooks("TemperatureCritical", "TemperatureUnusual").shows(WithHardware),
 			}},
 			{Title: "Guests", Panels: []Panel{
@@ -53,7 +53,7 @@ func guestsAndNodes() Dashboard {
 			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
 				replicationTable(),
 				graph("Failed tasks", "Tasks of Proxmox VE that ended with an error, by type.", "none", line(
-					`round(sum by (cluster, node, type) (`+onNodes(`sum by (cluster, instance, type) (increase(pve_task_failed_total{CLUSTER}[$__rate_interval]))`)+`)) > 0`, "{{node}} {{type}}")).
+					`round(sum by (cluster, node, type) (`+onChosenNodes(`sum by (cluster, instance, type) (increase(pve_task_failed_total{CLUSTER}[$__rate_interval]))`)+`)) > 0`, "{{node}} {{type}}")).
 					bars().runbooks("BackupFailed").shows(AfterTaskFailure),
 			}},
 		},
@@ -85,7 +85,7 @@ func guestFact(metric string) string {
 
 // guestLoad is a guestFact that is only true while the guest runs. Guests of lost nodes are left out, as in nodeFact.
 func guestLoad(metric string) string {
-	return `(` + guestFact(metric) + ` unless on (cluster, id) ` + onLostNode + `)`
+	return `(` + guestFact(metric) + ` unless on (cluster, id) ` + guestsOnLostNodes + `)`
 }
 
 func guestRate(counter string) string {
@@ -104,17 +104,17 @@ func guestTable() Panel {
 		Column{Title: "Memory", Expr: guestLoad("pve_memory_usage_bytes") + ` / ` + guestFact("pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: guestFact("pve_memory_size_bytes"), Unit: "bytes"},
 		Column{Title: "Uptime", Expr: guestLoad("pve_uptime_seconds"), Unit: "dtdurations"},
-		Column{Expr: withGuestName(guests("$node") + ` and on (cluster, id) pve_guest_info{id=~"$guest"}`)},
+		Column{Expr: withGuestName(guestsByNode("$node") + ` and on (cluster, id) pve_guest_info{id=~"$guest"}`)},
 		Column{Expr: guestCauses()},
 	)
 }
 
 func guestStateColumn() Column {
-	states := `2 * group by (cluster, id) ` + onLostNode + `
+	states := `2 * group by (cluster, id) ` + guestsOnLostNodes + `
 or 5 * ` + guestsWithActivity(pve.Faulted) + `
 or 4 * ` + guestsWithActivity(pve.Paused, pve.NotBooted) + `
 or ` + guestFact("pve_up") + `
-or 3 * group by (cluster, id) ` + withoutQuorum
+or 3 * group by (cluster, id) ` + guestsWithoutQuorum
 	return Column{Title: "State", Expr: `(` + states + `) and ` + guestFact("pve_guest_info"), Words: []Word{
 		{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "node is down", red, "NodeDown"}, {3, "unknown", purple, ""},
 		{4, "paused", grey, ""}, {5, "error", red, "VMStoppedByError"},

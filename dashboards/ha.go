@@ -26,9 +26,9 @@ func ha() Dashboard {
 					coloured(blue, `max by (cluster) (increase(pve_ha_failover_duration_seconds_sum{CLUSTER}[$__rate_interval]) / (increase(pve_ha_failover_duration_seconds_count{CLUSTER}[$__rate_interval]) > 0))`, "mean {{cluster}}")).
 					steps(from(240, orange, "HAFailoverSlow")).points().shows(AfterFailover),
 				graph("Fenced nodes and failovers", "Fenced nodes, guests that HA restarted on another node, and failovers that failed.", "none",
-					coloured(yellow, counted("pve_ha_fence_total"), "fenced nodes"),
-					coloured(blue, counted("pve_ha_failover_total"), "failovers"),
-					coloured(orange, counted("pve_ha_failover_failed_total"), "failed")).
+					coloured(yellow, increasePerStep("pve_ha_fence_total"), "fenced nodes"),
+					coloured(blue, increasePerStep("pve_ha_failover_total"), "failovers"),
+					coloured(orange, increasePerStep("pve_ha_failover_failed_total"), "failed")).
 					bars().runbooks("HAFenceNotConfirmed", "HAFailoverFailed"),
 			}},
 		},
@@ -38,7 +38,7 @@ func ha() Dashboard {
 // haNodes has a value of haNodeWords for each node. A lost master stays online in its own last status, until there is a new one.
 func haNodes() string {
 	return `2 * ` + offlineNodes + ` and on (cluster, node) cluster_node_state:pve_ha_state:max{state="online"}
-or ` + coded("cluster_node_state:pve_ha_state:max", "node", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`)
+or ` + stateCodes("cluster_node_state:pve_ha_state:max", "node", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`)
 }
 
 func haTiles() []Panel {
@@ -51,7 +51,7 @@ func haTiles() []Panel {
 			`topk by (cluster) (1, max by (cluster, node) (pve_ha_manager_info{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1)))`).
 			name("{{node}}").runbooks("HANoMaster").none("no HA data"),
 		tile("Guests in error", "Guests that the HA manager could not start, stop or move. It ignores them until you act.", haCount(`state="error"`)).
-			steps(first(red, "HAServiceError")).none("no HA data").unknownWhile(quorumIsLost),
+			steps(fromOne(red, "HAServiceError")).none("no HA data").unknownWhile(quorumIsLost),
 		tile("Failovers now", "Guests of lost nodes that do not run on another node yet.",
 			`count(group by (cluster, id) (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state=~"fence|recovery"} or `+haGuests+` == 4))
 or 0 * count(cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+"})`).none("no HA data"),
@@ -64,9 +64,9 @@ or 0 * count(cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+"})`).none("
 // haRangeTiles have no colours: what is over is no state.
 func haRangeTiles() []Panel {
 	return sized(6, 3,
-		tile("Fenced nodes", "How often HA fenced a node in the selected time range.", inRange("pve_ha_fence_total")),
-		tile("Failovers", "Guests that HA restarted on another node in the selected time range.", inRange("pve_ha_failover_total")),
-		tile("Failed failovers", "Guests that HA did not restart on another node in time, or at all, in the selected time range.", inRange("pve_ha_failover_failed_total")).
+		tile("Fenced nodes", "How often HA fenced a node in the selected time range.", eventsInRange("pve_ha_fence_total")),
+		tile("Failovers", "Guests that HA restarted on another node in the selected time range.", eventsInRange("pve_ha_failover_total")),
+		tile("Failed failovers", "Guests that HA did not restart on another node in time, or at all, in the selected time range.", eventsInRange("pve_ha_failover_failed_total")).
 			runbooks("HAFailoverFailed"),
 		tile("Mean failover time", "Mean duration of the failovers in the selected time range.",
 			`max(max by (cluster) (increase(pve_ha_failover_duration_seconds_sum{CLUSTER}[$__range]) / (increase(pve_ha_failover_duration_seconds_count{CLUSTER}[$__range]) > 0)))`).
@@ -81,7 +81,7 @@ func haCount(state string) string {
 }
 
 // counted is what a counter with label node gained since the point before, on all nodes.
-func counted(counter string) string {
+func increasePerStep(counter string) string {
 	return `round(sum by (cluster) (max by (cluster, node) (increase(` + counter + `{CLUSTER}[$__rate_interval]))))`
 }
 

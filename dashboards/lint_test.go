@@ -168,7 +168,7 @@ func TestPagesPassTheLintersRules(t *testing.T) {
 				case i == 1 && v.Name != "cluster":
 					t.Errorf("the second variable is %s, not cluster", v.Name)
 				}
-				if v.Name == clusterName { // no choice, but a word for legends
+				if v.Name == clusterSuffix { // no choice, but a word for legends
 					continue
 				}
 				if v.Refresh != 2 {

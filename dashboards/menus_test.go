@@ -96,7 +96,7 @@ func TestNodesOfTwoClustersDoNotShareARow(t *testing.T) {
 		labels := `{cluster="` + cluster + `",instance="1",node="pve1"}`
 		inputs = append(inputs, input{"corosync_member_up" + labels, "1"}, input{"quorate:instance_node" + labels, "1"})
 	}
-	expr := "count by (observer) (" + ofAll(seesTable().Queries[0].Expr) + ")"
+	expr := "count by (observer) (" + ofAll(membershipMatrix().Queries[0].Expr) + ")"
 	promtool(t, inputs, []exprTest{{Expr: expr, At: at(0), Samples: []sample{{`{observer="pve1 a"}`, 1}, {`{observer="pve1 b"}`, 1}}}})
 }
 

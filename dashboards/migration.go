@@ -15,20 +15,20 @@ func migration() Dashboard {
 			{Title: "Running and finished migrations", Panels: []Panel{
 				migrationTable().size(24, 5),
 				graph("Results", "Finished migrations by result.", "none",
-					coloured(green, results("completed"), "completed {{cluster}}"),
-					coloured(orange, results("failed"), "failed {{cluster}}"),
-					coloured(grey, results("cancelled"), "cancelled {{cluster}}")).bars(),
+					coloured(green, migrationsWithResult("completed"), "completed {{cluster}}"),
+					coloured(orange, migrationsWithResult("failed"), "failed {{cluster}}"),
+					coloured(grey, migrationsWithResult("cancelled"), "cancelled {{cluster}}")).bars(),
 			}},
 			{Title: "Effect on guests", Collapsed: true, Panels: []Panel{
 				graph("Guest pause", "How long guests were paused during a migration (mean). The guest pause includes the time until Proxmox VE resumes the guest on the new node. The two downtimes do not.", "s",
-					coloured(red, meanOf("qemu_migration_guest_pause_seconds"), "guest pause {{cluster}}"),
-					coloured(blue, meanOf("qemu_migration_downtime_seconds"), "downtime in QEMU {{cluster}}"),
-					coloured(grey, meanOf("pve_vm_migrate_downtime_seconds"), "downtime in the task log {{cluster}}")).
+					coloured(red, histogramMean("qemu_migration_guest_pause_seconds"), "guest pause {{cluster}}"),
+					coloured(blue, histogramMean("qemu_migration_downtime_seconds"), "downtime in QEMU {{cluster}}"),
+					coloured(grey, histogramMean("pve_vm_migrate_downtime_seconds"), "downtime in the task log {{cluster}}")).
 					steps(from(2.5, orange, "MigrationLongPause")).points().shows(AfterMigration),
 				graph("Memory left to send", "Falls to zero when the migration succeeds. If it rises and falls again and again, the guest changes its memory as fast as the network can copy it.", "bytes",
-					vmLines(vm("qemu_migration_ram_remaining_bytes"))).shows(WhileMigrating),
+					vmLines(migrationValue("qemu_migration_ram_remaining_bytes"))).shows(WhileMigrating),
 				graph("Memory changed minus memory sent", "Above zero, the guest changes its memory faster than the network can copy it. The migration then makes no progress.", "Bps",
-					vmLines(vm("qemu_migration_dirty_bytes_per_second")+` - `+vm("qemu_migration_throughput_bytes_per_second"))).
+					vmLines(migrationValue("qemu_migration_dirty_bytes_per_second")+` - `+migrationValue("qemu_migration_throughput_bytes_per_second"))).
 					runbooks("MigrationNotConverging").shows(WhileMigrating),
 			}},
 		},
@@ -36,12 +36,12 @@ func migration() Dashboard {
 }
 
 // results counts the migrations that ended so since the point before.
-func results(result string) string {
+func migrationsWithResult(result string) string {
 	return `round(sum by (cluster) (increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__rate_interval])))`
 }
 
 // vm is a value of a running migration, without the node that exports it.
-func vm(metric string) string {
+func migrationValue(metric string) string {
 	return `max by (cluster, vmid) (` + metric + `{CLUSTER, vmid=~"$vmid"})`
 }
 
@@ -51,17 +51,17 @@ func vmLines(expr string) Query {
 }
 
 // meanOf is the mean of what a histogram observed since the point before.
-func meanOf(histogram string) string {
+func histogramMean(histogram string) string {
 	return `sum by (cluster) (increase(` + histogram + `_sum{CLUSTER}[$__rate_interval]))
 / (sum by (cluster) (increase(` + histogram + `_count{CLUSTER}[$__rate_interval])) > 0)`
 }
 
 func migrationTiles() []Panel {
 	return sized(8, 4,
-		tile("Migrations", "Live migrations that are running.", running),
+		tile("Migrations", "Live migrations that are running.", runningMigrations),
 		tile("Without progress", "Migrations that send nothing, or whose guest changes its memory faster than the network can copy it.",
 			`sum(max by (cluster, vmid) (qemu_migration_converging{CLUSTER}) == bool 0)`).
-			steps(first(orange, "MigrationNotConverging")).none("none reported").shows(WhileMigrating),
+			steps(fromOne(orange, "MigrationNotConverging")).none("none reported").shows(WhileMigrating),
 		tile("Paused after migration", "How long a guest has been paused on its new node. 0 means that no guest is paused.",
 			`max(qemu_paused_after_migration_seconds{CLUSTER}) or 0 * sum(qemu_migrations_total{CLUSTER})`).
 			unit("s").steps(from(30, red, "VMPausedAfterMigration")).unknownWhile(exporterIsDown),
@@ -71,8 +71,8 @@ func migrationTiles() []Panel {
 // migrationRangeTiles have no colours: what is over is no state.
 func migrationRangeTiles() []Panel {
 	return sized(4, 3,
-		tile("Finished", "Migrations that finished in the selected time range, including failed ones.", inRange("pve_vm_migrate_total")),
-		tile("Failed", "Migrations that failed in the selected time range.", inRange("pve_vm_migrate_failed_total")).
+		tile("Finished", "Migrations that finished in the selected time range, including failed ones.", eventsInRange("pve_vm_migrate_total")),
+		tile("Failed", "Migrations that failed in the selected time range.", eventsInRange("pve_vm_migrate_failed_total")).
 			runbooks("HAMigrationFailed", "MigrationFailing"),
 		tile("Mean pause", "Mean time for which guests were paused by migrations in the selected time range.",
 			`sum(increase(qemu_migration_guest_pause_seconds_sum{CLUSTER}[$__range])) / (sum(increase(qemu_migration_guest_pause_seconds_count{CLUSTER}[$__range])) > 0)`).
@@ -90,26 +90,26 @@ func migrationTable() Panel {
 			{Label: "vmid", Title: "VM", Width: 70, guest: true}, {Label: "name", Title: "Name"}, {Label: "node", Title: "From", Link: uidGuests, Width: 75},
 			{Label: "target", Title: "To", Width: 75}, {Label: "status", Title: "Status"},
 		},
-		Column{Title: "Sent", Expr: `1 - ` + vm("qemu_migration_ram_remaining_bytes") + ` / ` + vm("qemu_migration_ram_total_bytes"), Unit: "percentunit", Bar: true},
-		Column{Title: "Left", Expr: vm("qemu_migration_ram_remaining_bytes"), Unit: "bytes"},
-		Column{Title: "Changed", Expr: vm("qemu_migration_dirty_bytes_per_second"), Unit: "Bps"},
-		Column{Title: "Transfer", Expr: vm("qemu_migration_throughput_bytes_per_second"), Unit: "Bps"},
-		Column{Title: "Pause if now", Expr: vm("qemu_migration_expected_downtime_seconds"), Unit: "s"},
-		Column{Title: "Pass", Expr: vm("qemu_migration_iterations")},
-		Column{Title: "Throttle", Expr: vm("qemu_migration_cpu_throttle_ratio"), Unit: "percentunit"},
-		Column{Title: "Duration", Expr: vm("qemu_migration_elapsed_seconds"), Unit: "s"},
+		Column{Title: "Sent", Expr: `1 - ` + migrationValue("qemu_migration_ram_remaining_bytes") + ` / ` + migrationValue("qemu_migration_ram_total_bytes"), Unit: "percentunit", Bar: true},
+		Column{Title: "Left", Expr: migrationValue("qemu_migration_ram_remaining_bytes"), Unit: "bytes"},
+		Column{Title: "Changed", Expr: migrationValue("qemu_migration_dirty_bytes_per_second"), Unit: "Bps"},
+		Column{Title: "Transfer", Expr: migrationValue("qemu_migration_throughput_bytes_per_second"), Unit: "Bps"},
+		Column{Title: "Pause if now", Expr: migrationValue("qemu_migration_expected_downtime_seconds"), Unit: "s"},
+		Column{Title: "Pass", Expr: migrationValue("qemu_migration_iterations")},
+		Column{Title: "Throttle", Expr: migrationValue("qemu_migration_cpu_throttle_ratio"), Unit: "percentunit"},
+		Column{Title: "Duration", Expr: migrationValue("qemu_migration_elapsed_seconds"), Unit: "s"},
 		Column{Expr: `max by (cluster, vmid, status) (qemu_migration_status{CLUSTER, vmid=~"$vmid"} == 1)`},
-		Column{Expr: `max by (cluster, vmid, node) (` + onNode(`qemu_migration_ram_total_bytes{CLUSTER, vmid=~"$vmid"}`) + `)`},
+		Column{Expr: `max by (cluster, vmid, node) (` + withNodeLabel(`qemu_migration_ram_total_bytes{CLUSTER, vmid=~"$vmid"}`) + `)`},
 		Column{Expr: migrationTarget()},
 		Column{Expr: `topk by (cluster, vmid) (1, max by (cluster, vmid, name) (label_replace(pve_guest_info{CLUSTER}, "vmid", "$1", "id", "qemu/(.+)")))
-and on (cluster, vmid) ` + vm("qemu_migration_ram_total_bytes")},
+and on (cluster, vmid) ` + migrationValue("qemu_migration_ram_total_bytes")},
 	).shows(WhileMigrating)
 }
 
 // migrationTarget has the target node of each running migration. The label is missing while that node does not report the VM.
 func migrationTarget() string {
-	running := vm("qemu_migration_ram_total_bytes")
-	arriving := `label_replace(` + onNode(`qemu_migration_incoming{CLUSTER, vmid=~"$vmid"}`) + `, "target", "$1", "node", "(.+)")`
+	running := migrationValue("qemu_migration_ram_total_bytes")
+	arriving := `label_replace(` + withNodeLabel(`qemu_migration_incoming{CLUSTER, vmid=~"$vmid"}`) + `, "target", "$1", "node", "(.+)")`
 	return `max by (cluster, vmid, target) (` + arriving + `) and on (cluster, vmid) ` + running + `
 or on (cluster, vmid) ` + running
 }

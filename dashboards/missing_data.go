@@ -66,8 +66,8 @@ or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all no
 
 // onAllNodes has the lowest value of a metric that is 0 or 1, by a label. It is 2 in place of 1 while an exporter is down.
 func onAllNodes(metric, label string) string {
-	return `min by (cluster, ` + label + `) (` + onNodes(metric+`{CLUSTER}`) + `)
-* on (cluster) group_left () (2 - min by (cluster) (` + onNodes(`up{CLUSTER, job="proxmox"}`) + `))`
+	return `min by (cluster, ` + label + `) (` + onChosenNodes(metric+`{CLUSTER}`) + `)
+* on (cluster) group_left () (2 - min by (cluster) (` + onChosenNodes(`up{CLUSTER, job="proxmox"}`) + `))`
 }
 
 // onAllNodesWords are the values of onAllNodes.

@@ -51,7 +51,7 @@ func TestPastProblemsDependOnTimeAndNotOnSamples(t *testing.T) {
 			input{`quorate:problem{cluster="` + cluster + `",what="long"}`, strings.Repeat(per15s, 4) + "stale"},
 			input{`quorate:problem{cluster="` + cluster + `",what="short"}`, strings.Repeat(per15s, 2) + "stale"},
 		)
-		expr := "group by (what) (" + of(pastTable().Queries[0].Expr, cluster) + ")"
+		expr := "group by (what) (" + of(pastProblemTable().Queries[0].Expr, cluster) + ")"
 		tests = append(tests, exprTest{Expr: expr, At: "100s", Samples: []sample{{`{what="long"}`, 1}}})
 	}
 	promtool(t, inputs, tests)
@@ -97,7 +97,7 @@ func TestAProblemWithoutCurrentDataIsMarked(t *testing.T) {
 		want[p.cluster] = append(want[p.cluster], sample{"{" + labels + "}", p.marked})
 	}
 
-	marks := fmt.Sprintf("(%s) < bool %d", outlookExpr(), len(withoutData()))
+	marks := fmt.Sprintf("(%s) < bool %d", outlookExpr(), len(lastKnownOutlooks()))
 	var tests []exprTest
 	for cluster, samples := range want {
 		tests = append(tests, exprTest{Expr: "sum by (alertname, node) (" + of(marks, cluster) + ")", At: at(5), Samples: samples})

@@ -185,7 +185,7 @@ const (
 
 // All are the pages, in the order of docs/reference/dashboards.md.
 func All() []Dashboard {
-	all := []Dashboard{cluster(), quorum(), ceph(), ha(), migration(), guestsAndNodes(), self()}
+	all := []Dashboard{cluster(), quorum(), ceph(), ha(), migration(), guestsAndNodes(), exporters()}
 	for _, d := range all {
 		for _, r := range d.Rows {
 			for i, p := range r.Panels {

@@ -21,7 +21,7 @@ func outlooks() []outlook {
 		hosts = `count by (cluster) (count by (cluster, node) (ceph_daemon:ceph_osd_up:max == 1))`
 	)
 
-	return append(withoutData(), []outlook{
+	return append(lastKnownOutlooks(), []outlook{
 		{"NodeDown", `and on (cluster, node) quorate:guest_restart:seconds`, "HA restarts its HA guests", blue},
 		{"NodeDown", `and on (cluster, node) quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}`, "HA tries to restart its HA guests", orange},
 		{"NodeDown|NodeNotBack", "", "no change until the node is back", orange},
@@ -49,7 +49,7 @@ const lastKnownState = "last known state: the fault may be over"
 
 // withoutData are the outlooks with lastKnownState. The subjects and the times are those of the status page: after the data is back, the
 // rules need a moment to end an alert.
-func withoutData() []outlook {
+func lastKnownOutlooks() []outlook {
 	const (
 		missedCeph   = `max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0`
 		missedQuorum = `min_over_time(quorate:cluster_quorate[1m]) == 0`

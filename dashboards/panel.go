@@ -97,7 +97,7 @@ func (p Panel) name(legend string) Panel {
 }
 
 // first colours a count from 1 on: the alert comes with the first.
-func first(colour, alert string) Step { return Step{From: 1, Colour: colour, Alert: alert} }
+func fromOne(colour, alert string) Step { return Step{From: 1, Colour: colour, Alert: alert} }
 
 func from(value float64, colour, alert string) Step {
 	return Step{From: value, Colour: colour, Alert: alert}

@@ -13,7 +13,7 @@ const (
 	quorumNow = `min(max by (cluster) (pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) (up == 0)))`
 
 	// spareNode is 2 if every cluster survives the loss of any node, 1 if that is unknown, 0 if not, or without quorum.
-	spareNode = `min(
+	nodeLossTolerated = `min(
   min by (cluster) (quorate_node_loss_tolerated{CLUSTER}) * 2
   or on (cluster)
   max by (cluster) (corosync_quorate{CLUSTER})
@@ -97,7 +97,7 @@ or on (cluster, node) 3 * group by (cluster, node) (
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="recovery"} * 0 + 4
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="fence"} * 0 + 4
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="error"} * 0 + 6
-  or (pve_ha_failover_in_progress_seconds{CLUSTER}` + frozen + `) * 0 + 4
+  or (pve_ha_failover_in_progress_seconds{CLUSTER}` + onlyWithHAQuorum + `) * 0 + 4
   or quorate:guest_restart:seconds{CLUSTER} * 0 + 4
   or (
     ` + guestsOff + ` and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
@@ -111,7 +111,7 @@ or on (cluster, node) 3 * group by (cluster, node) (
 
 	haStopped = `max by (cluster, id) (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"}) * 0`
 
-	running = `sum(max by (cluster, vmid) (qemu_migration_active{CLUSTER})) or 0 * sum(qemu_migrations_total{CLUSTER})`
+	runningMigrations = `sum(max by (cluster, vmid) (qemu_migration_active{CLUSTER})) or 0 * sum(qemu_migrations_total{CLUSTER})`
 )
 
 // nodeFact is a fact of the nodes that match, with label node as the rest of the bundle names them. Lost nodes are left out, because
@@ -132,42 +132,42 @@ const unlessOutvoted = ` unless on (cluster, instance) (pve_up{id=~"cluster/.+"}
 
 // guests are those on the nodes that match, each on one node also while three exporters see it move
 // one by one.
-func guests(nodes string) string {
+func guestsByNode(nodes string) string {
 	return fmt.Sprintf(`topk by (cluster, id) (1, max by (cluster, id, node) (pve_guest_info{CLUSTER, template="0", node=~"%s"}%s))`, nodes, unlessOutvoted)
 }
 
 // guestUp is 1 of a guest that runs. Proxmox VE says so of a lost node's guests for 5 more minutes.
-const guestUp = `max by (cluster, id) (pve_up{CLUSTER, id=~"(qemu|lxc)/.+"}` + unlessOutvoted + `) unless on (cluster, id) ` + onLostNode + `
-or on (cluster, id) max by (cluster, id) (` + onLostNode + `) * 0`
+const guestUp = `max by (cluster, id) (pve_up{CLUSTER, id=~"(qemu|lxc)/.+"}` + unlessOutvoted + `) unless on (cluster, id) ` + guestsOnLostNodes + `
+or on (cluster, id) max by (cluster, id) (` + guestsOnLostNodes + `) * 0`
 
 // withoutQuorum has the guests of clusters without quorum. Their state is not known.
-const withoutQuorum = `(pve_guest_info{CLUSTER, template="0"} and on (cluster) (quorate:cluster_quorate == 0))`
+const guestsWithoutQuorum = `(pve_guest_info{CLUSTER, template="0"} and on (cluster) (quorate:cluster_quorate == 0))`
 
-const onLostNode = `(pve_guest_info{CLUSTER, template="0"} and on (cluster, node) (quorate:node_up == 0 or quorate:node_off)` +
+const guestsOnLostNodes = `(pve_guest_info{CLUSTER, template="0"} and on (cluster, node) (quorate:node_up == 0 or quorate:node_off)` +
 	unlessOutvoted + `)`
 
 // guestsOn counts running guests. Only an offline node itself can report whether its guests run.
-func guestsOn(nodes string) string {
+func runningGuestCount(nodes string) string {
 	return fmt.Sprintf(`max by (cluster, node) (quorate_guests_running{CLUSTER, node=~"%s"} unless on (cluster, job, instance) up == 0)
-or (sum by (cluster, node) (%s * on (cluster, id) group_left () (%s)) unless %s)`, nodes, guests(nodes), guestUp, offlineNodes)
+or (sum by (cluster, node) (%s * on (cluster, id) group_left () (%s)) unless %s)`, nodes, guestsByNode(nodes), guestUp, offlineNodes)
 }
 
 // onNode adds the label node to series of an exporter that have none.
-func onNode(expr string) string {
+func withNodeLabel(expr string) string {
 	return fmt.Sprintf("(%s) * on (cluster, instance) group_left (node) quorate:instance_node", expr)
 }
 
 // inRange counts events of a counter in the time shown, of each node once however many exporters count.
-func inRange(counter string) string {
+func eventsInRange(counter string) string {
 	return fmt.Sprintf(`round(sum(max by (cluster, node) (increase(%s{CLUSTER}[$__range]))))`, counter)
 }
 
 // frozen leaves out what nodes without quorum say of HA.
-const frozen = ` and on (cluster, job, instance) (pve_ha_quorate == 1)`
+const onlyWithHAQuorum = ` and on (cluster, job, instance) (pve_ha_quorate == 1)`
 
 // coded gives the first of the states 0, the next one 1 and so on, of series with label state that are
 // 1 in the one that holds.
-func coded(metric, label string, states ...string) string {
+func stateCodes(metric, label string, states ...string) string {
 	var all []string
 	for i, state := range states {
 		all = append(all, fmt.Sprintf("  ((%s{CLUSTER, %s} == 1)) * 0 + %d", metric, state, i))

@@ -16,7 +16,7 @@ func quorum() Dashboard {
 					quorumOfNodes(), "{{node}}", append(quorumWords(), unknownWord())...),
 				timeline("Node states", "Nodes that were not online all the time, as reported by the nodes with quorum. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
 					changedNodes, "{{node}}", nodeWords()...).runbooks("NodeCorosyncDown", "NodeNotBack", "NodeServiceFlapping"),
-				seesTable(),
+				membershipMatrix(),
 				graph("Lost tokens", "How often the token was lost in the last 15 minutes, on the node with the most losses. A lost token can mean a slow network or an overloaded node.", "none",
 					coloured(orange, `quorate:token_lost:increase15m{CLUSTER}`, "tokens lost {{cluster}}")).runbooks("CorosyncTokenLosses"),
 			}},
@@ -43,9 +43,9 @@ func quorum() Dashboard {
 
 // quorumOfNodes has the nodes that did not report quorum all the time. Without such nodes, one series stands for all.
 func quorumOfNodes() string {
-	states := `max by (cluster, node) (` + onNodes(`pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) up == 0`) + `
+	states := `max by (cluster, node) (` + onChosenNodes(`pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) up == 0`) + `
 or -1 * quorate:instance_node{CLUSTER, node=~"$node"})`
-	changed := onNodes(`min_over_time(pve_cluster_quorum{CLUSTER}[$__range] @ end()) == 0 or min_over_time(up{CLUSTER, job="proxmox"}[$__range] @ end()) == 0`)
+	changed := onChosenNodes(`min_over_time(pve_cluster_quorum{CLUSTER}[$__range] @ end()) == 0 or min_over_time(up{CLUSTER, job="proxmox"}[$__range] @ end()) == 0`)
 	return states + ` and on (cluster, node) (` + changed + `)
 or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all nodes", "", "")`
 }
@@ -98,7 +98,7 @@ func voteTiles() []Panel {
 		tile("Links down", "Corosync links on which a node cannot be reached, including those of offline nodes.",
 			`count((quorate:link_down:share{CLUSTER} > 0) == on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share)
 or on (cluster, node, link) `+offlineLinks+`) or 0 * count(quorate:link_down:share{CLUSTER})`).
-			steps(first(orange, "CorosyncLinkDown")).unknownWhile(quorumIsLost),
+			steps(fromOne(orange, "CorosyncLinkDown")).unknownWhile(quorumIsLost),
 		tile("Quorum device", "NO VOTE means that at least one node does not get the vote of the quorum device (QDevice).",
 			`min((corosync_qdevice_configured{CLUSTER} == 1) * corosync_qdevice_cast_vote and (corosync_quorate == 1))`).
 			words(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost")...).none("none reported").unknownWhile(quorumIsLost).shows(WithQDevice).runbooks("CorosyncQdeviceFlapping"),
@@ -106,7 +106,7 @@ or on (cluster, node, link) `+offlineLinks+`) or 0 * count(quorate:link_down:sha
 }
 
 // seesTable is the matrix in which a split brain shows. With several clusters, a row names its own: a matrix has no column for that.
-func seesTable() Panel {
+func membershipMatrix() Panel {
 	const nodes = `quorate:instance_node{CLUSTER, node=~"$node"}`
 	observers := `(label_replace(` + nodes + ifOneCluster(nodes) + `, "observer", "$1", "node", "(.+)")
   or on (cluster, instance) label_join(` + nodes + `, "observer", " ", "node", "cluster"))`
@@ -125,6 +125,6 @@ label_replace(min by (cluster, observer) (
 }
 
 // onNodes is onNode of the chosen nodes.
-func onNodes(expr string) string {
+func onChosenNodes(expr string) string {
 	return "(" + expr + `) * on (cluster, instance) group_left (node) quorate:instance_node{node=~"$node"}`
 }

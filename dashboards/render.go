@@ -16,8 +16,8 @@ const (
 	tag         = "quorate"
 	runbookURL  = "https://github.com/quorate/quorate/blob/main/docs/runbooks/"
 
-	clusterName = "in"     // the hidden variable with the cluster's part of a legend
-	nothing     = "\u200b" // as wide as nothing; a variable needs a value
+	clusterSuffix  = "in"     // the hidden variable with the cluster's part of a legend
+	zeroWidthSpace = "\u200b" // as wide as nothing; a variable needs a value
 
 	// keepContext goes to the end of a link to a page: the same time, data source and clusters.
 	keepContext = "${__url_time_range}&${datasource:queryparam}&${cluster:queryparam}"
@@ -102,7 +102,7 @@ func formatJSON(text []byte) ([]byte, error) {
 }
 
 // source is the chosen Prometheus.
-func source() common.DataSourceRef {
+func dataSource() common.DataSourceRef {
 	return common.DataSourceRef{Type: new("prometheus"), Uid: new("${datasource}")}
 }
 
@@ -145,7 +145,7 @@ func linkToAllPages() cog.Builder[dashboard.DashboardLink] {
 func (a Annotation) render() cog.Builder[dashboard.AnnotationQuery] {
 	b := dashboard.NewAnnotationQueryBuilder().
 		Name(a.Name).
-		Datasource(source()).
+		Datasource(dataSource()).
 		Enable(a.On).
 		IconColor(a.Colour).
 		Expr(Resolve(a.Expr)).
@@ -192,15 +192,15 @@ func (v Variable) render() cog.Builder[dashboard.VariableModel] {
 func clusterNameVariable() cog.Builder[dashboard.VariableModel] {
 	clusters := Resolve(`count(count by (cluster) (up{CLUSTER, job="proxmox"}))`)
 	ifSeveral := `label_replace(` + clusters + ` > 1, "in", "{{cluster}}", "", "")`
-	ifOne := `label_replace(` + clusters + ` == 1, "in", "` + nothing + `", "", "")`
-	return queryVariable(clusterName, `query_result(`+ifSeveral+` or `+ifOne+`)`).
+	ifOne := `label_replace(` + clusters + ` == 1, "in", "` + zeroWidthSpace + `", "", "")`
+	return queryVariable(clusterSuffix, `query_result(`+ifSeveral+` or `+ifOne+`)`).
 		Regex(`/in="([^"]*)"/`).
 		Hide(dashboard.VariableHideHideVariable)
 }
 
 func queryVariable(name, query string) *dashboard.QueryVariableBuilder {
 	return dashboard.NewQueryVariableBuilder(name).
-		Datasource(source()).
+		Datasource(dataSource()).
 		Query(dashboard.StringOrMap{String: &query}).
 		Definition(query).
 		Refresh(dashboard.VariableRefreshOnTimeRangeChanged)

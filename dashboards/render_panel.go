@@ -50,7 +50,7 @@ func newPanel[B panelBuilder[B]](b B, p Panel) B {
 	)
 	return b.Title(p.Title).
 		Description(p.About).
-		Datasource(source()).
+		Datasource(dataSource()).
 		Targets(p.targets()).
 		Span(uint32(cmp.Or(p.Width, defaultWidth))).
 		Height(uint32(cmp.Or(p.Height, defaultHeight))).
@@ -70,7 +70,7 @@ func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 	return newPanel(stat.NewPanelBuilder(), p).
 		DataLinks(p.links()). // a click on the tile: signs in the title would cut it
 		Thresholds(p.thresholds()).
-		Mappings(append(wordMap(p.Words), unknown(p.None))).
+		Mappings(append(wordMap(p.Words), noValueMapping(p.None))).
 		ColorMode(colour).
 		TextMode(text).
 		GraphMode(common.BigValueGraphModeNone).
@@ -98,11 +98,11 @@ func (p Panel) renderTimeline() cog.Builder[dashboard.Panel] {
 func (p Panel) targets() []cog.Builder[variants.Dataquery] {
 	var all []cog.Builder[variants.Dataquery]
 	for i, q := range p.Queries {
-		legend := strings.ReplaceAll(q.Legend, "{{cluster}}", "$"+clusterName)
+		legend := strings.ReplaceAll(q.Legend, "{{cluster}}", "$"+clusterSuffix)
 		if strings.Contains(legend, "{{") {
-			legend += " $" + clusterName
+			legend += " $" + clusterSuffix
 		}
-		b := prometheus.NewDataqueryBuilder().Datasource(source()).RefId(refID(i)).Expr(Resolve(q.Expr)).LegendFormat(legend)
+		b := prometheus.NewDataqueryBuilder().Datasource(dataSource()).RefId(refID(i)).Expr(Resolve(q.Expr)).LegendFormat(legend)
 		switch p.Kind {
 		case Tile:
 			b.Instant()
@@ -172,7 +172,7 @@ func wordMap(words []Word) []dashboard.ValueMapping {
 }
 
 // unknown is the text and the colour of a tile without a value. What does not exist is no worry.
-func unknown(text string) dashboard.ValueMapping {
+func noValueMapping(text string) dashboard.ValueMapping {
 	const afterAllWords = 99 // the position of this mapping among those of the tile
 	colour := grey
 	if text == "unknown" {

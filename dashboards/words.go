@@ -28,7 +28,7 @@ func quorumWords() []Word {
 	return []Word{{0, "LOST", red, "ClusterQuorumLost"}, {1, "yes", green, ""}}
 }
 
-func spareWords() []Word {
+func nodeLossWords() []Word {
 	return []Word{{0, "NO", orange, "ClusterQuorumAtRisk"}, {1, "unknown", purple, ""}, {2, "yes", green, ""}}
 }
 
