@@ -31,7 +31,7 @@ func reasonTexts() map[string]string {
 	for _, c := range bootreason.Codes() {
 		texts[string(c)] = c.Sentence()
 	}
-	texts[string(bootreason.Unknown)] = "unknown" // also if the journal was not read
+	texts[string(bootreason.Unknown)] = "unknown" // this code is also used if the journal could not be read
 	return texts
 }
 

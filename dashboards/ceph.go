@@ -1,6 +1,6 @@
 package dashboards
 
-// ceph is Ceph as guests feel it: whether data is served and safe, and what mending it costs them.
+// ceph returns the page about Ceph: whether the data is available and safe, and how much a recovery slows down the guests.
 func ceph() Dashboard {
 	return Dashboard{
 		UID: uidCeph, Title: "Ceph",
@@ -69,7 +69,8 @@ func cephTiles() []Panel {
 	}
 }
 
-// healthChecks are there only while they are raised; Ceph's health as a whole always is.
+// healthChecks has a series for each health check that Ceph has raised. It also has one for Ceph's overall health, so that the panel of a
+// healthy cluster is not empty.
 const healthChecks = `label_replace(max by (cluster) (ceph_health_status{CLUSTER}), "name", "health", "", "")
 or max by (cluster, name) (ceph_health_detail{CLUSTER, severity="HEALTH_ERR"} * 2 or ceph_health_detail{CLUSTER, severity!="HEALTH_ERR"}) > 0`
 
@@ -104,7 +105,7 @@ func poolTable() Panel {
 	)
 }
 
-// byPool puts the names of the chosen pools in place of their ids.
+// byPool replaces the label pool_id by the label pool with the name, and keeps only the pools that the user has chosen in the menu.
 func byPool(expr string) string {
 	return `max by (cluster, pool) (` + expr + ` * on (cluster, pool_id) group_left (pool) pool:ceph_pool_metadata:info{pool=~"$pool"})`
 }

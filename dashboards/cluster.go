@@ -2,7 +2,7 @@ package dashboards
 
 import "slices"
 
-// cluster is the overview. It fits on one screen, and each tile links to the dashboard with the details.
+// cluster returns the overview page. It fits on one screen, and each tile links to the page with the details.
 func cluster() Dashboard {
 	return Dashboard{
 		UID: uidCluster, Title: "Cluster",
@@ -27,7 +27,8 @@ func cluster() Dashboard {
 	}
 }
 
-// changedNodes has the states of the nodes that were not online all the time. Without such nodes, one series stands for all.
+// changedNodes has the states of the nodes that were not online during the whole time range. If a cluster has no such node, it gets one
+// series named "all nodes".
 const changedNodes = `(` + nodeStates + `) and on (cluster, node) (
   min_over_time(quorate:node_up{CLUSTER}[$__range] @ end()) != 1 or on (cluster, node) quorate:node_maintenance{CLUSTER}
   or on (cluster, node) max_over_time(quorate:node_off{CLUSTER}[$__range] @ end())
@@ -36,7 +37,7 @@ const changedNodes = `(` + nodeStates + `) and on (cluster, node) (
 or on (cluster)
 label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", "", "")`
 
-// problemTable shows critical problems first, with those whose alert is about to fire.
+// problemTable lists the current problems, the critical ones first. It includes problems whose alert is about to fire.
 func problemTable() Panel {
 	return table("What is wrong", "All alerts that fire, and what is down now. Problems that are only effects of another one are left out.",
 		problemKeys(), Column{Title: "Seen since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
@@ -45,7 +46,8 @@ func problemTable() Panel {
 		none("no problem is reported, or the rules give no data").size(24, 6).ascending("Severity").shows(WhileAlerting)
 }
 
-// guestsOffByProblem counts the guests that are off because of each problem. 0 is not shown: guests that run can be hit too.
+// guestsOffByProblem counts the guests that are off because of each problem. The table shows "-" for 0, because a problem can also affect
+// guests that still run.
 const guestsOffByProblem = `(quorate:problem{CLUSTER, alertname=~"Node.+"} > bool 0) * on (cluster, node) group_left ()
   count by (cluster, node) (quorate:guest_node_lost{CLUSTER})
 or (quorate:problem{CLUSTER, alertname="HAFenceNotConfirmed"} > bool 0) * on (cluster, node) group_left ()
@@ -55,7 +57,7 @@ or (quorate:problem{CLUSTER, alertname=~"ClusterQuorumLost|ClusterUnreachable"} 
 or (quorate:problem{CLUSTER} > bool 0) and on (cluster, id) ` + guestsOff + `
 or 0 * quorate:problem{CLUSTER}`
 
-// mayRestart has the guests that are off, and that HA has not given up.
+// mayRestart has the guests that are off, and that HA may still restart.
 const mayRestart = guestsOff + ` and on (cluster, id) (
   quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}
   or cluster_id_state:pve_ha_state:max{state!="error"} == 1 unless on (cluster, id) (quorate:guest_node_lost unless quorate:guest_not_running)
@@ -87,8 +89,10 @@ or ` + guestsOff + ` > bool 0`,
 		}).none("no guest is reported, or the rules give no data").ascending("Guest").shows(WhileAlerting)
 }
 
+// pastProblemTable lists the problems of the dashboard's time range.
 func pastProblemTable() Panel {
-	// Both series have the same interval, also in a store that keeps fewer samples.
+	// Omit a problem that has no more samples than quorate:cluster_quorate has in 45 s. A fixed number of samples would be wrong in a store
+	// that keeps fewer of them. Both series have the same interval in any store.
 	const unlessBrief = `
   unless count_over_time(quorate:problem{CLUSTER}[$__range]) <= on (cluster) group_left ()
     max by (cluster) (count_over_time(quorate:cluster_quorate{CLUSTER}[45s]))`
@@ -127,7 +131,7 @@ func canLoseNode() Panel {
 	return tile("Can lose a node", "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. `quorate status` shows the reasons.", nodeLossTolerated).words(nodeLossWords()...)
 }
 
-// sized gives tiles the same size.
+// sized gives the same size to all the tiles.
 func sized(width, height int, tiles ...Panel) []Panel {
 	for i := range tiles {
 		tiles[i] = tiles[i].size(width, height)

@@ -1,26 +1,27 @@
-// Package dashboards is the Grafana dashboards of the bundle: each as a table of contents in Go, and the
-// JSON that is generated from it.
+// Package dashboards defines the Grafana dashboards as Go values, and generates their JSON. In this package, a page is a dashboard,
+// and a tile is a panel that shows one number or word.
 //
 //	cluster.go quorum.go …   the pages: rows, panels, queries, thresholds; All lists them
-//	model.go panel.go        what a page is made of
+//	model.go panel.go        the types of which a page is made, and their constructors
 //	queries.go words.go      expressions and value texts that several pages share
 //	problem_texts.go         a short text for each alert
-//	missing_data.go          what keeps a summary from being green while data is missing
-//	render.go render_*.go    from the model to Grafana's JSON, with Grafana's Foundation SDK
-//	json/UID.json            what is shipped; `make dashboards` writes it, a test compares it
+//	missing_data.go          expressions that keep a summary from being green while data is missing
+//	render.go render_*.go    from these types to Grafana's JSON, with Grafana's Foundation SDK
+//	json/UID.json            the shipped files; `make dashboards` writes them, and a test checks that they are current
 //	provisioning/            the files that make Grafana load the dashboards from a folder
 //
 // The program imports only the packages json and provisioning, so that it does not compile the SDK.
 //
-// The tests of this package require of a panel:
-//   - a title, of a tile short enough for small screens, a description, a unit and a text for no value;
-//   - queries that keep to the chosen clusters (CLUSTER in a selector; the label may be absent), that
-//     use only what the exporter or a recording rule of package alerts has, and that have the same
-//     result if several exporters export a value of the whole cluster;
-//   - no zero for an unknown value: a tile without its source has no value, so counts are
-//     written sum(x == bool 0) and never "or vector(0)";
-//   - thresholds that are an alert's: each names it, its number stands in the alert's expression, and
-//     its colour is that of the alert's severity (red critical, orange warning, blue info).
+// The tests of this package require that each panel has:
+//   - A title, a description, a unit, and a text for a missing value. The title of a tile must fit on a small screen.
+//   - Queries that read only the clusters that the user has chosen. For that, a selector contains CLUSTER, which also matches a series
+//     without the label cluster.
+//   - Queries that use only metrics of the exporter and recording rules of package alerts. Their result must not depend on the number
+//     of exporters that export a value of the whole cluster.
+//   - No zero for an unknown value. A tile must have no value while its metric is missing, so a count is written sum(x == bool 0),
+//     and never with "or vector(0)".
+//   - Only thresholds of alerts. A threshold names its alert, has a number from that alert's expression, and has the colour of the
+//     alert's severity: red for critical, orange for warning, blue for info.
 //
-// Elsewhere colours mean: green as it should be, blue on purpose or in motion, purple not known.
+// Apart from thresholds, green means healthy, blue means on purpose or in progress, and purple means unknown.
 package dashboards

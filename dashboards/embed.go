@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/dashboards/provisioning"
 )
 
-// Files are the dashboards as Grafana loads them, UID.json each.
+// Files returns the dashboards as Grafana loads them. Each is a file named UID.json.
 func Files() fs.FS { return dashboardjson.Files() }
 
-// Provisioning are Grafana's provisioning files: datasources/quorate.yaml and dashboards/quorate.yaml.
+// Provisioning returns Grafana's provisioning files: datasources/quorate.yaml and dashboards/quorate.yaml.
 func Provisioning() fs.FS { return provisioning.Files() }

@@ -1,6 +1,6 @@
 package dashboards
 
-// forecastTable says for each HA guest what happens if its node fails now. It is unknown only if it is for each exporter.
+// forecastTable shows for each HA guest what happens if its node fails now. The forecast is unknown only if no exporter knows it.
 func forecastTable() Panel {
 	const outcome = `max by (cluster, id) (
   0 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="starts"}
@@ -9,7 +9,8 @@ func forecastTable() Panel {
 )
 or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="unknown"})`
 
-	// A reason that hits all guests, such as the loss of quorum, has no series.
+	// The exporter has no series for a reason that affects all guests, such as the loss of quorum. The table then refers to `quorate
+	// what-if`.
 	const otherReason = `label_replace(group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome=~"may-not-start|stays-off"}),
   "text", "quorate what-if shows the reason", "", "")`
 

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// guestsAndNodes is Proxmox VE: what runs where, and what it takes.
+// guestsAndNodes returns the page that shows which guest runs on which node, and the resources that guests and nodes use.
 func guestsAndNodes() Dashboard {
 	return Dashboard{
 		UID: uidGuests, Title: "Guests and nodes",
@@ -77,17 +77,19 @@ func guestTiles() []Panel {
 	}
 }
 
-// guestFact is a fact of the chosen guests on the chosen nodes.
+// guestFact returns a metric of Proxmox VE for the guests and nodes that the user has chosen in the menus.
 func guestFact(metric string) string {
 	return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"} and on (cluster, id) pve_guest_info{template="0", node=~"$node"}` +
 		unlessOutvoted + `)`
 }
 
-// guestLoad is a guestFact that is only true while the guest runs. Guests of lost nodes are left out, as in nodeFact.
+// guestLoad is guestFact for a metric that is only valid while the guest runs. It omits the guests of lost nodes, because Proxmox VE
+// repeats their last values for 5 minutes.
 func guestLoad(metric string) string {
 	return `(` + guestFact(metric) + ` unless on (cluster, id) ` + guestsOnLostNodes + `)`
 }
 
+// guestRate returns the rate of a counter of Proxmox VE, for the guests and nodes that the user has chosen in the menus.
 func guestRate(counter string) string {
 	return `max by (cluster, id) (rate(` + counter + `{CLUSTER, id=~"$guest"}[$__rate_interval]) and on (cluster, id) pve_guest_info{template="0", node=~"$node"})`
 }
@@ -121,7 +123,8 @@ or 3 * group by (cluster, id) ` + guestsWithoutQuorum
 	}}
 }
 
-// guestsWithActivity has the VMs whose status has one of these meanings. pve_up is 1 also for a VM that QEMU has halted.
+// guestsWithActivity has the VMs whose status belongs to one of the activities. pve_up cannot show these states, because it is also 1 for a
+// VM that QEMU has halted.
 func guestsWithActivity(activities ...pve.Activity) string {
 	var statuses []string
 	for _, status := range pve.GuestStatuses() {
@@ -133,7 +136,7 @@ func guestsWithActivity(activities ...pve.Activity) string {
 	return `group by (cluster, id) (quorate_guest_status{CLUSTER, status=~"` + strings.Join(statuses, "|") + `"}` + unlessOutvoted + `)`
 }
 
-// guestCauses has a series for each chosen guest. It has the label cause if the guest is stopped, and the exporters report why.
+// guestCauses has a series for each chosen guest. The series has the label cause if the guest is stopped and the exporters report why.
 func guestCauses() string {
 	return `topk by (cluster, id) (1, group by (cluster, id, cause) (quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"oom_kill|interrupted|node_lost"} > 0))
   and on (cluster, id) ` + guestFact("pve_up") + ` == 0
@@ -195,7 +198,7 @@ func thinPoolTable() Panel {
 }
 
 func storageTable() Panel {
-	// Proxmox VE repeats the last state for 5 minutes.
+	// The state of a storage on an offline node is unknown (-1), although Proxmox VE repeats its last state for 5 minutes.
 	const onOfflineNode = `-1 * group by (cluster, id) (pve_storage_info{CLUSTER, node=~"$node"} and on (cluster, node) ` + offlineNodes + `)`
 	storage := func(metric string) string {
 		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"storage/$node/.+"}` + unlessOutvoted + `)`

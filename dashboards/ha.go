@@ -1,6 +1,6 @@
 package dashboards
 
-// ha is Proxmox's HA manager: what it would do if a node died now, and what it did.
+// ha returns the page about the HA manager: what it would do if a node failed now, and what it has done.
 func ha() Dashboard {
 	return Dashboard{
 		UID: uidHA, Title: "HA and failover",
@@ -35,7 +35,8 @@ func ha() Dashboard {
 	}
 }
 
-// haNodes has a value of haNodeWords for each node. A lost master stays online in its own last status, until there is a new one.
+// haNodes has the HA state of each node, as a number that haNodeWords translates. An offline node that HA reports as online is shown as
+// unknown: a lost HA master stays "online" in the status that it wrote last, until there is a new master.
 func haNodes() string {
 	return `2 * ` + offlineNodes + ` and on (cluster, node) cluster_node_state:pve_ha_state:max{state="online"}
 or ` + stateCodes("cluster_node_state:pve_ha_state:max", "node", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`)
@@ -61,7 +62,7 @@ or 0 * count(cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+"})`).none("
 	}
 }
 
-// haRangeTiles have no colours: what is over is no state.
+// haRangeTiles count the events in the dashboard's time range. They have no colours, because a past event is no current fault.
 func haRangeTiles() []Panel {
 	return sized(6, 3,
 		tile("Fenced nodes", "How often HA fenced a node in the selected time range.", eventsInRange("pve_ha_fence_total")),
@@ -74,13 +75,14 @@ func haRangeTiles() []Panel {
 	)
 }
 
-// haCount counts guests in a state.
+// haCount returns the number of HA guests in a state, which is given as a label matcher. It has no value without data about HA.
 func haCount(state string) string {
 	const guests = `cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+"`
 	return `count(` + guests + `, ` + state + `}) or 0 * count(` + guests + `})`
 }
 
-// counted is what a counter with label node gained since the point before, on all nodes.
+// increasePerStep returns the increase of a counter at each point of a graph, summed over the label node. An event counts once, even if
+// several exporters have counted it.
 func increasePerStep(counter string) string {
 	return `round(sum by (cluster) (max by (cluster, node) (increase(` + counter + `{CLUSTER}[$__rate_interval]))))`
 }

@@ -1,6 +1,6 @@
 package dashboards
 
-// migration is live migrations: those that run, and what the others did to their guests.
+// migration returns the page about live migrations: the progress of running ones, and how long finished ones paused their guests.
 func migration() Dashboard {
 	return Dashboard{
 		UID: uidMigration, Title: "Live migration",
@@ -35,22 +35,22 @@ func migration() Dashboard {
 	}
 }
 
-// results counts the migrations that ended so since the point before.
+// migrationsWithResult returns the number of migrations that have ended with this result, at each point of a graph.
 func migrationsWithResult(result string) string {
 	return `round(sum by (cluster) (increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__rate_interval])))`
 }
 
-// vm is a value of a running migration, without the node that exports it.
+// migrationValue returns a metric of the running migrations of the chosen VMs. It drops the labels of the exporter.
 func migrationValue(metric string) string {
 	return `max by (cluster, vmid) (` + metric + `{CLUSTER, vmid=~"$vmid"})`
 }
 
-// vmLines has a line for each VM, of series with the label vmid.
+// vmLines returns a query with a line for each VM, named as in vm:100 (mail). The series of expr need the label vmid.
 func vmLines(expr string) Query {
 	return line(byGuest(`label_replace(`+expr+`, "id", "qemu/$1", "vmid", "(.+)")`), "{{what}}")
 }
 
-// meanOf is the mean of what a histogram observed since the point before.
+// histogramMean returns the mean of the new observations of a histogram, at each point of a graph.
 func histogramMean(histogram string) string {
 	return `sum by (cluster) (increase(` + histogram + `_sum{CLUSTER}[$__rate_interval]))
 / (sum by (cluster) (increase(` + histogram + `_count{CLUSTER}[$__rate_interval])) > 0)`
@@ -68,7 +68,8 @@ func migrationTiles() []Panel {
 	)
 }
 
-// migrationRangeTiles have no colours: what is over is no state.
+// migrationRangeTiles summarize the migrations in the dashboard's time range. They have no colours, because a past event is no current
+// fault.
 func migrationRangeTiles() []Panel {
 	return sized(4, 3,
 		tile("Finished", "Migrations that finished in the selected time range, including failed ones.", eventsInRange("pve_vm_migrate_total")),
@@ -77,7 +78,7 @@ func migrationRangeTiles() []Panel {
 		tile("Mean pause", "Mean time for which guests were paused by migrations in the selected time range.",
 			`sum(increase(qemu_migration_guest_pause_seconds_sum{CLUSTER}[$__range])) / (sum(increase(qemu_migration_guest_pause_seconds_count{CLUSTER}[$__range])) > 0)`).
 			unit("s").none("none").shows(AfterMigration),
-		// Some scrape formats write 3 as 3.0.
+		// Depending on the scrape format, the bucket has the label le="3" or le="3.0".
 		tile("Pauses over 3 s", "How often a migration paused a guest for more than 3 s in the selected time range.",
 			`round(sum(increase(qemu_migration_guest_pause_seconds_count{CLUSTER}[$__range])) - sum(increase(qemu_migration_guest_pause_seconds_bucket{CLUSTER, le=~"3([.]0)?"}[$__range])))`).
 			runbooks("MigrationLongPause").none("none"),

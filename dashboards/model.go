@@ -6,16 +6,17 @@ import (
 	"github.com/quorate/quorate/internal/rulegen"
 )
 
+// A Dashboard is one page in Grafana.
 type Dashboard struct {
-	UID       string // stable: links and bookmarks use it
-	Title     string // without the prefix that all have
+	UID       string // must not change, because links and bookmarks use it
+	Title     string // without the prefix "Quorate / "
 	Question  string // what the page answers
 	First     string // title of the panel to look at first
 	Variables []Variable
 	Rows      []Row
 }
 
-// A Variable is a choice at the top of a page, besides data source and cluster, which all pages have.
+// A Variable is a menu at the top of a page. Each page also gets the menus for the data source and the cluster.
 type Variable struct {
 	Name, Label string
 	Query       string // label_values(…) or query_result(…)
@@ -29,74 +30,76 @@ type Row struct {
 	Panels    []Panel
 }
 
+// A Kind is Grafana's name for a type of panel.
 type Kind string
 
 const (
-	Tile     Kind = "stat"           // one number or word on a coloured ground, as it is now
-	Timeline Kind = "state-timeline" // a bar for each thing, coloured by its state
+	Tile     Kind = "stat"           // the current value as one number or word, on a coloured background
+	Timeline Kind = "state-timeline" // a bar for each series, coloured by its state over time
 	Graph    Kind = "timeseries"
 	Table    Kind = "table"
 )
 
+// A Panel is a tile, a timeline, a graph or a table.
 type Panel struct {
 	Kind    Kind
 	Title   string
-	About   string // what is seen, and what to make of it
+	About   string // the description: what the panel shows, and how to read it
 	Queries []Query
-	Unit    string // Grafana's name
+	Unit    string // Grafana's name of the unit
 	None    string // shown when there is no value
-	Width   int    // of 24
+	Width   int    // in columns of Grafana's grid, which has 24
 	Height  int
 
 	Words    []Word   // texts and colours for values
-	Steps    []Step   // colours from a value on
+	Steps    []Step   // thresholds
 	Runbooks []string // names of alerts whose runbooks the panel links to
 	Detail   string   // UID of the dashboard with the details
-	Shows    When     // when there is data
+	Shows    When     // the state of a cluster in which the panel has data
 
-	Keys    []Key    // of a table: what a row is about
-	Columns []Column // of a table: what is said of it
-	Matrix  bool     // of a table with two keys: the second one's values are the columns
+	Keys    []Key    // of a table: the labels that identify a row
+	Columns []Column // of a table: the values in each row
+	Matrix  bool     // of a table with two keys: each value of the second key gets a column
 	Stacked bool     // of a graph: the series are drawn on top of each other
-	Points  bool     // of a graph: measurements of single events, which are not joined
-	Bars    bool     // of a graph: numbers of events
+	Points  bool     // of a graph: draws points without lines, for measurements of single events
+	Bars    bool     // of a graph: draws bars, for numbers of events
 	Name    bool     // of a tile: shows the legend instead of the value
 	Sort    string   // of a table: title of the column by which it is sorted
 	Newest  bool     // of a table: the highest value comes first
 
-	missing string // of a tile: see unknownWhile
+	missing string // of a tile: an expression that has a series while data is missing; the tile is not green then
 }
 
-// A Query is a PromQL expression, in which CLUSTER stands for the matcher of the chosen clusters.
+// A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.
 type Query struct {
 	Expr   string
-	Legend string // {{label}}; the cluster's name is added if several are shown
-	Colour string // of a series that means the same on every page; without one its position decides
+	Legend string // such as {{node}}; the cluster's name is added if several clusters are shown
+	Colour string // fixed colour of the series; if empty, Grafana chooses one by the position of the series
 }
 
-// A Word is the text and colour of a value.
+// A Word is the text and the colour that a panel shows in place of a number.
 type Word struct {
 	Value  int
 	Text   string
 	Colour string
-	Alert  string // that pages in this state, if one does
+	Alert  string // the alert that fires for this value; may be empty
 }
 
-// A Step is a colour for values from From on.
+// A Step is a threshold: values of From or more get its colour.
 type Step struct {
 	From   float64
 	Colour string
-	Alert  string // whose threshold it is
+	Alert  string // the alert that has this threshold
 }
 
-// A Key is a label that a table has as a column.
+// A Key is a label that a table shows as a column. A key without a title is hidden, but still separates the rows.
 type Key struct {
 	Label, Title string
-	Link         string                   // UID of a dashboard that has a variable of the label's name
-	Runbook      bool                     // the label is an alert's name
+	Link         string                   // UID of the dashboard that a click opens; it needs a variable with the label's name
+	Runbook      bool                     // the label is the name of an alert, and a click opens its runbook
 	Texts        func() map[string]string // shown in place of the values; may be nil
 	Colours      map[string]string        // of the cell, by value; may be nil
-	Width        int                      // pixels; 0: what is left
+	Width        int                      // in pixels; with 0, the column gets the space that the others leave
 
 	guest bool // the label is the ID of a guest, which is shown as vm:100
 }
@@ -104,7 +107,7 @@ type Key struct {
 // cellPadding is the space at both sides of the text in a table's cell together, in pixels.
 const cellPadding = 16
 
-// minWidth is what the longest of the texts takes, in pixels.
+// minWidth returns the width in pixels that the longest of the key's texts needs.
 func (k Key) minWidth() int {
 	const (
 		minCharacters      = 12
@@ -119,10 +122,10 @@ func (k Key) minWidth() int {
 	return pixelsPerCharacter*longest + cellPadding
 }
 
-// A Column is a query's value in a table.
+// A Column shows the values of one query in a table.
 type Column struct {
-	Title string
-	Expr  string // "" of a query that only adds a key
+	Title string // if empty, the value is hidden, and the query only adds labels for the keys
+	Expr  string
 	Unit  string
 	Words []Word
 	Steps []Step
@@ -132,7 +135,7 @@ type Column struct {
 	whole bool // shown without decimals
 }
 
-// width is that of the column in pixels: what its longest value takes.
+// width returns the width in pixels that the column needs for its title and its longest value.
 func (c Column) width() int {
 	const (
 		barPixels          = 90
@@ -159,7 +162,7 @@ func (c Column) width() int {
 	return max(minPixels, pixelsPerCharacter*longest+cellPadding)
 }
 
-// When says in which state of a cluster a panel has data. Tests prove each.
+// When names the state of a cluster in which a panel has data. The tests check that it has data in that state.
 type When string
 
 const (
@@ -183,7 +186,7 @@ const (
 	WithHardware     When = "on a real server"
 )
 
-// All are the pages, in the order of docs/reference/dashboards.md.
+// All returns the pages, in the order of docs/reference/dashboards.md.
 func All() []Dashboard {
 	all := []Dashboard{cluster(), quorum(), ceph(), ha(), migration(), guestsAndNodes(), exporters()}
 	for _, d := range all {
@@ -196,6 +199,7 @@ func All() []Dashboard {
 	return all
 }
 
+// Panels returns the panels of all rows.
 func (d Dashboard) Panels() []Panel {
 	var all []Panel
 	for _, r := range d.Rows {
@@ -204,22 +208,22 @@ func (d Dashboard) Panels() []Panel {
 	return all
 }
 
-// An Annotation marks on all graphs of all pages when something happened.
+// An Annotation marks the times of one kind of event on all graphs of all pages.
 type Annotation struct {
 	Name, Colour string
-	Expr         string // an event or a span for each series, wherever it has samples
+	Expr         string // each series of the result is marked at the times at which it has samples
 	Title, Text  string
-	Shows        When // when there is something
-	On           bool // without being asked for
+	Shows        When // the state of a cluster in which there are marks
+	On           bool // shown by default
 }
 
-// Annotations are the same on every page. There are few, because many marks hide the data.
+// Annotations returns the annotations, which are the same on every page. There are few, because many marks hide the data.
 func Annotations() []Annotation {
 	const failovers = `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1))`
 	const fences = `max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m])) > 0
 unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $__interval)) > 0`
 	problems := func(severity string) string {
-		// Only the start: a span would tint all that is healthy during the problem.
+		// Mark only the start of a problem. A mark for its whole duration would also tint the graphs of all that is healthy.
 		problem := `quorate:problem{CLUSTER, severity="` + severity + `"}`
 		return `max by (cluster, alertname, what) (` + namingGuests(problem+` unless `+problem+` offset $__interval`) + `)`
 	}
@@ -232,7 +236,8 @@ unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $
 	}
 }
 
-// Resolve returns the expression as it stands in the JSON, with Grafana's variables in it. It reads only the jobs of Quorate.
+// Resolve returns an expression as it stands in the JSON: CLUSTER becomes a matcher with Grafana's variable, and the selectors are limited
+// to the scrape jobs of Quorate.
 func Resolve(expr string) string {
 	return rulegen.DefaultNames().Query(strings.ReplaceAll(expr, "CLUSTER", `cluster=~"$cluster"`))
 }

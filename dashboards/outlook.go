@@ -5,15 +5,16 @@ import (
 	"strings"
 )
 
-// An outlook says what happens next with the problems of some alerts. Blue ones get better without help.
+// An outlook is a text for the column "What happens next", with the problems to which it applies. It is blue if the problem ends without
+// help.
 type outlook struct {
-	alerts    string // regular expression
-	condition string // that follows the selector of the problems; "" for all of them
+	alerts    string // regular expression for the names of the alerts
+	condition string // PromQL that is appended to the selector of the problems, to filter them; may be empty
 	text      string
 	colour    string
 }
 
-// outlooks are in order: the first that fits a problem is shown.
+// outlooks returns all outlooks. For each problem, the first one that applies is shown.
 func outlooks() []outlook {
 	const (
 		osd = "CephOSDDown|CephOSDHostDown|CephPGsDegraded|CephPGsUndersized|CephNextHostLossInactive"
@@ -44,11 +45,11 @@ func outlooks() []outlook {
 	}...)
 }
 
-// lastKnownState marks a problem whose alert goes on, although the metrics that showed its fault are missing.
+// lastKnownState marks a problem whose alert keeps firing, although the metrics that showed its fault are missing.
 const lastKnownState = "last known state: the fault may be over"
 
-// withoutData are the outlooks with lastKnownState. The subjects and the times are those of the status page: after the data is back, the
-// rules need a moment to end an alert.
+// lastKnownOutlooks returns the outlooks with the text lastKnownState. They use the same alert subjects and time windows as the status
+// page. The windows keep the mark for a moment after the data is back, because the rules need that time to end an alert.
 func lastKnownOutlooks() []outlook {
 	const (
 		missedCeph   = `max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0`
@@ -61,7 +62,7 @@ func lastKnownOutlooks() []outlook {
 		return outlook{alerts: ".+", condition: condition, text: lastKnownState, colour: purple}
 	}
 	return []outlook{
-		// These two alerts report the missing data.
+		// CephMonitorsUnreachable and CephNoActiveMgr are not marked, because the missing data is the fault that they report.
 		while(`subject="ceph", alertname!~"CephMonitorsUnreachable|CephNoActiveMgr"`, `on (cluster) `+missedCeph),
 		while(`subject=~"ha|guests|links"`, `on (cluster) `+missedQuorum),
 		while(ofOneNode, `on (cluster, node) `+missedNodes),
@@ -70,7 +71,7 @@ func lastKnownOutlooks() []outlook {
 	}
 }
 
-// outlookExpr has a value of outlookWords for each problem.
+// outlookExpr has a series for each problem. Its value is the index of the problem's outlook, which outlookWords translates.
 func outlookExpr() string {
 	var all []string
 	for i, o := range outlooks() {

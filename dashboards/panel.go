@@ -2,9 +2,9 @@ package dashboards
 
 import "slices"
 
-// The constructors say what most panels of a kind have in common; the methods change a copy.
+// Each constructor sets the defaults for one kind of panel. The methods of Panel return a copy with one setting changed.
 
-// tile is a number or a word, as it is now. Its query has one series.
+// tile returns a panel that shows the current value of expr as a number or a word. expr must have one series.
 func tile(title, about, expr string) Panel {
 	return Panel{
 		Kind: Tile, Title: title, About: about, Queries: []Query{{Expr: expr}},
@@ -12,7 +12,7 @@ func tile(title, about, expr string) Panel {
 	}
 }
 
-// timeline has a bar for each series of the query.
+// timeline returns a panel with a bar for each series of expr. The words give the bars their colours.
 func timeline(title, about, expr, legend string, words ...Word) Panel {
 	return Panel{
 		Kind: Timeline, Title: title, About: about, Queries: []Query{{Expr: expr, Legend: legend}},
@@ -20,7 +20,7 @@ func timeline(title, about, expr, legend string, words ...Word) Panel {
 	}
 }
 
-// graph has a line for each series of the queries.
+// graph returns a panel with a line for each series of the queries.
 func graph(title, about, unit string, queries ...Query) Panel {
 	return Panel{
 		Kind: Graph, Title: title, About: about, Queries: queries,
@@ -28,15 +28,15 @@ func graph(title, about, unit string, queries ...Query) Panel {
 	}
 }
 
-// line is a series for each set of the labels in its legend.
+// line returns a query for a graph. Grafana chooses the colours of its series.
 func line(expr, legend string) Query { return Query{Expr: expr, Legend: legend} }
 
-// coloured is a line that means the same wherever it is drawn.
+// coloured returns a query for a graph with a fixed colour, so that the colour means the same on every page.
 func coloured(colour, expr, legend string) Query {
 	return Query{Expr: expr, Legend: legend, Colour: colour}
 }
 
-// pgGraph is Ceph's data by what is wrong with it.
+// pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state.
 func pgGraph(title string) Panel {
 	return graph(title, "Placement groups (PGs) with a problem. Inactive: guests cannot use the data. Undersized: copies are missing. Degraded: copies are missing or old. Remapped: data is being moved.", "none",
 		coloured(red, `cluster:ceph_pg_inactive:sum{CLUSTER}`, "inactive {{cluster}}"),
@@ -52,7 +52,8 @@ func recoveryGraph() Panel {
 	).runbooks("CephRecoveryStarvesClients")
 }
 
-// table has a row for each set of keys. The queries of its columns have these labels and cluster.
+// table returns a panel with a row for each combination of values of the keys. Grafana merges the results of the columns' queries by their
+// labels, which are the keys and cluster.
 func table(title, about string, keys []Key, columns ...Column) Panel {
 	p := Panel{
 		Kind: Table, Title: title, About: about, Unit: "none", None: "none reported", Width: 24, Height: 8,
@@ -89,21 +90,22 @@ func (p Panel) descending(column string) Panel {
 	return p
 }
 
-// name shows the legend of the value instead of the value.
+// name makes a tile show the legend of its series instead of the value.
 func (p Panel) name(legend string) Panel {
 	p.Queries[0].Legend = legend
 	p.Name = true
 	return p
 }
 
-// first colours a count from 1 on: the alert comes with the first.
+// fromOne returns the threshold for a count of faults whose alert fires at the first fault.
 func fromOne(colour, alert string) Step { return Step{From: 1, Colour: colour, Alert: alert} }
 
+// from returns a threshold: value and all higher values get the colour.
 func from(value float64, colour, alert string) Step {
 	return Step{From: value, Colour: colour, Alert: alert}
 }
 
-// alerts are those that the panel's colours stand for and those it links to, each once.
+// alerts returns the alerts that the panel names in its words, thresholds and runbooks, each once.
 func (p Panel) alerts() []string {
 	var all []string
 	add := func(name string) {

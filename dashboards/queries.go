@@ -5,14 +5,19 @@ import (
 	"strings"
 )
 
-// Expressions that several pages share. CLUSTER stands for the matcher of the chosen clusters. Each
-// cluster is folded by itself first, and only then clusters with each other.
+// These expressions are shared by several pages. CLUSTER stands for the label matcher of the clusters that the user has chosen. An
+// expression first aggregates the exporters of each cluster, and only then the clusters.
+//
+// If a series ends during a restart of Prometheus, it gets no staleness marker, and queries return its last value for 5 more minutes.
+// Several expressions filter out such values.
 
 const (
-	// quorumNow is 0 if no node of a cluster has quorum. The values of a node that fails during a restart of Prometheus stay for 5 minutes.
+	// quorumNow is 0 if no node of a cluster has quorum. It ignores exporters that are down, because Prometheus returns their last values
+	// for 5 minutes if they have failed during its restart.
 	quorumNow = `min(max by (cluster) (pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) (up == 0)))`
 
-	// spareNode is 2 if every cluster survives the loss of any node, 1 if that is unknown, 0 if not, or without quorum.
+	// nodeLossTolerated is 2 if every cluster survives the loss of any node, and 1 if that is unknown. It is 0 if a cluster would not
+	// survive, or has no quorum.
 	nodeLossTolerated = `min(
   min by (cluster) (quorate_node_loss_tolerated{CLUSTER}) * 2
   or on (cluster)
@@ -29,7 +34,7 @@ const (
   )
 )`
 
-	// nodesDown leaves out nodes that are away on purpose, as the alert NodeDown does.
+	// nodesDown is the number of nodes that are down. Like the alert NodeDown, it omits nodes that are shut down or in maintenance mode.
 	nodesDown = `sum(
   (` + nodeUp + ` == bool 0)
   unless on (cluster, node) quorate:node_left
@@ -40,7 +45,7 @@ const (
 	// silentNodes has 1 for each node that does not answer while its cluster has no quorum.
 	silentNodes = `(quorate:node_off{CLUSTER} unless on (cluster) quorate:node_up)`
 
-	// nodeStates has a value of nodeWords for each node.
+	// nodeStates has the state of each node, as a number that nodeWords translates.
 	nodeStates = `(quorate:node_left{CLUSTER} or on (cluster, node) quorate:node_maintenance{CLUSTER}) * 0 + 2
 or on (cluster, node)
 ` + nodeUp + `
@@ -50,8 +55,9 @@ or on (cluster, node) 3 * group by (cluster, node) (
   quorate:instance_node{CLUSTER} and on (cluster, instance) ` + exporterIsDown + ` unless on (cluster) quorate:node_up
 )`
 
-	// cephNow is a value of cephWords for the worst cluster. Ceph itself is HEALTH_OK again when a dead OSD is out, and only
-	// HEALTH_WARN with inactive placement groups. Its errors about key types count as a warning.
+	// cephNow is the state of Ceph in the worst cluster, as a number that cephWords translates. It differs from Ceph's own health in three
+	// cases. An OSD that is down is a warning, also after it is out and Ceph reports HEALTH_OK. Inactive placement groups are "I/O
+	// BLOCKED", although Ceph reports only HEALTH_WARN. Ceph's errors about insecure key types are only a warning.
 	cephNow = `max(
   (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 3 and on (cluster) quorate:ceph_no_login{CLUSTER}
   or on (cluster)
@@ -70,22 +76,26 @@ or on (cluster, node) 3 * group by (cluster, node) (
 
 	recoveryBytes = `sum(cluster:quorate_ceph_recovery_bytes_per_second:max{CLUSTER})`
 
-	// Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a restart, and show a peak.
+	// Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a counter reset and show a peak, so
+	// these expressions use deriv().
 	clientRead  = `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes{CLUSTER}[$__rate_interval])), 0))`
 	clientWrite = `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_wr_bytes{CLUSTER}[$__rate_interval])), 0))`
 
-	// guestsOff leaves out series that have ended during a restart of Prometheus, and so stay for 5 minutes.
+	// guestsOff has the time since which each guest is off or does not answer. It requires a sample in the last minute, because Prometheus
+	// returns a series for 5 more minutes if it has ended during a restart of Prometheus.
 	guestsOff = `(quorate:guest_off{CLUSTER} and present_over_time(quorate:guest_off[1m]))`
 
-	// guestsDown is the number of guests that should run and do not. It has no value without the rules, which always record
-	// instance_node. Without quorum, nodes know only their own guests, so it is never 0 then.
+	// guestsDown is the number of guests that should run and do not. The 0 comes from quorate:instance_node, which the rules always record,
+	// so there is no value if the rules are not loaded. A cluster without quorum gets no 0, because each node then knows only its own
+	// guests.
 	guestsDown = `sum(
   count by (cluster) (` + guestsOff + `)
   or (0 * count by (cluster) (quorate:instance_node{CLUSTER}) unless on (cluster) (quorate:cluster_quorate{CLUSTER} == 0))
 )`
 
-	// haGuests has a value of haWords for each guest under HA. On a lost node, a guest keeps the state started for a minute,
-	// and for three minutes if the node was the HA master. A state that ends during a restart of Prometheus stays for 5 minutes.
+	// haGuests has the state of each HA guest, as a number that haWords translates. HA's own state is not enough: a guest on a lost node
+	// stays "started" for a minute, or for three minutes if the node was the HA master. The states of a move need a recent sample, because
+	// Prometheus returns a series for 5 more minutes if it has ended during a restart of Prometheus.
 	haGuests = `max by (cluster, id) (
      cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="started"} * 0
   or (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"}
@@ -105,7 +115,7 @@ or on (cluster, node) 3 * group by (cluster, node) (
   ) * 0 + 5
 )`
 
-	// haWorst is the worst of haGuests, not counting guests that were stopped by order.
+	// haWorst is the highest value of haGuests in each cluster. A guest that was stopped on purpose counts as OK.
 	haWorst = `max by (cluster) (` + haGuests + ` != 1 or on (cluster, id) ` + haStopped + `)`
 	haNow   = `max(` + haWorst + `)`
 
@@ -114,8 +124,8 @@ or on (cluster, node) 3 * group by (cluster, node) (
 	runningMigrations = `sum(max by (cluster, vmid) (qemu_migration_active{CLUSTER})) or 0 * sum(qemu_migrations_total{CLUSTER})`
 )
 
-// nodeFact is a fact of the nodes that match, with label node as the rest of the bundle names them. Lost nodes are left out, because
-// Proxmox VE repeats their last values for 5 minutes.
+// nodeFact returns a metric of Proxmox VE for the nodes that match a regular expression. It replaces the label id="node/pve1" by
+// node="pve1". Lost nodes are left out, because Proxmox VE repeats their last values for 5 minutes.
 func nodeFact(metric, nodes string) string {
 	return fmt.Sprintf(`max by (cluster, node) (
   label_replace(%s{CLUSTER, id=~"node/%s"}, "node", "$1", "id", "node/(.+)")
@@ -123,50 +133,56 @@ func nodeFact(metric, nodes string) string {
 )`, metric, nodes)
 }
 
+// nodeShare returns the ratio of two metrics for each node that nodeFact selects.
 func nodeShare(used, size, nodes string) string {
 	return nodeFact(used, nodes) + " / " + nodeFact(size, nodes)
 }
 
-// unlessOutvoted drops the series of a node without quorum while other nodes have it. That node has old values of the cluster.
+// unlessOutvoted drops the series that come from a node without quorum, while other nodes have quorum. That node's view of the cluster is
+// outdated.
 const unlessOutvoted = ` unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 and on (cluster) quorate:cluster_quorate == 1)`
 
-// guests are those on the nodes that match, each on one node also while three exporters see it move
-// one by one.
+// guestsByNode has one series for each guest on the nodes that match a regular expression. When a guest moves, the exporters briefly report
+// different nodes for it, so topk picks one.
 func guestsByNode(nodes string) string {
 	return fmt.Sprintf(`topk by (cluster, id) (1, max by (cluster, id, node) (pve_guest_info{CLUSTER, template="0", node=~"%s"}%s))`, nodes, unlessOutvoted)
 }
 
-// guestUp is 1 of a guest that runs. Proxmox VE says so of a lost node's guests for 5 more minutes.
+// guestUp is 1 for a guest that runs, and else 0. It is 0 for the guests of a lost node, although Proxmox VE reports them as running for 5
+// more minutes.
 const guestUp = `max by (cluster, id) (pve_up{CLUSTER, id=~"(qemu|lxc)/.+"}` + unlessOutvoted + `) unless on (cluster, id) ` + guestsOnLostNodes + `
 or on (cluster, id) max by (cluster, id) (` + guestsOnLostNodes + `) * 0`
 
-// withoutQuorum has the guests of clusters without quorum. Their state is not known.
+// guestsWithoutQuorum has the guests of clusters without quorum. Their state is unknown.
 const guestsWithoutQuorum = `(pve_guest_info{CLUSTER, template="0"} and on (cluster) (quorate:cluster_quorate == 0))`
 
+// guestsOnLostNodes has the guests whose node is offline.
 const guestsOnLostNodes = `(pve_guest_info{CLUSTER, template="0"} and on (cluster, node) (quorate:node_up == 0 or quorate:node_off)` +
 	unlessOutvoted + `)`
 
-// guestsOn counts running guests. Only an offline node itself can report whether its guests run.
+// runningGuestCount has the number of running guests on each node that matches a regular expression. It prefers the count of the node's own
+// exporter. Without that count, an offline node has no value, because the other nodes cannot know whether its guests run.
 func runningGuestCount(nodes string) string {
 	return fmt.Sprintf(`max by (cluster, node) (quorate_guests_running{CLUSTER, node=~"%s"} unless on (cluster, job, instance) up == 0)
 or (sum by (cluster, node) (%s * on (cluster, id) group_left () (%s)) unless %s)`, nodes, guestsByNode(nodes), guestUp, offlineNodes)
 }
 
-// onNode adds the label node to series of an exporter that have none.
+// withNodeLabel adds the label node to series that lack it. Its value is the node of the exporter that has delivered the series.
 func withNodeLabel(expr string) string {
 	return fmt.Sprintf("(%s) * on (cluster, instance) group_left (node) quorate:instance_node", expr)
 }
 
-// inRange counts events of a counter in the time shown, of each node once however many exporters count.
+// eventsInRange returns the increase of a counter in the dashboard's time range, summed over the label node. An event counts once, even if
+// several exporters have counted it.
 func eventsInRange(counter string) string {
 	return fmt.Sprintf(`round(sum(max by (cluster, node) (increase(%s{CLUSTER}[$__range]))))`, counter)
 }
 
-// frozen leaves out what nodes without quorum say of HA.
+// onlyWithHAQuorum drops the HA series that come from a node without quorum, whose copy of the HA status is outdated.
 const onlyWithHAQuorum = ` and on (cluster, job, instance) (pve_ha_quorate == 1)`
 
-// coded gives the first of the states 0, the next one 1 and so on, of series with label state that are
-// 1 in the one that holds.
+// stateCodes turns a metric with one series for each state, which is 1 in the current state, into one number for each value of a label.
+// states are label matchers: the first gives 0, the second 1, and so on.
 func stateCodes(metric, label string, states ...string) string {
 	var all []string
 	for i, state := range states {
@@ -190,11 +206,13 @@ func byGuest(expr string) string {
 	return `max by (cluster, what) (` + namingGuests(withGuestName(expr)) + `)`
 }
 
-// ifOneCluster is a filter for series with the value 1. They pass if all series of expr are of one cluster.
+// ifOneCluster returns a comparison to append to series that have the value 1. It keeps them if all series of expr belong to one cluster,
+// and drops them otherwise.
 func ifOneCluster(expr string) string { return ` == scalar(count(group by (cluster) (` + expr + `)))` }
 
-// guestMenu offers the guests that a selector has at the start or at the end of the time range. To read all of a long range is too slow.
-// Its values are IDs. With several clusters it has no names, because an ID then selects a guest in each.
+// guestMenu returns the menu "Guest", whose values are IDs. It lists the guests that a selector has at the start or at the end of the time
+// range, because reading all of a long range is too slow. With several clusters, it shows no names, because an ID then selects one guest in
+// each cluster.
 func guestMenu(selector string) Variable {
 	ids := `group by (cluster, id) (` + selector + ` or ` + selector + ` offset $__range)`
 	named := guestNames + ifOneCluster(ids) + ` and on (cluster, id) ` + ids + ` or on (cluster, id) ` + ids
@@ -206,13 +224,13 @@ func guestMenu(selector string) Variable {
 	}
 }
 
-// namingGuests sets the label what of a guest's series to the form that all other output has: vm:100 (mail), or vm:100 if the
-// series has no label name. Other series keep their label what.
+// namingGuests sets the label what of a guest's series to vm:100 (mail), as in all other output of Quorate, or to vm:100 if the series has
+// no label name. Series that are not about a guest keep their label what.
 func namingGuests(expr string) string {
 	// Join the three labels to ID;NAME;WHAT. The first pattern that matches replaces that text, and no later one matches the result.
 	expr = `label_join(` + expr + `, "what", ";", "id", "name", "what")`
 	for _, r := range []struct{ from, to string }{
-		{`qemu/([^;]+);(VM [1-9][0-9][0-9]+)?;.*`, "vm:$1"}, // Proxmox VE makes up such names for guests without one
+		{`qemu/([^;]+);(VM [1-9][0-9][0-9]+)?;.*`, "vm:$1"}, // Proxmox VE calls a guest without a name "VM 100" or "CT100"
 		{`lxc/([^;]+);(CT[1-9][0-9][0-9]+)?;.*`, "ct:$1"},
 		{`qemu/([^;]+);([^;]+);.*`, "vm:$1 ($2)"},
 		{`lxc/([^;]+);([^;]+);.*`, "ct:$1 ($2)"},

@@ -1,6 +1,6 @@
 package dashboards
 
-// quorum shows corosync: members, links, and how many nodes can still fail.
+// quorum returns the page about corosync: its members, its links, and whether a node can still fail.
 func quorum() Dashboard {
 	return Dashboard{
 		UID: uidQuorum, Title: "Quorum and links",
@@ -41,7 +41,8 @@ func quorum() Dashboard {
 	}
 }
 
-// quorumOfNodes has the nodes that did not report quorum all the time. Without such nodes, one series stands for all.
+// quorumOfNodes has the nodes that did not report quorum during the whole time range. If a cluster has no such node, it gets one series
+// named "all nodes".
 func quorumOfNodes() string {
 	states := `max by (cluster, node) (` + onChosenNodes(`pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) up == 0`) + `
 or -1 * quorate:instance_node{CLUSTER, node=~"$node"})`
@@ -51,13 +52,16 @@ or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all no
 }
 
 const (
-	// offlineLinks has 1 for each link of a node that is not a member. The rules leave these out, so that no second alert fires.
+	// offlineLinks has 1 for each link of a node that is not a member. The recording rules omit these links, so that a lost node does not
+	// also cause alerts about its links.
 	offlineLinks = `(group by (cluster, node, link) (label_replace(corosync_link_enabled{CLUSTER} == 1, "node", "$1", "peer", "(.+)"))
   and on (cluster, node) ` + offlineNodes + `)`
 
+	// linkStates is 1 for a link that is up, 0 if most other nodes do not reach the node on it, and -1 if the node is offline.
 	linkStates = `(-1 * ` + offlineLinks + ` or 1 - (max by (cluster, node, link) (quorate:link_down:share{CLUSTER}) > bool 0.5))`
 
-	// changedLinks has the links that were not up all the time. Without such links, one series stands for all.
+	// changedLinks has the links that were not up during the whole time range. If a cluster has no such link, it gets one series named "all
+	// nodes".
 	changedLinks = `label_replace(
   ` + linkStates + ` and on (cluster, node, link) max_over_time(quorate:link_down:share{node=~"$node"}[$__range] @ end()) > 0.5
   or ` + linkStates + ` and on (cluster, node) (
@@ -68,7 +72,7 @@ const (
 or on (cluster) label_replace(min by (cluster) (` + linkStates + `), "node", "all nodes", "", "")`
 )
 
-// offlineTable shows what the exporters remember of the nodes that have left.
+// offlineTable lists the nodes that have left the cluster, with what the other exporters have recorded about them.
 func offlineTable() Panel {
 	fact := func(title, expr, unit string, words ...Word) Column {
 		return Column{
@@ -105,7 +109,8 @@ or on (cluster, node, link) `+offlineLinks+`) or 0 * count(quorate:link_down:sha
 	}
 }
 
-// seesTable is the matrix in which a split brain shows. With several clusters, a row names its own: a matrix has no column for that.
+// membershipMatrix shows which nodes each node sees as members, and so reveals a split brain. A matrix has no column for the cluster. So if
+// several clusters are shown, the name of each row includes its cluster.
 func membershipMatrix() Panel {
 	const nodes = `quorate:instance_node{CLUSTER, node=~"$node"}`
 	observers := `(label_replace(` + nodes + ifOneCluster(nodes) + `, "observer", "$1", "node", "(.+)")
@@ -124,7 +129,7 @@ label_replace(min by (cluster, observer) (
 	).size(12, 8).runbooks("CorosyncConfigDiffers").matrix()
 }
 
-// onNodes is onNode of the chosen nodes.
+// onChosenNodes adds the label node to the series of an exporter, and keeps only the nodes that the user has chosen in the menu.
 func onChosenNodes(expr string) string {
 	return "(" + expr + `) * on (cluster, instance) group_left (node) quorate:instance_node{node=~"$node"}`
 }

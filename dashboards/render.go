@@ -16,14 +16,14 @@ const (
 	tag         = "quorate"
 	runbookURL  = "https://github.com/quorate/quorate/blob/main/docs/runbooks/"
 
-	clusterSuffix  = "in"     // the hidden variable with the cluster's part of a legend
-	zeroWidthSpace = "\u200b" // as wide as nothing; a variable needs a value
+	clusterSuffix  = "in"     // name of the hidden variable that adds the cluster's name to a legend
+	zeroWidthSpace = "\u200b" // stands for an empty text, because a variable needs a value
 
-	// keepContext goes to the end of a link to a page: the same time, data source and clusters.
+	// keepContext ends the URL of a link to another page, so that this page opens with the same time range, data source and clusters.
 	keepContext = "${__url_time_range}&${datasource:queryparam}&${cluster:queryparam}"
 )
 
-// JSON is the page as Grafana 10 and later import it.
+// JSON returns the page in the format that Grafana 10 and later import.
 func (d Dashboard) JSON() ([]byte, error) {
 	//lint:ignore SA1019 Grafana 10 and 11 do not read the successor, dashboardv2.
 	b := dashboard.NewDashboardBuilder(titlePrefix+d.Title).
@@ -101,12 +101,12 @@ func formatJSON(text []byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// source is the chosen Prometheus.
+// dataSource refers to the Prometheus that the user has chosen in the menu "Data source".
 func dataSource() common.DataSourceRef {
 	return common.DataSourceRef{Type: new("prometheus"), Uid: new("${datasource}")}
 }
 
-// adjusted is a builder whose result is changed afterwards, for what the SDK has no method.
+// adjusted wraps a builder of the SDK, and changes its result. It sets fields for which the builder has no method.
 type adjusted[T any] struct {
 	builder cog.Builder[T]
 	adjust  func(*T)
@@ -153,12 +153,13 @@ func (a Annotation) render() cog.Builder[dashboard.AnnotationQuery] {
 		TitleFormat(a.Title).
 		TextFormat(a.Text).
 		TagKeys("cluster")
-	return adjusted[dashboard.AnnotationQuery]{b, func(q *dashboard.AnnotationQuery) { q.Placement = nil }} // as in visibleLink
+	// With the SDK's default placement, Grafana 12 hides the annotation's switch in a menu.
+	return adjusted[dashboard.AnnotationQuery]{b, func(q *dashboard.AnnotationQuery) { q.Placement = nil }}
 }
 
-// variables are the data source, the cluster and those of the page.
+// variables returns the menus for the data source and the cluster, the page's own menus, and one hidden variable for legends.
 func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
-	// Targets without the label cluster give no names; All matches them nevertheless.
+	// If the targets have no label cluster, this menu is empty. Its entry "All" still matches these targets.
 	cluster := Variable{Name: "cluster", Label: "Cluster", Query: `label_values(up{job="proxmox"}, cluster)`}
 	all := []cog.Builder[dashboard.VariableModel]{
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").Current(dashboard.VariableOption{
@@ -188,7 +189,8 @@ func (v Variable) render() cog.Builder[dashboard.VariableModel] {
 		})
 }
 
-// clusterNameVariable is used in legends. It is {{cluster}} if several clusters are shown, and else invisible.
+// clusterNameVariable returns the hidden variable that legends end with. Its value is the template {{cluster}} if several clusters are
+// shown, and an invisible character if only one is.
 func clusterNameVariable() cog.Builder[dashboard.VariableModel] {
 	clusters := Resolve(`count(count by (cluster) (up{CLUSTER, job="proxmox"}))`)
 	ifSeveral := `label_replace(` + clusters + ` > 1, "in", "{{cluster}}", "", "")`

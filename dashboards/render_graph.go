@@ -10,10 +10,11 @@ import (
 )
 
 func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
+	// The palette assigns colours by position. Its variant that assigns them by name gives all lines one colour before Grafana 11.2.
 	b := newPanel(timeseries.NewPanelBuilder(), p).
 		Links(p.links()).
 		Thresholds(p.thresholds()).
-		ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdPaletteClassic)). // by name, all lines have one colour before Grafana 11.2
+		ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdPaletteClassic)).
 		Min(0).
 		AxisSoftMax(softMax(p.Unit)).
 		LineWidth(2).
@@ -44,7 +45,8 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 	return b
 }
 
-// softMax is the value up to which the axis goes at least: Grafana makes 0 to 100, or 10,000 %, of a line of zeros.
+// softMax returns the lowest upper end of the Y axis for a unit. Without one, Grafana draws a line of zeros on an axis up to 100, which is
+// 10,000 % for a ratio.
 func softMax(unit string) float64 {
 	switch unit {
 	case "percentunit":
@@ -57,8 +59,8 @@ func softMax(unit string) float64 {
 	return 1
 }
 
-// legend is a line below where the queries name their series. Else there may be many: then it is beside the
-// graph, the worst first. The tooltip has all.
+// legend returns the legend of a graph. If each query has a fixed colour, there are few series, and they are listed below the graph.
+// Otherwise the legend is a table beside the graph, with the highest maximum first. The tooltip shows all series.
 func (p Panel) legend() cog.Builder[common.VizLegendOptions] {
 	mayHaveManySeries := slices.ContainsFunc(p.Queries, func(q Query) bool { return q.Colour == "" })
 	if !mayHaveManySeries {

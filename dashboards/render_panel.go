@@ -25,7 +25,7 @@ func (p Panel) render() cog.Builder[dashboard.Panel] {
 	case Graph:
 		return p.renderGraph()
 	}
-	// Another panel type of Grafana, with its default options.
+	// Any other panel type of Grafana gets its default options.
 	return newPanel(dashboard.NewPanelBuilder(), p).Type(string(p.Kind)).Links(p.links()).Thresholds(p.thresholds())
 }
 
@@ -41,7 +41,7 @@ type panelBuilder[B any] interface {
 	NoValue(string) B
 }
 
-// newPanel sets what all panel types have.
+// newPanel sets the options that all panel types have.
 func newPanel[B panelBuilder[B]](b B, p Panel) B {
 	// The SDK refuses a size of 0.
 	const (
@@ -60,7 +60,7 @@ func newPanel[B panelBuilder[B]](b B, p Panel) B {
 
 func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 	colour := common.BigValueColorModeBackground
-	if len(p.Words) == 0 && len(p.Steps) == 0 { // it is neither good nor bad
+	if len(p.Words) == 0 && len(p.Steps) == 0 { // no value of this tile is good or bad
 		colour = common.BigValueColorModeNone
 	}
 	text := common.BigValueTextModeValue
@@ -68,7 +68,7 @@ func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 		text = common.BigValueTextModeName
 	}
 	return newPanel(stat.NewPanelBuilder(), p).
-		DataLinks(p.links()). // a click on the tile: signs in the title would cut it
+		DataLinks(p.links()). // not Links, whose icon would shorten the title
 		Thresholds(p.thresholds()).
 		Mappings(append(wordMap(p.Words), noValueMapping(p.None))).
 		ColorMode(colour).
@@ -78,7 +78,7 @@ func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 		ReduceOptions(common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"}))
 }
 
-// renderTimeline sets no thresholds: with their colors, Grafana merges values by threshold and ignores the texts.
+// renderTimeline sets no thresholds. If thresholds colour a timeline, Grafana merges the values by threshold, and ignores their texts.
 func (p Panel) renderTimeline() cog.Builder[dashboard.Panel] {
 	return newPanel(statetimeline.NewPanelBuilder(), p).
 		Links(p.links()).
@@ -94,7 +94,7 @@ func (p Panel) renderTimeline() cog.Builder[dashboard.Panel] {
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeSingle).Sort(common.SortOrderNone))
 }
 
-// targets are the queries, with the names A, B and so on.
+// targets returns the panel's queries for Grafana. A legend that contains a label gets the cluster's name if several clusters are shown.
 func (p Panel) targets() []cog.Builder[variants.Dataquery] {
 	var all []cog.Builder[variants.Dataquery]
 	for i, q := range p.Queries {
@@ -138,7 +138,7 @@ func legendBelow() *common.VizLegendOptionsBuilder {
 		Placement(common.LegendPlacementBottom)
 }
 
-// thresholds are green below the first step. A panel without steps is grey.
+// thresholds returns the panel's steps. Values below the first step are green, and all values of a panel without steps are grey.
 func (p Panel) thresholds() cog.Builder[dashboard.ThresholdsConfig] {
 	base := green
 	if len(p.Steps) == 0 {
@@ -155,7 +155,7 @@ func thresholdSteps(base string, steps []Step) []dashboard.Threshold {
 	return all
 }
 
-// valueMap has the text and the colour of each value.
+// valueMap returns a mapping that replaces each of the listed values by its text and colour.
 func valueMap(results map[string]dashboard.ValueMappingResult) []dashboard.ValueMapping {
 	return []dashboard.ValueMapping{{ValueMap: &dashboard.ValueMap{Type: dashboard.MappingTypeValueToText, Options: results}}}
 }
@@ -171,7 +171,8 @@ func wordMap(words []Word) []dashboard.ValueMapping {
 	return valueMap(results)
 }
 
-// unknown is the text and the colour of a tile without a value. What does not exist is no worry.
+// noValueMapping returns the text and the colour of a tile without a value. The text "unknown" is purple. Other texts are grey, because
+// they stand for something that the cluster may not use, such as Ceph.
 func noValueMapping(text string) dashboard.ValueMapping {
 	const afterAllWords = 99 // the position of this mapping among those of the tile
 	colour := grey

@@ -47,7 +47,7 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 		return p.renderMatrix(b)
 	}
 
-	// One table of the results of all queries, with a row for each set of keys.
+	// Merge the results of all queries into one table, with a row for each combination of values of the keys.
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: struct{}{}})
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: p.organizeColumns()})
 
@@ -64,6 +64,7 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 	return b
 }
 
+// renderMatrix returns a table with a row for each value of the first key, and a column for each value of the second key.
 func (p Panel) renderMatrix(b *tablepanel.PanelBuilder) cog.Builder[dashboard.Panel] {
 	options := matrixOptions{Row: p.Keys[0].Label, Column: p.Keys[1].Label, Value: "Value"}
 	return b.Mappings(wordMap(p.Columns[0].Words)).
@@ -77,7 +78,7 @@ func (p Panel) organizeColumns() organizeOptions {
 	o := organizeOptions{
 		Order:  map[string]int{},
 		Titles: map[string]string{},
-		Hidden: map[string]bool{"Time": true, "__name__": true}, // VictoriaMetrics keeps the name in more results
+		Hidden: map[string]bool{"Time": true, "__name__": true}, // VictoriaMetrics often keeps __name__ in a result
 	}
 	for _, k := range p.Keys {
 		o.add(k.Label, k.Title)
@@ -85,13 +86,14 @@ func (p Panel) organizeColumns() organizeOptions {
 	for i, c := range p.Columns {
 		o.add("Value #"+refID(i), c.Title)
 		if len(p.Columns) == 1 {
-			o.add("Value", c.Title) // the name of a single query's value
+			o.add("Value", c.Title) // with a single query, Grafana omits "#A" from the name
 		}
 	}
 	o.add("cluster", clusterColumn)
 	return o
 }
 
+// add appends a column that shows a field of the result. If the title is empty, it hides the field.
 func (o organizeOptions) add(field, title string) {
 	if title == "" {
 		o.Hidden[field] = true
@@ -107,7 +109,7 @@ func (k Key) properties() []property {
 	if k.Width > 0 {
 		all = append(all, width(k.Width))
 	} else {
-		// The length of a label has no limit. With inspect, a click shows all of it.
+		// A label can be longer than its column. With the option inspect, a click on the cell shows the whole text.
 		showsLabel := k.Texts == nil
 		all = append(all, property{Id: "custom.minWidth", Value: k.minWidth()}, property{Id: "custom.inspect", Value: showsLabel})
 	}
@@ -141,7 +143,8 @@ func (k Key) properties() []property {
 	return all
 }
 
-// guestMappings show the ID of a guest as all other output does. The label vmid has only the number of a VM.
+// guestMappings show the ID of a guest as vm:100 or ct:101, like all other output of Quorate. The label vmid contains only the number of a
+// VM; other labels contain qemu/100 or lxc/101.
 func (k Key) guestMappings() []dashboard.ValueMapping {
 	if k.Label == "vmid" {
 		return []dashboard.ValueMapping{regexMap(`(\d+)`, "vm:$1")}
@@ -181,7 +184,7 @@ func (c Column) properties() []property {
 	return append(all, width(c.width()))
 }
 
-// emptyCell replaces the text of an empty table, which Grafana also shows in each cell without a value.
+// emptyCell shows "-" in a cell without a value. By default, Grafana would repeat the panel's text for an empty table there.
 func emptyCell() property { return property{Id: "noValue", Value: "-"} }
 
 func onClick(title, url string) property {
@@ -203,5 +206,5 @@ func barCell() property {
 	}}
 }
 
-// width is a column's. Without one Grafana takes 150 pixels, and the last columns are out of sight.
+// width sets the width of a column. Grafana's default of 150 pixels would push the last columns out of sight.
 func width(pixels int) property { return property{Id: "custom.width", Value: pixels} }

@@ -1,6 +1,6 @@
 package dashboards
 
-// self is the exporter: what it does not see now, and what it costs.
+// exporters returns the page about the exporters: which data sources they cannot read, and how much CPU and memory they use.
 func exporters() Dashboard {
 	return Dashboard{
 		UID: uidSelf, Title: "Exporters",
@@ -42,7 +42,8 @@ func exporters() Dashboard {
 	}
 }
 
-// exporterFact is what the exporters' processes say of themselves.
+// exporterFact returns a process_* metric of the exporter on each chosen node. Other programs have metrics of the same names, so it keeps
+// only the targets that have quorate_build_info.
 func exporterFact(metric string) string {
 	return `max by (cluster, node) (` + onChosenNodes(metric+`{CLUSTER} and on (cluster, job, instance) quorate_build_info`) + `)`
 }

@@ -2,16 +2,16 @@ package dashboards
 
 // Colours, by what they mean on every page.
 const (
-	green  = "green"  // as it should be
-	blue   = "blue"   // on purpose, or in motion; an alert of severity info
-	orange = "orange" // to be looked at by day; warning
-	red    = "red"    // to be looked at now; critical
-	purple = "purple" // not known
-	grey   = "text"   // neither good nor bad, or nothing there to be so
+	green  = "green"  // healthy
+	blue   = "blue"   // on purpose or in progress; also the severity info
+	orange = "orange" // the severity warning: can wait until working hours
+	red    = "red"    // the severity critical: needs attention now
+	purple = "purple" // unknown
+	grey   = "text"   // neither good nor bad, or not in use
 
-	yellow = "yellow"     // mending itself
-	read   = "light-blue" // out of storage
-	write  = "dark-blue"  // into storage
+	yellow = "yellow"     // the cluster is repairing a fault by itself
+	read   = "light-blue" // data that is read from a storage
+	write  = "dark-blue"  // data that is written to a storage
 )
 
 const (
@@ -50,7 +50,7 @@ func checkWords() []Word {
 	return []Word{{0, "OK", green, ""}, {1, "warning", orange, "CephHealthWarning"}, {2, "error", red, "CephHealthError"}}
 }
 
-// haWords are the values of haGuests.
+// haWords are the texts for the values of haGuests.
 func haWords() []Word {
 	return []Word{
 		{0, "OK", green, ""}, {1, "stopped", grey, ""}, {2, "starting/moving", blue, ""}, {3, "frozen", purple, ""},

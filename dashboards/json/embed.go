@@ -9,5 +9,5 @@ import (
 //go:embed *.json
 var files embed.FS
 
-// Files are the dashboards as Grafana loads them, UID.json each.
+// Files returns the dashboards as Grafana loads them. Each is a file named UID.json.
 func Files() fs.FS { return files }

@@ -9,5 +9,5 @@ import (
 //go:embed dashboards datasources
 var files embed.FS
 
-// Files are datasources/quorate.yaml and dashboards/quorate.yaml.
+// Files returns Grafana's provisioning files: datasources/quorate.yaml and dashboards/quorate.yaml.
 func Files() fs.FS { return files }
