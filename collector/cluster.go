@@ -99,8 +99,9 @@ func (r *stateReader) readNodes() {
 	}
 	for id, v := range r.up {
 		if name, is := strings.CutPrefix(id, "node/"); is && r.Quorate != nil && *r.Quorate {
-			member, known := online[name]
-			online[name] = v == 1 && (member || !known)
+			isMember, knownToCorosync := online[name]
+			leftCorosync := knownToCorosync && !isMember
+			online[name] = v == 1 && !leftCorosync
 		}
 	}
 	r.Votes = r.votes(online)
@@ -114,11 +115,16 @@ func (r *stateReader) readNodes() {
 
 	for _, name := range slices.Sorted(maps.Keys(online)) {
 		id := "node/" + name
-		reports := lookUp(r.uptime, id).Known || lookUp(r.memoryUsed, id).Known
 		memory, memoryUsed := cluster.Usage(lookUp(r.memory, id), lookUp(r.memoryUsed, id))
 		r.Nodes = append(r.Nodes, cluster.Node{
-			Name: name, Online: online[name], HA: r.haStates[id], Uptime: int64(r.uptime[id]), Memory: memory, MemoryUsed: memoryUsed,
-			Silent: online[name] && !reports && (len(r.uptime) > 0 || r.listsWithoutStatus(name)), CPUs: cpus[name],
+			Name:       name,
+			Online:     online[name],
+			HA:         r.haStates[id],
+			Uptime:     int64(r.uptime[id]),
+			Memory:     memory,
+			MemoryUsed: memoryUsed,
+			Silent:     online[name] && r.isPVEStatdSilent(name),
+			CPUs:       cpus[name],
 		})
 	}
 
@@ -129,8 +135,18 @@ func (r *stateReader) readNodes() {
 	}
 }
 
-// listsWithoutStatus reports whether Proxmox VE lists a storage or a guest of a node, but does not know its status, and knows of
-// none that works. Only this shows that pvestatd is silent if no node has an uptime.
+// isPVEStatdSilent reports whether the API lacks the values that pvestatd sends for a node, although the API was read.
+func (r *stateReader) isPVEStatdSilent(node string) bool {
+	id := "node/" + node
+	if lookUp(r.uptime, id).Known || lookUp(r.memoryUsed, id).Known {
+		return false
+	}
+	othersReport := len(r.uptime) > 0
+	return othersReport || r.listsWithoutStatus(node)
+}
+
+// listsWithoutStatus reports whether the API lists a storage or guest of a node without a status, while no storage or guest in the cluster
+// is up. It is for the case that no node has an uptime: then this is the only way to tell a silent pvestatd from an API that was not read.
 func (r *stateReader) listsWithoutStatus(node string) (lists bool) {
 	for _, metric := range []string{metricname.PVEStorageInfo, metricname.PVEGuestInfo} {
 		for m := range r.Each(metric) {

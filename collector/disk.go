@@ -197,7 +197,9 @@ func (m *Metrics) addSmart(d hardware.Disk, r hardware.Report) {
 		r.Text("scsi_vendor"), r.Text("scsi_product"), r.Text("scsi_revision"), r.Text("scsi_version"))
 
 	for _, f := range slices.Concat(smartFields, smartSCSIErrors) {
-		if v, known := r.Number(f.path); known && (v > 0 || !f.positive) {
+		v, known := r.Number(f.path)
+		isMeaningful := v > 0 || !f.positive
+		if known && isMeaningful {
 			m.Add(f.family, v*f.unit, append([]string{d.Device}, f.label...)...)
 		}
 	}

@@ -94,7 +94,8 @@ func (e *Exporter) Names() []string {
 type Filter struct{ Collect, Exclude []string }
 
 func (f Filter) selects(name string) bool {
-	return (len(f.Collect) == 0 || slices.Contains(f.Collect, name)) && !slices.Contains(f.Exclude, name)
+	included := len(f.Collect) == 0 || slices.Contains(f.Collect, name)
+	return included && !slices.Contains(f.Exclude, name)
 }
 
 // Check accepts excluded collectors that are off, so that one configuration of Prometheus works for all nodes.
@@ -332,8 +333,9 @@ func (r *runner) run(ctx context.Context) *result {
 		r.recent.Store(res)
 	}
 
-	// A timeout says nothing about the daemon if the client gave the collector less time.
-	if source.Reason(res.err) != "timeout" || timeout == r.timeout && ctx.Err() == nil {
+	// Do not log a timeout if the client shortened the time limit or left, because the daemon may then be fine.
+	hadFullTime := timeout == r.timeout && ctx.Err() == nil
+	if source.Reason(res.err) != "timeout" || hadFullTime {
 		r.changes.Report(res.err)
 	}
 	return res

@@ -108,7 +108,9 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 	}
 	err = errors.Join(readAll(reads), s.addCephManager(ctx, m, members.Node))
 
-	if s.Facts != nil && (replicationErr == nil || errors.Is(replicationErr, errNoQuorum)) { // else the facts are old
+	// The request for the replication jobs shows whether the API works. If it does not, the cached facts may be outdated.
+	apiFailed := replicationErr != nil && !errors.Is(replicationErr, errNoQuorum)
+	if s.Facts != nil && !apiFailed {
 		facts := s.Facts.current()
 		d.subscription = facts.subscription
 		err = errors.Join(err, facts.nodeErr)

@@ -212,8 +212,9 @@ func sortedByID(all []pve.Resource) []*pve.Resource {
 }
 
 func (m *Metrics) addPVENumbers(resources []*pve.Resource, d demand) {
+	omitGuestUsage := d.noUsage || d.noCopies
 	for _, r := range resources {
-		if (d.noUsage || d.noCopies) && isGuest(r) {
+		if omitGuestUsage && isGuest(r) {
 			guestStateNumbers.add(m, r, r.ID)
 		} else {
 			pveNumbers.add(m, r, r.ID)

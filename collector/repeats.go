@@ -70,7 +70,9 @@ func (f Facts) portStates() (all []faults.PartState) {
 			if !slices.Contains(n.Ports, name) {
 				continue
 			}
-			if link, is := strings.CutPrefix(n.Name, "corosync"); is && (p.Link == "" || link < p.Link) {
+			link, isCorosync := strings.CutPrefix(n.Name, "corosync")
+			isLowest := p.Link == "" || link < p.Link
+			if isCorosync && isLowest {
 				p.Link = link
 			}
 			if strings.HasPrefix(n.Name, "ceph-") && len(n.Ports) == 1 {
