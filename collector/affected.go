@@ -16,7 +16,7 @@ func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 	r.readStorages()
 	r.LocalPools = f.ClusterPools()
 	r.Networks = f.ClusterNetworks()
-	r.Agents = s.agents()
+	r.Agents = s.haLRMs()
 
 	for _, g := range r.GuestsWithoutStorage() {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "storage")
@@ -29,8 +29,9 @@ func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 	}
 }
 
-// agents returns the last status of each HA agent. A node without quorum has that from before the loss.
-func (s *Scrape) agents() []pve.HALRM {
+// haLRMs returns the last status of each node's HA local resource manager. Without quorum, these are the statuses from before the loss of
+// quorum.
+func (s *Scrape) haLRMs() []pve.HALRM {
 	if s.metrics.ha == nil {
 		return nil
 	}

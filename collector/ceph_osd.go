@@ -84,7 +84,8 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	m.addMeasured(cephNearfullRatio, osds.NearfullRatio)
 	m.Add(cephBlocklist, float64(len(osds.Blocklist)))
 
-	onDisk := map[[2]string][]string{} // OSDs by block device and host
+	type hostDisk struct{ device, host string }
+	onDisk := map[hostDisk][]string{} // names of the OSDs
 	m.osdUpFrom = map[string]float64{}
 	for _, o := range osds.OSDs {
 		name := pve.OSDID(o.ID).String()
@@ -95,8 +96,9 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 
 		d, known := osds.Metadata[o.ID]
 		public, private := withoutPort(o.PublicAddr), withoutPort(o.ClusterAddr)
-		if !known || strings.Trim(public, "-") == "" || strings.Trim(private, "-") == "" {
-			continue // it has never started
+		hasAddresses := strings.Trim(public, "-") != "" && strings.Trim(private, "-") != "" // Ceph shows no address as "-"
+		if !known || !hasAddresses {
+			continue // the OSD has never started
 		}
 		class := ""
 		if b := osds.Tree[o.ID]; b != nil {
@@ -106,13 +108,13 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 
 		if data, db, wal := d.BlockDevices(); data != "" && d.Hostname != "" {
 			m.Add(cephDisk, 1, name, data, db, wal, d.Hostname, cmp.Or(d.Devices, "N/A"), cmp.Or(d.DeviceIDs, "N/A"))
-			disk := [2]string{data, d.Hostname}
+			disk := hostDisk{data, d.Hostname}
 			onDisk[disk] = append(onDisk[disk], name)
 		}
 	}
 
 	for disk, names := range onDisk {
-		m.Add(cephDiskHuman, 1, strings.Join(names, ", "), disk[0], disk[1])
+		m.Add(cephDiskHuman, 1, strings.Join(names, ", "), disk.device, disk.host)
 	}
 }
 

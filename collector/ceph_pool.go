@@ -49,7 +49,8 @@ func cephPGFamilies() []*Family {
 
 func addCephPGs(m *Metrics, mgr ceph.MgrPart) {
 	for pool, states := range mgr.PoolPGs {
-		total, count := 0, map[string]int{}
+		total := 0
+		count := map[string]int{} // by each word of a state such as active+clean
 		for state, n := range states {
 			total += n
 			for _, bit := range strings.Split(state, "+") {
@@ -147,7 +148,7 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 		return
 	}
 
-	old := mon.Release().Before(20, 0, 0)
+	lacksApplicationLabel := mon.Release().Before(20, 0, 0)
 	for _, p := range mon.OSDMap.Pools {
 		kind, description := "unknown", "unknown"
 		switch p.Type {
@@ -163,7 +164,7 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 		m.Add(quoratePoolCopies, float64(p.Size), id(p.ID))
 		m.Add(quoratePoolMinCopies, float64(p.MinSize), id(p.ID))
 		labels := []string{id(p.ID), p.Name, kind, description, cmp.Or(p.Options.Compression, "none")}
-		if old {
+		if lacksApplicationLabel {
 			m.Add(cephPoolMetadataOld, 1, labels...)
 		} else {
 			m.Add(cephPoolMetadata, 1, append(labels, cephApplications(p))...)

@@ -44,10 +44,10 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	for c := range f.Each(metricname.PVEVMMigrateTotal) {
 		r.Reader = c.Label("node")
 	}
-	if r.down("corosync") {
+	if r.isDown("corosync") {
 		r.Down = append(r.Down, "corosync")
 	}
-	if r.down("pmxcfs") {
+	if r.isDown("pmxcfs") {
 		r.Down = append(r.Down, "pve-cluster")
 	}
 
@@ -71,8 +71,8 @@ type stateReader struct {
 	cluster.State
 }
 
-// down reports whether this machine has a source that does not answer.
-func (r *stateReader) down(source string) bool {
+// isDown reports whether a source does not answer. It is false for a source that this machine does not have.
+func (r *stateReader) isDown(source string) bool {
 	up, has := r.sources[source]
 	return has && up != 1
 }
@@ -80,7 +80,7 @@ func (r *stateReader) down(source string) bool {
 // readQuorum reads the quorum from the metrics of corosync. If corosync does not answer, it uses those of the API.
 func (r *stateReader) readQuorum() {
 	quorum, known := r.One(metricname.PVEClusterQuorum)
-	if !known || r.down("corosync") {
+	if !known || r.isDown("corosync") {
 		quorum, known = r.up["cluster/"+r.Name]
 	}
 	if !known {
@@ -150,7 +150,8 @@ func (r *stateReader) isPVEStatdSilent(node string) bool {
 func (r *stateReader) listsWithoutStatus(node string) (lists bool) {
 	for _, metric := range []string{metricname.PVEStorageInfo, metricname.PVEGuestInfo} {
 		for m := range r.Each(metric) {
-			switch up, known := r.up[m.Label("id")]; {
+			up, known := r.up[m.Label("id")]
+			switch {
 			case up == 1:
 				return false
 			case !known && m.Label("node") == node && m.Label("template") != "1":
@@ -162,7 +163,8 @@ func (r *stateReader) listsWithoutStatus(node string) (lists bool) {
 }
 
 func (r *stateReader) readHA() {
-	if _, on := r.By(metricname.ScrapeCollectorSuccess, "collector")["ha"]; on && !r.Is(metricname.PVEHAQuorate, 1) {
+	_, collectorRan := r.By(metricname.ScrapeCollectorSuccess, "collector")["ha"]
+	if collectorRan && !r.Is(metricname.PVEHAQuorate, 1) {
 		r.Unread[cluster.PartHA] = errors.New("its state cannot be read on this node")
 		return
 	}
@@ -204,21 +206,14 @@ func (r *stateReader) readGuests() {
 		return
 	}
 
-	all := slices.Grow([]pve.Guest(nil), len(r.up))
-	forgotten := map[string]bool{} // nodes whose last values Proxmox VE has dropped; pve_up is 0 for all of their guests
-	for id, up := range r.up {
-		mayBeOffline := up == 0 || !r.HasQuorum() // without its corosync, the API shows each node as online
-		if _, reports := r.uptime[id]; mayBeOffline && !reports && strings.HasPrefix(id, "node/") {
-			forgotten[strings.TrimPrefix(id, "node/")] = true
-		}
-	}
-
+	forgotten := r.forgottenNodes()
 	locks := r.States(metricname.PVELockState)
 	others := map[string]pve.GuestStatus{}
 	for g := range r.Each(guestStatus.Name) {
 		others[g.Label("id")] = pve.GuestStatus(g.Label("status"))
 	}
 
+	all := make([]pve.Guest, 0, len(r.up))
 	for g := range r.Each(metricname.PVEGuestInfo) {
 		id := g.Label("id")
 		guestID, _ := pve.ParseGuestID(id)
@@ -250,7 +245,22 @@ func (r *stateReader) readGuests() {
 	r.SetGuests(all)
 }
 
-// readHATimes reads when the HA manager and its agents last wrote their status.
+// forgottenNodes returns the offline nodes whose last values Proxmox VE has dropped. pve_up is 0 for all guests of such a node, although
+// their status is unknown.
+func (r *stateReader) forgottenNodes() map[string]bool {
+	forgotten := map[string]bool{}
+	for id, up := range r.up {
+		name, isNode := strings.CutPrefix(id, "node/")
+		_, hasValues := r.uptime[id]
+		mayBeOffline := up == 0 || !r.HasQuorum() // if corosync is down on this node, the API shows every node as online
+		if isNode && mayBeOffline && !hasValues {
+			forgotten[name] = true
+		}
+	}
+	return forgotten
+}
+
+// readHATimes reads when the HA master (CRM) and each node's local resource manager (LRM) last wrote their status.
 func (r *stateReader) readHATimes() {
 	if r.HA == nil {
 		return
@@ -294,7 +304,11 @@ func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
 	paused := f.By(metricname.QEMUPausedAfterMigrationSeconds, "vmid")
 	for vm := range f.Each(metricname.QEMUVMHalted) {
 		vmid := vm.Label("vmid")
-		all = append(all, cluster.HaltedVM{VMID: vmid, Status: pve.GuestStatus(vm.Label("status")), AfterMigration: time.Duration(paused[vmid]) * time.Second})
+		all = append(all, cluster.HaltedVM{
+			VMID:           vmid,
+			Status:         pve.GuestStatus(vm.Label("status")),
+			AfterMigration: time.Duration(paused[vmid]) * time.Second,
+		})
 	}
 	for vm, seconds := range f.Each(metricname.QEMUVMSilentSeconds) {
 		if seconds > 0 {
@@ -402,10 +416,10 @@ func (r *stateReader) readCeph() {
 	case r.By(sourceLoginFailed.Name, "source")["ceph"] == 1:
 		r.Unread[cluster.PartCeph] = errors.New("the exporter cannot log in; run `quorate check` on this node")
 		return
-	case has && r.down("ceph"):
+	case has && r.isDown("ceph"):
 		r.Ceph = &cluster.Ceph{Silent: true}
 		return
-	case has || r.down("pmxcfs"): // pmxcfs has the configuration of Ceph
+	case has || r.isDown("pmxcfs"): // without pmxcfs, ceph.conf is unreadable, so the cluster may have Ceph
 		r.Unread[cluster.PartCeph] = errors.New("its state cannot be read on this node")
 		return
 	default:
@@ -446,21 +460,22 @@ func (r *stateReader) readFlags(c *cluster.Ceph) {
 		c.Flags = append(c.Flags, cephhealth.Pause)
 	}
 
-	osds := map[[2]string][]int{} // by group and flag
+	type groupFlag struct{ group, flag string }
+	osds := map[groupFlag][]int{}
 	for f := range r.Each(cephOtherFlag.Name) {
 		if f.Label("group") == "" {
 			c.Flags = append(c.Flags, f.Label("flag"))
 			continue
 		}
-		key := [2]string{f.Label("group"), f.Label("flag")}
-		ids := osds[key]
+		key := groupFlag{f.Label("group"), f.Label("flag")}
+		ids := osds[key] // a group without OSDs gets an entry too
 		if id, err := pve.ParseOSDID(f.Label("ceph_daemon")); err == nil {
 			ids = append(ids, int(id))
 		}
 		osds[key] = ids
 	}
 	for key, ids := range osds {
-		c.GroupFlags = append(c.GroupFlags, cephhealth.GroupFlag{Group: key[0], Name: key[1], OSDs: ids})
+		c.GroupFlags = append(c.GroupFlags, cephhealth.GroupFlag{Group: key.group, Name: key.flag, OSDs: ids})
 	}
 
 	slices.Sort(c.Flags)
@@ -474,10 +489,12 @@ func (r *stateReader) readFlags(c *cluster.Ceph) {
 // readPGs reads the pools, and counts the placement groups by what is wrong with them. The metrics count each word of a state
 // separately, so a placement group can be in several of them.
 func (r *stateReader) readPGs(c *cluster.Ceph) {
-	c.NoPGs = r.down("ceph_mgr") && c.PGs == 0
+	c.NoPGs = r.isDown("ceph_mgr") && c.PGs == 0
 	c.UnknownPGs = r.Sum(metricname.CephPGUnknown)
 	notActive := max(c.PGs-r.Sum(metricname.CephPGActive)-c.UnknownPGs, 0)
-	c.Peering = min(r.Sum(metricname.CephPGPeering)+r.Sum(metricname.CephPGActivating)+r.Sum(metricname.CephPGCreating), notActive)
+	becomingActive := r.Sum(metricname.CephPGPeering) + r.Sum(metricname.CephPGActivating) + r.Sum(metricname.CephPGCreating)
+	c.Peering = min(becomingActive, notActive)
+	// A stale placement group keeps the words of its last state, which can include active.
 	c.Inactive = max(notActive, r.Sum(metricname.CephPGStale)+c.Peering)
 	degraded := r.By(metricname.CephPGDegraded, "pool_id")
 	for pool, undersized := range r.By(metricname.CephPGUndersized, "pool_id") {
@@ -500,15 +517,19 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 
 	for m, in := range r.Each(metricname.CephMonQuorumStatus) {
 		c.Monitors++
-		if daemon := m.Label("ceph_daemon"); in == 1 {
-			c.Quorum, c.MonNodes = append(c.Quorum, strings.TrimPrefix(daemon, "mon.")), append(c.MonNodes, hosts[daemon])
+		daemon := m.Label("ceph_daemon")
+		name := strings.TrimPrefix(daemon, "mon.")
+		if in == 1 {
+			c.Quorum = append(c.Quorum, name)
+			c.MonNodes = append(c.MonNodes, hosts[daemon])
 		} else {
-			name := strings.TrimPrefix(daemon, "mon.") // Proxmox VE names a monitor after its node
+			// If the host is unknown, use the monitor's name: Proxmox VE names a monitor after its node.
 			c.MonsDown = append(c.MonsDown, cluster.Monitor{Name: name, Node: cmp.Or(hosts[daemon], name)})
 		}
 	}
 
-	c.Needed, c.Unsure = map[string]bool{}, "the Ceph manager does not report the placement groups"
+	c.Needed = map[string]bool{}
+	c.Unsure = "the Ceph manager does not report the placement groups" // the explanation for a host that is missing in Needed
 	for h, needed := range r.Each(metricname.CephHostNeeded) {
 		c.Needed[h.Label("hostname")] = needed == 1
 	}

@@ -84,7 +84,8 @@ func DiskSpec() Spec {
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			disks, err := s.Disks(ctx)
 			errs := []error{err}
-			seen, count := map[string]bool{}, 0
+			seen := map[string]bool{}
+			count := 0
 			for _, d := range disks {
 				m.addDiskState(d)
 				if d.Report == nil {
@@ -103,7 +104,8 @@ func DiskSpec() Spec {
 				}
 				seen[id] = r.Text("serial_number") != ""
 
-				if count++; count == 1 {
+				count++
+				if count == 1 {
 					m.addSmartVersion(r)
 				}
 				m.addDisk(d, r)
@@ -165,10 +167,10 @@ func (m *Metrics) addDisk(d hardware.Disk, r hardware.Report) {
 		add(diskPending, n)
 	}
 
-	if spare, known := r.Number("nvme_smart_health_information_log.available_spare"); known {
-		if least, known := r.Number("nvme_smart_health_information_log.available_spare_threshold"); known {
-			add(diskSpareLow, boolean(spare < least))
-		}
+	spare, hasSpare := r.Number("nvme_smart_health_information_log.available_spare")
+	threshold, hasThreshold := r.Number("nvme_smart_health_information_log.available_spare_threshold")
+	if hasSpare && hasThreshold {
+		add(diskSpareLow, boolean(spare < threshold))
 	}
 	if wear, known := r.Wear(); known {
 		add(diskWear, wear)

@@ -41,15 +41,15 @@ type Options struct {
 
 // An Exporter runs collectors. It is safe for concurrent use.
 type Exporter struct {
-	opts    Options
-	runners []*runner
-	sources Sources
-	dropped *source.ChangeLog
-	ceph    atomic.Pointer[seenCeph]
-	answer  atomic.Pointer[seenCeph]           // the last one in which Ceph answered
-	guests  atomic.Pointer[[]cluster.LastSeen] // of the tracker, after the last scrape
-	ring    atomic.Pointer[ring]               // of the last scrape that has read corosync
-	states  seenStates
+	opts       Options
+	runners    []*runner
+	sources    Sources
+	droppedLog *source.ChangeLog
+	ceph       atomic.Pointer[seenCeph]           // from the last scrape that included Ceph
+	cephAnswer atomic.Pointer[seenCeph]           // from the last scrape in which Ceph answered
+	guests     atomic.Pointer[[]cluster.LastSeen] // the guests that the fault tracker knew after the last scrape
+	ring       atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
+	states     seenStates
 }
 
 func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
@@ -60,7 +60,7 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 		o.Now = time.Now
 	}
 
-	e := &Exporter{opts: o, sources: src, dropped: changes(o.Log)}
+	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log)}
 	for _, s := range specs {
 		if s.Scope == Cluster && o.Clusters == ScopeNone {
 			continue
@@ -105,8 +105,11 @@ func (e *Exporter) Check(f Filter) error {
 	}
 	names := e.Names()
 	for _, name := range slices.Concat(f.Collect, f.Exclude) {
-		off := func(s Spec) bool { return s.Name == name && slices.Contains(f.Exclude, name) }
-		if !slices.Contains(names, name) && !slices.ContainsFunc(Specs(), off) {
+		if slices.Contains(names, name) {
+			continue
+		}
+		exists := slices.ContainsFunc(Specs(), func(s Spec) bool { return s.Name == name })
+		if !exists || !slices.Contains(f.Exclude, name) {
 			return fmt.Errorf("collector %q is unknown or off; these are on: %s", name, strings.Join(names, ", "))
 		}
 	}
@@ -166,9 +169,13 @@ func (e *Exporter) isLeader(ctx context.Context) bool {
 		return false
 	}
 	q, err := e.sources.Corosync(ctx)
-	if err != nil || q.Standalone {
-		return err == nil
+	if err != nil {
+		return false
 	}
+	if q.Standalone {
+		return true
+	}
+
 	for _, m := range q.Members {
 		if m.Up && m.ID < q.SelfID {
 			return false
@@ -189,7 +196,7 @@ func (s *Scrape) gather(d demand) []*dto.MetricFamily {
 	if err != nil {
 		err = droppedError{err}
 	}
-	s.exporter.dropped.Report(err)
+	s.exporter.droppedLog.Report(err)
 	return families
 }
 
@@ -205,8 +212,10 @@ const maxCephAge = 2 * time.Minute
 // noteCephAnswer keeps the state of a Ceph that answers, and adds it to one that has just fallen silent.
 func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 	if c.Runs() {
-		e.answer.Store(&seenCeph{c, now})
-	} else if last := e.answer.Load(); c != nil && last != nil && now.Sub(last.at) < maxCephAge {
+		e.cephAnswer.Store(&seenCeph{c, now})
+		return
+	}
+	if last := e.cephAnswer.Load(); c != nil && last != nil && now.Sub(last.at) < maxCephAge {
 		c.LastAnswer = last.ceph
 	}
 }
@@ -216,7 +225,7 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	facts := NewFacts(s.gather(demand{}))
 	state := facts.ClusterState(at)
 	state.Failover = s.Failover()
-	state.Agents = s.agents()
+	state.Agents = s.haLRMs()
 	s.faults.AddTo(&state)
 	s.exporter.noteCephAnswer(state.Ceph, s.exporter.opts.Now())
 	if meter := s.exporter.sources.Links; meter != nil {
@@ -228,7 +237,8 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 // derived returns the metrics that need those of several collectors: the faults, nodeLossTolerated and the forecast of each guest.
 func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	e := s.exporter
-	hasCorosync, hasFaults := slices.Contains(e.Names(), "corosync"), slices.Contains(e.Names(), "faults")
+	hasCorosync := slices.Contains(e.Names(), "corosync")
+	hasFaults := slices.Contains(e.Names(), "faults")
 	if !hasCorosync && !hasFaults {
 		return m
 	}
@@ -237,14 +247,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	state := f.readLossState(now).State
 	state.Failover = s.Failover()
 	if slices.Contains(e.Names(), "ceph") {
-		if s.filter.selects("ceph") {
-			e.noteCephAnswer(state.Ceph, now)
-			e.ceph.Store(&seenCeph{state.Ceph, now})
-		} else if seen := e.ceph.Load(); seen != nil && now.Sub(seen.at) < maxCephAge {
-			state.Ceph = seen.ceph
-		} else {
-			state.Ceph = nil
-		}
+		state.Ceph = s.recentCeph(state.Ceph, now)
 	}
 
 	if hasFaults {
@@ -272,7 +275,22 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	return m
 }
 
-// LastSeen returns the last name and status that scrapes had of each guest. The caller must not change them.
+// recentCeph returns the state of Ceph for the derived metrics. If this scrape includes the collector ceph, that is scraped, which is
+// also kept for later scrapes. Otherwise it is the state from an earlier scrape, or nil if that is older than maxCephAge.
+func (s *Scrape) recentCeph(scraped *cluster.Ceph, now time.Time) *cluster.Ceph {
+	e := s.exporter
+	if s.filter.selects("ceph") {
+		e.noteCephAnswer(scraped, now)
+		e.ceph.Store(&seenCeph{scraped, now})
+		return scraped
+	}
+	if seen := e.ceph.Load(); seen != nil && now.Sub(seen.at) < maxCephAge {
+		return seen.ceph
+	}
+	return nil
+}
+
+// LastSeen returns the name and the status that each guest last had in a scrape. The caller must not change the result.
 func (e *Exporter) LastSeen() []cluster.LastSeen {
 	if all := e.guests.Load(); all != nil {
 		return *all
@@ -307,8 +325,8 @@ type result struct {
 const (
 	// minInterval protects the daemons from clients that scrape all the time.
 	minInterval = 100 * time.Millisecond
-	// responseTime is the part of a scrape's time limit that remains for the response.
-	responseTime = 100 * time.Millisecond
+	// responseReserve is subtracted from the time limit of a scrape, to leave time for writing the response.
+	responseReserve = 100 * time.Millisecond
 )
 
 func (r *runner) run(ctx context.Context) *result {
@@ -319,7 +337,7 @@ func (r *runner) run(ctx context.Context) *result {
 
 	timeout := r.timeout
 	if end, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(end)-responseTime)
+		timeout = min(timeout, time.Until(end)-responseReserve)
 	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -125,7 +125,8 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 		own.Tasks = &tasks.Running
 	}
 
-	kills, interruptions := f.By(guestKilled.Name, "id"), f.By(guestInterrupted.Name, "id")
+	kills := f.By(guestKilled.Name, "id")
+	interruptions := f.By(guestInterrupted.Name, "id")
 	for id, onBoot := range s.metrics.onBoot {
 		label := id.Label()
 		g := faults.OwnGuest{OnBoot: onBoot, Started: tasks.Started[label], Stopped: tasks.Stopped[label]}
@@ -175,7 +176,7 @@ func (m *Metrics) addGuestFaults(f faults.Facts, node string) {
 		m.addKnownTime(guestRestartAt, g.Restart, g.ID.Label())
 	}
 	for _, g := range f.Off {
-		m.Add(guestOffAt, float64(max(g.Since.Unix(), 0)), g.Node, g.ID.Label(), g.Name, string(g.Cause))
+		m.Add(guestOffAt, unixOrZero(g.Since), g.Node, g.ID.Label(), g.Name, string(g.Cause))
 	}
 	for id, should := range f.ShouldRun {
 		m.Add(guestShouldRun, boolean(should), node, id.Label())

@@ -40,7 +40,8 @@ func ForecastSpec() Spec {
 		Has:   func(s Sources) bool { return s.Failover != nil },
 		Lacks: "this machine is not a Proxmox VE node with an API token: run `quorate setup` on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) (err error) {
-			if m.failover, err = s.Failover(ctx); m.failover == nil {
+			m.failover, err = s.Failover(ctx)
+			if m.failover == nil {
 				return err
 			}
 
@@ -89,13 +90,15 @@ func (m *Metrics) addForecast(l cluster.Loss, self string) {
 
 		added := map[cluster.Code]bool{}
 		for _, issue := range g.Reasons {
-			if issue.IsOwn() && !added[issue.Code] {
-				added[issue.Code] = true
-				m.Add(guestFailoverIssue, boolean(!issue.Accepted), id, string(issue.Code), issue.Text)
-				unless := g.Unless(issue.Code)
-				for _, node := range unless.Nodes {
-					m.Add(guestFailoverNeeded, float64(unless.Needed), id, string(issue.Code), node)
-				}
+			if !issue.IsOwn() || added[issue.Code] {
+				continue
+			}
+			added[issue.Code] = true
+			m.Add(guestFailoverIssue, boolean(!issue.Accepted), id, string(issue.Code), issue.Text)
+
+			unless := g.Unless(issue.Code)
+			for _, node := range unless.Nodes {
+				m.Add(guestFailoverNeeded, float64(unless.Needed), id, string(issue.Code), node)
 			}
 		}
 	}

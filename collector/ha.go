@@ -73,8 +73,8 @@ var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
 var haStateNumbers = haServiceNumbers.only(metricname.PVEHAServiceFailedStarts)
 
 func HASpec() Spec {
-	// A failover usually takes about 140 s, or 200 s if the master was on the lost node.
-	durations := newDurations(haFailoverDuration, 60, 90, 120, 150, 180, 210, 240, 300, 420, 600, 900, 1800, 3600)
+	// The buckets are dense where failovers usually end: after about 140 s, or 200 s if the HA master was on the lost node.
+	durations := newDurationHistogram(haFailoverDuration, 60, 90, 120, 150, 180, 210, 240, 300, 420, 600, 900, 1800, 3600)
 	return Spec{
 		Name: "ha", Scope: Cluster, On: true,
 		Help: "High availability in Proxmox VE: states of nodes and guests, activity of the HA manager, fencing and failovers.",
@@ -164,8 +164,9 @@ func addHAManagers(m *Metrics, h pve.HA) {
 	}
 }
 
-// durations is a histogram of a list of durations that only grows.
-type durations struct {
+// A durationHistogram turns a list of durations into a histogram. The source only appends to the list and returns all of it in each scrape,
+// so the histogram observes only the new entries.
+type durationHistogram struct {
 	family    *Family
 	histogram prometheus.Histogram
 
@@ -173,11 +174,11 @@ type durations struct {
 	observed int // number of durations
 }
 
-func newDurations(f *Family, buckets ...float64) *durations {
-	return &durations{family: f, histogram: prometheus.NewHistogram(f.histogramOpts(buckets...))}
+func newDurationHistogram(f *Family, buckets ...float64) *durationHistogram {
+	return &durationHistogram{family: f, histogram: prometheus.NewHistogram(f.histogramOpts(buckets...))}
 }
 
-func (d *durations) add(m *Metrics, list []time.Duration) {
+func (d *durationHistogram) add(m *Metrics, list []time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for ; d.observed < len(list); d.observed++ {

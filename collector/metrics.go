@@ -121,9 +121,11 @@ func (m *Metrics) Add(f *Family, value float64, labels ...string) { m.add(f, val
 
 // pairs returns labels in the order of the text format.
 func (f *Family) pairs(values []string) []*dto.LabelPair {
-	pairs, all := make([]dto.LabelPair, len(f.Labels)), make([]*dto.LabelPair, len(f.Labels))
+	pairs := make([]dto.LabelPair, len(f.Labels)) // one allocation for all pairs
+	all := make([]*dto.LabelPair, len(f.Labels))
 	for i := range f.Labels {
-		pairs[i].Name, pairs[i].Value = &f.Labels[i], &values[i]
+		pairs[i].Name = &f.Labels[i]
+		pairs[i].Value = &values[i]
 		all[i] = &pairs[i]
 	}
 	slices.SortFunc(all, func(a, b *dto.LabelPair) int { return cmp.Compare(*a.Name, *b.Name) })

@@ -77,9 +77,9 @@ var migrationGauges = newFields([]string{"vmid"}, []field[qemu.Running]{
 })
 
 func MigrationSpec() Spec {
-	durations := newDurations(migrationDuration, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800, 3600)
-	downtimes := newDurations(migrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
-	pauses := newDurations(migrationPause, .05, .1, .25, .5, .75, 1, 1.5, 2, 3, 5, 10, 30, 60)
+	durations := newDurationHistogram(migrationDuration, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800, 3600)
+	downtimes := newDurationHistogram(migrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
+	pauses := newDurationHistogram(migrationPause, .05, .1, .25, .5, .75, 1, 1.5, 2, 3, 5, 10, 30, 60)
 
 	return Spec{
 		Name: "migration", Scope: Node, On: true,

@@ -118,7 +118,7 @@ func PagerSpec() Spec {
 }
 
 func addPagerMessage(m *Metrics, p PagerMessage) {
-	exact := float64(p.At.UnixMilli()) / 1000
+	exact := unixSeconds(p.At)
 	switch {
 	case p.Boot != nil:
 		m.Add(pagerBootSent, float64(p.At.Unix()), p.Boot.To, p.Boot.Node, p.Boot.Number)

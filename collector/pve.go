@@ -53,7 +53,9 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0
 	if s.Facts != nil && answered { // else the facts are old
 		facts := s.Facts.current()
-		d.version, d.notBackedUp, d.qdevice = facts.version, facts.notBackedUp, facts.qdevice
+		d.version = facts.version
+		d.notBackedUp = facts.notBackedUp
+		d.qdevice = facts.qdevice
 		err = errors.Join(err, facts.clusterErr)
 		if !facts.at.IsZero() {
 			m.Add(pveFactsRead, float64(facts.at.Unix()))
@@ -172,7 +174,8 @@ func (d *pveData) readFacts(ctx context.Context, api PVEAPI) error {
 			return err
 		},
 		"qdevice": func() (err error) {
-			if d.qdevice, err = api.QDevice(ctx); pve.IsKind(err, pve.NotImplemented) {
+			d.qdevice, err = api.QDevice(ctx)
+			if pve.IsKind(err, pve.NotImplemented) {
 				return nil
 			}
 			return err
@@ -208,9 +211,9 @@ func readAll(reads map[string]func() error) error {
 }
 
 const (
-	pveFactInterval = time.Minute
-	pveFactTimeout  = 10 * time.Second
-	pveFactIdle     = 10 * time.Minute // without a scrape
+	pveFactInterval    = time.Minute
+	pveFactTimeout     = 10 * time.Second
+	pveFactIdleTimeout = 10 * time.Minute // Run stops reading after this time without a scrape
 )
 
 // PVEFacts reads facts that seldom change once a minute, so that a scrape needs only two requests.
@@ -239,7 +242,7 @@ func NewPVEFacts(api PVEAPI, node func(context.Context) (pve.Members, error)) *P
 func (f *PVEFacts) Run(ctx context.Context) error {
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, pveFactInterval) {
 		f.mu.Lock()
-		idle := time.Since(f.scraped) >= pveFactIdle
+		idle := time.Since(f.scraped) >= pveFactIdleTimeout
 		f.mu.Unlock()
 		if !idle {
 			f.Refresh(ctx, time.Now)
@@ -260,7 +263,8 @@ func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 	if f.node != nil {
 		wg.Go(func() {
 			var members pve.Members
-			if members, facts.nodeErr = f.node(ctx); facts.nodeErr == nil {
+			members, facts.nodeErr = f.node(ctx)
+			if facts.nodeErr == nil {
 				facts.subscription, facts.nodeErr = f.api.Subscription(ctx, members.Node)
 			}
 		})

@@ -132,14 +132,15 @@ func (m *Metrics) addPVE(d pveData) {
 	if d.status.Name != "" {
 		cluster = "cluster/" + d.status.Name
 		m.Add(pveUp, boolean(d.status.Quorate), cluster)
-		m.Add(pveClusterInfo, 1, cluster, strconv.Itoa(len(d.status.Nodes)), flagText(pve.Bool{V: d.status.Quorate, Known: true}), numberText(d.status.Version))
+		quorate := flagText(pve.Bool{V: d.status.Quorate, Known: true})
+		m.Add(pveClusterInfo, 1, cluster, strconv.Itoa(len(d.status.Nodes)), quorate, numberText(d.status.Version))
 	}
 	for _, n := range d.status.Nodes {
 		m.Add(pveUp, boolean(n.Online.V), "node/"+n.Name)
 		m.Add(pveNodeInfo, 1, "node/"+n.Name, n.Level, n.Name, numberText(n.ID))
 	}
 
-	silent := d.silent()
+	silent := d.silentNodes()
 	resources := sortedByID(d.resources)
 	m.addOnDemand(func(m *Metrics, d demand) { m.addPVENumbers(resources, d) })
 	for _, r := range resources {
@@ -222,12 +223,13 @@ func (m *Metrics) addPVENumbers(resources []*pve.Resource, d demand) {
 	}
 }
 
-// silent returns the online nodes whose pvestatd reports nothing. Proxmox VE does not know whether their guests run.
-func (d pveData) silent() map[string]bool {
+// silentNodes returns the online nodes whose pvestatd reports nothing. Proxmox VE does not know whether their guests run.
+func (d pveData) silentNodes() map[string]bool {
 	nodes := map[string]bool{}
 	for _, r := range d.resources {
 		if r.Type == "node" && r.Status == "unknown" {
-			_, nodes[r.Node] = d.status.Has(r.Node)
+			_, online := d.status.Has(r.Node)
+			nodes[r.Node] = online
 		}
 	}
 	return nodes

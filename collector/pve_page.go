@@ -35,7 +35,8 @@ func ReadPVEPage(ctx context.Context, api PVEPageAPI, ofCluster, ofNode bool) (*
 
 	if ofCluster || ofNode {
 		reads["cluster status"] = func() (err error) {
-			if d.status, err = api.ClusterStatus(ctx); !ofNode {
+			d.status, err = api.ClusterStatus(ctx)
+			if !ofNode {
 				return err
 			}
 			if d.status.Node == "" {

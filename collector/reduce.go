@@ -29,7 +29,8 @@ type Reduction struct {
 // ParseReduction reads the URL parameters copies, states and usage.
 func ParseReduction(parameter func(name string) string) (r Reduction, err error) {
 	if text := parameter("copies"); text != "" && text != "all" {
-		if r.Copies, err = strconv.Atoi(text); err != nil || r.Copies < 1 {
+		r.Copies, err = strconv.Atoi(text)
+		if err != nil || r.Copies < 1 {
 			return r, fmt.Errorf("parameter copies: expected a number of nodes or all, got %.20q", text)
 		}
 	}
@@ -158,11 +159,13 @@ func (h *seenStates) omitUnseen(facts Facts) {
 			continue // it was not read, or the node omits its copies
 		}
 
-		before, now := h.seen[f], map[[2]string]bool{}
+		before := h.seen[f]
+		now := map[[2]string]bool{}
 		facts.omit(f, func(s Series) bool {
 			key := [2]string{s.Label(f.Labels[0]), s.Label(f.Labels[1])}
-			// A node keeps all states, because its exporter and its pager restart together.
-			if value(s.metric) == 0 && !before[key] && !strings.HasPrefix(key[0], "node/") {
+			// All states of a node are exported. When a node reboots, its exporter forgets the seen states just as its Prometheus restarts.
+			isNode := strings.HasPrefix(key[0], "node/")
+			if value(s.metric) == 0 && !before[key] && !isNode {
 				return true
 			}
 			now[key] = true

@@ -77,13 +77,20 @@ func (r *ring) isAmongFirst(n int, names []string) bool {
 
 // readRing returns nil if the nodes are unknown.
 func (s *Scrape) readRing(ctx context.Context) *ring {
-	r := s.exporter.ring.Load()
-	if read := s.exporter.sources.Corosync; r == nil && read != nil && !s.filter.selects("corosync") { // the first scrape is of Ceph
-		if now, err := read(ctx); err == nil {
-			r = newRing(now)
-		}
+	if r := s.exporter.ring.Load(); r != nil {
+		return r
 	}
-	return r
+
+	// No scrape has read corosync yet. If this one has not tried either, as in Prometheus's separate job for Ceph, read it now.
+	read := s.exporter.sources.Corosync
+	if read == nil || s.filter.selects("corosync") {
+		return nil
+	}
+	snapshot, err := read(ctx)
+	if err != nil {
+		return nil
+	}
+	return newRing(snapshot)
 }
 
 func (s *Scrape) mayOmitCopies(r *ring, n int) bool {
@@ -137,7 +144,10 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 			case guestFailover, guestFailoverIssue, guestFailoverBlocked, guestFailoverNeeded:
 				omitCommonForecasts(facts, f)
 			case pveUp:
-				facts.omit(f, func(s Series) bool { return !strings.HasPrefix(s.Label("id"), "cluster/") && !ownGuests[s.Label("id")] })
+				facts.omit(f, func(s Series) bool {
+					isOwnQuorum := strings.HasPrefix(s.Label("id"), "cluster/")
+					return !isOwnQuorum && !ownGuests[s.Label("id")]
+				})
 			default:
 				facts.omitAll(f)
 			}

@@ -65,7 +65,12 @@ func (f Facts) portStates() (all []faults.PartState) {
 	networks := f.ClusterNetworks()
 
 	for name, up := range f.By(portUp.Name, "device") {
-		p := faults.PartState{Part: faults.Part{Kind: faults.Port, Name: name}, Up: up == 1, Changes: changes[name], Direct: direct[name] == 1}
+		p := faults.PartState{
+			Part:    faults.Part{Kind: faults.Port, Name: name},
+			Up:      up == 1,
+			Changes: changes[name],
+			Direct:  direct[name] == 1,
+		}
 		for _, n := range networks {
 			if !slices.Contains(n.Ports, name) {
 				continue

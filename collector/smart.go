@@ -10,7 +10,7 @@ type smartField struct {
 }
 
 func smartGauge(name, help, path string, unit float64) smartField {
-	return smartField{NewGauge(name, help, "device"), path, unit, nil, false}
+	return smartField{family: NewGauge(name, help, "device"), path: path, unit: unit}
 }
 
 var (
@@ -31,13 +31,13 @@ var smartFields = []smartField{
 	smartGauge("smartctl_device_capacity_blocks", "Capacity in blocks.", "user_capacity.blocks", 1),
 	smartGauge("smartctl_device_capacity_bytes", "Capacity in bytes.", "user_capacity.bytes", 1),
 	smartGauge("smartctl_device_nvme_capacity_bytes", "Total capacity of the NVMe controller.", "nvme_total_capacity", 1),
-	{smartBlockSize, "logical_block_size", 1, []string{"logical"}, false},
-	{smartBlockSize, "physical_block_size", 1, []string{"physical"}, false},
-	{smartRotation, "rotation_rate", 1, nil, true},
-	{smartRead, "nvme_smart_health_information_log.data_units_read", nvmeUnit, nil, true},
-	{smartWritten, "nvme_smart_health_information_log.data_units_written", nvmeUnit, nil, true},
-	{smartCycles, "power_cycle_count", 1, nil, false},
-	{smartCycles, "scsi_start_stop_cycle_counter.accumulated_start_stop_cycles", 1, nil, false},
+	{family: smartBlockSize, path: "logical_block_size", unit: 1, label: []string{"logical"}},
+	{family: smartBlockSize, path: "physical_block_size", unit: 1, label: []string{"physical"}},
+	{family: smartRotation, path: "rotation_rate", unit: 1, positive: true},
+	{family: smartRead, path: "nvme_smart_health_information_log.data_units_read", unit: nvmeUnit, positive: true},
+	{family: smartWritten, path: "nvme_smart_health_information_log.data_units_written", unit: nvmeUnit, positive: true},
+	{family: smartCycles, path: "power_cycle_count", unit: 1},
+	{family: smartCycles, path: "scsi_start_stop_cycle_counter.accumulated_start_stop_cycles", unit: 1},
 	smartGauge("smartctl_device_percentage_used", "Used part of the rated endurance of an NVMe disk in percent. It can exceed 100.", "nvme_smart_health_information_log.percentage_used", 1),
 	smartGauge("smartctl_device_available_spare", "Spare blocks left in percent.", "nvme_smart_health_information_log.available_spare", 1),
 	smartGauge("smartctl_device_available_spare_threshold", "The disk reports a failure if it has fewer spare blocks, in percent.", "nvme_smart_health_information_log.available_spare_threshold", 1),
@@ -50,14 +50,15 @@ var smartFields = []smartField{
 // smartSCSIErrors are the errors of SAS disks: the name of the metric and the field of the error counter log.
 var smartSCSIErrors = func() (all []smartField) {
 	for _, action := range []string{"read", "write", "verify"} {
-		for _, kind := range [][2]string{
+		for _, kind := range []struct{ field, meaning string }{
 			{"errors_corrected_by_rereads_rewrites", "corrected by a second attempt"},
 			{"errors_corrected_by_eccfast", "corrected without delay"},
 			{"errors_corrected_by_eccdelayed", "corrected with delay"},
 			{"total_uncorrected_errors", "that could not be corrected"},
 		} {
-			all = append(all, smartGauge("smartctl_"+action+"_"+kind[0], "Errors of a SAS disk "+kind[1]+", in operation "+action+".",
-				"scsi_error_counter_log."+action+"."+kind[0], 1))
+			name := "smartctl_" + action + "_" + kind.field
+			help := "Errors of a SAS disk " + kind.meaning + ", in operation " + action + "."
+			all = append(all, smartGauge(name, help, "scsi_error_counter_log."+action+"."+kind.field, 1))
 		}
 	}
 	return all

@@ -54,8 +54,8 @@ var (
 )
 
 func TasksSpec() Spec {
-	durations := newDurations(taskMigrationDuration, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
-	downtimes := newDurations(taskMigrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
+	durations := newDurationHistogram(taskMigrationDuration, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
+	downtimes := newDurationHistogram(taskMigrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
 
 	return Spec{
 		Name: "tasks", Scope: Node, On: true,
