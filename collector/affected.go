@@ -10,7 +10,8 @@ var guestAffected = NewGauge("quorate_guest_affected_info",
 	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work, monitors if it "+
 		"has disks in Ceph and the monitors do not answer, and reset if the watchdog is about to reset the node.", "node", "id", "name", "effect")
 
-// addAffectedGuests reports only the guests of this node: a node that does not reach Ceph cannot tell whether others do.
+// addAffectedGuests adds the running guests that a fault hits. It covers only the guests of this node, because a node that cannot reach
+// Ceph cannot tell whether the other nodes can.
 func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 	r := stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), State: state}
 	r.readStorages()

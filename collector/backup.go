@@ -7,6 +7,7 @@ import (
 var backupTime = NewGauge("quorate_backup_timestamp_seconds",
 	"Time of the last complete archive that `quorate backup` made of the cluster's configuration. Absent if there is none.")
 
+// BackupSpec returns the collector of the time of the last `quorate backup`.
 func BackupSpec() Spec {
 	return Spec{
 		Name: "backup", Scope: Cluster, On: true,

@@ -1,9 +1,10 @@
 package collector
 
-// A block allocates values in groups. A scrape needs three small ones for each of many thousand series, and frees them together.
+// A block allocates values in batches, to reduce the number of allocations. A scrape needs up to three small values for each of many
+// thousand series, and they all become garbage at the same time.
 type block[T any] struct {
 	free []T
-	size int // of the last group
+	size int // length of the last batch
 }
 
 const maxBlockSize = 128

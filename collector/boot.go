@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// Both series of a boot have its reason as labels. So old series from before a restart of Prometheus never mix with new ones.
+// Both the time and the ID of a boot have the boot's reason as labels. After a restart, Prometheus still returns the series of the previous
+// boot for some minutes, and with the labels a rule cannot join an old reason with a new boot.
 var (
 	bootTime = NewGauge(metricname.BootTimestamp,
 		"Time of the last boot of the node. reason is orderly, ha_watchdog, panic, hardware_error or unknown. "+
@@ -62,7 +63,8 @@ func (f Facts) ClusterBoots() (all []cluster.Boot) {
 	return all
 }
 
-// ClusterGuestFailures returns the failed starts and the kills of guests on the exporter's node, unless a start has followed.
+// ClusterGuestFailures returns the guests of the exporter's node whose start has failed, or that were killed for lack of memory. It leaves
+// out a guest that has been started again since.
 func (f Facts) ClusterGuestFailures() (all []cluster.GuestFailure) {
 	started := f.By(guestStarted.Name, "id")
 	add := func(s Series, at float64, cause string) {

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// The metrics have the names, types and labels of Ceph's manager module, so published rules and dashboards work.
+// CephSpec returns the collector of Ceph. Its ceph_* metrics have the names, types and labels of the Prometheus module of Ceph's manager,
+// so that published rules and dashboards work.
 func CephSpec() Spec {
 	return Spec{
 		Name: "ceph", Scope: Cluster, On: true, Cgo: true,
@@ -33,7 +34,8 @@ func CephSpec() Spec {
 	}
 }
 
-// addCeph omits everything without quorum of the monitors, and the statistics of the manager if it does not answer.
+// addCeph adds the metrics from the monitors if they have answered, which needs their quorum. It adds the statistics from the manager if
+// that has answered.
 func addCeph(m *Metrics, s ceph.Snapshot) {
 	if s.HasMon {
 		addCephHealth(m, s.Mon)
@@ -50,6 +52,7 @@ func addCeph(m *Metrics, s ceph.Snapshot) {
 	}
 }
 
+// id formats a numeric ID of Ceph as a label value.
 func id(n int64) string { return strconv.FormatInt(n, 10) }
 
 var (
@@ -89,6 +92,7 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 	}
 	m.Add(cephSlowOps, float64(slow.Ops))
 
+	// SLOW_OPS lists at most ten daemons. If the list is incomplete, a daemon that it does not name gets no series.
 	addSlow := func(daemon string) {
 		if slow.Daemons[daemon] || slow.Complete {
 			m.Add(cephDaemonHealth, boolean(slow.Daemons[daemon]), cephhealth.SlowOps, daemon)
@@ -109,7 +113,7 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 				continue
 			}
 			addSlow(pve.OSDID(o.ID).String())
-			if !pending { // else it is unknown which OSDs are late
+			if !pending { // the check does not name the OSDs, so there is only a series while it is not raised
 				m.Add(cephDaemonHealth, 0, cephhealth.PendingPGs, pve.OSDID(o.ID).String())
 			}
 		}
@@ -212,7 +216,7 @@ func addCephFS(m *Metrics, fs ceph.FSMap) {
 	}
 }
 
-// withoutPort returns the address in "10.0.0.1:6789/0" or "[fe80::1]:6789/0".
+// withoutPort returns the host part of a Ceph address: 10.0.0.1 for "10.0.0.1:6789/0", and [fe80::1] for "[fe80::1]:6789/0".
 func withoutPort(address string) string {
 	if i := strings.LastIndexByte(address, ':'); i >= 0 {
 		return address[:i]

@@ -48,7 +48,7 @@ var (
 	diskLabels = []string{"ceph_daemon", "device", "db_device", "wal_device", "instance", "devices", "device_ids"}
 )
 
-// cephFlags are the flags of the OSD map that the mgr module exports.
+// cephFlags has a metric for each flag of the OSD map that Ceph's manager module exports, by the flag's name.
 var cephFlags = func() map[string]*Family {
 	flags := map[string]*Family{}
 	for _, f := range cephhealth.Flags() {
@@ -100,6 +100,7 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 		if !known || !hasAddresses {
 			continue // the OSD has never started
 		}
+
 		class := ""
 		if b := osds.Tree[o.ID]; b != nil {
 			class = b.DeviceClass
@@ -118,7 +119,8 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	}
 }
 
-// addOtherCephFlags adds the flags that the mgr module does not export.
+// addOtherCephFlags adds the OSD flags that have no metric in Ceph's manager module: the remaining flags of the whole cluster, and those of
+// single OSDs, CRUSH buckets and device classes.
 func addOtherCephFlags(m *Metrics, mon ceph.MonPart) {
 	for _, name := range cephhealth.FlagsInSummary(mon.Status.Health.Checks[cephhealth.ClusterFlags].Summary.Message) {
 		if cephFlags[name] == nil && name != cephhealth.Pause {
@@ -129,7 +131,8 @@ func addOtherCephFlags(m *Metrics, mon ceph.MonPart) {
 		return
 	}
 
-	added := map[[3]string]bool{} // a bucket and a device class can have the same name
+	// Collect the labels in a set first. A bucket and a device class can have the same name, which would give a series twice.
+	added := map[[3]string]bool{}
 	for _, g := range mon.OSDMap.GroupFlags() {
 		if len(g.OSDs) == 0 {
 			added[[3]string{g.Name, g.Group, ""}] = true

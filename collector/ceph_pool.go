@@ -102,7 +102,7 @@ var (
 	cephPoolRepairedOld = newCounter("ceph_pool_objects_repaired", cephPoolRepaired.Help, "poolid")
 )
 
-// cephPoolUse are the fields of `df detail` by pool.
+// cephPoolUse has a metric for each field of a pool in `ceph df detail`, by the field's name.
 var cephPoolUse = map[string]*Family{
 	"max_avail":            NewGauge(metricname.CephPoolMaxAvail, "Bytes that can still be stored in the pool.", "pool_id"),
 	"avail_raw":            NewGauge("ceph_pool_avail_raw", "Raw bytes that are available to the pool.", "pool_id"),
@@ -122,7 +122,7 @@ var cephPoolUse = map[string]*Family{
 	"percent_used":         NewGauge(metricname.CephPoolPercentUsed, "Used share of the pool. Despite the name it is a ratio from 0 to 1.", "pool_id"),
 }
 
-// cephPoolRates are the fields of `osd pool stats`.
+// cephPoolRates has the metrics from `ceph osd pool stats`.
 var cephPoolRates = newFields([]string{"pool_id"}, []field[ceph.PoolRates]{
 	{metricname.CephPoolRecoveringObjectsPerSec, func(r ceph.PoolRates) reading { return measurement(r.Recovery.ObjectsPerSec) },
 		"Objects per second that recovery moves in the pool."},
@@ -172,7 +172,7 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 	}
 }
 
-// cephApplications returns the applications of a pool with the names of the manager module.
+// cephApplications returns the applications of a pool as a label value, spelled as in Ceph's manager module, such as "Block" for rbd.
 func cephApplications(p ceph.Pool) string {
 	names := map[string]string{"rbd": "Block", "cephfs": "Filesystem", "rgw": "Object"}
 	var all []string

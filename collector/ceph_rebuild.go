@@ -13,7 +13,7 @@ var (
 		"Used share of an OSD, from 0 to 1, above which Ceph moves no data to it.")
 )
 
-// addRebuilds adds whether Ceph has room for a rebuild.
+// addRebuilds adds how full the OSDs would be after Ceph has recovered from the loss of an OSD or host, and the backfillfull ratio.
 func (m *Metrics) addRebuilds(s ceph.Snapshot) {
 	layout := s.Layout()
 	if layout == nil {
@@ -25,7 +25,7 @@ func (m *Metrics) addRebuilds(s ceph.Snapshot) {
 	}
 }
 
-// readRebuilds reads what addRebuilds has added.
+// readRebuilds sets c.Rebuilds from the metrics of addRebuilds.
 func (r *stateReader) readRebuilds(c *cluster.Ceph) {
 	limit, _ := r.One(cephBackfillFull.Name)
 	for s, fill := range r.Each(cephRebuildFill.Name) {

@@ -5,7 +5,7 @@ import "context"
 var certificateNotRenewed = NewGauge("quorate_certificate_renewal_failed",
 	"1 if the exporter must renew its certificate and cannot. Its log has the reason. Always 0 without `quorate setup --secure`.", "node")
 
-// A CertificateState is about the certificate of `quorate setup --secure`.
+// A CertificateState says whether the exporter fails to renew the certificate that `quorate setup --secure` has created.
 type CertificateState struct {
 	Node          string
 	RenewalFailed bool

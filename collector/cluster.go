@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// ClusterState returns the state that the metrics show. If a collector is off, the cluster counts as one without its subject.
+// ClusterState converts the metrics to the state of the cluster. If a collector is off, the state looks as if the cluster did not have its
+// subject, for example no Ceph.
 func (f Facts) ClusterState(at time.Time) cluster.State {
 	r := f.readLossState(at)
 	r.readStoppedGuests()
@@ -29,7 +30,8 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	return r.State
 }
 
-// readLossState reads only what State.Losses needs, because each scrape does that.
+// readLossState reads only the part of the state that State.Losses needs for the forecast of a node's failure. It is cheaper than
+// ClusterState, which matters because it runs in every scrape.
 func (f Facts) readLossState(at time.Time) *stateReader {
 	r := &stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), sources: f.By(metricname.SourceUp, "source")}
 	r.State = cluster.State{At: at, Unread: map[cluster.Part]error{}}
@@ -41,6 +43,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	for c := range f.Each(metricname.PVEClusterInfo) {
 		r.Name = strings.TrimPrefix(c.Label("id"), "cluster/")
 	}
+	// The collector tasks always exports this counter, with the name of this node.
 	for c := range f.Each(metricname.PVEVMMigrateTotal) {
 		r.Reader = c.Label("node")
 	}
@@ -61,12 +64,13 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	return r
 }
 
+// A stateReader fills in a cluster.State from Facts.
 type stateReader struct {
 	Facts
-	up                 map[string]float64 // nodes, guests and the cluster for the API, by ID
-	sources            map[string]float64
-	uptime             map[string]float64 // of the nodes and guests that pvestatd reports, by ID
-	memory, memoryUsed map[string]float64 // of the same
+	up                 map[string]float64 // pve_up of nodes, guests, storages and the cluster, by ID
+	sources            map[string]float64 // quorate_source_up, by source
+	uptime             map[string]float64 // by ID; only for the nodes and guests that pvestatd reports
+	memory, memoryUsed map[string]float64 // in bytes, by the ID of a node or guest
 	haStates           map[string]string  // of nodes and guests, by ID
 	cluster.State
 }
@@ -90,8 +94,9 @@ func (r *stateReader) readQuorum() {
 	r.Quorate = new(quorum == 1)
 }
 
-// readNodes combines two views. A node is online if it is a member for corosync, and for the API, which sees whether its
-// cluster file system works. Without quorum the API keeps the last state of the nodes, so it does not count.
+// readNodes combines the views of corosync and the API. A node is online if it is a corosync member and the API also shows it as online,
+// which means that its pmxcfs works. If only one of them knows the node, that one decides. Without quorum the API is ignored, because it
+// then keeps showing the last state of the nodes.
 func (r *stateReader) readNodes() {
 	online := map[string]bool{}
 	for m, v := range r.Each(metricname.CorosyncMemberUp) {
@@ -208,7 +213,7 @@ func (r *stateReader) readGuests() {
 
 	forgotten := r.forgottenNodes()
 	locks := r.States(metricname.PVELockState)
-	others := map[string]pve.GuestStatus{}
+	others := map[string]pve.GuestStatus{} // statuses other than running and stopped, by guest ID
 	for g := range r.Each(guestStatus.Name) {
 		others[g.Label("id")] = pve.GuestStatus(g.Label("status"))
 	}
@@ -273,7 +278,7 @@ func (r *stateReader) readHATimes() {
 	}
 }
 
-// readStoppedGuests reads the guests of this node that have crashed, or that QEMU does not run.
+// readStoppedGuests reads the running tasks that can lock a guest, and the guests of this node that have crashed or that QEMU has halted.
 func (r *stateReader) readStoppedGuests() {
 	onBoot := r.By(metricname.PVEOnBootStatus, "id")
 	started := r.By(metricname.GuestStartTimestamp, "id")
@@ -299,7 +304,7 @@ func (r *stateReader) readStoppedGuests() {
 	r.Halted = r.HaltedVMs()
 }
 
-// HaltedVMs returns the VMs of the exporter's node that QEMU does not run, or whose QEMU does not answer.
+// HaltedVMs returns the VMs of the exporter's node that QEMU has halted, for example after an I/O error, or whose QEMU does not answer.
 func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
 	paused := f.By(metricname.QEMUPausedAfterMigrationSeconds, "vmid")
 	for vm := range f.Each(metricname.QEMUVMHalted) {
@@ -334,7 +339,12 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 	for d := range f.Each(metricname.DiskState) {
 		if state := d.Label("state"); state == "missing" || state == "unreadable" {
 			all = append(all, cluster.Disk{
-				Node: d.Label("node"), Device: d.Label("device"), Path: d.Label("path"), Model: d.Label("model"), Use: d.Label("use"), Lost: true,
+				Node:   d.Label("node"),
+				Device: d.Label("device"),
+				Path:   d.Label("path"),
+				Model:  d.Label("model"),
+				Use:    d.Label("use"),
+				Lost:   true,
 			})
 		}
 	}
@@ -372,7 +382,7 @@ func (f Facts) ClusterPools() (all []cluster.LocalPool) {
 	return all
 }
 
-// readActiveStorages reads only which storages each node has.
+// readActiveStorages reads only the storages of each node and whether they are available. readStorages reads all details.
 func (r *stateReader) readActiveStorages() {
 	for s := range r.Each(metricname.PVEStorageInfo) {
 		r.Storages = append(r.Storages, cluster.Storage{Name: s.Label("storage"), Node: s.Label("node"), Available: r.up[s.Label("id")] == 1})
@@ -449,7 +459,8 @@ func (r *stateReader) readCeph() {
 	r.readRebuilds(c)
 }
 
-// readFlags reads the OSD flags of the cluster and of groups. The health checks must have been read.
+// readFlags reads the OSD flags of the whole cluster, and of groups: single OSDs, CRUSH buckets and device classes. c.Checks must already
+// be set.
 func (r *stateReader) readFlags(c *cluster.Ceph) {
 	for name, family := range cephFlags {
 		if r.Is(family.Name, 1) {
@@ -486,8 +497,8 @@ func (r *stateReader) readFlags(c *cluster.Ceph) {
 	c.GroupFlagsUnread = raised && len(c.GroupFlags) == 0
 }
 
-// readPGs reads the pools, and counts the placement groups by what is wrong with them. The metrics count each word of a state
-// separately, so a placement group can be in several of them.
+// readPGs reads the pools, and counts the placement groups by their fault. There is one metric for each word of a state such as
+// active+undersized+degraded. So one placement group can count in several metrics, which cannot simply be added.
 func (r *stateReader) readPGs(c *cluster.Ceph) {
 	c.NoPGs = r.isDown("ceph_mgr") && c.PGs == 0
 	c.UnknownPGs = r.Sum(metricname.CephPGUnknown)
@@ -496,10 +507,13 @@ func (r *stateReader) readPGs(c *cluster.Ceph) {
 	c.Peering = min(becomingActive, notActive)
 	// A stale placement group keeps the words of its last state, which can include active.
 	c.Inactive = max(notActive, r.Sum(metricname.CephPGStale)+c.Peering)
+
+	// Most undersized placement groups are degraded too, so the larger number counts, not the sum.
 	degraded := r.By(metricname.CephPGDegraded, "pool_id")
 	for pool, undersized := range r.By(metricname.CephPGUndersized, "pool_id") {
 		c.Degraded += int(max(undersized, degraded[pool]))
 	}
+
 	needed := r.By(metricname.CephPoolMinCopies, "pool_id")
 	for p := range r.Each(metricname.CephPoolMetadata) {
 		copies, _ := strconv.Atoi(strings.TrimPrefix(p.Label("description"), "replica:")) // 0 for erasure coding

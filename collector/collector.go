@@ -1,10 +1,3 @@
-// Package collector converts the state of the daemons to Prometheus metrics.
-//
-// Each collector has a file with its metrics, its Spec and the function that adds the samples. To write a new one, copy
-// backup.go and add it to Specs and Sources. Collectors do no I/O: they get the state from a function in Sources, which
-// returns in time even if the daemon hangs.
-//
-// An Exporter runs the collectors of a scrape at the same time and merges their metrics.
 package collector
 
 import (
@@ -21,30 +14,33 @@ import (
 	"github.com/quorate/quorate/internal/source/hardware"
 )
 
-// A Collector adds the current metrics of its subject. It must return when ctx ends. It omits what it cannot read, and
-// returns an error. The metrics that it has added are exported anyway.
+// A Collector adds the current metrics of its subject to m. It must return when ctx ends. If it cannot read something, it omits those
+// metrics and returns an error. The metrics that it did add are still exported.
 type Collector func(ctx context.Context, m *Metrics) error
 
+// A Scope says whether the metrics of a collector describe one node or the whole cluster.
 type Scope string
 
+// The scopes of a collector.
 const (
 	Node    Scope = "node"    // this machine
 	Cluster Scope = "cluster" // the whole cluster: all nodes export the same
 )
 
+// A Spec describes a collector.
 type Spec struct {
 	Name     string // in the flag --collector.NAME and in the label collector
 	Help     string
 	Scope    Scope
-	On       bool // by default
+	On       bool // whether the collector is on by default
 	Cgo      bool // needs a build with cgo
 	Families []*Family
-	Has      func(Sources) bool // whether this machine has the source; nil: always
-	Lacks    string             // what is missing if not, and what to do
+	Has      func(Sources) bool // reports whether this machine has the source; nil means always
+	Lacks    string             // error text if Has is false: what is missing, and what to do
 	Collect  func(context.Context, Sources, *Metrics) error
 }
 
-// New returns the collector for these sources, or what is missing.
+// New returns the collector for src. If src lacks its source, New returns an error with the text of Lacks.
 func (s Spec) New(src Sources) (Collector, error) {
 	if s.Has != nil && !s.Has(src) {
 		return nil, errors.New(s.Lacks)
@@ -67,7 +63,7 @@ type Sources struct {
 	Schedules  func(context.Context) ([]watch.GuestSchedule, error)
 	Backup     func(context.Context) (time.Time, error) // time of the last backup, zero if there is none
 	Pager      func(context.Context) ([]PagerMessage, error)
-	PagerFiles func(context.Context) ([]PagerFile, error) // only with Pager
+	PagerFiles func(context.Context) ([]PagerFile, error) // read only if Pager is set and succeeds
 	Migrations func(context.Context) (Migrations, error)
 	Disks      func(context.Context) ([]hardware.Disk, error)
 	Pools      func(context.Context) (hardware.Pools, error)
@@ -83,8 +79,8 @@ type Sources struct {
 // Specs returns all collectors, in the order of docs/reference/metrics.md.
 func Specs() []Spec {
 	return []Spec{
-		CorosyncSpec(), LinksSpec(), NetworkSpec(), CephSpec(), HASpec(), PVESpec(), PVENodeSpec(), ForecastSpec(), TasksSpec(), SchedulesSpec(), BackupSpec(),
-		PagerSpec(), MigrationSpec(), DiskSpec(), PoolsSpec(), SensorsSpec(), UpdatesSpec(),
-		BootSpec(), CertificateSpec(), FaultsSpec(),
+		CorosyncSpec(), LinksSpec(), NetworkSpec(), CephSpec(), HASpec(), PVESpec(), PVENodeSpec(), ForecastSpec(),
+		TasksSpec(), SchedulesSpec(), BackupSpec(), PagerSpec(), MigrationSpec(), DiskSpec(), PoolsSpec(), SensorsSpec(),
+		UpdatesSpec(), BootSpec(), CertificateSpec(), FaultsSpec(),
 	}
 }

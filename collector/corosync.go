@@ -103,6 +103,7 @@ var corosyncTotem = newFields(nil, []field[corosync.Totem]{
 		"Time that corosync waited for the CPU at the last schedule miss. Absent if there was none since corosync started."},
 })
 
+// CorosyncSpec returns the collector of the local corosync.
 func CorosyncSpec() Spec {
 	return Spec{
 		Name: "corosync", Scope: Node, On: true, Cgo: true,
@@ -117,7 +118,7 @@ func CorosyncSpec() Spec {
 			case err == nil:
 				addCorosync(m, q)
 			case !errors.Is(err, corosync.ErrNotBuilt):
-				m.Add(clusterQuorum, 0) // alerts need this metric also if corosync does not answer
+				m.Add(clusterQuorum, 0) // if corosync does not answer, report no quorum, so that the alerts still fire
 			}
 			return err
 		},

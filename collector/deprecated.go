@@ -36,7 +36,7 @@ type Measurer interface {
 	Collect(ch chan<- prometheus.Metric)
 }
 
-// Sent adds the link. It counts nothing, because RTT and Lost count the probe as sent.
+// Sent only registers the link. It counts nothing, because RTT and Lost already count the probe as sent.
 //
 // Deprecated: Call only [LinkMeter.RTT] or [LinkMeter.Lost].
 func (m *LinkMeter) Sent(peer string, link int) { m.Known(peer, link) }

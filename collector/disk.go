@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// All metrics of Quorate about a disk have these labels, so that alerts name the disk without a join.
+// newDiskGauge returns a gauge with the labels that identify a disk, followed by more. Each quorate_disk_* metric has these labels, so that
+// an alert can name the disk without a join.
 func newDiskGauge(name, help string, more ...string) *Family {
 	return NewGauge(name, help, append([]string{"node", "device", "path", "model", "serial", "use"}, more...)...)
 }
@@ -60,9 +61,11 @@ var (
 		"attribute_flags_short", "attribute_flags_long", "attribute_value_type", "attribute_id")
 )
 
-// temperatureLimits are in degrees Celsius, as vendors allow. NVMe disks become slower from about 80 on.
+// temperatureLimits has the temperature above which a disk is too hot, in °C by type of disk. The values are what vendors allow. NVMe disks
+// throttle from about 80 °C.
 var temperatureLimits = map[string]float64{hardware.HardDisk: 60, hardware.SSD: 70, hardware.NVMe: 80}
 
+// DiskSpec returns the collector of the health of this node's disks.
 func DiskSpec() Spec {
 	families := []*Family{
 		diskInfo, diskState, diskReadAt, diskFailing, diskErrors, diskPending, diskSpareLow, diskWear, diskTemperature, diskHot,
@@ -102,7 +105,7 @@ func DiskSpec() Spec {
 				if seen[id] {
 					continue
 				}
-				seen[id] = r.Text("serial_number") != ""
+				seen[id] = r.Text("serial_number") != "" // without a serial number, equal models can be different disks
 
 				count++
 				if count == 1 {
@@ -121,7 +124,7 @@ func DiskSpec() Spec {
 	}
 }
 
-// addDiskState adds what is also known of a disk without a report.
+// addDiskState adds the metrics that exist even for a disk without a report from smartctl.
 func (m *Metrics) addDiskState(d hardware.Disk) {
 	if d.State != "" {
 		m.Add(diskState, 1, d.Node, d.Device, d.Path, d.Model, d.Serial, d.Use, string(d.State))
@@ -131,9 +134,10 @@ func (m *Metrics) addDiskState(d hardware.Disk) {
 	}
 }
 
+// addOSDDisks adds, for each disk of an OSD, whether that disk is lost.
 func (m *Metrics) addOSDDisks(disks []hardware.Disk) {
 	type osdDisk struct{ node, disk, osd string }
-	lost := map[osdDisk]bool{} // a missing disk and a new one can have the same name
+	lost := map[osdDisk]bool{} // a map, because a missing disk and its replacement can have the same name
 	for _, d := range disks {
 		for use := range strings.SplitSeq(d.Use, ", ") {
 			if osd, err := pve.ParseOSDID(use); err == nil && d.State != hardware.DiskDenied {
@@ -147,6 +151,7 @@ func (m *Metrics) addOSDDisks(disks []hardware.Disk) {
 	}
 }
 
+// addDisk adds the quorate_disk_* metrics from the report of smartctl.
 func (m *Metrics) addDisk(d hardware.Disk, r hardware.Report) {
 	kind := r.Type()
 	add := func(f *Family, v float64, more ...string) {
@@ -176,15 +181,16 @@ func (m *Metrics) addDisk(d hardware.Disk, r hardware.Report) {
 		add(diskWear, wear)
 	}
 
-	if t, _ := r.Number("temperature.current"); t > 0 && !d.Asleep { // 0 without a sensor
+	if t, _ := r.Number("temperature.current"); t > 0 && !d.Asleep { // a disk without a sensor reports 0
 		add(diskTemperature, t)
 	}
-	if !r.Unreadable("rotation_rate") {
+	if !r.Unreadable("rotation_rate") { // an invalid rotation rate leaves the type of the disk, and so its limit, unknown
 		add(diskHot, temperatureLimits[kind])
 	}
 }
 
 func (m *Metrics) addSmartVersion(r hardware.Report) {
+	// smartctl writes a version as a list of numbers: [7, 4] is "7.4".
 	version := func(path string) string {
 		numbers, _ := r.Get(path).([]any)
 		return strings.ReplaceAll(strings.Trim(fmt.Sprint(numbers...), "[]"), " ", ".")
@@ -192,6 +198,7 @@ func (m *Metrics) addSmartVersion(r hardware.Report) {
 	m.Add(smartVersion, 1, version("json_format_version"), version("smartctl.version"), r.Text("smartctl.svn_revision"), r.Text("smartctl.build_info"))
 }
 
+// addSmart adds the smartctl_* metrics of a disk, as smartctl_exporter has them.
 func (m *Metrics) addSmart(d hardware.Disk, r hardware.Report) {
 	m.Add(smartDevice, 1, d.Device, r.Text("device.type"), r.Text("device.protocol"), cmp.Or(r.Text("model_family"), "unknown"),
 		r.Model(), r.Text("serial_number"), cmp.Or(r.Text("ata_additional_product_id"), "unknown"),
@@ -243,6 +250,7 @@ func (m *Metrics) addSmart(d hardware.Disk, r hardware.Report) {
 	}
 }
 
+// addAttribute adds one SMART attribute of a SATA disk, with a series for its value, worst value, threshold and raw value.
 func (m *Metrics) addAttribute(device string, a hardware.Report) {
 	var flags []string
 	for _, flag := range []string{"prefailure", "updated_online", "performance", "error_rate", "event_count", "auto_keep"} {

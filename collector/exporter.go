@@ -23,19 +23,21 @@ import (
 // A ClusterScope selects the nodes that export metrics of the whole cluster.
 type ClusterScope string
 
+// The values of ClusterScope.
 const (
 	ScopeAll    ClusterScope = "all"    // every node
 	ScopeLeader ClusterScope = "leader" // the online node with the lowest ID, if there is quorum
 	ScopeNone   ClusterScope = "none"   // no node
 )
 
+// Options has the settings of an Exporter.
 type Options struct {
 	Clusters ClusterScope
-	Statuses map[string][]func() source.Status // of the sources of each collector
-	Timeout  time.Duration                     // of each collector
+	Statuses map[string][]func() source.Status // by collector: functions that return the status of its sources
+	Timeout  time.Duration                     // time limit for each collector
 	Log      *slog.Logger
 
-	Pause time.Duration    // for which scrapes get the last result of a collector again; at least 100 ms
+	Pause time.Duration    // how long the last successful result of a collector is reused; at least 100 ms
 	Now   func() time.Time // the clock; default time.Now
 }
 
@@ -52,6 +54,7 @@ type Exporter struct {
 	states     seenStates
 }
 
+// NewExporter returns an Exporter for the collectors in specs. It returns an error if src lacks the source of one of them.
 func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 	changes := func(log *slog.Logger) *source.ChangeLog {
 		return source.NewChangeLog(log, "collector fails", "collector works again")
@@ -81,6 +84,7 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 	return e, nil
 }
 
+// Names returns the sorted names of the collectors that are on.
 func (e *Exporter) Names() []string {
 	var names []string
 	for _, r := range e.runners {
@@ -98,7 +102,8 @@ func (f Filter) selects(name string) bool {
 	return included && !slices.Contains(f.Exclude, name)
 }
 
-// Check accepts excluded collectors that are off, so that one configuration of Prometheus works for all nodes.
+// Check returns an error if a filter names a collector that is unknown or off. Excluding a collector that is off is allowed, so that one
+// configuration of Prometheus works for all nodes.
 func (e *Exporter) Check(f Filter) error {
 	if len(f.Collect) > 0 && len(f.Exclude) > 0 {
 		return errors.New("collect[] and exclude[] cannot be combined")
@@ -116,6 +121,7 @@ func (e *Exporter) Check(f Filter) error {
 	return nil
 }
 
+// A Scrape is the result of one run of the collectors.
 type Scrape struct {
 	Errors   map[string]error // by collector
 	metrics  Metrics
@@ -163,7 +169,8 @@ func (e *Exporter) Scrape(ctx context.Context, f Filter) *Scrape {
 	return s
 }
 
-// isLeader returns whether this node exports the metrics of the cluster with ScopeLeader.
+// isLeader reports whether this node exports the cluster-wide metrics under ScopeLeader: it is standalone, or it has quorum and the lowest
+// ID of the online nodes.
 func (e *Exporter) isLeader(ctx context.Context) bool {
 	if e.sources.Corosync == nil {
 		return false
@@ -187,11 +194,12 @@ func (e *Exporter) isLeader(ctx context.Context) bool {
 // Gather implements prometheus.Gatherer. It never fails: metrics that cannot be exported are omitted and logged.
 func (s *Scrape) Gather() ([]*dto.MetricFamily, error) { return s.gather(demand{}), nil }
 
+// gather returns the metrics of the collectors and the derived metrics. It logs the series that it has to drop.
 func (s *Scrape) gather(d demand) []*dto.MetricFamily {
 	families, err := s.metrics.gather(d)
 	if derived := s.derived(NewFacts(families), d); len(derived.families) > 0 {
 		more, _ := derived.Gather()
-		families = append(families, more...) // mergedGatherer sorts
+		families = append(families, more...) // not sorted by name; the HTTP server sorts the families
 	}
 	if err != nil {
 		err = droppedError{err}
@@ -206,10 +214,12 @@ type seenCeph struct {
 	at   time.Time
 }
 
-// maxCephAge limits the age of a seenCeph. Prometheus usually has a separate scrape job for Ceph.
+// maxCephAge is how long the state of Ceph from one scrape is used in later ones. Prometheus usually scrapes Ceph in a separate job, so the
+// scrape that makes the forecast does not include Ceph.
 const maxCephAge = 2 * time.Minute
 
-// noteCephAnswer keeps the state of a Ceph that answers, and adds it to one that has just fallen silent.
+// noteCephAnswer remembers c if Ceph has answered. If Ceph has not, it sets c.LastAnswer to the remembered state, unless that is older than
+// maxCephAge.
 func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 	if c.Runs() {
 		e.cephAnswer.Store(&seenCeph{c, now})
@@ -220,7 +230,8 @@ func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 	}
 }
 
-// State returns the cluster with all that the exporter remembers, and the metrics of the scrape. It replaces a call of Gather.
+// State returns the state of the cluster, including what the exporter remembers from earlier scrapes, and the metrics of this scrape. Call
+// it instead of Gather, because each of the two passes the scrape to the fault tracker.
 func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	facts := NewFacts(s.gather(demand{}))
 	state := facts.ClusterState(at)
@@ -234,7 +245,8 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	return state, facts
 }
 
-// derived returns the metrics that need those of several collectors: the faults, nodeLossTolerated and the forecast of each guest.
+// derived returns the metrics that are computed from those of several collectors: the faults, quorate_node_loss_tolerated and the failover
+// forecast of each guest. It also passes the scrape to the fault tracker.
 func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	e := s.exporter
 	hasCorosync := slices.Contains(e.Names(), "corosync")
@@ -259,6 +271,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		e.guests.Store(new(s.faults.Guests))
 	}
 
+	// A node that omits the cluster-wide metrics makes a forecast only if a guest needs something that only this node can check.
 	if d.noCopies && !state.MayNeedLocalRead() {
 		return m
 	}
@@ -305,6 +318,7 @@ func (e droppedError) Error() string { return "series dropped: " + e.error.Error
 
 func (droppedError) Reason() string { return "invalid_series" }
 
+// A runner runs one collector with a time limit, and reuses its last result for a short time.
 type runner struct {
 	Spec
 	collect Collector
@@ -323,7 +337,7 @@ type result struct {
 }
 
 const (
-	// minInterval protects the daemons from clients that scrape all the time.
+	// minInterval is the shortest time for which a result is reused. It protects the daemons from clients that scrape without a pause.
 	minInterval = 100 * time.Millisecond
 	// responseReserve is subtracted from the time limit of a scrape, to leave time for writing the response.
 	responseReserve = 100 * time.Millisecond
@@ -333,7 +347,7 @@ func (r *runner) run(ctx context.Context) *result {
 	if recent := r.recent.Load(); recent != nil && r.now().Sub(recent.ended) < r.pause {
 		return recent
 	}
-	r.recent.Store(nil) // the memory is needed for the new result
+	r.recent.Store(nil) // let the old result be freed while the new one is built
 
 	timeout := r.timeout
 	if end, ok := ctx.Deadline(); ok {
@@ -383,7 +397,8 @@ func SelfFamilies() []*Family {
 	return []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
 }
 
-// addStatus adds nothing for a source that this machine does not have. Else it would look like a source that is down.
+// addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because that would
+// look like a source that is down.
 func (m *Metrics) addStatus(s source.Status) {
 	if !s.Configured {
 		return

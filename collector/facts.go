@@ -6,8 +6,10 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
+// Facts are gathered metrics by name. Their methods treat a missing metric as one without series.
 type Facts map[string]*dto.MetricFamily
 
+// NewFacts indexes gathered metrics by name.
 func NewFacts(families []*dto.MetricFamily) Facts {
 	all := make(Facts, len(families))
 	for _, f := range families {
@@ -21,8 +23,10 @@ func value(m *dto.Metric) float64 {
 	return m.GetGauge().GetValue() + m.GetCounter().GetValue() + m.GetUntyped().GetValue() // only one of them is set
 }
 
+// A Series gives access to the labels of one sample.
 type Series struct{ metric *dto.Metric }
 
+// Label returns the value of a label, or "" if the series does not have it.
 func (s Series) Label(name string) string {
 	for _, l := range s.metric.GetLabel() {
 		if l.GetName() == name {
@@ -32,6 +36,7 @@ func (s Series) Label(name string) string {
 	return ""
 }
 
+// Each iterates over the series of a metric and their values.
 func (f Facts) Each(name string) iter.Seq2[Series, float64] {
 	return func(yield func(Series, float64) bool) {
 		for _, m := range f[name].GetMetric() {
@@ -50,11 +55,13 @@ func (f Facts) One(name string) (v float64, ok bool) {
 	return 0, false
 }
 
+// Is reports whether a metric exists and its first sample has the value want.
 func (f Facts) Is(name string, want float64) bool {
 	v, ok := f.One(name)
 	return ok && v == want
 }
 
+// Sum adds up the samples of a metric. Each is cut to a whole number.
 func (f Facts) Sum(name string) (sum int) {
 	for _, v := range f.Each(name) {
 		sum += int(v)
@@ -62,6 +69,7 @@ func (f Facts) Sum(name string) (sum int) {
 	return sum
 }
 
+// By returns the values of a metric by one of its labels. If several series have the same label value, the last one counts.
 func (f Facts) By(name, label string) map[string]float64 {
 	all := make(map[string]float64, len(f[name].GetMetric()))
 	for s, v := range f.Each(name) {
@@ -70,7 +78,7 @@ func (f Facts) By(name, label string) map[string]float64 {
 	return all
 }
 
-// States returns the current states of a metric with the labels id and state.
+// States returns the current state of each ID. It is for a metric with the labels id and state that is 1 for the current state.
 func (f Facts) States(name string) map[string]string {
 	all := map[string]string{}
 	for s, v := range f.Each(name) {

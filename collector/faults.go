@@ -50,7 +50,8 @@ var (
 		"Guests that run on this node, also without quorum.", "node")
 )
 
-// FaultsSpec returns the collector of what the exporter remembers. A Scrape adds the metrics, because they need all collectors.
+// FaultsSpec returns the collector for the fault tracker. Its Collect adds nothing: a Scrape adds these metrics afterwards, because they
+// need the results of the other collectors.
 func FaultsSpec() Spec {
 	return Spec{
 		Name: "faults", Scope: Node, On: true,
@@ -69,9 +70,10 @@ func FaultsSpec() Spec {
 	}
 }
 
-// observeFaults gives the scrape to the tracker, and adds its facts.
+// observeFaults passes the state of this scrape to the fault tracker, and adds the tracker's results as metrics.
 func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
-	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 { // the list is missing, and not empty
+	// If the list of guests could not be read, set it to nil. An empty list would mean a cluster without guests.
+	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 {
 		state.Guests = nil
 	}
 
@@ -83,6 +85,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 		}
 	}
 
+	// A peer counts as reachable if it answers on any network of Ceph. Its latest answer counts.
 	for p, reach := range f.Each(cephPeer.Name) {
 		peer := p.Label("peer")
 		r.Probes[peer] = r.Probes[peer] || linkprobe.Reach(reach) != linkprobe.Unreachable
@@ -113,7 +116,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	}
 }
 
-// ownGuests returns nil unless the tasks and the files of the guests were read.
+// ownGuests returns what the tasks and the configurations show about the guests of this node. It returns nil if either was not read.
 func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 	tasks := s.metrics.tasks
 	if tasks == nil || s.metrics.onBoot == nil {
@@ -143,7 +146,7 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 	return own
 }
 
-// addKnownTime adds nothing for the zero time.
+// addKnownTime adds a time as Unix seconds. It adds nothing for the zero time.
 func (m *Metrics) addKnownTime(f *Family, at time.Time, labels ...string) {
 	if !at.IsZero() {
 		m.Add(f, float64(at.Unix()), labels...)
@@ -183,8 +186,9 @@ func (m *Metrics) addGuestFaults(f faults.Facts, node string) {
 	}
 }
 
-// AddGuestEnds adds to a state the guests that have ended without a task, as the tracker of an exporter reports them. It is for a
-// state without alerts, so it also adds those that only the alert GuestDown would name.
+// AddGuestEnds adds to s the guests that are off although no task has stopped them, as an exporter's fault tracker reports them. It is for
+// a state without alerts. So it also adds the guests that a node failure or the OOM killer has ended, which otherwise only the alert
+// GuestDown reports.
 func (f Facts) AddGuestEnds(s *cluster.State) {
 	for series, at := range f.Each(guestOffAt.Name) {
 		id, ok := pve.ParseGuestID(series.Label("id"))

@@ -12,12 +12,12 @@ import (
 
 // A field is a metric and the function that returns its value for a T. The value may be unknown.
 type field[T any] struct {
-	name string // that of a counter ends in _total
+	name string // a name that ends in _total makes it a counter
 	read func(T) reading
 	help string
 }
 
-// fields are metrics with the same labels.
+// fields is a table of metrics that have the same labels and are all read from one value of type T.
 type fields[T any] struct {
 	all      []field[T]
 	families []*Family
@@ -57,14 +57,16 @@ func (f fields[T]) add(m *Metrics, of T, labels ...string) {
 	}
 }
 
-// A reading is the value of a field. The functions below convert each type, so a type that is no number does not compile.
+// A reading is the value of a field. It is made by a conversion function such as number or optional, so a field whose type is not a number
+// does not compile.
 type reading struct {
 	value float64
 	known bool
 }
 
 type numeric interface {
-	int | int32 | int64 | uint | uint32 | uint64 | float64 // without ~, so that a time.Duration needs a unit
+	// The types have no ~, so that a time.Duration does not compile until it is converted to a unit.
+	int | int32 | int64 | uint | uint32 | uint64 | float64
 }
 
 // number is a value that is always known.

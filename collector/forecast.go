@@ -29,7 +29,8 @@ var (
 		"1 for each risk that `quorate accept` has accepted. Label of is its subject, and is empty for all subjects.", "risk", "of")
 )
 
-// ForecastSpec returns the collector of what the forecast needs. A Scrape makes the forecast itself, from all collectors.
+// ForecastSpec returns the collector that reads the input of the failover forecast. A Scrape computes the forecast afterwards, because it
+// needs the results of other collectors too.
 func ForecastSpec() Spec {
 	return Spec{
 		Name: "forecast", Scope: Cluster, On: true,
@@ -62,7 +63,8 @@ func ForecastSpec() Spec {
 }
 
 func (m *Metrics) addGuestStorages(disksOn map[pve.GuestID][]string) {
-	guests := slices.SortedFunc(maps.Keys(disksOn), func(a, b pve.GuestID) int { // it saves most of the sorting of the series
+	// Adding the guests in order saves most of the later sorting of the series.
+	guests := slices.SortedFunc(maps.Keys(disksOn), func(a, b pve.GuestID) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.VMID, b.VMID))
 	})
 	for _, guest := range guests {
@@ -72,10 +74,10 @@ func (m *Metrics) addGuestStorages(disksOn map[pve.GuestID][]string) {
 	}
 }
 
-// Failover returns what the collector forecast has read, nil if nothing. The caller must not change it.
+// Failover returns the input of the failover forecast, or nil if it was not read. The caller must not change it.
 func (s *Scrape) Failover() *pve.Failover { return s.metrics.failover }
 
-// addForecast adds the forecast of the HA guests of a node. self is the node of the exporter.
+// addForecast adds, for each HA guest of the node l.Node, what happens to it if that node fails. self is the exporter's own node.
 func (m *Metrics) addForecast(l cluster.Loss, self string) {
 	for _, g := range l.Guests {
 		if !g.HA {
@@ -84,6 +86,7 @@ func (m *Metrics) addForecast(l cluster.Loss, self string) {
 
 		id := pve.HAService{SID: g.ID}.ID()
 		m.Add(guestFailover, 1, id, g.Node, string(g.Outcome), g.Target)
+		// g.Here is the outcome if the guest moves to this node. It is only set if the guest needs something that other nodes cannot see.
 		if g.Here != "" && g.Here != cluster.OutcomeUnknown {
 			m.Add(guestFailoverBlocked, boolean(g.Here != cluster.Starts), id, self)
 		}

@@ -53,7 +53,7 @@ var (
 			"and did not end in the state error. Present for 15 minutes.", "id", "node")
 )
 
-// The states in the order of the response, which saves sorting their series.
+// The possible HA states. They are sorted as in the response, so their series need no sorting.
 var (
 	haNodeStates      = pve.HANodeStates()
 	haServiceStates   = pve.HAServiceStates()
@@ -69,9 +69,10 @@ var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
 		"Number of nodes on which all attempts to start the guest have failed since it last ran."},
 })
 
-// haStateNumbers are those that readLossState reads.
+// haStateNumbers are the metrics of an HA guest that readLossState needs. They are built even if the response omits them.
 var haStateNumbers = haServiceNumbers.only(metricname.PVEHAServiceFailedStarts)
 
+// HASpec returns the collector of Proxmox VE's high availability.
 func HASpec() Spec {
 	// The buckets are dense where failovers usually end: after about 140 s, or 200 s if the HA master was on the lost node.
 	durations := newDurationHistogram(haFailoverDuration, 60, 90, 120, 150, 180, 210, 240, 300, 420, 600, 900, 1800, 3600)
@@ -136,7 +137,7 @@ func addHAStates(m *Metrics, h pve.HA, d demand) {
 	}
 }
 
-// addHAState also adds a state that is new in Proxmox VE.
+// addHAState adds a series for each of states. If current is not among them, such as a state of a newer Proxmox VE, it gets a series too.
 func addHAState(m *Metrics, f *Family, id, current string, states []string) {
 	if current != "" && !slices.Contains(states, current) {
 		states = append(slices.Clip(states), current)
@@ -171,7 +172,7 @@ type durationHistogram struct {
 	histogram prometheus.Histogram
 
 	mu       sync.Mutex
-	observed int // number of durations
+	observed int // number of entries of the list that were observed
 }
 
 func newDurationHistogram(f *Family, buckets ...float64) *durationHistogram {

@@ -20,6 +20,7 @@ var (
 		"Probes that were answered or lost. If the value does not increase, the exporter does not measure the link to this peer.", "peer", "link")
 )
 
+// LinksSpec returns the collector of the probes on the corosync links.
 func LinksSpec() Spec {
 	return Spec{
 		Name: "links", Scope: Node, On: true,
@@ -43,14 +44,15 @@ type LinkMeter struct {
 	recent     *recentProbes
 }
 
+// NewLinkMeter returns a LinkMeter without links.
 func NewLinkMeter() *LinkMeter {
 	counter := func(f *Family) *prometheus.CounterVec {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: f.Name, Help: f.Help}, f.Labels)
 	}
-	// Alerts use the limits 2 ms (optimum according to Red Hat), 5 and 10 ms (Proxmox VE), and 300 ms (unstable
-	// according to Red Hat). A probe takes at most 1 s.
+	// The buckets include the limits that alerts use: 2 ms (optimum according to Red Hat), 5 and 10 ms (Proxmox VE), and 300 ms (unstable
+	// according to Red Hat). The last one is the timeout of a probe, 1 s.
 	opts := linkProbeRTT.histogramOpts(50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 10e-3, 20e-3, 50e-3, 100e-3, 300e-3, 1)
-	opts.NativeHistogramZeroThreshold = 0.5e-6 // no network is faster
+	opts.NativeHistogramZeroThreshold = 0.5e-6 // 0.5 µs; no round trip is shorter
 	return &LinkMeter{
 		rtt:    prometheus.NewHistogramVec(opts, linkProbeRTT.Labels),
 		lost:   counter(linkProbeLost),
@@ -67,18 +69,21 @@ func (m *LinkMeter) Known(peer string, link int) {
 	m.sent.WithLabelValues(peer, l)
 }
 
+// RTT records a probe that was answered after rtt.
 func (m *LinkMeter) RTT(peer string, link int, rtt time.Duration) {
 	m.recent.add(peer, link, probeResult{at: time.Now(), rtt: rtt})
 	m.rtt.WithLabelValues(peer, strconv.Itoa(link)).Observe(rtt.Seconds())
 	m.sent.WithLabelValues(peer, strconv.Itoa(link)).Inc()
 }
 
+// Lost records a probe that was not answered in time.
 func (m *LinkMeter) Lost(peer string, link int) {
 	m.recent.add(peer, link, probeResult{at: time.Now(), lost: true})
 	m.lost.WithLabelValues(peer, strconv.Itoa(link)).Inc()
 	m.sent.WithLabelValues(peer, strconv.Itoa(link)).Inc()
 }
 
+// Forget removes the series of a link to a peer.
 func (m *LinkMeter) Forget(peer string, link int) {
 	m.recent.forget(peer, link)
 	l := strconv.Itoa(link)

@@ -15,7 +15,8 @@ const (
 	recentProbeCount = 60
 )
 
-// recentProbes are the last probes of each link. The metrics count since the start, so one scrape does not show the present.
+// recentProbes keeps the last probes of each link for the status page. The metrics cannot serve that purpose: they count since the exporter
+// started, so a single scrape does not show the current latency or loss.
 type recentProbes struct {
 	mu     sync.Mutex
 	byLink map[cluster.Link][]probeResult
@@ -41,7 +42,7 @@ func (r *recentProbes) forget(peer string, link int) {
 	delete(r.byLink, cluster.Link{Peer: peer, Number: strconv.Itoa(link)})
 }
 
-// summary leaves out the links without a recent probe.
+// summary returns the sent and lost probes and the median round-trip time of each link. Links without a recent probe are left out.
 func (r *recentProbes) summary(now time.Time) map[cluster.Link]cluster.LinkProbes {
 	r.mu.Lock()
 	defer r.mu.Unlock()

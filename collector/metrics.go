@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 )
 
+// A Family describes a metric: its name, help text, type and label names.
 type Family struct {
 	Name   string
 	Help   string
@@ -24,15 +25,18 @@ type Family struct {
 	Labels []string
 }
 
+// A Kind is the Prometheus type of a metric.
 type Kind string
 
+// The types of a metric.
 const (
 	Gauge     Kind = "gauge"
 	Counter   Kind = "counter"
 	Histogram Kind = "histogram"
-	Untyped   Kind = "untyped" // some metrics of Ceph's manager module
+	Untyped   Kind = "untyped" // for metrics that Ceph's manager module exports as untyped
 )
 
+// NewGauge returns the description of a gauge.
 func NewGauge(name, help string, labels ...string) *Family {
 	return &Family{name, help, Gauge, labels}
 }
@@ -49,11 +53,14 @@ func newUntyped(name, help string, labels ...string) *Family {
 	return &Family{name, help, Untyped, labels}
 }
 
+// Metrics collects the samples of a collector or a scrape. The zero value is empty and ready to use.
 type Metrics struct {
 	families Facts // the series are in the order in which they were added
-	// onDemand adds series when they are gathered. Scrapes with different demands can share the result of a collector.
+	// onDemand has functions that add series only when the metrics are gathered. So scrapes with different demands can share one result of
+	// a collector.
 	onDemand []func(*Metrics, demand)
 
+	// Data that a collector passes on to the derived metrics, because its own metrics do not contain it.
 	failover *pve.Failover        // of the collector forecast
 	ring     *ring                // of the collector corosync
 	ha       *pve.HA              // of the collector ha
@@ -63,7 +70,7 @@ type Metrics struct {
 	daemons   []bootwatch.Daemon // of the collector boot
 	osdUpFrom map[string]float64 // of the collector ceph
 
-	// Most samples of a large cluster are states. They share these values and labels.
+	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
 	zeroAndOne [2]*dto.Gauge
 	states     map[stateLabel]*dto.LabelPair
 
@@ -113,13 +120,14 @@ func (m *Metrics) addSeries(f *Family, series *dto.Metric) {
 	family.Metric = append(family.Metric, series)
 }
 
-// addOnDemand is for the many series that a Reduction may leave out. add runs for each Gather, also at the same time.
+// addOnDemand defers add until the metrics are gathered. It is for large sets of series that a Reduction may leave out. add runs once for
+// each gather, and must be safe for concurrent use.
 func (m *Metrics) addOnDemand(add func(*Metrics, demand)) { m.onDemand = append(m.onDemand, add) }
 
 // Add adds a sample. The values of the labels are in the order of f.Labels.
 func (m *Metrics) Add(f *Family, value float64, labels ...string) { m.add(f, value, f.pairs(labels)) }
 
-// pairs returns labels in the order of the text format.
+// pairs combines the label names of f with values. The result is sorted by name, as the text format needs it.
 func (f *Family) pairs(values []string) []*dto.LabelPair {
 	pairs := make([]dto.LabelPair, len(f.Labels)) // one allocation for all pairs
 	all := make([]*dto.LabelPair, len(f.Labels))
@@ -147,12 +155,14 @@ func (m *Metrics) add(f *Family, value float64, labels []*dto.LabelPair) {
 	m.addSeries(f, d)
 }
 
+// store returns a pointer to a copy of value, from the block allocator.
 func (m *Metrics) store(value float64) *float64 {
 	stored := m.values.next()
 	*stored = value
 	return stored
 }
 
+// gauge returns a gauge with a value. All samples with the value 0 share one gauge, and so do those with 1.
 func (m *Metrics) gauge(value float64) *dto.Gauge {
 	if value != 0 && value != 1 {
 		g := m.gauges.next()
@@ -166,16 +176,17 @@ func (m *Metrics) gauge(value float64) *dto.Gauge {
 	return *shared
 }
 
-// addStates adds 1 for the current state, 0 for the others.
+// addStates adds one series for each of states, with the value 1 for current and 0 for the others. f has two labels: the ID and the state.
 func (m *Metrics) addStates(f *Family, id, current string, states []string) {
 	idLabel := &dto.LabelPair{Name: &f.Labels[0], Value: &id}
-	pairs := make([]*dto.LabelPair, 0, 2*len(states))
+	pairs := make([]*dto.LabelPair, 0, 2*len(states)) // one allocation, of which each series gets two elements
 	for i, s := range states {
 		pairs = append(pairs, idLabel, m.state(stateLabel{f.Labels[1], s}))
 		m.add(f, boolean(s == current), pairs[2*i:])
 	}
 }
 
+// state returns the shared label pair for a state.
 func (m *Metrics) state(l stateLabel) *dto.LabelPair {
 	if m.states == nil {
 		m.states = map[stateLabel]*dto.LabelPair{}
@@ -188,7 +199,7 @@ func (m *Metrics) state(l stateLabel) *dto.LabelPair {
 	return pair
 }
 
-// addMetrics adds the metrics of a library type, such as a histogram.
+// addMetrics adds the samples of a client_golang collector, such as a histogram, under the family f.
 func (m *Metrics) addMetrics(f *Family, c prometheus.Collector) {
 	ch := make(chan prometheus.Metric)
 	go func() {
@@ -217,7 +228,8 @@ func boolean[B ~bool](b B) float64 {
 	return 0
 }
 
-// Gather implements prometheus.Gatherer. It omits a metric that would make the whole response invalid, and returns an error.
+// Gather implements prometheus.Gatherer. A duplicate series or a label that is not UTF-8 would make the whole response invalid. Gather
+// omits such a series, and returns an error together with the other metrics.
 func (m *Metrics) Gather() ([]*dto.MetricFamily, error) { return m.gather(demand{}) }
 
 // build returns a copy of the families, with the series that are added on demand.
@@ -255,6 +267,7 @@ func (m *Metrics) gather(d demand) ([]*dto.MetricFamily, error) {
 	return families, errors.Join(errs...)
 }
 
+// compareLabels orders two series of one family by the values of their labels.
 func compareLabels(a, b *dto.Metric) int {
 	return slices.CompareFunc(a.Label, b.Label, func(a, b *dto.LabelPair) int {
 		if a == b {
@@ -264,6 +277,7 @@ func compareLabels(a, b *dto.Metric) int {
 	})
 }
 
+// histogramOpts returns the options for a histogram that has both these classic buckets and native buckets.
 func (f *Family) histogramOpts(buckets ...float64) prometheus.HistogramOpts {
 	return prometheus.HistogramOpts{
 		Name: f.Name, Help: f.Help, Buckets: buckets,

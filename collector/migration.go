@@ -76,6 +76,7 @@ var migrationGauges = newFields([]string{"vmid"}, []field[qemu.Running]{
 		"Time since the migration started."},
 })
 
+// MigrationSpec returns the collector of the live migrations of this node's VMs.
 func MigrationSpec() Spec {
 	durations := newDurationHistogram(migrationDuration, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800, 3600)
 	downtimes := newDurationHistogram(migrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
@@ -157,14 +158,15 @@ func addMigrations(m *Metrics, v qemu.View) {
 	}
 }
 
-// Migrations has the migrations of this node's VMs, and the numbers of the requests to their QEMU monitors.
+// Migrations has the migrations of this node's VMs, and statistics about the exporter's requests to their QEMU monitors.
 type Migrations struct {
 	qemu.View
 	Busy, Timeouts uint64
 	Requests       *dto.Metric // the histogram of NewQMPDurations
 }
 
-// NewQMPDurations returns a histogram. A request takes about a millisecond, and Proxmox VE waits 5 s for a monitor.
+// NewQMPDurations returns the histogram for the durations of requests to QEMU monitors. Its buckets range from a normal request, about a
+// millisecond, to the 5 s for which Proxmox VE waits for a monitor.
 func NewQMPDurations() prometheus.Histogram {
 	return prometheus.NewHistogram(qmpSampleDuration.histogramOpts(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 5))
 }

@@ -126,7 +126,7 @@ func (m *Metrics) addPorts(node string, s netports.Snapshot) {
 				m.Add(f, float64(*v)*unit, p.Name)
 			}
 		}
-		if p.Fault != "" || p.Carrier != nil {
+		if p.Fault != "" || p.Carrier != nil { // with neither, the state of the port is unknown
 			m.Add(portUp, boolean(p.Fault == ""), node, p.Name, p.Bond)
 		}
 		if p.Direct {

@@ -32,7 +32,7 @@ var pagerFileLost = NewGauge(metricname.PagerFileLostTimestamp,
 	"Time when the pager of this node started without a file that it could not read. With outbox.json, unsent messages are lost. "+
 		"Present until its next start.", "node", "file")
 
-// PagerFilesPath lists PagerFiles as JSON, on PagerPort of a node with the pager.
+// PagerFilesPath is the HTTP path at which a pager's relay lists its PagerFiles as JSON. The relay listens on PagerPort.
 const PagerFilesPath = "/files"
 
 // A PagerFile is the state of a file in which a pager keeps its messages.
@@ -40,29 +40,32 @@ type PagerFile struct {
 	Node    string    `json:"node"`
 	Name    string    `json:"name"`
 	Unsaved bool      `json:"unsaved"`         // the last save has failed, or hangs
-	LostAt  time.Time `json:"lostAt,omitzero"` // when it could not be read
+	LostAt  time.Time `json:"lostAt,omitzero"` // when the relay started and could not read the file
 }
 
-// PagerAlertsParameter in the query of PagerMessagesPath also asks for the PagerMessages about single alerts.
+// PagerAlertsParameter is a URL parameter of PagerMessagesPath. With it, the list also has the entries about single alerts, in which
+// PagerMessage.One is set.
 const PagerAlertsParameter = "alerts"
 
-// PagerMessagesPath lists PagerMessages as JSON, on PagerPort of a node with the pager.
+// PagerMessagesPath is the HTTP path at which a pager's relay lists its PagerMessages as JSON. The relay listens on PagerPort.
 const (
 	PagerMessagesPath = "/sent"
 	PagerPort         = 9925
 )
 
-// A PagerMessage is the last message about an alert that a kind of service accepted.
+// A PagerMessage is an entry in the relay's list of sent notifications. It has one of three forms. With Boot, it records that the reason
+// for a boot was sent. With One, it is about a single alert. With neither, At is the last time that a kind of service, such as mail,
+// accepted a notification for the alert name Alert.
 type PagerMessage struct {
 	Alert string      `json:"alert"`
 	Kind  string      `json:"kind"`
 	At    time.Time   `json:"at"`
 	Boot  *SentBoot   `json:"boot,omitempty"` // instead of Alert and Kind
 	One   *PagerAlert `json:"one,omitempty"`  // instead of Kind
-	Since FaultTime   `json:"since,omitzero"` // that the message about One has named
+	Since FaultTime   `json:"since,omitzero"` // the start of the fault that the notification about One named
 }
 
-// A FaultTime is the start of a fault, or its first sight.
+// A FaultTime is the time at which a fault started, or at which it was first seen.
 type FaultTime struct {
 	At   time.Time     `json:"at"`
 	Kind FaultTimeKind `json:"kind"`
@@ -73,24 +76,26 @@ type FaultTimeKind string
 
 // The kinds of a FaultTime.
 const (
-	FaultStart FaultTimeKind = "start" // an exporter has witnessed it
-	FaultSeen  FaultTimeKind = "seen"  // the fault can be older
+	FaultStart FaultTimeKind = "start" // an exporter saw the fault begin
+	FaultSeen  FaultTimeKind = "seen"  // the fault was first seen then, and can be older
 )
 
-// A PagerAlert is one alert that was sent to a receiver. Without To, it is one that fires, and At is its start.
+// A PagerAlert identifies one alert and the receiver To that it was sent to. If To is empty, the entry only says that the alert fires, and
+// PagerMessage.At is the start of the alert.
 type PagerAlert struct {
 	Fingerprint string `json:"fingerprint"`
 	To          string `json:"to,omitempty"`
 	Status      string `json:"status"` // firing or resolved
 }
 
-// A SentBoot is a boot whose reason a receiver has got.
+// A SentBoot records that the receiver To was notified of the reason for a boot of Node. Number is the value of quorate_boot_id.
 type SentBoot struct {
 	To     string `json:"to"`
 	Node   string `json:"node"`
 	Number string `json:"number"`
 }
 
+// PagerSpec returns the collector of the notifications that this node's pager has sent.
 func PagerSpec() Spec {
 	return Spec{
 		Name: "pager", Scope: Node, On: true,

@@ -50,10 +50,12 @@ func PoolsSpec() Spec {
 	}
 }
 
-// poolsSettleTime is the time after a boot in which pools are imported, and Proxmox VE can have the status from before the boot.
+// poolsSettleTime is how long after a boot the list of pools counts as incomplete. During that time pools are still being imported, and
+// Proxmox VE can still show the storage status from before the boot.
 const poolsSettleTime = 5 * time.Minute
 
-// hasAllPools returns whether the pools in f are all that the node should have. A damaged pool is often missing after a boot.
+// hasAllPools reports whether f has all ZFS pools and thin pools that the node should have. Only then does a missing pool mean that it was
+// removed: a damaged pool is often missing after a boot too, but then its storage is not available.
 func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
 	if _, read := f.One(poolsReadAt.Name); !read || uptime < poolsSettleTime {
 		return false
@@ -72,6 +74,7 @@ func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
 		}
 	}
 
+	// If the exporter uses the API but the API lists no storage of the node, the storages could not be checked.
 	_, hasAPI := f.By(metricname.SourceUp, "source")["pve"]
 	return listed || !hasAPI
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// PVEAPI is the API of Proxmox VE, as implemented by pve.Client. With an error, a value has what could be read.
+// PVEAPI is the API of Proxmox VE, as implemented by pve.Client. If a method returns an error, its value has the part that could be read.
 type PVEAPI interface {
 	ClusterStatus(context.Context) (pve.Members, error)
 	Resources(context.Context) ([]pve.Resource, error)
@@ -26,12 +26,14 @@ type PVEAPI interface {
 	Replication(ctx context.Context, node string) ([]pve.ReplicationJob, error)
 }
 
+// PVESource is the source of the collector pve.
 type PVESource struct {
 	API           PVEAPI
 	Facts         *PVEFacts // may be nil
-	FullStateSets bool      // as in prometheus-pve-exporter, guests without a lock have pve_lock_state too
+	FullStateSets bool      // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
 }
 
+// PVESpec returns the collector of the cluster's nodes, guests and storages.
 func PVESpec() Spec {
 	return Spec{
 		Name: "pve", Scope: Cluster, On: true,
@@ -51,7 +53,7 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 	})
 
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0
-	if s.Facts != nil && answered { // else the facts are old
+	if s.Facts != nil && answered { // if the API does not answer, the cached facts may be outdated
 		facts := s.Facts.current()
 		d.version = facts.version
 		d.notBackedUp = facts.notBackedUp
@@ -69,9 +71,10 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 	return err
 }
 
+// PVENodeSource is the source of the collector pve-node.
 type PVENodeSource struct {
-	Members func(context.Context) (pve.Members, error)          // with the name of this node
-	Guests  func(context.Context) (map[pve.GuestID]bool, error) // of this node: whether they start when it boots
+	Members func(context.Context) (pve.Members, error)          // the cluster's members, and the name of this node
+	Guests  func(context.Context) (map[pve.GuestID]bool, error) // the onboot setting of each guest of this node
 	API     PVEAPI                                              // nil without an API token
 	Facts   *PVEFacts                                           // nil without an API token
 
@@ -79,6 +82,7 @@ type PVENodeSource struct {
 	CephManager func(context.Context) (bool, error)
 }
 
+// PVENodeSpec returns the collector of this node's onboot settings, replication jobs and subscription.
 func PVENodeSpec() Spec {
 	return Spec{
 		Name: "pve-node", Scope: Node, On: true,
@@ -127,7 +131,8 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 
 	m.addPVENode(members.Node, d, kinds)
 	for _, j := range d.replication {
-		// PVE::ReplicationState has 0 for no next run and 1 for a removal. A disabled job keeps its last time.
+		// In PVE::ReplicationState, next_sync is 0 if no run is planned, and 1 if the job is being removed. A disabled job keeps its old
+		// next_sync, so it is excluded too.
 		if j.NextSync.V > 1 && !j.Disable.V {
 			m.Add(replicationDue, float64(j.NextSync.V), j.ID)
 		}
@@ -147,7 +152,7 @@ func (s *PVENodeSource) addCephManager(ctx context.Context, m *Metrics, node str
 	return nil
 }
 
-// pveData has answers of the API. What was not read is empty.
+// pveData has the answers of the API, and options for converting them to metrics. A field that was not read is empty.
 type pveData struct {
 	status       pve.Members
 	resources    []pve.Resource
@@ -157,18 +162,18 @@ type pveData struct {
 	replication  []pve.ReplicationJob
 	subscription pve.Subscription
 
-	allLocks        bool // also guests without a lock have pve_lock_state
-	haStates        bool // pve_ha_state, which the collector ha has too
+	allLocks        bool // export pve_lock_state for guests without a lock too
+	haStates        bool // export pve_ha_state; only for /pve, because /metrics has it from the collector ha
 	onlyRunningIsUp bool // pve_up is 0 for a paused VM, as in prometheus-pve-exporter
 }
 
-// readFacts reads what seldom changes about the cluster.
+// readFacts reads the cluster's data that seldom changes: the version, the guests without a backup job, and the QDevice.
 func (d *pveData) readFacts(ctx context.Context, api PVEAPI) error {
 	return readAll(map[string]func() error{
 		"version": func() (err error) { d.version, err = api.Version(ctx); return err },
 		"guests without a backup job": func() error {
 			guests, err := api.NotBackedUp(ctx)
-			if err == nil { // else the number of guests would be too low
+			if err == nil { // a partial list would give too low a count
 				d.notBackedUp = &guests
 			}
 			return err
@@ -183,7 +188,7 @@ func (d *pveData) readFacts(ctx context.Context, api PVEAPI) error {
 	})
 }
 
-// errNoQuorum is the error of a request that was not sent, see PVEAPI.Replication.
+// errNoQuorum is the error if the request for the replication jobs is skipped, because it would hang without quorum.
 var errNoQuorum = &pve.Error{Kind: pve.NoQuorum, Text: "skipped, because Proxmox VE does not answer this request without quorum"}
 
 func (d *pveData) readReplication(ctx context.Context, api PVEAPI, status pve.Members) (err error) {
@@ -194,8 +199,8 @@ func (d *pveData) readReplication(ctx context.Context, api PVEAPI, status pve.Me
 	return err
 }
 
-// readAll runs functions at the same time, so that one that hangs does not delay the others. Their names are in the errors,
-// always in the same order, so that the log has a new line only if the errors change.
+// readAll runs the functions concurrently, so that one that hangs does not delay the others. It joins their errors in the order of their
+// names, so that the same failures always give the same text and are logged only once.
 func readAll(reads map[string]func() error) error {
 	errs := make([]error, len(reads))
 	var wg sync.WaitGroup
@@ -216,7 +221,8 @@ const (
 	pveFactIdleTimeout = 10 * time.Minute // Run stops reading after this time without a scrape
 )
 
-// PVEFacts reads facts that seldom change once a minute, so that a scrape needs only two requests.
+// PVEFacts caches answers of the API that seldom change, such as the version and the subscription. It reads them once a minute, so that a
+// scrape needs only two requests.
 type PVEFacts struct {
 	api  PVEAPI
 	node func(context.Context) (pve.Members, error) // nil if this machine is not a node
@@ -233,12 +239,12 @@ type pveFacts struct {
 	clusterErr, nodeErr error
 }
 
-// NewPVEFacts returns PVEFacts without facts. node returns the name of this machine; it is nil if this is not a node.
+// NewPVEFacts returns an empty cache. node returns the members with the name of this machine. It is nil if this machine is not a node.
 func NewPVEFacts(api PVEAPI, node func(context.Context) (pve.Members, error)) *PVEFacts {
 	return &PVEFacts{api: api, node: node, scraped: time.Now()}
 }
 
-// Run reads the facts until ctx ends. It pauses if nothing scrapes them.
+// Run refreshes the facts once a minute until ctx ends. It skips the reads if no scrape has used the facts for 10 minutes.
 func (f *PVEFacts) Run(ctx context.Context) error {
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, pveFactInterval) {
 		f.mu.Lock()
@@ -251,7 +257,7 @@ func (f *PVEFacts) Run(ctx context.Context) error {
 	return nil
 }
 
-// Refresh reads the facts once. A caller with its own clock calls it once a minute, in place of Run.
+// Refresh reads the facts once. A caller with its own clock, such as a simulation, calls it once a minute instead of using Run.
 func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, pveFactTimeout)
 	defer cancel()
@@ -259,7 +265,7 @@ func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 	var facts pveFacts
 	var wg sync.WaitGroup
 	wg.Go(func() { facts.clusterErr = facts.readFacts(ctx, f.api) })
-	wg.Go(func() { facts.tokenExpiry, _ = f.api.TokenExpiry(ctx) }) // not every token may read it
+	wg.Go(func() { facts.tokenExpiry, _ = f.api.TokenExpiry(ctx) }) // the error is ignored: a token may lack the right to read this
 	if f.node != nil {
 		wg.Go(func() {
 			var members pve.Members
@@ -277,7 +283,7 @@ func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 	f.last = facts
 }
 
-// current returns the last facts, or only their time if they are too old.
+// current returns the cached facts and records the scrape. If more than one refresh was missed, it returns only the time of the last one.
 func (f *PVEFacts) current() pveFacts {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// The metrics in this file have the names, types and labels of prometheus-pve-exporter 3.10, so rules and dashboards for
-// it work. Some names do not follow the rules of Prometheus.
+// The pve_* metrics in this file have the names, types and labels of prometheus-pve-exporter 3.10, so that its rules and dashboards work.
+// That is why some names do not follow the naming rules of Prometheus.
 var (
 	pveUp = NewGauge(metricname.PVEUp,
 		"1 if the node is online, the guest is running or the storage is available. A VM that is paused or was stopped by an error has 1, except on /pve. For the ID of a cluster: 1 if the node that answered has quorum. Absent for guests and storages of an online node whose pvestatd reports nothing.", "id")
@@ -90,7 +90,8 @@ var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
 		"Same as pve_disk_read_bytes_total, for dashboards that use the old name."},
 })
 
-// guestStateNumbers are the numbers of a guest that readLossState reads, for the faults and the forecast.
+// guestStateNumbers are the metrics of a guest that the faults and the forecast need (see readLossState). They are built even if the
+// response omits them.
 var guestStateNumbers = pveNumbers.only(metricname.PVEMemorySizeBytes, metricname.PVEMemoryUsageBytes, metricname.PVEUptimeSeconds)
 
 var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
@@ -124,7 +125,7 @@ func pveNodeFamilies() []*Family {
 		[]*Family{replicationDue, pveSubscriptionInfo, pveSubscriptionStatus, pveSubscriptionDue, cephMgrEnabled})
 }
 
-// pveLocks are the locks that prometheus-pve-exporter knows. Some other locks of containers are missing.
+// pveLocks are the guest locks that prometheus-pve-exporter exports. Containers can have further locks, which are not in its list.
 var pveLocks = []string{"backup", "clone", "create", "migrate", "rollback", "snapshot", "snapshot-delete", "suspended", "suspending"}
 
 func (m *Metrics) addPVE(d pveData) {
@@ -144,9 +145,9 @@ func (m *Metrics) addPVE(d pveData) {
 	resources := sortedByID(d.resources)
 	m.addOnDemand(func(m *Metrics, d demand) { m.addPVENumbers(resources, d) })
 	for _, r := range resources {
-		// The cluster status has the status of the nodes.
+		// Add pve_up of storages and guests. That of the nodes was added above, from the cluster status.
 		switch {
-		case r.Status == "unknown" && silent[r.Node]:
+		case r.Status == "unknown" && silent[r.Node]: // no series, because 0 would claim that it is down
 		case r.Type == "storage":
 			m.Add(pveUp, boolean(r.Status == "available"), r.ID)
 		case isGuest(r) && d.onlyRunningIsUp:
@@ -169,7 +170,7 @@ func (m *Metrics) addPVE(d pveData) {
 		uncovered := *d.notBackedUp
 		m.addOnDemand(func(m *Metrics, d demand) { m.addNotBackedUp(uncovered, d) })
 		if cluster == "" && len(d.status.Nodes) == 1 {
-			cluster = "cluster/" + d.status.Nodes[0].Name // as prometheus-pve-exporter does
+			cluster = "cluster/" + d.status.Nodes[0].Name // a standalone node's name stands in, as in prometheus-pve-exporter
 		}
 		if cluster != "" {
 			m.Add(pveNotBackedUp, float64(len(*d.notBackedUp)), cluster)
@@ -177,7 +178,8 @@ func (m *Metrics) addPVE(d pveData) {
 	}
 }
 
-// addGuestStatus adds pve_up as the rules need it. It is 0 if a guest does not run, and no other alert or request explains that.
+// addGuestStatus adds pve_up and quorate_guest_status for a guest. The alert rules read pve_up == 0 as a guest that is down. A VM that is
+// paused or halted by an error gets 1, because a user asked for that, or another alert reports it.
 func (m *Metrics) addGuestStatus(id string, g pve.Guest) {
 	switch g.Activity() {
 	case pve.Running, pve.Paused, pve.NotBooted, pve.Faulted:
@@ -202,7 +204,8 @@ func (m *Metrics) addNotBackedUp(guests []pve.UncoveredGuest, d demand) {
 	}
 }
 
-// sortedByID saves sorting the series of each family. It does not change all, which scrapes share.
+// sortedByID returns pointers to the resources, sorted by ID. Adding series in this order saves sorting each family later. all stays
+// unchanged, because concurrent scrapes share it.
 func sortedByID(all []pve.Resource) []*pve.Resource {
 	sorted := make([]*pve.Resource, len(all))
 	for i := range all {
@@ -262,7 +265,7 @@ func (m *Metrics) addPVEResource(r *pve.Resource, d *pveData) {
 	}
 }
 
-// addPVENode adds the parts of one node. kinds has the types of its guests.
+// addPVENode adds the replication jobs and the subscription of a node. kinds has the type of each guest (qemu or lxc), by VMID.
 func (m *Metrics) addPVENode(node string, d pveData, kinds map[int64]string) {
 	for _, j := range d.replication {
 		guest := numberText(j.Guest)
@@ -274,18 +277,18 @@ func (m *Metrics) addPVENode(node string, d pveData, kinds map[int64]string) {
 	}
 
 	s := d.subscription
-	if s.Status == "" { // not known
+	if s.Status == "" { // the subscription was not read
 		return
 	}
 	m.Add(pveSubscriptionInfo, 1, "node/"+node, cmp.Or(string(s.Level), "unknown"))
 	m.addStates(pveSubscriptionStatus, "node/"+node, s.Status, []string{"new", "notfound", "active", "invalid", "expired", "suspended"})
-	// The date has no time zone. The exporter runs where the node is.
+	// The date has no time zone. Use the local one, because the exporter usually runs on the node.
 	if due, err := time.ParseInLocation(time.DateOnly, string(s.NextDueDate), time.Local); err == nil {
 		m.Add(pveSubscriptionDue, float64(due.Unix()), "node/"+node)
 	}
 }
 
-// numberText is the value of a label, "" if the number is unknown.
+// numberText formats a number as a label value. It returns "" if the number is unknown.
 func numberText(n pve.Int) string {
 	if !n.Known {
 		return ""
@@ -293,7 +296,7 @@ func numberText(n pve.Int) string {
 	return strconv.FormatInt(n.V, 10)
 }
 
-// flagText is the value of a label: 0, 1, or "" if the flag is unknown.
+// flagText formats a flag as a label value: "0", "1", or "" if the flag is unknown.
 func flagText(b pve.Bool) string {
 	if !b.Known {
 		return ""

@@ -10,21 +10,22 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
+// PVEPageAPI is the API that ReadPVEPage needs.
 type PVEPageAPI interface {
 	PVEAPI
 	// OnBoot returns the setting onboot of all guests of a node.
 	OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bool, error)
 }
 
-// A PVEPage has the answers for a page that replaces the one of prometheus-pve-exporter.
+// A PVEPage has the API's answers for one scrape of /pve, the replacement for prometheus-pve-exporter.
 type PVEPage struct {
 	pveData
 	ofCluster bool
 	onBoot    map[pve.GuestID]pve.Bool
 }
 
-// ReadPVEPage reads the values about the cluster, and about the node that answers. With an error, it returns what could be
-// read.
+// ReadPVEPage reads the data of the cluster if ofCluster is set, and that of the node that answers if ofNode is set. If it returns an
+// error, the page has the part that could be read.
 func ReadPVEPage(ctx context.Context, api PVEPageAPI, ofCluster, ofNode bool) (*PVEPage, error) {
 	d := &PVEPage{pveData: pveData{allLocks: true, haStates: true, onlyRunningIsUp: true}, ofCluster: ofCluster}
 	reads := map[string]func() error{}
@@ -39,6 +40,8 @@ func ReadPVEPage(ctx context.Context, api PVEPageAPI, ofCluster, ofNode bool) (*
 			if !ofNode {
 				return err
 			}
+
+			// The requests about the node need its name, which only the cluster status has.
 			if d.status.Node == "" {
 				return errors.Join(err, errors.New("it does not show which node answered"))
 			}
@@ -52,7 +55,7 @@ func ReadPVEPage(ctx context.Context, api PVEPageAPI, ofCluster, ofNode bool) (*
 	return d, readAll(reads)
 }
 
-// Gather returns the metrics of the page and of the source.
+// Gather returns the metrics of the page, and the quorate_source_* metrics for s, the status of the API client.
 func (d *PVEPage) Gather(s source.Status) ([]*dto.MetricFamily, error) {
 	var m Metrics
 	if d.ofCluster {

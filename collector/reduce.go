@@ -14,12 +14,13 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A Reduction leaves out series that a Prometheus with all exporters of a cluster does not need from this one. The zero value
-// leaves out nothing.
+// A Reduction leaves series out of a scrape, to save space in a Prometheus that scrapes all nodes of the cluster. The zero value leaves out
+// nothing.
 type Reduction struct {
-	// Copies is the number of nodes that export what all nodes have in common. 0 means all nodes.
+	// Copies is the number of nodes that export the cluster-wide metrics, which are the same on each node. 0 means all nodes.
 	Copies int
-	// SeenStates leaves out the 0 of each state that an HA guest or a daemon of Ceph has not had since the exporter started.
+	// SeenStates leaves out the series of each state that an HA guest or a Ceph daemon has not had since the exporter started. These series
+	// would always be 0.
 	SeenStates bool
 	// NoUsage leaves out numbers that only dashboards show: CPU, memory, disk, network and HA settings of guests, weight and
 	// PGs of OSDs.
@@ -35,6 +36,7 @@ func ParseReduction(parameter func(name string) string) (r Reduction, err error)
 		}
 	}
 
+	// choice reads a parameter with the two values all and fewer, and reports whether it is fewer.
 	choice := func(name, all, fewer string) (bool, error) {
 		text := parameter(name)
 		if text != "" && text != all && text != fewer {
@@ -52,15 +54,16 @@ func ParseReduction(parameter func(name string) string) (r Reduction, err error)
 var copiesOmitted = NewGauge("quorate_scrape_copies_omitted",
 	"1 if other nodes export the metrics of the whole cluster, 0 if this one does. Only in a scrape with the parameter copies.")
 
-// A demand says which series need not be built, because a Reduction removes them and nothing is derived from them. It only saves
-// time: the response is the same with the zero value, which builds all.
+// A demand says which series need not be built, because a Reduction would remove them and no derived metric needs them. It is only an
+// optimization: the zero value builds all series, and gives the same response.
 type demand struct {
 	noUsage  bool
 	noCopies bool        // other nodes export the metrics of the collectors pve, ha and forecast
-	states   *seenStates // nil for all states
+	states   *seenStates // with it, only seen states are built; nil builds all
 }
 
-// statesOf returns those of all states for which a guest needs a series. addHAState always adds the current one.
+// statesOf returns the states, out of all, for which the guest id needs a series of f. The result can lack the current state, because
+// addHAState adds that one anyway.
 func (d demand) statesOf(f *Family, id, current string, all []string) (needed []string) {
 	if d.noCopies {
 		return nil
@@ -93,6 +96,7 @@ func (s *Scrape) Reduced(ctx context.Context, r Reduction) prometheus.Gatherer {
 	})
 }
 
+// reduce gathers the scrape and removes what r leaves out. nodes is the corosync membership, or nil if it is unknown.
 func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily {
 	if r.SeenStates {
 		s.exporter.states.mu.Lock()
@@ -107,7 +111,7 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 	if r.Copies > 0 {
 		var mark Metrics
 		mark.Add(copiesOmitted, boolean(s.omitCopies(nodes, facts, r.Copies)))
-		more, _ := mark.Gather() // one sample without labels is valid
+		more, _ := mark.Gather() // cannot fail for one sample without labels
 		families = append(families, more...)
 	}
 	if r.SeenStates {
@@ -142,13 +146,17 @@ func (f Facts) omitAll(family *Family) {
 	}
 }
 
-// seenStates remembers the states that each guest and each daemon has had in a scrape. A state that has ended must get the value 0:
-// if its series only ended during a restart of Prometheus, the old state would stay for 5 minutes.
+// seenStates remembers the states that each guest and each Ceph daemon has had in a scrape. Such a state is still exported after it has
+// ended, with the value 0. If its series just vanished while Prometheus restarts, Prometheus would not mark it stale, and would show the
+// old state for 5 more minutes.
 type seenStates struct {
-	mu   sync.Mutex                     // held from building the series to the end of omitUnseen, which forgets a state without a series
+	// mu is held from building the series until omitUnseen returns. Otherwise a concurrent scrape could add a state that this scrape has no
+	// series for, and omitUnseen would forget it.
+	mu   sync.Mutex
 	seen map[*Family]map[[2]string]bool // by the values of the two labels
 }
 
+// omitUnseen removes the series with the value 0 whose state was never seen, and records the states of the remaining series.
 func (h *seenStates) omitUnseen(facts Facts) {
 	if h.seen == nil {
 		h.seen = map[*Family]map[[2]string]bool{}
@@ -156,7 +164,7 @@ func (h *seenStates) omitUnseen(facts Facts) {
 
 	for _, f := range []*Family{haState, haRequestedState, cephDaemonHealth} {
 		if len(facts[f.Name].GetMetric()) == 0 {
-			continue // it was not read, or the node omits its copies
+			continue // keep the record: the metric was not read, or this node omits cluster-wide metrics
 		}
 
 		before := h.seen[f]

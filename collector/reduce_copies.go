@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
-// A ring is what corosync on this node knows about the nodes of the cluster.
+// A ring is the corosync membership as this node sees it. It decides which nodes export the cluster-wide metrics.
 type ring struct {
 	self    string
 	quorate bool
@@ -28,7 +28,8 @@ func newRing(s corosync.Snapshot) *ring {
 	return r
 }
 
-// noteRing keeps the nodes for scrapes without corosync. now is nil if corosync did not answer.
+// noteRing stores the membership for later scrapes that do not include corosync. now is nil if corosync did not answer. Then the last nodes
+// are kept, and count as without quorum.
 func (e *Exporter) noteRing(now *ring) {
 	if last := e.ring.Load(); now == nil && last != nil {
 		now = &ring{self: last.self, nodes: last.nodes}
@@ -36,8 +37,9 @@ func (e *Exporter) noteRing(now *ring) {
 	e.ring.Store(now)
 }
 
-// candidates returns the nodes in the order in which they export the copies. With quorum these are the members, so that another
-// node replaces one that is lost. Without quorum they are all nodes: else each node of a broken network would be the first one.
+// candidates returns the nodes in the order in which they are chosen to export the cluster-wide metrics. With quorum, only the online nodes
+// are candidates, so that the next one replaces a lost node. Without quorum, all nodes are. Otherwise each isolated node would see itself
+// as the first, and all would export these metrics.
 func (r *ring) candidates() (names []string) {
 	for _, n := range r.nodes {
 		if n.Up || !r.quorate {
@@ -47,7 +49,8 @@ func (r *ring) candidates() (names []string) {
 	return names
 }
 
-// monitorHosts returns the nodes with a Ceph monitor in quorum, by rank. Other nodes need not have Ceph.
+// monitorHosts returns the nodes with a Ceph monitor in quorum, ordered by rank. They are preferred for Ceph's metrics, because other nodes
+// may not have Ceph installed.
 func (r *ring) monitorHosts(facts Facts) []string {
 	inQuorum := facts.By(cephMonQuorum.Name, "ceph_daemon")
 	ranks := map[string]int{}
@@ -56,7 +59,7 @@ func (r *ring) monitorHosts(facts Facts) []string {
 		host, _, _ := strings.Cut(mon.Label("hostname"), ".")
 		isNode := slices.ContainsFunc(r.nodes, func(n corosync.Member) bool { return n.Name == host })
 		if isNode && inQuorum[mon.Label("ceph_daemon")] == 1 {
-			ranks[host], _ = strconv.Atoi(mon.Label("rank")) // the collector has written a number
+			ranks[host], _ = strconv.Atoi(mon.Label("rank")) // cannot fail: the collector ceph sets this label to a number
 			names = append(names, host)
 		}
 	}
@@ -75,7 +78,7 @@ func (r *ring) isAmongFirst(n int, names []string) bool {
 	return slices.Contains(first, r.self)
 }
 
-// readRing returns nil if the nodes are unknown.
+// readRing returns the corosync membership, or nil if it is unknown.
 func (s *Scrape) readRing(ctx context.Context) *ring {
 	if r := s.exporter.ring.Load(); r != nil {
 		return r
@@ -93,11 +96,14 @@ func (s *Scrape) readRing(ctx context.Context) *ring {
 	return newRing(snapshot)
 }
 
+// mayOmitCopies reports whether any node can omit the cluster-wide metrics: the membership is known, the cluster has more than n nodes, and
+// the exporter's settings do not already restrict these metrics.
 func (s *Scrape) mayOmitCopies(r *ring, n int) bool {
 	return r != nil && r.self != "" && len(r.nodes) > n && s.exporter.opts.Clusters == ScopeAll
 }
 
-// omitsPVE reports whether omitCopies is known to remove the metrics of the collector pve, before Ceph was read.
+// omitsPVE predicts, before the metrics are gathered, that omitCopies will remove those of the collector pve. It is false for a scrape that
+// includes Ceph, because the choice of nodes then depends on Ceph's metrics.
 func (s *Scrape) omitsPVE(r *ring, n int) bool {
 	return s.hasCollector("pve") && !s.hasCollector("ceph") && s.mayOmitCopies(r, n) && !r.isAmongFirst(n, r.candidates())
 }
@@ -106,8 +112,9 @@ func (s *Scrape) hasCollector(name string) bool {
 	return slices.Contains(s.exporter.Names(), name) && s.filter.selects(name)
 }
 
-// isChosen reports whether this node exports the metrics of the whole cluster. Those of Ceph come from nodes with a monitor, if
-// possible. A scrape has only one mark for omitted copies, so one with both kinds has both or none.
+// isChosen reports whether this node is one of the n that export the cluster-wide metrics. For Ceph's metrics, nodes with a monitor are
+// preferred. If a scrape includes both Ceph and other cluster-wide collectors, a node that is chosen for either exports both, because the
+// one series quorate_scrape_copies_omitted describes the whole scrape.
 func (s *Scrape) isChosen(r *ring, facts Facts, n int) bool {
 	for _, c := range s.exporter.runners {
 		if c.Scope != Cluster || !s.filter.selects(c.Name) {
@@ -140,7 +147,8 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 		omitted = true
 		for _, f := range c.Families {
 			switch f {
-			case pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo, pveFactsRead, pveTokenExpiry: // of this node
+			case pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo, pveFactsRead, pveTokenExpiry:
+				// These are kept, because they differ between nodes.
 			case guestFailover, guestFailoverIssue, guestFailoverBlocked, guestFailoverNeeded:
 				omitCommonForecasts(facts, f)
 			case pveUp:
@@ -161,7 +169,8 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 	return omitted
 }
 
-// omitCommonForecasts keeps only the guests that need something which other exporters cannot see on this node.
+// omitCommonForecasts removes the forecast series that each exporter has. It keeps those of guests that need something local, such as a
+// device or a path, because only this exporter can check that on this node.
 func omitCommonForecasts(facts Facts, f *Family) {
 	checked := facts.By(guestFailoverBlocked.Name, "id")
 	facts.omit(f, func(s Series) bool {
@@ -170,7 +179,8 @@ func omitCommonForecasts(facts Facts, f *Family) {
 	})
 }
 
-// omitFaultsOfOthers removes the guests of other nodes, unless this node has seen how theirs has left. Other nodes may have missed that.
+// omitFaultsOfOthers removes the fault series about guests of other nodes. It keeps the guests of a lost node if this node saw whether that
+// node failed or was shut down, because the exporting nodes may have missed that.
 func (r *ring) omitFaultsOfOthers(facts Facts) {
 	seen := facts.By(nodeFailed.Name, "node")
 	facts.omit(guestLost, func(s Series) bool {
@@ -180,7 +190,8 @@ func (r *ring) omitFaultsOfOthers(facts Facts) {
 	facts.omit(guestOffAt, func(s Series) bool { return s.Label("node") != r.self })
 }
 
-// guestsToKeep returns the guests of this node if it has no quorum. No other node knows then whether they run.
+// guestsToKeep returns the IDs of the guests whose pve_up this node must export although it is not chosen. Without quorum these are its own
+// guests, because no other node can see whether they run.
 func (r *ring) guestsToKeep(facts Facts) map[string]bool {
 	if r.quorate {
 		return nil

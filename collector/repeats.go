@@ -33,7 +33,8 @@ func (m *Metrics) addFailures(all []faults.FailureSeries, node string) {
 	}
 }
 
-// ownName returns the name of this node, also in a scrape that has only Ceph. It is "" outside of the cluster.
+// ownName returns the name of this node, or "" on a machine outside of the cluster. A scrape of only Ceph does not contain the name, so it
+// then comes from an earlier read of corosync.
 func (s *Scrape) ownName(state cluster.State) string {
 	if r := s.exporter.ring.Load(); state.Reader == "" && r != nil {
 		return r.self
@@ -41,7 +42,7 @@ func (s *Scrape) ownName(state cluster.State) string {
 	return state.Reader
 }
 
-// observeParts gives the ports and daemons of this node to the tracker.
+// observeParts passes the state of this node's network ports and daemons to the fault tracker, which counts their repeated failures.
 func (s *Scrape) observeParts(f Facts, state cluster.State) {
 	node := s.ownName(state)
 	if node == "" {
@@ -96,13 +97,14 @@ func (f Facts) corosyncStates() (all []faults.PartState) {
 	if up, known := f.By(sourceUp.Name, "source")["corosync"]; known {
 		add("corosync", up == 1)
 	}
-	// Without quorum it is correct that the device votes for the other nodes.
+	// The QDevice is only judged with quorum. Without quorum, it may rightly give its vote to the other partition.
 	if f.Is(metricname.CorosyncQDeviceConfigured, 1) && f.Is(metricname.CorosyncQuorate, 1) {
 		add("corosync-qdevice", f.Is(metricname.CorosyncQDeviceCastVote, 1))
 	}
 	return all
 }
 
+// cephStates returns the state of the OSDs, the monitor and the manager of a node. upFrom has the epoch in which each OSD last came up.
 func (f Facts) cephStates(node string, upFrom map[string]float64) (all []faults.PartState) {
 	add := func(name string, up bool) {
 		all = append(all, faults.PartState{Part: faults.Part{Kind: faults.CephDaemon, Name: name}, Up: up, Changes: upFrom[name]})
@@ -119,7 +121,8 @@ func (f Facts) cephStates(node string, upFrom map[string]float64) (all []faults.
 
 	addOwn(cephOSDMeta, cephOSDUp)
 	addOwn(cephMonMetadata, cephMonQuorum)
-	// A manager that fails leaves the map, in which the modules stay. Proxmox VE names it after its node.
+	// A failed manager disappears from the manager map, so a missing series means that it is down. The series of the modules show that the
+	// map was read. Proxmox VE names a manager after its node.
 	if _, hasMap := f.One(cephMgrModuleStatus.Name); hasMap {
 		_, listed := f.By(cephMgrStatus.Name, "ceph_daemon")["mgr."+node]
 		add("mgr."+node, listed)

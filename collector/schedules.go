@@ -45,4 +45,5 @@ func SchedulesSpec() Spec {
 	}
 }
 
+// unixOrZero returns a time as Unix seconds, and 0 for the zero time.
 func unixOrZero(t time.Time) float64 { return float64(max(t.Unix(), 0)) }

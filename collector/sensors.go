@@ -13,7 +13,8 @@ var (
 		"What a sensor measures, as the driver names it. Always 1.", "chip", "sensor", "label")
 )
 
-// A sensorValue is a metric by the kind of the value. The kernel has smaller units.
+// A sensorValue maps one kind of hwmon file, such as temp_input, to a metric. unit converts the kernel's value, for example millidegrees,
+// to the unit of the metric.
 type sensorValue struct {
 	kind   string
 	family *Family
@@ -34,6 +35,7 @@ var sensorValues = []sensorValue{
 	newSensorValue("power_average", "power_average_watt", "Average power consumption.", 1e-6),
 }
 
+// SensorsSpec returns the collector of this node's hardware sensors.
 func SensorsSpec() Spec {
 	families := []*Family{sensorChip, sensorLabel}
 	for _, v := range sensorValues {

@@ -3,10 +3,10 @@ package collector
 // smartField is a metric of smartctl_exporter that is one number in the output of smartctl.
 type smartField struct {
 	family   *Family
-	path     string
-	unit     float64
+	path     string   // of the number in the JSON of smartctl, with dots between the keys
+	unit     float64  // factor by which the number is multiplied
 	label    []string // value of the second label, if there is one
-	positive bool     // 0 means that the disk does not report it
+	positive bool     // only a value above 0 is exported, because 0 means that the disk does not report it
 }
 
 func smartGauge(name, help, path string, unit float64) smartField {
@@ -24,7 +24,8 @@ var (
 // nvmeUnit is the unit in which NVMe disks count data, in bytes.
 const nvmeUnit = 1000 * 512
 
-// smartFields has no counters: scrapers that use OpenMetrics would add _total to their names.
+// smartFields are all gauges, even those that only increase. As counters they would get the suffix _total in OpenMetrics, and so lose the
+// names of smartctl_exporter.
 var smartFields = []smartField{
 	smartGauge("smartctl_device_smart_status", "1 if the disk reports that it works, 0 if it reports that it fails.", "smart_status.passed", 1),
 	smartGauge("smartctl_device_smartctl_exit_status", "Exit status of smartctl: a sum of bits that its manual page explains.", "smartctl.exit_status", 1),
@@ -47,7 +48,7 @@ var smartFields = []smartField{
 	smartGauge("smartctl_scsi_grown_defect_list", "Defects that a SAS disk has found since it was made.", "scsi_grown_defect_list", 1),
 }
 
-// smartSCSIErrors are the errors of SAS disks: the name of the metric and the field of the error counter log.
+// smartSCSIErrors has a metric for each operation and each kind of error in the error counter log of a SAS disk.
 var smartSCSIErrors = func() (all []smartField) {
 	for _, action := range []string{"read", "write", "verify"} {
 		for _, kind := range []struct{ field, meaning string }{

@@ -53,6 +53,7 @@ var (
 		"Time of the last task of this node that stopped the guest, asked it in vain to shut down, or migrated it away. Absent if it was part of the last shutdown of the node.", "id")
 )
 
+// TasksSpec returns the collector of this node's tasks.
 func TasksSpec() Spec {
 	durations := newDurationHistogram(taskMigrationDuration, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
 	downtimes := newDurationHistogram(taskMigrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
@@ -117,7 +118,7 @@ func TasksSpec() Spec {
 				m.Add(guestInterrupted, 0, t.Node, id)
 			}
 
-			if !t.Boot.IsZero() { // the error can be about a single log
+			if !t.Boot.IsZero() { // the tasks were read, even if err reports one unreadable log
 				m.tasks = &t
 			}
 			if err == nil {

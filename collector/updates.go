@@ -9,6 +9,7 @@ import (
 var updatesPending = NewGauge(metricname.UpdatesPending,
 	"Packages of this node with an update, from the daily check of Proxmox VE. Absent if packages were changed after the check.")
 
+// UpdatesSpec returns the collector of this node's pending package updates.
 func UpdatesSpec() Spec {
 	return Spec{
 		Name: "updates", Scope: Node, On: true,

@@ -25,7 +25,8 @@ var corosyncForecast = newFields(nil, []field[corosync.Snapshot]{
 		"1 if the failure of one member or of the quorum device can end the quorum. Absent without quorum."},
 })
 
-// addQuorumForecast adds the forecast of the quorum, and what it needs beside the votes.
+// addQuorumForecast adds whether one more failure can end the quorum. It also adds the settings that Facts.votes needs to compute the
+// quorum after the loss of a node.
 func (m *Metrics) addQuorumForecast(s corosync.Snapshot) {
 	corosyncForecast.add(m, s)
 	for _, n := range s.Members {
@@ -35,7 +36,8 @@ func (m *Metrics) addQuorumForecast(s corosync.Snapshot) {
 	}
 }
 
-// votes returns the votes of a cluster in which these nodes are online, or nil if corosync was not read.
+// votes rebuilds corosync's votes and quorum settings from the metrics. online says which nodes are online. The result is nil if corosync
+// was not read.
 func (f Facts) votes(online map[string]bool) *votequorum.Votes {
 	expected, known := f.One(metricname.CorosyncExpectedVotes)
 	if !known {
@@ -52,6 +54,7 @@ func (f Facts) votes(online map[string]bool) *votequorum.Votes {
 		TwoNode:    f.Is(metricname.CorosyncTwoNode, 1),
 	}
 	if f.Is(metricname.CorosyncQDeviceCastVote, 1) {
+		// The quorum device has the configured votes that belong to no node.
 		v.Device = f.Sum(metricname.CorosyncConfiguredVotes) - f.Sum(corosyncMemberVotes.Name)
 	}
 
@@ -61,7 +64,7 @@ func (f Facts) votes(online map[string]bool) *votequorum.Votes {
 	for m, votes := range f.Each(corosyncMemberVotes.Name) {
 		name := m.Label("node")
 		n := votequorum.Node{Name: name, Votes: int(votes), Online: online[name], Device: v.Device}
-		if device, known := fromDevice[name]; known { // not from an exporter of an earlier release
+		if device, known := fromDevice[name]; known { // exporters of earlier releases lack this metric
 			n.Device = int(device)
 		}
 		if m.Label("node_id") == tieBreaker {

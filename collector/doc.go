@@ -1,0 +1,25 @@
+// Package collector converts the state of the daemons to Prometheus metrics.
+//
+// Each collector has a file with its metrics, its Spec and the function that adds the samples. To write a new one, copy
+// backup.go and add it to Specs and Sources. Collectors do no I/O: they get the state from a function in Sources, which
+// returns in time even if the daemon hangs.
+//
+// # A scrape
+//
+// Exporter.Scrape runs the selected collectors at the same time and merges their metrics. When the Scrape is gathered, it converts
+// these metrics to a cluster.State and adds the derived metrics, which need several collectors: the faults and the forecast. A
+// Reduction then removes the series that Prometheus does not need from this node. Scrape.State returns the state itself, for the
+// status page.
+//
+// The goroutines of a scrape end before Exporter.Scrape returns. The only background work is PVEFacts.Run, which the caller starts.
+//
+// # Words
+//
+//   - A source is a daemon, a file or a device from which a collector gets its data.
+//   - Facts are gathered metrics, for lookup by name. PVEFacts are something else: cached answers of the API that seldom change.
+//   - Copies are the cluster-wide metrics, which are the same on each node. A Reduction lets only a few nodes export them.
+//   - The forecast says whether the cluster can tolerate the loss of a node, and where its HA guests would restart.
+//   - The fault tracker (package faults) remembers what one scrape cannot show, such as when a node left and which guests ran on it.
+//   - The pager is the Prometheus, Alertmanager and relay that Quorate installs on some nodes. The relay sends the notifications.
+//   - The reader is the node on which this exporter runs.
+package collector
