@@ -175,8 +175,9 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	if err != nil {
 		return nil, err
 	}
-	isNew := want.token == "" && have == "" || want.rotate // an earlier step creates the token
-	if isNew || want.token != "" && have != want.token {
+	isFirstToken := want.token == "" && have == "" // an earlier step creates it, so its secret is not known yet
+	isOutdated := want.token != "" && have != want.token
+	if isFirstToken || want.rotate || isOutdated {
 		to := "as in " + o.Want().Monitoring.Token.SecretOut
 		write := func(o *op.Op) error { return writeToken(o, node, stop) }
 		changes = append(changes, replace(o.Env, node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))

@@ -50,7 +50,8 @@ func planCA(o *op.Op, s security) ([]engine.Change, error) {
 
 	refusals := refuseUncovered(o.Env, s.secrets)
 	begun := s.secrets.OldCAs != ""
-	if o.RotateCA && (!begun || len(refusals) > 0) {
+	needsNewCA := !begun || len(refusals) > 0 // an unfinished rotation starts again only if its new CA does not cover all nodes
+	if o.RotateCA && needsNewCA {
 		create := engine.Change{
 			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.Do(createNextCA),
 			Text: "create a new CA for the names and addresses of " + strings.Join(o.Names(), ", ") + ", and let all nodes trust both CAs",

@@ -109,7 +109,8 @@ func planSecrets(o *op.Op, s security) (changes []engine.Change, err error) {
 		return []engine.Change{op.Forbidden(c, "the exporter has your own web configuration: remove --web.config.file from "+
 			packaging.FlagsFile+" on "+strings.Join(s.ownTLS, ", ")+", or use --no-secure")}, nil
 	}
-	if o.SomeNodes && (s.secrets.CA == "" || s.password == "") {
+	lacksSecrets := s.secrets.CA == "" || s.password == ""
+	if o.SomeNodes && lacksSecrets {
 		c := engine.Change{Path: "secure", To: "on", Text: "create a new CA and password"}
 		return []engine.Change{op.Forbidden(c, "all nodes need them: run `quorate setup` without --nodes")}, nil
 	}
@@ -145,9 +146,13 @@ func planSecrets(o *op.Op, s security) (changes []engine.Change, err error) {
 // planCertificate plans the files of one node: their creation before the flags of the exporter change, or their removal after it.
 func planCertificate(o *op.Op, node string, s security, stop []nodes.Command) (before, after []engine.Change, err error) {
 	found, err := o.Existing(node, secure.Paths()...)
-	if err != nil || !s.on && len(found) == 0 {
+	if err != nil {
 		return nil, nil, err
 	}
+	if !s.on && len(found) == 0 {
+		return nil, nil, nil
+	}
+
 	const path = "files" + secure.Dir
 	if !s.on {
 		remove := func(o *op.Op) error { return o.Run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }

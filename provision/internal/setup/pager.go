@@ -168,7 +168,9 @@ func planPagerOn(o *op.Op, node string, c install.Config, files []install.File, 
 		if err != nil {
 			return nil, err
 		}
-		if !active && unit != install.GrafanaUnit || restart[unit] {
+		mustRun := unit != install.GrafanaUnit // a stopped Grafana is started only if its files change
+		isDown := mustRun && !active
+		if isDown || restart[unit] {
 			changes = append(changes, engine.Change{
 				Node: node, Text: "start " + unit, Path: "service/" + unit, To: "running", Action: engine.Create,
 				Do: o.Do(func(o *op.Op) error { return o.Run(node, nodes.StartService(unit)...) }),

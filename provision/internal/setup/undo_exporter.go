@@ -56,8 +56,10 @@ func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []s
 	if packaged && !own {
 		kept = append(kept, exporterToken, keyring) // the package uses them
 	}
-	if unit == "" && !own || this.Path == programPath && this.Host == node {
-		kept = append(kept, programPath) // the user has put it there
+	isUsersCopy := unit == "" && !own // quorate has installed neither a unit nor a package, so it has not copied the program
+	isThisProgram := this.Path == programPath && this.Host == node
+	if isUsersCopy || isThisProgram {
+		kept = append(kept, programPath)
 	}
 	files := slices.DeleteFunc(found, func(f string) bool { return slices.Contains(kept, f) })
 	if len(files) == 0 {
