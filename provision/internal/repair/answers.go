@@ -63,8 +63,8 @@ func leavesPlan(o *op.Op, step engine.Step, c engine.Change) bool {
 		return false
 	}
 	isOpen := func(planned engine.Change) bool {
-		same := planned.Path == c.Path && planned.Node == c.Node
-		return planned.Action == engine.Forbidden || (same && planned.Writes())
+		isStillPlanned := planned.Path == c.Path && planned.Node == c.Node && planned.Writes()
+		return isStillPlanned || planned.Action == engine.Forbidden
 	}
 	err := o.Wait("the change to be visible", visibleLimit, func(o *op.Op) (bool, string, error) {
 		planned, err := step.Plan(o.Ctx)

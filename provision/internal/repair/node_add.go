@@ -264,9 +264,11 @@ func (a *NodeAddition) planDaemons(o *op.Op, v nodeView) ([]engine.Change, error
 	}
 	var changes []engine.Change
 	for _, k := range daemonKinds() {
-		few := k.Kind != "mds" && max(len(v.ceph.elsewhere[k.Kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
-		exists := len(v.ceph.own[k.Kind]) > 0 && !a.replaces(v)
-		if (few || len(v.Daemons[k.Kind]) > 0) && !exists {
+		clusterHasFew := k.Kind != "mds" && max(len(v.ceph.elsewhere[k.Kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
+		nodeHadOne := len(v.Daemons[k.Kind]) > 0
+		isWanted := clusterHasFew || nodeHadOne
+		exists := len(v.ceph.own[k.Kind]) > 0 && !a.replaces(v) // an earlier step removes the daemons of an old installation
+		if isWanted && !exists {
 			changes = append(changes, planDaemon(o.Env, k, a.node))
 		}
 	}

@@ -232,10 +232,7 @@ func planSharedFile(o *op.Op, member, path, text string, edit func(string) strin
 }
 
 func (d *departure) removeDaemon(o *op.Op, kind, name string) error {
-	v, err := d.read(o)
-	if err == nil && (!v.online || !d.shown().online) { // also if a dead node has come back
-		v, err = d.checkGone(o)
-	}
+	v, err := d.readBeforeRemoval(o)
 	if err != nil {
 		return err
 	}

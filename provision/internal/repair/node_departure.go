@@ -257,6 +257,19 @@ func (d *departure) checkGone(o *op.Op) (nodeView, error) {
 	return v, op.ErrorOf(why)
 }
 
+// readBeforeRemoval reads the cluster before a daemon or an OSD of the node is removed. Unless the node was online in the plan and still
+// is, it must be off for good. So a node that the plan has treated as dead, and that has come back, causes an error.
+func (d *departure) readBeforeRemoval(o *op.Op) (nodeView, error) {
+	v, err := d.read(o)
+	if err != nil {
+		return v, err
+	}
+	if v.online && d.shown().online {
+		return v, nil
+	}
+	return d.checkGone(o)
+}
+
 // confirm asks for the name of a dead node.
 func (d *departure) confirm(ask func(question string) (string, error)) error {
 	answer, err := ask("The old system of " + d.node + " must never start again, because it would damage the cluster. " +

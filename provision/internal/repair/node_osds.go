@@ -109,10 +109,7 @@ func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error
 }
 
 func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
-	v, err := d.read(o)
-	if err == nil && (!v.online || !d.shown().online) { // also if a dead node has come back
-		v, err = d.checkGone(o)
-	}
+	v, err := d.readBeforeRemoval(o)
 	if err != nil {
 		return err
 	}

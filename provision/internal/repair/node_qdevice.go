@@ -77,8 +77,12 @@ func (a *NodeAddition) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error
 	if !a.restoresQDevice(o, v) {
 		return nil, nil
 	}
-	if host, err := build.QDeviceHost(o, v.state.Reader); err != nil || host != "" && v.online {
+	host, err := build.QDeviceHost(o, v.state.Reader)
+	if err != nil {
 		return nil, err
+	}
+	if host != "" && v.online { // the node has joined, and the device is configured again
+		return nil, nil
 	}
 
 	return []engine.Change{{

@@ -75,9 +75,14 @@ func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, err
 	var changes []engine.Change
 	for _, job := range jobs {
 		g, _ := v.state.Guest(int(job.Guest.V))
-		turned := g.Node == job.Target && cmp.Or(job.Source, r.Node) == r.Node
-		isOfDeadNode := r.isDead(v) && (g.Node == r.Node || job.Source == r.Node) // planJobsOfDeadNode has it
-		if isOfDeadNode || job.Target != r.Node && g.Node != r.Node && !turned {
+		isFromNode := g.Node == r.Node || job.Source == r.Node
+		if r.isDead(v) && isFromNode { // planJobsOfDeadNode removes this job
+			continue
+		}
+		// The guest has migrated from the node to the target of the job, so Proxmox VE is about to reverse the job.
+		isReversed := g.Node == job.Target && cmp.Or(job.Source, r.Node) == r.Node
+		concernsNode := job.Target == r.Node || g.Node == r.Node || isReversed
+		if !concernsNode {
 			continue
 		}
 
@@ -125,7 +130,8 @@ func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
 
 		var left []string
 		for _, job := range jobs {
-			if job.Removal != "" && (job.Target == r.Node || job.Source == r.Node) {
+			concernsNode := job.Target == r.Node || job.Source == r.Node
+			if job.Removal != "" && concernsNode {
 				left = append(left, job.ID)
 			}
 		}

@@ -240,7 +240,8 @@ func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 			if d.noRoom, err = d.whyNoRoom(ceph.Op, v.data); err != nil {
 				return err
 			}
-			d.newFirst = v.target.creating || (len(d.noRoom) > 0 && v.canBeFirst())
+			newOSDMakesRoom := len(d.noRoom) > 0 && v.canBeFirst()
+			d.newFirst = v.target.creating || newOSDMakesRoom
 		}
 		r.decision = &d
 	}
@@ -277,7 +278,8 @@ func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error
 	if len(why) == 0 {
 		why = v.target.refusal
 	}
-	if len(why) == 0 && (v.old != nil || len(v.disks.VolumesOf(v.UUID)) > 0) {
+	destroysData := v.old != nil || len(v.disks.VolumesOf(v.UUID)) > 0 // the old OSD or its volumes still exist
+	if len(why) == 0 && destroysData {
 		why = v.refusal(v.data, v.old != nil && v.moves())
 	}
 	if len(why) == 0 {

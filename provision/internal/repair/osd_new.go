@@ -163,7 +163,8 @@ func (r *OSDReplacement) planCreate(o *op.Op, v osdView) ([]engine.Change, error
 			Action: engine.Update, Risk: engine.Medium, Do: o.Do(func(o *op.Op) error { return r.freeID(o, v) }),
 		})
 	}
-	if v.target.osd == nil && (v.old == nil || !v.newFirst) && !v.newForRest() {
+	createdBeforeDrain := v.old != nil && v.newFirst
+	if v.target.osd == nil && !createdBeforeDrain && !v.newForRest() {
 		changes = append(changes, r.newOSD(o, v))
 	}
 	return changes, nil

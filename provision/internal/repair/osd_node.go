@@ -14,7 +14,9 @@ import (
 // whyNoNewOSD returns why Proxmox VE would not create the new OSD on a usable disk. Its own checks come too late: the old OSD is
 // destroyed by then.
 func (r *OSDReplacement) whyNoNewOSD(o *op.Op, v osdView) (operation.Reasons, error) {
-	if v.target.osd != nil || v.target.creating || (v.old == nil && r.Disk == "") {
+	hasNewOSD := v.target.osd != nil || v.target.creating
+	awaitsNewDisk := v.old == nil && r.Disk == "" // this run neither destroys nor creates an OSD
+	if hasNewOSD || awaitsNewDisk {
 		return nil, nil
 	}
 	if why := r.whyNoDB(v); len(why) > 0 {

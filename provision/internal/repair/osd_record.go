@@ -77,7 +77,8 @@ type osdMetadata struct {
 
 func readOSDMetadata(c cephop.Shell, id int) (osdMetadata, error) {
 	meta, err := cephop.Ask[osdMetadata](c, "osd", "metadata", strconv.Itoa(id))
-	if nodes.ExitedWith(err, cephop.ExitNotFound) || err == nil && meta.Host == "" {
+	lacksHost := err == nil && meta.Host == ""
+	if nodes.ExitedWith(err, cephop.ExitNotFound) || lacksHost {
 		return meta, fmt.Errorf("%s has not reported its node and its disk to Ceph; if no task is creating it and `ceph osd safe-to-destroy %d` agrees, "+
 			"remove it with `ceph osd purge %[2]d`", cephop.OSDName(id), id)
 	}
