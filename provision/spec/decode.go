@@ -139,8 +139,11 @@ func (d *decoder) visible(path string, n *yaml.Node, isFreeText bool) *yaml.Node
 
 func (d *decoder) bool(path string, n *yaml.Node, v reflect.Value) {
 	word := strings.ToLower(n.Value)
-	on := slices.Contains([]string{"true", "yes", "on"}, word) // the last two are from YAML 1.1
-	if n.Kind != yaml.ScalarNode || !on && !slices.Contains([]string{"false", "no", "off"}, word) {
+	// YAML 1.1 also has the words yes, on, no and off.
+	on := slices.Contains([]string{"true", "yes", "on"}, word)
+	off := slices.Contains([]string{"false", "no", "off"}, word)
+	isBool := on || off
+	if n.Kind != yaml.ScalarNode || !isBool {
 		d.fail(path, n, "", "must be true or false, not %s", what(n))
 		return
 	}

@@ -50,7 +50,9 @@ func or[T comparable](field *T, value T) { *field = cmp.Or(*field, value) }
 // addDefaults sets the default values of the tags, and records all values that are not in the file.
 func (c *Cluster) addDefaults() {
 	walk("", reflect.ValueOf(c).Elem(), "", func(path string, v reflect.Value, tag reflect.StructTag) {
-		if text := tag.Get("default"); text != "" && v.IsZero() && (tag.Get("keep") == "" || !c.inFile(path)) {
+		// For a field with the tag `keep`, a 0 or false in the file is a value, so the default does not replace it.
+		keepsZero := tag.Get("keep") != "" && c.inFile(path)
+		if text := tag.Get("default"); text != "" && v.IsZero() && !keepsZero {
 			if err := yaml.Unmarshal([]byte(text), v.Addr().Interface()); err != nil {
 				panic(err) // the tag is wrong
 			}

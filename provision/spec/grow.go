@@ -169,7 +169,9 @@ func (g grower) next(name string) (next netip.Addr) {
 			continue
 		}
 		proposed := withLastByte(a, g.machine.Management)
-		if withLastByte(a, n.Management) != a || next.IsValid() && next != proposed || !g.c.Spec.Networks[name].CIDR.Contains(proposed) {
+		followsScheme := withLastByte(a, n.Management) == a
+		agreesWithOthers := !next.IsValid() || next == proposed
+		if !followsScheme || !agreesWithOthers || !g.c.Spec.Networks[name].CIDR.Contains(proposed) {
 			return netip.Addr{}
 		}
 		next = proposed
@@ -196,7 +198,8 @@ func (g grower) withPort(name string, nic NIC) (NIC, error) {
 		if !has {
 			continue
 		}
-		if theirs.Unmanaged && nic.Port == "" || nic.Unmanaged {
+		hasNoPortToCopy := theirs.Unmanaged && nic.Port == ""
+		if hasNoPortToCopy || nic.Unmanaged {
 			return nic, fmt.Errorf("the network %s is configured by hand, as in a mesh: give %s its address there, and run the command again",
 				net.CIDR, g.machine.Name)
 		}
@@ -231,8 +234,12 @@ func MissingBridges(found nodes.Inventory, c *Cluster) []string {
 	for _, name := range first.Names() {
 		_, has := own.Network.Or(nil)[name]
 		gets := slices.ContainsFunc(c.NetworkNames(), func(net string) bool { return c.Spec.Networks[net].Bridge == name })
-		some := slices.ContainsFunc(members, func(m nodes.Machine) bool { _, has := m.Network.Or(nil)[name]; return !has })
-		if kind := first[name].Kind; (kind == "bridge" || kind == "OVSBridge") && !has && !gets && !some {
+		aMemberLacks := slices.ContainsFunc(members, func(m nodes.Machine) bool {
+			_, exists := m.Network.Or(nil)[name]
+			return !exists
+		})
+		isBridge := first[name].Kind == "bridge" || first[name].Kind == "OVSBridge"
+		if isBridge && !has && !gets && !aMemberLacks {
 			missing = append(missing, name)
 		}
 	}

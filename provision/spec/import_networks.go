@@ -65,7 +65,8 @@ func (i *importer) cephNetworks() {
 func (i *importer) cephSubnets(option string) []netip.Prefix {
 	value := i.f.Ceph.Global.Or(nil)[option]
 	for _, s := range i.f.Ceph.Config.Or(nil) {
-		if s.Name == option && (s.Who() == "global" || s.Who() == "mon") {
+		appliesToMonitors := s.Who() == "global" || s.Who() == "mon"
+		if s.Name == option && appliesToMonitors {
 			value = cmp.Or(value, string(s.Value))
 		}
 	}
@@ -196,7 +197,8 @@ func (i *importer) enclosing(addresses nodeAddresses) netip.Prefix {
 		m, _ := i.f.Node(n.Name)
 		var widest netip.Prefix
 		for _, p := range m.Addresses() {
-			if p.Addr() == addresses[n.Name] && !p.IsSingleIP() && (!widest.IsValid() || p.Bits() < widest.Bits()) {
+			isWider := !widest.IsValid() || p.Bits() < widest.Bits()
+			if p.Addr() == addresses[n.Name] && !p.IsSingleIP() && isWider {
 				widest = p.Masked()
 			}
 		}
@@ -207,8 +209,11 @@ func (i *importer) enclosing(addresses nodeAddresses) netip.Prefix {
 
 	first := addresses[i.c.Spec.Nodes[0].Name]
 	smallest := smallestNetwork(first, addresses)
-	isOneSubnet := first.Is4() && smallest.Bits() >= 24 || smallest.Bits() >= 64
-	if isOneSubnet || smallest.Addr().IsPrivate() {
+	usualSubnetBits := 64
+	if first.Is4() {
+		usualSubnetBits = 24
+	}
+	if smallest.Bits() >= usualSubnetBits || smallest.Addr().IsPrivate() {
 		return smallest
 	}
 	return netip.PrefixFrom(first, first.BitLen())

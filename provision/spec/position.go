@@ -38,6 +38,7 @@ func (c *Cluster) Given(path string, value any) bool {
 	if c.inFile(path) {
 		return true
 	}
-	text, ok := c.defaults[path]
-	return !reflect.ValueOf(value).IsZero() && (!ok || text != fmt.Sprint(value))
+	text, hasDefault := c.defaults[path]
+	isDefault := hasDefault && text == fmt.Sprint(value)
+	return !reflect.ValueOf(value).IsZero() && !isDefault
 }

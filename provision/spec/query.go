@@ -75,7 +75,8 @@ func (c *Cluster) HasQDevice() bool {
 
 // Reaches returns whether the nodes reach a gateway in this network. Routers often announce a link-local address such as fe80::1.
 func (n Network) Reaches(gateway netip.Addr) bool {
-	return n.CIDR.Contains(gateway) || gateway.Is6() && gateway.IsLinkLocalUnicast() && n.CIDR.Addr().Is6()
+	isLinkLocal := gateway.Is6() && gateway.IsLinkLocalUnicast() && n.CIDR.Addr().Is6()
+	return n.CIDR.Contains(gateway) || isLinkLocal
 }
 
 // gateway returns the gateway of an interface in this network, or an invalid one.
@@ -195,19 +196,26 @@ func (o OSD) names(d pve.Disk) bool {
 
 	kind, id, _ := strings.Cut(name, "-")
 	wwn := strings.TrimPrefix(string(d.WWN), "0x")
-	if hasValue(wwn) && (strings.EqualFold(strings.TrimPrefix(id, "0x"), wwn) || kind == "scsi" && strings.EqualFold(id, "3"+wwn)) {
+	isWWN := strings.EqualFold(strings.TrimPrefix(id, "0x"), wwn)
+	isSCSIWWN := kind == "scsi" && strings.EqualFold(id, "3"+wwn) // udev writes the type of the SCSI identifier first; 3 is NAA
+	namesWWN := isWWN || isSCSIWWN
+	if hasValue(wwn) && namesWWN {
 		return true
 	}
 
 	serial := strings.Join(strings.Fields(string(d.Serial)), "_")
-	ends := func(id string) bool { return hasValue(serial) && (id == serial || strings.HasSuffix(id, "_"+serial)) }
+	if !hasValue(serial) {
+		return false
+	}
+	endsWithSerial := func(id string) bool { return id == serial || strings.HasSuffix(id, "_"+serial) }
 	if m := nvmeDisk.FindStringSubmatch(d.Dev); m != nil {
-		if short, numbered := strings.CutSuffix(id, "_"+m[1]); numbered && ends(short) {
+		namespace := m[1]
+		if short, numbered := strings.CutSuffix(id, "_"+namespace); numbered && endsWithSerial(short) {
 			return true
 		}
-		return m[1] == "1" && ends(id) // the names without a number are those of the first namespace
+		return namespace == "1" && endsWithSerial(id) // a name without a number belongs to the first namespace
 	}
-	return ends(id)
+	return endsWithSerial(id)
 }
 
 // hasValue returns whether the API has a value for a property of a disk.

@@ -136,7 +136,9 @@ func (v *validator) nodes() {
 
 			// Networks can overlap. Only one of them configures the address.
 			other, used := owner[nic.Address]
-			free := !used || other == n.Name && (nic.Unmanaged || !managed[nic.Address])
+			configuredTwice := !nic.Unmanaged && managed[nic.Address]
+			sharedWithinNode := other == n.Name && !configuredTwice
+			free := !used || sharedWithinNode
 			v.require(free, at+".address", "", "the address %s is already used by %s", nic.Address, other)
 			owner[nic.Address] = n.Name
 			managed[nic.Address] = managed[nic.Address] || !nic.Unmanaged
@@ -244,7 +246,8 @@ func (v *validator) storages() {
 		v.require(len(s.Content) > 0, at, "add content: with one or more of "+strings.Join(kind.content, ", "), "no content types given")
 		for j, content := range s.Content {
 			// Preflight reports backups on RBD, and says what to use instead.
-			ok := slices.Contains(kind.content, content) || s.Type == StorageRBD && content == "backup"
+			isBackupOnRBD := s.Type == StorageRBD && content == "backup"
+			ok := slices.Contains(kind.content, content) || isBackupOnRBD
 			v.require(ok, fmt.Sprintf("%s.content[%d]", at, j), suggest(content, kind.content), "a storage of type %s supports %s, not %q", s.Type, strings.Join(kind.content, ", "), content)
 		}
 
@@ -265,7 +268,8 @@ var builtin = []string{"local", "local-lvm", "local-zfs"}
 // stores requires a storage that supports a content type.
 func (v *validator) stores(path, id, content string) {
 	s, ok := v.c.Storage(id)
-	if slices.Contains(builtin, id) || content == "backup" && s.Type == StorageRBD { // preflight reports the second case
+	isBackupOnRBD := s.Type == StorageRBD && content == "backup" // the preflight check RBDNoBackupContent reports this
+	if slices.Contains(builtin, id) || isBackupOnRBD {
 		return
 	}
 	v.require(ok, path, "add it to spec.storage", "there is no storage %q", id)
@@ -329,7 +333,8 @@ func (v *validator) monitoring() {
 	for i, n := range m.Pager.Nodes {
 		v.isNode(fmt.Sprintf("%s.pager.nodes[%d]", at, i), n)
 	}
-	v.require(len(m.Pager.Nodes) > 0 || len(m.Pager.Notify) == 0 && m.Pager.Heartbeat == "", at+".pager", "add nodes: [pve1, pve2, pve3]", "the pager has no nodes")
+	hasAddresses := len(m.Pager.Notify) > 0 || m.Pager.Heartbeat != ""
+	v.require(len(m.Pager.Nodes) > 0 || !hasAddresses, at+".pager", "add nodes: [pve1, pve2, pve3]", "the pager has no nodes")
 	if !m.Declared() {
 		v.require(reflect.DeepEqual(m, Monitoring{Pager: m.Pager}), at, "add user: monitoring@pve", "monitoring needs a user")
 		return
