@@ -137,9 +137,14 @@ func racksFit(r *run) {
 	racksDiffer(r)
 	racks := len(r.Spec.Racks())
 	for i, p := range r.spec.Ceph.Pools {
-		if p.FailureDomain != "rack" || racks == 0 && r.poolExists(p) { // its racks were made by hand; the plan checks them
+		if p.FailureDomain != "rack" {
 			continue
 		}
+		// If the pool exists although the file has no racks, they were created by hand. The plan checks those.
+		if racks == 0 && r.poolExists(p) {
+			continue
+		}
+
 		at := fmt.Sprintf("spec.ceph.pools[%d].failureDomain", i)
 		if racks < p.Places() {
 			r.add(Error, at, "add rack: to the nodes, or write failureDomain: host",
@@ -302,7 +307,11 @@ func describe(disks []pve.Disk) string {
 
 // system returns whether the operating system uses a disk.
 func system(d pve.Disk, disks []pve.Disk) bool {
-	return len(d.OSDs()) == 0 && (d.OfSystem() || slices.ContainsFunc(disks, func(p pve.Disk) bool { return p.Parent == d.Dev && p.OfSystem() }))
+	if len(d.OSDs()) > 0 {
+		return false
+	}
+	isSystemPartition := func(p pve.Disk) bool { return p.Parent == d.Dev && p.OfSystem() }
+	return d.OfSystem() || slices.ContainsFunc(disks, isSystemPartition)
 }
 
 func osDisk(r *run) {

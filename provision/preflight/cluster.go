@@ -88,7 +88,9 @@ func corosyncSeparateNIC(r *run) {
 		port := n.NICs[link.Network].Port
 		for _, name := range r.Spec.NetworkNames() {
 			net := r.spec.Networks[name]
-			if port == "" || name == link.Network || net.Ceph == "none" && !net.Migration || n.NICs[name].Port != port {
+			hasBulkTraffic := net.Ceph != "none" || net.Migration
+			sharesPort := port != "" && n.NICs[name].Port == port
+			if name == link.Network || !hasBulkTraffic || !sharesPort {
 				continue
 			}
 			r.add(Warning, fmt.Sprintf("spec.nodes[%d].nics.%s", i, name), "use a separate port for corosync", "%s: the preferred corosync link and network %s share port %s: Ceph recovery and migrations delay the packets of corosync", n.Name, name, port)
@@ -147,13 +149,15 @@ func Probes(c *spec.Cluster) []nodes.Probe {
 			out = append(out, nodes.Probe{From: from.Name, To: to.Name, Addr: to.Management, Latency: links[""], Ports: []int{22, 8006}})
 			for _, name := range c.NetworkNames() {
 				p := nodes.Probe{From: from.Name, To: to.Name, Network: name, Addr: to.NICs[name].Address, Latency: links[name]}
-				// The default MTU says nothing about an interface that apply does not configure.
 				n := c.Spec.Networks[name]
+				// apply does not configure an unmanaged interface, so its MTU is checked only if the file gives one.
 				unmanaged := from.NICs[name].Unmanaged || to.NICs[name].Unmanaged
-				if n.Ceph != "none" && (!unmanaged || c.Given("spec.networks."+name+".mtu", n.MTU)) {
+				isMTUKnown := !unmanaged || c.Given("spec.networks."+name+".mtu", n.MTU)
+				if n.Ceph != "none" && isMTUKnown {
 					p.MTU = n.MTU
 				}
-				if p.Addr.IsValid() && (p.Latency || p.MTU > 0) {
+				measuresAnything := p.Latency || p.MTU > 0
+				if p.Addr.IsValid() && measuresAnything {
 					out = append(out, p)
 				}
 			}

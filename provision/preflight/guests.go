@@ -61,8 +61,8 @@ func haSharedStorage(r *run) {
 	r.haGuests(func(g spec.Guest, at string) {
 		for i, d := range g.Disks {
 			s, ok := r.Spec.Storage(d.Storage)
-			local := !ok || s.Type == spec.StorageDir && !s.Shared
-			if local {
+			isLocalDir := s.Type == spec.StorageDir && !s.Shared
+			if !ok || isLocalDir { // a storage that is not in the file is one of the installer's, and these are local
 				r.add(Error, fmt.Sprintf("%s.disks[%d].storage", at, i), "use an rbd storage", "HA guest %s has a disk on the local storage %s: it cannot start on another node",
 					pve.IDOfVM(g.VMID).Named(g.Name), d.Storage)
 			} else if len(s.Nodes) > 0 {

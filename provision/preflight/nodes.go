@@ -181,7 +181,8 @@ func (r *run) joiners() []node {
 	exists := slices.ContainsFunc(r.nodes(), func(n node) bool { return n.facts.Members.Or(pve.Members{}).Name != "" })
 	return slices.DeleteFunc(r.nodes(), func(n node) bool {
 		m, ok := n.facts.Members.Get()
-		return !ok || m.Name != "" || !exists && n.Name == r.spec.Nodes[0].Name
+		createsCluster := !exists && n.Name == r.spec.Nodes[0].Name
+		return !ok || m.Name != "" || createsCluster
 	})
 }
 
@@ -215,7 +216,8 @@ func vmidFree(r *run) {
 		for _, g := range guests {
 			// While a guest is created, it has no name yet.
 			otherName := g.Name != want.Name && g.ID().IsName(g.Name)
-			if g.VMID == want.VMID && (otherName || g.Kind != pve.KindVM) {
+			isOtherGuest := otherName || g.Kind != pve.KindVM
+			if g.VMID == want.VMID && isOtherGuest {
 				r.add(Error, fmt.Sprintf("spec.guests[%d].vmid", i), "choose another VMID",
 					"VMID %d is already used by %s on %s; the file needs it for %s", g.VMID, g, g.Node, want.Name)
 			}
@@ -398,9 +400,11 @@ func enterpriseRepo(r *run) {
 
 		on := slices.ContainsFunc(repos.On(), nodes.Repository.Enterprise)
 		member := n.facts.Members.Or(pve.Members{}).Name != ""
-		left := r.spec.PVE.Repository == "leave" || member && !r.Spec.Given("spec.pve.repository", r.spec.PVE.Repository)
+		// On a member of a cluster, apply changes the repository only if the file gives one.
+		keptOnMember := member && !r.Spec.Given("spec.pve.repository", r.spec.PVE.Repository)
+		kept := r.spec.PVE.Repository == "leave" || keptOnMember
 		switch {
-		case on && left:
+		case on && kept:
 			r.addNode(n.Name, Warning, "write repository: no-subscription", "uses the enterprise repository, which refuses downloads without a subscription")
 		case on:
 			replaced = append(replaced, n.Name)

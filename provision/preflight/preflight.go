@@ -116,10 +116,13 @@ func Run(in Input, ignore []string) (Report, error) {
 			report.Passed = append(report.Passed, c.Name)
 		}
 
-		known := in.Facts == nil && slices.Contains(in.Spec.Spec.KnownErrors, c.Name)
+		isIgnored := slices.Contains(ignore, c.Name) || slices.Contains(ignore, All)
+		// Without an inventory, only spec.knownErrors shows which checks the running cluster already fails.
+		isKnownError := in.Facts == nil && slices.Contains(in.Spec.Spec.KnownErrors, c.Name)
 		for _, f := range found {
-			f.Ignored = f.Level == Error && (slices.Contains(ignore, c.Name) || slices.Contains(ignore, All))
-			f.Already = f.Level == Error && !f.Ignored && (known || existing[f.Check+f.Found])
+			existsAlready := isKnownError || existing[f.Check+f.Found]
+			f.Ignored = f.Level == Error && isIgnored
+			f.Already = f.Level == Error && !f.Ignored && existsAlready
 			if f.Ignored || f.Already {
 				f.Level = Warning
 			}

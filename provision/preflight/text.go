@@ -34,9 +34,15 @@ func (r Report) WriteText(w io.Writer, title string, least Level) error {
 	}
 
 	var b strings.Builder
-	shown, hidden := map[string]int{}, 0
+	count := map[string]int{} // lines so far, by check
+	hidden := 0
 	for _, f := range lines {
-		if shown[f.Check]++; f.Level < Error && shown[f.Check] > maxShown || shown[f.Check] > maxErrorsShown {
+		limit := maxErrorsShown
+		if f.Level < Error {
+			limit = maxShown
+		}
+		count[f.Check]++
+		if count[f.Check] > limit {
 			hidden++
 			continue
 		}

@@ -63,10 +63,12 @@ func guestBridges(r *run) {
 
 			at := fmt.Sprintf("spec.guests[%d].net[%d].bridge", i, j)
 			similar := human.Closest(card.Bridge, declared)
-			switch isUsual := usualBridge.MatchString(card.Bridge); {
+			isUsual := usualBridge.MatchString(card.Bridge)
+			differsOnlyInNumber := isUsual && usualBridge.MatchString(similar) // such as vmbr0 and vmbr1, which is no sign of a typo
+			switch {
 			case isUsual && onNode != nil: // another name can be a VNet, which is not among the interfaces
 				r.add(Warning, at, "correct the name, or create the bridge", "%s has no bridge %s, and the file does not create it", g.Node, card.Bridge)
-			case similar != "" && (!isUsual || !usualBridge.MatchString(similar)):
+			case similar != "" && !differsOnlyInNumber:
 				r.add(Warning, at, "did you mean "+similar+"?", "no network of the file has the bridge %s", card.Bridge)
 			}
 		}
