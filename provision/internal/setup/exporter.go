@@ -135,7 +135,9 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 		return nil, err
 	}
 	nodesChange := len(ofNodes) > 0
-	return slices.Concat(changes, ofNodes, planOpening(o, want.security, nodesChange), unlimitedCANote(o.Env, want.security, nodesChange), targets), nil
+	opening := planOpening(o, want.security, nodesChange)
+	caNote := unlimitedCANote(o.Env, want.security, nodesChange)
+	return slices.Concat(changes, ofNodes, opening, caNote, targets), nil
 }
 
 // replace plans the change of a file. have is its old content or sum, or "".
@@ -180,7 +182,8 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	if isFirstToken || want.rotate || isOutdated {
 		to := "as in " + o.Want().Monitoring.Token.SecretOut
 		write := func(o *op.Op) error { return writeToken(o, node, stop) }
-		changes = append(changes, replace(o.Env, node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))
+		text := "write the API token to " + exporterToken
+		changes = append(changes, replace(o.Env, node, text, "token"+exporterToken, have, to, write))
 	}
 
 	if !active || len(changes) > 0 {

@@ -49,8 +49,8 @@ func planCA(o *op.Op, s security) ([]engine.Change, error) {
 	}
 
 	refusals := refuseUncovered(o.Env, s.secrets)
-	begun := s.secrets.OldCAs != ""
-	needsNewCA := !begun || len(refusals) > 0 // an unfinished rotation starts again only if its new CA does not cover all nodes
+	isRotating := s.secrets.OldCAs != ""
+	needsNewCA := !isRotating || len(refusals) > 0 // an unfinished rotation starts again only if its new CA does not cover all nodes
 	if o.RotateCA && needsNewCA {
 		create := engine.Change{
 			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.Do(createNextCA),
@@ -63,7 +63,7 @@ func planCA(o *op.Op, s security) ([]engine.Change, error) {
 	}
 
 	changes, err := planTrust(o, s.secrets)
-	if err != nil || !begun {
+	if err != nil || !isRotating {
 		return changes, err
 	}
 	if !o.DropOldCA {
@@ -121,8 +121,8 @@ func outdatedTrust(o *op.Op, s secure.Secrets) ([]trustFile, error) {
 			if err != nil {
 				return nil, err
 			}
-			related := s.OldCAs != "" || strings.Contains(text, s.CA)
-			if text != "" && text != s.Trusted() && related {
+			isFromTheseSecrets := s.OldCAs != "" || strings.Contains(text, s.CA)
+			if text != "" && text != s.Trusted() && isFromTheseSecrets {
 				files = append(files, trustFile{node, path})
 			}
 		}

@@ -141,11 +141,11 @@ func planExporterFiles(o *op.Op, node string, files []file, stop []nodes.Command
 func fileDiffers(o *op.Op, node string, f file, sums map[string]string) (bool, error) {
 	sum := sums[f.path]
 	switch {
-	case f.link != "":
+	case f.link != "": // a link has the sum of its target; a missing file needs no link
 		return sum != "" && sum != sums[f.link], nil
-	case f.data == nil && sum == "":
+	case f.data == nil && sum == "": // the unwanted file does not exist
 		return false, nil
-	case f.data == nil:
+	case f.data == nil: // an unwanted file is removed only if quorate has written it
 		text, err := o.ReadFile(node, f.path)
 		return strings.HasPrefix(text, header), err
 	case f.path == packagePath && sum == op.Sum(f.data): // the package can be removed, or replaced by another version
@@ -173,20 +173,20 @@ func upload(o *op.Op, node string, f file) ([]nodes.Command, error) {
 		}
 		return []nodes.Command{nodes.InstallDeb(packageUpload), nodes.Change("mv", "-f", packageUpload, packagePath)}, nil
 	case f.path == programPath:
-		const upload = programPath + ".new"
+		const newProgram = programPath + ".new"
 		o.Report.Progress(node, fmt.Sprintf("copying quorate, %d MiB", len(f.data)>>20))
-		if err := o.Run(node, nodes.WriteFile(upload, f.mode, f.data)); err != nil {
+		if err := o.Run(node, nodes.WriteFile(newProgram, f.mode, f.data)); err != nil {
 			return nil, err
 		}
 
-		err := o.Run(node, nodes.Query(upload, "--version")) // the old program stays if the new one does not run
+		err := o.Run(node, nodes.Query(newProgram, "--version")) // the old program stays if the new one does not run
 		if op.CommandFailed(err) {
 			err = op.Advise(err, node, "use a quorate that was built on Debian 12, or set spec.monitoring.exporter.package to a .deb file")
 		}
 		if err != nil {
 			return nil, err
 		}
-		return []nodes.Command{nodes.Change("mv", "-f", upload, programPath)}, nil
+		return []nodes.Command{nodes.Change("mv", "-f", newProgram, programPath)}, nil
 	}
 	return []nodes.Command{nodes.WriteFile(f.path, f.mode, f.data)}, nil
 }

@@ -116,13 +116,14 @@ func planSecrets(o *op.Op, s security) (changes []engine.Change, err error) {
 	}
 
 	create := func(path, text string, content func(*op.Op) ([]byte, error)) engine.Change {
-		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.Do(func(o *op.Op) error {
+		write := func(o *op.Op) error {
 			data, err := content(o)
 			if err != nil {
 				return err
 			}
 			return o.WriteClusterFile(path, data)
-		})}
+		}
+		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.Do(write)}
 	}
 
 	if s.password == "" {
@@ -158,12 +159,15 @@ func planCertificate(o *op.Op, node string, s security, stop []nodes.Command) (b
 		remove := func(o *op.Op) error { return o.Run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }
 		return nil, []engine.Change{o.Remove(node, path, "the certificate and the login of the exporter", remove)}, nil
 	}
+
 	outdated, err := outdatedSecureFiles(o, node, s)
 	if err != nil || len(outdated) == 0 {
 		return nil, nil, err
 	}
 	write := func(o *op.Op) error { return writeCertificate(o, node) }
-	return []engine.Change{replace(o.Env, node, "write the certificate and the login of the exporter to "+secure.Dir, path, strings.Join(found, " "), "current", write)}, nil, nil
+	text := "write the certificate and the login of the exporter to " + secure.Dir
+	c := replace(o.Env, node, text, path, strings.Join(found, " "), "current", write)
+	return []engine.Change{c}, nil, nil
 }
 
 // outdatedSecureFiles lists the files in secure.Dir that a node must get.

@@ -36,9 +36,13 @@ func unsaved(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".
 // tokenToRotate returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
 // lifetime is left.
 func tokenToRotate(o *op.Op) (bool, error) {
-	if rotated := o.TokenRotated(); rotated || o.RotateToken {
-		return !rotated, nil
+	if o.TokenRotated() {
+		return false, nil
 	}
+	if o.RotateToken {
+		return true, nil
+	}
+
 	user, err := readAccount(o)
 	if err != nil {
 		return false, err
@@ -53,8 +57,9 @@ func tokenToRotate(o *op.Op) (bool, error) {
 		return false, err
 	}
 	now := o.Clock.Now()
-	lifetime := max(0, options[""].TokenExpiry(now)-now.Unix())
-	return old.Expire.V-now.Unix() < lifetime/3, nil
+	lifetime := max(0, options[""].TokenExpiry(now)-now.Unix()) // seconds that a new token would be valid; 0 without a token policy
+	remaining := old.Expire.V - now.Unix()
+	return remaining < lifetime/3, nil
 }
 
 // planToken plans the token of the exporter. old is nil if it does not exist.
@@ -94,26 +99,36 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 			Do: o.Do(func(o *op.Op) error { return rotateToken(o, acl, *old, expiry) }),
 		}}, nil
 	case saved == "":
-		installed, err := knownToken(o)
-		if err != nil {
-			return nil, err
-		}
-		c := engine.Change{
-			Text: "the API token " + id + " exists, but its secret is not in " + want.SecretOut, Path: "token/" + id,
-			From: "exists", Action: engine.Noop, Note: "create a new secret with --rotate-token",
-		}
-		if installed != "" {
-			c.Note = "the exporters get it from a node; if you need it in this file, create a new one with --rotate-token"
-			return []engine.Change{c}, nil
-		}
-		lacking, err := exportersWithoutToken(o)
-		if len(lacking) > 0 {
-			c.Text = "write the API token " + id + " to " + strings.Join(lacking, ", ")
-			c = op.Forbidden(c, "neither "+want.SecretOut+" nor a node has its secret; create a new one with --rotate-token")
-		}
-		return []engine.Change{c}, err
+		return planUnsavedSecret(o)
 	}
 	return nil, nil
+}
+
+// planUnsavedSecret handles a token that exists, but whose secret is not in the file on this machine. That is only a note, unless an
+// exporter needs the token and no node has the secret either.
+func planUnsavedSecret(o *op.Op) ([]engine.Change, error) {
+	id := tokenID(o.Env)
+	secretFile := o.Want().Monitoring.Token.SecretOut
+	installed, err := knownToken(o)
+	if err != nil {
+		return nil, err
+	}
+
+	c := engine.Change{
+		Text: "the API token " + id + " exists, but its secret is not in " + secretFile, Path: "token/" + id,
+		From: "exists", Action: engine.Noop, Note: "create a new secret with --rotate-token",
+	}
+	if installed != "" {
+		c.Note = "the exporters get it from a node; if you need it in this file, create a new one with --rotate-token"
+		return []engine.Change{c}, nil
+	}
+
+	lacking, err := exportersWithoutToken(o)
+	if len(lacking) > 0 {
+		c.Text = "write the API token " + id + " to " + strings.Join(lacking, ", ")
+		c = op.Forbidden(c, "neither "+secretFile+" nor a node has its secret; create a new one with --rotate-token")
+	}
+	return []engine.Change{c}, err
 }
 
 // exportersWithoutToken lists the nodes that are to have an exporter, and have no file with a token.
@@ -238,10 +253,12 @@ func knownToken(o *op.Op) (string, error) {
 		return "", err
 	}
 	for _, text := range candidates {
-		switch err := o.Run(m.Node, nodes.HasToken(tokenID(o.Env), secretOf(text))); {
-		case err == nil:
+		err := o.Run(m.Node, nodes.HasToken(tokenID(o.Env), secretOf(text)))
+		if err == nil {
 			return text, nil
-		case !nodes.ExitedWith(err, 1) && !nodes.MissingInCluster(err):
+		}
+		isWrongSecret := nodes.ExitedWith(err, 1) || nodes.MissingInCluster(err)
+		if !isWrongSecret {
 			return "", err
 		}
 	}

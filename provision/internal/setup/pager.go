@@ -59,28 +59,7 @@ func planPager(o *op.Op) ([]engine.Change, error) {
 	changes := append(pagerNotes(o, c), settings...)
 
 	ofNodes, err := op.OnNodes(o, o.Want().Monitoring.Pager.Nodes, func(o *op.Op, node string) ([]engine.Change, error) {
-		i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
-		if i < 0 {
-			return nil, nil
-		}
-		files, err := c.Files(c.Pagers[i])
-		if err != nil {
-			return nil, err
-		}
-
-		check := func(o *op.Op) error { return checkPagerFiles(o, node, c, files) }
-		if c.Alerts.HasOwnRules() {
-			// In the plan, so that the exporters get no new certificate that the pagers then lack. A new pager has no promtool yet.
-			if err := checkOwnRules(o, node, files); err != nil && !nodes.ExitedWith(err, noSuchCommand) {
-				return nil, err
-			}
-		}
-
-		changes, err := planPagerOn(o, node, c, files, check)
-		if err != nil || len(changes) == 0 {
-			return nil, err
-		}
-		return append(changes, limitNotes(c, c.Pagers[i])...), nil
+		return planPagerNode(o, node, c)
 	})
 	if err != nil {
 		return nil, err
@@ -99,6 +78,33 @@ func planPager(o *op.Op) ([]engine.Change, error) {
 		})
 	}
 	return append(changes, ofNodes...), nil
+}
+
+// planPagerNode plans the pager of one node. If that needs changes, a note with the limits of the pager follows them.
+func planPagerNode(o *op.Op, node string, c install.Config) ([]engine.Change, error) {
+	i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
+	if i < 0 {
+		return nil, nil
+	}
+	files, err := c.Files(c.Pagers[i])
+	if err != nil {
+		return nil, err
+	}
+
+	// The user's rules are checked in the plan already. If a wrong rule stopped the run only at this step, the exporters could have new
+	// certificates that the pagers do not trust yet. A node without a pager has no promtool yet, and is checked only before the write.
+	if c.Alerts.HasOwnRules() {
+		if err := checkOwnRules(o, node, files); err != nil && !nodes.ExitedWith(err, noSuchCommand) {
+			return nil, err
+		}
+	}
+
+	check := func(o *op.Op) error { return checkPagerFiles(o, node, c, files) }
+	changes, err := planPagerOn(o, node, c, files, check)
+	if err != nil || len(changes) == 0 {
+		return nil, err
+	}
+	return append(changes, limitNotes(c, c.Pagers[i])...), nil
 }
 
 // pagerNotes returns what the user must know about addresses that get no messages, and about pagers that stay as they are.
@@ -288,7 +294,9 @@ func installStopped(o *op.Op, node string, packages []string) error {
 	}
 
 	if op.CommandFailed(err) {
-		return errors.Join(err, o.Run(node, nodes.LeaveStopped(packages...)[0])) // there are no services to disable
+		// The installation has failed, so there are no services to disable. Only the mask of KeepStopped must be removed.
+		unmask := nodes.LeaveStopped(packages...)[0]
+		return errors.Join(err, o.Run(node, unmask))
 	}
 	if err != nil {
 		return err

@@ -57,12 +57,14 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		}
 
 		node := install.Node{Name: n.Name, Addr: n.Management}
-		login, err := exporterAccess(o, &node)
+		needsLogin, err := exporterAccess(o, &node)
 		if err != nil {
 			return c, err
 		}
 		node.TLS = node.TLS || security.on
-		if login && c.Password == "" {
+		if needsLogin && c.Password == "" {
+			// The login comes from the user's own web configuration. The pager then uses a password that is derived from corosync's
+			// authkey.
 			sums, err := o.Sums(n.Name, secure.AuthkeyPath)
 			if err != nil {
 				return c, err
@@ -151,16 +153,16 @@ func exporterAccess(o *op.Op, n *install.Node) (login bool, err error) {
 // of the file replaces only the installed heartbeat.
 func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 	p := o.Want().Monitoring.Pager
-	own, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
+	inFile, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
 	if err != nil {
 		return nil, fmt.Errorf("addresses for alerts: %w", err)
 	}
-	if slices.ContainsFunc(own, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
-		return own, nil
+	if slices.ContainsFunc(inFile, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
+		return inFile, nil
 	}
 
 	var kept []relay.Address
-	var from string // the node of kept
+	var keptOn string // the node of kept
 	for _, n := range p.Nodes {
 		text, err := o.ReadFile(n, pager.NotifyFile)
 		if err != nil {
@@ -168,7 +170,7 @@ func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 		}
 		var installed []relay.Address
 		for _, a := range relay.ParseInstalled(text) {
-			if !a.IsHeartbeat() || len(own) == 0 {
+			if !a.IsHeartbeat() || len(inFile) == 0 {
 				installed = append(installed, a.Upgraded())
 			}
 		}
@@ -177,11 +179,11 @@ func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 		case len(installed) == 0:
 		case kept == nil:
 			kept = installed
-			from = n
+			keptOn = n
 		case !slices.EqualFunc(kept, installed, relay.Address.Same): // either list can be the newer one
-			err := fmt.Errorf("the pagers on %s and %s have different addresses in %s", from, n, pager.NotifyFile)
+			err := fmt.Errorf("the pagers on %s and %s have different addresses in %s", keptOn, n, pager.NotifyFile)
 			return nil, op.Advise(err, n, "run `quorate pager install` with --notify for each address that you want to keep")
 		}
 	}
-	return append(kept, own...), nil
+	return append(kept, inFile...), nil
 }

@@ -41,8 +41,8 @@ func readPagerInputs(o *op.Op, c *install.Config) (err error) {
 	for _, secret := range append(stored.Secrets(), c.Settings.Secrets()...) {
 		o.Redact.Add(secret)
 	}
-	text, err := o.ReadFile(c.Members.Node, alertconfig.Path)
 
+	text, err := o.ReadFile(c.Members.Node, alertconfig.Path)
 	if err != nil {
 		return err
 	}

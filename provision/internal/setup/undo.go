@@ -28,9 +28,12 @@ func later(node, path, text string, err error) []engine.Change {
 	}}
 }
 
+// A planFunc is the Plan function of a step.
+type planFunc = func(context.Context) ([]engine.Change, error)
+
 // planRemoval returns a function that plans the removal of an object from all nodes. A node that cannot be read does not stop the
 // others.
-func planRemoval(e *op.Env, path string, f func(o *op.Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
+func planRemoval(e *op.Env, path string, f func(o *op.Op, node string) ([]engine.Change, error)) planFunc {
 	return e.PlanEach(e.Names(), func(o *op.Op, node string) ([]engine.Change, error) {
 		changes, err := f(o, node)
 		if err != nil {
@@ -41,7 +44,7 @@ func planRemoval(e *op.Env, path string, f func(o *op.Op, node string) ([]engine
 }
 
 // withClusterFiles adds the removal of files in /etc/pve to a plan for all nodes. With --nodes, the other nodes still need them.
-func withClusterFiles(e *op.Env, ofNodes func(context.Context) ([]engine.Change, error), text string, paths ...string) func(context.Context) ([]engine.Change, error) {
+func withClusterFiles(e *op.Env, ofNodes planFunc, text string, paths ...string) planFunc {
 	return e.Plan(func(o *op.Op) ([]engine.Change, error) {
 		changes, err := ofNodes(o.Ctx)
 		if err != nil || e.SomeNodes {

@@ -21,9 +21,10 @@ func removeBackupTimer(o *op.Op, node string, removed []string) ([]engine.Change
 	if err != nil {
 		return nil, err
 	}
-	_, start, _ := strings.Cut(service, "\nExecStart=")
-	if words := strings.Fields(start); len(words) > 0 && !slices.Contains(removed, words[0]) {
-		if program, err := o.Existing(node, words[0]); err != nil || len(program) > 0 {
+	_, commandLine, _ := strings.Cut(service, "\nExecStart=")
+	if words := strings.Fields(commandLine); len(words) > 0 && !slices.Contains(removed, words[0]) {
+		program := words[0]
+		if existing, err := o.Existing(node, program); err != nil || len(existing) > 0 {
 			return nil, err
 		}
 	}

@@ -12,13 +12,14 @@ import (
 
 // undoExporter removes the exporter that quorate has installed.
 func undoExporter(e *op.Env) engine.Step {
+	ofNodes := planRemoval(e, "exporter", removeTimerAndExporter)
 	return engine.Step{
 		Name:    "exporter",
 		Title:   "remove the exporter from every node",
 		Needs:   []string{"pager"},
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    withClusterFiles(e, planRemoval(e, "exporter", removeTimerAndExporter), "the CA and the password of the exporters", secure.SecretsFile, secure.PasswordFile),
+		Plan:    withClusterFiles(e, ofNodes, "the CA and the password of the exporters", secure.SecretsFile, secure.PasswordFile),
 	}
 }
 
@@ -34,11 +35,12 @@ func removeTimerAndExporter(o *op.Op, node string) ([]engine.Change, error) {
 // removeExporter also returns the files that its changes remove.
 func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []string, err error) {
 	keyring := o.Want().Monitoring.Cephx.Keyring
-	found, err := o.Existing(node, append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)...)
+	paths := append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)
+	found, err := o.Existing(node, paths...)
 	if err != nil {
 		return nil, nil, err
 	}
-	packaged, err := o.HasPackage(node, exporterUnit)
+	hasPackage, err := o.HasPackage(node, exporterUnit)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -51,12 +53,12 @@ func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []s
 		return nil, nil, err
 	}
 
-	own := slices.Contains(found, packagePath) // quorate has installed the package
+	installedBySetup := slices.Contains(found, packagePath) // quorate has installed the package
 	var kept []string
-	if packaged && !own {
+	if hasPackage && !installedBySetup {
 		kept = append(kept, exporterToken, keyring) // the package uses them
 	}
-	isUsersCopy := unit == "" && !own // quorate has installed neither a unit nor a package, so it has not copied the program
+	isUsersCopy := unit == "" && !installedBySetup // quorate has installed neither a unit nor a package, so it has not copied the program
 	isThisProgram := this.Path == programPath && this.Host == node
 	if isUsersCopy || isThisProgram {
 		kept = append(kept, programPath)
@@ -74,11 +76,12 @@ func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []s
 	if unit != "" {
 		commands = append(commands, nodes.Change("systemctl", "disable", "--now", exporterUnit))
 	}
-	if packaged && own {
+	if hasPackage && installedBySetup {
 		commands = append(commands, nodes.PurgePackage(exporterUnit))
 		removed = []string{nodes.PackagedProgram}
 	}
 	commands = append(commands, nodes.RemoveFile(files...), nodes.Change("systemctl", "daemon-reload"))
 	text := "the exporter (" + strings.Join(files, ", ") + ")"
-	return []engine.Change{o.Remove(node, "exporter", text, func(o *op.Op) error { return o.Run(node, commands...) })}, append(removed, files...), nil
+	c := o.Remove(node, "exporter", text, func(o *op.Op) error { return o.Run(node, commands...) })
+	return []engine.Change{c}, append(removed, files...), nil
 }

@@ -81,14 +81,14 @@ func removeAccount(o *op.Op) ([]engine.Change, error) {
 	}
 
 	var changes []engine.Change
-	others := len(user.Tokens) // tokens that stay
+	remainingTokens := len(user.Tokens) // tokens that stay
 	if t := tokenOf(user, m.Token.ID); t != nil && string(t.Comment) == tokenComment {
-		others--
+		remainingTokens--
 		changes = append(changes, o.Remove("", "token/"+tokenID(o.Env), "the API token "+tokenID(o.Env), func(o *op.Op) error {
 			return o.Send("", "DELETE", tokenPath(o.Env), nil)
 		}))
 	}
-	if string(user.Comment) == userComment && others == 0 {
+	if string(user.Comment) == userComment && remainingTokens == 0 {
 		changes = append(changes, o.Remove("", "user/"+m.User, "the user "+m.User, func(o *op.Op) error {
 			return o.Send("", "DELETE", "/access/users/"+url.PathEscape(m.User), nil)
 		}))
@@ -129,7 +129,8 @@ func removeCephUser(o *op.Op) ([]engine.Change, error) {
 
 	name := o.Want().Monitoring.Cephx.Name
 	for i := 0; i < len(cephCaps); i += 2 {
-		if !strings.Contains(keyring, fmt.Sprintf("caps %s = %q", cephCaps[i], cephCaps[i+1])) {
+		daemon, rights := cephCaps[i], cephCaps[i+1]
+		if !strings.Contains(keyring, fmt.Sprintf("caps %s = %q", daemon, rights)) {
 			text := "the Ceph user " + name + " is kept, because its rights are not those that `quorate setup` gives"
 			return []engine.Change{{Path: "cephx/" + name, Action: engine.Noop, Text: text}}, nil
 		}
