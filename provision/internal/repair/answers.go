@@ -45,9 +45,14 @@ func makeChange(o *op.Op, step engine.Step, c engine.Change) error {
 	err := c.Do(o.Ctx, o.Report)
 	_, lost := errors.AsType[*nodes.LostError](err)
 	_, ofAPI := errors.AsType[*pve.Error](err)
-	isAnswer := lost || ofAPI || op.CommandFailed(err) // other errors, such as those of waits and checks, come from the state
+	// Other errors, such as those of waits and checks, are based on the state of the cluster already.
+	isCommandError := lost || ofAPI || op.CommandFailed(err)
 	_, hasAdvice := errors.AsType[*engine.Advice](err)
-	if !isAnswer || hasAdvice || o.Ctx.Err() != nil || !leavesPlan(o, step, c) {
+	if !isCommandError || hasAdvice || o.Ctx.Err() != nil {
+		return err
+	}
+
+	if !leavesPlan(o, step, c) {
 		return err
 	}
 	o.Report.Warning(c.Node, "", fmt.Sprintf("continuing, because %q is no longer needed after this error: %v", c.Text, err), nil)

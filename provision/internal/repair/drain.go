@@ -42,7 +42,8 @@ func (r retirement) drain(o *op.Op, newOSDFollows bool) (unplaced int, err error
 		if in := r.stillIn(data.OSDMap); len(in) > 0 {
 			return false, fmt.Errorf("%s was marked in again while this command ran", cephop.OSDNames(in))
 		}
-		if safe, err := (cephop.Shell{Op: o, Node: r.cephNode}).SafeToDestroy(r.ids); safe || err != nil {
+		ceph := cephop.Shell{Op: o, Node: r.cephNode}
+		if safe, err := ceph.SafeToDestroy(r.ids); safe || err != nil {
 			return safe, err
 		}
 		if !rest.over(o.Clock.Now(), data.AtRest(r.ids)) {

@@ -61,7 +61,7 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 	step := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
 		return view.step(e, engine.Step{Name: name, Title: title}, plan)
 	}
-	ofOld := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
+	oldSystemStep := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
 		return step(name, title, func(o *op.Op, v nodeView) ([]engine.Change, error) {
 			if !a.replaces(v) {
 				return nil, nil
@@ -78,9 +78,9 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 	work := inOrder(slices.Concat([]engine.Step{
 		step("check", "state of "+a.node, a.planBegin),
 		repos, build.Hosts(e), build.Network(e),
-		ofOld("old-daemons", "daemons of Ceph of the old installation", a.planDaemonRemoval),
-		ofOld("old-member", "membership of the old installation", a.planMembership),
-		ofOld("old-keys", "keys of the old installation", a.planOldKeys),
+		oldSystemStep("old-daemons", "daemons of Ceph of the old installation", a.planDaemonRemoval),
+		oldSystemStep("old-member", "membership of the old installation", a.planMembership),
+		oldSystemStep("old-keys", "keys of the old installation", a.planOldKeys),
 		step("qdevice-remove", "quorum device (QDevice)", a.planQDevicePause),
 		view.step(e, build.Join(e), a.planJoin),
 		view.around(e, build.InstallCeph(e, []string{a.node})),
@@ -123,11 +123,13 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 	}
 
 	c.Text = "note what " + a.node + " gets, for a run after an interruption"
-	if v.OldSystem = a.replaces(v); v.OldSystem {
+	v.OldSystem = a.replaces(v)
+	if v.OldSystem {
 		c.From = "dead"
 		c.Text = "save the configuration below " + backupDir + ", because " + a.node + " was installed again"
 	}
 
+	// If a removal of this node was interrupted, take over the guests that it has not finished.
 	removal, err := readRecord[nodeRecord](o, v.state.Reader, "remove-"+a.node)
 	if err != nil {
 		return nil, err
@@ -138,23 +140,8 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 		v.Replicated = removal.Replicated
 	}
 
-	for _, g := range v.guests(a.node) {
-		s, err := readStranded(o, v.state.Reader, g)
-		a.remarkCopy(g, s)
-		switch {
-		case err != nil:
-			return nil, err
-		case s.movedTo != "":
-			a.remarkMove(g, s.movedTo)
-		case len(s.local) > 0:
-			if err := a.remarkLocalDisks(o, v, g, s); err != nil {
-				return nil, err
-			}
-		case len(s.devices) > 0:
-			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
-		case s.onBoot && !v.state.UnderHA(g) && v.Suspended[g.SID()] == "" && !slices.Contains(v.Start, g.VMID):
-			v.Start = append(v.Start, g.VMID)
-		}
+	if v.Start, err = a.guestsToStart(o, v); err != nil {
+		return nil, err
 	}
 	if len(v.Start) > 0 {
 		c.Note = "its guests that start at boot are started at the end"
@@ -174,11 +161,37 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 	return []engine.Change{c}, nil
 }
 
-// planOldKeys ends the old installation. The join makes new keys. A certificate from another CA stays.
+// guestsToStart returns v.Start, followed by the guests of the node that start at boot and that HA does not start. A guest that needs
+// local disks or devices of the old installation is not added: the user gets advice about it instead.
+func (a *NodeAddition) guestsToStart(o *op.Op, v nodeView) ([]int, error) {
+	start := v.Start
+	for _, g := range v.guests(a.node) {
+		s, err := readStranded(o, v.state.Reader, g)
+		a.remarkCopy(g, s)
+		isHAGuest := v.state.UnderHA(g) || v.Suspended[g.SID()] != ""
+		switch {
+		case err != nil:
+			return nil, err
+		case s.movedTo != "":
+			a.remarkMove(g, s.movedTo)
+		case len(s.local) > 0:
+			if err := a.remarkLocalDisks(o, v, g, s); err != nil {
+				return nil, err
+			}
+		case len(s.devices) > 0:
+			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
+		case s.onBoot && !isHAGuest && !slices.Contains(start, g.VMID):
+			start = append(start, g.VMID)
+		}
+	}
+	return start, nil
+}
+
+// planOldKeys ends the old installation.
 func (a *NodeAddition) planOldKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
 	changes, err := a.planKeys(o, v)
 	dir := nodeDir(a.node)
-	return append(changes, o.Remove("", dir, "its old certificate and host key from "+dir, func(o *op.Op) error {
+	removal := o.Remove("", dir, "its old certificate and host key from "+dir, func(o *op.Op) error {
 		if v.listed {
 			return errors.New("the old installation is still a member")
 		}
@@ -186,7 +199,8 @@ func (a *NodeAddition) planOldKeys(o *op.Op, v nodeView) ([]engine.Change, error
 			return err
 		}
 		return a.editRecord(o, func(r *nodeRecord) { r.OldSystem = false })
-	})), err
+	})
+	return append(changes, removal), err
 }
 
 func (a *NodeAddition) planJoin(o *op.Op, v nodeView) ([]engine.Change, error) {

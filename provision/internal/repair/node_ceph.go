@@ -53,7 +53,8 @@ func readNodeCeph(o *op.Op, node string, v nodeView) (c nodeCeph, err error) {
 	if !v.state.Ceph.Runs() {
 		return c, nil
 	}
-	if c.via = v.state.Ceph.Node; c.via == node {
+	c.via = v.state.Ceph.Node
+	if c.via == node {
 		return c, errors.New("only " + node + " has Ceph: first install Ceph on another node, or remove Ceph")
 	}
 	ceph := cephop.Shell{Op: o, Node: c.via}
@@ -95,7 +96,10 @@ func (c *nodeCeph) readOSDs(ceph cephop.Shell, node string) error {
 			c.osds = append(c.osds, b.Children...)
 		}
 	}
-	c.osds = slices.DeleteFunc(c.osds, func(id int) bool { _, exists := c.data.OSD(id); return !exists })
+	c.osds = slices.DeleteFunc(c.osds, func(id int) bool {
+		_, exists := c.data.OSD(id)
+		return !exists
+	})
 	slices.Sort(c.osds)
 	c.osds = slices.Compact(c.osds)
 
@@ -110,19 +114,22 @@ func (c *nodeCeph) readOSDs(ceph cephop.Shell, node string) error {
 	return nil
 }
 
-// readDaemons asks Ceph itself which daemons of the node exist. The API also lists those that a dead node has reported last.
+// quorumStatus is the output of `ceph quorum_status`.
+type quorumStatus struct {
+	Quorum []string `json:"quorum_names"`
+	Map    struct {
+		Monitors []struct {
+			Name      string
+			Addresses struct {
+				All []struct{ Addr string } `json:"addrvec"`
+			} `json:"public_addrs"`
+		} `json:"mons"`
+	} `json:"monmap"`
+}
+
+// readDaemons asks Ceph.
 func (c *nodeCeph) readDaemons(ceph cephop.Shell, node string, recorded map[string][]string) error {
-	status, err := cephop.Ask[struct {
-		Quorum []string `json:"quorum_names"`
-		Map    struct {
-			Monitors []struct {
-				Name      string
-				Addresses struct {
-					All []struct{ Addr string } `json:"addrvec"`
-				} `json:"public_addrs"`
-			} `json:"mons"`
-		} `json:"monmap"`
-	}](ceph, "quorum_status")
+	status, err := cephop.Ask[quorumStatus](ceph, "quorum_status")
 	if err != nil {
 		return err
 	}
@@ -131,7 +138,8 @@ func (c *nodeCeph) readDaemons(ceph cephop.Shell, node string, recorded map[stri
 	for _, m := range status.Map.Monitors {
 		c.monitors = append(c.monitors, m.Name)
 	}
-	c.own, c.elsewhere = map[string][]string{}, map[string][]string{}
+	c.own = map[string][]string{}
+	c.elsewhere = map[string][]string{}
 	for _, k := range daemonKinds() {
 		if err := c.readKind(ceph, node, k.Kind, recorded[k.Kind]); err != nil {
 			return err
@@ -153,17 +161,17 @@ func (c *nodeCeph) readKind(ceph cephop.Shell, node, kind string, recorded []str
 	if err != nil {
 		return err
 	}
-	names := append([]string{node}, recorded...)
+	candidates := append([]string{node}, recorded...)
 	for _, d := range listed {
 		if d.Host == node || d.Name == node {
-			names = append(names, d.Name)
+			candidates = append(candidates, d.Name)
 		} else if kind != "mon" || slices.Contains(c.monitors, d.Name) {
 			c.elsewhere[kind] = append(c.elsewhere[kind], d.Host)
 		}
 	}
 
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
+	slices.Sort(candidates)
+	for _, name := range slices.Compact(candidates) {
 		exists := slices.Contains(c.monitors, name)
 		if kind != "mon" {
 			if exists, err = ceph.ExitsZero([]string{"auth", "get", kind + "." + name}, cephop.ExitNotFound); err != nil {
@@ -182,7 +190,8 @@ func (c nodeCeph) whyMonitorsStay(coming int) operation.Reasons {
 	isOwn := func(name string) bool { return slices.Contains(c.own["mon"], name) }
 	left := len(slices.DeleteFunc(slices.Clone(c.monitors), isOwn)) + coming
 	running := len(slices.DeleteFunc(slices.Clone(c.quorum), isOwn)) + coming
-	if len(c.own["mon"]) == 0 || 2*running > left {
+	keepsQuorum := 2*running > left
+	if len(c.own["mon"]) == 0 || keepsQuorum {
 		return nil
 	}
 	return operation.Because(cluster.MonitorQuorumWouldBeLost,
@@ -318,15 +327,15 @@ func nodesForDaemon(o *op.Op, v nodeView, kind string) ([]string, error) {
 			return nil, err
 		}
 		public := pve.ParseNetworks(conf["public_network"])
+		if len(public) == 0 { // a daemon can use any address
+			return []string{node}, nil
+		}
 		for _, subnet := range public {
 			if addresses, err := build.AddressesIn(o, node, subnet); err != nil || len(addresses) > 0 {
 				return []string{node}, err
 			}
 		}
-		if len(public) > 0 {
-			return nil, nil
-		}
-		return []string{node}, nil
+		return nil, nil
 	})
 
 	rank := func(node string) int {

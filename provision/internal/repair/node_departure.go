@@ -77,10 +77,14 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 
 	for _, n := range v.state.Nodes {
 		if n.Name == d.node {
-			v.listed, v.online = true, n.Online
-		} else if _, known := o.Spec.Node(n.Name); !known {
+			v.listed = true
+			v.online = n.Online
+			continue
+		}
+		if _, known := o.Spec.Node(n.Name); !known {
 			return v, fmt.Errorf("%s is in the cluster, but not in the cluster file: add it, or run the command without the file", n.Name)
-		} else if n.Online {
+		}
+		if n.Online {
 			v.others = append(v.others, n.Name)
 		}
 	}
@@ -89,7 +93,8 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 	if err != nil {
 		return v, err
 	}
-	if v.saved = record != nil; v.saved {
+	v.saved = record != nil
+	if v.saved {
 		v.nodeRecord = *record
 	}
 
@@ -112,7 +117,8 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 
 // describe makes the record.
 func (d *departure) describe(o *op.Op, v nodeView) (r nodeRecord, err error) {
-	r.Daemons, r.Counts = v.ceph.own, v.ceph.counts()
+	r.Daemons = v.ceph.own
+	r.Counts = v.ceph.counts()
 	m, err := o.ClusterAt(v.state.Reader)
 	if err != nil {
 		return r, err
@@ -220,8 +226,8 @@ func AnswerAt(o *op.Op, node string, address netip.Addr) (string, error) {
 
 // isDead returns whether the user has to confirm that the old system stays off.
 func (d *departure) isDead(v nodeView) bool {
-	hasParts := v.listed || len(v.ceph.osds)+len(v.ceph.own)+len(v.guests(d.node)) > 0
-	return hasParts && !v.online && !v.SwitchedOff
+	isKnownToCluster := v.listed || len(v.ceph.osds) > 0 || len(v.ceph.own) > 0 || len(v.guests(d.node)) > 0
+	return isKnownToCluster && !v.online && !v.SwitchedOff
 }
 
 // whyNotGone returns why a node that is not online cannot be treated as dead.

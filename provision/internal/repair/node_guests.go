@@ -66,9 +66,9 @@ func keepsMigrationLock(o *op.Op, s cluster.State, g pve.Guest) (bool, error) {
 		return false, err
 	}
 
-	now, err := o.Operation().FindGuest(o.Ctx, g.VMID) // the task can just have ended
-
-	return now.Node == g.Node && now.Lock.IsOfMigration(), err
+	// The task may have ended just before it was looked for, so read the guest again.
+	current, err := o.Operation().FindGuest(o.Ctx, g.VMID)
+	return current.Node == g.Node && current.Lock.IsOfMigration(), err
 }
 
 func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.Change, error) {
@@ -82,8 +82,8 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
 		return op.Forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
 	}
-	stays, err := keepsMigrationLock(o, v.state, g)
-	if err != nil || stays {
+	staysLocked, err := keepsMigrationLock(o, v.state, g)
+	if err != nil || staysLocked {
 		return op.Forbidden(c, operation.LockedText(g)), err
 	}
 
@@ -91,11 +91,11 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 	if err != nil {
 		return c, err
 	}
-	held := slices.ContainsFunc(rules, func(rule pve.HARule) bool {
+	ruleNamesNode := slices.ContainsFunc(rules, func(rule pve.HARule) bool {
 		_, names := rule.Nodes[r.Node]
 		return names && slices.Contains(rule.Resources, g.SID())
 	})
-	if held || isMoving(v.state, g) { // the step before changes the rule, and this step is planned again then
+	if ruleNamesNode || isMoving(v.state, g) { // the step before changes the rule, and this step is planned again then
 		return c, nil
 	}
 
@@ -221,8 +221,10 @@ func (d *departure) remarkCopy(g pve.Guest, s strandedGuest) {
 
 // planRescue gives a guest of a dead node to another node. Only its configuration moves.
 func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Change, error) {
-	haState, left := v.Suspended[g.SID()], haLeaves(v.state, g)
-	if v.state.UnderHA(g) && haState == "" && left == "" { // if its file were moved too, the guest could run twice
+	haState := v.Suspended[g.SID()] // the state to request after the move; set already if an interrupted run has suspended HA
+	stuckState := haLeaves(v.state, g)
+	// HA fails this guest over by itself. If this command also moved the configuration, the guest could run twice.
+	if v.state.UnderHA(g) && haState == "" && stuckState == "" {
 		return remark("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
 	}
 
@@ -249,13 +251,15 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 		place = target
 	}
 	c.Text = "move the configuration of " + g.String() + " to " + place
-	complete := len(s.local) == 0 && len(s.devices) == 0 && s.obstacles[target] == "" && !s.mayBeCopy
-	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
-		haState = haStateAfterMove(service, complete)
-		c = op.WithDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
+	canStart := len(s.local) == 0 && len(s.devices) == 0 && s.obstacles[target] == "" && !s.mayBeCopy
+	if haState == "" && stuckState != "" {
+		service, _ := v.state.HA.Service(g.SID())
+		haState = haStateAfterMove(service, canStart)
+		c = op.WithDetails(c, fmt.Sprintf("HA does not move it in the state %q", stuckState))
 	}
-	start := s.onBoot && complete && haState == ""
+	start := s.onBoot && canStart && haState == ""
 
+	// Refuse the move, or say whether the guest runs afterwards and what the user has to do.
 	r.remarkCopy(g, s)
 	switch {
 	case len(replicas.unread) > 0:
@@ -329,18 +333,25 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 		return replicas.found[0].node
 	}
 
-	room := map[string]int64{}
+	room := map[string]int64{} // free memory, by candidate node
 	for _, n := range v.state.Nodes {
-		if slices.Contains(v.others, n.Name) && !slices.ContainsFunc(s.storages, func(s pve.Storage) bool { return !s.EnabledOn(n.Name) }) {
+		lacksStorage := slices.ContainsFunc(s.storages, func(storage pve.Storage) bool { return !storage.EnabledOn(n.Name) })
+		if slices.Contains(v.others, n.Name) && !lacksStorage {
 			room[n.Name] = v.state.Room(n)
 		}
 	}
-	if slices.ContainsFunc(slices.Collect(maps.Keys(room)), func(node string) bool { return s.obstacles[node] == "" }) {
-		maps.DeleteFunc(room, func(node string, _ int64) bool { return s.obstacles[node] != "" })
+
+	// If the guest can start on some of these nodes, choose only among those.
+	startable := maps.Clone(room)
+	maps.DeleteFunc(startable, func(node string, _ int64) bool { return s.obstacles[node] != "" })
+	if len(startable) > 0 {
+		room = startable
 	}
+
+	// The guests that this command has moved, and starts later, do not use their memory yet.
 	for _, other := range v.state.Guests {
 		if _, fits := room[other.Node]; fits && slices.Contains(v.Start, other.VMID) {
-			room[other.Node] -= other.Memory // it was moved, and starts later
+			room[other.Node] -= other.Memory
 		}
 	}
 
@@ -416,7 +427,9 @@ func (d *departure) planStarts(o *op.Op, v nodeView) ([]engine.Change, error) {
 						return err
 					}
 				}
-				return d.editRecord(o, func(r *nodeRecord) { r.Start = slices.DeleteFunc(r.Start, func(id int) bool { return id == vmid }) })
+				return d.editRecord(o, func(record *nodeRecord) {
+					record.Start = slices.DeleteFunc(record.Start, func(id int) bool { return id == vmid })
+				})
 			}),
 		})
 	}

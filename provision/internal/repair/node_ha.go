@@ -33,11 +33,11 @@ func haLeaves(s cluster.State, g pve.Guest) string {
 
 // haStateAfterMove returns the state to request for a guest when its configuration has moved. complete says that another node has
 // all that it needs.
-func haStateAfterMove(service pve.HAService, complete bool) pve.HARequest {
+func haStateAfterMove(service pve.HAService, canStart bool) pve.HARequest {
 	switch {
 	case service.State == pve.HAServiceError: // the only way out of this state
 		return pve.HARequestDisabled
-	case service.Requested == pve.HARequestStarted && !complete:
+	case service.Requested == pve.HARequestStarted && !canStart:
 		return pve.HARequestStopped
 	}
 	return service.Requested

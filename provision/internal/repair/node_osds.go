@@ -13,63 +13,63 @@ import (
 // The OSDs of a node that leaves for good.
 
 // osdsOf returns the way for the OSDs of the node, which is chosen once.
-func (d *departure) osdsOf(o *op.Op, v nodeView) (way osdDecision, err error) {
+func (d *departure) osdsOf(o *op.Op, v nodeView) (decision osdDecision, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.retiring == nil {
-		way.retirement = newRetirement(v.ceph.via, v.ceph.osds, v.ceph.data.OSDMap)
+		decision.retirement = newRetirement(v.ceph.via, v.ceph.osds, v.ceph.data.OSDMap)
 		if len(v.ceph.osds) > 0 {
-			if way.noRoom, err = way.whyNoRoom(o, v.ceph.data); err != nil {
-				return way, err
+			if decision.noRoom, err = decision.whyNoRoom(o, v.ceph.data); err != nil {
+				return decision, err
 			}
 		}
-		d.retiring = new(way)
+		d.retiring = new(decision)
 	}
-	way = *d.retiring
-	way.ids = v.ceph.osds // those that are left
-	return way, nil
+	decision = *d.retiring
+	decision.ids = v.ceph.osds // those that are left
+	return decision, nil
 }
 
 // whyOSDsStay returns why the OSDs cannot be removed. Working copies are not given up for lack of room.
 func (d *departure) whyOSDsStay(o *op.Op, v nodeView) (operation.Reasons, error) {
-	way, err := d.osdsOf(o, v)
+	decision, err := d.osdsOf(o, v)
 	switch {
-	case err != nil || len(way.ids) == 0:
+	case err != nil || len(decision.ids) == 0:
 		return nil, err
-	case v.online && !way.moves():
-		return op.Reworded(way.noRoom, "the data of its OSDs cannot move: ", "; first add a node with OSDs"), nil
+	case v.online && !decision.moves():
+		return op.Reworded(decision.noRoom, "the data of its OSDs cannot move: ", "; first add a node with OSDs"), nil
 	}
-	return way.refusal(v.ceph.data, way.moves()), nil
+	return decision.refusal(v.ceph.data, decision.moves()), nil
 }
 
 func (d *departure) planOSDDrain(o *op.Op, v nodeView) ([]engine.Change, error) {
-	way, err := d.osdsOf(o, v)
-	if err != nil || len(way.ids) == 0 {
+	decision, err := d.osdsOf(o, v)
+	if err != nil || len(decision.ids) == 0 {
 		return nil, err
 	}
-	if !way.moves() {
+	if !decision.moves() {
 		d.remark("the data of Ceph has one copy less until you add OSDs")
-		text := "Ceph cannot make new copies of the data of " + cephop.OSDNames(way.ids) + ": " + way.noRoom.String()
+		text := "Ceph cannot make new copies of the data of " + cephop.OSDNames(decision.ids) + ": " + decision.noRoom.String()
 		return []engine.Change{remark("", "osds", text)}, nil
 	}
 
-	if len(way.stillIn(v.ceph.data.OSDMap)) == 0 {
+	if len(decision.stillIn(v.ceph.data.OSDMap)) == 0 {
 		c := remark("", "osds", "the OSDs are out; they are removed when Ceph has moved their data")
 		c.Note = drainNote
 		return []engine.Change{c}, nil
 	}
 	return []engine.Change{{
-		Text: "mark " + cephop.OSDNames(way.ids) + " out, and wait until Ceph has moved their data", Path: "osds", From: "in", To: "out",
-		Action: engine.Update, Risk: engine.Medium, Note: drainNote, Do: o.Do(way.markOut),
+		Text: "mark " + cephop.OSDNames(decision.ids) + " out, and wait until Ceph has moved their data", Path: "osds", From: "in", To: "out",
+		Action: engine.Update, Risk: engine.Medium, Note: drainNote, Do: o.Do(decision.markOut),
 	}}, nil
 }
 
 func (d *departure) waitForOSDDrain(o *op.Op, v nodeView) error {
-	way, err := d.osdsOf(o, v)
-	if err != nil || len(way.ids) == 0 || !way.moves() {
+	decision, err := d.osdsOf(o, v)
+	if err != nil || len(decision.ids) == 0 || !decision.moves() {
 		return err
 	}
-	unplaced, err := way.drain(o, false)
+	unplaced, err := decision.drain(o, false)
 	if unplaced > 0 {
 		d.remark(unplacedText(unplaced) + " before the removal; " + undersizedAdvice)
 	}
@@ -77,7 +77,7 @@ func (d *departure) waitForOSDDrain(o *op.Op, v nodeView) error {
 }
 
 func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error) {
-	way, err := d.osdsOf(o, v)
+	decision, err := d.osdsOf(o, v)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error
 	for _, id := range v.ceph.osds {
 		osd, _ := v.ceph.data.OSD(id)
 		c := engine.Change{
-			Text: "remove " + cephop.OSDName(id) + " from Ceph", Path: cephop.OSDName(id), From: osd.UUID, To: way.end("removed"),
+			Text: "remove " + cephop.OSDName(id) + " from Ceph", Path: cephop.OSDName(id), From: osd.UUID, To: decision.end("removed"),
 			Action: engine.Update, Risk: engine.High,
 			Note: "only if all data has enough complete copies on other nodes then; its disk is not erased",
 			Do:   o.Do(func(o *op.Op) error { return d.removeOSD(o, id, osd.UUID) }),
@@ -101,8 +101,9 @@ func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error
 		changes = append(changes, engine.Change{
 			Text: "remove the host " + d.node + " from the CRUSH map", Path: "crush/" + d.node, From: "there", To: "removed", Action: engine.Update,
 			Do: o.Do(func(o *op.Op) error {
+				// Ceph refuses this command if the host still has an OSD.
 				return cephop.Shell{Op: o, Node: v.ceph.via}.Change("osd", "crush", "rm", d.node)
-			}), // refused unless it is empty
+			}),
 		})
 	}
 	return changes, nil
@@ -116,7 +117,7 @@ func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
 	if osd, _ := v.ceph.data.OSD(id); osd.UUID != uuid || !slices.Contains(v.ceph.osds, id) {
 		return errors.New(cephop.OSDName(id) + " is not the OSD of the plan any more")
 	}
-	way, err := d.osdsOf(o, v)
+	decision, err := d.osdsOf(o, v)
 	if err != nil {
 		return err
 	}
@@ -125,9 +126,9 @@ func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
 		return err
 	}
 	if v.online {
-		err = way.stopAndCheck(o, d.node)
+		err = decision.stopAndCheck(o, d.node)
 	} else {
-		err = way.checkCopies(o)
+		err = decision.checkCopies(o)
 	}
 	if err != nil {
 		return err

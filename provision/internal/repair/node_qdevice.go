@@ -61,7 +61,8 @@ func nodeForQDevice(o *op.Op, candidates []string, host string) (string, operati
 			return node, nil, err
 		}
 		message := failed.Message()
-		failures = append(failures, node+": "+message[strings.LastIndex(message, "\n")+1:]) // without a banner
+		lastLine := message[strings.LastIndex(message, "\n")+1:] // the lines before it can be the banner of the SSH server
+		failures = append(failures, node+": "+lastLine)
 	}
 	return "", operation.Because(noLoginToQDevice,
 		"no node can log in to %s as root (%s); run `ssh-copy-id -i /root/.ssh/id_rsa root@%[1]s` on a member",

@@ -33,7 +33,9 @@ func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
 		g := groups[name]
 		c := engine.Change{Path: "ha-group/" + name, Text: "HA group " + name, Risk: engine.Low}
 		left, why := r.weightsWithout(v, g.Nodes, g.Restricted.V)
-		changes = append(changes, refusedIf(why, op.Object(o.Env, pve.HAGroups(), c, name, groups, func(g *pve.HAGroup) { g.Nodes = left }, nil))...)
+		edit := func(g *pve.HAGroup) { g.Nodes = left }
+		update := op.Object(o.Env, pve.HAGroups(), c, name, groups, edit, nil)
+		changes = append(changes, refusedIf(why, update)...)
 	}
 
 	if major < 9 {
@@ -44,7 +46,8 @@ func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
 		rule := rules[name]
 		left, why := r.weightsWithout(v, rule.Nodes, rule.Strict.V || rule.Avoids())
 		edit := func(rule *pve.HARule) { rule.Nodes = left }
-		changes = append(changes, refusedIf(why, op.Object(o.Env, pve.HARules(), build.RuleChange(name), name, rules, edit, nil))...)
+		update := op.Object(o.Env, pve.HARules(), build.RuleChange(name), name, rules, edit, nil)
+		changes = append(changes, refusedIf(why, update)...)
 	}
 	return changes, err
 }
@@ -94,7 +97,8 @@ func (d *departure) planKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
 	}
 	hosts, err := planSharedFile(o, v.state.Reader, private+"known_hosts", "remove the SSH host key of "+d.node, func(text string) string {
 		return withoutLines(text, func(words []string) bool {
-			return !strings.ContainsAny(words[0], "*?") && slices.ContainsFunc(names, nodes.KnownHostsField(words[0]).Matches)
+			isWildcard := strings.ContainsAny(words[0], "*?") // such a line also applies to other hosts
+			return !isWildcard && slices.ContainsFunc(names, nodes.KnownHostsField(words[0]).Matches)
 		})
 	})
 	return append(keys, hosts...), err
@@ -121,11 +125,12 @@ func (r *NodeRemoval) planDirectories(o *op.Op, v nodeView) ([]engine.Change, er
 		return nil, err
 	}
 
+	hasDirectory, hasLock := exist[0], exist[1]
 	var changes []engine.Change
-	if exist[0] {
+	if hasDirectory {
 		changes = append(changes, o.Remove("", nodeDir(r.Node), "the directory "+nodeDir(r.Node), r.removeDirectory))
 	}
-	if exist[1] {
+	if hasLock {
 		changes = append(changes, o.Remove("", lock, "the lock of its HA agent", func(o *op.Op) error {
 			if _, err := r.checkEmpty(o); err != nil {
 				return err
@@ -179,7 +184,8 @@ func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error
 			continue
 		}
 		edit := func(s *pve.Storage) { s.Nodes = slices.DeleteFunc(s.Nodes, func(n string) bool { return n == r.Node }) }
-		changes = append(changes, op.Object(o.Env, pve.Storages(), engine.Change{Path: "storage/" + id, Text: "storage " + id}, id, storages, edit, nil)...)
+		c := engine.Change{Path: "storage/" + id, Text: "storage " + id}
+		changes = append(changes, op.Object(o.Env, pve.Storages(), c, id, storages, edit, nil)...)
 	}
 
 	jobs, err := op.From(o, v.state.Reader, pve.BackupJobs().List)
@@ -197,14 +203,14 @@ func (r *NodeRemoval) planHostNames(o *op.Op, v nodeView) ([]engine.Change, erro
 	}
 	return op.OnNodes(o, v.others, func(o *op.Op, node string) ([]engine.Change, error) {
 		path := "/nodes/" + node + "/hosts"
-		is, err := op.Read[nodes.Hosts](o, node, path)
-		text := withoutHost(is.Data, r.Node)
-		if err != nil || text == is.Data {
+		hosts, err := op.Read[nodes.Hosts](o, node, path)
+		text := withoutHost(hosts.Data, r.Node)
+		if err != nil || text == hosts.Data {
 			return nil, err
 		}
 		return []engine.Change{o.Remove(node, "/etc/hosts", r.Node+" from /etc/hosts", func(o *op.Op) error {
-			o.Keep(node+"-hosts", is.Data)
-			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
+			o.Keep(node+"-hosts", hosts.Data)
+			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": hosts.Digest})
 		})}, nil
 	})
 }

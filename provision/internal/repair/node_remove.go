@@ -55,14 +55,14 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 		})
 	}
 
-	drained := e.Do(func(o *op.Op) error {
+	waitForDrain := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
 		if err != nil {
 			return err
 		}
 		return r.waitForOSDDrain(o, v)
 	})
-	moved := e.Do(func(o *op.Op) error {
+	waitForGuests := e.Do(func(o *op.Op) error {
 		if err := r.waitForFailover(o); err != nil {
 			return err
 		}
@@ -72,14 +72,14 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 	work := []engine.Step{
 		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode), // before a rule lets HA move a guest
 		step("ha-rules", "HA rules without "+r.Node, r.planRules),
-		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: moved}, r.planGuests),
+		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: waitForGuests}, r.planGuests),
 		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
 		step("guests-start", "guests that were moved", r.planStarts),
 		view.step(e, engine.Step{Name: "replication", Title: "replication jobs", Wait: e.Do(r.waitForJobRemovals)}, r.planJobsToNode),
 		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there
 		step("ceph-daemons", "daemons of Ceph on "+r.Node, r.planDaemonRemoval),
 		successors("ceph-after", false),
-		view.step(e, engine.Step{Name: "ceph-drain", Title: "new copies of the data", Wait: drained}, r.planOSDDrain),
+		view.step(e, engine.Step{Name: "ceph-drain", Title: "new copies of the data", Wait: waitForDrain}, r.planOSDDrain),
 		step("ceph-osds", "OSDs of "+r.Node, r.planOSDRemoval),
 		view.step(e, engine.Step{Name: "power-off", Title: "end of " + r.Node, PartialPlan: true}, r.planPowerOff),
 		step("member", "membership", r.planLastMembership),
@@ -203,12 +203,12 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	}
 
 	files := map[string]string{"etc-pve.tar.gz": archive}
-	for name, command := range nodes.CephInventory() {
-		if v.ceph.via == "" {
-			break
-		}
-		if files[name], err = (cephop.Shell{Op: o, Node: v.ceph.via}).Output(command); err != nil {
-			return "", err
+	if v.ceph.via != "" {
+		ceph := cephop.Shell{Op: o, Node: v.ceph.via}
+		for name, command := range nodes.CephInventory() {
+			if files[name], err = ceph.Output(command); err != nil {
+				return "", err
+			}
 		}
 	}
 
@@ -248,20 +248,7 @@ func (r *NodeRemoval) powerOff(o *op.Op) error {
 	}
 
 	if !v.SwitchedOff {
-		for _, name := range v.Daemons["mon"] {
-			if err := o.Run(r.Node, disableDaemon("mon", name)); err != nil {
-				return err
-			}
-		}
-		// Without the key, its corosync does not start at the next boot. Its pager would send alerts about the old cluster.
-		if err := o.Run(r.Node, nodes.RemoveFile("/etc/corosync/authkey")); err != nil {
-			return err
-		}
-		pager, err := setup.RemovePager(o, r.Node)
-		for _, c := range pager {
-			err = cmp.Or(err, c.Do(o.Ctx, o.Report))
-		}
-		if err != nil {
+		if err := r.disableServices(o, v); err != nil {
 			return err
 		}
 		if err := r.editRecord(o, func(record *nodeRecord) { record.SwitchedOff = true }); err != nil {
@@ -276,6 +263,25 @@ func (r *NodeRemoval) powerOff(o *op.Op) error {
 		return err
 	}
 	return r.waitUntilOff(o)
+}
+
+// disableServices makes sure that the node does no harm if it is booted again: its monitor is disabled, its corosync cannot start
+// without the authkey, and it has no pager that would send alerts about its former cluster.
+func (r *NodeRemoval) disableServices(o *op.Op, v nodeView) error {
+	for _, name := range v.Daemons["mon"] {
+		if err := o.Run(r.Node, disableDaemon("mon", name)); err != nil {
+			return err
+		}
+	}
+	if err := o.Run(r.Node, nodes.RemoveFile("/etc/corosync/authkey")); err != nil {
+		return err
+	}
+
+	pagerRemoval, err := setup.RemovePager(o, r.Node)
+	for _, c := range pagerRemoval {
+		err = cmp.Or(err, c.Do(o.Ctx, o.Report))
+	}
+	return err
 }
 
 func (r *NodeRemoval) waitUntilOff(o *op.Op) error {
@@ -327,5 +333,6 @@ func (r *NodeRemoval) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		return nil, err
 	}
-	return []engine.Change{o.Remove("", "node/"+r.Node+"/record", "the record of this command", func(o *op.Op) error { return removeRecord(o, r.record) })}, nil
+	remove := func(o *op.Op) error { return removeRecord(o, r.record) }
+	return []engine.Change{o.Remove("", "node/"+r.Node+"/record", "the record of this command", remove)}, nil
 }

@@ -98,20 +98,25 @@ func (d *departure) readReplicas(o *op.Op, v nodeView, g pve.Guest, s strandedGu
 			continue
 		}
 		one, err := readReplica(o, node, s.volumes)
+		hasADisk := len(one.missing) < len(s.volumes)
 		switch {
 		case op.CommandFailed(err):
 			r.unread = append(r.unread, r.unreadText(node, err.Error()))
 		case err != nil:
 			return r, err
-		case len(one.missing) < len(s.volumes) && node == g.Node: // first among equals
+		case hasADisk && node == g.Node: // of equally good replicas, the one on the guest's own node is the first
 			r.found = slices.Insert(r.found, 0, one)
-		case len(one.missing) < len(s.volumes):
+		case hasADisk:
 			r.found = append(r.found, one)
 		}
 	}
 
 	slices.SortStableFunc(r.found, func(a, b replica) int {
-		return cmp.Or(cmp.Compare(len(a.missing), len(b.missing)), b.time.Compare(a.time), cmp.Compare(len(a.newer), len(b.newer)))
+		return cmp.Or(
+			cmp.Compare(len(a.missing), len(b.missing)), // the most complete first
+			b.time.Compare(a.time),                      // then the newest
+			cmp.Compare(len(a.newer), len(b.newer)),     // then the one whose disks differ least in age
+		)
 	})
 	return r, nil
 }
@@ -140,7 +145,7 @@ func deleteJobCommand(job pve.ReplicationJob) string { return "`pvesr delete " +
 
 func readReplica(o *op.Op, node string, volumes []localVolume) (replica, error) {
 	r := replica{node: node}
-	pools := map[string]map[string]time.Time{}
+	pools := map[string]map[string]time.Time{} // the time of the last replication, by ZFS pool and dataset
 	for _, volume := range volumes {
 		if volume.pool != "" && pools[volume.pool] == nil {
 			times, err := nodes.ReadReplicaTimes(o.Ctx, o.Nodes.Shell(node), volume.pool)

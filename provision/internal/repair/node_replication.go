@@ -118,16 +118,18 @@ func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Chan
 // jobRemovalLimit is the time for pvescheduler to remove jobs. It starts each minute, and runs one job after the other.
 const jobRemovalLimit = 30 * time.Minute
 
-// waitForJobRemovals returns when the nodes of the guests have removed the marked jobs to the node, with their snapshots.
+// A markedJob is a replication job with its mark for removal. A DELETE without force only sets this mark.
+type markedJob struct {
+	ID      string   `json:"id"`
+	Source  string   `json:"source"`
+	Target  string   `json:"target"`
+	Removal pve.Text `json:"remove_job"`
+}
+
+// waitForJobRemovals returns
 func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
 	err := o.Wait("the replication jobs to be removed", jobRemovalLimit, func(o *op.Op) (bool, string, error) {
-		jobs, err := op.Read[[]struct {
-			ID      string   `json:"id"`
-			Source  string   `json:"source"`
-			Target  string   `json:"target"`
-			Removal pve.Text `json:"remove_job"`
-		}](o, "", "/cluster/replication")
-
+		jobs, err := op.Read[[]markedJob](o, "", "/cluster/replication")
 		var left []string
 		for _, job := range jobs {
 			concernsNode := job.Target == r.Node || job.Source == r.Node

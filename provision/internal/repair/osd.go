@@ -92,7 +92,7 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 		return o.Tasks().Resume(o.Ctx, []string{v.Node}, o.Report, "cephcreateosd")
 	})
 
-	moved := e.Do(func(o *op.Op) error {
+	waitForDrain := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.moves() {
 			return err
@@ -101,7 +101,7 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 		return err
 	})
 
-	restMoved := e.Do(func(o *op.Op) error {
+	waitForRest := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.moves() || v.target.osd == nil || v.newFirst {
 			return err
@@ -113,8 +113,8 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 	return inOrder(
 		view.step(e, engine.Step{Name: "osd-record", Title: "disk and settings of " + cephop.OSDName(r.ID)}, r.planRecord),
 		view.step(e, engine.Step{Name: "osd-add", Title: "new OSD beside the old one", Resume: resume}, r.planNewFirst),
-		view.step(e, engine.Step{Name: "osd-drain", Title: "new copies of the data", Wait: moved}, r.planDrain),
-		view.step(e, engine.Step{Name: "osd-rest", Title: "copies without another place", Resume: resume, Wait: restMoved}, r.planNewForRest),
+		view.step(e, engine.Step{Name: "osd-drain", Title: "new copies of the data", Wait: waitForDrain}, r.planDrain),
+		view.step(e, engine.Step{Name: "osd-rest", Title: "copies without another place", Resume: resume, Wait: waitForRest}, r.planNewForRest),
 		view.step(e, engine.Step{Name: "osd-destroy", Title: "old OSD"}, r.planDestroy),
 		view.step(e, engine.Step{Name: "osd-erase", Title: "volumes of the old OSD"}, r.planErase),
 		view.step(e, engine.Step{Name: "osd-group", Title: "volume group for the new DB"}, r.planGroups),
@@ -140,7 +140,8 @@ func (r *OSDReplacement) read(o *op.Op) (v osdView, err error) {
 	if v.data, err = ceph.Data(); err != nil {
 		return v, err
 	}
-	if v.saved = record != nil; v.saved {
+	v.saved = record != nil
+	if v.saved {
 		v.osdRecord = *record
 		v.disks, err = disksOfMember(o, m, v.Node)
 	} else {
@@ -274,21 +275,10 @@ func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error
 	c = op.WithDetails(c, v.settings())
 	c.Do = o.Do(func(o *op.Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
 
-	why := r.whyUnsupported(v)
-	if len(why) == 0 {
-		why = v.target.refusal
+	why, err := r.whyNotReplaceable(o, v)
+	if err != nil {
+		return nil, err
 	}
-	destroysData := v.old != nil || len(v.disks.VolumesOf(v.UUID)) > 0 // the old OSD or its volumes still exist
-	if len(why) == 0 && destroysData {
-		why = v.refusal(v.data, v.old != nil && v.moves())
-	}
-	if len(why) == 0 {
-		var err error
-		if why, err = r.whyNoNewOSD(o, v); err != nil {
-			return nil, err
-		}
-	}
-
 	if len(why) > 0 {
 		c.Text = "replace " + name
 		return append(changes, op.Refused(c, why)), nil
@@ -297,6 +287,25 @@ func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error
 		changes = append(changes, c)
 	}
 	return changes, nil
+}
+
+// whyNotReplaceable runs the checks of a replacement, and returns the reasons of the first one that fails.
+func (r *OSDReplacement) whyNotReplaceable(o *op.Op, v osdView) (operation.Reasons, error) {
+	if why := r.whyUnsupported(v); len(why) > 0 {
+		return why, nil
+	}
+	if why := v.target.refusal; len(why) > 0 {
+		return why, nil
+	}
+
+	destroysData := v.old != nil || len(v.disks.VolumesOf(v.UUID)) > 0 // the old OSD or its volumes still exist
+	if destroysData {
+		drains := v.old != nil && v.moves()
+		if why := v.refusal(v.data, drains); len(why) > 0 {
+			return why, nil
+		}
+	}
+	return r.whyNoNewOSD(o, v)
 }
 
 func (r *OSDReplacement) whereIs(v osdView) string {
@@ -391,10 +400,11 @@ func (r *OSDReplacement) planErase(o *op.Op, v osdView) ([]engine.Change, error)
 	}
 
 	slices.Sort(places)
+	list := strings.Join(places, "; ")
+	summary := "erase the volumes of " + cephop.OSDName(r.ID)
 	return []engine.Change{{
-		Node: v.Node, Text: "erase the volumes of " + cephop.OSDName(r.ID) + " (" + strings.Join(places, "; ") + ")", Path: cephop.OSDName(r.ID) + "/volumes",
-		Summary: "erase the volumes of " + cephop.OSDName(r.ID),
-		From:    strings.Join(places, "; "), To: "erased", Action: engine.Update, Risk: engine.High,
+		Node: v.Node, Text: summary + " (" + list + ")", Summary: summary, Path: cephop.OSDName(r.ID) + "/volumes",
+		From: list, To: "erased", Action: engine.Update, Risk: engine.High,
 		Do: o.Do(func(o *op.Op) error { return r.erase(o, v) }),
 	}}, nil
 }

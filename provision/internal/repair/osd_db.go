@@ -25,23 +25,29 @@ type dbDevice struct {
 
 // newGiB returns the size for the new OSD.
 func (d dbDevice) newGiB() float64 {
-	return max(math.Floor(float64(d.Bytes)/(1<<30)*100)/100, d.minGiB)
+	gib := float64(d.Bytes) / (1 << 30)
+	return max(math.Floor(gib*100)/100, d.minGiB)
 }
 
 func (r osdRecord) dbDevices() []dbDevice {
 	var all []dbDevice
 	if r.DB != nil {
-		all = append(all, dbDevice{*r.DB, "db", 1})
+		all = append(all, dbDevice{osdDevice: *r.DB, kind: "db", minGiB: 1})
 	}
 	if r.WAL != nil {
-		all = append(all, dbDevice{*r.WAL, "wal", 0.5})
+		all = append(all, dbDevice{osdDevice: *r.WAL, kind: "wal", minGiB: 0.5})
 	}
 	return all
 }
 
 // onDiskOfDB needs both names: a disk that was gone has only its former Dev, which another disk can have got.
 func (r osdRecord) onDiskOfDB(d dbDevice) bool {
-	return r.DB != nil && d.Dev == r.DB.Dev && (d.Name == "") == (r.DB.Name == "")
+	if r.DB == nil {
+		return false
+	}
+	isGone := d.Name == ""
+	dbIsGone := r.DB.Name == ""
+	return d.Dev == r.DB.Dev && isGone == dbIsGone
 }
 
 // A dbPlace is where the new OSD gets its DB or its WAL.
@@ -100,7 +106,8 @@ const (
 
 // whyNoVolume follows createosd in PVE::API2::Ceph::OSD, for the time when the volumes of the old OSD are erased.
 func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
-	bytes := int64(math.Ceil(place.old.newGiB()*(1<<30)/lvmExtent)) * lvmExtent
+	extents := int64(math.Ceil(place.old.newGiB() * (1 << 30) / lvmExtent))
+	bytes := extents * lvmExtent
 	device, found := v.uses.Device(place.disk, place.partition)
 	group := v.uses.PhysicalVolume(place.device())
 	switch {
@@ -111,7 +118,7 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 			return nil // an earlier release has begun with a DB on a plain partition, and Proxmox VE appends another
 		}
 		return operation.Because(diskNotEmpty, "it has partitions")
-	case device.Used == "" || v.groupEnds(place) || v.needsGroup(place):
+	case device.Used == "" || v.groupEnds(place) || v.needsGroup(place): // the device gets a new volume group
 		if device.Size.V < bytes+lvmHeader {
 			return operation.Because(diskTooSmall, "it is smaller than %s plus the header of LVM", human.Size(bytes))
 		}
@@ -123,9 +130,11 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 			cmp.Or(group.Group, "none"))
 	}
 
+	// The device keeps its volume group. The space of the old volume, in whole extents, becomes free.
 	free := group.Free
 	if volume, _ := v.volume(place.old.kind); slices.Contains(volume.Devices, place.device()) {
-		free += (place.old.Bytes + lvmExtent - 1) / lvmExtent * lvmExtent
+		oldExtents := (place.old.Bytes + lvmExtent - 1) / lvmExtent
+		free += oldExtents * lvmExtent
 	}
 	if free < bytes {
 		return operation.Because(volumeGroupFull, "its volume group has %s free, but needs %s", human.Size(free), human.Size(bytes))

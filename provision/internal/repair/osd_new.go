@@ -49,15 +49,18 @@ func (r *OSDReplacement) findNewDisk(o *op.Op, v osdView) (d newDisk, err error)
 
 	volumes := v.disks.VolumesOn(d.Disk)
 	for _, volume := range volumes {
-		if osd, ours := v.data.WithUUID(volume.UUID); ours && volume.UUID != v.UUID && !slices.Contains(v.Earlier, volume.UUID) {
+		osd, inCluster := v.data.WithUUID(volume.UUID)
+		isNew := volume.UUID != v.UUID && !slices.Contains(v.Earlier, volume.UUID)
+		if inCluster && isNew {
 			d.osd = &osd
 			return d, nil
 		}
 	}
 
 	uses := v.uses.Of(d.Disk)
-	onlyOld := len(uses) == 1 && len(volumes) == 1 && volumes[0].UUID == v.UUID && v.Data.Partition == "" // it is empty when its turn comes
-	if !d.Empty() && !onlyOld && !d.creating {
+	// A disk that has only the old OSD can be used again, because that OSD is erased before the new one is created.
+	hasOnlyOldOSD := len(uses) == 1 && len(volumes) == 1 && volumes[0].UUID == v.UUID && v.Data.Partition == ""
+	if !d.Empty() && !hasOnlyOldOSD && !d.creating {
 		d.refusal = operation.Because(diskNotEmpty, "the new disk (%s) is not empty: it has %s; name another disk of the node; %s",
 			nodedisk.Text(d.Disk), cmp.Or(strings.Join(uses, ", "), string(d.Used)), v.disks.EmptyDisks())
 		return d, nil
@@ -78,15 +81,18 @@ func (r *OSDReplacement) checkStillUsable(v osdView) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	why := v.target.refusal
-	switch {
-	case r.accepted == nil && len(why) == 0:
-		r.accepted = &v.target.Disk
+	if r.accepted == nil {
+		if len(why) == 0 {
+			r.accepted = &v.target.Disk
+		}
 		return nil
-	case r.accepted == nil:
-		return nil
-	case len(why) == 0 && nodedisk.SerialOf(v.target.Disk) == nodedisk.SerialOf(*r.accepted) && v.target.WWN == r.accepted.WWN:
-		return nil
-	case len(why) == 0:
+	}
+
+	if len(why) == 0 {
+		isSameDisk := nodedisk.SerialOf(v.target.Disk) == nodedisk.SerialOf(*r.accepted) && v.target.WWN == r.accepted.WWN
+		if isSameDisk {
+			return nil
+		}
 		why = operation.Because(diskChanged, "%s is another disk now (%s)", r.Disk, nodedisk.Text(v.target.Disk))
 	}
 	err := fmt.Errorf("the new OSD cannot be created any more: %s", why)
@@ -173,13 +179,15 @@ func (r *OSDReplacement) planCreate(o *op.Op, v osdView) ([]engine.Change, error
 // freeID removes what is left of the destroyed OSD. Proxmox VE gives a new OSD the lowest free ID.
 func (r *OSDReplacement) freeID(o *op.Op, v osdView) error {
 	ceph := cephop.Shell{Op: o, Node: v.cephNode}
-	// A service that has crashed several times does not start again, also not for a new OSD with its ID.
 	if err := o.Run(v.Node, nodes.Change("systemctl", "disable", cephop.OSDUnit(r.ID))); err != nil {
 		return err
 	}
-	if err := o.Run(v.Node, nodes.Change("systemctl", "reset-failed", cephop.OSDUnit(r.ID))); err != nil && !strings.Contains(nodes.Stderr(err), "not loaded") {
+	// systemd refuses to start a unit that has crashed several times, even for a new OSD with the same ID, until it is reset.
+	err := o.Run(v.Node, nodes.Change("systemctl", "reset-failed", cephop.OSDUnit(r.ID)))
+	if err != nil && !strings.Contains(nodes.Stderr(err), "not loaded") {
 		return err
 	}
+
 	m, err := ceph.OSDMap()
 	if err != nil {
 		return err
@@ -192,7 +200,9 @@ func (r *OSDReplacement) freeID(o *op.Op, v osdView) error {
 
 func (r *OSDReplacement) newOSD(o *op.Op, v osdView) engine.Change {
 	settings := v.settings()
-	if record := v.osdRecord; len(r.dbPlaces(record, v.disks)) < len(record.dbDevices()) {
+	walIsInDB := len(r.dbPlaces(v.osdRecord, v.disks)) < len(v.dbDevices())
+	if walIsInDB {
+		record := v.osdRecord
 		record.WAL = nil
 		settings = record.settings() + ", which includes the WAL"
 	}
@@ -324,9 +334,10 @@ func (r *OSDReplacement) Next() []string {
 	}
 
 	var next []string
-	old, gone := v.disks.Named(v.Data.Name)
+	old, whyGone := v.disks.Named(v.Data.Name)
+	present := len(whyGone) == 0
 	pull := cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")")
-	switch present := len(gone) == 0; {
+	switch {
 	case r.Disk == "" && present && v.lostDBDisk():
 		next = append(next, "the disk of the DB is gone: put in a new one, and run `"+r.Again+" --disk SERIAL --db-disk SERIAL`; "+
 			"--disk can be the old data disk ("+v.Data.String()+")")
@@ -344,7 +355,8 @@ func (r *OSDReplacement) Next() []string {
 		next = append(next, edit)
 	}
 
-	if down := slices.DeleteFunc(missingOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID }); len(down) > 0 {
+	down := slices.DeleteFunc(missingOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID })
+	if len(down) > 0 {
 		next = append(next, cephop.OSDNames(down)+" is still down, so some data has too few copies: repair or replace that too")
 	}
 	return next

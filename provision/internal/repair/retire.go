@@ -93,17 +93,17 @@ func addPlannedMoves(layout *crush.Layout, data copies.Cluster) (fill float64) {
 
 // addUseOfDead enters the OSDs that leave and are down as if they still reported their use. Their weight alone suggests too little on
 // a small host that has a copy of all data.
-func (r retirement) addUseOfDead(layout *crush.Layout, bytes float64) {
-	weight := 0.0
+func (r retirement) addUseOfDead(layout *crush.Layout, bytesDown float64) {
+	weightDown := 0.0
 	for _, osd := range layout.OSDs {
 		if !osd.Up {
-			weight += osd.Weight
+			weightDown += osd.Weight
 		}
 	}
 	for i := range layout.OSDs {
 		if osd := &layout.OSDs[i]; !osd.Up && osd.Weight > 0 && slices.Contains(r.ids, osd.ID) {
 			osd.Up = true
-			osd.Used = bytes * osd.Weight / weight
+			osd.Used = bytesDown * osd.Weight / weightDown
 		}
 	}
 }
@@ -120,12 +120,12 @@ func (r retirement) refusal(data copies.Cluster, moves bool) operation.Reasons {
 	if flags := data.Hindrances(); len(flags) > 0 {
 		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `%s`", flagNames(flags), flags[0].Unset)
 	}
-	v := data.Without(r.ids, data.Up())
+	verdict := data.Without(r.ids, data.Up())
 	switch {
-	case v.Damaged != "":
-		return operation.Because(dataDamaged, "%s; repair that first, see `ceph health detail`", v.Damaged)
-	case v.Lacking != "" && !moves:
-		return operation.Because(tooFewCopies, "%s; %s", v.Lacking, lackAdvice)
+	case verdict.Damaged != "":
+		return operation.Because(dataDamaged, "%s; repair that first, see `ceph health detail`", verdict.Damaged)
+	case verdict.Lacking != "" && !moves:
+		return operation.Because(tooFewCopies, "%s; %s", verdict.Lacking, lackAdvice)
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (r retirement) secondFault(running []int) error {
 
 // waitForData waits as long as Ceph moves data, until done returns true. It stops at a second fault.
 func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster) (bool, error)) error {
-	moved := o.Clock.Now()
+	lastMoved := o.Clock.Now()
 	p := wait.Poll{Clock: o.Clock, What: what, Every: dataEvery, Limit: op.DataLimit, Again: nodes.Passing, Show: o.ReportWait}
 	return o.Until(p, func(context.Context) (bool, string, error) {
 		if err := o.Interrupted(); err != nil {
@@ -176,9 +176,9 @@ func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster)
 			state += "; Ceph has the flag " + flagNames(flags)
 		}
 		if progress.Moving > 0 {
-			moved = o.Clock.Now()
+			lastMoved = o.Clock.Now()
 		}
-		if o.Clock.Now().Sub(moved) > stallLimit {
+		if o.Clock.Now().Sub(lastMoved) > stallLimit {
 			return false, "", op.Advise(fmt.Errorf("no data has moved for %s: %s", stallLimit, state), "", "check `ceph health detail`")
 		}
 		return false, state, nil
@@ -219,15 +219,18 @@ func (r retirement) checkCopies(o *op.Op) error {
 
 // stopAndCheck stops the OSDs on their node, and makes checkCopies and the other checks before and after that. If one fails then, it
 // starts those again that were up, because their copies may be needed now.
-func (r retirement) stopAndCheck(o *op.Op, node string, others ...func(*op.Op) error) error {
+func (r retirement) stopAndCheck(o *op.Op, node string, extraChecks ...func(*op.Op) error) error {
 	check := func() error {
-		err := r.checkCopies(o) // first, because it can wait for minutes
-		for _, other := range others {
-			if err == nil {
-				err = other(o)
+		// checkCopies can wait for minutes, so it runs first. The results of the other checks are then up to date.
+		if err := r.checkCopies(o); err != nil {
+			return err
+		}
+		for _, extraCheck := range extraChecks {
+			if err := extraCheck(o); err != nil {
+				return err
 			}
 		}
-		return err
+		return nil
 	}
 	if err := check(); err != nil {
 		return err
