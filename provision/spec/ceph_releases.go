@@ -21,10 +21,10 @@ func CephReleases() []CephRelease {
 	return []CephRelease{
 		{Name: "octopus", Major: 15},
 		{Name: "pacific", Major: 16},
-		{"quincy", 17, []int{8}, day(2024, 6, 1)},
-		{"reef", 18, []int{8}, day(2025, 8, 1)},
-		{"squid", 19, []int{8, 9}, day(2026, 9, 19)},
-		{"tentacle", 20, []int{9}, day(2027, 11, 18)},
+		{Name: "quincy", Major: 17, PVE: []int{8}, End: day(2024, 6, 1)},
+		{Name: "reef", Major: 18, PVE: []int{8}, End: day(2025, 8, 1)},
+		{Name: "squid", Major: 19, PVE: []int{8, 9}, End: day(2026, 9, 19)},
+		{Name: "tentacle", Major: 20, PVE: []int{9}, End: day(2027, 11, 18)},
 	}
 }
 
@@ -40,6 +40,7 @@ func NewestCeph(pve int) CephRelease {
 
 // CephReleaseOf returns the release of a version of a daemon or a package: 20.2.1, 20.2.1-pve1 or 1:20.2.1.
 func CephReleaseOf(version string) (CephRelease, bool) {
-	major, _, _ := strings.Cut(version[strings.Index(version, ":")+1:], ".")
+	withoutEpoch := version[strings.Index(version, ":")+1:]
+	major, _, _ := strings.Cut(withoutEpoch, ".")
 	return find(CephReleases(), func(r CephRelease) bool { return strconv.Itoa(r.Major) == major })
 }

@@ -94,14 +94,7 @@ func (d *decoder) value(path string, n *yaml.Node, v reflect.Value, r rules) {
 	case v.Type() == secretType:
 		d.secret(path, n, v)
 	case reflect.PointerTo(v.Type()).Implements(unmarshalType):
-		text := v.Addr().Interface().(encoding.TextUnmarshaler)
-		if n.Kind != yaml.ScalarNode {
-			d.fail(path, n, "", "must be %s, not %s", example(v.Type()), what(n))
-		} else if err := text.UnmarshalText([]byte(n.Value)); err == errNoUnit {
-			d.fail(path, n, "write "+n.Value+"G or "+n.Value+"GB", "the size %s has no unit", n.Value)
-		} else if err != nil {
-			d.fail(path, n, "", "%q is not %s", n.Value, example(v.Type()))
-		}
+		d.unmarshalText(path, n, v)
 	case v.Kind() == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		d.value(path, n, v.Elem(), r)
@@ -120,7 +113,23 @@ func (d *decoder) value(path string, n *yaml.Node, v reflect.Value, r rules) {
 	}
 }
 
-// visible returns a value in quotes without its invisible characters. Free text, such as the name of a file, can have them on
+// unmarshalText decodes a value whose type parses its own text: an address, a network or a size.
+func (d *decoder) unmarshalText(path string, n *yaml.Node, v reflect.Value) {
+	if n.Kind != yaml.ScalarNode {
+		d.fail(path, n, "", "must be %s, not %s", example(v.Type()), what(n))
+		return
+	}
+
+	err := v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(n.Value))
+	switch {
+	case err == errNoUnit:
+		d.fail(path, n, "write "+n.Value+"G or "+n.Value+"GB", "the size %s has no unit", n.Value)
+	case err != nil:
+		d.fail(path, n, "", "%q is not %s", n.Value, example(v.Type()))
+	}
+}
+
+// visible returns a value
 // purpose. It keeps them, and its path is noted for a warning.
 func (d *decoder) visible(path string, n *yaml.Node, isFreeText bool) *yaml.Node {
 	if !yamlfile.IsQuoted(n) || !strings.ContainsFunc(n.Value, textfile.IsInvisible) {
@@ -245,6 +254,7 @@ func (d *decoder) string(path string, n *yaml.Node, v reflect.Value, r rules) {
 			word = "on"
 		}
 	}
+	// The values of an enum are accepted in upper and lower case.
 	if i := slices.IndexFunc(r.enum, func(e string) bool { return strings.EqualFold(e, word) }); i >= 0 {
 		word = r.enum[i]
 	}
@@ -306,7 +316,8 @@ func (d *decoder) secret(path string, n *yaml.Node, v reflect.Value) {
 	if !slices.Contains([]string{"env", "file", "prompt"}, key.Value) {
 		d.fail(path, key, fix, "unknown source of a secret")
 	}
-	place = d.visible(path, place, key.Value != "env")
+	isFreeText := key.Value != "env" // a path or a prompt
+	place = d.visible(path, place, isFreeText)
 	v.Set(reflect.ValueOf(Secret{key.Value, place.Value}))
 }
 

@@ -38,7 +38,8 @@ func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, e
 		c.Spec.PVE.Hosts = "all"
 	}
 
-	g := grower{c: c, members: members, own: own, machine: machine, chosen: chosen, rings: found.Ring.Or(nil)[machine.Name].Rings}
+	formerRings := found.Ring.Or(nil)[machine.Name].Rings
+	g := grower{c: c, members: members, own: own, machine: machine, chosen: chosen, rings: formerRings}
 	machine.NICs = map[string]NIC{}
 	for _, name := range c.NetworkNames() {
 		nic, err := g.nic(name)
@@ -92,7 +93,12 @@ func ownAddress(m nodes.Machine) (address netip.Addr) {
 // listsAllNodes returns whether /etc/hosts of a member has the names of the others too.
 func listsAllNodes(m nodes.Machine, all []Node) bool {
 	hosts := m.Hosts.Or(nodes.Hosts{})
-	return len(all) > 1 && !slices.ContainsFunc(all, func(n Node) bool { return !slices.Contains(hosts.Addresses(n.Name), n.Management) })
+	for _, n := range all {
+		if !slices.Contains(hosts.Addresses(n.Name), n.Management) {
+			return false
+		}
+	}
+	return len(all) > 1
 }
 
 // A grower connects a machine to the networks of a cluster.
@@ -205,6 +211,7 @@ func (g grower) withPort(name string, nic NIC) (NIC, error) {
 		}
 
 		m, _ := g.members.Node(n.Name)
+		// If the member has the address on a VLAN interface, the machine gets the same VLAN on the underlying port.
 		if i := m.Network.Or(nil)[theirs.Port]; i.Kind == "vlan" && i.VLAN > 0 {
 			net.VLAN = i.VLAN
 			theirs.Port = i.Below
@@ -213,7 +220,8 @@ func (g grower) withPort(name string, nic NIC) (NIC, error) {
 	}
 	g.c.Spec.Networks[name] = net
 
-	if ports = slices.Compact(ports); nic.Port == "" && len(ports) == 1 {
+	ports = slices.Compact(ports)
+	if nic.Port == "" && len(ports) == 1 { // all members use a port with this name
 		nic.Port = ports[0]
 	}
 	if nic.Port == "" || g.own.Network.Or(nil).Missing(nic.Port) {

@@ -85,7 +85,10 @@ func (i *importer) unread() {
 // Quorate would not accept, and they must not make the whole file invalid.
 func (i *importer) invalid(path string, change func(*Spec)) string {
 	c := *i.c
-	c.Spec.Guests, c.Spec.Backup.Jobs, c.notes = nil, nil, nil
+	// No other part of the file refers to guests, backup jobs or notes, so the trial copy does not need them.
+	c.Spec.Guests = nil
+	c.Spec.Backup.Jobs = nil
+	c.notes = nil
 	change(&c.Spec)
 	text, err := Marshal(&c)
 	if err != nil {
@@ -110,9 +113,12 @@ func (i *importer) major() int {
 }
 
 func (i *importer) repository() string {
+	nameByComponent := map[string]string{
+		"pve-enterprise": "enterprise", "pve-no-subscription": "no-subscription", "pve-test": "test", "pvetest": "test",
+	}
 	for _, n := range i.f.Nodes {
 		for _, r := range n.Repositories.Or(nodes.Repositories{}).On() {
-			for component, name := range map[string]string{"pve-enterprise": "enterprise", "pve-no-subscription": "no-subscription", "pve-test": "test", "pvetest": "test"} {
+			for component, name := range nameByComponent {
 				if slices.Contains(r.Components, component) {
 					return name
 				}
@@ -124,19 +130,20 @@ func (i *importer) repository() string {
 
 // nodes lists the members by their IDs. The node with the lowest ID created the cluster.
 func (i *importer) nodes(m pve.Members) {
-	for _, s := range slices.SortedFunc(slices.Values(m.Nodes), func(a, b pve.Member) int { return cmp.Compare(a.ID.V, b.ID.V) }) {
-		a, err := netip.ParseAddr(s.IP)
+	byID := func(a, b pve.Member) int { return cmp.Compare(a.ID.V, b.ID.V) }
+	for _, member := range slices.SortedFunc(slices.Values(m.Nodes), byID) {
+		a, err := netip.ParseAddr(member.IP)
 		if err != nil { // pmxcfs has not seen the node since its own start
-			a = i.f.Ring.Or(nil)[s.Name].Address()
+			a = i.f.Ring.Or(nil)[member.Name].Address()
 		}
 		if !a.IsValid() {
-			i.omit("node %s: its address is unknown (start the node, and run this again)", s.Name)
+			i.omit("node %s: its address is unknown (start the node, and run this again)", member.Name)
 			continue
 		}
 
-		n := Node{Name: s.Name, Management: a, NICs: map[string]NIC{}}
-		f, _ := i.f.Node(s.Name)
-		for _, d := range f.Disks.Or(nil) {
+		n := Node{Name: member.Name, Management: a, NICs: map[string]NIC{}}
+		machine, _ := i.f.Node(member.Name)
+		for _, d := range machine.Disks.Or(nil) {
 			switch id := strings.TrimPrefix(d.ByID, byIDFolder); {
 			case len(d.OSDs()) == 0 || d.Parent != "":
 			case id != "":
@@ -164,6 +171,9 @@ func valid[T any](i *importer, path string, all []T, name func(T) string, set fu
 // members removes nodes that are not in the cluster any more. Proxmox VE keeps their names in other objects.
 func members[V any](i *importer, nodes map[string]V) map[string]V {
 	out := maps.Clone(nodes)
-	maps.DeleteFunc(out, func(name string, _ V) bool { _, ok := i.c.Node(name); return !ok })
+	maps.DeleteFunc(out, func(name string, _ V) bool {
+		_, isMember := i.c.Node(name)
+		return !isMember
+	})
 	return out
 }

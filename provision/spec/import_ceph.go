@@ -9,7 +9,8 @@ import (
 
 // ceph describes the daemons, options, pools and file systems of Ceph.
 func (i *importer) ceph() {
-	f, c := i.f.Ceph, &i.c.Spec.Ceph
+	f := i.f.Ceph
+	c := &i.c.Spec.Ceph
 	if len(f.Global.Or(nil)) == 0 {
 		return
 	}
@@ -69,15 +70,17 @@ func (i *importer) hosts(daemons []pve.CephDaemon) []string {
 
 // pools groups the pools of Ceph as Proxmox VE creates them: a file system and an erasure-coded pool have two each.
 func (i *importer) pools() {
-	f, c := i.f.Ceph, &i.c.Spec.Ceph
+	f := i.f.Ceph
+	c := &i.c.Spec.Ceph
 	all := f.Pools.Or(nil)
 	named := func(name string) (pve.Pool, bool) {
 		return find(all, func(p pve.Pool) bool { return p.Name == name })
 	}
 
-	done := map[string]bool{}
+	done := map[string]bool{} // pools that belong to a file system or to an erasure-coded pool
 	for _, fs := range f.Filesystems.Or(nil) {
-		done[fs.MetadataPool], done[fs.DataPool] = true, true
+		done[fs.MetadataPool] = true
+		done[fs.DataPool] = true
 		data, _ := named(fs.DataPool)
 		c.Filesystems = append(c.Filesystems, Filesystem{Name: fs.Name, PGNum: max(data.PGNum, 8)})
 	}
@@ -89,11 +92,9 @@ func (i *importer) pools() {
 			continue
 		}
 
-		done[p.Name], done[meta.Name] = true, true
-		e := &Erasure{K: p.MinSize - 1, M: p.Size - p.MinSize + 1}
-		if e.M < 2 || e.K < 2 { // Ceph sets min_size to k if m is 1, else to k+1
-			e = &Erasure{K: p.MinSize, M: p.Size - p.MinSize}
-		}
+		done[p.Name] = true
+		done[meta.Name] = true
+		e := erasureOf(p)
 		p.Name = base
 		p.Size = meta.Size
 		p.MinSize = meta.MinSize
@@ -109,6 +110,16 @@ func (i *importer) pools() {
 			c.Pools = append(c.Pools, toPool(p, nil))
 		}
 	}
+}
+
+// erasureOf derives k and m from size and min_size of an erasure-coded pool. Its size is k+m, and Ceph sets min_size to k if m is 1, and
+// to k+1 otherwise.
+func erasureOf(p pve.Pool) *Erasure {
+	e := &Erasure{K: p.MinSize - 1, M: p.Size - p.MinSize + 1}
+	if e.M < 2 || e.K < 2 {
+		return &Erasure{K: p.MinSize, M: p.Size - p.MinSize}
+	}
+	return e
 }
 
 // toPool describes a pool. e is nil for a replicated one.

@@ -15,20 +15,21 @@ import (
 // guests describes the VMs, ordered by VMID.
 func (i *importer) guests() {
 	var all []Guest
-	for _, f := range slices.SortedFunc(slices.Values(i.f.Guests.Or(nil)), func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) }) {
-		config, ok := i.f.VMs[f.VMID].Get()
+	byVMID := func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) }
+	for _, guest := range slices.SortedFunc(slices.Values(i.f.Guests.Or(nil)), byVMID) {
+		config, ok := i.f.VMs[guest.VMID].Get()
 		switch {
-		case f.Kind != "qemu":
-			i.omit("container %s", f)
+		case guest.Kind != "qemu":
+			i.omit("container %s", guest)
 			continue
-		case f.Template:
-			i.omit("template %s", f)
+		case guest.Template:
+			i.omit("template %s", guest)
 			continue
 		case !ok:
-			i.omit("%s: its configuration could not be read", f)
+			i.omit("%s: its configuration could not be read", guest)
 			continue
 		}
-		all = append(all, i.guest(f, config))
+		all = append(all, i.guest(guest, config))
 	}
 	i.c.Spec.Guests = valid(i, "spec.guests", all,
 		func(g Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) },
@@ -70,7 +71,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 		})
 	}
 
-	for _, name := range slices.SortedFunc(maps.Keys(cards), func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }) {
+	for _, name := range slices.SortedFunc(maps.Keys(cards), compareDeviceNames) {
 		c := cards[name]
 		if c.Bridge == "" {
 			i.omit("%s of %s: it is not connected to a bridge", name, f)
@@ -78,7 +79,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 		}
 
 		n := Interface{Device: name, Bridge: c.Bridge, Model: c.Model, VLAN: c.VLAN, MAC: c.MAC}
-		if name == fmt.Sprintf("net%d", len(g.Net)) {
+		if name == fmt.Sprintf("net%d", len(g.Net)) { // the position in the list gives this name by default
 			n.Device = ""
 		}
 		if !slices.Contains([]string{"virtio", "e1000", "e1000e", "rtl8139", "vmxnet3"}, c.Model) {

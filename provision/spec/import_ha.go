@@ -35,13 +35,13 @@ func (i *importer) ha() {
 		}
 
 		// Failback is a setting of each resource. The file has it only for all guests of a group.
-		stay := 0
+		withoutFailback := 0
 		for _, s := range i.f.HAResources.Or(nil) {
 			if slices.Contains(r.Resources, s.SID) && s.Failback.Known && !s.Failback.V {
-				stay++
+				withoutFailback++
 			}
 		}
-		noFailback := stay > 0 && stay == len(r.Resources)
+		noFailback := withoutFailback > 0 && withoutFailback == len(r.Resources)
 		h.Groups = append(h.Groups, HAGroup{Name: r.Name, Nodes: members(i, r.Nodes), Restricted: r.Strict.V, NoFailback: noFailback})
 	}
 

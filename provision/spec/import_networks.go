@@ -71,8 +71,10 @@ func (i *importer) cephSubnets(option string) []netip.Prefix {
 		}
 	}
 	subnets := pve.ParseNetworks(value)
-	for _, p := range subnets[min(1, len(subnets)):] {
-		i.omit("subnet %s in %s of Ceph: the file has only the first one", p, option)
+	if len(subnets) > 1 {
+		for _, p := range subnets[1:] {
+			i.omit("subnet %s in %s of Ceph: the file has only the first one", p, option)
+		}
 	}
 	return subnets
 }
@@ -80,7 +82,9 @@ func (i *importer) cephSubnets(option string) []netip.Prefix {
 // links describes the networks of the corosync links.
 func (i *importer) links() {
 	totem := i.f.Totem.Or(pve.Totem{})
-	for _, number := range slices.Sorted(maps.Keys(i.f.Ring.Or(nil)[i.c.Spec.Nodes[0].Name].Rings)) {
+	firstNode := i.c.Spec.Nodes[0].Name
+	rings := i.f.Ring.Or(nil)[firstNode].Rings
+	for _, number := range slices.Sorted(maps.Keys(rings)) {
 		addresses, err := i.linkAddresses(number)
 		if err != nil {
 			i.omit("corosync link %d: %v", number, err)
@@ -136,7 +140,9 @@ func (i *importer) resolve(n Node, name string) netip.Addr {
 func (i *importer) addressesIn(subnets []netip.Prefix, used nodeAddresses) nodeAddresses {
 	out := nodeAddresses{}
 	for _, n := range i.c.Spec.Nodes {
-		if a := cmp.Or(firstIn(subnets, used[n.Name]), firstIn(subnets, i.ownAddresses(n)...)); a.IsValid() {
+		ofDaemon := firstIn(subnets, used[n.Name])
+		ofNode := firstIn(subnets, i.ownAddresses(n)...)
+		if a := cmp.Or(ofDaemon, ofNode); a.IsValid() {
 			out[n.Name] = a
 		}
 		m, _ := i.f.Node(n.Name)
@@ -257,13 +263,14 @@ func (i *importer) findNetwork(addresses nodeAddresses, fits func(Network) bool)
 // addNetwork adds a network, and the addresses and ports of the nodes in it. Its MTU, gateway and bridge are set if all managed
 // addresses have the same. Without bridge and port, apply uses the interface that has the address.
 func (i *importer) addNetwork(name string, subnet netip.Prefix, addresses nodeAddresses) {
-	var found []Network
+	var found []Network // the settings of the interface of each managed address
 	for _, node := range i.c.Spec.Nodes {
 		a, ok := addresses[node.Name]
 		if !ok {
 			continue
 		}
 		nic, here := i.nic(node, netip.PrefixFrom(a, subnet.Bits()), subnet)
+		// The nodes have no common subnet, so apply cannot configure their addresses.
 		if subnet.IsSingleIP() && len(addresses) > 1 {
 			nic = NIC{Address: a, Unmanaged: true}
 		}
@@ -280,6 +287,7 @@ func (i *importer) addNetwork(name string, subnet netip.Prefix, addresses nodeAd
 		n.Gateway = gateway
 	}
 
+	// If the nodes do not all use the same bridge, the file gets neither a bridge nor ports.
 	if slices.ContainsFunc(found, func(here Network) bool { return here.Bridge != n.Bridge }) {
 		for _, node := range i.c.Spec.Nodes {
 			if nic, ok := node.NICs[name]; ok {
@@ -307,7 +315,8 @@ func (i *importer) nic(node Node, address, subnet netip.Prefix) (NIC, Network) {
 	m, _ := i.f.Node(node.Name)
 	all := m.Network.Or(nil)
 	holders := all.Holders(address.Addr())
-	if len(holders) != 1 || !subnet.Contains(address.Addr()) || all[holders[0]].Family(subnet) != address || node.manages(address.Addr()) {
+	isManageable := len(holders) == 1 && subnet.Contains(address.Addr()) && all[holders[0]].Family(subnet) == address
+	if !isManageable || node.manages(address.Addr()) {
 		return NIC{Address: address.Addr(), Unmanaged: true}, Network{}
 	}
 
@@ -367,7 +376,8 @@ func uniformMTU(all pve.Network, iface pve.Interface) int {
 func common[T comparable](networks []Network, value func(Network) T) (out T) {
 	for i, n := range networks {
 		if i > 0 && value(n) != out {
-			return *new(T)
+			var zero T
+			return zero
 		}
 		out = value(n)
 	}
@@ -385,8 +395,9 @@ func ParseNetwork(s string) netip.Prefix {
 // qdevice returns the address of the quorum device, or none. corosync-qdevice reports HOST:PORT, without brackets around IPv6.
 func (i *importer) qdevice() string {
 	q := i.f.QDevice.Or(nil)
-	host := q["QNetd host"]
-	host = host[:max(strings.LastIndex(host, ":"), 0)]
+	hostAndPort := q["QNetd host"]
+	hostEnd := max(strings.LastIndex(hostAndPort, ":"), 0)
+	host := hostAndPort[:hostEnd]
 	if a, err := netip.ParseAddr(host); err != nil || a.Zone() != "" {
 		if len(q) > 0 {
 			i.omit("the quorum device: its address is not known")

@@ -19,7 +19,8 @@ func (i *importer) storages() {
 
 		s := Storage{ID: f.ID, Type: f.Type, Content: slices.Sorted(slices.Values(f.Content)), Prune: toPrune(f.Prune)}
 		// Proxmox VE keeps the names of removed nodes.
-		s.Nodes = slices.DeleteFunc(slices.Sorted(slices.Values(f.Nodes)), func(n string) bool { return !slices.Contains(i.c.NodeNames(), n) })
+		isRemoved := func(node string) bool { return !slices.Contains(i.c.NodeNames(), node) }
+		s.Nodes = slices.DeleteFunc(slices.Sorted(slices.Values(f.Nodes)), isRemoved)
 		if len(f.Nodes) > 0 && len(s.Nodes) == 0 {
 			i.omit("storage %s: its nodes are not in the cluster any more", f.ID)
 			continue
@@ -33,7 +34,7 @@ func (i *importer) storages() {
 		case StorageRBD:
 			s.Pool = cmp.Or(f.Pool, "rbd")
 			s.KRBD = f.KRBD.V
-			if f.DataPool != "" {
+			if f.DataPool != "" { // erasure-coded: Proxmox VE has NAME-metadata and NAME-data, and the file has NAME
 				s.Pool = strings.TrimSuffix(s.Pool, "-metadata")
 			}
 		case StorageCephFS:

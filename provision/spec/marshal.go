@@ -69,7 +69,9 @@ func encode(v reflect.Value, path string, comments map[string]string) *yaml.Node
 		return encode(v.Elem(), path, comments)
 	case reflect.Struct:
 		for i, name := range keys(v.Type()) {
-			if f := v.Type().Field(i); f.Tag.Get("keep") != "" || rulesOf(f).need || !isEmpty(v.Field(i)) {
+			f := v.Type().Field(i)
+			isAlwaysWritten := f.Tag.Get("keep") != "" || rulesOf(f).need
+			if isAlwaysWritten || !isEmpty(v.Field(i)) {
 				at := join(path, name)
 				key := textNode(name)
 				key.HeadComment = comments[at]
@@ -77,7 +79,8 @@ func encode(v reflect.Value, path string, comments map[string]string) *yaml.Node
 			}
 		}
 	case reflect.Map:
-		for _, key := range slices.SortedFunc(slices.Values(v.MapKeys()), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }) {
+		byName := func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }
+		for _, key := range slices.SortedFunc(slices.Values(v.MapKeys()), byName) {
 			n.Content = append(n.Content, textNode(key.String()), encode(v.MapIndex(key), join(path, key.String()), comments))
 		}
 	case reflect.Slice:
@@ -100,7 +103,12 @@ func isEmpty(v reflect.Value) bool {
 		return v.Len() == 0
 	case reflect.Struct:
 		if names := keys(v.Type()); len(names) > 0 {
-			return !slices.ContainsFunc(names, func(name string) bool { return !isEmpty(v.Field(slices.Index(names, name))) })
+			for i := range names {
+				if !isEmpty(v.Field(i)) {
+					return false
+				}
+			}
+			return true
 		}
 	}
 	return v.IsZero()

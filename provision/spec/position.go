@@ -16,7 +16,8 @@ func (c *Cluster) Position(path string) Position {
 		if p, ok := c.positions[path]; ok || path == "" {
 			return p
 		}
-		path = path[:max(strings.LastIndexAny(path, ".["), 0)]
+		parentEnd := max(strings.LastIndexAny(path, ".["), 0)
+		path = path[:parentEnd]
 	}
 }
 

@@ -59,16 +59,16 @@ func Propose(cluster string, password Secret, machines []Machine) ([]byte, error
 	for i, m := range machines {
 		p.Nodes[i].disks()
 		p.OSDs += len(p.Nodes[i].Disks)
-		hosts += min(1, len(p.Nodes[i].Disks))
+		if len(p.Nodes[i].Disks) > 0 {
+			hosts++
+		}
 		if i < 3 {
 			p.Monitors = append(p.Monitors, m.Name)
 		}
 	}
 
-	p.Copies, p.PGs = min(hosts, 3), 32
-	for p.Copies > 0 && 2*p.PGs*p.Copies <= 128*p.OSDs && p.PGs < 1024 {
-		p.PGs *= 2
-	}
+	p.Copies = min(hosts, 3)
+	p.PGs = proposedPGNum(p.OSDs, p.Copies)
 
 	t, err := template.New("proposal").Funcs(template.FuncMap{"join": strings.Join}).Parse(proposalText)
 	if err != nil {
@@ -83,6 +83,17 @@ func Propose(cluster string, password Secret, machines []Machine) ([]byte, error
 		return nil, fmt.Errorf("cannot write a cluster file for these machines: %w", err)
 	}
 	return b.Bytes(), nil
+}
+
+// proposedPGNum returns the pg_num for a single pool: the largest power of two from 32 to 1024 with which an OSD gets at most 128
+// placement groups, or 32 if there is no such number.
+func proposedPGNum(osds, copies int) int {
+	const minPGNum, maxPGNum, maxPerOSD = 32, 1024, 128
+	pgNum := minPGNum
+	for copies > 0 && pgNum < maxPGNum && 2*pgNum*copies <= maxPerOSD*osds {
+		pgNum *= 2
+	}
+	return pgNum
 }
 
 type proposal struct {
@@ -147,9 +158,10 @@ func (n *proposedNode) disks() {
 // managementNetwork finds the network of the addresses of the machines.
 func (p *proposal) managementNetwork(machines []Machine) error {
 	bridge := machines[0].Network.Holding(machines[0].Address)
-	if slices.ContainsFunc(machines, func(m Machine) bool {
+	isNotOnBridge := func(m Machine) bool {
 		return m.Network.Holding(m.Address) != bridge || m.Network[bridge].Kind != "bridge"
-	}) {
+	}
+	if slices.ContainsFunc(machines, isNotOnBridge) {
 		bridge = "" // the addresses are on network cards, bonds or VLANs
 	}
 
@@ -179,7 +191,12 @@ func (p *proposal) managementNetwork(machines []Machine) error {
 }
 
 // portOf returns the first port of a bridge, or the interface itself.
-func portOf(i pve.Interface) string { return append(slices.Clone(i.Ports), i.Name)[0] }
+func portOf(i pve.Interface) string {
+	if len(i.Ports) > 0 {
+		return i.Ports[0]
+	}
+	return i.Name
+}
 
 // storageNetwork finds a second network for all machines, or else an unused port with a link on each machine.
 func (p *proposal) storageNetwork(machines []Machine) {
@@ -191,12 +208,13 @@ func (p *proposal) storageNetwork(machines []Machine) {
 		}
 	}
 
+	// The machines share no second network. Propose a new one, with addresses from .11, on the fastest unused port of each.
 	network := netip.MustParsePrefix("10.10.10.0/24")
 	if network.Overlaps(p.Management.CIDR) {
 		network = netip.MustParsePrefix("172.31.10.0/24")
 	}
 	address := network.Addr().As4()
-	complete := len(machines) <= 200
+	complete := len(machines) <= 200 // whether each machine gets an address; more than 200 are too many for the /24
 
 	for i, m := range machines {
 		free := m.unused()
@@ -213,13 +231,14 @@ func (p *proposal) storageNetwork(machines []Machine) {
 	}
 
 	if complete {
-		p.Storage, p.NewStorage = Network{CIDR: network}, true
+		p.Storage = Network{CIDR: network}
+		p.NewStorage = true
 	}
 }
 
 // existing uses a network if all machines have an address in it.
 func (p *proposal) existing(network netip.Prefix) bool {
-	mtu := 0
+	mtu := 0 // the smallest of all machines
 	for i := range p.Nodes {
 		n := &p.Nodes[i]
 		n.Storage = NIC{}

@@ -165,20 +165,29 @@ var nvmeDisk = regexp.MustCompile(`^/dev/nvme\d+n(\d+)$`)
 func (o OSD) Choose(disks []pve.Disk, taken map[string]bool) (found []pve.Disk, missing string) {
 	if o.Match != nil {
 		found, missing = o.Match.choose(disks, taken)
-	} else if i := slices.IndexFunc(disks, o.names); i >= 0 && taken[disks[i].Dev] {
-		return nil, fmt.Sprintf("another entry of osds: uses %s already; list disks with a name before match:", disks[i].Dev)
-	} else if i >= 0 {
-		found = disks[i : i+1]
 	} else {
-		missing = "the node has no disk " + o.String()
-		if strings.Count(o.String(), "/") > 2 {
-			missing += " (Proxmox VE knows only names such as /dev/sdb and those in /dev/disk/by-id)"
-		}
+		found, missing = o.chooseByName(disks, taken)
 	}
 	for _, d := range found {
 		taken[d.Dev] = true
 	}
 	return found, missing
+}
+
+// chooseByName returns the one disk that dev: or byId: of the entry names, or why there is none.
+func (o OSD) chooseByName(disks []pve.Disk, taken map[string]bool) (found []pve.Disk, missing string) {
+	i := slices.IndexFunc(disks, o.names)
+	if i < 0 {
+		missing = "the node has no disk " + o.String()
+		if strings.Count(o.String(), "/") > 2 { // a path such as /dev/disk/by-path/…
+			missing += " (Proxmox VE knows only names such as /dev/sdb and those in /dev/disk/by-id)"
+		}
+		return nil, missing
+	}
+	if taken[disks[i].Dev] {
+		return nil, fmt.Sprintf("another entry of osds: uses %s already; list disks with a name before match:", disks[i].Dev)
+	}
+	return disks[i : i+1], ""
 }
 
 // names returns whether the entry has a name of this disk. A disk has several names in /dev/disk/by-id, but the API returns
@@ -225,19 +234,21 @@ func hasValue(s string) bool { return s != "" && s != "unknown" }
 func (m Match) choose(disks []pve.Disk, taken map[string]bool) ([]pve.Disk, string) {
 	var fit []pve.Disk
 	for _, d := range disks {
-		size := Bytes(d.Size.V)
-		switch {
-		case d.Parent != "" || taken[d.Dev], !d.Empty() && len(d.OSDs()) == 0:
-		case m.Type != "" && d.Type != m.Type:
-		case m.Model != "" && !strings.Contains(strings.ToLower(string(d.Model)), strings.ToLower(m.Model)):
-		case size < m.MinSize, m.MaxSize > 0 && size > m.MaxSize:
-		default:
+		isWholeDisk := d.Parent == ""
+		isEmptyOrOSD := d.Empty() || len(d.OSDs()) > 0
+		if isWholeDisk && isEmptyOrOSD && !taken[d.Dev] && m.matches(d) {
 			fit = append(fit, d)
 		}
 	}
 
+	rank := func(d pve.Disk) int {
+		if len(d.OSDs()) > 0 {
+			return 0
+		}
+		return 1
+	}
 	slices.SortStableFunc(fit, func(a, b pve.Disk) int {
-		return cmp.Or(-cmp.Compare(min(1, len(a.OSDs())), min(1, len(b.OSDs()))), cmp.Compare(len(a.Dev), len(b.Dev)), cmp.Compare(a.Dev, b.Dev))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), compareDeviceNames(a.Dev, b.Dev))
 	})
 	if len(fit) < m.Count {
 		return fit, fmt.Sprintf("%d disks are needed, but only %d match", m.Count, len(fit))
@@ -246,6 +257,25 @@ func (m Match) choose(disks []pve.Disk, taken map[string]bool) ([]pve.Disk, stri
 		fit = fit[:m.Count]
 	}
 	return fit, ""
+}
+
+// matches returns whether a disk has the type, the model and the size that m requires.
+func (m Match) matches(d pve.Disk) bool {
+	size := Bytes(d.Size.V)
+	switch {
+	case m.Type != "" && d.Type != m.Type:
+		return false
+	case m.Model != "" && !strings.Contains(strings.ToLower(string(d.Model)), strings.ToLower(m.Model)):
+		return false
+	case m.MaxSize > 0 && size > m.MaxSize:
+		return false
+	}
+	return size >= m.MinSize
+}
+
+// compareDeviceNames sorts shorter names first, so that sdz comes before sdaa, and net2 before net10.
+func compareDeviceNames(a, b string) int {
+	return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 }
 
 func CountOSDs(nodes ...Node) (count int) {

@@ -84,7 +84,8 @@ func (v *validator) access() {
 }
 
 func (v *validator) networks() {
-	uses := map[string]string{}
+	// once requires that only one network has a role, such as "migration". used says whether the network with this name has it.
+	uses := map[string]string{} // the name of the network, by role
 	once := func(use, name, at string, used bool) {
 		if used {
 			other, twice := uses[use]
@@ -94,7 +95,8 @@ func (v *validator) networks() {
 	}
 
 	for _, name := range v.c.NetworkNames() {
-		n, at := v.c.Spec.Networks[name], "spec.networks."+name
+		n := v.c.Spec.Networks[name]
+		at := "spec.networks." + name
 		v.require(forms["id"].text.MatchString(name), at, forms["host"].fix, "%q is not a valid name", name)
 		v.require(n.CIDR.IsValid() && n.CIDR == n.CIDR.Masked(), at+".cidr", "write "+n.CIDR.Masked().String(), "%s is an address, not a network", n.CIDR)
 		v.require(!n.Gateway.IsValid() || n.Reaches(n.Gateway), at+".gateway", "", "the gateway %s is not in the network %s", n.Gateway, n.CIDR)
@@ -127,7 +129,8 @@ func (v *validator) nodes() {
 		at := fmt.Sprintf("spec.nodes[%d]", i)
 		v.require(n.Fingerprint != "" || v.c.Spec.Access.API.TLS.Pin != "fingerprint", at, "add fingerprint:", "pin: fingerprint needs the fingerprint of %s", n.Name)
 		for _, name := range sortedKeys(n.NICs) {
-			nic, at := n.NICs[name], at+".nics."+name
+			nic := n.NICs[name]
+			at := at + ".nics." + name
 			net, ok := v.c.Spec.Networks[name]
 			v.require(ok, at, suggest(name, v.c.NetworkNames()), "there is no network %q", name)
 			inside := !ok || nic.Unmanaged || net.CIDR.Contains(nic.Address)
@@ -221,19 +224,52 @@ func (v *validator) qdevice() {
 	}
 }
 
-// storageTypes has the fields that a type of storage needs and supports, and its content types.
-var storageTypes = map[string]struct{ need, optional, content, standard []string }{
-	StorageRBD:    {need: []string{"pool"}, optional: []string{"krbd"}, content: []string{"images", "rootdir"}, standard: []string{"images", "rootdir"}},
-	StorageCephFS: {need: []string{"filesystem"}, optional: []string{"prune"}, content: []string{"backup", "iso", "vztmpl", "snippets", "import"}, standard: []string{"backup", "iso", "vztmpl"}},
-	StoragePBS:    {need: []string{"server", "datastore", "username", "password"}, optional: []string{"namespace", "fingerprint", "prune"}, content: []string{"backup"}, standard: []string{"backup"}},
-	StorageNFS:    {need: []string{"server", "export"}, optional: []string{"options", "prune"}, content: []string{"images", "rootdir", "backup", "iso", "vztmpl", "snippets", "import"}},
-	StorageDir:    {need: []string{"path"}, optional: []string{"shared", "prune"}, content: []string{"images", "rootdir", "backup", "iso", "vztmpl", "snippets", "import"}},
+// A storageType says which fields and content types a type of storage has.
+type storageType struct {
+	need     []string // fields that must be given
+	optional []string // other fields that are supported
+	content  []string // supported content types
+	standard []string // the default content types
+}
+
+// storageTypes has the supported types of storage, by name.
+var storageTypes = map[string]storageType{
+	StorageRBD: {
+		need:     []string{"pool"},
+		optional: []string{"krbd"},
+		content:  []string{"images", "rootdir"},
+		standard: []string{"images", "rootdir"},
+	},
+	StorageCephFS: {
+		need:     []string{"filesystem"},
+		optional: []string{"prune"},
+		content:  []string{"backup", "iso", "vztmpl", "snippets", "import"},
+		standard: []string{"backup", "iso", "vztmpl"},
+	},
+	StoragePBS: {
+		need:     []string{"server", "datastore", "username", "password"},
+		optional: []string{"namespace", "fingerprint", "prune"},
+		content:  []string{"backup"},
+		standard: []string{"backup"},
+	},
+	StorageNFS: {
+		need:     []string{"server", "export"},
+		optional: []string{"options", "prune"},
+		content:  []string{"images", "rootdir", "backup", "iso", "vztmpl", "snippets", "import"},
+	},
+	StorageDir: {
+		need:     []string{"path"},
+		optional: []string{"shared", "prune"},
+		content:  []string{"images", "rootdir", "backup", "iso", "vztmpl", "snippets", "import"},
+	},
 }
 
 func (v *validator) storages() {
 	unique(v, "spec.storage", v.c.Spec.Storage, "id", func(s Storage) string { return s.ID })
 	for i, s := range v.c.Spec.Storage {
-		at, kind, fields := fmt.Sprintf("spec.storage[%d]", i), storageTypes[s.Type], reflect.ValueOf(s)
+		at := fmt.Sprintf("spec.storage[%d]", i)
+		kind := storageTypes[s.Type]
+		fields := reflect.ValueOf(s)
 		v.areNodes(at+".nodes", s.Nodes)
 
 		supported := slices.Concat([]string{"id", "type", "content", "nodes"}, kind.need, kind.optional)
@@ -298,9 +334,12 @@ func (v *validator) guests() {
 		unique(v, at+".disks", g.Disks, "bus", func(d Disk) string { return d.Bus })
 		for j, d := range g.Disks {
 			at := fmt.Sprintf("%s.disks[%d]", at, j)
-			v.require(d.Size > 0 && d.Size%mebi == 0, at+".size", fmt.Sprintf("write %dG", max(1, (d.Size+5e8)/1e9)), "the size of a disk of a VM is a whole number of MiB, not %d bytes", d.Size)
+			roundedGB := max(1, (d.Size+5e8)/1e9)
+			v.require(d.Size > 0 && d.Size%mebi == 0, at+".size", fmt.Sprintf("write %dG", roundedGB),
+				"the size of a disk of a VM is a whole number of MiB, not %d bytes", d.Size)
 			v.stores(at+".storage", d.Storage, "images")
-			v.require(!d.IOThread || strings.HasPrefix(d.Bus, "scsi") || strings.HasPrefix(d.Bus, "virtio"), at+".iothread", "use a scsi or virtio disk", "%s does not support I/O threads", d.Bus)
+			supportsIOThread := strings.HasPrefix(d.Bus, "scsi") || strings.HasPrefix(d.Bus, "virtio")
+			v.require(!d.IOThread || supportsIOThread, at+".iothread", "use a scsi or virtio disk", "%s does not support I/O threads", d.Bus)
 		}
 
 		if g.HA != nil && g.HA.Group != "" {
@@ -322,7 +361,8 @@ func (v *validator) backup() {
 	for i, j := range jobs {
 		at := fmt.Sprintf("spec.backup.jobs[%d]", i)
 		v.stores(at+".storage", j.Storage, "backup")
-		v.require(j.All != (len(j.VMIDs) > 0), at, "remove or add one of them", "a backup job needs either all: true or vmids: with a list")
+		hasList := len(j.VMIDs) > 0
+		v.require(j.All != hasList, at, "remove or add one of them", "a backup job needs either all: true or vmids: with a list")
 		v.require(j.All || len(j.Exclude) == 0, at+".exclude", "remove it, or write all: true", "exclude needs all: true")
 	}
 }
@@ -336,7 +376,8 @@ func (v *validator) monitoring() {
 	hasAddresses := len(m.Pager.Notify) > 0 || m.Pager.Heartbeat != ""
 	v.require(len(m.Pager.Nodes) > 0 || !hasAddresses, at+".pager", "add nodes: [pve1, pve2, pve3]", "the pager has no nodes")
 	if !m.Declared() {
-		v.require(reflect.DeepEqual(m, Monitoring{Pager: m.Pager}), at, "add user: monitoring@pve", "monitoring needs a user")
+		hasOnlyPager := reflect.DeepEqual(m, Monitoring{Pager: m.Pager})
+		v.require(hasOnlyPager, at, "add user: monitoring@pve", "monitoring needs a user")
 		return
 	}
 	v.require(m.Token.SecretOut != "", at+".token", "add secretOut: with a file on this machine", "the API token needs a file for its secret")

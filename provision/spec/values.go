@@ -52,7 +52,8 @@ func (b Bytes) String() string {
 		if b == 0 || b%kibi != 0 {
 			break
 		}
-		b, unit = b/kibi, next
+		b /= kibi
+		unit = next
 	}
 	return strconv.FormatInt(int64(b), 10) + unit
 }
@@ -60,7 +61,9 @@ func (b Bytes) String() string {
 // UnmarshalText implements encoding.TextUnmarshaler. A small number needs a unit, because people write 40 for 40 GiB.
 func (b *Bytes) UnmarshalText(text []byte) (err error) {
 	*b, err = ParseBytes(string(text))
-	if _, bare := strconv.ParseFloat(string(text), 64); bare == nil && *b > 0 && *b < mebi {
+	_, numberErr := strconv.ParseFloat(string(text), 64)
+	lacksUnit := numberErr == nil
+	if lacksUnit && *b > 0 && *b < mebi {
 		return errNoUnit
 	}
 	return err
@@ -127,7 +130,8 @@ func (s Secret) Resolve(ctx context.Context, r Resolver) (value string, err erro
 		err = ErrNoSecret
 	}
 
-	if value = strings.TrimRight(value, "\r\n"); value == "" && err == nil {
+	value = strings.TrimRight(value, "\r\n")
+	if value == "" && err == nil {
 		place := "the prompt"
 		switch s.kind {
 		case "env":
