@@ -15,9 +15,11 @@ import (
 )
 
 func cephVersion(r *run) {
-	c, major := r.spec.Ceph, r.spec.PVE.Major
 	const at = "spec.ceph.release"
-	newest, all := spec.NewestCeph(major), spec.CephReleases()
+	c := r.spec.Ceph
+	major := r.spec.PVE.Major
+	newest := spec.NewestCeph(major)
+	all := spec.CephReleases()
 	use := "write release: " + newest.Name
 
 	i := slices.IndexFunc(all, func(release spec.CephRelease) bool { return release.Name == c.Release })
@@ -26,8 +28,11 @@ func cephVersion(r *run) {
 		return
 	}
 
-	ended, end := !all[i].End.IsZero() && r.Now.After(all[i].End), all[i].End.Format(time.DateOnly)
-	switch supported := slices.Contains(all[i].PVE, major); {
+	release := all[i]
+	ended := !release.End.IsZero() && r.Now.After(release.End)
+	end := release.End.Format(time.DateOnly)
+	supported := slices.Contains(release.PVE, major)
+	switch {
 	case !supported && ended:
 		r.add(Error, at, use, "the support for Ceph %s ended on %s, and Proxmox VE %d has no packages for it", c.Release, end, major)
 	case !supported:
@@ -61,7 +66,9 @@ func mgrStandby(r *run) {
 func (r *run) hosts() int {
 	n := 0
 	for _, node := range r.spec.Nodes {
-		n += min(1, len(node.OSDs))
+		if len(node.OSDs) > 0 {
+			n++
+		}
 	}
 	return n
 }
@@ -106,7 +113,8 @@ func ecFits(r *run) {
 		if p.Erasure == nil || p.FailureDomain != "host" || hosts == 0 {
 			continue
 		}
-		at, k, m := fmt.Sprintf("spec.ceph.pools[%d].erasure", i), p.Erasure.K, p.Erasure.M
+		at := fmt.Sprintf("spec.ceph.pools[%d].erasure", i)
+		k, m := p.Erasure.K, p.Erasure.M
 		switch {
 		case k+m > hosts:
 			r.add(Error, at, fmt.Sprintf("use k + m of at most %d, or failureDomain: osd", hosts), "pool %s needs %d + %d = %d nodes with OSDs, but there are only %d", p.Name, k, m, k+m, hosts)
@@ -160,7 +168,12 @@ func racksFit(r *run) {
 }
 
 func (r *run) poolExists(p spec.Pool) bool {
-	return r.Facts != nil && slices.ContainsFunc(r.Facts.Ceph.Pools.Or(nil), func(is pve.Pool) bool { return is.Name == p.Name || is.Name == p.Name+"-data" })
+	if r.Facts == nil {
+		return false
+	}
+	return slices.ContainsFunc(r.Facts.Ceph.Pools.Or(nil), func(existing pve.Pool) bool {
+		return existing.Name == p.Name || existing.Name == p.Name+"-data" // Proxmox VE gives an erasure-coded pool this suffix
+	})
 }
 
 // Placement groups per OSD. Ceph refuses a pool above mon_max_pg_per_osd.
@@ -171,12 +184,15 @@ const (
 )
 
 func pgTarget(r *run) {
-	osds, pools, filesystems := spec.CountOSDs(r.spec.Nodes...), r.spec.Ceph.Pools, r.spec.Ceph.Filesystems
+	osds := spec.CountOSDs(r.spec.Nodes...)
+	pools := r.spec.Ceph.Pools
+	filesystems := r.spec.Ceph.Filesystems
 	if osds == 0 || len(pools) == 0 {
 		return
 	}
 
-	copies := 3 // of all placement groups; the pool .mgr has one
+	// Count the copies of all placement groups. The pool .mgr always exists, and has one placement group with three copies.
+	copies := 3
 	for _, p := range pools {
 		if p.Erasure == nil {
 			copies += p.PGNum * p.Size
@@ -185,19 +201,20 @@ func pgTarget(r *run) {
 		}
 	}
 	for _, f := range filesystems {
-		copies += 3 * (f.PGNum + f.PGNum/4)
+		copies += 3 * (f.PGNum + f.PGNum/4) // a data pool, and a metadata pool with a quarter of its placement groups
 	}
 
-	share := max(1, osds*targetPGs/3/(len(pools)+len(filesystems)))
-	fix := fmt.Sprintf("use about pgNum: %d for each of the %d pools", powerOfTwo(share), len(pools))
+	// The advice assumes three copies, and the same pg_num for all pools.
+	pgsPerPool := max(1, osds*targetPGs/3/(len(pools)+len(filesystems)))
+	fix := fmt.Sprintf("use about pgNum: %d for each of the %d pools", powerOfTwo(pgsPerPool), len(pools))
 	const at = "spec.ceph.pools"
-	switch each := copies / osds; {
-	case each > maxPGs:
-		r.add(Error, at, fix, "%d placement groups per OSD are too many: Ceph creates no pool above %d", each, maxPGs)
-	case each > 2*targetPGs:
-		r.add(Warning, at, fix, "%d placement groups per OSD are many: about %d are recommended, and the number grows when a node fails", each, targetPGs)
-	case each < minPGs:
-		r.add(Warning, at, fix, "%d placement groups per OSD are few: with less than %d the disks fill unevenly", each, minPGs)
+	switch perOSD := copies / osds; {
+	case perOSD > maxPGs:
+		r.add(Error, at, fix, "%d placement groups per OSD are too many: Ceph creates no pool above %d", perOSD, maxPGs)
+	case perOSD > 2*targetPGs:
+		r.add(Warning, at, fix, "%d placement groups per OSD are many: about %d are recommended, and the number grows when a node fails", perOSD, targetPGs)
+	case perOSD < minPGs:
+		r.add(Warning, at, fix, "%d placement groups per OSD are few: with less than %d the disks fill unevenly", perOSD, minPGs)
 	}
 }
 
@@ -228,10 +245,10 @@ func autoscaler(r *run) {
 
 func rbdCache(r *run) {
 	_, given := r.spec.Ceph.Config["client"]["rbd_cache"]
-	for _, g := range r.spec.Guests {
-		given = given && !slices.ContainsFunc(g.Disks, func(d spec.Disk) bool { return d.Cache == "writeback" })
-	}
-	if given {
+	usesWriteback := slices.ContainsFunc(r.spec.Guests, func(g spec.Guest) bool {
+		return slices.ContainsFunc(g.Disks, func(d spec.Disk) bool { return d.Cache == "writeback" })
+	})
+	if given && !usesWriteback {
 		r.add(Info, "spec.ceph.config.client.rbd_cache", "write cache: writeback for the disks of the guests", "rbd_cache has no effect on guests: QEMU uses the cache mode of the disk")
 	}
 }
@@ -260,7 +277,8 @@ func (r *run) osds() []osd {
 		taken := map[string]bool{}
 		for i, o := range n.OSDs {
 			found, missing := o.Choose(all, taken)
-			out = append(out, osd{o, fmt.Sprintf("%s.osds[%d]", n.path, i), n, all, found, missing})
+			path := fmt.Sprintf("%s.osds[%d]", n.path, i)
+			out = append(out, osd{OSD: o, path: path, node: n, all: all, disks: found, missing: missing})
 		}
 	}
 	return out
@@ -328,7 +346,9 @@ func disksEmpty(r *run) {
 	for _, o := range r.osds() {
 		for _, d := range o.disks {
 			switch {
-			case d.Used == "" || len(d.OSDs()) > 0 || system(d, o.all) || o.node.runs("cephcreateosd"):
+			case d.Used == "":
+			case len(d.OSDs()) > 0 || o.node.runs("cephcreateosd"): // an earlier run has created the OSD, or is still creating it
+			case system(d, o.all): // the check OSDisk reports this
 			case o.Wipe:
 				r.add(Warning, o.path, "apply also needs --allow-wipe", "disk %s of %s contains data (%s), which will be destroyed", o, o.node.Name, d.Used)
 			case d.MayBeInUse():
@@ -349,8 +369,9 @@ func disksEqual(r *run) {
 			names = append(names, o.node.Name)
 		}
 		for _, d := range o.disks {
-			// Disks of the same size differ by some sectors between manufacturers.
-			sizes[o.node.Name] = append(sizes[o.node.Name], fmt.Sprintf("%d GB %s", (d.Size.V+5e9)/1e10*10, d.Type))
+			// Round to 10 GB, because disks of the same nominal size differ slightly between manufacturers.
+			gigabytes := (d.Size.V + 5e9) / 1e10 * 10
+			sizes[o.node.Name] = append(sizes[o.node.Name], fmt.Sprintf("%d GB %s", gigabytes, d.Type))
 		}
 	}
 	text := func(node string) string {
@@ -369,12 +390,12 @@ var raidModel = regexp.MustCompile(`(?i)perc|megaraid|logical volume|lsi mr|raid
 func diskHealth(r *run) {
 	for _, o := range r.osds() {
 		for _, d := range o.disks {
-			left, err := strconv.Atoi(string(d.Wearout)) // N/A for hard disks
+			percentLeft, err := strconv.Atoi(string(d.Wearout)) // N/A for hard disks
 			switch {
 			case d.Health != "" && !slices.Contains([]string{"PASSED", "OK", "UNKNOWN"}, d.Health):
 				r.addNode(o.node.Name, Warning, "replace the disk", "disk %s (%s) reports its health as %s", d.Dev, d.Model, d.Health)
-			case err == nil && left < 20:
-				r.addNode(o.node.Name, Warning, "replace the disk", "disk %s (%s) has only %d %% of its lifetime left", d.Dev, d.Model, left)
+			case err == nil && percentLeft < 20:
+				r.addNode(o.node.Name, Warning, "replace the disk", "disk %s (%s) has only %d %% of its lifetime left", d.Dev, d.Model, percentLeft)
 			}
 			if raidModel.MatchString(string(d.Model)) {
 				r.addNode(o.node.Name, Warning, "switch the controller to HBA or IT mode", "disk %s (%s) is behind a RAID controller, which hides disk errors from Ceph and can lose writes at a power failure", d.Dev, d.Model)

@@ -131,36 +131,44 @@ const (
 // Probes returns the measurements for CorosyncLatency, MTUEqual and PortsOpen: from each node to the next two. With up to five nodes,
 // these are all pairs.
 func Probes(c *spec.Cluster) []nodes.Probe {
-	var out []nodes.Probe
-	links := map[string]bool{}
+	isLink := map[string]bool{} // by network; "" stands for the management addresses
 	for _, l := range c.Links() {
-		links[l.Network] = true
+		isLink[l.Network] = true
 	}
 
-	all, measured := c.Spec.Nodes, map[[2]int]bool{}
+	var out []nodes.Probe
+	all := c.Spec.Nodes
+	measured := map[[2]int]bool{} // pairs of indexes into all
 	for i, from := range all {
 		for _, j := range []int{(i + 1) % len(all), (i + 2) % len(all)} {
 			if i == j || measured[[2]int{i, j}] || measured[[2]int{j, i}] {
 				continue
 			}
 			measured[[2]int{i, j}] = true
+			out = append(out, probesBetween(c, from, all[j], isLink)...)
+		}
+	}
+	return out
+}
 
-			to := all[j]
-			out = append(out, nodes.Probe{From: from.Name, To: to.Name, Addr: to.Management, Latency: links[""], Ports: []int{22, 8006}})
-			for _, name := range c.NetworkNames() {
-				p := nodes.Probe{From: from.Name, To: to.Name, Network: name, Addr: to.NICs[name].Address, Latency: links[name]}
-				n := c.Spec.Networks[name]
-				// apply does not configure an unmanaged interface, so its MTU is checked only if the file gives one.
-				unmanaged := from.NICs[name].Unmanaged || to.NICs[name].Unmanaged
-				isMTUKnown := !unmanaged || c.Given("spec.networks."+name+".mtu", n.MTU)
-				if n.Ceph != "none" && isMTUKnown {
-					p.MTU = n.MTU
-				}
-				measuresAnything := p.Latency || p.MTU > 0
-				if p.Addr.IsValid() && measuresAnything {
-					out = append(out, p)
-				}
-			}
+// probesBetween returns the measurements from one node to another: the ports of the management address, the latency on each corosync
+// link, and the MTU in each network of Ceph.
+func probesBetween(c *spec.Cluster, from, to spec.Node, isLink map[string]bool) []nodes.Probe {
+	out := []nodes.Probe{{From: from.Name, To: to.Name, Addr: to.Management, Latency: isLink[""], Ports: []int{22, 8006}}}
+	for _, name := range c.NetworkNames() {
+		p := nodes.Probe{From: from.Name, To: to.Name, Network: name, Addr: to.NICs[name].Address, Latency: isLink[name]}
+
+		// apply does not configure an unmanaged interface, so its MTU is checked only if the file gives one.
+		network := c.Spec.Networks[name]
+		unmanaged := from.NICs[name].Unmanaged || to.NICs[name].Unmanaged
+		isMTUKnown := !unmanaged || c.Given("spec.networks."+name+".mtu", network.MTU)
+		if network.Ceph != "none" && isMTUKnown {
+			p.MTU = network.MTU
+		}
+
+		measuresAnything := p.Latency || p.MTU > 0
+		if p.Addr.IsValid() && measuresAnything {
+			out = append(out, p)
 		}
 	}
 	return out
@@ -168,13 +176,14 @@ func Probes(c *spec.Cluster) []nodes.Probe {
 
 // probes calls f for the measurements between nodes that already have their addresses.
 func (r *run) probes(f func(from, to node, p nodes.ProbeResult)) {
-	all, measured := r.nodes(), false
+	all := r.nodes()
+	measured := false
 	for _, from := range all {
 		measured = measured || len(from.facts.Host.Probes) > 0
 		for _, p := range from.facts.Host.Probes {
 			i := slices.IndexFunc(all, func(n node) bool { return n.Name == p.To })
-			own := p.Network == "" || from.facts.Has(from.NICs[p.Network].Address)
-			if i >= 0 && own && all[i].facts.Has(p.Addr) {
+			senderHasAddress := p.Network == "" || from.facts.Has(from.NICs[p.Network].Address)
+			if i >= 0 && senderHasAddress && all[i].facts.Has(p.Addr) {
 				f(from, all[i], p)
 			}
 		}

@@ -118,7 +118,9 @@ func watchdogPresent(r *run) {
 func diskNames(r *run) {
 	var nodes []string
 	for _, n := range r.spec.Nodes {
-		if slices.ContainsFunc(n.OSDs, func(o spec.OSD) bool { return strings.Count(o.Dev, "/") == 2 }) { // not /dev/disk/by-id/…
+		// A kernel name such as /dev/sdb has two slashes, and a stable one such as /dev/disk/by-id/… has more.
+		hasKernelName := func(o spec.OSD) bool { return strings.Count(o.Dev, "/") == 2 }
+		if slices.ContainsFunc(n.OSDs, hasKernelName) {
 			nodes = append(nodes, n.Name)
 		}
 	}
@@ -140,11 +142,15 @@ var calendarParts = sync.OnceValue(func() (parts []*regexp.Regexp) {
 	}
 	day := "(sun(day)?|mon(day)?|tue(sday)?|wed(nesday)?|thu(rsday)?|fri(day)?|sat(urday)?)"
 	minute := values(`[0-5]?\d`)
-	for _, part := range []string{
-		list(day + `(\.\.` + day + `)?`),
-		"(" + values(`(19[7-9]\d|[2-9]\d{3})`) + "-)?" + values(`(0?[1-9]|1[0-2])`) + "-" + values(`(0?[1-9]|[12]\d|3[01])`),
-		minute + "|" + values(`([01]?\d|2[0-3])`) + ":" + minute + "(:" + minute + ")?", // a single number is a minute
-	} {
+	hour := values(`([01]?\d|2[0-3])`)
+	year := values(`(19[7-9]\d|[2-9]\d{3})`)
+	month := values(`(0?[1-9]|1[0-2])`)
+	dayOfMonth := values(`(0?[1-9]|[12]\d|3[01])`)
+
+	weekdays := list(day + `(\.\.` + day + `)?`)
+	date := "(" + year + "-)?" + month + "-" + dayOfMonth
+	timeOfDay := minute + "|" + hour + ":" + minute + "(:" + minute + ")?" // MINUTE, or HOUR:MINUTE with optional seconds
+	for _, part := range []string{weekdays, date, timeOfDay} {
 		parts = append(parts, regexp.MustCompile("^("+part+")$"))
 	}
 	return parts
@@ -171,9 +177,12 @@ func checkCalendar(s string) error {
 }
 
 var (
-	cronLine   = regexp.MustCompile(`^@|^\s*([0-9*/,A-Za-z-]+\s+){4}[0-9*/,A-Za-z-]+\s*$`)
+	// cronLine matches @daily and the like, and each line with five fields.
+	cronLine = regexp.MustCompile(`^@|^\s*([0-9*/,A-Za-z-]+\s+){4}[0-9*/,A-Za-z-]+\s*$`)
+	// simpleCron matches "MINUTE HOUR * * WEEKDAY". The hour and the weekday can be *.
 	simpleCron = regexp.MustCompile(`^([0-5]?\d) (\*|[01]?\d|2[0-3]) \* \* (\*|[0-7])$`)
-	everyCron  = regexp.MustCompile(`^(\*/0*[1-9]\d?) \* \* \* \*$`)
+	// everyCron matches "*/N * * * *": every N minutes.
+	everyCron = regexp.MustCompile(`^(\*/0*[1-9]\d?) \* \* \* \*$`)
 )
 
 // fromCron returns the calendar event for a simple line of a crontab, or "".

@@ -34,7 +34,8 @@ func reachable(r *run) {
 func sameVersion(r *run) {
 	all := r.nodes()
 	for _, n := range all {
-		v, first := n.facts.Version.Or(pve.Version{}), all[0].facts.Version.Or(pve.Version{})
+		v := n.facts.Version.Or(pve.Version{})
+		first := all[0].facts.Version.Or(pve.Version{})
 		major, minor := v.Numbers()
 		if major != r.spec.PVE.Major {
 			r.addNode(n.Name, Error, fmt.Sprintf("write pve: {major: %d}, or install Proxmox VE %d", major, r.spec.PVE.Major), "has Proxmox VE %s, but the file has major: %d", v.Version, r.spec.PVE.Major)
@@ -70,11 +71,14 @@ func hostnameResolves(r *run) {
 // checkOwnName checks the addresses that /etc/hosts of a node has for its host name.
 func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 	entry := fmt.Sprintf("write \"%s %s\" to /etc/hosts of this node", n.Management, n.Name)
-	// pmxcfs has chosen one of several addresses, for example with IPv4 and IPv6.
-	chosen := slices.ContainsFunc(n.facts.Members.Or(pve.Members{}).Nodes, func(m pve.Member) bool {
+	// A host name can have several addresses, for example of IPv4 and IPv6. That is no mistake if the node has them, and pmxcfs has
+	// chosen the management address.
+	usesManagement := slices.ContainsFunc(n.facts.Members.Or(pve.Members{}).Nodes, func(m pve.Member) bool {
 		a, err := netip.ParseAddr(m.IP)
 		return m.Name == n.Name && err == nil && a == n.Management
 	})
+
+	allowsSeveral := usesManagement && slices.Contains(addresses, n.Management)
 
 	for _, a := range addresses {
 		switch {
@@ -84,7 +88,8 @@ func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 				fix = entry
 			}
 			r.addNode(n.Name, Warning, fix, "/etc/hosts gives its host name the address %s, which other nodes cannot reach", a)
-		case a == n.Management, chosen && slices.Contains(addresses, n.Management) && n.facts.Has(a):
+		case a == n.Management:
+		case allowsSeveral && n.facts.Has(a):
 		default:
 			r.addNode(n.Name, Error, entry+", or correct management: in the file",
 				"/etc/hosts gives its host name the address %s, not %s", a, n.Management)
@@ -114,13 +119,16 @@ func unmanagedAddresses(r *run) {
 
 // unique checks that a value is different on all nodes.
 func (r *run) unique(what, fix string, value func(nodes.Machine) nodes.Known[string]) {
-	first := map[string]string{}
+	firstNode := map[string]string{} // by value
 	for _, n := range r.nodes() {
 		v, ok := value(n.facts).Get()
-		if other := first[v]; ok && other != "" {
+		if !ok {
+			continue
+		}
+		if other := firstNode[v]; other != "" {
 			r.addNode(n.Name, Error, fix, "has the same %s as %s: one machine is a copy of the other", what, other)
-		} else if ok {
-			first[v] = n.Name
+		} else {
+			firstNode[v] = n.Name
 		}
 	}
 	r.unread("the "+what+" of ", func(n nodes.Machine) error { return value(n).Err() })
@@ -132,7 +140,8 @@ func (r *run) unread(what string, problem func(nodes.Machine) error) {
 	var why error
 	for _, n := range r.nodes() {
 		if err := problem(n.facts); err != nil {
-			names, why = append(names, n.Name), err
+			names = append(names, n.Name)
+			why = err
 		}
 	}
 	if len(names) > 0 {
@@ -164,13 +173,13 @@ func notClustered(r *run) {
 		if !ok {
 			continue
 		}
-		leftover, _ := n.facts.Host.Authkey.Get()
+		hasAuthkey, _ := n.facts.Host.Authkey.Get()
 		switch {
 		case m.Name != "" && m.Name != r.Spec.Metadata.Name:
 			r.addNode(n.Name, Error, "check the address and metadata.name in the file, or use another machine", "is already in cluster %s, not in %s", m.Name, r.Spec.Metadata.Name)
 		case m.Name != "" && len(r.Facts.Ring.Or(nil)) > 0 && !r.member(n.Name):
 			r.addNode(n.Name, Error, "check the address and metadata.name in the file, or use another machine", "is in another cluster with the same name %s", m.Name)
-		case m.Name == "" && leftover && !r.member(n.Name) && !n.runs("clustercreate", "clusterjoin"):
+		case m.Name == "" && hasAuthkey && !r.member(n.Name) && !n.runs("clustercreate", "clusterjoin"):
 			r.addNode(n.Name, Error, "if the node is not in a cluster, run `rm /etc/corosync/authkey` there", "has a corosync authkey of an earlier cluster: the node cannot join")
 		}
 	}
@@ -178,10 +187,10 @@ func notClustered(r *run) {
 
 // joiners returns the nodes that will join the cluster. The first node does not join if it creates the cluster.
 func (r *run) joiners() []node {
-	exists := slices.ContainsFunc(r.nodes(), func(n node) bool { return n.facts.Members.Or(pve.Members{}).Name != "" })
+	clusterExists := slices.ContainsFunc(r.nodes(), func(n node) bool { return n.facts.Members.Or(pve.Members{}).Name != "" })
 	return slices.DeleteFunc(r.nodes(), func(n node) bool {
 		m, ok := n.facts.Members.Get()
-		createsCluster := !exists && n.Name == r.spec.Nodes[0].Name
+		createsCluster := !clusterExists && n.Name == r.spec.Nodes[0].Name
 		return !ok || m.Name != "" || createsCluster
 	})
 }
@@ -233,10 +242,11 @@ func timeSync(r *run) {
 		}
 
 		for _, b := range all[:i] {
-			x, ok1 := a.facts.Host.Skew.Get()
-			y, ok2 := b.facts.Host.Skew.Get()
-			apart := (x - y).Abs() - a.facts.Host.SkewError - b.facts.Host.SkewError // at least
-			if !ok1 || !ok2 || apart <= time.Second {
+			skewA, knownA := a.facts.Host.Skew.Get()
+			skewB, knownB := b.facts.Host.Skew.Get()
+			// Subtract the uncertainty of both measurements, so that the clocks differ by at least this much.
+			apart := (skewA - skewB).Abs() - a.facts.Host.SkewError - b.facts.Host.SkewError
+			if !knownA || !knownB || apart <= time.Second {
 				continue
 			}
 			level := Warning
@@ -292,6 +302,14 @@ func exporterPackage(r *run) {
 
 const gib = 1 << 30
 
+// The memory that a node needs apart from its guests.
+const (
+	minOSDMemory         = 4 * gib // the default of osd_memory_target
+	recommendedOSDMemory = 8 * gib
+	daemonMemory         = 2 * gib // a monitor, a manager or a metadata server
+	systemMemory         = 1 * gib
+)
+
 func (r *run) daemons(n spec.Node) (osds, others int) {
 	for _, name := range slices.Concat(r.spec.Ceph.Monitors, r.spec.Ceph.Managers, r.spec.Ceph.MDS) {
 		if name == n.Name {
@@ -319,9 +337,9 @@ func ramForOSD(r *run) {
 			}
 		}
 
-		// An OSD needs 4 GiB by default, and 8 are recommended. A monitor or manager needs 2, and the system 1.
-		base := int64(2*others+1)*gib + guests<<20
-		least, good := base+int64(4*osds)*gib, base+int64(8*osds)*gib
+		withoutOSDs := systemMemory + int64(others)*daemonMemory + guests<<20
+		least := withoutOSDs + int64(osds)*minOSDMemory
+		good := withoutOSDs + int64(osds)*recommendedOSDMemory
 		what := human.Count(osds, "OSD") + " and " + human.Count(others, "other Ceph daemon")
 		if guests > 0 {
 			what += fmt.Sprintf(" with %d MiB for guests", guests)
@@ -359,10 +377,14 @@ func haCapacity(r *run) {
 			return
 		}
 		osds, others := r.daemons(n.Node)
-		own := max(memory-int64(4*osds+2*others+1)*gib, 0)
-		free, largest = free+own, max(largest, own)
+		reserved := systemMemory + int64(others)*daemonMemory + int64(osds)*minOSDMemory
+		forGuests := max(memory-reserved, 0)
+		free += forGuests
+		largest = max(largest, forGuests)
 	}
-	if free -= largest; needed > free {
+
+	free -= largest
+	if needed > free {
 		r.add(Warning, "spec.guests", "add memory, or use fewer HA guests", "HA guests need %d MiB, but only %d MiB are available if the largest node fails", needed>>20, free>>20)
 	}
 }
@@ -374,7 +396,8 @@ func cpuCompat(r *run) {
 		if !ok {
 			return
 		}
-		models[h.CPUModel], vendors[h.Vendor] = true, true
+		models[h.CPUModel] = true
+		vendors[h.Vendor] = true
 	}
 	if len(vendors) > 1 {
 		r.add(Warning, "spec.nodes", "use nodes with CPUs of the same vendor", "the nodes have CPUs of %s: live migration between them can crash guests", strings.Join(slices.Sorted(maps.Keys(vendors)), " and "))
@@ -398,15 +421,15 @@ func enterpriseRepo(r *run) {
 			continue
 		}
 
-		on := slices.ContainsFunc(repos.On(), nodes.Repository.Enterprise)
+		usesEnterprise := slices.ContainsFunc(repos.On(), nodes.Repository.Enterprise)
 		member := n.facts.Members.Or(pve.Members{}).Name != ""
 		// On a member of a cluster, apply changes the repository only if the file gives one.
 		keptOnMember := member && !r.Spec.Given("spec.pve.repository", r.spec.PVE.Repository)
 		kept := r.spec.PVE.Repository == "leave" || keptOnMember
 		switch {
-		case on && kept:
+		case usesEnterprise && kept:
 			r.addNode(n.Name, Warning, "write repository: no-subscription", "uses the enterprise repository, which refuses downloads without a subscription")
-		case on:
+		case usesEnterprise:
 			replaced = append(replaced, n.Name)
 		}
 	}

@@ -90,7 +90,13 @@ type Report struct {
 func (r Report) Failed() bool { return r.Count(Error) > 0 }
 
 func (r Report) Count(l Level) int {
-	return len(slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Level != l }))
+	count := 0
+	for _, f := range r.Findings {
+		if f.Level == l {
+			count++
+		}
+	}
+	return count
 }
 
 const All = "all"
@@ -173,7 +179,9 @@ type run struct {
 func (r *run) add(l Level, path, fix, format string, args ...any) {
 	f := Finding{Check: r.check.Name, Level: l, Path: path, Found: fmt.Sprintf(format, args...), Fix: fix}
 	if p := r.Spec.Position(path); path != "" && p.Line > 0 {
-		f.File, f.Line, f.Column = r.Spec.File(), p.Line, p.Column
+		f.File = r.Spec.File()
+		f.Line = p.Line
+		f.Column = p.Column
 	}
 	r.found = append(r.found, f)
 }
@@ -183,8 +191,11 @@ func (r *run) addNode(node string, l Level, fix, format string, args ...any) {
 }
 
 func (r *run) addUnknown(node, what string, why error) {
-	r.found = append(r.found, Finding{Check: r.check.Name, Level: Warning, Node: node, Unknown: true, Found: fmt.Sprintf("%s could not be read: %v", what, why),
-		Fix: "check it by hand, or give quorate access and run the command again"})
+	r.found = append(r.found, Finding{
+		Check: r.check.Name, Level: Warning, Node: node, Unknown: true,
+		Found: fmt.Sprintf("%s could not be read: %v", what, why),
+		Fix:   "check it by hand, or give quorate access and run the command again",
+	})
 }
 
 // fact returns a value of the inventory, or adds a warning.
@@ -212,7 +223,7 @@ func (r *run) nodes() []node {
 	var out []node
 	for i, n := range r.spec.Nodes {
 		if f, ok := r.Facts.Node(n.Name); ok && f.Version.Err() == nil {
-			out = append(out, node{n, fmt.Sprintf("spec.nodes[%d]", i), f})
+			out = append(out, node{Node: n, path: fmt.Sprintf("spec.nodes[%d]", i), facts: f})
 		}
 	}
 	return out

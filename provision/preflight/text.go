@@ -16,22 +16,7 @@ const maxErrorsShown = 100
 
 // WriteText writes the findings of at least a level for people. Equal findings of several nodes are one line. title is what was checked.
 func (r Report) WriteText(w io.Writer, title string, least Level) error {
-	line := map[Finding]int{} // by the finding without its node
-	var lines []Finding
-	for _, f := range r.Findings {
-		if f.Level < least {
-			continue
-		}
-		node := f.Node
-		f.Node = ""
-		if i, ok := line[f]; ok && node != "" {
-			lines[i].Node += ", " + node
-			continue
-		}
-		line[f] = len(lines)
-		f.Node = node
-		lines = append(lines, f)
-	}
+	lines := r.mergedFindings(least)
 
 	var b strings.Builder
 	count := map[string]int{} // lines so far, by check
@@ -55,4 +40,25 @@ func (r Report) WriteText(w io.Writer, title string, least Level) error {
 	fmt.Fprintf(&b, "%s: %s passed, %s, %s\n", title, human.Count(len(r.Passed), "check"), human.Count(r.Count(Error), "error"), human.Count(r.Count(Warning), "warning"))
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// mergedFindings returns the findings of at least a level. Findings that differ only in their node become one, which lists all their
+// nodes.
+func (r Report) mergedFindings(least Level) []Finding {
+	var merged []Finding
+	index := map[Finding]int{} // into merged, by the finding without its node
+	for _, f := range r.Findings {
+		if f.Level < least {
+			continue
+		}
+		key := f
+		key.Node = ""
+		if i, seen := index[key]; seen && f.Node != "" {
+			merged[i].Node += ", " + f.Node
+			continue
+		}
+		index[key] = len(merged)
+		merged = append(merged, f)
+	}
+	return merged
 }
