@@ -32,8 +32,8 @@ func Exporter(e *op.Env) engine.Step {
 }
 
 const (
-	exporterUnit  = "quorate" // also the name of the Debian package
-	exporterToken = "/etc/quorate/pve-token"
+	exporterUnit      = "quorate" // also the name of the Debian package
+	exporterTokenPath = "/etc/quorate/pve-token"
 
 	programPath  = "/usr/local/bin/quorate"
 	packagedPath = packaging.PackagedProgram
@@ -45,12 +45,12 @@ const (
 	packagePath   = "/var/cache/quorate/quorate.deb"
 
 	// header is the first line of files that quorate can remove.
-	header = "# Written by `quorate provision apply`.\n"
+	fileHeader = "# Written by `quorate provision apply`.\n"
 
 	// Default values of `quorate serve`.
-	servePort    = 9921
-	serveUser    = "client.quorate"
-	serveKeyring = "/etc/ceph/ceph.client.quorate.keyring"
+	defaultServePort = 9921
+	defaultCephUser  = "client.quorate"
+	defaultKeyring   = "/etc/ceph/ceph.client.quorate.keyring"
 )
 
 // ExportersDown lists the nodes on which the exporter does not run.
@@ -65,15 +65,15 @@ func ExportersDown(o *op.Op) ([]string, error) {
 
 // An exporterInstall is what the service of the exporter needs on every node.
 type exporterInstall struct {
-	files  []file
+	files  []nodeFile
 	token  string // "" if it does not exist yet
 	rotate bool   // the step before creates the token again
 
-	security security
+	security securityState
 }
 
 func readExporterInstall(o *op.Op) (want exporterInstall, err error) {
-	if want.rotate, err = tokenToRotate(o); err != nil {
+	if want.rotate, err = isTokenRotationDue(o); err != nil {
 		return want, err
 	}
 	if want.security, err = readSecurity(o); err != nil {
@@ -135,13 +135,13 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 		return nil, err
 	}
 	nodesChange := len(ofNodes) > 0
-	opening := planOpening(o, want.security, nodesChange)
+	opening := planOpenAccess(o, want.security, nodesChange)
 	caNote := unlimitedCANote(o.Env, want.security, nodesChange)
 	return slices.Concat(changes, ofNodes, opening, caNote, targets), nil
 }
 
-// replace plans the change of a file. have is its old content or sum, or "".
-func replace(e *op.Env, node, text, path, have, to string, do func(*op.Op) error) engine.Change {
+// fileChange plans the change of a file. have is its old content or sum, or "".
+func fileChange(e *op.Env, node, text, path, have, to string, do func(*op.Op) error) engine.Change {
 	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.Do(do)}
 	if have != "" {
 		c.From = "another"
@@ -173,7 +173,7 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	}
 	changes := slices.Concat(before, files, after)
 
-	have, err := o.ReadFile(node, exporterToken)
+	have, err := o.ReadFile(node, exporterTokenPath)
 	if err != nil {
 		return nil, err
 	}
@@ -182,8 +182,8 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	if isFirstToken || want.rotate || isOutdated {
 		to := "as in " + o.Want().Monitoring.Token.SecretOut
 		write := func(o *op.Op) error { return writeToken(o, node, stop) }
-		text := "write the API token to " + exporterToken
-		changes = append(changes, replace(o.Env, node, text, "token"+exporterToken, have, to, write))
+		text := "write the API token to " + exporterTokenPath
+		changes = append(changes, fileChange(o.Env, node, text, "token"+exporterTokenPath, have, to, write))
 	}
 
 	if !active || len(changes) > 0 {
@@ -208,7 +208,7 @@ func writeToken(o *op.Op, node string, stop []nodes.Command) error {
 	if err := o.Run(node, stop...); err != nil {
 		return err
 	}
-	return o.Run(node, nodes.WriteFile(exporterToken, "0600", []byte(token)))
+	return o.Run(node, nodes.WriteFile(exporterTokenPath, "0600", []byte(token)))
 }
 
 // planTargets plans the list of targets on this machine.
@@ -217,18 +217,18 @@ func planTargets(e *op.Env) ([]engine.Change, error) {
 	if path == "" {
 		return nil, nil
 	}
-	want := targets(e)
+	want := targetsFile(e)
 	have, err := e.LocalFile(path)
 	if err != nil || have == want {
 		return nil, err
 	}
 	to := fmt.Sprintf("%d targets", len(e.Names()))
 	write := func(*op.Op) error { return e.Files.Write(path, []byte(want), 0o644) }
-	return []engine.Change{replace(e, "", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
+	return []engine.Change{fileChange(e, "", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
 }
 
-// targets returns the file for file_sd_configs of Prometheus. The targets are host names, because the alerts show them.
-func targets(e *op.Env) string {
+// targetsFile returns the file for file_sd_configs of Prometheus. The targets are host names, because the alerts show them.
+func targetsFile(e *op.Env) string {
 	type group struct {
 		Targets []string          `json:"targets"`
 		Labels  map[string]string `json:"labels"`

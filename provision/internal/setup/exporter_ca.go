@@ -34,7 +34,7 @@ func certificateOwners(e *op.Env) (all []secure.Node) {
 
 // planCA plans the replacement of the CA, and refuses the nodes that the CA cannot sign for. Its changes have no node, because the
 // engine would otherwise make all changes of one node before the first one of the next.
-func planCA(o *op.Op, s security) ([]engine.Change, error) {
+func planCA(o *op.Op, s securityState) ([]engine.Change, error) {
 	if o.RotateCA || o.DropOldCA {
 		c := engine.Change{Path: caPath, Text: "replace the CA of the exporters"}
 		if s.secrets.CA == "" {
@@ -97,7 +97,7 @@ func unfinishedRotation() engine.Change {
 }
 
 // unlimitedCANote is only in a plan that changes nodes, as that of an upgrade does.
-func unlimitedCANote(e *op.Env, s security, nodesChange bool) []engine.Change {
+func unlimitedCANote(e *op.Env, s securityState, nodesChange bool) []engine.Change {
 	if !nodesChange || e.RotateCA || !s.secrets.SignsAnyName() {
 		return nil
 	}

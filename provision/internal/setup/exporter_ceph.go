@@ -69,9 +69,9 @@ func planKeyring(o *op.Op, node, keyring string) ([]engine.Change, error) {
 	}
 
 	text := "write the key of " + want.Name + " to " + want.Keyring
-	c := replace(o.Env, node, text, "keyring"+want.Keyring, have, "key of "+want.Name, func(o *op.Op) error { return writeKeyring(o, node) })
+	c := fileChange(o.Env, node, text, "keyring"+want.Keyring, have, "key of "+want.Name, func(o *op.Op) error { return writeKeyring(o, node) })
 	if cephconf.TypeOf(keyOf(keyring)) == cephconf.AES256K {
-		c.Note, err = oldLibrados(o, node)
+		c.Note, err = whyLibradosIsTooOld(o, node)
 	}
 	return []engine.Change{c}, err
 }

@@ -20,7 +20,7 @@ const libradosPackage = "librados2"
 // planKeyType plans to replace a key of the type aes. Such a key keeps a health check raised, and Proxmox VE's tool neither changes it
 // nor turns that type off while it exists.
 func planKeyType(o *op.Op, keyring string) ([]engine.Change, error) {
-	due, obstacle, err := keyReplacement(o, keyring)
+	due, obstacle, err := checkKeyReplacement(o, keyring)
 	if err != nil || !due {
 		return nil, err
 	}
@@ -41,8 +41,8 @@ func planKeyType(o *op.Op, keyring string) ([]engine.Change, error) {
 	return []engine.Change{c}, nil
 }
 
-// keyReplacement returns whether the key has the old type although the monitors allow the new one, and what prevents its replacement.
-func keyReplacement(o *op.Op, keyring string) (due bool, obstacle string, err error) {
+// checkKeyReplacement returns whether the key has the old type although the monitors allow the new one, and what prevents its replacement.
+func checkKeyReplacement(o *op.Op, keyring string) (due bool, obstacle string, err error) {
 	if cephconf.TypeOf(keyOf(keyring)) != cephconf.AES {
 		return false, "", nil
 	}
@@ -54,17 +54,17 @@ func keyReplacement(o *op.Op, keyring string) (due bool, obstacle string, err er
 	if err != nil || !status.AllowsKeys(cephconf.AES256K) {
 		return false, "", err
 	}
-	if obstacle, err = otherKeyUsers(o, keyring); err != nil || obstacle != "" {
+	if obstacle, err = whyKeyUsersWouldBreak(o, keyring); err != nil || obstacle != "" {
 		return true, obstacle, err
 	}
-	obstacle, err = oldCephSoftware(o, node)
+	obstacle, err = whyCephIsTooOld(o, node)
 	return true, obstacle, err
 }
 
-// otherKeyUsers says why a user of the key may not get the new one from this run, or "".
-func otherKeyUsers(o *op.Op, keyring string) (string, error) {
+// whyKeyUsersWouldBreak says why a user of the key may not get the new one from this run, or "".
+func whyKeyUsersWouldBreak(o *op.Op, keyring string) (string, error) {
 	m := o.Want().Monitoring
-	byHand := fmt.Sprintf("; run `%s`, and copy the new key to all its users", rotateKey(m.Cephx.Name))
+	byHand := fmt.Sprintf("; run `%s`, and copy the new key to all its users", rotateKeyCommand(m.Cephx.Name))
 	switch {
 	case !m.Exporter.Install:
 		return "the file does not install the exporters" + byHand, nil
@@ -98,10 +98,10 @@ func hasOnlyExporterCaps(keyring, name string) bool {
 	return maps.Equal(file[name], want)
 }
 
-// oldCephSoftware names a library or a manager that cannot use a key of the new type, or returns "". cephop.Node is asked for the managers.
-func oldCephSoftware(o *op.Op, cephNode string) (string, error) {
+// whyCephIsTooOld names a library or a manager that cannot use a key of the new type, or returns "". cephop.Node is asked for the managers.
+func whyCephIsTooOld(o *op.Op, cephNode string) (string, error) {
 	for _, node := range o.Names() {
-		if old, err := oldLibrados(o, node); err != nil || old != "" {
+		if old, err := whyLibradosIsTooOld(o, node); err != nil || old != "" {
 			return old, err
 		}
 	}
@@ -117,8 +117,8 @@ func oldCephSoftware(o *op.Op, cephNode string) (string, error) {
 	return "", nil
 }
 
-// oldLibrados says that the exporter of a node cannot use a key of the new type, or returns "".
-func oldLibrados(o *op.Op, node string) (string, error) {
+// whyLibradosIsTooOld says that the exporter of a node cannot use a key of the new type, or returns "".
+func whyLibradosIsTooOld(o *op.Op, node string) (string, error) {
 	version, err := o.PackageVersion(node, libradosPackage)
 	if err != nil || cephconf.HasAES256K(version) {
 		return "", err
@@ -127,7 +127,7 @@ func oldLibrados(o *op.Op, node string) (string, error) {
 		node, libradosPackage, cephconf.AES256KReleases), nil
 }
 
-func rotateKey(name string) nodes.Command {
+func rotateKeyCommand(name string) nodes.Command {
 	return nodes.Change("ceph", "auth", "rotate", "--key-type="+string(cephconf.AES256K), name)
 }
 
@@ -137,11 +137,11 @@ func rotateOldKey(o *op.Op) error {
 	if err != nil {
 		return err
 	}
-	due, obstacle, err := keyReplacement(o, keyring)
+	due, obstacle, err := checkKeyReplacement(o, keyring)
 	if err != nil || !due || obstacle != "" {
 		return err
 	}
-	keyring, err = cephop.Run(o, rotateKey(o.Want().Monitoring.Cephx.Name))
+	keyring, err = cephop.Run(o, rotateKeyCommand(o.Want().Monitoring.Cephx.Name))
 	o.Redact.Add(keyOf(keyring))
 	return err
 }

@@ -13,28 +13,28 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A file is wanted on every node. Without data, it is removed if quorate has written it.
-type file struct {
+// A nodeFile is wanted on every node. Without data, it is removed if quorate has written it.
+type nodeFile struct {
 	kind, path, mode string
 	text, to         string // of the change
 	data             []byte
 	link             string // replace a different file by a link to this path
 }
 
-// removed returns a file that must not exist.
-func removed(kind, path string) file {
-	return file{kind: kind, path: path, to: "none", text: "remove " + path}
+// absentFile returns a file that must not exist.
+func absentFile(kind, path string) nodeFile {
+	return nodeFile{kind: kind, path: path, to: "none", text: "remove " + path}
 }
 
 // exporterFiles returns the program or the Debian package, and the configuration of its service.
-func exporterFiles(e *op.Env, secured bool) ([]file, error) {
+func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 	name, deb, program, err := exporterProgram(e)
 	if err != nil {
 		return nil, err
 	}
 	if deb == nil {
-		unit := []byte(header + packaging.Unit(programPath))
-		return []file{
+		unit := []byte(fileHeader + packaging.Unit(programPath))
+		return []nodeFile{
 			exporterSettings(e, secured),
 			{kind: "program", path: programPath, mode: "0755", to: "this quorate", data: program, text: "copy this quorate to " + programPath},
 			{kind: "unit", path: unitPath, mode: "0644", to: "as in this quorate", data: unit, text: "write the service file " + unitPath},
@@ -44,25 +44,25 @@ func exporterFiles(e *op.Env, secured bool) ([]file, error) {
 	// The program and the unit of an installation without a package would replace those of the package. The program becomes a
 	// link, because the pager can use its path. The unit is removed last, because systemd needs one to stop the service.
 	link := "link to " + packagedPath
-	return []file{
+	return []nodeFile{
 		exporterSettings(e, secured),
 		{kind: "package", path: packagePath, to: name, data: deb, text: "install " + name},
 		{kind: "program", path: programPath, link: packagedPath, to: link, text: "replace " + programPath + " by a " + link},
-		removed("unit", unitPath),
+		absentFile("unit", unitPath),
 	}, nil
 }
 
 // exporterSettings returns the file with the flags that differ from the default values.
-func exporterSettings(e *op.Env, secured bool) file {
+func exporterSettings(e *op.Env, secured bool) nodeFile {
 	m := e.Want().Monitoring
 	var flags []string
-	if m.Exporter.Port != servePort {
+	if m.Exporter.Port != defaultServePort {
 		flags = append(flags, fmt.Sprintf("--web.listen-address=:%d", m.Exporter.Port))
 	}
-	if m.Cephx.Name != "" && m.Cephx.Name != serveUser {
+	if m.Cephx.Name != "" && m.Cephx.Name != defaultCephUser {
 		flags = append(flags, "--ceph.user="+m.Cephx.Name)
 	}
-	if m.Cephx.Name != "" && m.Cephx.Keyring != serveKeyring {
+	if m.Cephx.Name != "" && m.Cephx.Keyring != defaultKeyring {
 		flags = append(flags, "--ceph.keyring="+m.Cephx.Keyring)
 	}
 	if secured {
@@ -70,10 +70,10 @@ func exporterSettings(e *op.Env, secured bool) file {
 	}
 
 	if flags == nil {
-		return removed("settings", dropInPath)
+		return absentFile("settings", dropInPath)
 	}
-	return file{
-		kind: "settings", path: dropInPath, mode: "0644", data: []byte(header + packaging.ClusterArguments(flags...)),
+	return nodeFile{
+		kind: "settings", path: dropInPath, mode: "0644", data: []byte(fileHeader + packaging.ClusterArguments(flags...)),
 		to: "port, user and keyring of the file", text: "write the flags of the exporter to " + dropInPath,
 	}
 }
@@ -103,7 +103,7 @@ func exporterProgram(e *op.Env) (name string, deb, program []byte, err error) {
 }
 
 // planExporterFiles plans the files of one node. stop are the commands that stop the exporter before a file is replaced.
-func planExporterFiles(o *op.Op, node string, files []file, stop []nodes.Command) ([]engine.Change, error) {
+func planExporterFiles(o *op.Op, node string, files []nodeFile, stop []nodes.Command) ([]engine.Change, error) {
 	var paths []string
 	for _, f := range files {
 		paths = append(paths, f.path)
@@ -126,8 +126,8 @@ func planExporterFiles(o *op.Op, node string, files []file, stop []nodes.Command
 			continue
 		}
 
-		changes = append(changes, replace(o.Env, node, f.text, f.kind+f.path, sums[f.path], f.to, func(o *op.Op) error {
-			commands, err := upload(o, node, f)
+		changes = append(changes, fileChange(o.Env, node, f.text, f.kind+f.path, sums[f.path], f.to, func(o *op.Op) error {
+			commands, err := prepareFile(o, node, f)
 			if err != nil {
 				return err
 			}
@@ -138,7 +138,7 @@ func planExporterFiles(o *op.Op, node string, files []file, stop []nodes.Command
 }
 
 // fileDiffers returns whether a file must be written or removed. sums are those of the files on the node.
-func fileDiffers(o *op.Op, node string, f file, sums map[string]string) (bool, error) {
+func fileDiffers(o *op.Op, node string, f nodeFile, sums map[string]string) (bool, error) {
 	sum := sums[f.path]
 	switch {
 	case f.link != "": // a link has the sum of its target; a missing file needs no link
@@ -147,7 +147,7 @@ func fileDiffers(o *op.Op, node string, f file, sums map[string]string) (bool, e
 		return false, nil
 	case f.data == nil: // an unwanted file is removed only if quorate has written it
 		text, err := o.ReadFile(node, f.path)
-		return strings.HasPrefix(text, header), err
+		return strings.HasPrefix(text, fileHeader), err
 	case f.path == packagePath && sum == op.Sum(f.data): // the package can be removed, or replaced by another version
 		installed, err := o.PackageVersion(node, exporterUnit)
 		if err != nil {
@@ -159,8 +159,8 @@ func fileDiffers(o *op.Op, node string, f file, sums map[string]string) (bool, e
 	return sum != op.Sum(f.data), nil
 }
 
-// upload copies a large file to a node, and returns the commands that replace the old one.
-func upload(o *op.Op, node string, f file) ([]nodes.Command, error) {
+// prepareFile copies a large file to a node, and returns the commands that replace the old one.
+func prepareFile(o *op.Op, node string, f nodeFile) ([]nodes.Command, error) {
 	switch {
 	case f.link != "":
 		return []nodes.Command{nodes.Change("ln", "-sf", f.link, f.path)}, nil

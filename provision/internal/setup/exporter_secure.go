@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// security is what the cluster has of `quorate setup --secure`.
-type security struct {
+// securityState is what the cluster has of `quorate setup --secure`.
+type securityState struct {
 	on       bool           // after this run
 	stored   []string       // the files of the cluster that exist
 	secrets  secure.Secrets // empty if they do not exist yet
@@ -30,7 +30,7 @@ func IsSecure(ctx context.Context, e *op.Env) (bool, error) {
 
 // readSecurity takes a cluster for secure if it has the secrets, or if one node uses them. So only --no-secure opens the exporters,
 // and not a file that was lost.
-func readSecurity(o *op.Op) (s security, err error) {
+func readSecurity(o *op.Op) (s securityState, err error) {
 	secrets, err := o.ReadClusterFile(secure.SecretsFile)
 	if err != nil {
 		return s, err
@@ -100,7 +100,7 @@ func nodesWith(o *op.Op, path string, matches func(text string) bool) ([]string,
 }
 
 // planSecrets plans the CA and the password of the cluster.
-func planSecrets(o *op.Op, s security) (changes []engine.Change, err error) {
+func planSecrets(o *op.Op, s securityState) (changes []engine.Change, err error) {
 	if !s.on {
 		return nil, nil
 	}
@@ -145,7 +145,7 @@ func planSecrets(o *op.Op, s security) (changes []engine.Change, err error) {
 }
 
 // planCertificate plans the files of one node: their creation before the flags of the exporter change, or their removal after it.
-func planCertificate(o *op.Op, node string, s security, stop []nodes.Command) (before, after []engine.Change, err error) {
+func planCertificate(o *op.Op, node string, s securityState, stop []nodes.Command) (before, after []engine.Change, err error) {
 	found, err := o.Existing(node, secure.Paths()...)
 	if err != nil {
 		return nil, nil, err
@@ -166,12 +166,12 @@ func planCertificate(o *op.Op, node string, s security, stop []nodes.Command) (b
 	}
 	write := func(o *op.Op) error { return writeCertificate(o, node) }
 	text := "write the certificate and the login of the exporter to " + secure.Dir
-	c := replace(o.Env, node, text, path, strings.Join(found, " "), "current", write)
+	c := fileChange(o.Env, node, text, path, strings.Join(found, " "), "current", write)
 	return []engine.Change{c}, nil, nil
 }
 
 // outdatedSecureFiles lists the files in secure.Dir that a node must get.
-func outdatedSecureFiles(o *op.Op, node string, s security) (paths []string, err error) {
+func outdatedSecureFiles(o *op.Op, node string, s securityState) (paths []string, err error) {
 	if s.secrets.CA == "" {
 		return secure.Paths(), nil
 	}
@@ -206,8 +206,8 @@ func writeCertificate(o *op.Op, node string) error {
 	return replaceFiles(o, node, files...)
 }
 
-// planOpening says that the exporters have no login, and removes the secrets after the nodes have stopped using them.
-func planOpening(o *op.Op, s security, nodesChange bool) (changes []engine.Change) {
+// planOpenAccess says that the exporters have no login, and removes the secrets after the nodes have stopped using them.
+func planOpenAccess(o *op.Op, s securityState, nodesChange bool) (changes []engine.Change) {
 	if s.on || !o.Want().Monitoring.Exporter.Install {
 		return nil
 	}

@@ -30,12 +30,12 @@ func tokenPath(e *op.Env) string {
 	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
 }
 
-// unsaved is a file that exists while the token is created. If it is found later, the secret was lost.
-func unsaved(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
+// pendingTokenPath is a file that exists while the token is created. If it is found later, the secret was lost.
+func pendingTokenPath(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
 
-// tokenToRotate returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
+// isTokenRotationDue returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
 // lifetime is left.
-func tokenToRotate(o *op.Op) (bool, error) {
+func isTokenRotationDue(o *op.Op) (bool, error) {
 	if o.TokenRotated() {
 		return false, nil
 	}
@@ -77,12 +77,12 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 		return []engine.Change{planNewToken(o.Env, options[""])}, nil
 	}
 
-	rotate, err := tokenToRotate(o)
+	rotate, err := isTokenRotationDue(o)
 	if err != nil {
 		return nil, err
 	}
 	if !rotate && saved == "" {
-		pending, err := o.LocalFile(unsaved(o.Env))
+		pending, err := o.LocalFile(pendingTokenPath(o.Env))
 		if err != nil {
 			return nil, err
 		}
@@ -137,7 +137,7 @@ func exportersWithoutToken(o *op.Op) ([]string, error) {
 		return nil, nil
 	}
 	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {
-		if text, err := o.ReadFile(node, exporterToken); err != nil || text != "" {
+		if text, err := o.ReadFile(node, exporterTokenPath); err != nil || text != "" {
 			return nil, err
 		}
 		return []string{node}, nil
@@ -192,7 +192,7 @@ func rotateToken(o *op.Op, acl []proxmox.ACL, old pve.Token, expiry int64) error
 // createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0.
 func createToken(o *op.Op, p pve.Params, expiry int64) error {
 	op.AddOptional(p, "expire", expiry)
-	if err := o.Files.Write(unsaved(o.Env), []byte("the API token is being created\n"), 0o600); err != nil {
+	if err := o.Files.Write(pendingTokenPath(o.Env), []byte("the API token is being created\n"), 0o600); err != nil {
 		return err
 	}
 	type newToken struct {
@@ -207,7 +207,7 @@ func createToken(o *op.Op, p pve.Params, expiry int64) error {
 	if err := o.Files.Write(o.Want().Monitoring.Token.SecretOut, []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
 		return err
 	}
-	return o.Files.Remove(unsaved(o.Env))
+	return o.Files.Remove(pendingTokenPath(o.Env))
 }
 
 // knownToken returns the token with its secret, or "". It is in a file on this machine, or on the nodes that have an exporter. If
@@ -220,7 +220,7 @@ func knownToken(o *op.Op) (string, error) {
 	var installed []string
 	if o.Want().Monitoring.Exporter.Install {
 		installed, err = op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {
-			text, err := o.ReadFile(node, exporterToken)
+			text, err := o.ReadFile(node, exporterTokenPath)
 			return []string{text}, err
 		})
 		if err != nil {

@@ -94,13 +94,13 @@ func planPagerNode(o *op.Op, node string, c install.Config) ([]engine.Change, er
 	// The user's rules are checked in the plan already. If a wrong rule stopped the run only at this step, the exporters could have new
 	// certificates that the pagers do not trust yet. A node without a pager has no promtool yet, and is checked only before the write.
 	if c.Alerts.HasOwnRules() {
-		if err := checkOwnRules(o, node, files); err != nil && !nodes.ExitedWith(err, noSuchCommand) {
+		if err := checkOwnRules(o, node, files); err != nil && !nodes.ExitedWith(err, exitCommandNotFound) {
 			return nil, err
 		}
 	}
 
 	check := func(o *op.Op) error { return checkPagerFiles(o, node, c, files) }
-	changes, err := planPagerOn(o, node, c, files, check)
+	changes, err := planPagerInstall(o, node, c, files, check)
 	if err != nil || len(changes) == 0 {
 		return nil, err
 	}
@@ -142,8 +142,8 @@ func pagerNotes(o *op.Op, c install.Config) []engine.Change {
 	return notes
 }
 
-// planPagerOn plans the packages, files and services of one node. check runs right before the files are written.
-func planPagerOn(o *op.Op, node string, c install.Config, files []install.File, check func(*op.Op) error) ([]engine.Change, error) {
+// planPagerInstall plans the packages, files and services of one node. check runs right before the files are written.
+func planPagerInstall(o *op.Op, node string, c install.Config, files []install.File, check func(*op.Op) error) ([]engine.Change, error) {
 	changes, err := planPagerPackages(o, node)
 	if err != nil {
 		return nil, err

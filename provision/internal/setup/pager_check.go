@@ -13,12 +13,12 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// noSuchCommand is the exit code of a shell that does not find a program.
-const noSuchCommand = 127
+// exitCommandNotFound is the exit code of a shell that does not find a program.
+const exitCommandNotFound = 127
 
 // checkPagerFiles refuses files with which the pager of a node would not work.
 func checkPagerFiles(o *op.Op, node string, c install.Config, files []install.File) error {
-	if c.CA == notMadeYet {
+	if c.CA == secretPlaceholder {
 		err := errors.New("the exporters require a login, but " + secure.SecretsFile + " is missing")
 		return op.Advise(err, node, "run `quorate setup`, which makes new secrets; the pager of this node was not changed")
 	}
@@ -26,7 +26,7 @@ func checkPagerFiles(o *op.Op, node string, c install.Config, files []install.Fi
 		return nil
 	}
 	err := checkOwnRules(o, node, files)
-	if nodes.ExitedWith(err, noSuchCommand) {
+	if nodes.ExitedWith(err, exitCommandNotFound) {
 		return op.Advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
 	}
 	return err
@@ -41,8 +41,8 @@ func checkOwnRules(o *op.Op, node string, files []install.File) error {
 		check := nodes.Query("promtool", "check", "rules", "/dev/stdin")
 		check.Stdin = f.Data
 		err := o.Run(node, check)
-		if op.CommandFailed(err) && !nodes.ExitedWith(err, noSuchCommand) {
-			reason := strings.Fields(withoutPosition.ReplaceAllString(nodes.Stderr(err), ""))
+		if op.CommandFailed(err) && !nodes.ExitedWith(err, exitCommandNotFound) {
+			reason := strings.Fields(promtoolPosition.ReplaceAllString(nodes.Stderr(err), ""))
 			return fmt.Errorf("correct the rule in %s: %s", alertconfig.Path, strings.Join(reason, " "))
 		}
 		return err
@@ -50,5 +50,5 @@ func checkOwnRules(o *op.Op, node string, files []install.File) error {
 	return nil
 }
 
-// withoutPosition matches the places that promtool names. They are not those of the user's file.
-var withoutPosition = regexp.MustCompile(`FAILED:|/dev/stdin:( \d+:\d+:)?`)
+// promtoolPosition matches the places that promtool names. They are not those of the user's file.
+var promtoolPosition = regexp.MustCompile(`FAILED:|/dev/stdin:( \d+:\d+:)?`)

@@ -19,13 +19,13 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// notMadeYet stands for a secret in a plan.
-const notMadeYet = "not made yet"
+// secretPlaceholder stands for a secret in a plan.
+const secretPlaceholder = "not made yet"
 
 // pagerConfig returns the configuration of the pager, from the file and from what is installed on the nodes.
 func pagerConfig(o *op.Op) (c install.Config, err error) {
 	m := o.Want().Monitoring
-	c = install.Config{Cluster: o.Name(), Exporter: cmp.Or(m.Exporter.Port, servePort)}
+	c = install.Config{Cluster: o.Name(), Exporter: cmp.Or(m.Exporter.Port, defaultServePort)}
 	if c.Program, err = installedProgram(o); err != nil {
 		return c, err
 	}
@@ -45,8 +45,8 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 	}
 	if security.on {
 		// The step before makes the secrets. Until then, the plan needs only the same number of files.
-		c.CA = cmp.Or(security.secrets.Trusted(), notMadeYet)
-		c.Password = cmp.Or(security.secrets.Login, notMadeYet)
+		c.CA = cmp.Or(security.secrets.Trusted(), secretPlaceholder)
+		c.Password = cmp.Or(security.secrets.Login, secretPlaceholder)
 	}
 
 	// Commands list the nodes in different orders. Another order in the files would restart all pagers.
@@ -57,7 +57,7 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		}
 
 		node := install.Node{Name: n.Name, Addr: n.Management}
-		needsLogin, err := exporterAccess(o, &node)
+		needsLogin, err := readExporterAccess(o, &node)
 		if err != nil {
 			return c, err
 		}
@@ -123,8 +123,8 @@ var (
 	webConfigFlag = regexp.MustCompile(`(?m)^[^#\n]*--web\.config\.file[= ]["']?([^"'\s]+)`)
 )
 
-// exporterAccess adds to n how its exporter is reached, and returns whether the exporter requires a login.
-func exporterAccess(o *op.Op, n *install.Node) (login bool, err error) {
+// readExporterAccess adds to n how its exporter is reached, and returns whether the exporter requires a login.
+func readExporterAccess(o *op.Op, n *install.Node) (login bool, err error) {
 	flags, err := o.ReadFile(n.Name, packaging.FlagsFile)
 	if err != nil {
 		return false, err

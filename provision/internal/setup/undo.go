@@ -21,8 +21,8 @@ func Undo(e *op.Env) []engine.Step {
 // UndoPager returns the steps that remove the pager. The Debian packages stay installed.
 func UndoPager(e *op.Env) []engine.Step { return []engine.Step{undoPager(e)} }
 
-// later returns a line that says that an object cannot be removed now, because of err.
-func later(node, path, text string, err error) []engine.Change {
+// postponedRemoval returns a line that says that an object cannot be removed now, because of err.
+func postponedRemoval(node, path, text string, err error) []engine.Change {
 	return []engine.Change{{
 		Node: node, Text: text + " cannot be removed now", Path: path, To: RunAgainLater, Action: engine.Noop, Note: err.Error(),
 	}}
@@ -37,7 +37,7 @@ func planRemoval(e *op.Env, path string, f func(o *op.Op, node string) ([]engine
 	return e.PlanEach(e.Names(), func(o *op.Op, node string) ([]engine.Change, error) {
 		changes, err := f(o, node)
 		if err != nil {
-			return later(node, path, "the "+path, err), nil
+			return postponedRemoval(node, path, "the "+path, err), nil
 		}
 		return changes, nil
 	})
@@ -60,11 +60,11 @@ func withClusterFiles(e *op.Env, ofNodes planFunc, text string, paths ...string)
 
 		switch {
 		case err != nil:
-			return append(changes, later("", path, text, err)...), nil
+			return append(changes, postponedRemoval("", path, text, err)...), nil
 		case len(found) == 0:
 			return changes, nil
 		case !m.Serves():
-			return append(changes, later("", path, text, errors.New("the cluster has no quorum"))...), nil
+			return append(changes, postponedRemoval("", path, text, errors.New("the cluster has no quorum"))...), nil
 		}
 		return append(changes, o.Remove("", path, text, func(o *op.Op) error { return o.Run(m.Node, nodes.RemoveFile(found...)) })), nil
 	})

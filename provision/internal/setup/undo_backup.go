@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// removeBackupTimer plans the removal of the units of `quorate backup timer`, which fail without the program. They stay if their
+// planBackupTimerRemoval plans the removal of the units of `quorate backup timer`, which fail without the program. They stay if their
 // program exists and is not among the removed files.
-func removeBackupTimer(o *op.Op, node string, removed []string) ([]engine.Change, error) {
+func planBackupTimerRemoval(o *op.Op, node string, removed []string) ([]engine.Change, error) {
 	found, err := o.Existing(node, nodes.BackupTimerFile, nodes.BackupServiceFile)
 	if err != nil || len(found) == 0 {
 		return nil, err

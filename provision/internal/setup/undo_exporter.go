@@ -12,7 +12,7 @@ import (
 
 // undoExporter removes the exporter that quorate has installed.
 func undoExporter(e *op.Env) engine.Step {
-	ofNodes := planRemoval(e, "exporter", removeTimerAndExporter)
+	ofNodes := planRemoval(e, "exporter", planTimerAndExporterRemoval)
 	return engine.Step{
 		Name:    "exporter",
 		Title:   "remove the exporter from every node",
@@ -23,19 +23,19 @@ func undoExporter(e *op.Env) engine.Step {
 	}
 }
 
-func removeTimerAndExporter(o *op.Op, node string) ([]engine.Change, error) {
-	exporter, removed, err := removeExporter(o, node)
+func planTimerAndExporterRemoval(o *op.Op, node string) ([]engine.Change, error) {
+	exporter, removed, err := planExporterRemoval(o, node)
 	if err != nil {
 		return nil, err
 	}
-	timer, err := removeBackupTimer(o, node, removed)
+	timer, err := planBackupTimerRemoval(o, node, removed)
 	return append(timer, exporter...), err
 }
 
-// removeExporter also returns the files that its changes remove.
-func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []string, err error) {
+// planExporterRemoval also returns the files that its changes remove.
+func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, removed []string, err error) {
 	keyring := o.Want().Monitoring.Cephx.Keyring
-	paths := append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)
+	paths := append([]string{unitPath, dropInPath, programPath, exporterTokenPath, keyring, packagePath}, secure.Paths()...)
 	found, err := o.Existing(node, paths...)
 	if err != nil {
 		return nil, nil, err
@@ -56,7 +56,7 @@ func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []s
 	installedBySetup := slices.Contains(found, packagePath) // quorate has installed the package
 	var kept []string
 	if hasPackage && !installedBySetup {
-		kept = append(kept, exporterToken, keyring) // the package uses them
+		kept = append(kept, exporterTokenPath, keyring) // the package uses them
 	}
 	isUsersCopy := unit == "" && !installedBySetup // quorate has installed neither a unit nor a package, so it has not copied the program
 	isThisProgram := this.Path == programPath && this.Host == node
@@ -67,7 +67,7 @@ func removeExporter(o *op.Op, node string) (changes []engine.Change, removed []s
 	if len(files) == 0 {
 		return nil, nil, nil
 	}
-	if unit != "" && !strings.HasPrefix(unit, header) {
+	if unit != "" && !strings.HasPrefix(unit, fileHeader) {
 		text := "the exporter is kept, because " + unitPath + " was not written by quorate"
 		return []engine.Change{{Node: node, Path: "exporter", Action: engine.Noop, Text: text}}, nil, nil
 	}

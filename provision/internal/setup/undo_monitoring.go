@@ -18,14 +18,14 @@ func undoAccess(e *op.Env) engine.Step {
 		Title:   "remove its API account and its Ceph user",
 		Needs:   []string{"exporter"},
 		CarryOn: true,
-		Plan:    e.Plan(removeAccess),
+		Plan:    e.Plan(planAccessRemoval),
 	}
 }
 
-func removeAccess(o *op.Op) ([]engine.Change, error) {
+func planAccessRemoval(o *op.Op) ([]engine.Change, error) {
 	byHand, err := op.OnNodes(o, o.Names(), installedByHand)
 	if err != nil {
-		return later("", "account", "the API account and the Ceph user", err), nil
+		return postponedRemoval("", "account", "the API account and the Ceph user", err), nil
 	}
 	if len(byHand) > 0 {
 		text := "the API account and the Ceph user are kept, because the Debian package quorate uses them"
@@ -33,13 +33,13 @@ func removeAccess(o *op.Op) ([]engine.Change, error) {
 	}
 
 	m := o.Want().Monitoring
-	account, err := removeAccount(o)
+	account, err := planAccountRemoval(o)
 	if err != nil {
-		account = later("", "user/"+m.User, "the user "+m.User, err)
+		account = postponedRemoval("", "user/"+m.User, "the user "+m.User, err)
 	}
-	cephUser, err := removeCephUser(o)
+	cephUser, err := planCephUserRemoval(o)
 	if err != nil {
-		cephUser = later("", "cephx/"+m.Cephx.Name, "the Ceph user "+m.Cephx.Name, err)
+		cephUser = postponedRemoval("", "cephx/"+m.Cephx.Name, "the Ceph user "+m.Cephx.Name, err)
 	}
 	return append(account, cephUser...), nil
 }
@@ -61,8 +61,8 @@ func installedByHand(o *op.Op, node string) ([]string, error) {
 	return []string{node}, nil
 }
 
-// removeAccount plans the removal of the token, and of the user if quorate has created it. Proxmox VE also removes their rights.
-func removeAccount(o *op.Op) ([]engine.Change, error) {
+// planAccountRemoval plans the removal of the token, and of the user if quorate has created it. Proxmox VE also removes their rights.
+func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 	members, err := o.Cluster()
 	if err != nil {
 		return nil, err
@@ -116,8 +116,8 @@ func nodeWithCephConf(o *op.Op) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// removeCephUser plans the removal of the Ceph user, if it has only the rights that quorate gives.
-func removeCephUser(o *op.Op) ([]engine.Change, error) {
+// planCephUserRemoval plans the removal of the Ceph user, if it has only the rights that quorate gives.
+func planCephUserRemoval(o *op.Op) ([]engine.Change, error) {
 	node, err := nodeWithCephConf(o)
 	if err != nil || node == "" {
 		return nil, err
