@@ -28,7 +28,7 @@ func (slowNodes) Run(ctx context.Context, _ nodes.Command) (nodes.Output, error)
 func TestASlowCephGetsMoreTimeInTheSecondAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &op.Env{Nodes: slowNodes{}}
-		judgedByState(e, nil)
+		verifyByState(e, nil)
 		ceph := cephop.Shell{Op: &op.Op{Env: e, Ctx: t.Context()}, Node: "pve1"}
 		if err := ceph.Purge(2); !nodes.Passing(err) {
 			t.Errorf("the engine would not repeat the step after %v", err)

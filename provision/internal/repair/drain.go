@@ -15,8 +15,8 @@ import (
 // A drain marks OSDs out, and ends when Ceph has moved what it can. With hosts of unequal size that is not all, and
 // `ceph osd safe-to-destroy` never agrees. A CRUSH weight of 0 only makes that rarer, so the weights are left alone.
 
-// restTime is how long Ceph must be at rest. The states of placement groups are some seconds older than the OSD map.
-const restTime = time.Minute
+// minRestDuration is how long Ceph must be at rest. The states of placement groups are some seconds older than the OSD map.
+const minRestDuration = time.Minute
 
 // drainNote is part of the plan of a drain that no new OSD can help.
 const drainNote = "this can take hours; placement groups for which Ceph finds no other OSD continue with one copy less"
@@ -28,7 +28,7 @@ func (r retirement) markOut(o *op.Op) error {
 	if err != nil {
 		return err
 	}
-	if err := r.secondFault(m.Up()); err != nil {
+	if err := r.checkOthersRun(m.Up()); err != nil {
 		return err
 	}
 	return ceph.Change(append([]string{"osd", "out"}, cephop.Numbers(r.ids)...)...)
@@ -46,12 +46,12 @@ func (r retirement) drain(o *op.Op, newOSDFollows bool) (unplaced int, err error
 		if safe, err := ceph.SafeToDestroy(r.ids); safe || err != nil {
 			return safe, err
 		}
-		if !rest.over(o.Clock.Now(), data.AtRest(r.ids)) {
+		if !rest.observe(o.Clock.Now(), data.AtRest(r.ids)) {
 			return false, nil
 		}
 
 		// A working copy is not given up because its new place is down.
-		if down := missingOSDs(data.OSDMap); len(down) > 0 && slices.ContainsFunc(r.ids, data.Serves) {
+		if down := inButDownOSDs(data.OSDMap); len(down) > 0 && slices.ContainsFunc(r.ids, data.Serves) {
 			err := fmt.Errorf("some data of %s has no other place while %s is down", cephop.OSDNames(r.ids), cephop.OSDNames(down))
 			return false, op.Advise(err, "", "start or replace %s first", cephop.OSDNames(down))
 		}
@@ -89,8 +89,8 @@ func unplacedText(groups int) string {
 // A restTimer measures for how long Ceph has been at rest.
 type restTimer struct{ since time.Time }
 
-// over notes a state, and returns whether Ceph has been at rest for restTime.
-func (t *restTimer) over(now time.Time, atRest bool) bool {
+// observe notes a state, and returns whether Ceph has been at rest for minRestDuration.
+func (t *restTimer) observe(now time.Time, atRest bool) bool {
 	if !atRest {
 		t.since = time.Time{}
 		return false
@@ -98,5 +98,5 @@ func (t *restTimer) over(now time.Time, atRest bool) bool {
 	if t.since.IsZero() {
 		t.since = now
 	}
-	return now.Sub(t.since) >= restTime
+	return now.Sub(t.since) >= minRestDuration
 }

@@ -71,29 +71,29 @@ func removeRecord(o *op.Op, name string) error {
 type sharedView[V any] struct {
 	read func(*op.Op) (V, error)
 
-	mu    sync.Mutex
-	value V
-	err   error
-	until time.Time
+	mu         sync.Mutex
+	value      V
+	err        error
+	validUntil time.Time
 }
 
-// viewLife is shorter than the pause between two attempts of the engine, so that each attempt reads again.
-const viewLife = time.Second
+// viewTTL is shorter than the pause between two attempts of the engine, so that each attempt reads again.
+const viewTTL = time.Second
 
 func (s *sharedView[V]) get(o *op.Op) (V, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !o.Clock.Now().Before(s.until) {
+	if !o.Clock.Now().Before(s.validUntil) {
 		s.value, s.err = s.read(o)
-		s.until = o.Clock.Now().Add(viewLife)
+		s.validUntil = o.Clock.Now().Add(viewTTL)
 	}
 	return s.value, s.err
 }
 
-func (s *sharedView[V]) forget() {
+func (s *sharedView[V]) invalidate() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.until = time.Time{}
+	s.validUntil = time.Time{}
 }
 
 // step returns a step whose changes depend on the view. A change that destroys something must read again by itself.
@@ -105,30 +105,30 @@ func (s *sharedView[V]) step(e *op.Env, step engine.Step, plan func(*op.Op, V) (
 		}
 		return plan(o, view)
 	})
-	return s.around(e, step)
+	return s.withInvalidation(e, step)
 }
 
-// around makes the view read again after each change and each wait of a step.
-func (s *sharedView[V]) around(e *op.Env, step engine.Step) engine.Step {
+// withInvalidation makes the view read again after each change and each wait of a step.
+func (s *sharedView[V]) withInvalidation(e *op.Env, step engine.Step) engine.Step {
 	plan := step.Plan
 	step.Plan = e.Plan(func(o *op.Op) ([]engine.Change, error) {
 		changes, err := plan(o.Ctx)
 		for i := range changes {
-			changes[i].Do = s.thenForget(changes[i].Do)
+			changes[i].Do = s.thenInvalidate(changes[i].Do)
 		}
 		return changes, err
 	})
-	step.Resume = s.thenForget(step.Resume)
-	step.Wait = s.thenForget(step.Wait)
+	step.Resume = s.thenInvalidate(step.Resume)
+	step.Wait = s.thenInvalidate(step.Wait)
 	return step
 }
 
-func (s *sharedView[V]) thenForget(do action) action {
+func (s *sharedView[V]) thenInvalidate(do action) action {
 	if do == nil {
 		return nil
 	}
 	return func(ctx context.Context, report engine.Reporter) error {
-		defer s.forget()
+		defer s.invalidate()
 		return do(ctx, report)
 	}
 }
@@ -147,8 +147,8 @@ func inOrder(all ...engine.Step) []engine.Step {
 	return all
 }
 
-// remark returns a line of a plan that only informs.
-func remark(node, path, text string) engine.Change {
+// infoLine returns a line of a plan that only informs.
+func infoLine(node, path, text string) engine.Change {
 	return engine.Change{Node: node, Path: path, Action: engine.Noop, Text: text}
 }
 

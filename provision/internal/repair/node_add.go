@@ -28,32 +28,32 @@ type NodeAddition struct {
 
 // NewNodeAddition prepares the join of a node. staysOff and asks are as in NewNodeRemoval.
 func NewNodeAddition(n spec.Node, staysOff string, asks bool) *NodeAddition {
-	a := &NodeAddition{departure{node: n.Name, record: "add-" + n.Name, staysOff: staysOff, asks: asks}}
-	a.reused = append(a.reused, n.Management)
+	a := &NodeAddition{departure{node: n.Name, recordName: "add-" + n.Name, staysOff: staysOff, canAsk: asks}}
+	a.reusedAddresses = append(a.reusedAddresses, n.Management)
 	for _, nic := range n.NICs {
-		a.reused = append(a.reused, nic.Address)
+		a.reusedAddresses = append(a.reusedAddresses, nic.Address)
 	}
 	return a
 }
 
 // ConfirmDead asks for the name of the node if the plan replaces its old installation.
 func (a *NodeAddition) ConfirmDead(ask func(question string) (string, error)) error {
-	if v := a.shown(); !a.replaces(v) || !a.isDead(v) || a.staysOff == a.node {
+	if v := a.firstView(); !a.replacesOldSystem(v) || !a.isDead(v) || a.staysOff == a.node {
 		return nil
 	}
 	return a.confirm(ask)
 }
 
-// replaces returns whether the name still belongs to an old installation.
-func (a *NodeAddition) replaces(v nodeView) bool {
+// replacesOldSystem returns whether the name still belongs to an old installation.
+func (a *NodeAddition) replacesOldSystem(v nodeView) bool {
 	if v.saved {
 		return v.OldSystem
 	}
 	return a.isDead(v)
 }
 
-// joins returns whether there is work. A member that is online is only brought up to date.
-func (a *NodeAddition) joins(v nodeView) bool { return v.saved || !v.online }
+// needsJoin returns whether there is work. A member that is online is only brought up to date.
+func (a *NodeAddition) needsJoin(v nodeView) bool { return v.saved || !v.online }
 
 // Steps is the method of steps.Job. The machine gets its network before the cluster is changed.
 func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
@@ -63,7 +63,7 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 	}
 	oldSystemStep := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
 		return step(name, title, func(o *op.Op, v nodeView) ([]engine.Change, error) {
-			if !a.replaces(v) {
+			if !a.replacesOldSystem(v) {
 				return nil, nil
 			}
 			return plan(o, v)
@@ -83,7 +83,7 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 		oldSystemStep("old-keys", "keys of the old installation", a.planOldKeys),
 		step("qdevice-remove", "quorum device (QDevice)", a.planQDevicePause),
 		view.step(e, build.Join(e), a.planJoin),
-		view.around(e, build.InstallCeph(e, []string{a.node})),
+		view.withInvalidation(e, build.InstallCeph(e, []string{a.node})),
 		view.step(e, activate, a.planOSDs),
 		step("ceph-noout", "flag noout", a.planNoout),
 		view.step(e, daemons, a.planDaemons),
@@ -95,18 +95,18 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 	// not leave the cluster without it.
 	device := step("qdevice", "quorum device (QDevice)", a.planQDevice)
 	device.Needs = []string{"join"}
-	device.Wait = e.WaitUntilNone("the quorum device", op.QuorumLimit, "", a.withoutQDevice)
+	device.Wait = e.WaitUntilNone("the quorum device", op.QuorumLimit, "", a.nodesWithoutQDevice)
 	end := step("finish", "end of the addition", a.planEnd)
 	end.Needs = []string{work[len(work)-1].Name, device.Name}
-	return judgedByState(e, append(work, device, end))
+	return verifyByState(e, append(work, device, end))
 }
 
 func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 	c := engine.Change{Path: "node/" + a.node, From: "new", To: "noted", Action: engine.Create, Text: "add " + a.node}
-	if !a.joins(v) {
-		return []engine.Change{remark("", c.Path, a.node+" is in the cluster already")}, nil
+	if !a.needsJoin(v) {
+		return []engine.Change{infoLine("", c.Path, a.node+" is in the cluster already")}, nil
 	}
-	if a.replaces(v) {
+	if a.replacesOldSystem(v) {
 		why, err := a.whyNotGone(o, v, true)
 		if err != nil {
 			return nil, err
@@ -119,11 +119,11 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 		}
 	}
 	if v.saved {
-		return nil, a.remarkLocalDisksAgain(o, v)
+		return nil, a.adviseAboutLocalDisksAgain(o, v)
 	}
 
 	c.Text = "note what " + a.node + " gets, for a run after an interruption"
-	v.OldSystem = a.replaces(v)
+	v.OldSystem = a.replacesOldSystem(v)
 	if v.OldSystem {
 		c.From = "dead"
 		c.Text = "save the configuration below " + backupDir + ", because " + a.node + " was installed again"
@@ -156,7 +156,7 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 		if err := removeRecord(o, "remove-"+a.node); err != nil {
 			return err
 		}
-		return writeRecord(o, a.record, v.nodeRecord)
+		return writeRecord(o, a.recordName, v.nodeRecord)
 	})
 	return []engine.Change{c}, nil
 }
@@ -167,19 +167,19 @@ func (a *NodeAddition) guestsToStart(o *op.Op, v nodeView) ([]int, error) {
 	start := v.Start
 	for _, g := range v.guests(a.node) {
 		s, err := readStranded(o, v.state.Reader, g)
-		a.remarkCopy(g, s)
+		a.adviseAboutCopy(g, s)
 		isHAGuest := v.state.UnderHA(g) || v.Suspended[g.SID()] != ""
 		switch {
 		case err != nil:
 			return nil, err
 		case s.movedTo != "":
-			a.remarkMove(g, s.movedTo)
+			a.adviseAboutMove(g, s.movedTo)
 		case len(s.local) > 0:
-			if err := a.remarkLocalDisks(o, v, g, s); err != nil {
+			if err := a.adviseAboutLocalDisks(o, v, g, s); err != nil {
 				return nil, err
 			}
 		case len(s.devices) > 0:
-			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
+			a.addAdvice("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
 		case s.onBoot && !isHAGuest && !slices.Contains(start, g.VMID):
 			start = append(start, g.VMID)
 		}
@@ -204,7 +204,7 @@ func (a *NodeAddition) planOldKeys(o *op.Op, v nodeView) ([]engine.Change, error
 }
 
 func (a *NodeAddition) planJoin(o *op.Op, v nodeView) ([]engine.Change, error) {
-	if !a.replaces(v) {
+	if !a.replacesOldSystem(v) {
 		return build.PlanMembers(o)
 	}
 	m, err := o.Cluster()
@@ -225,7 +225,7 @@ func (a *NodeAddition) ownOSDs(o *op.Op) (nodedisk.FoundOSDs, error) {
 }
 
 func (a *NodeAddition) planOSDs(o *op.Op, v nodeView) ([]engine.Change, error) {
-	if v.ceph.via == "" {
+	if v.ceph.commandNode == "" {
 		return nil, nil
 	}
 	found, err := a.ownOSDs(o)
@@ -236,19 +236,19 @@ func (a *NodeAddition) planOSDs(o *op.Op, v nodeView) ([]engine.Change, error) {
 	changes, err := nodedisk.PlanActivation(o, found)
 	for _, id := range v.ceph.osds {
 		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.Present(), id) && !bool(osd.Up) {
-			changes = append(changes, remark(a.node, cephop.OSDName(id), "no disk has the data of "+cephop.OSDName(id)))
-			a.remark(cephop.OSDName(id) + " stays down: connect its disk and run this command again, or run `quorate osd replace`")
+			changes = append(changes, infoLine(a.node, cephop.OSDName(id), "no disk has the data of "+cephop.OSDName(id)))
+			a.addAdvice(cephop.OSDName(id) + " stays down: connect its disk and run this command again, or run `quorate osd replace`")
 		}
 	}
 	if len(v.ceph.osds)+len(found.Present()) == 0 {
-		a.remark(a.node + " has no OSDs, and " + found.EmptyDisks() + ". To create one, run `pveceph osd create DEVICE` there, or add it to the cluster file")
+		a.addAdvice(a.node + " has no OSDs, and " + found.EmptyDisks() + ". To create one, run `pveceph osd create DEVICE` there, or add it to the cluster file")
 	}
 	return changes, err
 }
 
 // osdsDown lists the OSDs on the disks that are not up.
 func (a *NodeAddition) osdsDown(o *op.Op) ([]string, error) {
-	if len(o.Spec.CephNodes()) == 0 || !a.joins(a.shown()) {
+	if len(o.Spec.CephNodes()) == 0 || !a.needsJoin(a.firstView()) {
 		return nil, nil
 	}
 	found, err := a.ownOSDs(o)
@@ -263,17 +263,17 @@ func (a *NodeAddition) osdsDown(o *op.Op) ([]string, error) {
 
 // planNoout removes the flag with which the user has kept the OSDs in while the node was installed.
 func (a *NodeAddition) planNoout(o *op.Op, v nodeView) ([]engine.Change, error) {
-	if !a.joins(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], cephhealth.NoOut) {
+	if !a.needsJoin(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], cephhealth.NoOut) {
 		return nil, nil
 	}
 	return []engine.Change{o.Remove("", "crush/"+a.node+"/noout", "the flag noout of the host "+a.node, func(o *op.Op) error {
-		return cephop.Shell{Op: o, Node: v.ceph.via}.Change("osd", "unset-group", cephhealth.NoOut, a.node)
+		return cephop.Shell{Op: o, Node: v.ceph.commandNode}.Change("osd", "unset-group", cephhealth.NoOut, a.node)
 	})}, nil
 }
 
 // planDaemons creates the daemons that the node had, and a monitor and a manager if the cluster has fewer than three.
 func (a *NodeAddition) planDaemons(o *op.Op, v nodeView) ([]engine.Change, error) {
-	if v.ceph.via == "" || !a.joins(v) {
+	if v.ceph.commandNode == "" || !a.needsJoin(v) {
 		return nil, nil
 	}
 	var changes []engine.Change
@@ -281,7 +281,7 @@ func (a *NodeAddition) planDaemons(o *op.Op, v nodeView) ([]engine.Change, error
 		clusterHasFew := k.Kind != "mds" && max(len(v.ceph.elsewhere[k.Kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
 		nodeHadOne := len(v.Daemons[k.Kind]) > 0
 		isWanted := clusterHasFew || nodeHadOne
-		exists := len(v.ceph.own[k.Kind]) > 0 && !a.replaces(v) // an earlier step removes the daemons of an old installation
+		exists := len(v.ceph.own[k.Kind]) > 0 && !a.replacesOldSystem(v) // an earlier step removes the daemons of an old installation
 		if isWanted && !exists {
 			changes = append(changes, planDaemon(o.Env, k, a.node))
 		}
@@ -290,42 +290,42 @@ func (a *NodeAddition) planDaemons(o *op.Op, v nodeView) ([]engine.Change, error
 }
 
 func (a *NodeAddition) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
-	if !a.joins(v) {
+	if !a.needsJoin(v) {
 		return nil, nil
 	}
 	return []engine.Change{o.Remove("", "node/"+a.node+"/record", "the record of this command", func(o *op.Op) error {
-		if err := a.remarkStoppedHA(o, v); err != nil {
+		if err := a.adviseAboutStoppedHA(o, v); err != nil {
 			return err
 		}
-		if err := a.remarkRecoveries(o); err != nil {
+		if err := a.adviseAboutFailovers(o); err != nil {
 			return err
 		}
-		return removeRecord(o, a.record)
+		return removeRecord(o, a.recordName)
 	})}, nil
 }
 
-// remarkRecoveries names the guests that are still off. The addition can be faster than the failover of the old installation.
-func (a *NodeAddition) remarkRecoveries(o *op.Op) error {
+// adviseAboutFailovers names the guests that are still off. The addition can be faster than the failover of the old installation.
+func (a *NodeAddition) adviseAboutFailovers(o *op.Op) error {
 	s, err := o.Operation().ReadState(o.Ctx)
 	if err != nil {
 		return err
 	}
 	for _, g := range s.Guests {
 		if service, _ := s.HA.Service(g.SID()); service.State.Phase() == pve.HAFailingOver {
-			a.remark(fmt.Sprintf("check that HA starts %s: it is in the state %q; see `ha-manager status`", g, service.State))
+			a.addAdvice(fmt.Sprintf("check that HA starts %s: it is in the state %q; see `ha-manager status`", g, service.State))
 		}
 	}
 	return nil
 }
 
-// remarkStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
-func (a *NodeAddition) remarkStoppedHA(o *op.Op, v nodeView) error {
+// adviseAboutStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
+func (a *NodeAddition) adviseAboutStoppedHA(o *op.Op, v nodeView) error {
 	if len(v.others) != 1 {
 		return nil
 	}
 	daemons, err := build.HADaemons(o, v.others)
 	for _, name := range daemons.Stopped {
-		a.remark("run " + build.StartHACommand + " on " + name + ": HA is stopped there")
+		a.addAdvice("run " + build.StartHACommand + " on " + name + ": HA is stopped there")
 	}
 	return err
 }

@@ -21,16 +21,16 @@ import (
 
 // nodeCeph is what Ceph has of one node. It is empty in a cluster without Ceph.
 type nodeCeph struct {
-	via       string // another node, which runs the commands
-	data      copies.Cluster
-	osds      []int
-	bucket    bool                // the CRUSH map has a host with its name
-	own       map[string][]string // its daemons that Ceph still knows, by kind
-	elsewhere map[string][]string // the other nodes with a daemon, by kind
-	addresses []netip.Addr        // of its monitors and OSDs
-	osdHosts  []string            // all nodes with OSDs
-	monitors  []string
-	quorum    []string
+	commandNode string // another node, which runs the commands
+	data        copies.Cluster
+	osds        []int
+	hasBucket   bool                // the CRUSH map has a host with its name
+	own         map[string][]string // its daemons that Ceph still knows, by kind
+	elsewhere   map[string][]string // the other nodes with a daemon, by kind
+	addresses   []netip.Addr        // of its monitors and OSDs
+	osdHosts    []string            // all nodes with OSDs
+	monitors    []string
+	quorum      []string
 }
 
 // daemonKinds are in the order in which daemons are created.
@@ -53,11 +53,11 @@ func readNodeCeph(o *op.Op, node string, v nodeView) (c nodeCeph, err error) {
 	if !v.state.Ceph.Runs() {
 		return c, nil
 	}
-	c.via = v.state.Ceph.Node
-	if c.via == node {
+	c.commandNode = v.state.Ceph.Node
+	if c.commandNode == node {
 		return c, errors.New("only " + node + " has Ceph: first install Ceph on another node, or remove Ceph")
 	}
-	ceph := cephop.Shell{Op: o, Node: c.via}
+	ceph := cephop.Shell{Op: o, Node: c.commandNode}
 	if err := c.readOSDs(ceph, node); err != nil {
 		return c, err
 	}
@@ -92,7 +92,7 @@ func (c *nodeCeph) readOSDs(ceph cephop.Shell, node string) error {
 	}
 	for _, b := range tree.Nodes {
 		if b.Type == "host" && b.Name == node {
-			c.bucket = true
+			c.hasBucket = true
 			c.osds = append(c.osds, b.Children...)
 		}
 	}
@@ -157,7 +157,7 @@ func (c *nodeCeph) readDaemons(ceph cephop.Shell, node string, recorded map[stri
 }
 
 func (c *nodeCeph) readKind(ceph cephop.Shell, node, kind string, recorded []string) error {
-	listed, err := pve.ReadCephDaemons(ceph.Op.Ctx, ceph.Op.Nodes.API(c.via), c.via, kind)
+	listed, err := pve.ReadCephDaemons(ceph.Op.Ctx, ceph.Op.Nodes.API(c.commandNode), c.commandNode, kind)
 	if err != nil {
 		return err
 	}
@@ -214,7 +214,7 @@ func (d *departure) planDaemonRemoval(o *op.Op, v nodeView) ([]engine.Change, er
 		}
 	}
 
-	if v.ceph.via == "" {
+	if v.ceph.commandNode == "" {
 		return changes, nil
 	}
 	without := func(text string) string { return cephconf.Without(text, sections, v.Addresses) }
@@ -246,7 +246,7 @@ func (d *departure) removeDaemon(o *op.Op, kind, name string) error {
 		return err
 	}
 
-	ceph := cephop.Shell{Op: o, Node: v.ceph.via}
+	ceph := cephop.Shell{Op: o, Node: v.ceph.commandNode}
 	if kind != "mon" {
 		if v.online {
 			if err := o.Run(d.node, disableDaemon(kind, name)); err != nil {
@@ -294,8 +294,8 @@ func (d *departure) planSuccessors(o *op.Op, v nodeView) ([]engine.Change, error
 		if k.Kind == "mon" && len(chosen) < missing {
 			left := len(v.ceph.elsewhere[k.Kind]) + len(chosen)
 			text := "Ceph keeps only " + human.Count(left, "monitor") + ", so it stops if one fails"
-			changes = append(changes, remark("", "mon", text+": no other online node has Ceph"))
-			d.remark(text + ": add a node with `quorate node add`")
+			changes = append(changes, infoLine("", "mon", text+": no other online node has Ceph"))
+			d.addAdvice(text + ": add a node with `quorate node add`")
 		}
 	}
 	return changes, nil
@@ -316,7 +316,7 @@ func planDaemon(e *op.Env, k build.DaemonSet, node string) engine.Change {
 
 // nodesForDaemon returns the online nodes that have Ceph and no daemon of a kind. Those with a monitor come first.
 func nodesForDaemon(o *op.Op, v nodeView, kind string) ([]string, error) {
-	conf, err := op.OfNode(o, v.ceph.via, pve.ReadCephConf)
+	conf, err := op.OfNode(o, v.ceph.commandNode, pve.ReadCephConf)
 	if err != nil {
 		return nil, err
 	}

@@ -22,17 +22,17 @@ import (
 
 // A departure ends the membership of a system: of a node that leaves for good, or of the old installation of one that joins again.
 type departure struct {
-	node     string
-	record   string       // its name
-	staysOff string       // the node of which the user has said that its old system never starts again
-	asks     bool         // the user can be asked for this
-	reused   []netip.Addr // addresses of the old system that the new one has
+	node            string
+	recordName      string       // its name
+	staysOff        string       // the node of which the user has said that its old system never starts again
+	canAsk          bool         // the user can be asked for this
+	reusedAddresses []netip.Addr // addresses of the old system that the new one has
 
 	mu       sync.Mutex
 	first    *nodeView // what the plan has shown
 	faults   []string
-	remarks  []string // for Next
-	retiring *osdDecision
+	advice   []string // for Next
+	decision *osdDecision
 }
 
 // A nodeRecord is what is needed of a node when the cluster does not know it any more.
@@ -89,7 +89,7 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 		}
 	}
 
-	record, err := readRecord[nodeRecord](o, v.state.Reader, d.record)
+	record, err := readRecord[nodeRecord](o, v.state.Reader, d.recordName)
 	if err != nil {
 		return v, err
 	}
@@ -102,7 +102,7 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 		return v, err
 	}
 	if !v.saved {
-		if v.nodeRecord, err = d.describe(o, v); err != nil {
+		if v.nodeRecord, err = d.makeRecord(o, v); err != nil {
 			return v, err
 		}
 	}
@@ -115,8 +115,8 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 	return v, nil
 }
 
-// describe makes the record.
-func (d *departure) describe(o *op.Op, v nodeView) (r nodeRecord, err error) {
+// makeRecord makes the record.
+func (d *departure) makeRecord(o *op.Op, v nodeView) (r nodeRecord, err error) {
 	r.Daemons = v.ceph.own
 	r.Counts = v.ceph.counts()
 	m, err := o.ClusterAt(v.state.Reader)
@@ -153,12 +153,12 @@ func (d *departure) editRecord(o *op.Op, edit func(*nodeRecord)) error {
 	if err != nil {
 		return err
 	}
-	record, err := readRecord[nodeRecord](o, m.Node, d.record)
+	record, err := readRecord[nodeRecord](o, m.Node, d.recordName)
 	if err != nil || record == nil {
-		return cmp.Or(err, fmt.Errorf("%s was removed while this command ran", recordPath(d.record)))
+		return cmp.Or(err, fmt.Errorf("%s was removed while this command ran", recordPath(d.recordName)))
 	}
 	edit(record)
-	return writeRecord(o, d.record, record)
+	return writeRecord(o, d.recordName, record)
 }
 
 // signsOfLife lists what of a node still answers. Its corosync can be dead while its guests and OSDs run.
@@ -180,12 +180,12 @@ func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 
 	var addresses []string
 	for _, a := range v.Addresses {
-		if v.listed && !slices.Contains(d.reused, a) { // later, another machine may get the address
+		if v.listed && !slices.Contains(d.reusedAddresses, a) { // later, another machine may get the address
 			addresses = append(addresses, a.String())
 		}
 	}
 	answers, err := op.OnNodes(o, addresses, func(o *op.Op, address string) ([]string, error) {
-		for _, witness := range v.witnesses() {
+		for _, witness := range v.probingNodes() {
 			answer, err := AnswerAt(o, witness, netip.MustParseAddr(address))
 			if err != nil {
 				return nil, err
@@ -199,8 +199,8 @@ func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 	return append(signs, answers...), err
 }
 
-// witnesses returns the nodes that try the addresses of a dead one. Only a node with OSDs is sure to be in both networks of Ceph.
-func (v nodeView) witnesses() []string {
+// probingNodes returns the nodes that try the addresses of a dead one. Only a node with OSDs is sure to be in both networks of Ceph.
+func (v nodeView) probingNodes() []string {
 	if !slices.Contains(v.ceph.osdHosts, v.state.Reader) {
 		for _, node := range v.others {
 			if slices.Contains(v.ceph.osdHosts, node) {
@@ -242,7 +242,7 @@ func (d *departure) whyNotGone(o *op.Op, v nodeView, planning bool) (operation.R
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	asksLater := planning && d.asks
+	asksLater := planning && d.canAsk
 	if d.isDead(v) && d.staysOff != d.node && !asksLater {
 		return operation.Because(staysOffNotConfirmed,
 			"%s is not online; if its old system is off and never starts again, confirm this with --stays-off %[1]s", d.node), nil
@@ -270,7 +270,7 @@ func (d *departure) readBeforeRemoval(o *op.Op) (nodeView, error) {
 	if err != nil {
 		return v, err
 	}
-	if v.online && d.shown().online {
+	if v.online && d.firstView().online {
 		return v, nil
 	}
 	return d.checkGone(o)
@@ -341,9 +341,9 @@ func (d *departure) planQDeviceRemoval(o *op.Op, v nodeView, why string) ([]engi
 	if err != nil || host == "" {
 		return nil, err
 	}
-	if offline := d.offline(v); len(offline) > 0 {
-		d.remark("run `pvecm qdevice remove` when all members are online")
-		return []engine.Change{remark("", "qdevice", "the quorum device stays, because "+strings.Join(offline, ", ")+" is offline")}, nil
+	if offline := d.offlineMembers(v); len(offline) > 0 {
+		d.addAdvice("run `pvecm qdevice remove` when all members are online")
+		return []engine.Change{infoLine("", "qdevice", "the quorum device stays, because "+strings.Join(offline, ", ")+" is offline")}, nil
 	}
 	return []engine.Change{{
 		Text: "remove the quorum device " + host, Path: "qdevice", From: host, To: "none", Action: engine.Update, Risk: engine.Low, Note: why,
@@ -355,22 +355,22 @@ func (d *departure) planQDeviceRemoval(o *op.Op, v nodeView, why string) ([]engi
 	}}, nil
 }
 
-// offline returns the other members that are offline.
-func (d *departure) offline(v nodeView) []string {
+// offlineMembers returns the other members that are offline.
+func (d *departure) offlineMembers(v nodeView) []string {
 	return slices.DeleteFunc(v.state.NodeNames(), func(n string) bool { return n == d.node || slices.Contains(v.others, n) })
 }
 
-// remark adds something that the user has to do afterwards.
-func (d *departure) remark(text string) {
+// addAdvice adds something that the user has to do afterwards.
+func (d *departure) addAdvice(text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !slices.Contains(d.remarks, text) {
-		d.remarks = append(d.remarks, text)
+	if !slices.Contains(d.advice, text) {
+		d.advice = append(d.advice, text)
 	}
 }
 
-// fault adds something that does not work after the command, but does not stop it.
-func (d *departure) fault(text string) {
+// addFault adds something that does not work after the command, but does not stop it.
+func (d *departure) addFault(text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.faults = append(d.faults, text)
@@ -380,7 +380,7 @@ func (d *departure) fault(text string) {
 func (d *departure) Next() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return slices.Sorted(slices.Values(d.remarks)) // steps are planned at the same time
+	return slices.Sorted(slices.Values(d.advice)) // steps are planned at the same time
 }
 
 // Faults is the method of steps.Job.
@@ -390,8 +390,8 @@ func (d *departure) Faults() []string {
 	return slices.Clone(d.faults)
 }
 
-// shown returns the view of the first plan. It is empty if there was none.
-func (d *departure) shown() nodeView {
+// firstView returns the view of the first plan. It is empty if there was none.
+func (d *departure) firstView() nodeView {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.first == nil {

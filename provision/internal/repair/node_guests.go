@@ -24,8 +24,8 @@ import (
 
 // The guests of a node that leaves.
 
-// failoverLimit is longer than HA needs to fence a node, also if it was the master.
-const failoverLimit = 10 * time.Minute
+// failoverTimeout is longer than HA needs to fence a node, also if it was the master.
+const failoverTimeout = 10 * time.Minute
 
 func (r *NodeRemoval) planGuests(o *op.Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
@@ -206,15 +206,15 @@ func readStranded(o *op.Op, member string, g pve.Guest) (s strandedGuest, err er
 	return s, nil
 }
 
-// remarkMove names a guest that HA or a person has moved during the command, which therefore does not start it.
-func (d *departure) remarkMove(g pve.Guest, node string) {
-	d.remark("check that " + g.String() + " runs on " + node + ": it has moved there during this command")
+// adviseAboutMove names a guest that HA or a person has moved during the command, which therefore does not start it.
+func (d *departure) adviseAboutMove(g pve.Guest, node string) {
+	d.addAdvice("check that " + g.String() + " runs on " + node + ": it has moved there during this command")
 }
 
-// remarkCopy warns of a guest that can be the old copy of one in another cluster.
-func (d *departure) remarkCopy(g pve.Guest, s strandedGuest) {
+// adviseAboutCopy warns of a guest that can be the old copy of one in another cluster.
+func (d *departure) adviseAboutCopy(g pve.Guest, s strandedGuest) {
 	if s.mayBeCopy {
-		d.remark("find out whether " + g.String() + " has moved to another cluster before you unlock, start or restore it: " +
+		d.addAdvice("find out whether " + g.String() + " has moved to another cluster before you unlock, start or restore it: " +
 			"it has the lock of a migration, and must not run twice")
 	}
 }
@@ -222,10 +222,10 @@ func (d *departure) remarkCopy(g pve.Guest, s strandedGuest) {
 // planRescue gives a guest of a dead node to another node. Only its configuration moves.
 func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Change, error) {
 	haState := v.Suspended[g.SID()] // the state to request after the move; set already if an interrupted run has suspended HA
-	stuckState := haLeaves(v.state, g)
+	stuckState := stateWithoutFailover(v.state, g)
 	// HA fails this guest over by itself. If this command also moved the configuration, the guest could run twice.
 	if v.state.UnderHA(g) && haState == "" && stuckState == "" {
-		return remark("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
+		return infoLine("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
 	}
 
 	c := guestChange(g)
@@ -234,8 +234,8 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 		return c, err
 	}
 	if s.movedTo != "" {
-		r.remarkMove(g, s.movedTo)
-		return remark("", c.Path, g.String()+" has moved to "+s.movedTo), nil
+		r.adviseAboutMove(g, s.movedTo)
+		return infoLine("", c.Path, g.String()+" has moved to "+s.movedTo), nil
 	}
 	replicas, err := r.readReplicas(o, v, g, s)
 	if err != nil {
@@ -260,7 +260,7 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 	start := s.onBoot && canStart && haState == ""
 
 	// Refuse the move, or say whether the guest runs afterwards and what the user has to do.
-	r.remarkCopy(g, s)
+	r.adviseAboutCopy(g, s)
 	switch {
 	case len(replicas.unread) > 0:
 		return op.Forbidden(c, "its newest replica is not known: "+replicas.String()+replicas.unreadAdvice(v, g)), nil
@@ -268,28 +268,28 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 		return op.Forbidden(c, "no online node has all its storages; enable them on another node"), nil
 	case len(replicas.found) > 0:
 		c.Note = "it stays off, because later writes are lost: " + replicas.String()
-		r.remark(replicas.startAdvice(g))
+		r.addAdvice(replicas.startAdvice(g))
 	case len(s.local) > 0:
 		c.Note = "it stays off: its disks on " + strings.Join(s.local, ", ") + " are on the dead node"
-		r.remark(s.restoreAdvice(g))
+		r.addAdvice(s.restoreAdvice(g))
 	case len(s.devices) > 0:
 		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
-		r.remark("correct the paths and devices of " + g.String() + ", then start it")
+		r.addAdvice("correct the paths and devices of " + g.String() + ", then start it")
 	case s.obstacles[target] != "":
 		c.Note = "it stays off: " + s.obstacles[target]
-		r.remark("start " + g.String() + " when a node has what it needs: " + s.obstacles[target])
+		r.addAdvice("start " + g.String() + " when a node has what it needs: " + s.obstacles[target])
 	case s.mayBeCopy:
 		c.Note = "it stays off: it has the lock of a migration"
 	case haState == pve.HARequestStarted:
 		c.Note = "HA starts it there"
 	case haState != "":
 		c.Note = "it stays off, in the HA state " + strconv.Quote(string(haState))
-		r.remark("run `ha-manager set " + g.SID() + " --state started` if " + g.String() + " should run")
+		r.addAdvice("run `ha-manager set " + g.SID() + " --state started` if " + g.String() + " should run")
 	case start:
 		c.Text += ", and start it"
 	default:
 		c.Note = "it stays off, because it does not start at boot"
-		r.remark("start " + g.String() + " if it ran before")
+		r.addAdvice("start " + g.String() + " if it ran before")
 	}
 
 	c.Do = o.Do(func(o *op.Op) error {
@@ -370,7 +370,7 @@ func (r *NodeRemoval) rescue(o *op.Op, g pve.Guest, s strandedGuest, replicas gu
 	}
 	if now, exists := v.state.Guest(g.VMID); now.Node != r.Node { // HA or a person was faster
 		if exists {
-			r.remarkMove(g, now.Node)
+			r.adviseAboutMove(g, now.Node)
 		}
 		return nil
 	}
@@ -393,7 +393,7 @@ func (r *NodeRemoval) rescue(o *op.Op, g pve.Guest, s strandedGuest, replicas gu
 
 // waitForFailover returns when HA has no guest on a dead node.
 func (r *NodeRemoval) waitForFailover(o *op.Op) error {
-	err := o.Wait("HA to move its guests", failoverLimit, func(o *op.Op) (bool, string, error) {
+	err := o.Wait("HA to move its guests", failoverTimeout, func(o *op.Op) (bool, string, error) {
 		s, err := o.Operation().ReadState(o.Ctx, r.Node)
 		var left []string
 		for _, g := range s.Guests {
@@ -443,7 +443,7 @@ func (d *departure) startGuest(o *op.Op, g pve.Guest) error {
 	}
 	status, err := o.Operation().GuestStatus(o.Ctx, g)
 	if err == nil && !status.IsOn() {
-		d.fault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
+		d.addFault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
 	}
 	return err
 }

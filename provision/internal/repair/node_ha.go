@@ -15,8 +15,8 @@ import (
 
 // The guests that HA leaves on a dead node. HA ignores them while their configurations move, so they keep their settings and rules.
 
-// haLeaves returns the state because of which HA never moves a guest of a dead node, or "" (PVE::HA::Manager).
-func haLeaves(s cluster.State, g pve.Guest) string {
+// stateWithoutFailover returns the state because of which HA never moves a guest of a dead node, or "" (PVE::HA::Manager).
+func stateWithoutFailover(s cluster.State, g pve.Guest) string {
 	service, _ := s.HA.Service(g.SID())
 	switch {
 	case !s.UnderHA(g):
@@ -55,7 +55,7 @@ func (r *NodeRemoval) suspendHA(o *op.Op, g pve.Guest, after pve.HARequest) erro
 		return err
 	}
 
-	return o.Wait("HA to release "+g.String(), failoverLimit, func(o *op.Op) (bool, string, error) {
+	return o.Wait("HA to release "+g.String(), failoverTimeout, func(o *op.Op) (bool, string, error) {
 		s, err := o.Operation().ReadState(o.Ctx, r.Node)
 		if err := cmp.Or(err, o.Interrupted()); err != nil {
 			return false, "", err

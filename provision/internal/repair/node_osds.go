@@ -12,49 +12,49 @@ import (
 
 // The OSDs of a node that leaves for good.
 
-// osdsOf returns the way for the OSDs of the node, which is chosen once.
-func (d *departure) osdsOf(o *op.Op, v nodeView) (decision osdDecision, err error) {
+// decideForOSDs returns the way for the OSDs of the node, which is chosen once.
+func (d *departure) decideForOSDs(o *op.Op, v nodeView) (decision osdDecision, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.retiring == nil {
-		decision.retirement = newRetirement(v.ceph.via, v.ceph.osds, v.ceph.data.OSDMap)
+	if d.decision == nil {
+		decision.retirement = newRetirement(v.ceph.commandNode, v.ceph.osds, v.ceph.data.OSDMap)
 		if len(v.ceph.osds) > 0 {
 			if decision.noRoom, err = decision.whyNoRoom(o, v.ceph.data); err != nil {
 				return decision, err
 			}
 		}
-		d.retiring = new(decision)
+		d.decision = new(decision)
 	}
-	decision = *d.retiring
+	decision = *d.decision
 	decision.ids = v.ceph.osds // those that are left
 	return decision, nil
 }
 
 // whyOSDsStay returns why the OSDs cannot be removed. Working copies are not given up for lack of room.
 func (d *departure) whyOSDsStay(o *op.Op, v nodeView) (operation.Reasons, error) {
-	decision, err := d.osdsOf(o, v)
+	decision, err := d.decideForOSDs(o, v)
 	switch {
 	case err != nil || len(decision.ids) == 0:
 		return nil, err
-	case v.online && !decision.moves():
+	case v.online && !decision.drains():
 		return op.Reworded(decision.noRoom, "the data of its OSDs cannot move: ", "; first add a node with OSDs"), nil
 	}
-	return decision.refusal(v.ceph.data, decision.moves()), nil
+	return decision.whyNotDestroyable(v.ceph.data, decision.drains()), nil
 }
 
 func (d *departure) planOSDDrain(o *op.Op, v nodeView) ([]engine.Change, error) {
-	decision, err := d.osdsOf(o, v)
+	decision, err := d.decideForOSDs(o, v)
 	if err != nil || len(decision.ids) == 0 {
 		return nil, err
 	}
-	if !decision.moves() {
-		d.remark("the data of Ceph has one copy less until you add OSDs")
+	if !decision.drains() {
+		d.addAdvice("the data of Ceph has one copy less until you add OSDs")
 		text := "Ceph cannot make new copies of the data of " + cephop.OSDNames(decision.ids) + ": " + decision.noRoom.String()
-		return []engine.Change{remark("", "osds", text)}, nil
+		return []engine.Change{infoLine("", "osds", text)}, nil
 	}
 
 	if len(decision.stillIn(v.ceph.data.OSDMap)) == 0 {
-		c := remark("", "osds", "the OSDs are out; they are removed when Ceph has moved their data")
+		c := infoLine("", "osds", "the OSDs are out; they are removed when Ceph has moved their data")
 		c.Note = drainNote
 		return []engine.Change{c}, nil
 	}
@@ -65,19 +65,19 @@ func (d *departure) planOSDDrain(o *op.Op, v nodeView) ([]engine.Change, error) 
 }
 
 func (d *departure) waitForOSDDrain(o *op.Op, v nodeView) error {
-	decision, err := d.osdsOf(o, v)
-	if err != nil || len(decision.ids) == 0 || !decision.moves() {
+	decision, err := d.decideForOSDs(o, v)
+	if err != nil || len(decision.ids) == 0 || !decision.drains() {
 		return err
 	}
 	unplaced, err := decision.drain(o, false)
 	if unplaced > 0 {
-		d.remark(unplacedText(unplaced) + " before the removal; " + undersizedAdvice)
+		d.addAdvice(unplacedText(unplaced) + " before the removal; " + undersizedAdvice)
 	}
 	return err
 }
 
 func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error) {
-	decision, err := d.osdsOf(o, v)
+	decision, err := d.decideForOSDs(o, v)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error
 	for _, id := range v.ceph.osds {
 		osd, _ := v.ceph.data.OSD(id)
 		c := engine.Change{
-			Text: "remove " + cephop.OSDName(id) + " from Ceph", Path: cephop.OSDName(id), From: osd.UUID, To: decision.end("removed"),
+			Text: "remove " + cephop.OSDName(id) + " from Ceph", Path: cephop.OSDName(id), From: osd.UUID, To: decision.finalState("removed"),
 			Action: engine.Update, Risk: engine.High,
 			Note: "only if all data has enough complete copies on other nodes then; its disk is not erased",
 			Do:   o.Do(func(o *op.Op) error { return d.removeOSD(o, id, osd.UUID) }),
@@ -94,15 +94,15 @@ func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error
 		changes = append(changes, c)
 	}
 	if !v.online && len(changes) > 0 {
-		changes = append(changes, remark("", "osds/intact", "if the disks of these OSDs are intact, `quorate node add` keeps them instead"))
+		changes = append(changes, infoLine("", "osds/intact", "if the disks of these OSDs are intact, `quorate node add` keeps them instead"))
 	}
 
-	if v.ceph.bucket {
+	if v.ceph.hasBucket {
 		changes = append(changes, engine.Change{
 			Text: "remove the host " + d.node + " from the CRUSH map", Path: "crush/" + d.node, From: "there", To: "removed", Action: engine.Update,
 			Do: o.Do(func(o *op.Op) error {
 				// Ceph refuses this command if the host still has an OSD.
-				return cephop.Shell{Op: o, Node: v.ceph.via}.Change("osd", "crush", "rm", d.node)
+				return cephop.Shell{Op: o, Node: v.ceph.commandNode}.Change("osd", "crush", "rm", d.node)
 			}),
 		})
 	}
@@ -117,7 +117,7 @@ func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
 	if osd, _ := v.ceph.data.OSD(id); osd.UUID != uuid || !slices.Contains(v.ceph.osds, id) {
 		return errors.New(cephop.OSDName(id) + " is not the OSD of the plan any more")
 	}
-	decision, err := d.osdsOf(o, v)
+	decision, err := d.decideForOSDs(o, v)
 	if err != nil {
 		return err
 	}
@@ -134,5 +134,5 @@ func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
 		return err
 	}
 
-	return cephop.Shell{Op: o, Node: v.ceph.via}.Purge(id)
+	return cephop.Shell{Op: o, Node: v.ceph.commandNode}.Purge(id)
 }

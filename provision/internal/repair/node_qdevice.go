@@ -19,10 +19,10 @@ import (
 
 // planQDevicePause removes the quorum device. It refuses if the device is needed afterwards and could not be added again.
 func (a *NodeAddition) planQDevicePause(o *op.Op, v nodeView) ([]engine.Change, error) {
-	if v.listed && !a.replaces(v) {
+	if v.listed && !a.replacesOldSystem(v) {
 		return nil, nil
 	}
-	if !a.evenAfterwards(o) {
+	if !a.hasEvenNodeCount(o) {
 		return a.planQDeviceRemoval(o, v, human.Count(len(o.Names()), "node")+" need none")
 	}
 
@@ -45,7 +45,7 @@ func (a *NodeAddition) planQDevicePause(o *op.Op, v nodeView) ([]engine.Change, 
 	return []engine.Change{op.Refused(removal, why)}, nil
 }
 
-func (a *NodeAddition) evenAfterwards(o *op.Op) bool { return len(o.Names())%2 == 0 }
+func (a *NodeAddition) hasEvenNodeCount(o *op.Op) bool { return len(o.Names())%2 == 0 }
 
 // nodeForQDevice returns the first candidate that can log in to the quorum device without a password, or the reasons why none can.
 // `pvecm qdevice setup` needs this login. Usually the device has only the key of the node that first set it up (PVE::CLI::pvecm).
@@ -71,7 +71,7 @@ func nodeForQDevice(o *op.Op, candidates []string, host string) (string, operati
 
 // restoresQDevice returns whether the cluster had a quorum device and still needs it.
 func (a *NodeAddition) restoresQDevice(o *op.Op, v nodeView) bool {
-	return a.joins(v) && v.QDevice != "" && a.evenAfterwards(o)
+	return a.needsJoin(v) && v.QDevice != "" && a.hasEvenNodeCount(o)
 }
 
 func (a *NodeAddition) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error) {
@@ -101,9 +101,9 @@ func (a *NodeAddition) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error
 	}}, nil
 }
 
-// withoutQDevice lists the nodes that are not connected to the quorum device. A setup can stop after some of them.
-func (a *NodeAddition) withoutQDevice(o *op.Op) ([]string, error) {
-	if !a.restoresQDevice(o, a.shown()) {
+// nodesWithoutQDevice lists the nodes that are not connected to the quorum device. A setup can stop after some of them.
+func (a *NodeAddition) nodesWithoutQDevice(o *op.Op) ([]string, error) {
+	if !a.restoresQDevice(o, a.firstView()) {
 		return nil, nil
 	}
 	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {

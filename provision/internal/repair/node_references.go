@@ -147,10 +147,10 @@ func (r *NodeRemoval) checkEmpty(o *op.Op) (nodeView, error) {
 	if err != nil {
 		return v, err
 	}
-	return v, r.stillUsed(v)
+	return v, r.checkUnused(v)
 }
 
-func (r *NodeRemoval) stillUsed(v nodeView) error {
+func (r *NodeRemoval) checkUnused(v nodeView) error {
 	if guests := v.guests(r.Node); len(guests) > 0 {
 		return fmt.Errorf("%s has the guest %s again", r.Node, guests[0])
 	}
@@ -180,7 +180,7 @@ func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error
 	var changes []engine.Change
 	for _, id := range slices.Sorted(maps.Keys(storages)) {
 		if slices.Equal(storages[id].Nodes, pve.List{r.Node}) { // without nodes, it would be on all of them
-			r.remark("remove the storage " + id + ", which only " + r.Node + " had")
+			r.addAdvice("remove the storage " + id + ", which only " + r.Node + " had")
 			continue
 		}
 		edit := func(s *pve.Storage) { s.Nodes = slices.DeleteFunc(s.Nodes, func(n string) bool { return n == r.Node }) }
@@ -191,15 +191,15 @@ func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error
 	jobs, err := op.From(o, v.state.Reader, pve.BackupJobs().List)
 	for _, job := range jobs {
 		if job.Node == r.Node {
-			r.remark("give the backup job " + job.ID + " another node: it runs only on " + r.Node + ", so its guests get no backup")
+			r.addAdvice("give the backup job " + job.ID + " another node: it runs only on " + r.Node + ", so its guests get no backup")
 		}
 	}
 	return changes, err
 }
 
 func (r *NodeRemoval) planHostNames(o *op.Op, v nodeView) ([]engine.Change, error) {
-	for _, node := range r.offline(v) {
-		r.remark("run this command again when " + node + " is online")
+	for _, node := range r.offlineMembers(v) {
+		r.addAdvice("run this command again when " + node + " is online")
 	}
 	return op.OnNodes(o, v.others, func(o *op.Op, node string) ([]engine.Change, error) {
 		path := "/nodes/" + node + "/hosts"

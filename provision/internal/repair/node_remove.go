@@ -28,12 +28,12 @@ type NodeRemoval struct {
 // NewNodeRemoval prepares the removal of a node. staysOff is the name of the node if the user has confirmed that it is off for good.
 // asks says that ConfirmDead is called before the first change.
 func NewNodeRemoval(node, staysOff string, asks bool) *NodeRemoval {
-	return &NodeRemoval{Node: node, departure: departure{node: node, record: "remove-" + node, staysOff: staysOff, asks: asks}}
+	return &NodeRemoval{Node: node, departure: departure{node: node, recordName: "remove-" + node, staysOff: staysOff, canAsk: asks}}
 }
 
 // ConfirmDead asks for the name of the node if the plan treats it as dead.
 func (r *NodeRemoval) ConfirmDead(ask func(question string) (string, error)) error {
-	if !r.isDead(r.shown()) || r.staysOff == r.Node {
+	if !r.isDead(r.firstView()) || r.staysOff == r.Node {
 		return nil
 	}
 	return r.confirm(ask)
@@ -66,7 +66,7 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 		if err := r.waitForFailover(o); err != nil {
 			return err
 		}
-		return r.remarkReplicas(o)
+		return r.adviseAboutReplicas(o)
 	})
 
 	work := []engine.Step{
@@ -92,7 +92,7 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 
 	begin := step("check", "state of "+r.Node+", and a copy of the configuration", r.planBegin)
 	end := step("finish", "end of the removal", r.planEnd)
-	return judgedByState(e, inOrder(slices.Concat([]engine.Step{begin}, work, monitoringSteps(e), []engine.Step{end})...))
+	return verifyByState(e, inOrder(slices.Concat([]engine.Step{begin}, work, monitoringSteps(e), []engine.Step{end})...))
 }
 
 // monitoringSteps are those of `quorate setup`. They are unused if the file has no monitoring.
@@ -102,7 +102,7 @@ func monitoringSteps(e *op.Env) []engine.Step {
 
 // hasRemains returns whether the cluster has more of the node than names in files.
 func (r *NodeRemoval) hasRemains(o *op.Op, v nodeView) (bool, error) {
-	if v.saved || v.listed || r.isDead(v) || v.ceph.bucket {
+	if v.saved || v.listed || r.isDead(v) || v.ceph.hasBucket {
 		return true, nil
 	}
 	directories, err := r.planDirectories(o, v)
@@ -113,14 +113,14 @@ func (r *NodeRemoval) hasRemains(o *op.Op, v nodeView) (bool, error) {
 func (r *NodeRemoval) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		members := strings.Join(v.state.NodeNames(), ", ")
-		return []engine.Change{remark("", "node/"+r.Node, r.Node+" is not in the cluster, whose members are "+members)}, err
+		return []engine.Change{infoLine("", "node/"+r.Node, r.Node+" is not in the cluster, whose members are "+members)}, err
 	}
 
 	c := engine.Change{Path: "node/" + r.Node, From: "dead", To: "saved", Action: engine.Create}
 	if v.online {
 		c.From = "online"
 	}
-	why, err := r.refusal(o, v)
+	why, err := r.whyNotRemovable(o, v)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (r *NodeRemoval) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 		return []engine.Change{op.Refused(c, why)}, nil
 	}
 	if v.saved {
-		return []engine.Change{remark("", c.Path, "an earlier run has saved the configuration in "+v.Backup)}, nil
+		return []engine.Change{infoLine("", c.Path, "an earlier run has saved the configuration in "+v.Backup)}, nil
 	}
 
 	c.Text = "save /etc/pve and the maps of Ceph below " + backupDir + " on another node"
@@ -137,17 +137,17 @@ func (r *NodeRemoval) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 		if v.Backup, err = saveConfiguration(o, r.Node, v); err != nil {
 			return err
 		}
-		r.remark("the configuration from before the removal is in " + v.Backup + "; it contains keys, so remove it when all works")
+		r.addAdvice("the configuration from before the removal is in " + v.Backup + "; it contains keys, so remove it when all works")
 		if err := removeRecord(o, "add-"+r.Node); err != nil {
 			return err
 		}
-		return writeRecord(o, r.record, v.nodeRecord)
+		return writeRecord(o, r.recordName, v.nodeRecord)
 	})
 	return []engine.Change{c}, nil
 }
 
-// refusal returns why the node cannot be removed.
-func (r *NodeRemoval) refusal(o *op.Op, v nodeView) (operation.Reasons, error) {
+// whyNotRemovable returns why the node cannot be removed.
+func (r *NodeRemoval) whyNotRemovable(o *op.Op, v nodeView) (operation.Reasons, error) {
 	if !v.online && !v.SwitchedOff {
 		if why, err := r.whyNotGone(o, v, true); err != nil || len(why) > 0 {
 			return why, err
@@ -203,8 +203,8 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	}
 
 	files := map[string]string{"etc-pve.tar.gz": archive}
-	if v.ceph.via != "" {
-		ceph := cephop.Shell{Op: o, Node: v.ceph.via}
+	if v.ceph.commandNode != "" {
+		ceph := cephop.Shell{Op: o, Node: v.ceph.commandNode}
 		for name, command := range nodes.CephInventory() {
 			if files[name], err = ceph.Output(command); err != nil {
 				return "", err
@@ -220,14 +220,14 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	return member + ":" + dir, nil
 }
 
-// powerOffLimit is how long a server may need to shut down.
-const powerOffLimit = 15 * time.Minute
+// powerOffTimeout is how long a server may need to shut down.
+const powerOffTimeout = 15 * time.Minute
 
 func (r *NodeRemoval) planPowerOff(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if !v.online {
 		return nil, nil
 	}
-	r.remark("erase the disks of " + r.Node + " before you use the machine again: they have keys and data of the cluster. " +
+	r.addAdvice("erase the disks of " + r.Node + " before you use the machine again: they have keys and data of the cluster. " +
 		"First copy what you need from its local storages, such as backups")
 	return []engine.Change{{
 		Node: r.Node, Text: "remove its key of corosync, and switch it off", Path: "power", From: "on", To: "off",
@@ -240,7 +240,7 @@ func (r *NodeRemoval) powerOff(o *op.Op) error {
 	if err != nil {
 		return err
 	}
-	if err := r.stillUsed(v); err != nil {
+	if err := r.checkUnused(v); err != nil {
 		return err
 	}
 	if why := r.whyVoteIsNeeded(v); len(why) > 0 && v.online {
@@ -285,7 +285,7 @@ func (r *NodeRemoval) disableServices(o *op.Op, v nodeView) error {
 }
 
 func (r *NodeRemoval) waitUntilOff(o *op.Op) error {
-	return o.Wait(r.Node+" to be off", powerOffLimit, func(o *op.Op) (bool, string, error) {
+	return o.Wait(r.Node+" to be off", powerOffTimeout, func(o *op.Op) (bool, string, error) {
 		v, err := r.read(o)
 		if err != nil {
 			return false, "", err
@@ -305,7 +305,7 @@ func (r *NodeRemoval) planLastMembership(o *op.Op, v nodeView) ([]engine.Change,
 					return err
 				}
 			}
-			if err := r.stillUsed(v); err != nil {
+			if err := r.checkUnused(v); err != nil {
 				return err
 			}
 			return c.Do(o.Ctx, o.Report)
@@ -316,12 +316,12 @@ func (r *NodeRemoval) planLastMembership(o *op.Op, v nodeView) ([]engine.Change,
 
 // planQDevice removes the quorum device if an odd number of nodes is left. With it, they would tolerate fewer failures.
 func (r *NodeRemoval) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error) {
-	left := len(v.others) + len(r.offline(v))
+	left := len(v.others) + len(r.offlineMembers(v))
 	switch {
 	case !v.listed && !v.saved:
 		return nil, nil
 	case left == 2 && v.QDevice == "":
-		r.remark("the cluster has no quorum if one of its two nodes fails: add a node or a quorum device")
+		r.addAdvice("the cluster has no quorum if one of its two nodes fails: add a node or a quorum device")
 		return nil, nil
 	case left%2 == 0:
 		return nil, nil
@@ -333,6 +333,6 @@ func (r *NodeRemoval) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		return nil, err
 	}
-	remove := func(o *op.Op) error { return removeRecord(o, r.record) }
+	remove := func(o *op.Op) error { return removeRecord(o, r.recordName) }
 	return []engine.Change{o.Remove("", "node/"+r.Node+"/record", "the record of this command", remove)}, nil
 }

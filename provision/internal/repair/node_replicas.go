@@ -190,9 +190,9 @@ func (s strandedGuest) restoreAdvice(g pve.Guest) string {
 	return "restore " + g.String() + " from a backup"
 }
 
-// remarkLocalDisks says what to do with a guest that has local disks on a node that was installed again. They can have survived, and
+// adviseAboutLocalDisks says what to do with a guest that has local disks on a node that was installed again. They can have survived, and
 // are then newer than each replica, so the command does not move the guest.
-func (a *NodeAddition) remarkLocalDisks(o *op.Op, v nodeView, g pve.Guest, s strandedGuest) error {
+func (a *NodeAddition) adviseAboutLocalDisks(o *op.Op, v nodeView, g pve.Guest, s strandedGuest) error {
 	r, err := a.readReplicas(o, v, g, s)
 	if err != nil {
 		return err
@@ -215,19 +215,19 @@ func (a *NodeAddition) remarkLocalDisks(o *op.Op, v nodeView, g pve.Guest, s str
 		text += " (`zpool import` lists the pools that are not imported). Only if they are lost, use a replica: " + r.String() +
 			". For that, run " + strings.Join(commands, ", ")
 	}
-	a.remark(text)
+	a.addAdvice(text)
 	return nil
 }
 
-// remarkLocalDisksAgain repeats that advice after an interruption, for the guests that are still off.
-func (a *NodeAddition) remarkLocalDisksAgain(o *op.Op, v nodeView) error {
+// adviseAboutLocalDisksAgain repeats that advice after an interruption, for the guests that are still off.
+func (a *NodeAddition) adviseAboutLocalDisksAgain(o *op.Op, v nodeView) error {
 	for _, g := range v.guests(a.node) {
 		if g.IsOn() {
 			continue
 		}
 		s, err := readStranded(o, v.state.Reader, g)
 		if err == nil && len(s.local) > 0 {
-			err = a.remarkLocalDisks(o, v, g, s)
+			err = a.adviseAboutLocalDisks(o, v, g, s)
 		}
 		if err != nil {
 			return err

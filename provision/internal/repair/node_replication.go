@@ -41,7 +41,7 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *op.Op, v nodeView) ([]engine.Change,
 		}
 
 		c := r.jobRemoval(v, job)
-		r.remarkSnapshots(job)
+		r.adviseAboutSnapshots(job)
 		c.Do = o.Do(func(o *op.Op) error {
 			if _, err := r.checkGone(o); err != nil {
 				return err
@@ -94,7 +94,7 @@ func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, err
 			c.Note += "; the snapshots of the job on the guest's node are removed"
 			c.Do = o.Do(func(o *op.Op) error { return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
 		} else { // no node would run the removal
-			r.remarkSnapshots(job)
+			r.adviseAboutSnapshots(job)
 			c.Do = o.Do(func(o *op.Op) error { return deleteJob(o, job) })
 		}
 		changes = append(changes, c)
@@ -107,7 +107,7 @@ func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Chan
 	if g, exists := v.state.Guest(int(job.Guest.V)); exists {
 		name = g.String()
 	}
-	r.remark("create a new replication job for " + name +
+	r.addAdvice("create a new replication job for " + name +
 		" if it needs one, but only when the guest works: a job overwrites the replica on its target")
 	return engine.Change{
 		Text: "remove the replication job " + job.ID, Path: "replication/" + job.ID, From: "there", To: "removed", Action: engine.Update,
@@ -115,8 +115,8 @@ func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Chan
 	}
 }
 
-// jobRemovalLimit is the time for pvescheduler to remove jobs. It starts each minute, and runs one job after the other.
-const jobRemovalLimit = 30 * time.Minute
+// jobRemovalTimeout is the time for pvescheduler to remove jobs. It starts each minute, and runs one job after the other.
+const jobRemovalTimeout = 30 * time.Minute
 
 // A markedJob is a replication job with its mark for removal. A DELETE without force only sets this mark.
 type markedJob struct {
@@ -128,7 +128,7 @@ type markedJob struct {
 
 // waitForJobRemovals returns
 func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
-	err := o.Wait("the replication jobs to be removed", jobRemovalLimit, func(o *op.Op) (bool, string, error) {
+	err := o.Wait("the replication jobs to be removed", jobRemovalTimeout, func(o *op.Op) (bool, string, error) {
 		jobs, err := op.Read[[]markedJob](o, "", "/cluster/replication")
 		var left []string
 		for _, job := range jobs {
@@ -145,9 +145,9 @@ func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
 	return err
 }
 
-// remarkSnapshots names what deleteJob leaves.
-func (r *NodeRemoval) remarkSnapshots(job pve.ReplicationJob) {
-	r.remark("when the guest of the job " + job.ID + " works, remove its ZFS snapshots `@__replicate_" + job.ID +
+// adviseAboutSnapshots names what deleteJob leaves.
+func (r *NodeRemoval) adviseAboutSnapshots(job pve.ReplicationJob) {
+	r.addAdvice("when the guest of the job " + job.ID + " works, remove its ZFS snapshots `@__replicate_" + job.ID +
 		"_…` on all nodes, unless a new job has this ID: they keep old data, and grow")
 }
 
@@ -168,9 +168,9 @@ func checkNoJobs(o *op.Op, v nodeView, g pve.Guest) error {
 	return nil
 }
 
-// remarkReplicas says what to do with the guests that had replication jobs on the dead node, and have left it: in this run or an
+// adviseAboutReplicas says what to do with the guests that had replication jobs on the dead node, and have left it: in this run or an
 // earlier one, and by this command or by HA, which does not consider the age of a replica.
-func (r *NodeRemoval) remarkReplicas(o *op.Op) error {
+func (r *NodeRemoval) adviseAboutReplicas(o *op.Op) error {
 	v, err := r.read(o)
 	if err != nil {
 		return err
@@ -191,10 +191,10 @@ func (r *NodeRemoval) remarkReplicas(o *op.Op) error {
 			return err
 		case len(replicas.found) == 0:
 		case replicas.found[0].node != g.Node:
-			r.remark("check the data of " + g.String() + ": it has moved to " + g.Node +
+			r.addAdvice("check the data of " + g.String() + ": it has moved to " + g.Node +
 				", which does not have its best replica: " + replicas.String())
 		case !g.IsOn():
-			r.remark(replicas.startAdvice(g))
+			r.addAdvice(replicas.startAdvice(g))
 		}
 	}
 	return nil

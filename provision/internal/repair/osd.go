@@ -45,12 +45,12 @@ type osdDecision struct {
 	newFirst bool              // the new OSD is created first, and gets the data
 }
 
-// moves returns whether the data moves before the old OSD is destroyed.
-func (d osdDecision) moves() bool { return len(d.noRoom) == 0 || d.newFirst }
+// drains returns whether the data moves before the old OSD is destroyed.
+func (d osdDecision) drains() bool { return len(d.noRoom) == 0 || d.newFirst }
 
-// end returns the last state of an OSD for a plan. It includes the way, because the comparison of two plans ignores their remarks.
-func (d osdDecision) end(state string) string {
-	if d.moves() {
+// finalState returns the last state of an OSD for a plan. It includes the way, because the comparison of two plans ignores their remarks.
+func (d osdDecision) finalState(state string) string {
+	if d.drains() {
 		return state
 	}
 	return state + " without a drain"
@@ -60,25 +60,25 @@ func (d osdDecision) end(state string) string {
 type osdView struct {
 	osdDecision
 	osdRecord
-	saved bool   // the record is in /etc/pve
-	done  string // why there is nothing to replace, or ""
-	data  copies.Cluster
-	disks nodedisk.Inventory
-	uses  nodedisk.Uses
+	saved      bool   // the record is in /etc/pve
+	doneReason string // why there is nothing to replace, or ""
+	data       copies.Cluster
+	disks      nodedisk.Inventory
+	uses       nodedisk.Uses
 
 	old         *ceph.OSD // nil after its destruction
 	placeholder bool      // the ID is still that of the destroyed OSD
 	target      newDisk
 }
 
-// canBeFirst returns whether the new OSD can be created beside a working old one. A disk for DBs seldom has room for one more.
-func (v osdView) canBeFirst() bool {
-	return v.old != nil && bool(v.old.Up) && v.target.free() && v.DB == nil && v.WAL == nil
+// canCreateNewFirst returns whether the new OSD can be created beside a working old one. A disk for DBs seldom has room for one more.
+func (v osdView) canCreateNewFirst() bool {
+	return v.old != nil && bool(v.old.Up) && v.target.isFree() && v.DB == nil && v.WAL == nil
 }
 
-// newForRest returns whether the new OSD is created after the drain, for the copies that have found no other place.
-func (v osdView) newForRest() bool {
-	return v.canBeFirst() && v.moves() && !v.newFirst && !bool(v.old.In) && v.data.Stranded(v.ids) > 0
+// needsNewOSDAfterDrain returns whether the new OSD is created after the drain, for the copies that have found no other place.
+func (v osdView) needsNewOSDAfterDrain() bool {
+	return v.canCreateNewFirst() && v.drains() && !v.newFirst && !bool(v.old.In) && v.data.Stranded(v.ids) > 0
 }
 
 // Steps is the method of steps.Job.
@@ -86,7 +86,7 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 	view := &sharedView[osdView]{read: r.read}
 	resume := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
-		if err != nil || v.done != "" {
+		if err != nil || v.doneReason != "" {
 			return err
 		}
 		return o.Tasks().Resume(o.Ctx, []string{v.Node}, o.Report, "cephcreateosd")
@@ -94,16 +94,16 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 
 	waitForDrain := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
-		if err != nil || v.old == nil || !v.moves() {
+		if err != nil || v.old == nil || !v.drains() {
 			return err
 		}
-		_, err = v.drain(o, v.canBeFirst())
+		_, err = v.drain(o, v.canCreateNewFirst())
 		return err
 	})
 
 	waitForRest := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
-		if err != nil || v.old == nil || !v.moves() || v.target.osd == nil || v.newFirst {
+		if err != nil || v.old == nil || !v.drains() || v.target.osd == nil || v.newFirst {
 			return err
 		}
 		_, err = v.drain(o, false)
@@ -114,7 +114,7 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 		view.step(e, engine.Step{Name: "osd-record", Title: "disk and settings of " + cephop.OSDName(r.ID)}, r.planRecord),
 		view.step(e, engine.Step{Name: "osd-add", Title: "new OSD beside the old one", Resume: resume}, r.planNewFirst),
 		view.step(e, engine.Step{Name: "osd-drain", Title: "new copies of the data", Wait: waitForDrain}, r.planDrain),
-		view.step(e, engine.Step{Name: "osd-rest", Title: "copies without another place", Resume: resume, Wait: waitForRest}, r.planNewForRest),
+		view.step(e, engine.Step{Name: "osd-rest", Title: "copies without another place", Resume: resume, Wait: waitForRest}, r.planNewAfterDrain),
 		view.step(e, engine.Step{Name: "osd-destroy", Title: "old OSD"}, r.planDestroy),
 		view.step(e, engine.Step{Name: "osd-erase", Title: "volumes of the old OSD"}, r.planErase),
 		view.step(e, engine.Step{Name: "osd-group", Title: "volume group for the new DB"}, r.planGroups),
@@ -147,7 +147,7 @@ func (r *OSDReplacement) read(o *op.Op) (v osdView, err error) {
 	} else {
 		err = r.readWithoutRecord(ceph, m, &v)
 	}
-	if err != nil || v.done != "" {
+	if err != nil || v.doneReason != "" {
 		return v, err
 	}
 
@@ -200,7 +200,7 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephop.Shell, m pve.Members, v *
 
 	// The new OSD usually has the ID of the old one. The same command must not destroy it too.
 	if disk, why := v.disks.Named(r.Disk); len(why) == 0 && v.disks.StableName(disk) == v.Data.Name {
-		v.done = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", cephop.OSDName(r.ID), r.Disk)
+		v.doneReason = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", cephop.OSDName(r.ID), r.Disk)
 	}
 	return nil
 }
@@ -218,7 +218,7 @@ func (r *OSDReplacement) findFinished(o *op.Op, m pve.Members, v *osdView) error
 		disk, _ := disks.Named(r.Disk)
 		for _, volume := range disks.VolumesOn(disk) {
 			if osd, ours := v.data.WithUUID(volume.UUID); ours {
-				v.done = fmt.Sprintf("%s does not exist any more, and the disk %s of %s has %s", cephop.OSDName(r.ID), r.Disk, node, cephop.OSDName(osd.ID))
+				v.doneReason = fmt.Sprintf("%s does not exist any more, and the disk %s of %s has %s", cephop.OSDName(r.ID), r.Disk, node, cephop.OSDName(osd.ID))
 				return nil
 			}
 		}
@@ -241,7 +241,7 @@ func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 			if d.noRoom, err = d.whyNoRoom(ceph.Op, v.data); err != nil {
 				return err
 			}
-			newOSDMakesRoom := len(d.noRoom) > 0 && v.canBeFirst()
+			newOSDMakesRoom := len(d.noRoom) > 0 && v.canCreateNewFirst()
 			d.newFirst = v.target.creating || newOSDMakesRoom
 		}
 		r.decision = &d
@@ -258,16 +258,16 @@ func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 // planRecord names the disk, and has all reasons against the replacement.
 func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error) {
 	name := cephop.OSDName(r.ID)
-	if v.done != "" {
-		return []engine.Change{remark("", name, v.done)}, nil
+	if v.doneReason != "" {
+		return []engine.Change{infoLine("", name, v.doneReason)}, nil
 	}
 
-	changes := []engine.Change{remark(v.Node, name+"/disk", "the old disk of "+name+": "+v.Data.String()+r.whereIs(v))}
+	changes := []engine.Change{infoLine(v.Node, name+"/disk", "the old disk of "+name+": "+v.Data.String()+r.oldDiskLocation(v))}
 	if uses := usesBesideOSD(v.uses, v.osdRecord); len(uses) > 0 {
-		changes = append(changes, remark(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
+		changes = append(changes, infoLine(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
 	}
 	if v.target.osd != nil {
-		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+cephop.OSDName(v.target.osd.ID)+" already, so no OSD is created"))
+		changes = append(changes, infoLine(v.Node, name+"/new", "the new disk has "+cephop.OSDName(v.target.osd.ID)+" already, so no OSD is created"))
 	}
 
 	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
@@ -300,23 +300,23 @@ func (r *OSDReplacement) whyNotReplaceable(o *op.Op, v osdView) (operation.Reaso
 
 	destroysData := v.old != nil || len(v.disks.VolumesOf(v.UUID)) > 0 // the old OSD or its volumes still exist
 	if destroysData {
-		drains := v.old != nil && v.moves()
-		if why := v.refusal(v.data, drains); len(why) > 0 {
+		drains := v.old != nil && v.drains()
+		if why := v.whyNotDestroyable(v.data, drains); len(why) > 0 {
 			return why, nil
 		}
 	}
 	return r.whyNoNewOSD(o, v)
 }
 
-func (r *OSDReplacement) whereIs(v osdView) string {
+func (r *OSDReplacement) oldDiskLocation(v osdView) string {
 	if disk, why := v.disks.Named(v.Data.Name); len(why) == 0 {
 		return "; it is " + disk.Dev + " now"
 	}
 	return "; the node does not see it any more"
 }
 
-// keepOldDisk returns why the old disk must stay in the node, or "" if it can be pulled.
-func (v osdView) keepOldDisk() string {
+// whyKeepOldDisk returns why the old disk must stay in the node, or "" if it can be pulled.
+func (v osdView) whyKeepOldDisk() string {
 	uses := usesBesideOSD(v.uses, v.osdRecord)
 	if len(uses) == 0 {
 		return ""
@@ -327,19 +327,19 @@ func (v osdView) keepOldDisk() string {
 func (r *OSDReplacement) planDrain(o *op.Op, v osdView) ([]engine.Change, error) {
 	name := cephop.OSDName(r.ID)
 	note := drainNote
-	if v.canBeFirst() && !v.newFirst {
+	if v.canCreateNewFirst() && !v.newFirst {
 		note = "this can take hours; if Ceph finds no other OSD for some data, the new OSD is created first, with another ID"
 	}
 
 	switch {
 	case v.old == nil:
 		return nil, nil
-	case !v.moves():
-		c := remark("", name+"/data", "the data cannot move first: "+v.noRoom.String())
+	case !v.drains():
+		c := infoLine("", name+"/data", "the data cannot move first: "+v.noRoom.String())
 		c.Note = "it has one copy less until the new OSD is filled"
 		return []engine.Change{c}, nil
 	case !bool(v.old.In):
-		c := remark("", name+"/data", name+" is out; it is destroyed when Ceph has moved its data")
+		c := infoLine("", name+"/data", name+" is out; it is destroyed when Ceph has moved its data")
 		c.Note = note
 		return []engine.Change{c}, nil
 	}
@@ -355,7 +355,7 @@ func (r *OSDReplacement) planDestroy(o *op.Op, v osdView) ([]engine.Change, erro
 		return nil, nil
 	}
 	return []engine.Change{{
-		Node: v.Node, Text: "stop and destroy " + cephop.OSDName(r.ID), Path: cephop.OSDName(r.ID), From: v.UUID, To: v.end("destroyed"),
+		Node: v.Node, Text: "stop and destroy " + cephop.OSDName(r.ID), Path: cephop.OSDName(r.ID), From: v.UUID, To: v.finalState("destroyed"),
 		Action: engine.Update, Risk: engine.High, Note: "only if all data has enough complete copies on other OSDs then",
 		Do: o.Do(func(o *op.Op) error { return r.destroy(o, v) }),
 	}}, nil
@@ -366,7 +366,7 @@ func (r *OSDReplacement) destroy(o *op.Op, v osdView) error {
 	if err := v.stopAndCheck(o, v.Node, r.checkNewDisks); err != nil {
 		return err
 	}
-	if !v.moves() { // else Ceph marks the OSD out after ten minutes, and fills the other OSDs of the node
+	if !v.drains() { // else Ceph marks the OSD out after ten minutes, and fills the other OSDs of the node
 		if err := ceph.Change("osd", "add-noout", cephop.OSDName(r.ID)); err != nil {
 			return err
 		}
@@ -379,7 +379,7 @@ func (r *OSDReplacement) destroy(o *op.Op, v osdView) error {
 	if osd, _ := m.OSD(r.ID); osd.UUID != v.UUID {
 		return errors.New(cephop.OSDName(r.ID) + " is not the OSD of the plan any more")
 	}
-	if err := v.secondFault(m.Up()); err != nil {
+	if err := v.checkOthersRun(m.Up()); err != nil {
 		return err
 	}
 
@@ -395,7 +395,7 @@ func (r *OSDReplacement) planErase(o *op.Op, v osdView) ([]engine.Change, error)
 		}
 		places = append(places, place)
 	}
-	if len(places) == 0 || v.done != "" {
+	if len(places) == 0 || v.doneReason != "" {
 		return nil, nil
 	}
 
@@ -421,7 +421,7 @@ func (r *OSDReplacement) erase(o *op.Op, v osdView) error {
 	if !op.CommandFailed(err) {
 		return err
 	}
-	if keep := v.keepOldDisk(); keep != "" {
+	if keep := v.whyKeepOldDisk(); keep != "" {
 		return op.Advise(err, v.Node, "look for errors of the disk with `dmesg -T`, but %s", keep)
 	}
 	return op.Advise(err, v.Node, "if the old disk cannot be written, pull it (%s) and run the command again", v.Data)

@@ -40,8 +40,8 @@ func (r osdRecord) dbDevices() []dbDevice {
 	return all
 }
 
-// onDiskOfDB needs both names: a disk that was gone has only its former Dev, which another disk can have got.
-func (r osdRecord) onDiskOfDB(d dbDevice) bool {
+// isOnDBDisk needs both names: a disk that was gone has only its former Dev, which another disk can have got.
+func (r osdRecord) isOnDBDisk(d dbDevice) bool {
 	if r.DB == nil {
 		return false
 	}
@@ -65,7 +65,7 @@ func (r *OSDReplacement) dbPlaces(record osdRecord, disks nodedisk.Inventory) []
 	var places []dbPlace
 	for _, old := range record.dbDevices() {
 		place := dbPlace{old: old}
-		if r.DBDisk != "" && record.onDiskOfDB(old) {
+		if r.DBDisk != "" && record.isOnDBDisk(old) {
 			place.disk, place.missing = disks.Named(r.DBDisk)
 		} else {
 			place.disk, place.missing = disks.Named(old.Name)
@@ -88,7 +88,7 @@ func (r *OSDReplacement) whyNoDB(v osdView) operation.Reasons {
 			continue
 		}
 		advice := nameAnotherDBDisk
-		if !v.onDiskOfDB(place.old) {
+		if !v.isOnDBDisk(place.old) {
 			advice = r.manualSteps()
 		}
 		if why := v.whyNoVolume(place); len(why) > 0 {
@@ -118,7 +118,7 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 			return nil // an earlier release has begun with a DB on a plain partition, and Proxmox VE appends another
 		}
 		return operation.Because(diskNotEmpty, "it has partitions")
-	case device.Used == "" || v.groupEnds(place) || v.needsGroup(place): // the device gets a new volume group
+	case device.Used == "" || v.isGroupErased(place) || v.needsGroup(place): // the device gets a new volume group
 		if device.Size.V < bytes+lvmHeader {
 			return operation.Because(diskTooSmall, "it is smaller than %s plus the header of LVM", human.Size(bytes))
 		}
@@ -147,8 +147,8 @@ func (v osdView) isOldDisk(place dbPlace) bool {
 	return old.Dev == place.disk.Dev
 }
 
-// groupEnds returns whether the volume group of a place has only volumes of the old OSD. ceph-volume removes it with the last one.
-func (v osdView) groupEnds(place dbPlace) bool {
+// isGroupErased returns whether the volume group of a place has only volumes of the old OSD. ceph-volume removes it with the last one.
+func (v osdView) isGroupErased(place dbPlace) bool {
 	erased := 0
 	for _, volume := range v.disks.VolumesOf(v.UUID) {
 		if slices.Contains(volume.Devices, place.device()) {
@@ -165,13 +165,13 @@ func (v osdView) needsGroup(place dbPlace) bool {
 	if !found || place.partition == "" || device.Used != "LVM" || device.Mounted.V {
 		return false
 	}
-	return v.groupEnds(place) || v.uses.PhysicalVolume(place.device()).Group == ""
+	return v.isGroupErased(place) || v.uses.PhysicalVolume(place.device()).Group == ""
 }
 
 // planGroups creates the groups of needsGroup. Wiping the partition would work too, but its type hides from Proxmox VE whether it has
 // got other data since, and vgcreate checks that.
 func (r *OSDReplacement) planGroups(o *op.Op, v osdView) ([]engine.Change, error) {
-	if v.done != "" || v.target.osd != nil || v.target.creating || r.replacedByHand(v) {
+	if v.doneReason != "" || v.target.osd != nil || v.target.creating || r.replacedByHand(v) {
 		return nil, nil
 	}
 

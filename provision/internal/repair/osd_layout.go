@@ -56,7 +56,7 @@ func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons
 	gone := len(missing) > 0
 	_, hasVolume := v.volume(db.kind)
 	// A dead disk that is still in the node shows no volumes.
-	replaced := r.DBDisk != "" && v.onDiskOfDB(db) && !v.uses.HasPartitions(disk)
+	replaced := r.DBDisk != "" && v.isOnDBDisk(db) && !v.uses.HasPartitions(disk)
 
 	switch {
 	case !gone && db.Name == v.Data.Name:
@@ -65,7 +65,7 @@ func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons
 		return operation.Because(layoutUnsupported, "the disk of the %s (%s) has no serial number and no link in /dev/disk/by-id", what, disk.Dev)
 	case hasVolume || v.oldIsUp():
 		return v.whyNoSimpleVolume(db.kind, what)
-	case gone && !v.onDiskOfDB(db):
+	case gone && !v.isOnDBDisk(db):
 		return operation.Because(layoutUnsupported, "the WAL had a disk of its own (%s), which is gone", db.osdDevice)
 	case !gone && !replaced:
 		return operation.Because(layoutUnsupported,
@@ -116,6 +116,6 @@ func (v osdView) volume(kind string) (nodes.OSDVolume, bool) {
 func (v osdView) lostDBDisk() bool {
 	return slices.ContainsFunc(v.dbDevices(), func(db dbDevice) bool {
 		_, missing := v.disks.Named(db.Name)
-		return len(missing) > 0 && v.onDiskOfDB(db)
+		return len(missing) > 0 && v.isOnDBDisk(db)
 	})
 }

@@ -29,8 +29,8 @@ type newDisk struct {
 	refusal  operation.Reasons // why it cannot be used, and what to do
 }
 
-// free returns whether an OSD can be created on the disk now.
-func (d newDisk) free() bool { return d.name != "" && len(d.refusal) == 0 && d.Empty() }
+// isFree returns whether an OSD can be created on the disk now.
+func (d newDisk) isFree() bool { return d.name != "" && len(d.refusal) == 0 && d.Empty() }
 
 func (r *OSDReplacement) findNewDisk(o *op.Op, v osdView) (d newDisk, err error) {
 	if r.Disk == "" {
@@ -123,7 +123,7 @@ func (r *OSDReplacement) createParams(record osdRecord, disks nodedisk.Inventory
 		return nil, operation.Because(osdHadNoDB, "the old OSD had no disk for its DB; leave out --db-disk")
 	}
 	for _, place := range r.dbPlaces(record, disks) {
-		if len(place.missing) > 0 && !record.onDiskOfDB(place.old) {
+		if len(place.missing) > 0 && !record.isOnDBDisk(place.old) {
 			return nil, operation.Because(dbDiskMissing, "the disk for the WAL (%s) is not there; put it back, or %s", place.old, r.manualSteps())
 		}
 		if len(place.missing) > 0 {
@@ -144,22 +144,22 @@ func (r *OSDReplacement) planNewFirst(o *op.Op, v osdView) ([]engine.Change, err
 	if v.old == nil || !v.newFirst || v.target.osd != nil {
 		return nil, nil
 	}
-	c := r.newOSD(o, v)
+	c := r.newOSDChange(o, v)
 	c.Note = "first, because " + cmp.Or(v.noRoom.String(), "an earlier run has begun it") + "; it gets another ID"
 	return []engine.Change{c}, nil
 }
 
-func (r *OSDReplacement) planNewForRest(o *op.Op, v osdView) ([]engine.Change, error) {
-	if !v.newForRest() {
+func (r *OSDReplacement) planNewAfterDrain(o *op.Op, v osdView) ([]engine.Change, error) {
+	if !v.needsNewOSDAfterDrain() {
 		return nil, nil
 	}
-	c := r.newOSD(o, v)
+	c := r.newOSDChange(o, v)
 	c.Note = "first, because " + unplacedText(v.data.Stranded(v.ids)) + "; it gets another ID"
 	return []engine.Change{c}, nil
 }
 
 func (r *OSDReplacement) planCreate(o *op.Op, v osdView) ([]engine.Change, error) {
-	if v.done != "" || len(v.target.refusal) > 0 || r.Disk == "" {
+	if v.doneReason != "" || len(v.target.refusal) > 0 || r.Disk == "" {
 		return nil, nil
 	}
 	var changes []engine.Change
@@ -170,8 +170,8 @@ func (r *OSDReplacement) planCreate(o *op.Op, v osdView) ([]engine.Change, error
 		})
 	}
 	createdBeforeDrain := v.old != nil && v.newFirst
-	if v.target.osd == nil && !createdBeforeDrain && !v.newForRest() {
-		changes = append(changes, r.newOSD(o, v))
+	if v.target.osd == nil && !createdBeforeDrain && !v.needsNewOSDAfterDrain() {
+		changes = append(changes, r.newOSDChange(o, v))
 	}
 	return changes, nil
 }
@@ -198,7 +198,7 @@ func (r *OSDReplacement) freeID(o *op.Op, v osdView) error {
 	return ceph.Purge(r.ID)
 }
 
-func (r *OSDReplacement) newOSD(o *op.Op, v osdView) engine.Change {
+func (r *OSDReplacement) newOSDChange(o *op.Op, v osdView) engine.Change {
 	settings := v.settings()
 	walIsInDB := len(r.dbPlaces(v.osdRecord, v.disks)) < len(v.dbDevices())
 	if walIsInDB {
@@ -265,13 +265,13 @@ func (r *OSDReplacement) replacedByHand(v osdView) bool {
 func (r *OSDReplacement) planFill(o *op.Op, v osdView) ([]engine.Change, error) {
 	c := engine.Change{Path: cephop.OSDName(r.ID) + "/record", From: "open", To: "finished", Action: engine.Update}
 	switch {
-	case v.done != "" || len(v.target.refusal) > 0:
+	case v.doneReason != "" || len(v.target.refusal) > 0:
 		return nil, nil
 	case r.replacedByHand(v):
 		c.Text = "remove the record of an earlier replacement, because another OSD is " + cephop.OSDName(r.ID) + " now"
 		c.Do = o.Do(func(o *op.Op) error { return removeRecord(o, osdRecordName(r.ID)) })
 	case r.Disk == "":
-		return []engine.Change{remark("", cephop.OSDName(r.ID)+"/record", "the new OSD is created by a later run with --disk")}, nil
+		return []engine.Change{infoLine("", cephop.OSDName(r.ID)+"/record", "the new OSD is created by a later run with --disk")}, nil
 	default:
 		c.Text = "wait until Ceph has filled the new OSD"
 		c.Note = "this can take hours; Ceph continues if you stop the command then"
@@ -289,13 +289,13 @@ func (r *OSDReplacement) finish(o *op.Op, v osdView) error {
 	v.others = append(slices.Clone(v.others), osd.ID)
 	var rest restTimer
 	filled := func(data copies.Cluster) (bool, error) {
-		if len(missingOSDs(data.OSDMap)) > 0 { // the placement groups cannot become clean
+		if len(inButDownOSDs(data.OSDMap)) > 0 { // the placement groups cannot become clean
 			return data.Serves(osd.ID) && data.Progress().Moving == 0, nil
 		}
 		if data.Progress().Unclean == 0 {
 			return true, nil
 		}
-		if !rest.over(o.Clock.Now(), data.Serves(osd.ID) && data.AtRest(nil)) {
+		if !rest.observe(o.Clock.Now(), data.Serves(osd.ID) && data.AtRest(nil)) {
 			return false, nil
 		}
 		if unplaced := data.Undersized(nil); unplaced > 0 {
@@ -310,8 +310,8 @@ func (r *OSDReplacement) finish(o *op.Op, v osdView) error {
 	return removeRecord(o, osdRecordName(r.ID))
 }
 
-// missingOSDs returns the OSDs that should have data, and are down.
-func missingOSDs(m ceph.OSDMap) []int {
+// inButDownOSDs returns the OSDs that should have data, and are down.
+func inButDownOSDs(m ceph.OSDMap) []int {
 	var ids []int
 	for _, osd := range m.OSDs {
 		if osd.In && !osd.Up {
@@ -336,7 +336,7 @@ func (r *OSDReplacement) Next() []string {
 	var next []string
 	old, whyGone := v.disks.Named(v.Data.Name)
 	present := len(whyGone) == 0
-	pull := cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")")
+	pull := cmp.Or(v.whyKeepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")")
 	switch {
 	case r.Disk == "" && present && v.lostDBDisk():
 		next = append(next, "the disk of the DB is gone: put in a new one, and run `"+r.Again+" --disk SERIAL --db-disk SERIAL`; "+
@@ -355,7 +355,7 @@ func (r *OSDReplacement) Next() []string {
 		next = append(next, edit)
 	}
 
-	down := slices.DeleteFunc(missingOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID })
+	down := slices.DeleteFunc(inButDownOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID })
 	if len(down) > 0 {
 		next = append(next, cephop.OSDNames(down)+" is still down, so some data has too few copies: repair or replace that too")
 	}

@@ -28,12 +28,12 @@ type retirement struct {
 }
 
 const (
-	// roomMargin is the distance to the fill level at which Ceph stops a backfill. CRUSH fills OSDs unevenly.
-	roomMargin = 0.05
+	// backfillMargin is the distance to the fill level at which Ceph stops a backfill. CRUSH fills OSDs unevenly.
+	backfillMargin = 0.05
 
-	dataEvery   = 5 * time.Second
-	stallLimit  = 5 * time.Minute // placement groups that are not clean, while none of them moves
-	settleLimit = 5 * time.Minute // peering, and the recovery of the last writes
+	dataPollInterval = 5 * time.Second
+	stallTimeout     = 5 * time.Minute // placement groups that are not clean, while none of them moves
+	settleTimeout    = 5 * time.Minute // peering, and the recovery of the last writes
 )
 
 func newRetirement(cephNode string, ids []int, m ceph.OSDMap) retirement {
@@ -67,7 +67,7 @@ func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons,
 	}
 
 	r.addUseOfDead(layout, bytesDown)
-	if fill := cluster.FillWithout(layout, r.ids); fill > layout.BackfillFull-roomMargin {
+	if fill := cluster.FillWithout(layout, r.ids); fill > layout.BackfillFull-backfillMargin {
 		return wouldBeFull(fill), nil
 	}
 	return nil, nil
@@ -115,8 +115,8 @@ func (r retirement) stillIn(m ceph.OSDMap) []int {
 	})
 }
 
-// refusal returns why the OSDs must stay, and what to do. With moves, their data gets new copies first.
-func (r retirement) refusal(data copies.Cluster, moves bool) operation.Reasons {
+// whyNotDestroyable returns why the OSDs must stay, and what to do. With moves, their data gets new copies first.
+func (r retirement) whyNotDestroyable(data copies.Cluster, moves bool) operation.Reasons {
 	if flags := data.Hindrances(); len(flags) > 0 {
 		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `%s`", flagNames(flags), flags[0].Unset)
 	}
@@ -140,8 +140,8 @@ func flagNames(flags []ceph.Hindrance) string {
 
 const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
 
-// secondFault returns an error if another OSD has failed since the command started.
-func (r retirement) secondFault(running []int) error {
+// checkOthersRun returns an error if another OSD has failed since the command started.
+func (r retirement) checkOthersRun(running []int) error {
 	lost := slices.DeleteFunc(slices.Clone(r.others), func(id int) bool { return slices.Contains(running, id) })
 	if len(lost) == 0 {
 		return nil
@@ -152,7 +152,7 @@ func (r retirement) secondFault(running []int) error {
 // waitForData waits as long as Ceph moves data, until done returns true. It stops at a second fault.
 func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster) (bool, error)) error {
 	lastMoved := o.Clock.Now()
-	p := wait.Poll{Clock: o.Clock, What: what, Every: dataEvery, Limit: op.DataLimit, Again: nodes.Passing, Show: o.ReportWait}
+	p := wait.Poll{Clock: o.Clock, What: what, Every: dataPollInterval, Limit: op.DataLimit, Again: nodes.Passing, Show: o.ReportWait}
 	return o.Until(p, func(context.Context) (bool, string, error) {
 		if err := o.Interrupted(); err != nil {
 			return false, "", err
@@ -162,7 +162,7 @@ func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster)
 		if err != nil {
 			return false, "", err
 		}
-		if err := r.secondFault(data.Up()); err != nil {
+		if err := r.checkOthersRun(data.Up()); err != nil {
 			return false, "", err
 		}
 
@@ -178,8 +178,8 @@ func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster)
 		if progress.Moving > 0 {
 			lastMoved = o.Clock.Now()
 		}
-		if o.Clock.Now().Sub(lastMoved) > stallLimit {
-			return false, "", op.Advise(fmt.Errorf("no data has moved for %s: %s", stallLimit, state), "", "check `ceph health detail`")
+		if o.Clock.Now().Sub(lastMoved) > stallTimeout {
+			return false, "", op.Advise(fmt.Errorf("no data has moved for %s: %s", stallTimeout, state), "", "check `ceph health detail`")
 		}
 		return false, state, nil
 	})
@@ -189,16 +189,16 @@ func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster)
 // that destroys an OSD or its data, and no flag skips it.
 func (r retirement) checkCopies(o *op.Op) error {
 	ceph := cephop.Shell{Op: o, Node: r.cephNode}
-	p := wait.Poll{Clock: o.Clock, What: "complete copies on other OSDs than " + cephop.OSDNames(r.ids), Limit: settleLimit, Show: o.ReportWait}
+	p := wait.Poll{Clock: o.Clock, What: "complete copies on other OSDs than " + cephop.OSDNames(r.ids), Limit: settleTimeout, Show: o.ReportWait}
 	return o.Until(p, func(context.Context) (bool, string, error) {
 		data, err := ceph.Data()
 		if err != nil {
 			return false, "", err
 		}
-		if err := r.secondFault(data.Up()); err != nil {
+		if err := r.checkOthersRun(data.Up()); err != nil {
 			return false, "", err
 		}
-		if why := r.refusal(data, false); len(why) > 0 {
+		if why := r.whyNotDestroyable(data, false); len(why) > 0 {
 			return false, "", op.ErrorOf(why)
 		}
 		if why := data.Without(r.ids, data.Up()).Reason(); why != "" {
@@ -209,7 +209,7 @@ func (r retirement) checkCopies(o *op.Op) error {
 		if err != nil {
 			return false, "", err
 		}
-		if err := r.secondFault(answering); err != nil {
+		if err := r.checkOthersRun(answering); err != nil {
 			return false, "", err
 		}
 		why := data.Without(r.ids, answering).Reason()
