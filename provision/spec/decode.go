@@ -46,8 +46,8 @@ func rulesOf(f reflect.StructField) rules {
 	return r
 }
 
-// keys returns the names of the fields in the file, in the order of the struct. Only fields at the end have no name.
-func keys(t reflect.Type) []string {
+// yamlKeys returns the names of the fields in the file, in the order of the struct. Only fields at the end have no name.
+func yamlKeys(t reflect.Type) []string {
 	var names []string
 	for i := range t.NumField() {
 		if name := t.Field(i).Tag.Get("yaml"); name != "" {
@@ -57,8 +57,8 @@ func keys(t reflect.Type) []string {
 	return names
 }
 
-// join returns the path of a key.
-func join(path, key string) string {
+// joinPath returns the path of a key.
+func joinPath(path, key string) string {
 	if path == "" {
 		return key
 	}
@@ -81,10 +81,10 @@ var (
 // value decodes a node of any type into v.
 func (d *decoder) value(path string, n *yaml.Node, v reflect.Value, r rules) {
 	isFreeText := v.Kind() == reflect.String && !r.hasForm && r.enum == nil
-	n = d.visible(path, n, isFreeText)
+	n = d.withoutInvisible(path, n, isFreeText)
 
 	switch {
-	case d.errs.full():
+	case d.errs.isFull():
 	case n.Style&yaml.TaggedStyle != 0:
 		d.fail(path, n, "remove the tag", "the YAML tag %s is not supported", n.Tag)
 	case yamlfile.IsNull(n):
@@ -116,7 +116,7 @@ func (d *decoder) value(path string, n *yaml.Node, v reflect.Value, r rules) {
 // unmarshalText decodes a value whose type parses its own text: an address, a network or a size.
 func (d *decoder) unmarshalText(path string, n *yaml.Node, v reflect.Value) {
 	if n.Kind != yaml.ScalarNode {
-		d.fail(path, n, "", "must be %s, not %s", example(v.Type()), what(n))
+		d.fail(path, n, "", "must be %s, not %s", describeType(v.Type()), describeNode(n))
 		return
 	}
 
@@ -125,13 +125,13 @@ func (d *decoder) unmarshalText(path string, n *yaml.Node, v reflect.Value) {
 	case err == errNoUnit:
 		d.fail(path, n, "write "+n.Value+"G or "+n.Value+"GB", "the size %s has no unit", n.Value)
 	case err != nil:
-		d.fail(path, n, "", "%q is not %s", n.Value, example(v.Type()))
+		d.fail(path, n, "", "%q is not %s", n.Value, describeType(v.Type()))
 	}
 }
 
-// visible returns a value
+// withoutInvisible returns a value
 // purpose. It keeps them, and its path is noted for a warning.
-func (d *decoder) visible(path string, n *yaml.Node, isFreeText bool) *yaml.Node {
+func (d *decoder) withoutInvisible(path string, n *yaml.Node, isFreeText bool) *yaml.Node {
 	if !yamlfile.IsQuoted(n) || !strings.ContainsFunc(n.Value, textfile.IsInvisible) {
 		return n
 	}
@@ -153,7 +153,7 @@ func (d *decoder) bool(path string, n *yaml.Node, v reflect.Value) {
 	off := slices.Contains([]string{"false", "no", "off"}, word)
 	isBool := on || off
 	if n.Kind != yaml.ScalarNode || !isBool {
-		d.fail(path, n, "", "must be true or false, not %s", what(n))
+		d.fail(path, n, "", "must be true or false, not %s", describeNode(n))
 		return
 	}
 	v.SetBool(on)
@@ -162,26 +162,26 @@ func (d *decoder) bool(path string, n *yaml.Node, v reflect.Value) {
 // entries calls visit for each key of a mapping, with its path and its name.
 func (d *decoder) entries(path string, n *yaml.Node, visit func(at, name string, key, value *yaml.Node)) {
 	lines := map[string]int{}
-	for i := 0; i < len(n.Content) && !d.errs.full(); i += 2 {
+	for i := 0; i < len(n.Content) && !d.errs.isFull(); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		name := key.Value
 		if yamlfile.IsNull(value) { // {qdevice:} has a key without a value, but the library includes the colon in the key
 			name = strings.TrimSuffix(name, ":")
 		}
 		if line := lines[name]; line > 0 {
-			d.fail(join(path, name), key, "remove one of them", "the key is already in line %d", line)
+			d.fail(joinPath(path, name), key, "remove one of them", "the key is already in line %d", line)
 			continue
 		}
 		lines[name] = key.Line
-		visit(join(path, name), name, key, value)
+		visit(joinPath(path, name), name, key, value)
 	}
 }
 
 // object decodes a mapping with known keys into a struct.
 func (d *decoder) object(path string, n *yaml.Node, v reflect.Value) {
-	known := keys(v.Type())
+	known := yamlKeys(v.Type())
 	if n.Kind != yaml.MappingNode {
-		d.fail(path, n, "its keys are "+strings.Join(known, ", "), "must be a mapping, not %s", what(n))
+		d.fail(path, n, "its keys are "+strings.Join(known, ", "), "must be a mapping, not %s", describeNode(n))
 		return
 	}
 
@@ -201,7 +201,7 @@ func (d *decoder) object(path string, n *yaml.Node, v reflect.Value) {
 
 	for i, name := range known {
 		if rulesOf(v.Type().Field(i)).need && !given[name] {
-			d.fail(join(path, name), n, "add "+name+":", "the key is missing")
+			d.fail(joinPath(path, name), n, "add "+name+":", "the key is missing")
 		}
 	}
 }
@@ -209,7 +209,7 @@ func (d *decoder) object(path string, n *yaml.Node, v reflect.Value) {
 // mapping decodes a mapping with any keys into a map.
 func (d *decoder) mapping(path string, n *yaml.Node, v reflect.Value, r rules) {
 	if n.Kind != yaml.MappingNode {
-		d.fail(path, n, "", "must be a mapping, not %s", what(n))
+		d.fail(path, n, "", "must be a mapping, not %s", describeNode(n))
 		return
 	}
 	v.Set(reflect.MakeMap(v.Type()))
@@ -227,7 +227,7 @@ const maxEntries = 10_000
 
 func (d *decoder) list(path string, n *yaml.Node, v reflect.Value, r rules) {
 	if n.Kind != yaml.SequenceNode {
-		d.fail(path, n, "write [a, b], or one line with \"- \" for each entry", "must be a list, not %s", what(n))
+		d.fail(path, n, "write [a, b], or one line with \"- \" for each entry", "must be a list, not %s", describeNode(n))
 		return
 	}
 	if len(n.Content) > maxEntries {
@@ -237,7 +237,7 @@ func (d *decoder) list(path string, n *yaml.Node, v reflect.Value, r rules) {
 	v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
 	r.need = true
 	for i, item := range n.Content {
-		if d.errs.full() {
+		if d.errs.isFull() {
 			return
 		}
 		at := fmt.Sprintf("%s[%d]", path, i)
@@ -265,7 +265,7 @@ func (d *decoder) string(path string, n *yaml.Node, v reflect.Value, r rules) {
 	}
 	switch {
 	case n.Kind != yaml.ScalarNode:
-		d.fail(path, n, "", "must be text, not %s", what(n))
+		d.fail(path, n, "", "must be text, not %s", describeNode(n))
 	case len(r.enum) > 0 && !slices.Contains(r.enum, word):
 		d.fail(path, n, suggest(n.Value, r.enum), "must be %s, not %q", allowed, n.Value)
 	case r.need && n.Value == "":
@@ -278,7 +278,7 @@ func (d *decoder) int(path string, n *yaml.Node, v reflect.Value, r rules) {
 	i, err := strconv.Atoi(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
-		d.fail(path, n, "", "must be a whole number, not %s", what(n))
+		d.fail(path, n, "", "must be a whole number, not %s", describeNode(n))
 	case r.min != nil && i < *r.min:
 		d.fail(path, n, "", "%d is too small: the minimum is %d", i, *r.min)
 	case r.max != nil && i > *r.max:
@@ -287,8 +287,8 @@ func (d *decoder) int(path string, n *yaml.Node, v reflect.Value, r rules) {
 	v.SetInt(int64(i))
 }
 
-// example describes the types that are read from text.
-func example(t reflect.Type) string {
+// describeType describes the types that are read from text.
+func describeType(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[netip.Addr]():
 		return "an IP address such as 10.0.10.11"
@@ -317,12 +317,12 @@ func (d *decoder) secret(path string, n *yaml.Node, v reflect.Value) {
 		d.fail(path, key, fix, "unknown source of a secret")
 	}
 	isFreeText := key.Value != "env" // a path or a prompt
-	place = d.visible(path, place, isFreeText)
+	place = d.withoutInvisible(path, place, isFreeText)
 	v.Set(reflect.ValueOf(Secret{key.Value, place.Value}))
 }
 
-// what describes a node in error messages.
-func what(n *yaml.Node) string {
+// describeNode describes a node in error messages.
+func describeNode(n *yaml.Node) string {
 	switch {
 	case n.Kind == yaml.SequenceNode:
 		return "a list"

@@ -8,11 +8,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// derivedDefaults sets the default values that depend on other fields. All others are in the tag `default` of the field.
-func (c *Cluster) derivedDefaults() {
+// addDerivedDefaults sets the default values that depend on other fields. All others are in the tag `default` of the field.
+func (c *Cluster) addDerivedDefaults() {
 	s := &c.Spec
 	if ceph := &s.Ceph; c.inFile("spec.ceph") {
-		or(&ceph.Release, NewestCeph(cmp.Or(s.PVE.Major, 9)).Name)
+		setIfZero(&ceph.Release, NewestCeph(cmp.Or(s.PVE.Major, 9)).Name)
 		if len(ceph.Monitors) == 0 {
 			for _, n := range s.Nodes[:min(3, len(s.Nodes))] {
 				ceph.Monitors = append(ceph.Monitors, n.Name)
@@ -26,26 +26,26 @@ func (c *Cluster) derivedDefaults() {
 	for i := range s.Storage {
 		st := &s.Storage[i]
 		if len(st.Content) == 0 {
-			st.Content = append(st.Content, storageTypes[st.Type].standard...)
+			st.Content = append(st.Content, storageTypes[st.Type].defaultContent...)
 		}
 		if fs := s.Ceph.Filesystems; st.Type == StorageCephFS && len(fs) == 1 {
-			or(&st.Filesystem, fs[0].Name)
+			setIfZero(&st.Filesystem, fs[0].Name)
 		}
 	}
 
 	if m := &s.Monitoring; m.Declared() {
-		or(&m.Role, "PVEAuditor")
-		or(&m.Token.ID, "quorate")
+		setIfZero(&m.Role, "PVEAuditor")
+		setIfZero(&m.Token.ID, "quorate")
 		m.Token.PrivSep = m.Token.PrivSep || !c.inFile("spec.monitoring.token.privsep")
-		or(&m.Exporter.Port, 9921)
+		setIfZero(&m.Exporter.Port, 9921)
 		if m.Cephx.Name != "" {
-			or(&m.Cephx.Keyring, "/etc/quorate/ceph."+m.Cephx.Name+".keyring")
+			setIfZero(&m.Cephx.Keyring, "/etc/quorate/ceph."+m.Cephx.Name+".keyring")
 		}
 	}
 }
 
-// or sets a field that has no value.
-func or[T comparable](field *T, value T) { *field = cmp.Or(*field, value) }
+// setIfZero sets a field that has no value.
+func setIfZero[T comparable](field *T, value T) { *field = cmp.Or(*field, value) }
 
 // addDefaults sets the default values of the tags, and records all values that are not in the file.
 func (c *Cluster) addDefaults() {
@@ -79,12 +79,12 @@ func walk(path string, v reflect.Value, tag reflect.StructTag, visit func(path s
 		for _, key := range v.MapKeys() {
 			element := reflect.New(v.Type().Elem()).Elem() // an element of a map cannot be changed in place
 			element.Set(v.MapIndex(key))
-			walk(join(path, key.String()), element, tag, visit)
+			walk(joinPath(path, key.String()), element, tag, visit)
 			v.SetMapIndex(key, element)
 		}
 	case reflect.Struct:
-		for i, name := range keys(v.Type()) {
-			walk(join(path, name), v.Field(i), v.Type().Field(i).Tag, visit)
+		for i, name := range yamlKeys(v.Type()) {
+			walk(joinPath(path, name), v.Field(i), v.Type().Field(i).Tag, visit)
 		}
 	}
 }

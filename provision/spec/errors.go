@@ -48,12 +48,12 @@ func shorten(text string) string {
 // maxErrors is the number of mistakes that Parse reports.
 const maxErrors = 100
 
-// full returns whether there are more mistakes than Parse reports.
-func (e Errors) full() bool { return len(e) > maxErrors }
+// isFull returns whether there are more mistakes than Parse reports.
+func (e Errors) isFull() bool { return len(e) > maxErrors }
 
 // add adds a mistake, unless there are enough.
 func (e *Errors) add(mistake Error) {
-	if e.full() {
+	if e.isFull() {
 		return
 	}
 	mistake.Path = shorten(mistake.Path)
@@ -64,7 +64,7 @@ func (e *Errors) add(mistake Error) {
 
 // limited replaces the mistakes after the first maxErrors by a note.
 func (e Errors) limited() Errors {
-	if !e.full() {
+	if !e.isFull() {
 		return e
 	}
 	more := e[maxErrors]

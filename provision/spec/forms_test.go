@@ -32,7 +32,7 @@ func texts(path string, v reflect.Value, tag string, do func(path, tag string, s
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); f.IsExported() {
-				texts(join(path, f.Tag.Get("yaml")), v.Field(i), f.Tag.Get("form"), do)
+				texts(joinPath(path, f.Tag.Get("yaml")), v.Field(i), f.Tag.Get("form"), do)
 			}
 		}
 	}

@@ -39,7 +39,7 @@ func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, e
 	}
 
 	formerRings := found.Ring.Or(nil)[machine.Name].Rings
-	g := grower{c: c, members: members, own: own, machine: machine, chosen: chosen, rings: formerRings}
+	g := nicPlanner{c: c, members: members, own: own, machine: machine, chosen: chosen, formerRings: formerRings}
 	machine.NICs = map[string]NIC{}
 	for _, name := range c.NetworkNames() {
 		nic, err := g.nic(name)
@@ -101,23 +101,23 @@ func listsAllNodes(m nodes.Machine, all []Node) bool {
 	return len(all) > 1
 }
 
-// A grower connects a machine to the networks of a cluster.
-type grower struct {
-	c       *Cluster
-	members nodes.Inventory
-	own     nodes.Machine
-	machine Node
-	chosen  []NIC
-	rings   map[int]string // of a member with the name of the machine
+// A nicPlanner connects a machine to the networks of a cluster.
+type nicPlanner struct {
+	c           *Cluster
+	members     nodes.Inventory
+	own         nodes.Machine
+	machine     Node
+	chosen      []NIC
+	formerRings map[int]string // of a member with the name of the machine
 }
 
-func (g grower) nic(name string) (NIC, error) {
+func (g nicPlanner) nic(name string) (NIC, error) {
 	net := g.c.Spec.Networks[name]
 	nic, _ := find(g.chosen, func(n NIC) bool { return g.belongsTo(name, n.Address) })
 	if name == "mgmt" {
 		nic.Address = g.machine.Management
 	}
-	nic.Address = cmp.Or(nic.Address, g.present(name), g.former(net), g.next(name))
+	nic.Address = cmp.Or(nic.Address, g.existingAddress(name), g.formerAddress(net), g.nextAddress(name))
 	if !nic.Address.IsValid() {
 		return nic, fmt.Errorf("the members have the network %s, in which %s has no address: choose one with --nic ADDRESS", net.CIDR, g.machine.Name)
 	}
@@ -127,13 +127,13 @@ func (g grower) nic(name string) (NIC, error) {
 		}
 	}
 	if g.own.Has(nic.Address) {
-		return g.kept(net, nic.Address), nil
+		return g.existingNIC(net, nic.Address), nil
 	}
 	return g.withPort(name, nic)
 }
 
 // belongsTo reports whether a chosen address is for a network. One without a subnet gets the address that is in no other network.
-func (g grower) belongsTo(name string, a netip.Addr) bool {
+func (g nicPlanner) belongsTo(name string, a netip.Addr) bool {
 	contains := func(name string) bool { return g.c.Spec.Networks[name].CIDR.Contains(a) }
 	if g.c.Spec.Networks[name].CIDR.IsSingleIP() {
 		return !slices.ContainsFunc(g.c.NetworkNames(), contains)
@@ -141,28 +141,28 @@ func (g grower) belongsTo(name string, a netip.Addr) bool {
 	return contains(name)
 }
 
-// present returns an address that the machine has in a network.
-func (g grower) present(name string) netip.Addr {
+// existingAddress returns an address that the machine has in a network.
+func (g nicPlanner) existingAddress(name string) netip.Addr {
 	var own []netip.Addr
 	for _, p := range g.own.Addresses() {
 		own = append(own, p.Addr())
 	}
-	if next := g.next(name); slices.Contains(own, next) { // one of several in this subnet
+	if next := g.nextAddress(name); slices.Contains(own, next) { // one of several in this subnet
 		return next
 	}
 	return firstIn([]netip.Prefix{g.c.Spec.Networks[name].CIDR}, own...)
 }
 
-// former returns the address that a member with the name of the machine has on the corosync link of a network.
-func (g grower) former(net Network) (address netip.Addr) {
+// formerAddress returns the address that a member with the name of the machine has on the corosync link of a network.
+func (g nicPlanner) formerAddress(net Network) (address netip.Addr) {
 	if net.CorosyncLink != nil {
-		address, _ = netip.ParseAddr(g.rings[*net.CorosyncLink]) // invalid for a host name
+		address, _ = netip.ParseAddr(g.formerRings[*net.CorosyncLink]) // invalid for a host name
 	}
 	return address
 }
 
-// next returns the address with the last byte of the management address, if the addresses of all members are made like that.
-func (g grower) next(name string) (next netip.Addr) {
+// nextAddress returns the address with the last byte of the management address, if the addresses of all members are made like that.
+func (g nicPlanner) nextAddress(name string) (next netip.Addr) {
 	withLastByte := func(a, of netip.Addr) netip.Addr {
 		bytes := a.AsSlice()
 		bytes[len(bytes)-1] = of.As16()[15]
@@ -185,9 +185,9 @@ func (g grower) next(name string) (next netip.Addr) {
 	return next
 }
 
-// kept describes an address that the machine has. It gets the MTU of the others if its interface is like theirs.
-func (g grower) kept(net Network, address netip.Addr) NIC {
-	i := importer{f: nodes.Inventory{Nodes: []nodes.Machine{g.own}}}
+// existingNIC describes an address that the machine has. It gets the MTU of the others if its interface is like theirs.
+func (g nicPlanner) existingNIC(net Network, address netip.Addr) NIC {
+	i := importer{inventory: nodes.Inventory{Nodes: []nodes.Machine{g.own}}}
 	nic, here := i.nic(Node{Name: g.own.Name}, netip.PrefixFrom(address, net.CIDR.Bits()), net.CIDR)
 	if nic.Unmanaged || here.Bridge != net.Bridge {
 		return NIC{Address: address, Unmanaged: true}
@@ -196,7 +196,7 @@ func (g grower) kept(net Network, address netip.Addr) NIC {
 }
 
 // withPort gives an address the port that the members use for it, unless the user has chosen one.
-func (g grower) withPort(name string, nic NIC) (NIC, error) {
+func (g nicPlanner) withPort(name string, nic NIC) (NIC, error) {
 	net := g.c.Spec.Networks[name]
 	var ports []string
 	for _, n := range g.c.Spec.Nodes {
@@ -255,7 +255,7 @@ func MissingBridges(found nodes.Inventory, c *Cluster) []string {
 }
 
 // IsNodeName returns whether a text can be the name of a node.
-func IsNodeName(text string) bool { return forms["host"].text.MatchString(text) }
+func IsNodeName(text string) bool { return forms["host"].pattern.MatchString(text) }
 
 // IsInterfaceName returns whether a text can be the name of a network interface.
-func IsInterfaceName(text string) bool { return forms["interface"].text.MatchString(text) }
+func IsInterfaceName(text string) bool { return forms["interface"].pattern.MatchString(text) }

@@ -20,7 +20,7 @@ const NoCluster = "imported"
 // describe in a comment at the end.
 func FromInventory(f nodes.Inventory) *Cluster {
 	m := f.Members.Or(pve.Members{})
-	i := importer{f: f, c: &Cluster{APIVersion: APIVersion, Kind: Kind, Metadata: Metadata{Name: cmp.Or(m.Name, NoCluster)}}}
+	i := importer{inventory: f, c: &Cluster{APIVersion: APIVersion, Kind: Kind, Metadata: Metadata{Name: cmp.Or(m.Name, NoCluster)}}}
 	s := &i.c.Spec
 	s.PVE = PVE{Major: i.major(), Repository: i.repository(), Hosts: HostsOfNewNodes}
 	s.Access = Access{
@@ -38,7 +38,7 @@ func FromInventory(f nodes.Inventory) *Cluster {
 	i.guests()
 	i.jobs()
 
-	i.unread()
+	i.omitUnreadParts()
 	for _, u := range f.Users.Or(nil) {
 		for _, t := range u.Tokens {
 			i.omit("API token %s of %s: its secret cannot be read", t.ID, u.ID)
@@ -48,17 +48,17 @@ func FromInventory(f nodes.Inventory) *Cluster {
 }
 
 type importer struct {
-	f nodes.Inventory
-	c *Cluster
+	inventory nodes.Inventory
+	c         *Cluster
 }
 
 func (i *importer) omit(format string, args ...any) {
 	i.c.notes = append(i.c.notes, fmt.Sprintf(format, args...))
 }
 
-// unread lists the parts of the cluster that are missing in the file because they could not be read.
-func (i *importer) unread() {
-	f := i.f
+// omitUnreadParts lists the parts of the cluster that are missing in the file because they could not be read.
+func (i *importer) omitUnreadParts() {
+	f := i.inventory
 	for _, part := range []struct {
 		name string
 		err  error
@@ -81,9 +81,9 @@ func (i *importer) unread() {
 	}
 }
 
-// invalid returns why a part of the file would be refused, or "". change adds this part. A cluster can have objects that
+// whyInvalid returns why a part of the file would be refused, or "". change adds this part. A cluster can have objects that
 // Quorate would not accept, and they must not make the whole file invalid.
-func (i *importer) invalid(path string, change func(*Spec)) string {
+func (i *importer) whyInvalid(path string, change func(*Spec)) string {
 	c := *i.c
 	// No other part of the file refers to guests, backup jobs or notes, so the trial copy does not need them.
 	c.Spec.Guests = nil
@@ -104,7 +104,7 @@ func (i *importer) invalid(path string, change func(*Spec)) string {
 }
 
 func (i *importer) major() int {
-	for _, n := range i.f.Nodes {
+	for _, n := range i.inventory.Nodes {
 		if major, _ := n.Version.Or(pve.Version{}).Numbers(); major > 0 {
 			return major
 		}
@@ -116,7 +116,7 @@ func (i *importer) repository() string {
 	nameByComponent := map[string]string{
 		"pve-enterprise": "enterprise", "pve-no-subscription": "no-subscription", "pve-test": "test", "pvetest": "test",
 	}
-	for _, n := range i.f.Nodes {
+	for _, n := range i.inventory.Nodes {
 		for _, r := range n.Repositories.Or(nodes.Repositories{}).On() {
 			for component, name := range nameByComponent {
 				if slices.Contains(r.Components, component) {
@@ -134,7 +134,7 @@ func (i *importer) nodes(m pve.Members) {
 	for _, member := range slices.SortedFunc(slices.Values(m.Nodes), byID) {
 		a, err := netip.ParseAddr(member.IP)
 		if err != nil { // pmxcfs has not seen the node since its own start
-			a = i.f.Ring.Or(nil)[member.Name].Address()
+			a = i.inventory.Ring.Or(nil)[member.Name].Address()
 		}
 		if !a.IsValid() {
 			i.omit("node %s: its address is unknown (start the node, and run this again)", member.Name)
@@ -142,7 +142,7 @@ func (i *importer) nodes(m pve.Members) {
 		}
 
 		n := Node{Name: member.Name, Management: a, NICs: map[string]NIC{}}
-		machine, _ := i.f.Node(member.Name)
+		machine, _ := i.inventory.Node(member.Name)
 		for _, d := range machine.Disks.Or(nil) {
 			switch id := strings.TrimPrefix(d.ByID, byIDFolder); {
 			case len(d.OSDs()) == 0 || d.Parent != "":
@@ -156,11 +156,11 @@ func (i *importer) nodes(m pve.Members) {
 	}
 }
 
-// valid returns the objects that the file accepts, and omits the others. set replaces all objects of their kind.
-func valid[T any](i *importer, path string, all []T, name func(T) string, set func(*Spec, []T)) []T {
+// keepValid returns the objects that the file accepts, and omits the others. set replaces all objects of their kind.
+func keepValid[T any](i *importer, path string, all []T, name func(T) string, set func(*Spec, []T)) []T {
 	set(&i.c.Spec, nil)
 	return slices.DeleteFunc(all, func(o T) bool {
-		why := i.invalid(path, func(s *Spec) { set(s, []T{o}) })
+		why := i.whyInvalid(path, func(s *Spec) { set(s, []T{o}) })
 		if why != "" {
 			i.omit("%s: %s", name(o), why)
 		}
@@ -168,8 +168,8 @@ func valid[T any](i *importer, path string, all []T, name func(T) string, set fu
 	})
 }
 
-// members removes nodes that are not in the cluster any more. Proxmox VE keeps their names in other objects.
-func members[V any](i *importer, nodes map[string]V) map[string]V {
+// onlyMembers removes nodes that are not in the cluster any more. Proxmox VE keeps their names in other objects.
+func onlyMembers[V any](i *importer, nodes map[string]V) map[string]V {
 	out := maps.Clone(nodes)
 	maps.DeleteFunc(out, func(name string, _ V) bool {
 		_, isMember := i.c.Node(name)

@@ -9,10 +9,10 @@ import (
 // jobs describes the backup jobs.
 func (i *importer) jobs() {
 	var all []BackupJob
-	for _, f := range i.f.BackupJobs.Or(nil) {
+	for _, f := range i.inventory.BackupJobs.Or(nil) {
 		j := BackupJob{
 			ID: f.ID, Schedule: f.Schedule, Storage: f.Storage, Mode: cmp.Or(f.Mode, "snapshot"), Compress: cmp.Or(f.Compress, "none"),
-			All: f.All.V, VMIDs: numbers(f.VMIDs), Exclude: numbers(f.Exclude),
+			All: f.All.V, VMIDs: sortedVMIDs(f.VMIDs), Exclude: sortedVMIDs(f.Exclude),
 			Enabled: !f.Enabled.Known || f.Enabled.V, Notify: f.Notify, Prune: toPrune(f.Prune),
 		}
 		switch j.Compress {
@@ -32,13 +32,13 @@ func (i *importer) jobs() {
 		}
 	}
 
-	i.c.Spec.Backup.Jobs = valid(i, "spec.backup", all,
+	i.c.Spec.Backup.Jobs = keepValid(i, "spec.backup", all,
 		func(j BackupJob) string { return "backup job " + j.ID },
 		func(s *Spec, one []BackupJob) { s.Backup.Jobs = one })
 }
 
-// numbers returns a list of VMIDs, sorted.
-func numbers(words []string) []int {
+// sortedVMIDs returns a list of VMIDs, sorted.
+func sortedVMIDs(words []string) []int {
 	var out []int
 	for _, w := range words {
 		n, _ := strconv.Atoi(w)

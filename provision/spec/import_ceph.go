@@ -9,16 +9,16 @@ import (
 
 // ceph describes the daemons, options, pools and file systems of Ceph.
 func (i *importer) ceph() {
-	f := i.f.Ceph
+	f := i.inventory.Ceph
 	c := &i.c.Spec.Ceph
 	if len(f.Global.Or(nil)) == 0 {
 		return
 	}
 
 	c.Release = i.cephRelease()
-	c.Monitors = i.hosts(f.Mons.Or(nil))
-	c.Managers = i.hosts(f.Mgrs.Or(nil))
-	c.MDS = i.hosts(f.MDSs.Or(nil))
+	c.Monitors = i.daemonNodes(f.Mons.Or(nil))
+	c.Managers = i.daemonNodes(f.Mgrs.Or(nil))
+	c.MDS = i.daemonNodes(f.MDSs.Or(nil))
 
 	c.Config = map[string]map[string]Value{}
 	for _, s := range f.Config.Or(nil) {
@@ -34,10 +34,10 @@ func (i *importer) ceph() {
 	}
 
 	i.pools()
-	c.Pools = valid(i, "spec.ceph.pools", c.Pools,
+	c.Pools = keepValid(i, "spec.ceph.pools", c.Pools,
 		func(p Pool) string { return "pool " + p.Name },
 		func(s *Spec, one []Pool) { s.Ceph.Pools = one })
-	c.Filesystems = valid(i, "spec.ceph.filesystems", c.Filesystems,
+	c.Filesystems = keepValid(i, "spec.ceph.filesystems", c.Filesystems,
 		func(f Filesystem) string { return "file system " + f.Name },
 		func(s *Spec, one []Filesystem) { s.Ceph.Filesystems = one })
 }
@@ -45,7 +45,7 @@ func (i *importer) ceph() {
 // cephRelease returns the release that the monitors run, or "" if it is not known or they run several.
 func (i *importer) cephRelease() string {
 	var names []string
-	for _, d := range i.f.Ceph.Mons.Or(nil) {
+	for _, d := range i.inventory.Ceph.Mons.Or(nil) {
 		if r, ok := CephReleaseOf(string(d.Version)); ok && !slices.Contains(names, r.Name) {
 			names = append(names, r.Name)
 		}
@@ -61,8 +61,8 @@ func (i *importer) cephRelease() string {
 	return ""
 }
 
-// hosts returns the nodes of daemons. On Proxmox VE, a daemon has the name of its node.
-func (i *importer) hosts(daemons []pve.CephDaemon) []string {
+// daemonNodes returns the nodes of daemons. On Proxmox VE, a daemon has the name of its node.
+func (i *importer) daemonNodes(daemons []pve.CephDaemon) []string {
 	return slices.DeleteFunc(i.c.NodeNames(), func(node string) bool {
 		return !slices.ContainsFunc(daemons, func(d pve.CephDaemon) bool { return d.Host == node || d.Name == node })
 	})
@@ -70,7 +70,7 @@ func (i *importer) hosts(daemons []pve.CephDaemon) []string {
 
 // pools groups the pools of Ceph as Proxmox VE creates them: a file system and an erasure-coded pool have two each.
 func (i *importer) pools() {
-	f := i.f.Ceph
+	f := i.inventory.Ceph
 	c := &i.c.Spec.Ceph
 	all := f.Pools.Or(nil)
 	named := func(name string) (pve.Pool, bool) {

@@ -16,8 +16,8 @@ import (
 func (i *importer) guests() {
 	var all []Guest
 	byVMID := func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) }
-	for _, guest := range slices.SortedFunc(slices.Values(i.f.Guests.Or(nil)), byVMID) {
-		config, ok := i.f.VMs[guest.VMID].Get()
+	for _, guest := range slices.SortedFunc(slices.Values(i.inventory.Guests.Or(nil)), byVMID) {
+		config, ok := i.inventory.VMs[guest.VMID].Get()
 		switch {
 		case guest.Kind != "qemu":
 			i.omit("container %s", guest)
@@ -31,13 +31,13 @@ func (i *importer) guests() {
 		}
 		all = append(all, i.guest(guest, config))
 	}
-	i.c.Spec.Guests = valid(i, "spec.guests", all,
+	i.c.Spec.Guests = keepValid(i, "spec.guests", all,
 		func(g Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) },
 		func(s *Spec, one []Guest) { s.Guests = one })
 }
 
-// hardware matches settings without which a guest may not start on a new cluster.
-var hardware = regexp.MustCompile(`^(bios|machine|args|efidisk0|tpmstate0|(hostpci|usb|virtiofs)\d+)$`)
+// hardwareSetting matches settings without which a guest may not start on a new cluster.
+var hardwareSetting = regexp.MustCompile(`^(bios|machine|args|efidisk0|tpmstate0|(hostpci|usb|virtiofs)\d+)$`)
 
 // guest describes a VM. Settings that are not in its configuration get the default value of Proxmox VE, which can differ
 // from the default value of the file.
@@ -50,7 +50,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 		OnBoot: vm.OnBoot.V, Agent: pve.On(vm.Agent.First("enabled")), HA: i.guestHA(f.VMID),
 	}
 	for _, key := range slices.Sorted(maps.Keys(vm.Rest)) {
-		if hardware.MatchString(key) {
+		if hardwareSetting.MatchString(key) {
 			i.omit("%s of %s", key, f)
 		}
 	}

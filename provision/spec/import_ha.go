@@ -10,10 +10,10 @@ import (
 // ha describes the settings of HA, and its groups or rules.
 func (i *importer) ha() {
 	h := &i.c.Spec.HA
-	h.ShutdownPolicy = i.f.Options.Or(pve.Options{}).HA["shutdown_policy"]
+	h.ShutdownPolicy = i.inventory.Options.Or(pve.Options{}).HA["shutdown_policy"]
 
 	var watchdogs []string
-	for _, n := range i.f.Nodes {
+	for _, n := range i.inventory.Nodes {
 		watchdogs = append(watchdogs, n.Host.Watchdog.Or(""))
 	}
 	watchdogs = slices.Compact(watchdogs)
@@ -21,10 +21,10 @@ func (i *importer) ha() {
 		h.Watchdog = watchdogs[0]
 	}
 
-	for _, g := range i.f.HAGroups.Or(nil) {
-		h.Groups = append(h.Groups, HAGroup{Name: g.Name, Nodes: members(i, g.Nodes), Restricted: g.Restricted.V, NoFailback: g.NoFailback.V})
+	for _, g := range i.inventory.HAGroups.Or(nil) {
+		h.Groups = append(h.Groups, HAGroup{Name: g.Name, Nodes: onlyMembers(i, g.Nodes), Restricted: g.Restricted.V, NoFailback: g.NoFailback.V})
 	}
-	for _, r := range i.f.HARules.Or(nil) {
+	for _, r := range i.inventory.HARules.Or(nil) {
 		if r.Avoids() {
 			i.omit("HA rule %s: it keeps guests away from %s", r.Name, r.Nodes)
 			continue
@@ -36,16 +36,16 @@ func (i *importer) ha() {
 
 		// Failback is a setting of each resource. The file has it only for all guests of a group.
 		withoutFailback := 0
-		for _, s := range i.f.HAResources.Or(nil) {
+		for _, s := range i.inventory.HAResources.Or(nil) {
 			if slices.Contains(r.Resources, s.SID) && s.Failback.Known && !s.Failback.V {
 				withoutFailback++
 			}
 		}
 		noFailback := withoutFailback > 0 && withoutFailback == len(r.Resources)
-		h.Groups = append(h.Groups, HAGroup{Name: r.Name, Nodes: members(i, r.Nodes), Restricted: r.Strict.V, NoFailback: noFailback})
+		h.Groups = append(h.Groups, HAGroup{Name: r.Name, Nodes: onlyMembers(i, r.Nodes), Restricted: r.Strict.V, NoFailback: noFailback})
 	}
 
-	h.Groups = valid(i, "spec.ha.groups", h.Groups,
+	h.Groups = keepValid(i, "spec.ha.groups", h.Groups,
 		func(g HAGroup) string { return "HA group " + g.Name },
 		func(s *Spec, one []HAGroup) { s.HA.Groups = one })
 }
@@ -53,7 +53,7 @@ func (i *importer) ha() {
 // guestHA returns the HA settings of a VM, or nil if it is no HA resource.
 func (i *importer) guestHA(vmid int) *GuestHA {
 	sid := pve.IDOfVM(vmid).String()
-	s, ok := find(i.f.HAResources.Or(nil), func(s pve.HAResource) bool { return s.SID == sid })
+	s, ok := find(i.inventory.HAResources.Or(nil), func(s pve.HAResource) bool { return s.SID == sid })
 	if !ok {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (i *importer) guestHA(vmid int) *GuestHA {
 	if s.MaxRelocate.Known {
 		h.MaxRelocate = int(s.MaxRelocate.V)
 	}
-	for _, r := range i.f.HARules.Or(nil) {
+	for _, r := range i.inventory.HARules.Or(nil) {
 		if _, ok := i.c.Group(r.Name); ok && slices.Contains(r.Resources, sid) {
 			h.Group = r.Name
 		}

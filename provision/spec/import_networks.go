@@ -25,22 +25,22 @@ func (i *importer) networks() {
 	for _, n := range i.c.Spec.Nodes {
 		management[n.Name] = n.Management
 	}
-	i.network("mgmt", i.enclosing(management), management, func(*Network) {})
+	i.editNetwork("mgmt", i.enclosingNetwork(management), management, func(*Network) {})
 	i.cephNetworks()
 	i.links()
-	if p := ParseNetwork(i.f.Options.Or(pve.Options{}).Migration["network"]); p.IsValid() {
-		i.network("migration", p, i.addressesIn([]netip.Prefix{p}, nil), func(n *Network) { n.Migration = true })
+	if p := ParseNetwork(i.inventory.Options.Or(pve.Options{}).Migration["network"]); p.IsValid() {
+		i.editNetwork("migration", p, i.addressesIn([]netip.Prefix{p}, nil), func(n *Network) { n.Migration = true })
 	}
 }
 
 // cephNetworks describes the public and the cluster network of Ceph.
 func (i *importer) cephNetworks() {
-	if len(i.f.Ceph.Global.Or(nil)) == 0 {
+	if len(i.inventory.Ceph.Global.Or(nil)) == 0 {
 		return
 	}
 
 	monitors := nodeAddresses{}
-	for _, d := range i.f.Ceph.Mons.Or(nil) {
+	for _, d := range i.inventory.Ceph.Mons.Or(nil) {
 		monitors[d.Host] = d.Address()
 	}
 
@@ -54,17 +54,17 @@ func (i *importer) cephNetworks() {
 	}
 
 	if len(cluster) == 0 || cluster[0] == public[0] {
-		i.network("storage", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public+cluster" })
+		i.editNetwork("storage", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public+cluster" })
 		return
 	}
-	i.network("ceph-public", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public" })
-	i.network("ceph-cluster", cluster[0], i.addressesIn(cluster, nil), func(n *Network) { n.Ceph = "cluster" })
+	i.editNetwork("ceph-public", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public" })
+	i.editNetwork("ceph-cluster", cluster[0], i.addressesIn(cluster, nil), func(n *Network) { n.Ceph = "cluster" })
 }
 
 // cephSubnets returns the subnets in an option of Ceph. As in Ceph, ceph.conf comes before the database of the monitors.
 func (i *importer) cephSubnets(option string) []netip.Prefix {
-	value := i.f.Ceph.Global.Or(nil)[option]
-	for _, s := range i.f.Ceph.Config.Or(nil) {
+	value := i.inventory.Ceph.Global.Or(nil)[option]
+	for _, s := range i.inventory.Ceph.Config.Or(nil) {
 		appliesToMonitors := s.Who() == "global" || s.Who() == "mon"
 		if s.Name == option && appliesToMonitors {
 			value = cmp.Or(value, string(s.Value))
@@ -81,9 +81,9 @@ func (i *importer) cephSubnets(option string) []netip.Prefix {
 
 // links describes the networks of the corosync links.
 func (i *importer) links() {
-	totem := i.f.Totem.Or(pve.Totem{})
+	totem := i.inventory.Totem.Or(pve.Totem{})
 	firstNode := i.c.Spec.Nodes[0].Name
-	rings := i.f.Ring.Or(nil)[firstNode].Rings
+	rings := i.inventory.Ring.Or(nil)[firstNode].Rings
 	for _, number := range slices.Sorted(maps.Keys(rings)) {
 		addresses, err := i.linkAddresses(number)
 		if err != nil {
@@ -94,7 +94,7 @@ func (i *importer) links() {
 		if shared := i.findNetwork(addresses, func(n Network) bool { return n.CorosyncLink == nil }); shared != "" {
 			name = shared
 		} else {
-			i.addNetwork(name, i.enclosing(addresses), addresses)
+			i.addNetwork(name, i.enclosingNetwork(addresses), addresses)
 		}
 		n := i.c.Spec.Networks[name]
 		n.CorosyncLink = &number
@@ -107,7 +107,7 @@ func (i *importer) links() {
 func (i *importer) linkAddresses(number int) (nodeAddresses, error) {
 	out := nodeAddresses{}
 	for _, n := range i.c.Spec.Nodes {
-		text := i.f.Ring.Or(nil)[n.Name].Rings[number]
+		text := i.inventory.Ring.Or(nil)[n.Name].Rings[number]
 		a, err := netip.ParseAddr(text)
 		if err != nil {
 			a = i.resolve(n, text)
@@ -125,7 +125,7 @@ func (i *importer) resolve(n Node, name string) netip.Addr {
 	if name == n.Name {
 		return n.Management
 	}
-	m, _ := i.f.Node(n.Name)
+	m, _ := i.inventory.Node(n.Name)
 	if hosts, ok := m.Hosts.Get(); ok {
 		for _, a := range hosts.Addresses(name) {
 			if !a.IsLoopback() {
@@ -145,7 +145,7 @@ func (i *importer) addressesIn(subnets []netip.Prefix, used nodeAddresses) nodeA
 		if a := cmp.Or(ofDaemon, ofNode); a.IsValid() {
 			out[n.Name] = a
 		}
-		m, _ := i.f.Node(n.Name)
+		m, _ := i.inventory.Node(n.Name)
 		if err := m.Host.Addresses.Err(); err != nil && !out[n.Name].IsValid() {
 			i.omit("address of %s in %s: the API lists none, and the node could not be read over SSH", n.Name, subnets[0])
 		}
@@ -170,13 +170,13 @@ func (i *importer) ownAddresses(n Node) []netip.Addr {
 	for _, name := range sortedKeys(n.NICs) {
 		out = append(out, n.NICs[name].Address)
 	}
-	rings := i.f.Ring.Or(nil)[n.Name].Rings
+	rings := i.inventory.Ring.Or(nil)[n.Name].Rings
 	for _, number := range slices.Sorted(maps.Keys(rings)) {
 		if a, err := netip.ParseAddr(rings[number]); err == nil {
 			out = append(out, a)
 		}
 	}
-	m, _ := i.f.Node(n.Name)
+	m, _ := i.inventory.Node(n.Name)
 	for _, p := range m.Addresses() {
 		if !i.otherNodeHas(n.Name, p.Addr()) {
 			out = append(out, p.Addr())
@@ -187,7 +187,7 @@ func (i *importer) ownAddresses(n Node) []netip.Addr {
 
 // otherNodeHas returns whether another node has an address too, such as an anycast gateway.
 func (i *importer) otherNodeHas(node string, a netip.Addr) bool {
-	for _, m := range i.f.Nodes {
+	for _, m := range i.inventory.Nodes {
 		if m.Name != node && m.Has(a) {
 			return true
 		}
@@ -195,12 +195,12 @@ func (i *importer) otherNodeHas(node string, a netip.Addr) bool {
 	return false
 }
 
-// enclosing returns the network of addresses: the subnet of the first node that has one. In a routed mesh, every address can be a
+// enclosingNetwork returns the network of addresses: the subnet of the first node that has one. In a routed mesh, every address can be a
 // network of its own. The result is then the smallest network with all of them. Addresses of a hoster can be far apart, and have no
 // network in common: the result is then the address of the first node alone.
-func (i *importer) enclosing(addresses nodeAddresses) netip.Prefix {
+func (i *importer) enclosingNetwork(addresses nodeAddresses) netip.Prefix {
 	for _, n := range i.c.Spec.Nodes {
-		m, _ := i.f.Node(n.Name)
+		m, _ := i.inventory.Node(n.Name)
 		var widest netip.Prefix
 		for _, p := range m.Addresses() {
 			isWider := !widest.IsValid() || p.Bits() < widest.Bits()
@@ -236,9 +236,9 @@ func smallestNetwork(first netip.Addr, addresses nodeAddresses) netip.Prefix {
 	return smallest
 }
 
-// network calls change for the network of the file with this subnet and these addresses. It adds the network under the given name if
+// editNetwork calls change for the network of the file with this subnet and these addresses. It adds the network under the given name if
 // the file does not have it.
-func (i *importer) network(name string, subnet netip.Prefix, addresses nodeAddresses, change func(*Network)) {
+func (i *importer) editNetwork(name string, subnet netip.Prefix, addresses nodeAddresses, change func(*Network)) {
 	if shared := i.findNetwork(addresses, func(n Network) bool { return n.CIDR == subnet }); shared != "" {
 		name = shared
 	} else {
@@ -281,9 +281,9 @@ func (i *importer) addNetwork(name string, subnet netip.Prefix, addresses nodeAd
 	}
 
 	n := Network{CIDR: subnet, Ceph: "none"}
-	n.MTU = common(found, func(n Network) int { return n.MTU })
-	n.Bridge = common(found, func(n Network) string { return n.Bridge })
-	if gateway := common(found, func(n Network) netip.Addr { return n.Gateway }); !i.hasGateway(gateway) {
+	n.MTU = commonValue(found, func(n Network) int { return n.MTU })
+	n.Bridge = commonValue(found, func(n Network) string { return n.Bridge })
+	if gateway := commonValue(found, func(n Network) netip.Addr { return n.Gateway }); !i.hasGateway(gateway) {
 		n.Gateway = gateway
 	}
 
@@ -312,7 +312,7 @@ func (i *importer) hasGateway(like netip.Addr) bool {
 // nic describes an address of a node, and the settings of its interface. The address is unmanaged unless it is what apply would
 // configure: the address of exactly one interface in the API, with the prefix length of the network.
 func (i *importer) nic(node Node, address, subnet netip.Prefix) (NIC, Network) {
-	m, _ := i.f.Node(node.Name)
+	m, _ := i.inventory.Node(node.Name)
 	all := m.Network.Or(nil)
 	holders := all.Holders(address.Addr())
 	isManageable := len(holders) == 1 && subnet.Contains(address.Addr()) && all[holders[0]].Family(subnet) == address
@@ -327,7 +327,7 @@ func (i *importer) nic(node Node, address, subnet netip.Prefix) (NIC, Network) {
 		here.Gateway = gateway
 	}
 
-	valid := forms["interface"].text.MatchString
+	valid := forms["interface"].pattern.MatchString
 	switch {
 	case !valid(iface.Name):
 	case iface.Kind == "bridge" || iface.Kind == "OVSBridge":
@@ -372,8 +372,8 @@ func uniformMTU(all pve.Network, iface pve.Interface) int {
 	return mtu
 }
 
-// common returns a value that is the same in all networks, or else zero.
-func common[T comparable](networks []Network, value func(Network) T) (out T) {
+// commonValue returns a value that is the same in all networks, or else zero.
+func commonValue[T comparable](networks []Network, value func(Network) T) (out T) {
 	for i, n := range networks {
 		if i > 0 && value(n) != out {
 			var zero T
@@ -394,7 +394,7 @@ func ParseNetwork(s string) netip.Prefix {
 
 // qdevice returns the address of the quorum device, or none. corosync-qdevice reports HOST:PORT, without brackets around IPv6.
 func (i *importer) qdevice() string {
-	q := i.f.QDevice.Or(nil)
+	q := i.inventory.QDevice.Or(nil)
 	hostAndPort := q["QNetd host"]
 	hostEnd := max(strings.LastIndex(hostAndPort, ":"), 0)
 	host := hostAndPort[:hostEnd]

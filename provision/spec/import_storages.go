@@ -12,8 +12,8 @@ import (
 
 // storages describes the storages, except those of the installer.
 func (i *importer) storages() {
-	for _, f := range i.f.Storages.Or(nil) {
-		if slices.Contains(builtin, f.ID) {
+	for _, f := range i.inventory.Storages.Or(nil) {
+		if slices.Contains(installerStorages, f.ID) {
 			continue
 		}
 
@@ -25,7 +25,7 @@ func (i *importer) storages() {
 			i.omit("storage %s: its nodes are not in the cluster any more", f.ID)
 			continue
 		}
-		if i.externalCeph(f) {
+		if i.isExternalCeph(f) {
 			i.omit("storage %s: it is on another Ceph cluster", f.ID)
 			continue
 		}
@@ -40,7 +40,7 @@ func (i *importer) storages() {
 		case StorageCephFS:
 			s.Filesystem = f.Filesystem
 			if fs := i.c.Spec.Ceph.Filesystems; len(fs) == 1 {
-				or(&s.Filesystem, fs[0].Name)
+				setIfZero(&s.Filesystem, fs[0].Name)
 			}
 		case StoragePBS:
 			s.Server = f.Server
@@ -58,7 +58,7 @@ func (i *importer) storages() {
 			s.Shared = f.Shared.V
 		}
 
-		if why := i.invalid("spec.storage", func(spec *Spec) { spec.Storage = []Storage{s} }); why != "" {
+		if why := i.whyInvalid("spec.storage", func(spec *Spec) { spec.Storage = []Storage{s} }); why != "" {
 			i.omit("storage %s of type %s: %s", f.ID, f.Type, why)
 			continue
 		}
@@ -78,9 +78,9 @@ func (i *importer) storages() {
 	}
 }
 
-// externalCeph returns whether the monitors of a storage are not on the nodes. Storages of old versions of Proxmox VE name
+// isExternalCeph returns whether the monitors of a storage are not on the nodes. Storages of old versions of Proxmox VE name
 // the monitors of the nodes too.
-func (i *importer) externalCeph(f pve.Storage) bool {
+func (i *importer) isExternalCeph(f pve.Storage) bool {
 	monitors := pve.ParseList(f.Rest["monhost"])
 	for _, n := range i.c.Spec.Nodes {
 		own := []string{n.Name, n.Management.String()}

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
-// sections returns the comments above parts of the file.
-func sections() map[string]string {
+// sectionComments returns the comments above parts of the file.
+func sectionComments() map[string]string {
 	return map[string]string{
 		"metadata":        "At most 15 characters. The name cannot be changed later.",
 		"spec.access":     "Access to the nodes. A secret is {env: NAME}, {file: PATH} or {prompt: TEXT}.",
@@ -32,7 +32,7 @@ func sections() map[string]string {
 
 // Marshal writes a cluster file with comments. Parse returns the same Cluster from it. For a secret, the file has its place.
 func Marshal(c *Cluster) ([]byte, error) {
-	node := encode(reflect.ValueOf(*c), "", sections())
+	node := encode(reflect.ValueOf(*c), "", sectionComments())
 	if len(c.notes) > 0 {
 		node.FootComment = "Not in this file, because the format does not support it. `apply` does not change it:"
 	}
@@ -68,11 +68,11 @@ func encode(v reflect.Value, path string, comments map[string]string) *yaml.Node
 	case reflect.Pointer:
 		return encode(v.Elem(), path, comments)
 	case reflect.Struct:
-		for i, name := range keys(v.Type()) {
+		for i, name := range yamlKeys(v.Type()) {
 			f := v.Type().Field(i)
 			isAlwaysWritten := f.Tag.Get("keep") != "" || rulesOf(f).need
 			if isAlwaysWritten || !isEmpty(v.Field(i)) {
-				at := join(path, name)
+				at := joinPath(path, name)
 				key := textNode(name)
 				key.HeadComment = comments[at]
 				n.Content = append(n.Content, key, encode(v.Field(i), at, comments))
@@ -81,7 +81,7 @@ func encode(v reflect.Value, path string, comments map[string]string) *yaml.Node
 	case reflect.Map:
 		byName := func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }
 		for _, key := range slices.SortedFunc(slices.Values(v.MapKeys()), byName) {
-			n.Content = append(n.Content, textNode(key.String()), encode(v.MapIndex(key), join(path, key.String()), comments))
+			n.Content = append(n.Content, textNode(key.String()), encode(v.MapIndex(key), joinPath(path, key.String()), comments))
 		}
 	case reflect.Slice:
 		n.Kind = yaml.SequenceNode
@@ -102,7 +102,7 @@ func isEmpty(v reflect.Value) bool {
 	case reflect.Slice, reflect.Map:
 		return v.Len() == 0
 	case reflect.Struct:
-		if names := keys(v.Type()); len(names) > 0 {
+		if names := yamlKeys(v.Type()); len(names) > 0 {
 			for i := range names {
 				if !isEmpty(v.Field(i)) {
 					return false
@@ -132,12 +132,12 @@ func plainNode(s string) *yaml.Node {
 	return textNode(s)
 }
 
-// maxFlow is the maximum width of a mapping or list on one line.
-const maxFlow = 100
+// maxFlowWidth is the maximum width of a mapping or list on one line.
+const maxFlowWidth = 100
 
 // oneLine writes a short mapping or list as {a: b} or [a, b].
 func oneLine(n *yaml.Node) *yaml.Node {
-	if width, ok := flowWidth(n, 2); ok && width <= maxFlow {
+	if width, ok := flowWidth(n, 2); ok && width <= maxFlowWidth {
 		n.Style = yaml.FlowStyle
 	}
 	return n

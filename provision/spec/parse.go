@@ -24,7 +24,7 @@ func Parse(name string, data []byte) (*Cluster, error) {
 }
 
 func parse(name string, data []byte) (*Cluster, Errors) {
-	body, err := document(name, data)
+	body, err := parseDocument(name, data)
 	if err != nil {
 		return nil, Errors{*err}
 	}
@@ -35,13 +35,13 @@ func parse(name string, data []byte) (*Cluster, Errors) {
 		return nil, d.errs // Validate would report values that could not be read as missing
 	}
 	c.invisible = d.invisible
-	c.derivedDefaults()
+	c.addDerivedDefaults()
 	c.addDefaults()
 	return c, c.Validate()
 }
 
-// document returns the YAML document of a file.
-func document(name string, data []byte) (*yaml.Node, *Error) {
+// parseDocument returns the YAML document of a file.
+func parseDocument(name string, data []byte) (*yaml.Node, *Error) {
 	fail := func(line, column int, message, fix string) (*yaml.Node, *Error) {
 		return nil, &Error{File: name, Line: line, Column: column, Message: message, Fix: fix}
 	}

@@ -57,7 +57,7 @@ func Propose(cluster string, password Secret, machines []Machine) ([]byte, error
 
 	hosts := 0
 	for i, m := range machines {
-		p.Nodes[i].disks()
+		p.Nodes[i].classifyDisks()
 		p.OSDs += len(p.Nodes[i].Disks)
 		if len(p.Nodes[i].Disks) > 0 {
 			hosts++
@@ -121,10 +121,10 @@ func (m Machine) Speed(port string) string {
 	return ""
 }
 
-// minOSD is the minimum size of a disk for an OSD in bytes. Smaller disks are soon full.
-const minOSD = 20e9
+// minOSDSize is the minimum size of a disk for an OSD in bytes. Smaller disks are soon full.
+const minOSDSize = 20e9
 
-func (n *proposedNode) disks() {
+func (n *proposedNode) classifyDisks() {
 	for _, d := range n.Machine.Disks {
 		size := strings.TrimSpace(fmt.Sprintf("%d GB %s", d.Size.V/1e9, plaintext.Line(string(d.Model))))
 		why := ""
@@ -139,7 +139,7 @@ func (n *proposedNode) disks() {
 			why = "it has a partition table, so it may contain data"
 		case d.Type == "usb":
 			why = "USB disks are too slow and unreliable for Ceph"
-		case d.Size.V < minOSD:
+		case d.Size.V < minOSDSize:
 			why = "smaller than 20 GB"
 		}
 
@@ -202,7 +202,7 @@ func portOf(i pve.Interface) string {
 func (p *proposal) storageNetwork(machines []Machine) {
 	for _, name := range machines[0].Network.Names() {
 		for _, a := range machines[0].Network[name].Addresses() {
-			if a.Masked() != p.Management.CIDR && p.existing(a.Masked()) {
+			if a.Masked() != p.Management.CIDR && p.useExistingNetwork(a.Masked()) {
 				return
 			}
 		}
@@ -217,7 +217,7 @@ func (p *proposal) storageNetwork(machines []Machine) {
 	complete := len(machines) <= 200 // whether each machine gets an address; more than 200 are too many for the /24
 
 	for i, m := range machines {
-		free := m.unused()
+		free := m.unusedPorts()
 		slices.SortStableFunc(free, func(a, b string) int { return m.Speeds[b] - m.Speeds[a] })
 		if len(free) > 0 && m.Speeds[free[0]] > 0 {
 			address[3] = byte(11 + i)
@@ -236,8 +236,8 @@ func (p *proposal) storageNetwork(machines []Machine) {
 	}
 }
 
-// existing uses a network if all machines have an address in it.
-func (p *proposal) existing(network netip.Prefix) bool {
+// useExistingNetwork uses a network if all machines have an address in it.
+func (p *proposal) useExistingNetwork(network netip.Prefix) bool {
 	mtu := 0 // the smallest of all machines
 	for i := range p.Nodes {
 		n := &p.Nodes[i]
@@ -258,8 +258,8 @@ func (p *proposal) existing(network netip.Prefix) bool {
 	return true
 }
 
-// unused returns the network cards without an address that no other interface uses.
-func (m Machine) unused() []string {
+// unusedPorts returns the network cards without an address that no other interface uses.
+func (m Machine) unusedPorts() []string {
 	used := map[string]bool{}
 	for _, i := range m.Network {
 		for _, below := range slices.Concat([]string(i.Ports), i.OVSPorts, i.Slaves, []string{i.Below}) {

@@ -133,8 +133,8 @@ func (n Node) LinkAddress(l Link) netip.Addr {
 
 func (c *Cluster) NetworkNames() []string { return sortedKeys(c.Spec.Networks) }
 
-// network returns the first network that matches, or an invalid one.
-func (c *Cluster) network(match func(Network) bool) netip.Prefix {
+// findCIDR returns the first network that matches, or an invalid one.
+func (c *Cluster) findCIDR(match func(Network) bool) netip.Prefix {
 	for _, name := range c.NetworkNames() {
 		if n := c.Spec.Networks[name]; match(n) {
 			return n.CIDR.Masked()
@@ -145,13 +145,13 @@ func (c *Cluster) network(match func(Network) bool) netip.Prefix {
 
 // CephNetworks returns the public and the cluster network of Ceph. They are invalid if the file does not have them.
 func (c *Cluster) CephNetworks() (public, cluster netip.Prefix) {
-	return c.network(func(n Network) bool { return strings.Contains(n.Ceph, "public") }),
-		c.network(func(n Network) bool { return strings.Contains(n.Ceph, "cluster") })
+	return c.findCIDR(func(n Network) bool { return strings.Contains(n.Ceph, "public") }),
+		c.findCIDR(func(n Network) bool { return strings.Contains(n.Ceph, "cluster") })
 }
 
 // MigrationNetwork returns the network for live migrations. It is invalid if the file does not have one.
 func (c *Cluster) MigrationNetwork() netip.Prefix {
-	return c.network(func(n Network) bool { return n.Migration })
+	return c.findCIDR(func(n Network) bool { return n.Migration })
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
@@ -176,7 +176,7 @@ func (o OSD) Choose(disks []pve.Disk, taken map[string]bool) (found []pve.Disk, 
 
 // chooseByName returns the one disk that dev: or byId: of the entry names, or why there is none.
 func (o OSD) chooseByName(disks []pve.Disk, taken map[string]bool) (found []pve.Disk, missing string) {
-	i := slices.IndexFunc(disks, o.names)
+	i := slices.IndexFunc(disks, o.namesDisk)
 	if i < 0 {
 		missing = "the node has no disk " + o.String()
 		if strings.Count(o.String(), "/") > 2 { // a path such as /dev/disk/by-path/…
@@ -190,9 +190,9 @@ func (o OSD) chooseByName(disks []pve.Disk, taken map[string]bool) (found []pve.
 	return disks[i : i+1], ""
 }
 
-// names returns whether the entry has a name of this disk. A disk has several names in /dev/disk/by-id, but the API returns
+// namesDisk returns whether the entry has a name of this disk. A disk has several names in /dev/disk/by-id, but the API returns
 // only one of them. The others end with the serial number, or with the World Wide Name.
-func (o OSD) names(d pve.Disk) bool {
+func (o OSD) namesDisk(d pve.Disk) bool {
 	name, byID := strings.CutPrefix(cmp.Or(o.ByID, o.Dev), byIDFolder)
 	switch {
 	case d.Parent != "":

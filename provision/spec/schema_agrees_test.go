@@ -172,7 +172,7 @@ func (m *mistakes) walk(at string, t reflect.Type, r rules, v any, set func(any)
 	case reflect.Map:
 		wrong("no mapping", append(lists, "x", 7, true)...)
 		for k, e := range v.(map[string]any) {
-			m.walk(join(at, k), t.Elem(), rules{need: true, min: r.min, max: r.max, enum: r.enum}, e, func(n any) { v.(map[string]any)[k] = n })
+			m.walk(joinPath(at, k), t.Elem(), rules{need: true, min: r.min, max: r.max, enum: r.enum}, e, func(n any) { v.(map[string]any)[k] = n })
 		}
 	case reflect.Slice:
 		wrong("no list", append(mappings, "x", 7, true)...)
@@ -208,15 +208,15 @@ func (m *mistakes) object(at string, t reflect.Type, v map[string]any) {
 		}
 		m.seen[t.Name()+"."+f.Name] = true
 		delete(v, name)
-		m.all = append(m.all, mistake{join(at, name), "left out", clone(m.root)})
+		m.all = append(m.all, mistake{joinPath(at, name), "left out", clone(m.root)})
 		v[name] = good
-		m.walk(join(at, name), f.Type, rulesOf(f), good, func(n any) { v[name] = n })
+		m.walk(joinPath(at, name), f.Type, rulesOf(f), good, func(n any) { v[name] = n })
 	}
 }
 
 // decoded is what the parser says of the types alone: references and names are no matter of a schema.
 func decoded(text []byte) Errors {
-	body, err := document("f", text)
+	body, err := parseDocument("f", text)
 	if err != nil {
 		return Errors{*err}
 	}

@@ -237,7 +237,7 @@ func TestSpecDocIsCurrent(t *testing.T) {
 			}
 			typ = typ.Elem()
 		}
-		if typ.Kind() != reflect.Struct || len(keys(typ)) == 0 || seen[typ] {
+		if typ.Kind() != reflect.Struct || len(yamlKeys(typ)) == 0 || seen[typ] {
 			return
 		}
 		seen[typ] = true
@@ -256,7 +256,7 @@ func TestSpecDocIsCurrent(t *testing.T) {
 		}
 		for i := range typ.NumField() {
 			if f := typ.Field(i); f.Tag.Get("yaml") != "" {
-				section(f.Type, join(path, f.Tag.Get("yaml")))
+				section(f.Type, joinPath(path, f.Tag.Get("yaml")))
 			}
 		}
 	}

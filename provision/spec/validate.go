@@ -40,14 +40,14 @@ func (c *Cluster) Validate() Errors {
 }
 
 func (v *validator) require(ok bool, path, fix, format string, args ...any) {
-	if !ok && !v.errs.full() {
+	if !ok && !v.errs.isFull() {
 		p := v.c.Position(path)
 		v.errs.add(Error{File: v.c.file, Line: p.Line, Column: p.Column, Path: path, Message: fmt.Sprintf(format, args...), Fix: fix})
 	}
 }
 
-// unique requires that no two items have the same key. Empty keys do not count.
-func unique[T any](v *validator, list string, items []T, field string, key func(T) string) {
+// requireUnique requires that no two items have the same key. Empty keys do not count.
+func requireUnique[T any](v *validator, list string, items []T, field string, key func(T) string) {
 	first := map[string]int{}
 	for i, item := range items {
 		k := key(item)
@@ -59,19 +59,19 @@ func unique[T any](v *validator, list string, items []T, field string, key func(
 	}
 }
 
-func (v *validator) areNodes(path string, names []string) {
+func (v *validator) requireNodes(path string, names []string) {
 	for i, name := range names {
-		if v.errs.full() {
+		if v.errs.isFull() {
 			return
 		}
 		at := fmt.Sprintf("%s[%d]", path, i)
-		v.isNode(at, name)
+		v.requireNode(at, name)
 		v.require(!slices.Contains(names[:i], name), at, "", "%s is listed twice", name)
 	}
 }
 
-func (v *validator) isNode(path, name string) {
-	if _, ok := v.c.Node(name); !ok && !v.errs.full() {
+func (v *validator) requireNode(path, name string) {
+	if _, ok := v.c.Node(name); !ok && !v.errs.isFull() {
 		v.require(false, path, suggest(name, v.c.NodeNames()), "there is no node %q", name)
 	}
 }
@@ -97,7 +97,7 @@ func (v *validator) networks() {
 	for _, name := range v.c.NetworkNames() {
 		n := v.c.Spec.Networks[name]
 		at := "spec.networks." + name
-		v.require(forms["id"].text.MatchString(name), at, forms["host"].fix, "%q is not a valid name", name)
+		v.require(forms["id"].pattern.MatchString(name), at, forms["host"].fix, "%q is not a valid name", name)
 		v.require(n.CIDR.IsValid() && n.CIDR == n.CIDR.Masked(), at+".cidr", "write "+n.CIDR.Masked().String(), "%s is an address, not a network", n.CIDR)
 		v.require(!n.Gateway.IsValid() || n.Reaches(n.Gateway), at+".gateway", "", "the gateway %s is not in the network %s", n.Gateway, n.CIDR)
 
@@ -120,8 +120,8 @@ func (v *validator) networks() {
 func (v *validator) nodes() {
 	nodes := v.c.Spec.Nodes
 	v.require(len(nodes) > 0, "spec.nodes", "add the nodes", "the list of nodes is empty")
-	unique(v, "spec.nodes", nodes, "name", func(n Node) string { return n.Name })
-	unique(v, "spec.nodes", nodes, "management", func(n Node) string { return n.Management.String() })
+	requireUnique(v, "spec.nodes", nodes, "name", func(n Node) string { return n.Name })
+	requireUnique(v, "spec.nodes", nodes, "management", func(n Node) string { return n.Management.String() })
 
 	owner := map[netip.Addr]string{}
 	managed := map[netip.Addr]bool{}
@@ -196,9 +196,9 @@ var (
 
 func (v *validator) ceph() {
 	c := v.c.Spec.Ceph
-	v.areNodes("spec.ceph.monitors", c.Monitors)
-	v.areNodes("spec.ceph.managers", c.Managers)
-	v.areNodes("spec.ceph.mds", c.MDS)
+	v.requireNodes("spec.ceph.monitors", c.Monitors)
+	v.requireNodes("spec.ceph.managers", c.Managers)
+	v.requireNodes("spec.ceph.mds", c.MDS)
 	for _, section := range sortedKeys(c.Config) {
 		at := "spec.ceph.config." + section
 		v.require(cephSection.MatchString(section), at, "use global, mon, mgr, osd, mds, client, or a single daemon such as osd.3", "%q is not a section of the Ceph configuration", section)
@@ -206,8 +206,8 @@ func (v *validator) ceph() {
 			v.require(cephOption.MatchString(key), at+"."+key, "write the words with _ between them, as `ceph config ls` shows them", "%q is not the name of a Ceph option", key)
 		}
 	}
-	unique(v, "spec.ceph.pools", c.Pools, "name", func(p Pool) string { return p.Name })
-	unique(v, "spec.ceph.filesystems", c.Filesystems, "name", func(f Filesystem) string { return f.Name })
+	requireUnique(v, "spec.ceph.pools", c.Pools, "name", func(p Pool) string { return p.Name })
+	requireUnique(v, "spec.ceph.filesystems", c.Filesystems, "name", func(f Filesystem) string { return f.Name })
 	v.require(len(c.Filesystems) == 0 || len(c.MDS) > 0, "spec.ceph.filesystems", "add mds: with two nodes", "CephFS needs a metadata server")
 }
 
@@ -226,31 +226,31 @@ func (v *validator) qdevice() {
 
 // A storageType says which fields and content types a type of storage has.
 type storageType struct {
-	need     []string // fields that must be given
-	optional []string // other fields that are supported
-	content  []string // supported content types
-	standard []string // the default content types
+	need           []string // fields that must be given
+	optional       []string // other fields that are supported
+	content        []string // supported content types
+	defaultContent []string // the default content types
 }
 
 // storageTypes has the supported types of storage, by name.
 var storageTypes = map[string]storageType{
 	StorageRBD: {
-		need:     []string{"pool"},
-		optional: []string{"krbd"},
-		content:  []string{"images", "rootdir"},
-		standard: []string{"images", "rootdir"},
+		need:           []string{"pool"},
+		optional:       []string{"krbd"},
+		content:        []string{"images", "rootdir"},
+		defaultContent: []string{"images", "rootdir"},
 	},
 	StorageCephFS: {
-		need:     []string{"filesystem"},
-		optional: []string{"prune"},
-		content:  []string{"backup", "iso", "vztmpl", "snippets", "import"},
-		standard: []string{"backup", "iso", "vztmpl"},
+		need:           []string{"filesystem"},
+		optional:       []string{"prune"},
+		content:        []string{"backup", "iso", "vztmpl", "snippets", "import"},
+		defaultContent: []string{"backup", "iso", "vztmpl"},
 	},
 	StoragePBS: {
-		need:     []string{"server", "datastore", "username", "password"},
-		optional: []string{"namespace", "fingerprint", "prune"},
-		content:  []string{"backup"},
-		standard: []string{"backup"},
+		need:           []string{"server", "datastore", "username", "password"},
+		optional:       []string{"namespace", "fingerprint", "prune"},
+		content:        []string{"backup"},
+		defaultContent: []string{"backup"},
 	},
 	StorageNFS: {
 		need:     []string{"server", "export"},
@@ -265,15 +265,15 @@ var storageTypes = map[string]storageType{
 }
 
 func (v *validator) storages() {
-	unique(v, "spec.storage", v.c.Spec.Storage, "id", func(s Storage) string { return s.ID })
+	requireUnique(v, "spec.storage", v.c.Spec.Storage, "id", func(s Storage) string { return s.ID })
 	for i, s := range v.c.Spec.Storage {
 		at := fmt.Sprintf("spec.storage[%d]", i)
 		kind := storageTypes[s.Type]
 		fields := reflect.ValueOf(s)
-		v.areNodes(at+".nodes", s.Nodes)
+		v.requireNodes(at+".nodes", s.Nodes)
 
 		supported := slices.Concat([]string{"id", "type", "content", "nodes"}, kind.need, kind.optional)
-		for i, name := range keys(fields.Type()) {
+		for i, name := range yamlKeys(fields.Type()) {
 			given := !fields.Field(i).IsZero()
 			v.require(given || !slices.Contains(kind.need, name), at, "add "+name+":", "a storage of type %s needs %s", s.Type, name)
 			v.require(!given || slices.Contains(supported, name), at+"."+name, "remove it", "a storage of type %s does not support %s", s.Type, name)
@@ -298,14 +298,14 @@ func (v *validator) storages() {
 	}
 }
 
-// builtin are the storages that the installer of Proxmox VE creates.
-var builtin = []string{"local", "local-lvm", "local-zfs"}
+// installerStorages are the storages that the installer of Proxmox VE creates.
+var installerStorages = []string{"local", "local-lvm", "local-zfs"}
 
-// stores requires a storage that supports a content type.
-func (v *validator) stores(path, id, content string) {
+// requireStorage requires a storage that supports a content type.
+func (v *validator) requireStorage(path, id, content string) {
 	s, ok := v.c.Storage(id)
 	isBackupOnRBD := s.Type == StorageRBD && content == "backup" // the preflight check RBDNoBackupContent reports this
-	if slices.Contains(builtin, id) || isBackupOnRBD {
+	if slices.Contains(installerStorages, id) || isBackupOnRBD {
 		return
 	}
 	v.require(ok, path, "add it to spec.storage", "there is no storage %q", id)
@@ -313,31 +313,31 @@ func (v *validator) stores(path, id, content string) {
 }
 
 func (v *validator) ha() {
-	unique(v, "spec.ha.groups", v.c.Spec.HA.Groups, "name", func(g HAGroup) string { return g.Name })
+	requireUnique(v, "spec.ha.groups", v.c.Spec.HA.Groups, "name", func(g HAGroup) string { return g.Name })
 	for i, g := range v.c.Spec.HA.Groups {
 		at := fmt.Sprintf("spec.ha.groups[%d].nodes", i)
 		v.require(len(g.Nodes) > 0, at, "example: {pve1: 2, pve2: 1}", "the group has no nodes")
 		for _, name := range sortedKeys(g.Nodes) {
-			v.isNode(at+"."+name, name)
+			v.requireNode(at+"."+name, name)
 		}
 	}
 }
 
 func (v *validator) guests() {
 	guests := v.c.Spec.Guests
-	unique(v, "spec.guests", guests, "vmid", func(g Guest) string { return strconv.Itoa(g.VMID) })
+	requireUnique(v, "spec.guests", guests, "vmid", func(g Guest) string { return strconv.Itoa(g.VMID) })
 	for i, g := range guests {
 		at := fmt.Sprintf("spec.guests[%d]", i)
-		v.isNode(at+".node", g.Node)
+		v.requireNode(at+".node", g.Node)
 		v.require(g.Memory >= 64, at+".memory", fmt.Sprintf("write %dG for GiB", g.Memory), "%d MiB is too small for a VM", g.Memory)
 
-		unique(v, at+".disks", g.Disks, "bus", func(d Disk) string { return d.Bus })
+		requireUnique(v, at+".disks", g.Disks, "bus", func(d Disk) string { return d.Bus })
 		for j, d := range g.Disks {
 			at := fmt.Sprintf("%s.disks[%d]", at, j)
 			roundedGB := max(1, (d.Size+5e8)/1e9)
 			v.require(d.Size > 0 && d.Size%mebi == 0, at+".size", fmt.Sprintf("write %dG", roundedGB),
 				"the size of a disk of a VM is a whole number of MiB, not %d bytes", d.Size)
-			v.stores(at+".storage", d.Storage, "images")
+			v.requireStorage(at+".storage", d.Storage, "images")
 			supportsIOThread := strings.HasPrefix(d.Bus, "scsi") || strings.HasPrefix(d.Bus, "virtio")
 			v.require(!d.IOThread || supportsIOThread, at+".iothread", "use a scsi or virtio disk", "%s does not support I/O threads", d.Bus)
 		}
@@ -357,10 +357,10 @@ func (v *validator) guests() {
 
 func (v *validator) backup() {
 	jobs := v.c.Spec.Backup.Jobs
-	unique(v, "spec.backup.jobs", jobs, "id", func(j BackupJob) string { return j.ID })
+	requireUnique(v, "spec.backup.jobs", jobs, "id", func(j BackupJob) string { return j.ID })
 	for i, j := range jobs {
 		at := fmt.Sprintf("spec.backup.jobs[%d]", i)
-		v.stores(at+".storage", j.Storage, "backup")
+		v.requireStorage(at+".storage", j.Storage, "backup")
 		hasList := len(j.VMIDs) > 0
 		v.require(j.All != hasList, at, "remove or add one of them", "a backup job needs either all: true or vmids: with a list")
 		v.require(j.All || len(j.Exclude) == 0, at+".exclude", "remove it, or write all: true", "exclude needs all: true")
@@ -371,7 +371,7 @@ func (v *validator) monitoring() {
 	const at = "spec.monitoring"
 	m := v.c.Spec.Monitoring
 	for i, n := range m.Pager.Nodes {
-		v.isNode(fmt.Sprintf("%s.pager.nodes[%d]", at, i), n)
+		v.requireNode(fmt.Sprintf("%s.pager.nodes[%d]", at, i), n)
 	}
 	hasAddresses := len(m.Pager.Notify) > 0 || m.Pager.Heartbeat != ""
 	v.require(len(m.Pager.Nodes) > 0 || !hasAddresses, at+".pager", "add nodes: [pve1, pve2, pve3]", "the pager has no nodes")
@@ -387,9 +387,9 @@ func (v *validator) monitoring() {
 // A form is the allowed syntax of a text. Texts that are used in commands and configuration files on the nodes must not
 // contain special characters of a shell or of these files.
 type form struct {
-	text *lazyregexp.Regexp
-	says string // follows the value in an error
-	fix  string
+	pattern *lazyregexp.Regexp
+	problem string // follows the value in an error
+	fix     string
 }
 
 // forms by the tag `form` of the fields. A text without a form can have all characters except control characters.
@@ -441,14 +441,14 @@ func (v *validator) forms() {
 			v.text(path, value.String(), tag.Get("form"))
 		case reflect.Map:
 			for _, key := range value.MapKeys() {
-				v.text(join(path, key.String()), key.String(), "")
+				v.text(joinPath(path, key.String()), key.String(), "")
 			}
 		}
 	})
 }
 
 func (v *validator) text(path, text, tag string) {
-	if text == "" || v.errs.full() {
+	if text == "" || v.errs.isFull() {
 		return
 	}
 	if i := strings.IndexFunc(text, isControl); i >= 0 {
@@ -456,13 +456,13 @@ func (v *validator) text(path, text, tag string) {
 		return
 	}
 	f, ok := forms[tag]
-	if !ok || f.text.MatchString(text) {
+	if !ok || f.pattern.MatchString(text) {
 		return
 	}
 	if cause := textfile.Cause(text); cause != "" {
 		f.fix = "it " + cause
 	}
-	v.require(false, path, f.fix, "%q %s", text, f.says)
+	v.require(false, path, f.fix, "%q %s", text, f.problem)
 }
 
 // isControl returns whether no text of a cluster file can contain a character.
