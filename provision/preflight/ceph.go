@@ -62,8 +62,8 @@ func mgrStandby(r *run) {
 	}
 }
 
-// hosts returns the number of nodes with OSDs.
-func (r *run) hosts() int {
+// countOSDHosts returns the number of nodes with OSDs.
+func (r *run) countOSDHosts() int {
 	n := 0
 	for _, node := range r.spec.Nodes {
 		if len(node.OSDs) > 0 {
@@ -73,8 +73,8 @@ func (r *run) hosts() int {
 	return n
 }
 
-// replicated calls f for each replicated pool, with its path in the file.
-func (r *run) replicated(f func(p spec.Pool, at string)) {
+// forEachReplicatedPool calls f for each replicated pool, with its path in the file.
+func (r *run) forEachReplicatedPool(f func(p spec.Pool, at string)) {
 	for i, p := range r.spec.Ceph.Pools {
 		if p.Erasure == nil {
 			f(p, fmt.Sprintf("spec.ceph.pools[%d]", i))
@@ -83,8 +83,8 @@ func (r *run) replicated(f func(p spec.Pool, at string)) {
 }
 
 func poolSize(r *run) {
-	hosts := r.hosts()
-	r.replicated(func(p spec.Pool, at string) {
+	hosts := r.countOSDHosts()
+	r.forEachReplicatedPool(func(p spec.Pool, at string) {
 		if p.FailureDomain == "host" && hosts > 0 && p.Size > hosts {
 			r.add(Error, at+".size", fmt.Sprintf("write size: %d, or add OSDs on more nodes", hosts), "pool %s needs %d nodes with OSDs for its copies, but there are only %d: it would never become active+clean", p.Name, p.Size, hosts)
 		}
@@ -95,7 +95,7 @@ func poolSize(r *run) {
 }
 
 func poolMinSize(r *run) {
-	r.replicated(func(p spec.Pool, at string) {
+	r.forEachReplicatedPool(func(p spec.Pool, at string) {
 		switch {
 		case p.MinSize < 2:
 			r.add(Error, at+".minSize", "write minSize: 2", "pool %s with min_size %d accepts writes with a single copy: if this disk fails, the data is lost", p.Name, p.MinSize)
@@ -108,7 +108,7 @@ func poolMinSize(r *run) {
 }
 
 func ecFits(r *run) {
-	hosts := r.hosts()
+	hosts := r.countOSDHosts()
 	for i, p := range r.spec.Ceph.Pools {
 		if p.Erasure == nil || p.FailureDomain != "host" || hosts == 0 {
 			continue
@@ -126,8 +126,8 @@ func ecFits(r *run) {
 	}
 }
 
-// racksDiffer warns of two spellings of one rack.
-func racksDiffer(r *run) {
+// warnOfSimilarRacks warns of two spellings of one rack.
+func warnOfSimilarRacks(r *run) {
 	separators := strings.NewReplacer("-", "", "_", "", ".", "")
 	first := map[string]string{}
 	for i, n := range r.spec.Nodes {
@@ -142,7 +142,7 @@ func racksDiffer(r *run) {
 }
 
 func racksFit(r *run) {
-	racksDiffer(r)
+	warnOfSimilarRacks(r)
 	racks := len(r.Spec.Racks())
 	for i, p := range r.spec.Ceph.Pools {
 		if p.FailureDomain != "rack" {
@@ -206,7 +206,7 @@ func pgTarget(r *run) {
 
 	// The advice assumes three copies, and the same pg_num for all pools.
 	pgsPerPool := max(1, osds*targetPGs/3/(len(pools)+len(filesystems)))
-	fix := fmt.Sprintf("use about pgNum: %d for each of the %d pools", powerOfTwo(pgsPerPool), len(pools))
+	fix := fmt.Sprintf("use about pgNum: %d for each of the %d pools", floorPowerOfTwo(pgsPerPool), len(pools))
 	const at = "spec.ceph.pools"
 	switch perOSD := copies / osds; {
 	case perOSD > maxPGs:
@@ -218,13 +218,13 @@ func pgTarget(r *run) {
 	}
 }
 
-// powerOfTwo returns the largest power of two up to n.
-func powerOfTwo(n int) int { return 1 << (bits.Len(uint(n)) - 1) }
+// floorPowerOfTwo returns the largest power of two up to n.
+func floorPowerOfTwo(n int) int { return 1 << (bits.Len(uint(n)) - 1) }
 
 func pgPowerOfTwo(r *run) {
 	for i, p := range r.spec.Ceph.Pools {
-		if p.PGNum > 0 && p.PGNum != powerOfTwo(p.PGNum) {
-			low := powerOfTwo(p.PGNum)
+		if p.PGNum > 0 && p.PGNum != floorPowerOfTwo(p.PGNum) {
+			low := floorPowerOfTwo(p.PGNum)
 			r.add(Warning, fmt.Sprintf("spec.ceph.pools[%d].pgNum", i), fmt.Sprintf("write pgNum: %d or %d", low, 2*low), "pool %s has %d placement groups, which is not a power of two: some placement groups become twice as large as others", p.Name, p.PGNum)
 		}
 	}
@@ -253,7 +253,7 @@ func rbdCache(r *run) {
 	}
 }
 
-type osd struct {
+type osdEntry struct {
 	spec.OSD
 	path    string
 	node    node
@@ -263,9 +263,9 @@ type osd struct {
 }
 
 // osds returns all OSDs of the file on the nodes whose disks are known.
-func (r *run) osds() []osd {
-	var out []osd
-	for _, n := range r.nodes() {
+func (r *run) osds() []osdEntry {
+	var out []osdEntry
+	for _, n := range r.reachableNodes() {
 		if len(n.OSDs) == 0 {
 			continue
 		}
@@ -278,7 +278,7 @@ func (r *run) osds() []osd {
 		for i, o := range n.OSDs {
 			found, missing := o.Choose(all, taken)
 			path := fmt.Sprintf("%s.osds[%d]", n.path, i)
-			out = append(out, osd{OSD: o, path: path, node: n, all: all, disks: found, missing: missing})
+			out = append(out, osdEntry{OSD: o, path: path, node: n, all: all, disks: found, missing: missing})
 		}
 	}
 	return out
@@ -302,13 +302,13 @@ func (r *run) withForeignOSDs(disks []pve.Disk) []pve.Disk {
 func disksExist(r *run) {
 	for _, o := range r.osds() {
 		if o.missing != "" {
-			r.add(Error, o.path, "available disks: "+describe(o.all), "%s: %s", o.node.Name, o.missing)
+			r.add(Error, o.path, "available disks: "+describeDisks(o.all), "%s: %s", o.node.Name, o.missing)
 		}
 	}
 }
 
-// describe lists disks, without partitions, and what uses them.
-func describe(disks []pve.Disk) string {
+// describeDisks lists disks, without partitions, and what uses them.
+func describeDisks(disks []pve.Disk) string {
 	var out []string
 	for _, d := range disks {
 		if d.Parent != "" {
@@ -323,8 +323,8 @@ func describe(disks []pve.Disk) string {
 	return cmp.Or(strings.Join(out, ", "), "no disks")
 }
 
-// system returns whether the operating system uses a disk.
-func system(d pve.Disk, disks []pve.Disk) bool {
+// isSystemDisk returns whether the operating system uses a disk.
+func isSystemDisk(d pve.Disk, disks []pve.Disk) bool {
 	if len(d.OSDs()) > 0 {
 		return false
 	}
@@ -335,8 +335,8 @@ func system(d pve.Disk, disks []pve.Disk) bool {
 func osDisk(r *run) {
 	for _, o := range r.osds() {
 		for _, d := range o.disks {
-			if system(d, o.all) {
-				r.add(Error, o.path, "use another disk; available disks: "+describe(o.all), "disk %s of %s contains the operating system (%s) and cannot become an OSD", o, o.node.Name, cmp.Or(string(d.Used), "partitions in use"))
+			if isSystemDisk(d, o.all) {
+				r.add(Error, o.path, "use another disk; available disks: "+describeDisks(o.all), "disk %s of %s contains the operating system (%s) and cannot become an OSD", o, o.node.Name, cmp.Or(string(d.Used), "partitions in use"))
 			}
 		}
 	}
@@ -347,8 +347,8 @@ func disksEmpty(r *run) {
 		for _, d := range o.disks {
 			switch {
 			case d.Used == "":
-			case len(d.OSDs()) > 0 || o.node.runs("cephcreateosd"): // an earlier run has created the OSD, or is still creating it
-			case system(d, o.all): // the check OSDisk reports this
+			case len(d.OSDs()) > 0 || o.node.runsTask("cephcreateosd"): // an earlier run has created the OSD, or is still creating it
+			case isSystemDisk(d, o.all): // the check OSDisk reports this
 			case o.Wipe:
 				r.add(Warning, o.path, "apply also needs --allow-wipe", "disk %s of %s contains data (%s), which will be destroyed", o, o.node.Name, d.Used)
 			case d.MayBeInUse():

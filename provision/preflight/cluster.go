@@ -77,13 +77,13 @@ func corosyncRedundant(r *run) {
 	}
 }
 
-// preferred returns the link with the highest priority. Corosync uses it if it works.
-func (r *run) preferred() spec.Link {
+// preferredLink returns the link with the highest priority. Corosync uses it if it works.
+func (r *run) preferredLink() spec.Link {
 	return slices.MaxFunc(r.Spec.Links(), func(a, b spec.Link) int { return a.Priority - b.Priority })
 }
 
 func corosyncSeparateNIC(r *run) {
-	link := r.preferred()
+	link := r.preferredLink()
 	for i, n := range r.spec.Nodes {
 		port := n.NICs[link.Network].Port
 		for _, name := range r.Spec.NetworkNames() {
@@ -99,7 +99,7 @@ func corosyncSeparateNIC(r *run) {
 }
 
 func cephNetDistinct(r *run) {
-	link := r.preferred()
+	link := r.preferredLink()
 	if net, ok := r.spec.Networks[link.Network]; ok && net.Ceph != "none" {
 		r.add(Warning, "spec.networks."+link.Network, "use another network for corosync, or give its link a higher priority",
 			"network %s has both Ceph traffic and the preferred corosync link: Ceph recovery after a failure can then cause a loss of quorum", link.Network)
@@ -122,10 +122,10 @@ func cephAddresses(r *run) {
 	}
 }
 
-// Corosync needs less than goodLatency, and does not work above badLatency (pvecm(1)).
+// Corosync needs less than recommendedLatency, and does not work above maxLatency (pvecm(1)).
 const (
-	goodLatency = 5 * time.Millisecond
-	badLatency  = 10 * time.Millisecond
+	recommendedLatency = 5 * time.Millisecond
+	maxLatency         = 10 * time.Millisecond
 )
 
 // Probes returns the measurements for CorosyncLatency, MTUEqual and PortsOpen: from each node to the next two. With up to five nodes,
@@ -174,9 +174,9 @@ func probesBetween(c *spec.Cluster, from, to spec.Node, isLink map[string]bool) 
 	return out
 }
 
-// probes calls f for the measurements between nodes that already have their addresses.
-func (r *run) probes(f func(from, to node, p nodes.ProbeResult)) {
-	all := r.nodes()
+// forEachProbe calls f for the measurements between nodes that already have their addresses.
+func (r *run) forEachProbe(f func(from, to node, p nodes.ProbeResult)) {
+	all := r.reachableNodes()
 	measured := false
 	for _, from := range all {
 		measured = measured || len(from.facts.Host.Probes) > 0
@@ -213,7 +213,7 @@ func measurement[T any](r *run, node, what string, k nodes.Known[T]) (T, bool) {
 
 func corosyncLatency(r *run) {
 	const fix = "use a local network without other traffic for corosync"
-	r.probes(func(from, _ node, p nodes.ProbeResult) {
+	r.forEachProbe(func(from, _ node, p nodes.ProbeResult) {
 		if !p.Latency {
 			return
 		}
@@ -226,10 +226,10 @@ func corosyncLatency(r *run) {
 		switch p99 := pings.P99(); {
 		case len(pings.RTT) == 0:
 			r.addNode(from.Name, Error, "check cables, VLANs and firewall", "no answer to %d packets %s", pings.Sent, way)
-		case p99 > badLatency:
-			r.addNode(from.Name, Error, fix, "packets %s take up to %s; corosync does not work above %s", way, p99.Round(100*time.Microsecond), badLatency)
-		case p99 > goodLatency:
-			r.addNode(from.Name, Warning, fix, "packets %s take up to %s; corosync needs less than %s", way, p99.Round(100*time.Microsecond), goodLatency)
+		case p99 > maxLatency:
+			r.addNode(from.Name, Error, fix, "packets %s take up to %s; corosync does not work above %s", way, p99.Round(100*time.Microsecond), maxLatency)
+		case p99 > recommendedLatency:
+			r.addNode(from.Name, Warning, fix, "packets %s take up to %s; corosync needs less than %s", way, p99.Round(100*time.Microsecond), recommendedLatency)
 		case pings.Lost() > 0:
 			r.addNode(from.Name, Warning, "check cables and switch", "%d of %d packets %s were lost", pings.Lost(), pings.Sent, way)
 		}
@@ -237,7 +237,7 @@ func corosyncLatency(r *run) {
 }
 
 func mtuEqual(r *run) {
-	r.probes(func(from, to node, p nodes.ProbeResult) {
+	r.forEachProbe(func(from, to node, p nodes.ProbeResult) {
 		if p.MTU == 0 {
 			return
 		}
@@ -258,18 +258,18 @@ func (n node) awaitsMTU(network string, mtu int) bool {
 }
 
 func portsOpen(r *run) {
-	r.probes(func(from, _ node, p nodes.ProbeResult) {
+	r.forEachProbe(func(from, _ node, p nodes.ProbeResult) {
 		if len(p.Ports) == 0 {
 			return
 		}
 		if closed, ok := fact(r, from.Name, "the ports of "+p.To, p.Closed); ok && len(closed) > 0 {
-			r.addNode(from.Name, Warning, "open them in the firewall between the nodes", "cannot reach port %s of %s (%s)", firstOf(closed), p.To, p.Addr)
+			r.addNode(from.Name, Warning, "open them in the firewall between the nodes", "cannot reach port %s of %s (%s)", shortList(closed), p.To, p.Addr)
 		}
 	})
 }
 
 func cephNet10G(r *run) {
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		for _, name := range r.Spec.NetworkNames() {
 			port := n.NICs[name].Port
 			if r.spec.Networks[name].Ceph == "none" || port == "" {

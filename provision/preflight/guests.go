@@ -44,7 +44,7 @@ func backupSchedule(r *run) {
 	}
 }
 
-func (r *run) haGuests(f func(g spec.Guest, at string)) {
+func (r *run) forEachHAGuest(f func(g spec.Guest, at string)) {
 	for i, g := range r.spec.Guests {
 		if g.HA != nil && pve.ParseHARequest(g.HA.State) != pve.HARequestIgnored {
 			f(g, fmt.Sprintf("spec.guests[%d]", i))
@@ -53,12 +53,12 @@ func (r *run) haGuests(f func(g spec.Guest, at string)) {
 }
 
 func (r *run) hasHA() (found bool) {
-	r.haGuests(func(spec.Guest, string) { found = true })
+	r.forEachHAGuest(func(spec.Guest, string) { found = true })
 	return found
 }
 
 func haSharedStorage(r *run) {
-	r.haGuests(func(g spec.Guest, at string) {
+	r.forEachHAGuest(func(g spec.Guest, at string) {
 		for i, d := range g.Disks {
 			s, ok := r.Spec.Storage(d.Storage)
 			isLocalDir := s.Type == spec.StorageDir && !s.Shared
@@ -108,7 +108,7 @@ func watchdogPresent(r *run) {
 	if r.Facts == nil || r.spec.HA.Watchdog != "" {
 		return
 	}
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		if w, ok := n.facts.Host.Watchdog.Get(); ok && w == "softdog" {
 			r.addNode(n.Name, Warning, fix, "uses the watchdog softdog, which is part of the kernel: it does not reset a node if the kernel hangs")
 		}

@@ -22,7 +22,7 @@ func reachable(r *run) {
 		err := f.Version.Err()
 		switch {
 		case ok && err == nil:
-		case r.member(n.Name):
+		case r.isMember(n.Name):
 			// The API restarts during a join, and apply waits for this.
 			r.addNode(n.Name, Warning, "wait a minute; if it still does not answer, check the node", "is in the cluster, but does not answer: %v", cmp.Or(err, nodes.ErrNotRead))
 		default:
@@ -32,7 +32,7 @@ func reachable(r *run) {
 }
 
 func sameVersion(r *run) {
-	all := r.nodes()
+	all := r.reachableNodes()
 	for _, n := range all {
 		v := n.facts.Version.Or(pve.Version{})
 		first := all[0].facts.Version.Or(pve.Version{})
@@ -50,7 +50,7 @@ func sameVersion(r *run) {
 }
 
 func uniqueHostname(r *run) {
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		if m, ok := fact(r, n.Name, "its name", n.facts.Members); ok && m.Node != n.Name {
 			r.addNode(n.Name, Error, "correct the name or the address in the file", "the machine at %s has the host name %s", n.Management, m.Node)
 		}
@@ -58,7 +58,7 @@ func uniqueHostname(r *run) {
 }
 
 func hostnameResolves(r *run) {
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		if hosts, ok := fact(r, n.Name, "/etc/hosts", n.facts.Hosts); ok {
 			r.checkOwnName(n, hosts.Addresses(n.Name))
 		}
@@ -84,7 +84,7 @@ func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 		switch {
 		case a.IsLoopback():
 			fix := "no action needed: apply corrects /etc/hosts"
-			if r.spec.PVE.Hosts == spec.HostsOfNewNodes && r.member(n.Name) {
+			if r.spec.PVE.Hosts == spec.HostsOfNewNodes && r.isMember(n.Name) {
 				fix = entry
 			}
 			r.addNode(n.Name, Warning, fix, "/etc/hosts gives its host name the address %s, which other nodes cannot reach", a)
@@ -108,7 +108,7 @@ func (r *run) requireAddress(n node, a netip.Addr, fix string) {
 }
 
 func unmanagedAddresses(r *run) {
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		for _, name := range slices.Sorted(maps.Keys(n.NICs)) {
 			if nic := n.NICs[name]; nic.Unmanaged {
 				r.requireAddress(n, nic.Address, "configure it on the node: apply does not, because it is unmanaged in network "+name)
@@ -117,10 +117,10 @@ func unmanagedAddresses(r *run) {
 	}
 }
 
-// unique checks that a value is different on all nodes.
-func (r *run) unique(what, fix string, value func(nodes.Machine) nodes.Known[string]) {
+// requireUnique checks that a value is different on all nodes.
+func (r *run) requireUnique(what, fix string, value func(nodes.Machine) nodes.Known[string]) {
 	firstNode := map[string]string{} // by value
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		v, ok := value(n.facts).Get()
 		if !ok {
 			continue
@@ -131,14 +131,14 @@ func (r *run) unique(what, fix string, value func(nodes.Machine) nodes.Known[str
 			firstNode[v] = n.Name
 		}
 	}
-	r.unread("the "+what+" of ", func(n nodes.Machine) error { return value(n).Err() })
+	r.warnUnread("the "+what+" of ", func(n nodes.Machine) error { return value(n).Err() })
 }
 
-// unread adds one warning for all nodes on which a value could not be read.
-func (r *run) unread(what string, problem func(nodes.Machine) error) {
+// warnUnread adds one warning for all nodes on which a value could not be read.
+func (r *run) warnUnread(what string, problem func(nodes.Machine) error) {
 	var names []string
 	var why error
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		if err := problem(n.facts); err != nil {
 			names = append(names, n.Name)
 			why = err
@@ -150,25 +150,25 @@ func (r *run) unread(what string, problem func(nodes.Machine) error) {
 }
 
 func uniqueMachineID(r *run) {
-	r.unique("machine ID", "run `rm /etc/machine-id && systemd-machine-id-setup` on this node, and reboot it", func(n nodes.Machine) nodes.Known[string] { return n.Host.MachineID })
+	r.requireUnique("machine ID", "run `rm /etc/machine-id && systemd-machine-id-setup` on this node, and reboot it", func(n nodes.Machine) nodes.Known[string] { return n.Host.MachineID })
 }
 
 func uniqueSystemUUID(r *run) {
-	r.unique("system UUID", "change the UUID of this machine", func(n nodes.Machine) nodes.Known[string] { return n.Host.ProductUUID })
+	r.requireUnique("system UUID", "change the UUID of this machine", func(n nodes.Machine) nodes.Known[string] { return n.Host.ProductUUID })
 }
 
 func uniqueSSHHostKey(r *run) {
-	r.unique("SSH host key", "run `rm /etc/ssh/ssh_host_* && dpkg-reconfigure openssh-server` on this node", func(n nodes.Machine) nodes.Known[string] { return n.Host.HostKey })
+	r.requireUnique("SSH host key", "run `rm /etc/ssh/ssh_host_* && dpkg-reconfigure openssh-server` on this node", func(n nodes.Machine) nodes.Known[string] { return n.Host.HostKey })
 }
 
-// member returns whether corosync.conf of the cluster has the node.
-func (r *run) member(name string) bool {
+// isMember returns whether corosync.conf of the cluster has the node.
+func (r *run) isMember(name string) bool {
 	_, ok := r.Facts.Ring.Or(nil)[name]
 	return ok
 }
 
 func notClustered(r *run) {
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		m, ok := fact(r, n.Name, "whether it is in a cluster", n.facts.Members)
 		if !ok {
 			continue
@@ -177,9 +177,9 @@ func notClustered(r *run) {
 		switch {
 		case m.Name != "" && m.Name != r.Spec.Metadata.Name:
 			r.addNode(n.Name, Error, "check the address and metadata.name in the file, or use another machine", "is already in cluster %s, not in %s", m.Name, r.Spec.Metadata.Name)
-		case m.Name != "" && len(r.Facts.Ring.Or(nil)) > 0 && !r.member(n.Name):
+		case m.Name != "" && len(r.Facts.Ring.Or(nil)) > 0 && !r.isMember(n.Name):
 			r.addNode(n.Name, Error, "check the address and metadata.name in the file, or use another machine", "is in another cluster with the same name %s", m.Name)
-		case m.Name == "" && hasAuthkey && !r.member(n.Name) && !n.runs("clustercreate", "clusterjoin"):
+		case m.Name == "" && hasAuthkey && !r.isMember(n.Name) && !n.runsTask("clustercreate", "clusterjoin"):
 			r.addNode(n.Name, Error, "if the node is not in a cluster, run `rm /etc/corosync/authkey` there", "has a corosync authkey of an earlier cluster: the node cannot join")
 		}
 	}
@@ -187,8 +187,8 @@ func notClustered(r *run) {
 
 // joiners returns the nodes that will join the cluster. The first node does not join if it creates the cluster.
 func (r *run) joiners() []node {
-	clusterExists := slices.ContainsFunc(r.nodes(), func(n node) bool { return n.facts.Members.Or(pve.Members{}).Name != "" })
-	return slices.DeleteFunc(r.nodes(), func(n node) bool {
+	clusterExists := slices.ContainsFunc(r.reachableNodes(), func(n node) bool { return n.facts.Members.Or(pve.Members{}).Name != "" })
+	return slices.DeleteFunc(r.reachableNodes(), func(n node) bool {
 		m, ok := n.facts.Members.Get()
 		createsCluster := !clusterExists && n.Name == r.spec.Nodes[0].Name
 		return !ok || m.Name != "" || createsCluster
@@ -199,13 +199,13 @@ func noGuestsOnJoiner(r *run) {
 	for _, n := range r.joiners() {
 		if guests, ok := fact(r, n.Name, "its guests", n.facts.Guests); ok && len(guests) > 0 {
 			r.addNode(n.Name, Error, "back up the guests and remove them; if no other node has guests, list this node first instead",
-				"has %s, but a node that joins must have none: %s", human.Count(len(guests), "guest"), firstOf(guests))
+				"has %s, but a node that joins must have none: %s", human.Count(len(guests), "guest"), shortList(guests))
 		}
 	}
 }
 
-// firstOf lists up to five values.
-func firstOf[T any](list []T) string {
+// shortList lists up to five values.
+func shortList[T any](list []T) string {
 	var words []string
 	for _, v := range list[:min(len(list), 5)] {
 		words = append(words, fmt.Sprint(v))
@@ -235,7 +235,7 @@ func vmidFree(r *run) {
 }
 
 func timeSync(r *run) {
-	all := r.nodes()
+	all := r.reachableNodes()
 	for i, a := range all {
 		if on, ok := a.facts.Host.NTP.Get(); ok && !on {
 			r.addNode(a.Name, Warning, "run `systemctl enable --now chrony` on this node", "its clock is not synchronized: Ceph warns if clocks differ by more than 0.05 s")
@@ -257,7 +257,7 @@ func timeSync(r *run) {
 		}
 	}
 
-	r.unread("the clocks of ", func(n nodes.Machine) error { return n.Host.Skew.Err() })
+	r.warnUnread("the clocks of ", func(n nodes.Machine) error { return n.Host.Skew.Err() })
 }
 
 func exporterProgram(r *run) {
@@ -280,7 +280,7 @@ func exporterProgram(r *run) {
 		r.add(Error, at, fix, "apply copies this quorate to the nodes, but it was built without cgo and can read neither corosync nor Ceph")
 	}
 
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		if m, ok := fact(r, n.Name, "its CPU architecture", n.facts.Host.Machine); ok && m != p.Machine() {
 			r.addNode(n.Name, Error, fix, "has the CPU architecture %s, but this quorate was built for %s", m, built)
 		}
@@ -310,7 +310,7 @@ const (
 	systemMemory         = 1 * gib
 )
 
-func (r *run) daemons(n spec.Node) (osds, others int) {
+func (r *run) countDaemons(n spec.Node) (osds, others int) {
 	for _, name := range slices.Concat(r.spec.Ceph.Monitors, r.spec.Ceph.Managers, r.spec.Ceph.MDS) {
 		if name == n.Name {
 			others++
@@ -320,8 +320,8 @@ func (r *run) daemons(n spec.Node) (osds, others int) {
 }
 
 func ramForOSD(r *run) {
-	for _, n := range r.nodes() {
-		osds, others := r.daemons(n.Node)
+	for _, n := range r.reachableNodes() {
+		osds, others := r.countDaemons(n.Node)
 		if osds+others == 0 {
 			continue
 		}
@@ -355,8 +355,8 @@ func ramForOSD(r *run) {
 }
 
 func cpuForCeph(r *run) {
-	for _, n := range r.nodes() {
-		osds, others := r.daemons(n.Node)
+	for _, n := range r.reachableNodes() {
+		osds, others := r.countDaemons(n.Node)
 		if cpus, ok := fact(r, n.Name, "its processor", n.facts.CPUs()); ok && int(cpus) < osds+others {
 			r.addNode(n.Name, Warning, "use fewer OSDs, or a CPU with more cores", "has %d CPU threads for %d Ceph daemons", cpus, osds+others)
 		}
@@ -366,8 +366,8 @@ func cpuForCeph(r *run) {
 // haCapacity checks whether the HA guests fit on the other nodes if the largest node fails.
 func haCapacity(r *run) {
 	var needed, free, largest int64
-	r.haGuests(func(g spec.Guest, _ string) { needed += int64(g.Memory) << 20 })
-	nodes := r.nodes()
+	r.forEachHAGuest(func(g spec.Guest, _ string) { needed += int64(g.Memory) << 20 })
+	nodes := r.reachableNodes()
 	if needed == 0 || len(nodes) < 2 {
 		return
 	}
@@ -376,7 +376,7 @@ func haCapacity(r *run) {
 		if !ok {
 			return
 		}
-		osds, others := r.daemons(n.Node)
+		osds, others := r.countDaemons(n.Node)
 		reserved := systemMemory + int64(others)*daemonMemory + int64(osds)*minOSDMemory
 		forGuests := max(memory-reserved, 0)
 		free += forGuests
@@ -391,7 +391,7 @@ func haCapacity(r *run) {
 
 func cpuCompat(r *run) {
 	models, vendors := map[string]bool{}, map[string]bool{}
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		h, ok := fact(r, n.Name, "its processor", n.facts.Hardware)
 		if !ok {
 			return
@@ -415,7 +415,7 @@ func enterpriseRepo(r *run) {
 	}
 
 	var replaced []string
-	for _, n := range r.nodes() {
+	for _, n := range r.reachableNodes() {
 		repos, ok := fact(r, n.Name, "its repositories", n.facts.Repositories)
 		if !ok {
 			continue

@@ -213,13 +213,13 @@ type node struct {
 	facts nodes.Machine
 }
 
-// runs returns whether a task of one of these types runs on the node. apply waits for it, so an unfinished state is no problem.
-func (n node) runs(types ...string) bool {
+// runsTask returns whether a task of one of these types runs on the node. apply waits for it, so an unfinished state is no problem.
+func (n node) runsTask(types ...string) bool {
 	return slices.ContainsFunc(n.facts.Running.Or(nil), func(t pve.Task) bool { return slices.Contains(types, string(t.Type)) })
 }
 
-// nodes returns the nodes that answer. The check Reachable reports the others.
-func (r *run) nodes() []node {
+// reachableNodes returns the nodes that answer. The check Reachable reports the others.
+func (r *run) reachableNodes() []node {
 	var out []node
 	for i, n := range r.spec.Nodes {
 		if f, ok := r.Facts.Node(n.Name); ok && f.Version.Err() == nil {

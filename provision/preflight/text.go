@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// maxShown is the maximum number of warnings of one check in a text.
-const maxShown = 3
+// maxWarningsShown is the maximum number of warnings of one check in a text.
+const maxWarningsShown = 3
 
 // maxErrorsShown is the maximum number of errors of one check in a text.
 const maxErrorsShown = 100
@@ -24,7 +24,7 @@ func (r Report) WriteText(w io.Writer, title string, least Level) error {
 	for _, f := range lines {
 		limit := maxErrorsShown
 		if f.Level < Error {
-			limit = maxShown
+			limit = maxWarningsShown
 		}
 		count[f.Check]++
 		if count[f.Check] > limit {

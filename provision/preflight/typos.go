@@ -91,21 +91,21 @@ func spelling(r *run) {
 	cpuTypes := slices.Concat(pve.CPUTypeNames(), newerCPUTypes())
 	for i, g := range r.spec.Guests {
 		if !slices.Contains(cpuTypes, cpuVersion.ReplaceAllString(g.CPU.Type, "")) {
-			r.suspect(fmt.Sprintf("spec.guests[%d].cpu.type", i), "CPU type", g.CPU.Type, cpuTypes)
+			r.warnIfMisspelt(fmt.Sprintf("spec.guests[%d].cpu.type", i), "CPU type", g.CPU.Type, cpuTypes)
 		}
 	}
 
-	r.suspect("spec.monitoring.role", "role", r.spec.Monitoring.Role, []string{"PVEAuditor", "PVEAdmin", "PVESysAdmin", "Administrator"})
+	r.warnIfMisspelt("spec.monitoring.role", "role", r.spec.Monitoring.Role, []string{"PVEAuditor", "PVEAdmin", "PVESysAdmin", "Administrator"})
 
 	for _, section := range slices.Sorted(maps.Keys(r.spec.Ceph.Config)) {
 		for _, option := range slices.Sorted(maps.Keys(r.spec.Ceph.Config[section])) {
-			r.suspect("spec.ceph.config."+section+"."+option, "Ceph option", option, commonCephOptions())
+			r.warnIfMisspelt("spec.ceph.config."+section+"."+option, "Ceph option", option, commonCephOptions())
 		}
 	}
 }
 
-// suspect warns about a word that is not known, but similar to a known one.
-func (r *run) suspect(path, what, word string, known []string) {
+// warnIfMisspelt warns about a word that is not known, but similar to a known one.
+func (r *run) warnIfMisspelt(path, what, word string, known []string) {
 	if similar := human.Closest(word, known); similar != "" && !slices.Contains(known, word) {
 		r.add(Warning, path, "did you mean "+similar+"?", "the %s %s is not known", what, word)
 	}
