@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Exporter installs quorate with its API token and its Ceph user, on one node after the other. An exporter that does not start ends
-// the step, so a faulty version reaches only one node. The step also writes the list of targets for Prometheus.
+// Exporter returns the step that installs quorate with its API token and its Ceph user, on one node after the other. The step fails at the
+// first exporter that does not start, so a faulty version reaches only one node. The step also writes the list of targets for Prometheus.
 func Exporter(e *op.Env) engine.Step {
 	m := e.Want().Monitoring
 	s := engine.Step{
@@ -40,14 +40,15 @@ const (
 	unitPath     = "/etc/systemd/system/quorate.service"
 	dropInPath   = "/etc/systemd/system/quorate.service.d/cluster.conf"
 
-	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation.
+	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation. So a file at packagePath shows that
+	// quorate has installed the package, and not the user.
 	packageUpload = "/var/cache/quorate/upload/quorate.deb"
 	packagePath   = "/var/cache/quorate/quorate.deb"
 
-	// header is the first line of files that quorate can remove.
+	// fileHeader is the first line of the systemd files that quorate writes. A file without it belongs to the user.
 	fileHeader = "# Written by `quorate provision apply`.\n"
 
-	// Default values of `quorate serve`.
+	// The default values of the flags of `quorate serve`.
 	defaultServePort = 9921
 	defaultCephUser  = "client.quorate"
 	defaultKeyring   = "/etc/ceph/ceph.client.quorate.keyring"
@@ -66,8 +67,8 @@ func ExportersDown(o *op.Op) ([]string, error) {
 // An exporterInstall is what the service of the exporter needs on every node.
 type exporterInstall struct {
 	files  []nodeFile
-	token  string // "" if it does not exist yet
-	rotate bool   // the step before creates the token again
+	token  string // the API token with its secret; "" if the secret is not known yet
+	rotate bool   // the step "monitoring", which runs earlier, replaces the token in this run
 
 	security securityState
 }
@@ -86,6 +87,8 @@ func readExporterInstall(o *op.Op) (want exporterInstall, err error) {
 	return want, err
 }
 
+// planExporters plans the step "exporter": first the secrets and the Ceph user of the cluster, then the files and the service of each node,
+// and last the list of targets for Prometheus.
 func planExporters(o *op.Op) (changes []engine.Change, err error) {
 	m := o.Want().Monitoring
 	var want exporterInstall
@@ -140,7 +143,8 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 	return slices.Concat(changes, ofNodes, opening, caNote, targets), nil
 }
 
-// fileChange plans the change of a file. have is its old content or sum, or "".
+// fileChange returns the change that writes or replaces a file. have is the present content or checksum of the file, or "" if it does not
+// exist. It only decides whether the plan shows a creation or an update.
 func fileChange(e *op.Env, node, text, path, have, to string, do func(*op.Op) error) engine.Change {
 	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.Do(do)}
 	if have != "" {
@@ -156,13 +160,15 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	if err != nil {
 		return nil, err
 	}
-	// An interrupted upgrade leaves the exporter stopped, and the next run starts it with all new files.
+	// Stop the exporter before a file is replaced. If the run is interrupted, the exporter stays stopped, and the next run starts it when
+	// all files are new.
 	var stop []nodes.Command
 	if active {
 		stop = []nodes.Command{nodes.Change("systemctl", "stop", exporterUnit)}
 	}
 
-	// An exporter whose flags name the certificate does not start without it. The installation of the package starts it.
+	// The certificate is written before the other files: an exporter whose flags require TLS does not start without it, and the
+	// installation of the Debian package starts the exporter.
 	before, after, err := planCertificate(o, node, want.security, stop)
 	if err != nil {
 		return nil, err
@@ -195,7 +201,7 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	return changes, nil
 }
 
-// writeToken copies the saved token to a node, after the commands that stop the exporter.
+// writeToken runs the commands in stop, which stop the exporter, and then writes the API token to the node.
 func writeToken(o *op.Op, node string, stop []nodes.Command) error {
 	path := o.Want().Monitoring.Token.SecretOut
 	token, err := knownToken(o)
@@ -211,7 +217,7 @@ func writeToken(o *op.Op, node string, stop []nodes.Command) error {
 	return o.Run(node, nodes.WriteFile(exporterTokenPath, "0600", []byte(token)))
 }
 
-// planTargets plans the list of targets on this machine.
+// planTargets plans the list of scrape targets for the user's Prometheus. The file is on the machine that runs this command.
 func planTargets(e *op.Env) ([]engine.Change, error) {
 	path := e.Want().Monitoring.Targets
 	if path == "" {
@@ -227,7 +233,8 @@ func planTargets(e *op.Env) ([]engine.Change, error) {
 	return []engine.Change{fileChange(e, "", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
 }
 
-// targetsFile returns the file for file_sd_configs of Prometheus. The targets are host names, because the alerts show them.
+// targetsFile returns the content of the file for file_sd_configs of Prometheus. The targets are host names and not addresses, because
+// alerts show them to the user.
 func targetsFile(e *op.Env) string {
 	type group struct {
 		Targets []string          `json:"targets"`

@@ -11,12 +11,13 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The CA of the exporters is replaced in two runs, so that the user can update other clients between them. --rotate-ca creates the
-// new CA, and all nodes trust both. --drop-old-ca replaces the certificates of the nodes, and then ends the trust in the old CA.
+// The CA of the exporters is replaced in two runs, so that the user can update other clients between them. --rotate-ca creates the new CA,
+// and all nodes trust both. --drop-old-ca replaces the certificates of the nodes, and then ends the trust in the old CA.
 //
-// After each single command, the pagers can read all exporters. No service is stopped: Prometheus and the exporter read their file
-// with the CAs again for each request.
+// The commands are in such an order that the pagers can scrape all exporters after each of them. A change of the trusted CAs needs no
+// restart, because Prometheus and the exporter read their CA file again for each request.
 
+// caPath identifies the CA in a plan. It is not the path of a file.
 const caPath = "secure/ca"
 
 // certificateOwner returns the name and the address that the certificate of a node must have.
@@ -32,8 +33,9 @@ func certificateOwners(e *op.Env) (all []secure.Node) {
 	return all
 }
 
-// planCA plans the replacement of the CA, and refuses the nodes that the CA cannot sign for. Its changes have no node, because the
-// engine would otherwise make all changes of one node before the first one of the next.
+// planCA plans the replacement of the CA, and refuses each node whose name or address the CA may not sign. The changes of the replacement
+// have no Node: the engine would otherwise make all changes of one node before it begins with the next, but each stage must reach all nodes
+// first.
 func planCA(o *op.Op, s securityState) ([]engine.Change, error) {
 	if o.RotateCA || o.DropOldCA {
 		c := engine.Change{Path: caPath, Text: "replace the CA of the exporters"}
@@ -76,6 +78,7 @@ func planCA(o *op.Op, s securityState) ([]engine.Change, error) {
 	}), nil
 }
 
+// refuseUncovered returns a forbidden change for each node whose name or address is outside the name constraints of the CA.
 func refuseUncovered(e *op.Env, s secure.Secrets) (refusals []engine.Change) {
 	for _, n := range certificateOwners(e) {
 		if !s.Covers(n) {
@@ -87,6 +90,7 @@ func refuseUncovered(e *op.Env, s secure.Secrets) (refusals []engine.Change) {
 	return refusals
 }
 
+// unfinishedRotation returns the note that the user still has to run --drop-old-ca.
 func unfinishedRotation() engine.Change {
 	return engine.Change{
 		Path: caPath + "/old", Action: engine.Noop,
@@ -96,7 +100,8 @@ func unfinishedRotation() engine.Change {
 	}
 }
 
-// unlimitedCANote is only in a plan that changes nodes, as that of an upgrade does.
+// unlimitedCANote returns a warning if the CA has no name constraints, as the CAs of earlier releases. The warning is shown only in a plan
+// that changes nodes anyway, such as that of an upgrade.
 func unlimitedCANote(e *op.Env, s securityState, nodesChange bool) []engine.Change {
 	if !nodesChange || e.RotateCA || !s.secrets.SignsAnyName() {
 		return nil
@@ -109,11 +114,11 @@ func unlimitedCANote(e *op.Env, s securityState, nodesChange bool) []engine.Chan
 	}}
 }
 
-// A trustFile has the CAs that the exporter or the pager of a node trusts.
+// A trustFile is a file on a node with the CA certificates that its exporter or its pager trusts.
 type trustFile struct{ node, path string }
 
-// outdatedTrust lists the files that a replacement of the CA has not reached yet. Files that belong to other secrets are left to the
-// changes that also replace the login.
+// outdatedTrust lists the CA files on the nodes that a replacement of the CA has not updated yet. It skips a file that stems from entirely
+// different secrets: that node needs a new login too, and gets both from the changes for its exporter and its pager.
 func outdatedTrust(o *op.Op, s secure.Secrets) ([]trustFile, error) {
 	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) (files []trustFile, err error) {
 		for _, path := range []string{secure.CAFile, install.CAFile} {
@@ -130,7 +135,8 @@ func outdatedTrust(o *op.Op, s secure.Secrets) ([]trustFile, error) {
 	})
 }
 
-// planTrust continues a run that was interrupted after it had changed the secrets.
+// planTrust plans to update the outdated CA files on the nodes. There are some if a run was interrupted after it had stored new secrets in
+// /etc/pve.
 func planTrust(o *op.Op, s secure.Secrets) ([]engine.Change, error) {
 	if o.SomeNodes {
 		return nil, nil
@@ -159,7 +165,8 @@ func writeTrust(o *op.Op, s secure.Secrets) error {
 	return nil
 }
 
-// replaceFiles writes files that a running service reads. An interrupted run leaves none of them half written.
+// replaceFiles writes files that a running service reads. Each is written under another name and then renamed, so that the service never
+// reads a half-written file.
 func replaceFiles(o *op.Op, node string, files ...secure.File) error {
 	var commands []nodes.Command
 	for _, f := range files {
@@ -168,7 +175,7 @@ func replaceFiles(o *op.Op, node string, files ...secure.File) error {
 	return o.Run(node, commands...)
 }
 
-// storedSecrets reads the secrets again, for a change that replaces them.
+// storedSecrets reads the secrets from /etc/pve for a change that is about to replace them. Missing secrets are an error.
 func storedSecrets(o *op.Op) (secure.Secrets, error) {
 	s, err := readSecurity(o)
 	if err == nil && s.secrets.CA == "" {
@@ -177,7 +184,7 @@ func storedSecrets(o *op.Op) (secure.Secrets, error) {
 	return s.secrets, err
 }
 
-// saveCAs stores the secrets, and gives their CAs to the nodes.
+// saveCAs stores the secrets in /etc/pve, and then updates the CA files on the nodes.
 func saveCAs(o *op.Op, s secure.Secrets) error {
 	if err := o.WriteClusterFile(secure.SecretsFile, s.Text()); err != nil {
 		return err
@@ -185,6 +192,7 @@ func saveCAs(o *op.Op, s secure.Secrets) error {
 	return writeTrust(o, s)
 }
 
+// createNextCA is the first stage of a replacement: it creates a new CA, and lets all nodes trust the old and the new one.
 func createNextCA(o *op.Op) error {
 	s, err := storedSecrets(o)
 	if err != nil {
@@ -197,6 +205,7 @@ func createNextCA(o *op.Op) error {
 	return saveCAs(o, s)
 }
 
+// dropOldCAs is the second stage of a replacement: each node gets a certificate from the new CA, and then the old CAs are removed.
 func dropOldCAs(o *op.Op) error {
 	s, err := storedSecrets(o)
 	if err != nil {
@@ -214,7 +223,8 @@ func dropOldCAs(o *op.Op) error {
 	return saveCAs(o, s)
 }
 
-// renewCertificate also restarts the exporter, which would otherwise use its old certificate for up to 30 seconds.
+// renewCertificate writes a new certificate to a node. A running exporter is restarted, because it would otherwise use its old certificate
+// for up to 30 seconds.
 func renewCertificate(o *op.Op, node string, s secure.Secrets) error {
 	pair, err := s.KeyPair(certificateOwner(o.Env, node), o.Clock.Now())
 	if err != nil {

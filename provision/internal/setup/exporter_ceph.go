@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// cephCaps are the rights of the exporter's Ceph user. With fewer rights, commands to managers hang.
+// cephCaps are the capabilities of the exporter's Ceph user, as pairs of daemon and rights. With fewer rights, commands to the managers
+// hang.
 var cephCaps = []string{"mon", "allow r", "mgr", "allow r"}
 
 // cephKeyring returns the keyring of the exporter's Ceph user, or "" if the user does not exist yet.
@@ -22,10 +23,10 @@ func cephKeyring(o *op.Op) (string, error) {
 	return cephKeyringAt(o, node)
 }
 
-// cephKeyringAt is cephKeyring from a node that has Ceph.
+// cephKeyringAt asks Ceph on a node for the keyring of the exporter's user. It returns "" if the user does not exist.
 func cephKeyringAt(o *op.Op, node string) (string, error) {
 	keyring, err := o.Output(node, nodes.ShowCephClient(o.Want().Monitoring.Cephx.Name))
-	if nodes.ExitedWith(err, 2) { // the user does not exist
+	if nodes.ExitedWith(err, 2) { // ENOENT: the user does not exist
 		return "", nil
 	}
 	o.Redact.Add(keyOf(keyring))
@@ -41,7 +42,8 @@ func planCephUser(e *op.Env) engine.Change {
 			if _, err := createCephUser(o); err != nil {
 				return err
 			}
-			return rotateOldKey(o) // an updated cluster still creates keys of the old type
+			// A cluster that was upgraded from an older Ceph still creates keys of the insecure type aes.
+			return rotateOldKey(o)
 		}),
 	}, caps)
 }
@@ -76,8 +78,10 @@ func planKeyring(o *op.Op, node, keyring string) ([]engine.Change, error) {
 	return []engine.Change{c}, err
 }
 
-// writeKeyring writes the key that Ceph has to a node. An exporter that runs with another key is restarted: it keeps its key, and it can
-// still have a librados from before an update. After an interruption it is stopped, and the next run starts it.
+// writeKeyring writes the current key of the exporter's Ceph user to a node.
+//
+// If the exporter runs with another key, it is stopped and started again: it does not reload its key, and it may still have a librados from
+// before a package update in memory. If the run is interrupted in between, the next run starts the exporter.
 func writeKeyring(o *op.Op, node string) error {
 	m := o.Want().Monitoring
 	keyring, err := createCephUser(o)

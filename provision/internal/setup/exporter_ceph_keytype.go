@@ -14,11 +14,12 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// libradosPackage has the library with which the exporter reads Ceph. It does not use the kernel's client.
+// libradosPackage is the Debian package of the library with which the exporter reads Ceph. The exporter does not use the kernel's Ceph
+// client, so only this package must support a new type of key.
 const libradosPackage = "librados2"
 
-// planKeyType plans to replace a key of the type aes. Such a key keeps a health check raised, and Proxmox VE's tool neither changes it
-// nor turns that type off while it exists.
+// planKeyType plans to replace the exporter's cephx key if it has the insecure type aes. While such a key exists, Ceph raises a health
+// check, and Proxmox VE's tool neither replaces the key nor disables the type.
 func planKeyType(o *op.Op, keyring string) ([]engine.Change, error) {
 	due, obstacle, err := checkKeyReplacement(o, keyring)
 	if err != nil || !due {
@@ -41,7 +42,8 @@ func planKeyType(o *op.Op, keyring string) ([]engine.Change, error) {
 	return []engine.Change{c}, nil
 }
 
-// checkKeyReplacement returns whether the key has the old type although the monitors allow the new one, and what prevents its replacement.
+// checkKeyReplacement returns due if the key has the old type aes although the monitors allow aes256k. obstacle then says what prevents the
+// replacement, or is "".
 func checkKeyReplacement(o *op.Op, keyring string) (due bool, obstacle string, err error) {
 	if cephconf.TypeOf(keyOf(keyring)) != cephconf.AES {
 		return false, "", nil
@@ -61,7 +63,7 @@ func checkKeyReplacement(o *op.Op, keyring string) (due bool, obstacle string, e
 	return true, obstacle, err
 }
 
-// whyKeyUsersWouldBreak says why a user of the key may not get the new one from this run, or "".
+// whyKeyUsersWouldBreak returns why this run cannot give a new key to everything that uses the old one, or "" if it can.
 func whyKeyUsersWouldBreak(o *op.Op, keyring string) (string, error) {
 	m := o.Want().Monitoring
 	byHand := fmt.Sprintf("; run `%s`, and copy the new key to all its users", rotateKeyCommand(m.Cephx.Name))
@@ -86,6 +88,7 @@ func whyKeyUsersWouldBreak(o *op.Op, keyring string) (string, error) {
 	return "", nil
 }
 
+// hasOnlyExporterCaps returns whether the user in a keyring has exactly the capabilities in cephCaps.
 func hasOnlyExporterCaps(keyring, name string) bool {
 	file, err := cephconf.Parse([]byte(keyring))
 	if err != nil {
@@ -98,7 +101,8 @@ func hasOnlyExporterCaps(keyring, name string) bool {
 	return maps.Equal(file[name], want)
 }
 
-// whyCephIsTooOld names a library or a manager that cannot use a key of the new type, or returns "". cephop.Node is asked for the managers.
+// whyCephIsTooOld names a node's librados or a Ceph manager that cannot use a key of the type aes256k, or returns "". The versions of the
+// managers are read from cephNode.
 func whyCephIsTooOld(o *op.Op, cephNode string) (string, error) {
 	for _, node := range o.Names() {
 		if old, err := whyLibradosIsTooOld(o, node); err != nil || old != "" {
@@ -117,7 +121,7 @@ func whyCephIsTooOld(o *op.Op, cephNode string) (string, error) {
 	return "", nil
 }
 
-// whyLibradosIsTooOld says that the exporter of a node cannot use a key of the new type, or returns "".
+// whyLibradosIsTooOld returns a message if librados on a node cannot use a key of the type aes256k, and "" if it can.
 func whyLibradosIsTooOld(o *op.Op, node string) (string, error) {
 	version, err := o.PackageVersion(node, libradosPackage)
 	if err != nil || cephconf.HasAES256K(version) {
@@ -131,7 +135,8 @@ func rotateKeyCommand(name string) nodes.Command {
 	return nodes.Change("ceph", "auth", "rotate", "--key-type="+string(cephconf.AES256K), name)
 }
 
-// rotateOldKey gives the exporter's user a key of the new type, if that is due and possible. The old key stops working.
+// rotateOldKey gives the exporter's Ceph user a key of the type aes256k, if it has one of the type aes and nothing prevents the
+// replacement. The old key stops working.
 func rotateOldKey(o *op.Op) error {
 	keyring, err := cephKeyring(o)
 	if err != nil {
@@ -146,8 +151,9 @@ func rotateOldKey(o *op.Op) error {
 	return err
 }
 
-// replaceKey replaces the key, and gives it to all nodes before any other change of a node can fail. Ceph stores the new key, so after
-// an interruption the next run finds the keyrings that differ.
+// replaceKey replaces the exporter's Ceph key and writes it to all nodes. Both are one change, so that no other change can fail in between
+// and leave exporters with the invalid key. After an interruption, the next run compares the keyrings on the nodes with the key in Ceph,
+// and writes those that differ.
 func replaceKey(o *op.Op) error {
 	if err := rotateOldKey(o); err != nil {
 		return err

@@ -13,15 +13,16 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A nodeFile is wanted on every node. Without data, it is removed if quorate has written it.
+// A nodeFile is the wanted state of a file on every node. If it has neither data nor link, the file must not exist: it is removed if
+// quorate has written it.
 type nodeFile struct {
 	kind, path, mode string
-	text, to         string // of the change
+	text, to         string // Text and To of the change in the plan
 	data             []byte
-	link             string // replace a different file by a link to this path
+	link             string // if set, an existing file with other content is replaced by a symlink to this path
 }
 
-// absentFile returns a file that must not exist.
+// absentFile returns a nodeFile that must not exist.
 func absentFile(kind, path string) nodeFile {
 	return nodeFile{kind: kind, path: path, to: "none", text: "remove " + path}
 }
@@ -41,8 +42,9 @@ func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 		}, nil
 	}
 
-	// The program and the unit of an installation without a package would replace those of the package. The program becomes a
-	// link, because the pager can use its path. The unit is removed last, because systemd needs one to stop the service.
+	// An earlier installation without a package has left a program in /usr/local/bin and a unit in /etc/systemd, which would take
+	// precedence over those of the package. The program is replaced by a link, because the units of the pager may use its path. The unit is
+	// removed last, because systemd needs a unit to stop the service.
 	link := "link to " + packagedPath
 	return []nodeFile{
 		exporterSettings(e, secured),
@@ -52,7 +54,8 @@ func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 	}, nil
 }
 
-// exporterSettings returns the file with the flags that differ from the default values.
+// exporterSettings returns the systemd drop-in with those flags of the exporter that differ from their default values. If there are none,
+// the drop-in must not exist.
 func exporterSettings(e *op.Env, secured bool) nodeFile {
 	m := e.Want().Monitoring
 	var flags []string
@@ -78,7 +81,8 @@ func exporterSettings(e *op.Env, secured bool) nodeFile {
 	}
 }
 
-// exporterProgram returns the Debian package to install, or the program to copy if there is no package.
+// exporterProgram returns what to install on the nodes. deb is a Debian package and name its file name: the package that the cluster file
+// names, or one that is built from this program if that was installed from a package. If deb is nil, program is copied instead.
 func exporterProgram(e *op.Env) (name string, deb, program []byte, err error) {
 	if file := e.Want().Monitoring.Exporter.Package; file != "" {
 		if deb, err = e.Files.Read(file); err != nil {
@@ -94,7 +98,7 @@ func exporterProgram(e *op.Env) (name string, deb, program []byte, err error) {
 	if err != nil {
 		return "", nil, nil, err
 	}
-	if p.Path == packagedPath { // quorate was installed from a package here
+	if p.Path == packagedPath { // the running quorate was installed from the Debian package
 		if name, deb, err = p.Package(); err != nil {
 			return "", nil, nil, fmt.Errorf("build the Debian package from the installed program: %w", err)
 		}
@@ -137,7 +141,7 @@ func planExporterFiles(o *op.Op, node string, files []nodeFile, stop []nodes.Com
 	return changes, nil
 }
 
-// fileDiffers returns whether a file must be written or removed. sums are those of the files on the node.
+// fileDiffers returns whether a file must be written or removed. sums has the checksums of the files that exist on the node, by path.
 func fileDiffers(o *op.Op, node string, f nodeFile, sums map[string]string) (bool, error) {
 	sum := sums[f.path]
 	switch {
@@ -148,7 +152,7 @@ func fileDiffers(o *op.Op, node string, f nodeFile, sums map[string]string) (boo
 	case f.data == nil: // an unwanted file is removed only if quorate has written it
 		text, err := o.ReadFile(node, f.path)
 		return strings.HasPrefix(text, fileHeader), err
-	case f.path == packagePath && sum == op.Sum(f.data): // the package can be removed, or replaced by another version
+	case f.path == packagePath && sum == op.Sum(f.data): // the .deb is current, but the user may have removed or replaced the package
 		installed, err := o.PackageVersion(node, exporterUnit)
 		if err != nil {
 			return false, err
@@ -159,7 +163,8 @@ func fileDiffers(o *op.Op, node string, f nodeFile, sums map[string]string) (boo
 	return sum != op.Sum(f.data), nil
 }
 
-// prepareFile copies a large file to a node, and returns the commands that replace the old one.
+// prepareFile returns the commands that put a file in its place or remove it. The program and the package are large, so it first uploads
+// them to a temporary path, while the exporter still runs.
 func prepareFile(o *op.Op, node string, f nodeFile) ([]nodes.Command, error) {
 	switch {
 	case f.link != "":
@@ -179,7 +184,8 @@ func prepareFile(o *op.Op, node string, f nodeFile) ([]nodes.Command, error) {
 			return nil, err
 		}
 
-		err := o.Run(node, nodes.Query(newProgram, "--version")) // the old program stays if the new one does not run
+		// Try the new program first, so that the old one stays if the new one does not run on this node.
+		err := o.Run(node, nodes.Query(newProgram, "--version"))
 		if op.CommandFailed(err) {
 			err = op.Advise(err, node, "use a quorate that was built on Debian 12, or set spec.monitoring.exporter.package to a .deb file")
 		}

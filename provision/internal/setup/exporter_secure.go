@@ -13,13 +13,13 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// securityState is what the cluster has of `quorate setup --secure`.
+// securityState is the state of TLS and the login of the exporters, which `quorate setup --secure` turns on.
 type securityState struct {
-	on       bool           // after this run
-	stored   []string       // the files of the cluster that exist
+	on       bool           // TLS and the login are required after this run
+	stored   []string       // those of secure.SecretsFile and secure.PasswordFile that exist in /etc/pve
 	secrets  secure.Secrets // empty if they do not exist yet
 	password string         // "" if it does not exist yet
-	ownTLS   []string       // nodes with a web configuration of the user
+	ownTLS   []string       // nodes on which the user has set --web.config.file
 }
 
 // IsSecure reports whether the exporters require TLS and a login after this run.
@@ -28,8 +28,9 @@ func IsSecure(ctx context.Context, e *op.Env) (bool, error) {
 	return s.on, err
 }
 
-// readSecurity takes a cluster for secure if it has the secrets, or if one node uses them. So only --no-secure opens the exporters,
-// and not a file that was lost.
+// readSecurity reads whether the exporters require TLS and a login, and with which secrets. Without --secure or --no-secure, they do if
+// /etc/pve has the secrets or if any exporter is configured to use them. So the loss of the secrets file does not turn the protection off;
+// only --no-secure does.
 func readSecurity(o *op.Op) (s securityState, err error) {
 	secrets, err := o.ReadClusterFile(secure.SecretsFile)
 	if err != nil {
@@ -73,7 +74,8 @@ func readSecurity(o *op.Op) (s securityState, err error) {
 	return s, err
 }
 
-// parsePassword compares a password that would be refused with the one that the secured nodes use.
+// parsePassword returns the password in the content of the password file. A password with invisible or damaged characters is accepted only
+// if one of the secured nodes uses it already.
 func parsePassword(o *op.Op, file string, secured []string) (string, error) {
 	if password, err := secure.ParsePassword([]byte(file)); err == nil {
 		return password, nil
@@ -99,7 +101,7 @@ func nodesWith(o *op.Op, path string, matches func(text string) bool) ([]string,
 	})
 }
 
-// planSecrets plans the CA and the password of the cluster.
+// planSecrets plans to create the CA and the password of the exporters in /etc/pve, if they are needed and missing.
 func planSecrets(o *op.Op, s securityState) (changes []engine.Change, err error) {
 	if !s.on {
 		return nil, nil
@@ -144,7 +146,8 @@ func planSecrets(o *op.Op, s securityState) (changes []engine.Change, err error)
 	return changes, nil
 }
 
-// planCertificate plans the files of one node: their creation before the flags of the exporter change, or their removal after it.
+// planCertificate plans the certificate and the login files of one node. The changes in before write them, and must precede the change of
+// the exporter's flags. Those in after remove them, and must follow it.
 func planCertificate(o *op.Op, node string, s securityState, stop []nodes.Command) (before, after []engine.Change, err error) {
 	found, err := o.Existing(node, secure.Paths()...)
 	if err != nil {
@@ -170,7 +173,7 @@ func planCertificate(o *op.Op, node string, s securityState, stop []nodes.Comman
 	return []engine.Change{c}, nil, nil
 }
 
-// outdatedSecureFiles lists the files in secure.Dir that a node must get.
+// outdatedSecureFiles lists the files in secure.Dir that are missing or outdated on a node.
 func outdatedSecureFiles(o *op.Op, node string, s securityState) (paths []string, err error) {
 	if s.secrets.CA == "" {
 		return secure.Paths(), nil
@@ -184,8 +187,9 @@ func outdatedSecureFiles(o *op.Op, node string, s securityState) (paths []string
 	return s.secrets.Outdated(have, certificateOwner(o.Env, node), s.password, o.Clock.Now()), nil
 }
 
-// writeCertificate reads the secrets again, because an earlier change can have created them. A valid certificate stays, because the
-// user's clients may not trust a new CA yet. The exporter is not stopped: it reads these files again by itself.
+// writeCertificate writes the missing and outdated files in secure.Dir of a node. It reads the secrets again, because an earlier change of
+// this run may have created them. A certificate that is still valid is not replaced, because the user's clients may not trust a new CA yet.
+// The exporter need not be restarted: it reloads these files.
 func writeCertificate(o *op.Op, node string) error {
 	s, err := readSecurity(o)
 	if err != nil {
@@ -206,7 +210,8 @@ func writeCertificate(o *op.Op, node string) error {
 	return replaceFiles(o, node, files...)
 }
 
-// planOpenAccess says that the exporters have no login, and removes the secrets after the nodes have stopped using them.
+// planOpenAccess returns the changes for exporters without TLS and login. With --no-secure, it removes the secrets from /etc/pve, so its
+// changes must follow those of the nodes. If nodes change, it adds a note that the metrics are open to everyone.
 func planOpenAccess(o *op.Op, s securityState, nodesChange bool) (changes []engine.Change) {
 	if s.on || !o.Want().Monitoring.Exporter.Install {
 		return nil

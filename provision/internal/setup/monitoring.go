@@ -11,14 +11,15 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The comments of objects that quorate creates. `quorate setup --undo` removes only these.
+// quorate sets these as the comment of the API user and the token that it creates. `quorate setup --undo` removes only a user or a token
+// with such a comment.
 const (
 	userComment  = "made by quorate for monitoring"
 	tokenComment = "quorate"
 )
 
-// Access creates the API user of the exporter, its token and its rights. Proxmox VE shows the secret of a token only once, so
-// it is saved in a file on this machine.
+// Access returns the step that creates the API user of the exporter, its token and its rights. Proxmox VE shows the secret of a token only
+// once, so the step saves it in a file on the machine that runs the command.
 func Access(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "monitoring",
@@ -31,7 +32,7 @@ func Access(e *op.Env) engine.Step {
 	}
 }
 
-// readAccount returns the API user of the exporter, without an ID if it does not exist.
+// readAccount returns the API user of the exporter with its tokens. The ID is empty if the user does not exist.
 func readAccount(o *op.Op) (pve.User, error) {
 	users, err := op.Read[[]pve.User](o, "", "/access/users")
 	if err != nil {
@@ -46,6 +47,7 @@ func readAccount(o *op.Op) (pve.User, error) {
 	return pve.User{}, nil
 }
 
+// planAccess plans the API user of the exporter, its token, and the role for both.
 func planAccess(o *op.Op) ([]engine.Change, error) {
 	m := o.Want().Monitoring
 	roles, err := op.Read[[]pve.Settings](o, "", "/access/roles")
@@ -87,7 +89,8 @@ func planAccess(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// planGrant gives the role of the file to a user or a token. kind is the parameter of the API: users or tokens.
+// planGrant plans to give the role in spec.monitoring.role to who on the path /, unless who has it there. kind is the API parameter that
+// names who: "users" or "tokens".
 func planGrant(e *op.Env, acl []proxmox.ACL, kind, who string) []engine.Change {
 	role := e.Want().Monitoring.Role
 	for _, r := range acl {

@@ -24,17 +24,19 @@ func tokenOf(u pve.User, id string) *pve.Token {
 // tokenID returns the full name of the token of the exporter: USER@REALM!ID.
 func tokenID(e *op.Env) string { return e.Want().Monitoring.User + "!" + e.Want().Monitoring.Token.ID }
 
-// tokenPath returns the path of that token in the API.
+// tokenPath returns the API path of the exporter's token.
 func tokenPath(e *op.Env) string {
 	m := e.Want().Monitoring
 	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
 }
 
-// pendingTokenPath is a file that exists while the token is created. If it is found later, the secret was lost.
+// pendingTokenPath returns the path of a marker file that exists only while the token is being created. If a later run finds the marker but
+// no saved secret, the creation was interrupted and the secret is lost.
 func pendingTokenPath(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
 
-// isTokenRotationDue returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
-// lifetime is left.
+// isTokenRotationDue returns whether this run still has to replace the token: because of --rotate-token, or because the token has less than
+// a third of the lifetime left that the cluster's token policy gives a new one. Without such a policy, only a token that has expired is
+// replaced.
 func isTokenRotationDue(o *op.Op) (bool, error) {
 	if o.TokenRotated() {
 		return false, nil
@@ -81,6 +83,7 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 	if err != nil {
 		return nil, err
 	}
+	// If an interrupted run has created the token without saving its secret, replace the token.
 	if !rotate && saved == "" {
 		pending, err := o.LocalFile(pendingTokenPath(o.Env))
 		if err != nil {
@@ -162,13 +165,14 @@ func planNewToken(e *op.Env, options pve.Options) engine.Change {
 	return c
 }
 
-// rotateToken creates a token again, with the settings and the rights of the old one.
+// rotateToken deletes the token and creates it again, with the settings and the rights of the old one.
 func rotateToken(o *op.Op, acl []proxmox.ACL, old pve.Token, expiry int64) error {
 	if err := o.Send("", "DELETE", tokenPath(o.Env), nil); err != nil {
 		return err
 	}
 
-	p := pve.Params{"privsep": old.PrivSep.V || o.Want().Monitoring.Token.PrivSep} // a policy can require it
+	// The file can turn privilege separation on, because the token policy of the cluster may require it for a new token.
+	p := pve.Params{"privsep": old.PrivSep.V || o.Want().Monitoring.Token.PrivSep}
 	op.AddOptional(p, "comment", old.Comment)
 	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
 		expiry = old.Expire.V
@@ -177,7 +181,8 @@ func rotateToken(o *op.Op, acl []proxmox.ACL, old pve.Token, expiry int64) error
 		return err
 	}
 
-	for _, r := range acl { // Proxmox VE removes them together with the token
+	// Proxmox VE has deleted the ACL entries of the token together with the token, so create them again.
+	for _, r := range acl {
 		if r.UGID != tokenID(o.Env) {
 			continue
 		}
@@ -189,7 +194,7 @@ func rotateToken(o *op.Op, acl []proxmox.ACL, old pve.Token, expiry int64) error
 	return nil
 }
 
-// createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0.
+// createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0 for a token that does not expire.
 func createToken(o *op.Op, p pve.Params, expiry int64) error {
 	op.AddOptional(p, "expire", expiry)
 	if err := o.Files.Write(pendingTokenPath(o.Env), []byte("the API token is being created\n"), 0o600); err != nil {
@@ -210,8 +215,9 @@ func createToken(o *op.Op, p pve.Params, expiry int64) error {
 	return o.Files.Remove(pendingTokenPath(o.Env))
 }
 
-// knownToken returns the token with its secret, or "". It is in a file on this machine, or on the nodes that have an exporter. If
-// these differ, because a run on another machine has created the token again, it returns the one that Proxmox VE has.
+// knownToken returns the exporter's token as ID=SECRET, or "" if the secret is not found. It looks in the file on this machine and on the
+// nodes. These can have different secrets if a run on another machine has replaced the token. It then returns the one that Proxmox VE has,
+// or the first one if none is valid.
 func knownToken(o *op.Op) (string, error) {
 	local, err := o.LocalFile(o.Want().Monitoring.Token.SecretOut)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// InstallPager installs Prometheus, Alertmanager and the relay on some nodes.
+// InstallPager returns the step that installs the pager (Prometheus, Alertmanager and the relay) on the nodes in spec.monitoring.pager.
 func InstallPager(e *op.Env) engine.Step {
 	names := e.Want().Monitoring.Pager.Nodes
 	return engine.Step{
@@ -47,6 +47,7 @@ func pagerServicesDown(o *op.Op) ([]string, error) {
 	})
 }
 
+// planPager plans the step "pager": the notes for the user, the settings in /etc/pve, and the pager of each node.
 func planPager(o *op.Op) ([]engine.Change, error) {
 	c, err := pagerConfig(o)
 	if err != nil {
@@ -107,7 +108,8 @@ func planPagerNode(o *op.Op, node string, c install.Config) ([]engine.Change, er
 	return append(changes, limitNotes(c, c.Pagers[i])...), nil
 }
 
-// pagerNotes returns what the user must know about addresses that get no messages, and about pagers that stay as they are.
+// pagerNotes returns the notes of the plan about missing or unusable addresses for alerts, about too few pagers, and about pagers that this
+// run does not update.
 func pagerNotes(o *op.Op, c install.Config) []engine.Change {
 	var notes []engine.Change
 	if !slices.ContainsFunc(c.Notify, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
@@ -142,7 +144,8 @@ func pagerNotes(o *op.Op, c install.Config) []engine.Change {
 	return notes
 }
 
-// planPagerInstall plans the packages, files and services of one node. check runs right before the files are written.
+// planPagerInstall plans the packages, files and services of the pager on one node, and the files for Grafana if the node has it. check
+// runs right before the files are written.
 func planPagerInstall(o *op.Op, node string, c install.Config, files []install.File, check func(*op.Op) error) ([]engine.Change, error) {
 	changes, err := planPagerPackages(o, node)
 	if err != nil {
@@ -242,7 +245,8 @@ func planPagerFiles(o *op.Op, node string, files []install.File, check func(*op.
 		return nil, restart, nil
 	}
 
-	// An interrupted run leaves these services stopped, and the next run starts them with all new files.
+	// Stop the services whose files change. If the run is interrupted, they stay stopped, and the next run starts them when all files are
+	// new.
 	var stops []nodes.Command
 	for _, unit := range install.Units() {
 		if _, installed := sums[unitFile(unit)]; installed && restart[unit] {
@@ -263,7 +267,8 @@ func planPagerFiles(o *op.Op, node string, files []install.File, check func(*op.
 	if len(sums) > 0 {
 		c.Action = engine.Update
 	}
-	c.ToOfProgram = c.Action == engine.Create // all files, however many this version has
+	// For a new pager, To is just the number of files that this version of quorate has. A saved plan must stay valid if that differs.
+	c.ToOfProgram = c.Action == engine.Create
 	return []engine.Change{c}, restart, nil
 }
 
@@ -277,7 +282,8 @@ func describePagerWrites(files int) string {
 // unitFile returns the path of a unit that quorate writes.
 func unitFile(unit string) string { return "/etc/systemd/system/" + unit }
 
-// installStopped installs Prometheus and Alertmanager of Debian, but does not start their own services.
+// installStopped installs Debian's packages of Prometheus and Alertmanager, without starting the services that come with them. The pager
+// has its own units.
 func installStopped(o *op.Op, node string, packages []string) error {
 	if err := o.Run(node, nodes.KeepStopped(packages...)); err != nil {
 		return err
@@ -285,8 +291,8 @@ func installStopped(o *op.Op, node string, packages []string) error {
 
 	install := nodes.InstallPackages(append([]string{"--no-install-recommends"}, packages...)...)
 	err := o.Run(node, install)
-	if op.CommandFailed(err) { // the package lists can be too old
-		// apt-get update also fails if only one repository does.
+	if op.CommandFailed(err) { // the package lists may be outdated
+		// Ignore a failure of apt-get update: it fails as soon as one repository does, but has then updated the others.
 		if err := o.Run(node, nodes.Change("apt-get", "update")); err != nil && !op.CommandFailed(err) {
 			return err
 		}

@@ -32,7 +32,7 @@ func checkPagerFiles(o *op.Op, node string, c install.Config, files []install.Fi
 	return err
 }
 
-// checkOwnRules lets promtool of a node check the user's rules. With a wrong one, Prometheus would not start.
+// checkOwnRules checks the user's own alert rules with promtool on a node. Prometheus would not start with a faulty rule.
 func checkOwnRules(o *op.Op, node string, files []install.File) error {
 	for _, f := range files {
 		if f.Path != install.OwnRulesFile {
@@ -50,5 +50,6 @@ func checkOwnRules(o *op.Op, node string, files []install.File) error {
 	return nil
 }
 
-// promtoolPosition matches the places that promtool names. They are not those of the user's file.
+// promtoolPosition matches the prefix and the positions in promtool's errors. The positions refer to the generated rule file, so they would
+// not help the user to find the mistake in their own file.
 var promtoolPosition = regexp.MustCompile(`FAILED:|/dev/stdin:( \d+:\d+:)?`)

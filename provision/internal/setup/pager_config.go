@@ -19,10 +19,10 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// secretPlaceholder stands for a secret in a plan.
+// secretPlaceholder stands for the CA and the password while a plan is made before they exist.
 const secretPlaceholder = "not made yet"
 
-// pagerConfig returns the configuration of the pager, from the file and from what is installed on the nodes.
+// pagerConfig returns the configuration of the pagers, from the cluster file and from what is installed on the nodes.
 func pagerConfig(o *op.Op) (c install.Config, err error) {
 	m := o.Want().Monitoring
 	c = install.Config{Cluster: o.Name(), Exporter: cmp.Or(m.Exporter.Port, defaultServePort)}
@@ -44,12 +44,14 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		return c, err
 	}
 	if security.on {
-		// The step before makes the secrets. Until then, the plan needs only the same number of files.
+		// The step "exporter", which runs earlier, creates missing secrets. Until then, placeholders make the plan list the same files as
+		// it will with the real secrets.
 		c.CA = cmp.Or(security.secrets.Trusted(), secretPlaceholder)
 		c.Password = cmp.Or(security.secrets.Login, secretPlaceholder)
 	}
 
-	// Commands list the nodes in different orders. Another order in the files would restart all pagers.
+	// Sort the nodes, because different commands list them in different orders. A changed order would change the generated files, and
+	// restart all pagers.
 	byName := func(a, b spec.Node) int { return cmp.Compare(a.Name, b.Name) }
 	for _, n := range slices.SortedFunc(slices.Values(o.Want().Nodes), byName) {
 		if !n.Management.IsValid() {
@@ -74,7 +76,8 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		}
 		c.Nodes = append(c.Nodes, node)
 
-		// A pager that this run does not change must stay a peer of the others, or each message would come twice.
+		// Also count an installed pager that this run does not change. It must stay a peer of the other Alertmanagers, or each message
+		// would be sent twice.
 		unit, err := o.ReadFile(n.Name, pager.AlertmanagerUnitFile)
 		if err != nil {
 			return c, err
@@ -89,7 +92,8 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 	return c, nil
 }
 
-// installedProgram returns the path of the program that the exporter step installs, or else the one that is on all nodes.
+// installedProgram returns the path of quorate on the nodes, for the units of the pager. If this run installs the exporter, that is where
+// the exporter step puts it. Otherwise it is a path that exists on all nodes that get a pager.
 func installedProgram(o *op.Op) (string, error) {
 	m := o.Want().Monitoring
 	if m.Exporter.Install {
@@ -117,13 +121,15 @@ func installedProgram(o *op.Op) (string, error) {
 	return paths[0], nil
 }
 
-// Flags of the exporter in /etc/default/quorate that its clients must know.
+// These match the flags in /etc/default/quorate that change how the pager must connect to the exporter. They skip lines that are commented
+// out.
 var (
 	listenFlag    = regexp.MustCompile(`(?m)^[^#\n]*--web\.listen-address[= ]["']?[^"'\s]*:(\d+)`)
 	webConfigFlag = regexp.MustCompile(`(?m)^[^#\n]*--web\.config\.file[= ]["']?([^"'\s]+)`)
 )
 
-// readExporterAccess adds to n how its exporter is reached, and returns whether the exporter requires a login.
+// readExporterAccess reads the user's own flags and web configuration of a node's exporter. It sets n.Port and n.TLS from them, and returns
+// whether the exporter requires a login.
 func readExporterAccess(o *op.Op, n *install.Node) (login bool, err error) {
 	flags, err := o.ReadFile(n.Name, packaging.FlagsFile)
 	if err != nil {
@@ -149,8 +155,9 @@ func readExporterAccess(o *op.Op, n *install.Node) (login bool, err error) {
 	return web.HasUsers(), nil
 }
 
-// pagerAddresses returns the addresses of the file. Without an address for messages, the installed ones stay, and a heartbeat
-// of the file replaces only the installed heartbeat.
+// pagerAddresses returns where the pagers send messages and heartbeats. If the cluster file has an address for messages, its addresses
+// replace all installed ones. Otherwise the installed addresses stay, and a heartbeat URL in the file replaces only the installed
+// heartbeat.
 func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 	p := o.Want().Monitoring.Pager
 	inFile, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
@@ -162,7 +169,7 @@ func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 	}
 
 	var kept []relay.Address
-	var keptOn string // the node of kept
+	var keptOn string // the node from which kept was read
 	for _, n := range p.Nodes {
 		text, err := o.ReadFile(n, pager.NotifyFile)
 		if err != nil {
@@ -180,7 +187,7 @@ func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 		case kept == nil:
 			kept = installed
 			keptOn = n
-		case !slices.EqualFunc(kept, installed, relay.Address.Same): // either list can be the newer one
+		case !slices.EqualFunc(kept, installed, relay.Address.Same): // there is no way to tell which list is the newer one
 			err := fmt.Errorf("the pagers on %s and %s have different addresses in %s", keptOn, n, pager.NotifyFile)
 			return nil, op.Advise(err, n, "run `quorate pager install` with --notify for each address that you want to keep")
 		}

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// readPagerInputs reads what the cluster knows for its pagers: its size, the settings, and the user's changes of the alerts.
+// readPagerInputs fills in the parts of c that come from the cluster: its members, the number of guests, the stored settings with this
+// run's flags applied, and the user's changes to the alerts.
 func readPagerInputs(o *op.Op, c *install.Config) (err error) {
 	if c.Members, err = o.Cluster(); err != nil {
 		return err
@@ -58,7 +59,8 @@ func storedPagerSettings(o *op.Op) (install.Settings, error) {
 	return install.ParseSettings(text)
 }
 
-// planPagerSettings stores the settings before a pager gets them, so that the run after an interrupted one needs no flags.
+// planPagerSettings plans to store the settings of the pager in /etc/pve. This comes before any pager gets them, so that an interrupted run
+// can be continued without repeating its flags.
 func planPagerSettings(o *op.Op, want install.Settings) ([]engine.Change, error) {
 	stored, err := storedPagerSettings(o)
 	if err != nil || stored == want {
@@ -70,7 +72,7 @@ func planPagerSettings(o *op.Op, want install.Settings) ([]engine.Change, error)
 	}}, nil
 }
 
-// pagerDisk reads how much room the pager of a node has.
+// pagerDisk reads the free space below /var/lib of a node, the space that the pager's Prometheus uses, and its installed disk limit.
 func pagerDisk(o *op.Op, node string) (d install.Disk, err error) {
 	text, err := o.Output(node, nodes.Query("df", "--block-size=1", "--output=avail", "/var/lib"))
 	if err != nil {
@@ -80,7 +82,7 @@ func pagerDisk(o *op.Op, node string) (d install.Disk, err error) {
 	if d.Free, err = strconv.ParseInt(strings.TrimSpace(free), 10, 64); err != nil {
 		return d, fmt.Errorf("df on %s prints no free space: %q", node, text)
 	}
-	d.Free = max(d.Free, 1) // a full disk is not an unknown one
+	d.Free = max(d.Free, 1) // 0 would mean that the free space is unknown
 	if d.Used, err = nodes.DiskUsage(o.Ctx, o.Nodes.Shell(node), install.DataDir); err != nil {
 		return d, err
 	}
@@ -89,7 +91,7 @@ func pagerDisk(o *op.Op, node string) (d install.Disk, err error) {
 	return d, err
 }
 
-// limitNotes returns the limits of a pager, and what the user must know about them.
+// limitNotes returns a note with the limits of a node's pager. It adds advice if the disk is too small, or if the data is kept too briefly.
 func limitNotes(c install.Config, n install.Node) []engine.Change {
 	limits := c.Limits(n.Disk)
 	note := engine.Change{Node: n.Name, Path: "limits", Action: engine.Noop, Text: limits.String()}
@@ -104,7 +106,7 @@ func limitNotes(c install.Config, n install.Node) []engine.Change {
 	return []engine.Change{note}
 }
 
-// contentNotes says what the pagers leave out, and what the user has changed.
+// contentNotes returns notes if the pagers store only some of the metrics, and if the user has changed the alerts.
 func contentNotes(c install.Config) (notes []engine.Change) {
 	if c.Limits(install.Disk{}).Lean {
 		notes = append(notes, engine.Change{

@@ -9,11 +9,12 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// RunAgainLater marks what cannot be removed now, because a node does not answer or the cluster has no quorum.
+// RunAgainLater is the value of Change.To in a note about an object that cannot be removed now, because a node does not answer or the
+// cluster has no quorum.
 const RunAgainLater = "later"
 
-// Undo returns the steps that remove the pager and what `quorate setup` has installed. They also work if nodes do not answer or the
-// cluster has no quorum. Objects that others use or have created stay.
+// Undo returns the steps that remove the pager and what `quorate setup` has installed. If nodes do not answer or the cluster has no quorum,
+// the steps remove what they can. They keep objects that quorate has not created, or that something else still uses.
 func Undo(e *op.Env) []engine.Step {
 	return []engine.Step{undoPager(e), undoExporter(e), undoAccess(e)}
 }
@@ -21,7 +22,7 @@ func Undo(e *op.Env) []engine.Step {
 // UndoPager returns the steps that remove the pager. The Debian packages stay installed.
 func UndoPager(e *op.Env) []engine.Step { return []engine.Step{undoPager(e)} }
 
-// postponedRemoval returns a line that says that an object cannot be removed now, because of err.
+// postponedRemoval returns a note for the plan that an object cannot be removed now, because of err.
 func postponedRemoval(node, path, text string, err error) []engine.Change {
 	return []engine.Change{{
 		Node: node, Text: text + " cannot be removed now", Path: path, To: RunAgainLater, Action: engine.Noop, Note: err.Error(),
@@ -31,8 +32,8 @@ func postponedRemoval(node, path, text string, err error) []engine.Change {
 // A planFunc is the Plan function of a step.
 type planFunc = func(context.Context) ([]engine.Change, error)
 
-// planRemoval returns a function that plans the removal of an object from all nodes. A node that cannot be read does not stop the
-// others.
+// planRemoval returns a Plan function that calls f for each node. If f fails for a node, the error becomes a note in the plan, so that the
+// object is still removed from the other nodes.
 func planRemoval(e *op.Env, path string, f func(o *op.Op, node string) ([]engine.Change, error)) planFunc {
 	return e.PlanEach(e.Names(), func(o *op.Op, node string) ([]engine.Change, error) {
 		changes, err := f(o, node)
@@ -43,7 +44,8 @@ func planRemoval(e *op.Env, path string, f func(o *op.Op, node string) ([]engine
 	})
 }
 
-// withClusterFiles adds the removal of files in /etc/pve to a plan for all nodes. With --nodes, the other nodes still need them.
+// withClusterFiles returns a Plan function that appends the removal of files in /etc/pve to the changes of ofNodes. With --nodes the files
+// stay, because the other nodes still need them.
 func withClusterFiles(e *op.Env, ofNodes planFunc, text string, paths ...string) planFunc {
 	return e.Plan(func(o *op.Op) ([]engine.Change, error) {
 		changes, err := ofNodes(o.Ctx)

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// planBackupTimerRemoval plans the removal of the units of `quorate backup timer`, which fail without the program. They stay if their
-// program exists and is not among the removed files.
+// planBackupTimerRemoval plans to remove the systemd units of `quorate backup timer` from a node, because they would fail without the
+// program. The units stay if the program that they run exists and is not in removed, the files that this run removes.
 func planBackupTimerRemoval(o *op.Op, node string, removed []string) ([]engine.Change, error) {
 	found, err := o.Existing(node, nodes.BackupTimerFile, nodes.BackupServiceFile)
 	if err != nil || len(found) == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// undoExporter removes the exporter that quorate has installed.
+// undoExporter returns the step that removes the exporter that quorate has installed.
 func undoExporter(e *op.Env) engine.Step {
 	ofNodes := planRemoval(e, "exporter", planTimerAndExporterRemoval)
 	return engine.Step{
@@ -32,7 +32,8 @@ func planTimerAndExporterRemoval(o *op.Op, node string) ([]engine.Change, error)
 	return append(timer, exporter...), err
 }
 
-// planExporterRemoval also returns the files that its changes remove.
+// planExporterRemoval plans to remove the exporter from a node, except for what the user has installed. removed lists the files that the
+// changes remove.
 func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, removed []string, err error) {
 	keyring := o.Want().Monitoring.Cephx.Keyring
 	paths := append([]string{unitPath, dropInPath, programPath, exporterTokenPath, keyring, packagePath}, secure.Paths()...)
@@ -53,12 +54,13 @@ func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, remove
 		return nil, nil, err
 	}
 
-	installedBySetup := slices.Contains(found, packagePath) // quorate has installed the package
+	installedBySetup := slices.Contains(found, packagePath) // only quorate puts the .deb there
 	var kept []string
 	if hasPackage && !installedBySetup {
-		kept = append(kept, exporterTokenPath, keyring) // the package uses them
+		kept = append(kept, exporterTokenPath, keyring) // the package that the user has installed needs them
 	}
-	isUsersCopy := unit == "" && !installedBySetup // quorate has installed neither a unit nor a package, so it has not copied the program
+	// Without a unit or a package from quorate, the program was not copied by quorate either.
+	isUsersCopy := unit == "" && !installedBySetup
 	isThisProgram := this.Path == programPath && this.Host == node
 	if isUsersCopy || isThisProgram {
 		kept = append(kept, programPath)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// undoAccess removes the API account and the Ceph user of the exporter.
+// undoAccess returns the step that removes the API account and the Ceph user of the exporter.
 func undoAccess(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:    "monitoring",
@@ -44,8 +44,8 @@ func planAccessRemoval(o *op.Op) ([]engine.Change, error) {
 	return append(account, cephUser...), nil
 }
 
-// installedByHand returns the node if it has a Debian package that `quorate setup` did not install. That package uses the same
-// accounts. A node that is off does not count.
+// installedByHand returns a list with the node if the user, and not `quorate setup`, has installed the Debian package quorate there. That
+// exporter uses the same API account and Ceph user, so they must stay. An offline node is not listed.
 func installedByHand(o *op.Op, node string) ([]string, error) {
 	packaged, err := o.HasPackage(node, exporterUnit)
 	if o.IsOff(node, err) {
@@ -61,7 +61,8 @@ func installedByHand(o *op.Op, node string) ([]string, error) {
 	return []string{node}, nil
 }
 
-// planAccountRemoval plans the removal of the token, and of the user if quorate has created it. Proxmox VE also removes their rights.
+// planAccountRemoval plans to remove the exporter's API token and user, if quorate has created them and the user has no other token.
+// Proxmox VE removes their ACL entries with them. The file with the secret on this machine is removed too.
 func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 	members, err := o.Cluster()
 	if err != nil {
@@ -81,7 +82,7 @@ func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 	}
 
 	var changes []engine.Change
-	remainingTokens := len(user.Tokens) // tokens that stay
+	remainingTokens := len(user.Tokens)
 	if t := tokenOf(user, m.Token.ID); t != nil && string(t.Comment) == tokenComment {
 		remainingTokens--
 		changes = append(changes, o.Remove("", "token/"+tokenID(o.Env), "the API token "+tokenID(o.Env), func(o *op.Op) error {
@@ -101,7 +102,7 @@ func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// nodeWithCephConf returns the first node that has the configuration of Ceph, or "" if no node that is on has it.
+// nodeWithCephConf returns the first node that has ceph.conf, or "" if no online node has it.
 func nodeWithCephConf(o *op.Op) (string, error) {
 	var errs []error
 	for _, n := range o.Names() {
@@ -116,7 +117,8 @@ func nodeWithCephConf(o *op.Op) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// planCephUserRemoval plans the removal of the Ceph user, if it has only the rights that quorate gives.
+// planCephUserRemoval plans to remove the exporter's Ceph user. The user stays if its rights for the monitors or the managers are not those
+// that quorate gives.
 func planCephUserRemoval(o *op.Op) ([]engine.Change, error) {
 	node, err := nodeWithCephConf(o)
 	if err != nil || node == "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// undoPager removes the services, files and data of the pager.
+// undoPager returns the step that removes the services, files and data of the pager.
 func undoPager(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:    "pager",
