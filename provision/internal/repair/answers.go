@@ -14,12 +14,14 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// While members come and go, the answer to a command does not show whether it has worked. For example, `ceph mon remove` takes
-// milliseconds, but its client hangs if the removal changes the rank of the monitor that it has asked.
+// While nodes or monitors join and leave, the result of a command does not reliably show whether it has worked. For example, `ceph mon
+// remove` takes milliseconds, but the client hangs if the removal changes the rank of the monitor that it is connected to.
 
-// verifyByState lets the state of the cluster decide whether the changes of some steps are made. The engine reads the state after a
-// success. These steps also read it after an error and after a missing answer, and continue as a second run would. The commands
-// of e get a time limit.
+// verifyByState wraps the changes of steps, so that the state of the cluster decides whether they have succeeded. If a command fails or
+// gets no answer, the step is planned again, and the run continues if the change is no longer in that plan. Steps with PartialPlan are not
+// wrapped, because their plan does not prove that a change is complete.
+//
+// It also replaces e.Nodes, so that each command that changes something has a timeout.
 func verifyByState(e *op.Env, all []engine.Step) []engine.Step {
 	e.Nodes = &timeLimitedNodes{Set: e.Nodes}
 	for i, step := range all {
@@ -39,8 +41,8 @@ func verifyByState(e *op.Env, all []engine.Step) []engine.Step {
 	return all
 }
 
-// makeChange ignores the error of a command or a request if the step no longer needs the change. An error with advice always counts,
-// because the user has something to do.
+// makeChange makes a change. If a command or an API request fails, but the step then no longer needs the change, the error becomes a
+// warning. An error with advice is always returned, because the user has something to do.
 func makeChange(o *op.Op, step engine.Step, c engine.Change) error {
 	err := c.Do(o.Ctx, o.Report)
 	_, lost := errors.AsType[*nodes.LostError](err)
@@ -59,12 +61,13 @@ func makeChange(o *op.Op, step engine.Step, c engine.Change) error {
 	return nil
 }
 
-// visibilityTimeout is how long the effect of a request may need to be visible. A join is the slowest.
+// visibilityTimeout is how long it may take until the effect of a request shows in the state of the cluster. A join takes longest.
 const visibilityTimeout = 30 * time.Second
 
-// disappearsFromPlan returns whether a change disappears from the plan of its step. It is false if the state cannot be read.
+// disappearsFromPlan plans a step repeatedly, and returns whether the change c is gone from its plan within visibilityTimeout. It returns
+// false if the plan has a forbidden change, or if the state cannot be read.
 func disappearsFromPlan(o *op.Op, step engine.Step, c engine.Change) bool {
-	if step.Resume != nil && step.Resume(o.Ctx, o.Report) != nil { // the request can have started a task
+	if step.Resume != nil && step.Resume(o.Ctx, o.Report) != nil { // wait for a task that the failed request may have started
 		return false
 	}
 	isOpen := func(planned engine.Change) bool {
@@ -78,27 +81,29 @@ func disappearsFromPlan(o *op.Op, step engine.Step, c engine.Change) bool {
 	return err == nil
 }
 
-// timeoutOf returns how long a command that changes something may run.
+// timeoutOf returns how long a command that changes something may run. A ceph command gets a short timeout at first. If a command that has
+// timed out is sent again, Ceph may just be slow, so ceph commands get the normal timeout from then on.
 func (l *timeLimitedNodes) timeoutOf(c nodes.Command) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.isCephSlow = l.isCephSlow || c.String() == l.timedOut
 	switch {
-	case c.Argv[0] == "ceph" && !l.isCephSlow: // the daemons do the work, so it is safe to end the client and to send the command again
+	case c.Argv[0] == "ceph" && !l.isCephSlow: // the monitors do the work, so it is safe to end the client and repeat the command
 		return 15 * time.Second
-	case c.Argv[0] == "pveceph", slices.Contains(c.Argv, "apt-get"): // they download packages
+	case c.Argv[0] == "pveceph", slices.Contains(c.Argv, "apt-get"): // these can download packages
 		return 2 * time.Hour
 	}
 	return 10 * time.Minute
 }
 
-// timeLimitedNodes ends commands after timeoutOf. The error is that of a lost connection, after which the engine repeats a step.
+// timeLimitedNodes runs commands that change something with a timeout. A timeout is reported as a lost connection, so that the engine
+// retries the step.
 type timeLimitedNodes struct {
 	nodes.Set
 
 	mu         sync.Mutex
-	timedOut   string // the last command that got no answer
-	isCephSlow bool   // it was needed again, so the limit may be too short
+	timedOut   string // the last command that has timed out
+	isCephSlow bool   // a command was sent again after a timeout, so the short timeout for ceph may be too short
 }
 
 // Shell implements nodes.Set.

@@ -12,16 +12,18 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A drain marks OSDs out, and ends when Ceph has moved what it can. With hosts of unequal size that is not all, and
-// `ceph osd safe-to-destroy` never agrees. A CRUSH weight of 0 only makes that rarer, so the weights are left alone.
+// A drain marks OSDs out, and ends when Ceph has moved all the data that it can. With hosts of unequal size, CRUSH may find no new OSD for
+// some placement groups, and `ceph osd safe-to-destroy` then never agrees. Setting the CRUSH weight to 0 would only make that rarer, so a
+// drain does not change the weights.
 
-// minRestDuration is how long Ceph must be at rest. The states of placement groups are some seconds older than the OSD map.
+// minRestDuration is how long Ceph must have moved no data before a wait concludes that it has finished. A single read is not enough,
+// because the states of the placement groups lag some seconds behind the OSD map.
 const minRestDuration = time.Minute
 
-// drainNote is part of the plan of a drain that no new OSD can help.
+// drainNote is the note in the plan for a drain during which no new OSD can be created to take the remaining data.
 const drainNote = "this can take hours; placement groups for which Ceph finds no other OSD continue with one copy less"
 
-// markOut makes Ceph move the data of the OSDs.
+// markOut marks the leaving OSDs out, so that Ceph moves their data. It refuses if another OSD has failed since the start.
 func (r retirement) markOut(o *op.Op) error {
 	ceph := cephop.Shell{Op: o, Node: r.cephNode}
 	m, err := ceph.OSDMap()
@@ -34,8 +36,10 @@ func (r retirement) markOut(o *op.Op) error {
 	return ceph.Change(append([]string{"osd", "out"}, cephop.Numbers(r.ids)...)...)
 }
 
-// drain returns when Ceph has made all new copies that it can. unplaced is the number of placement groups that lack one.
-// checkCopies decides whether their other copies are enough. With newOSDFollows, the caller then creates a place for the rest.
+// drain waits until Ceph has made all new copies of the data of the leaving OSDs that it can. unplaced is the number of placement groups
+// for which Ceph has found no new OSD; checkCopies decides later whether their other copies are enough.
+//
+// newOSDFollows says that the caller can create the new OSD next. Copies that are stuck on the leaving OSDs are then only a warning.
 func (r retirement) drain(o *op.Op, newOSDFollows bool) (unplaced int, err error) {
 	var rest restTimer
 	err = r.waitForData(o, "the data of "+cephop.OSDNames(r.ids)+" to move", func(data copies.Cluster) (bool, error) {
@@ -50,7 +54,8 @@ func (r retirement) drain(o *op.Op, newOSDFollows bool) (unplaced int, err error
 			return false, nil
 		}
 
-		// A working copy is not given up because its new place is down.
+		// Ceph has stopped moving data, but the OSDs are not safe to destroy. If they still have working copies while another OSD is down,
+		// that OSD may be the place for these copies. Do not give them up in this case.
 		if down := inButDownOSDs(data.OSDMap); len(down) > 0 && slices.ContainsFunc(r.ids, data.Serves) {
 			err := fmt.Errorf("some data of %s has no other place while %s is down", cephop.OSDNames(r.ids), cephop.OSDNames(down))
 			return false, op.Advise(err, "", "start or replace %s first", cephop.OSDNames(down))
@@ -86,10 +91,10 @@ func unplacedText(groups int) string {
 	return "Ceph found no OSD for a copy of " + human.Count(groups, "placement group")
 }
 
-// A restTimer measures for how long Ceph has been at rest.
+// A restTimer measures for how long Ceph has been at rest, that is, has moved no data.
 type restTimer struct{ since time.Time }
 
-// observe notes a state, and returns whether Ceph has been at rest for minRestDuration.
+// observe records whether Ceph is at rest now, and returns whether it has been so without a break for minRestDuration.
 func (t *restTimer) observe(now time.Time, atRest bool) bool {
 	if !atRest {
 		t.since = time.Time{}

@@ -15,12 +15,13 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A job destroys facts that its later steps need, such as the serial number of a disk. So it first writes a record into /etc/pve,
-// and removes it last. A second run reads the cluster to find what is left to do.
+// A job destroys facts that its later steps need, such as the serial number of the old disk. So its first change saves them in a record, a
+// JSON file in /etc/pve, and its last change removes that file. A run after an interruption reads the record, and finds out from the state
+// of the cluster what is left to do.
 
 func recordPath(name string) string { return pve.DefaultFilesRoot + "/priv/quorate-" + name + ".json" }
 
-// quorateMember returns the cluster as a node with quorum sees it.
+// quorateMember returns the members of the cluster as a node with quorum sees them. It is an error if there is no cluster or no quorum.
 func quorateMember(o *op.Op) (pve.Members, error) {
 	m, err := o.Cluster()
 	switch {
@@ -34,7 +35,8 @@ func quorateMember(o *op.Op) (pve.Members, error) {
 	return m, nil
 }
 
-// readRecord returns the record of a job, or nil if there is none. A record that lacks one of the keys is damaged.
+// readRecord reads the record of a job from /etc/pve on a member. It returns nil if there is none, and an error if one of the JSON keys in
+// keys is missing.
 func readRecord[T any](o *op.Op, member, name string, keys ...string) (*T, error) {
 	text, err := o.ReadFile(member, recordPath(name))
 	if err != nil || text == "" {
@@ -67,7 +69,8 @@ func removeRecord(o *op.Op, name string) error {
 	return o.Run(m.Node, nodes.RemoveFile(recordPath(name)))
 }
 
-// A sharedView is what all steps of a job read. One plan reads it once, because each command of Ceph takes a second.
+// A sharedView caches the state that all steps of a job need (the "view"). So a plan reads it once and not for each step, which matters
+// because each ceph command takes a second.
 type sharedView[V any] struct {
 	read func(*op.Op) (V, error)
 
@@ -77,7 +80,8 @@ type sharedView[V any] struct {
 	validUntil time.Time
 }
 
-// viewTTL is shorter than the pause between two attempts of the engine, so that each attempt reads again.
+// viewTTL is how long a view is cached. It is shorter than the pause before the engine retries a step, so each attempt reads the cluster
+// again.
 const viewTTL = time.Second
 
 func (s *sharedView[V]) get(o *op.Op) (V, error) {
@@ -96,7 +100,8 @@ func (s *sharedView[V]) invalidate() {
 	s.validUntil = time.Time{}
 }
 
-// step returns a step whose changes depend on the view. A change that destroys something must read again by itself.
+// step returns step with a Plan function that passes the cached view to plan. The view can be outdated when a change runs, so a change that
+// destroys something must read the cluster again.
 func (s *sharedView[V]) step(e *op.Env, step engine.Step, plan func(*op.Op, V) ([]engine.Change, error)) engine.Step {
 	step.Plan = e.Plan(func(o *op.Op) ([]engine.Change, error) {
 		view, err := s.get(o)
@@ -108,7 +113,7 @@ func (s *sharedView[V]) step(e *op.Env, step engine.Step, plan func(*op.Op, V) (
 	return s.withInvalidation(e, step)
 }
 
-// withInvalidation makes the view read again after each change and each wait of a step.
+// withInvalidation returns a step that drops the cached view after each of its changes, and after its Resume and Wait.
 func (s *sharedView[V]) withInvalidation(e *op.Env, step engine.Step) engine.Step {
 	plan := step.Plan
 	step.Plan = e.Plan(func(o *op.Op) ([]engine.Change, error) {
@@ -133,7 +138,7 @@ func (s *sharedView[V]) thenInvalidate(do action) action {
 	}
 }
 
-// An action is a change, or a wait of a step.
+// An action is the type of Change.Do, Step.Resume and Step.Wait.
 type action = func(context.Context, engine.Reporter) error
 
 // inOrder makes each step need the one before it, so that nothing runs after a failure.
@@ -147,7 +152,7 @@ func inOrder(all ...engine.Step) []engine.Step {
 	return all
 }
 
-// infoLine returns a line of a plan that only informs.
+// infoLine returns a line for a plan that changes nothing and only informs the user.
 func infoLine(node, path, text string) engine.Change {
 	return engine.Change{Node: node, Path: path, Action: engine.Noop, Text: text}
 }

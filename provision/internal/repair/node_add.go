@@ -17,11 +17,10 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// A NodeAddition is the job of `quorate node add`. The cluster file of its steps describes the members and, as its last node, the new
-// machine.
+// A NodeAddition is the job of `quorate node add`. In the Env for its steps, Spec lists the members and, as its last node, the new machine.
 //
-// If the cluster has an offline member with the name of the machine, this is its new installation. The old one is removed first, but
-// its OSDs, its guests and the settings that name it stay.
+// If the cluster has an offline member with the name of the machine, the machine is a new installation of that member. The old installation
+// is then removed first. Its OSDs, its guests and the settings that name it are kept for the new one.
 type NodeAddition struct {
 	departure
 }
@@ -36,7 +35,8 @@ func NewNodeAddition(n spec.Node, staysOff string, asks bool) *NodeAddition {
 	return a
 }
 
-// ConfirmDead asks for the name of the node if the plan replaces its old installation.
+// ConfirmDead lets the user type the name of the node, to confirm that its old installation never starts again. It asks only if the plan
+// replaces an old installation and --stays-off has not confirmed that.
 func (a *NodeAddition) ConfirmDead(ask func(question string) (string, error)) error {
 	if v := a.firstView(); !a.replacesOldSystem(v) || !a.isDead(v) || a.staysOff == a.node {
 		return nil
@@ -44,7 +44,7 @@ func (a *NodeAddition) ConfirmDead(ask func(question string) (string, error)) er
 	return a.confirm(ask)
 }
 
-// replacesOldSystem returns whether the name still belongs to an old installation.
+// replacesOldSystem returns whether the cluster has an old installation under the node's name, which is still to be removed.
 func (a *NodeAddition) replacesOldSystem(v nodeView) bool {
 	if v.saved {
 		return v.OldSystem
@@ -52,10 +52,11 @@ func (a *NodeAddition) replacesOldSystem(v nodeView) bool {
 	return a.isDead(v)
 }
 
-// needsJoin returns whether there is work. A member that is online is only brought up to date.
+// needsJoin returns whether the node is still to be added, or an interrupted addition is to be finished. It is false for a node that is an
+// online member already: that node is only brought up to date.
 func (a *NodeAddition) needsJoin(v nodeView) bool { return v.saved || !v.online }
 
-// Steps is the method of steps.Job. The machine gets its network before the cluster is changed.
+// Steps implements steps.Job. The machine gets its network before the membership of the cluster is changed.
 func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 	view := &sharedView[nodeView]{read: a.read}
 	step := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
@@ -91,8 +92,8 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 		step("guests-start", "guests of "+a.node, a.planStarts),
 	}, monitoringSteps(e))...)
 
-	// The quorum device depends on a machine outside the cluster. Its failure must not keep OSDs and guests off, and theirs must
-	// not leave the cluster without it.
+	// The step for the quorum device needs only the join, and only the last step needs it. It depends on a machine outside the cluster,
+	// whose failure must not keep OSDs and guests off. Nor must a failure of those leave the cluster without its device.
 	device := step("qdevice", "quorum device (QDevice)", a.planQDevice)
 	device.Needs = []string{"join"}
 	device.Wait = e.WaitUntilNone("the quorum device", op.QuorumLimit, "", a.nodesWithoutQDevice)
@@ -101,6 +102,8 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 	return verifyByState(e, append(work, device, end))
 }
 
+// planBegin plans the first step. It refuses if an old installation of the node cannot be removed. Otherwise it saves the record, and for
+// an old installation a copy of the configuration.
 func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 	c := engine.Change{Path: "node/" + a.node, From: "new", To: "noted", Action: engine.Create, Text: "add " + a.node}
 	if !a.needsJoin(v) {
@@ -187,7 +190,8 @@ func (a *NodeAddition) guestsToStart(o *op.Op, v nodeView) ([]int, error) {
 	return start, nil
 }
 
-// planOldKeys ends the old installation.
+// planOldKeys plans to remove the SSH keys and the API certificate of the old installation; the join creates new ones. A custom certificate
+// from another CA is kept. This is the last step for the old installation, so it clears OldSystem in the record.
 func (a *NodeAddition) planOldKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
 	changes, err := a.planKeys(o, v)
 	dir := nodeDir(a.node)
@@ -212,10 +216,10 @@ func (a *NodeAddition) planJoin(o *op.Op, v nodeView) ([]engine.Change, error) {
 		return nil, err
 	}
 	n, _ := o.Spec.Node(a.node)
-	return build.PlanJoin(o, m, n, false) // the steps before remove the member with this name
+	return build.PlanJoin(o, m, n, false) // not in corosync.conf: the earlier steps remove the old member with this name
 }
 
-// ownOSDs reads the disks of the machine.
+// ownOSDs returns the OSDs that are on the disks of the new machine.
 func (a *NodeAddition) ownOSDs(o *op.Op) (nodedisk.FoundOSDs, error) {
 	disks, err := op.Read[[]pve.Disk](o, a.node, "/nodes/"+a.node+"/disks/list?skipsmart=1")
 	if err != nil {
@@ -224,6 +228,7 @@ func (a *NodeAddition) ownOSDs(o *op.Op) (nodedisk.FoundOSDs, error) {
 	return nodedisk.FindOSDs(o, a.node, disks)
 }
 
+// planOSDs plans to start the OSDs that are on the disks of the machine. It adds advice about the node's OSDs whose disks are missing.
 func (a *NodeAddition) planOSDs(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if v.ceph.commandNode == "" {
 		return nil, nil
@@ -246,7 +251,7 @@ func (a *NodeAddition) planOSDs(o *op.Op, v nodeView) ([]engine.Change, error) {
 	return changes, err
 }
 
-// osdsDown lists the OSDs on the disks that are not up.
+// osdsDown returns a message for each OSD on the disks of the machine that is not up.
 func (a *NodeAddition) osdsDown(o *op.Op) ([]string, error) {
 	if len(o.Spec.CephNodes()) == 0 || !a.needsJoin(a.firstView()) {
 		return nil, nil
@@ -261,7 +266,8 @@ func (a *NodeAddition) osdsDown(o *op.Op) ([]string, error) {
 	return down, err
 }
 
-// planNoout removes the flag with which the user has kept the OSDs in while the node was installed.
+// planNoout plans to remove the flag noout from the node's host in Ceph. The user sets that flag before installing a node again, so that
+// Ceph does not move the data of its OSDs.
 func (a *NodeAddition) planNoout(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if !a.needsJoin(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], cephhealth.NoOut) {
 		return nil, nil
@@ -271,7 +277,8 @@ func (a *NodeAddition) planNoout(o *op.Op, v nodeView) ([]engine.Change, error) 
 	})}, nil
 }
 
-// planDaemons creates the daemons that the node had, and a monitor and a manager if the cluster has fewer than three.
+// planDaemons plans the Ceph daemons of the node: those that its old installation had, and also a monitor and a manager if the cluster has
+// fewer than three monitors. A manager is not added if there are three already.
 func (a *NodeAddition) planDaemons(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if v.ceph.commandNode == "" || !a.needsJoin(v) {
 		return nil, nil
@@ -304,7 +311,8 @@ func (a *NodeAddition) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
 	})}, nil
 }
 
-// adviseAboutFailovers names the guests that are still off. The addition can be faster than the failover of the old installation.
+// adviseAboutFailovers tells the user about guests that HA is still failing over. The addition can end before HA has recovered the guests
+// of the old installation.
 func (a *NodeAddition) adviseAboutFailovers(o *op.Op) error {
 	s, err := o.Operation().ReadState(o.Ctx)
 	if err != nil {
@@ -318,7 +326,7 @@ func (a *NodeAddition) adviseAboutFailovers(o *op.Op) error {
 	return nil
 }
 
-// adviseAboutStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
+// adviseAboutStoppedHA reminds the user to start HA again on a former single node. HA is stopped there for the join of the second node.
 func (a *NodeAddition) adviseAboutStoppedHA(o *op.Op, v nodeView) error {
 	if len(v.others) != 1 {
 		return nil

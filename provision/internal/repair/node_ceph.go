@@ -19,26 +19,26 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// nodeCeph is what Ceph has of one node. It is empty in a cluster without Ceph.
+// nodeCeph describes the part that one node has in Ceph. It is empty in a cluster without Ceph.
 type nodeCeph struct {
-	commandNode string // another node, which runs the commands
+	commandNode string // another node, which runs the ceph commands; "" without Ceph
 	data        copies.Cluster
 	osds        []int
-	hasBucket   bool                // the CRUSH map has a host with its name
-	own         map[string][]string // its daemons that Ceph still knows, by kind
+	hasBucket   bool                // the CRUSH map has a host bucket with the node's name
+	own         map[string][]string // the names of the node's daemons that Ceph still knows, by kind: mon, mgr, mds
 	elsewhere   map[string][]string // the other nodes with a daemon, by kind
-	addresses   []netip.Addr        // of its monitors and OSDs
+	addresses   []netip.Addr        // the addresses of the node's monitors and OSDs
 	osdHosts    []string            // all nodes with OSDs
-	monitors    []string
-	quorum      []string
+	monitors    []string            // the names of all monitors in the monmap
+	quorum      []string            // the names of the monitors that are in quorum
 }
 
-// daemonKinds are in the order in which daemons are created.
+// daemonKinds returns the kinds of Ceph daemons apart from OSDs, in the order in which they are created.
 func daemonKinds() []build.DaemonSet {
 	return []build.DaemonSet{{Kind: "mon", Title: "monitor", Active: 1}, {Kind: "mgr", Title: "manager"}, {Kind: "mds", Title: "metadata server"}}
 }
 
-// wantedDaemons is the number of daemons of a kind that these commands keep, if there are enough nodes.
+// wantedDaemons is the number of Ceph daemons of one kind up to which `node add` and `node remove` create further ones.
 const wantedDaemons = 3
 
 func (c nodeCeph) counts() map[string]int {
@@ -65,7 +65,8 @@ func readNodeCeph(o *op.Op, node string, v nodeView) (c nodeCeph, err error) {
 	return c, err
 }
 
-// readOSDs finds the OSDs that are in the host of the node, or have last run on it: a CRUSH map can have other buckets for it.
+// readOSDs finds the OSDs of a node and their addresses. These are the OSDs in its host bucket, and those that have last run on it: a
+// custom CRUSH map can have the node's OSDs in other buckets.
 func (c *nodeCeph) readOSDs(ceph cephop.Shell, node string) error {
 	type bucket struct {
 		Name, Type string
@@ -106,7 +107,7 @@ func (c *nodeCeph) readOSDs(ceph cephop.Shell, node string) error {
 	for _, id := range c.osds {
 		osd, _ := c.data.OSD(id)
 		for _, text := range []string{osd.PublicAddr, osd.ClusterAddr} {
-			if a := cephconf.Address(text); a.IsValid() && !a.IsUnspecified() { // an OSD that has never run has none
+			if a := cephconf.Address(text); a.IsValid() && !a.IsUnspecified() { // an OSD that has never run has no address
 				c.addresses = append(c.addresses, a)
 			}
 		}
@@ -127,7 +128,8 @@ type quorumStatus struct {
 	} `json:"monmap"`
 }
 
-// readDaemons asks Ceph.
+// readDaemons finds the monitors, managers and metadata servers of a node, and the addresses of its monitors. recorded has the names that
+// the record lists for the node, by kind.
 func (c *nodeCeph) readDaemons(ceph cephop.Shell, node string, recorded map[string][]string) error {
 	status, err := cephop.Ask[quorumStatus](ceph, "quorum_status")
 	if err != nil {
@@ -156,6 +158,8 @@ func (c *nodeCeph) readDaemons(ceph cephop.Shell, node string, recorded map[stri
 	return nil
 }
 
+// readKind fills in c.own and c.elsewhere for one kind of daemon. The API of Proxmox VE still lists the removed daemons that a dead node
+// has reported last. So a daemon of the node counts only if Ceph has it too: a monitor in the monmap, another daemon as a cephx user.
 func (c *nodeCeph) readKind(ceph cephop.Shell, node, kind string, recorded []string) error {
 	listed, err := pve.ReadCephDaemons(ceph.Op.Ctx, ceph.Op.Nodes.API(c.commandNode), c.commandNode, kind)
 	if err != nil {
@@ -185,7 +189,8 @@ func (c *nodeCeph) readKind(ceph cephop.Shell, node, kind string, recorded []str
 	return nil
 }
 
-// whyMonitorsStay returns why the monitors of the node cannot be removed. coming is the number of those that are created first.
+// whyMonitorsStay returns a reason if the remaining monitors would have no quorum without those of the node. coming is the number of
+// monitors that are created on other nodes before the removal.
 func (c nodeCeph) whyMonitorsStay(coming int) operation.Reasons {
 	isOwn := func(name string) bool { return slices.Contains(c.own["mon"], name) }
 	left := len(slices.DeleteFunc(slices.Clone(c.monitors), isOwn)) + coming
@@ -222,7 +227,8 @@ func (d *departure) planDaemonRemoval(o *op.Op, v nodeView) ([]engine.Change, er
 	return append(changes, conf...), err
 }
 
-// planSharedFile plans the edit of a file below /etc/pve, which need not exist.
+// planSharedFile plans to replace the content of a file in /etc/pve by the result of edit, if that differs. A missing file counts as empty.
+// text describes the change.
 func planSharedFile(o *op.Op, member, path, text string, edit func(string) string) ([]engine.Change, error) {
 	have, err := o.ReadFile(member, path)
 	if err != nil || edit(have) == have {
@@ -240,6 +246,7 @@ func planSharedFile(o *op.Op, member, path, text string, edit func(string) strin
 	}}, nil
 }
 
+// removeDaemon removes a monitor, a manager or a metadata server of the node from Ceph.
 func (d *departure) removeDaemon(o *op.Op, kind, name string) error {
 	v, err := d.readBeforeRemoval(o)
 	if err != nil {
@@ -259,7 +266,8 @@ func (d *departure) removeDaemon(o *op.Op, kind, name string) error {
 	if why := v.ceph.whyMonitorsStay(0); len(why) > 0 {
 		return op.ErrorOf(why)
 	}
-	// The monitor has to vote for its own removal if it is one of two. It ends by itself then, and powerOff disables its unit.
+	// The monitor is not stopped first: if it is one of two, its vote is needed for its own removal. It exits by itself once it is removed,
+	// and powerOff disables its unit.
 	return ceph.Change("mon", "remove", name)
 }
 
@@ -267,7 +275,8 @@ func disableDaemon(kind, name string) nodes.Command {
 	return nodes.Change("systemctl", "disable", "--now", "ceph-"+kind+"@"+name)
 }
 
-// successorNodes returns the nodes that get a daemon of a kind for those of the node. There can be fewer than are missing.
+// successorNodes chooses the nodes on which the node's daemons of a kind are replaced. missing is the number of daemons that are needed to
+// keep their former number, but at most wantedDaemons. chosen is shorter if too few nodes are suitable.
 func successorNodes(o *op.Op, v nodeView, kind string) (chosen []string, missing int, err error) {
 	missing = min(v.Counts[kind], wantedDaemons) - len(v.ceph.elsewhere[kind])
 	if len(v.Daemons[kind]) == 0 || missing <= 0 {
@@ -280,7 +289,7 @@ func successorNodes(o *op.Op, v nodeView, kind string) (chosen []string, missing
 	return free[:min(missing, len(free))], missing, nil
 }
 
-// planSuccessors creates daemons on other nodes for those of the node.
+// planSuccessors plans to create monitors, managers and metadata servers on other nodes, to replace those of the node that leaves.
 func (d *departure) planSuccessors(o *op.Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, k := range daemonKinds() {
@@ -314,7 +323,8 @@ func planDaemon(e *op.Env, k build.DaemonSet, node string) engine.Change {
 	}
 }
 
-// nodesForDaemon returns the online nodes that have Ceph and no daemon of a kind. Those with a monitor come first.
+// nodesForDaemon returns the nodes that can get a daemon of a kind: they are online, have Ceph and an address in its public network, and
+// have no such daemon yet. Nodes with a monitor come first.
 func nodesForDaemon(o *op.Op, v nodeView, kind string) ([]string, error) {
 	conf, err := op.OfNode(o, v.ceph.commandNode, pve.ReadCephConf)
 	if err != nil {

@@ -20,45 +20,49 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A departure ends the membership of a system: of a node that leaves for good, or of the old installation of one that joins again.
+// A departure removes an installation of Proxmox VE from the cluster. `node remove` uses it for the node that leaves, and `node add` for
+// the old installation of a node that was installed again.
 type departure struct {
 	node            string
-	recordName      string       // its name
-	staysOff        string       // the node of which the user has said that its old system never starts again
-	canAsk          bool         // the user can be asked for this
-	reusedAddresses []netip.Addr // addresses of the old system that the new one has
+	recordName      string       // the name of the job's record in /etc/pve
+	staysOff        string       // equals node once the user has confirmed that the old system never starts again
+	canAsk          bool         // ConfirmDead asks for that confirmation before the first change
+	reusedAddresses []netip.Addr // the addresses of the new installation; an answer there does not come from the old one
 
 	mu       sync.Mutex
-	first    *nodeView // what the plan has shown
+	first    *nodeView // the view of the first read, from which the plan for the user was made
 	faults   []string
-	advice   []string // for Next
+	advice   []string // what the user has to do afterwards; Next returns it
 	decision *osdDecision
 }
 
-// A nodeRecord is what is needed of a node when the cluster does not know it any more.
+// A nodeRecord has the facts about a node that the job still needs after the cluster has forgotten them, and the work that an interrupted
+// run must continue. It is saved in /etc/pve.
 type nodeRecord struct {
 	Addresses []netip.Addr             `json:"addresses,omitempty"`
-	Daemons   map[string][]string      `json:"daemons,omitempty"` // names on the node, by kind: mon, mgr, mds
-	Counts    map[string]int           `json:"counts,omitempty"`  // daemons in the cluster, by kind
+	Daemons   map[string][]string      `json:"daemons,omitempty"` // the names of the node's Ceph daemons, by kind: mon, mgr, mds
+	Counts    map[string]int           `json:"counts,omitempty"`  // the number of Ceph daemons in the cluster at the start, by kind
 	QDevice   string                   `json:"qdevice,omitempty"`
-	Backup    string                   `json:"backup,omitempty"`    // NODE:DIRECTORY
+	Backup    string                   `json:"backup,omitempty"`    // where the configuration was saved, as NODE:DIRECTORY
 	Start     []int                    `json:"start,omitempty"`     // guests that are still to be started
-	Suspended map[string]pve.HARequest `json:"suspended,omitempty"` // the HA states to request again, by SID
+	Suspended map[string]pve.HARequest `json:"suspended,omitempty"` // by SID: the HA state to request after the move of a guest
 
-	Replicated map[int][]string `json:"replicated,omitempty"` // by VMID: the nodes to which the removed jobs of a guest have copied it
+	// Replicated has, by VMID, the nodes with a replica of the guest. It is saved before the replication jobs are removed.
+	Replicated map[int][]string `json:"replicated,omitempty"`
 
-	SwitchedOff bool `json:"switchedOff,omitempty"` // by this command, after it has removed the key of corosync
-	OldSystem   bool `json:"oldSystem,omitempty"`   // the name still belongs to the old installation
+	SwitchedOff bool `json:"switchedOff,omitempty"` // this job has removed the node's corosync key, and switches it off
+	OldSystem   bool `json:"oldSystem,omitempty"`   // the node's name still belongs to its old installation
 }
 
 // A nodeView is the state of a departure.
 type nodeView struct {
 	nodeRecord
-	saved          bool
-	state          cluster.State
-	listed, online bool
-	others         []string // online members
-	ceph           nodeCeph
+	saved  bool // the record was read from /etc/pve, so the job has begun
+	state  cluster.State
+	listed bool // the node is a member of the cluster
+	online bool
+	others []string // the other members that are online
+	ceph   nodeCeph
 }
 
 // guests returns the guests whose configuration belongs to a node.
@@ -66,7 +70,7 @@ func (v nodeView) guests(node string) []pve.Guest {
 	return slices.DeleteFunc(slices.Clone(v.state.Guests), func(g pve.Guest) bool { return g.Node != node })
 }
 
-// read returns the view. Without a record, it makes one that is not saved yet.
+// read reads the state of the cluster and the record. If /etc/pve has no record yet, it makes one from the state, but does not save it.
 func (d *departure) read(o *op.Op) (v nodeView, err error) {
 	if v.state, err = o.Operation().ReadState(o.Ctx, d.node); err != nil {
 		return v, err
@@ -115,7 +119,7 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 	return v, nil
 }
 
-// makeRecord makes the record.
+// makeRecord collects the addresses and the Ceph daemons of the node, and the quorum device of the cluster.
 func (d *departure) makeRecord(o *op.Op, v nodeView) (r nodeRecord, err error) {
 	r.Daemons = v.ceph.own
 	r.Counts = v.ceph.counts()
@@ -136,7 +140,8 @@ func (d *departure) makeRecord(o *op.Op, v nodeView) (r nodeRecord, err error) {
 	}
 	r.Addresses = slices.Clone(v.ceph.addresses)
 	for _, text := range texts {
-		if a, err := netip.ParseAddr(text); err == nil { // a link can have a host name, whose address is in the list of members
+		// Skip a corosync link that is given as a host name. The list of members has the address of that name.
+		if a, err := netip.ParseAddr(text); err == nil {
 			r.Addresses = append(r.Addresses, a)
 		}
 	}
@@ -161,7 +166,8 @@ func (d *departure) editRecord(o *op.Op, edit func(*nodeRecord)) error {
 	return writeRecord(o, d.recordName, record)
 }
 
-// signsOfLife lists what of a node still answers. Its corosync can be dead while its guests and OSDs run.
+// signsOfLife lists the evidence that the node still runs. Corosync alone is not enough: it can be dead while the node's guests and OSDs
+// run.
 func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 	var signs []string
 	if v.online {
@@ -180,7 +186,8 @@ func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 
 	var addresses []string
 	for _, a := range v.Addresses {
-		if v.listed && !slices.Contains(d.reusedAddresses, a) { // later, another machine may get the address
+		// Once the node is no longer a member, another machine may have got its addresses, so they are not tried any more.
+		if v.listed && !slices.Contains(d.reusedAddresses, a) {
 			addresses = append(addresses, a.String())
 		}
 	}
@@ -199,7 +206,8 @@ func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 	return append(signs, answers...), err
 }
 
-// probingNodes returns the nodes that try the addresses of a dead one. Only a node with OSDs is sure to be in both networks of Ceph.
+// probingNodes returns the nodes from which the addresses of a dead node are tried: the node that the state was read from, and if that has
+// no OSDs, also one that has. Only a node with OSDs is sure to be in both networks of Ceph.
 func (v nodeView) probingNodes() []string {
 	if !slices.Contains(v.ceph.osdHosts, v.state.Reader) {
 		for _, node := range v.others {
@@ -211,8 +219,8 @@ func (v nodeView) probingNodes() []string {
 	return []string{v.state.Reader}
 }
 
-// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none. It also tries SSH and the
-// API, because a firewall can drop pings.
+// AnswerAt tries an address from a node, and returns how it answers: "a ping", "on port 22" or "on port 8006". It returns "" if there is no
+// answer. The ports of SSH and the API are tried because a firewall can drop pings.
 func AnswerAt(o *op.Op, node string, address netip.Addr) (string, error) {
 	if pings, err := o.Pings(node, address); err != nil || pings {
 		return "a ping", err
@@ -224,13 +232,15 @@ func AnswerAt(o *op.Op, node string, address netip.Addr) (string, error) {
 	return fmt.Sprintf("on port %d", open[0]), nil
 }
 
-// isDead returns whether the user has to confirm that the old system stays off.
+// isDead returns whether the cluster still knows the node, although it is offline and this job has not switched it off. The user then has
+// to confirm that it stays off.
 func (d *departure) isDead(v nodeView) bool {
 	isKnownToCluster := v.listed || len(v.ceph.osds) > 0 || len(v.ceph.own) > 0 || len(v.guests(d.node)) > 0
 	return isKnownToCluster && !v.online && !v.SwitchedOff
 }
 
-// whyNotGone returns why a node that is not online cannot be treated as dead.
+// whyNotGone returns why the node cannot be treated as off permanently: it still answers, or the user has not confirmed that it stays off.
+// With planning, the confirmation may be missing if ConfirmDead asks for it later.
 func (d *departure) whyNotGone(o *op.Op, v nodeView, planning bool) (operation.Reasons, error) {
 	signs, err := d.signsOfLife(o, v)
 	if err != nil {
@@ -276,7 +286,7 @@ func (d *departure) readBeforeRemoval(o *op.Op) (nodeView, error) {
 	return d.checkGone(o)
 }
 
-// confirm asks for the name of a dead node.
+// confirm lets the user type the name of the dead node, to confirm that it never starts again.
 func (d *departure) confirm(ask func(question string) (string, error)) error {
 	answer, err := ask("The old system of " + d.node + " must never start again, because it would damage the cluster. " +
 		"If it is off and stays off, type its name")
@@ -310,7 +320,8 @@ func (d *departure) planMembership(o *op.Op, v nodeView) ([]engine.Change, error
 			if err != nil {
 				return err
 			}
-			if ring[d.node].Name != "" { // else an interrupted run has sent this, and a second request would fail
+			// If corosync.conf no longer has the node, an interrupted run has deleted it, and a second request would fail.
+			if ring[d.node].Name != "" {
 				if err := o.Send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
 					return err
 				}
@@ -321,7 +332,8 @@ func (d *departure) planMembership(o *op.Op, v nodeView) ([]engine.Change, error
 	}}, nil
 }
 
-// waitUntilUnlisted is needed because the API only writes corosync.conf. Each member reloads it later.
+// waitUntilUnlisted waits until none of members lists the node any more. The API request that removes a node only writes corosync.conf, and
+// each member reloads that file some time later.
 func (d *departure) waitUntilUnlisted(o *op.Op, members []string) error {
 	return o.Wait("corosync to drop "+d.node, op.QuorumLimit, func(o *op.Op) (bool, string, error) {
 		behind, err := op.OnNodes(o, members, func(o *op.Op, member string) ([]string, error) {
@@ -335,7 +347,8 @@ func (d *departure) waitUntilUnlisted(o *op.Op, members []string) error {
 	})
 }
 
-// planQDeviceRemoval removes the quorum device. Proxmox VE refuses that while a member is offline, so it comes after the membership.
+// planQDeviceRemoval plans to remove the quorum device; why is the note for the plan. Proxmox VE refuses the removal while a member is
+// offline, so this step must come after the dead node has been removed from the members.
 func (d *departure) planQDeviceRemoval(o *op.Op, v nodeView, why string) ([]engine.Change, error) {
 	host, err := build.QDeviceHost(o, v.state.Reader)
 	if err != nil || host == "" {
@@ -360,7 +373,7 @@ func (d *departure) offlineMembers(v nodeView) []string {
 	return slices.DeleteFunc(v.state.NodeNames(), func(n string) bool { return n == d.node || slices.Contains(v.others, n) })
 }
 
-// addAdvice adds something that the user has to do afterwards.
+// addAdvice adds something that the user has to do after the command.
 func (d *departure) addAdvice(text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -369,28 +382,28 @@ func (d *departure) addAdvice(text string) {
 	}
 }
 
-// addFault adds something that does not work after the command, but does not stop it.
+// addFault records something that does not work after the command, but is no reason to stop it.
 func (d *departure) addFault(text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.faults = append(d.faults, text)
 }
 
-// Next is the method of steps.Job.
+// Next implements steps.Job.
 func (d *departure) Next() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return slices.Sorted(slices.Values(d.advice)) // steps are planned at the same time
+	return slices.Sorted(slices.Values(d.advice)) // steps are planned concurrently, so the order of addition varies
 }
 
-// Faults is the method of steps.Job.
+// Faults implements steps.Job.
 func (d *departure) Faults() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Clone(d.faults)
 }
 
-// firstView returns the view of the first plan. It is empty if there was none.
+// firstView returns the view of the first read, from which the plan for the user was made. It is empty before that read.
 func (d *departure) firstView() nodeView {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -22,9 +22,11 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The guests of a node that leaves.
+// This file moves the guests of a node that leaves: by migration if the node is online, and by moving their configuration files if it is
+// dead.
 
-// failoverTimeout is longer than HA needs to fence a node, also if it was the master.
+// failoverTimeout is how long to wait for HA to move or release a guest. It is longer than HA needs to fence a node, even one that was the
+// HA master.
 const failoverTimeout = 10 * time.Minute
 
 func (r *NodeRemoval) planGuests(o *op.Op, v nodeView) ([]engine.Change, error) {
@@ -47,14 +49,14 @@ func guestChange(g pve.Guest) engine.Change {
 	return engine.Change{Path: "guest/" + g.SID(), From: g.Node, To: "another node", Action: engine.Update, Risk: engine.Medium}
 }
 
-// isMoving returns whether a migration of an interrupted run, or of the HA manager, has begun.
+// isMoving returns whether a guest is being migrated already, by an interrupted run or by the HA manager.
 func isMoving(s cluster.State, g pve.Guest) bool {
 	service, _ := s.HA.Service(g.SID())
 	return g.Lock.IsOfMigration() || service.Target != ""
 }
 
-// keepsMigrationLock reports whether a guest has the lock of a migration that does not run. The old copy of a guest that has moved
-// to another cluster has it for ever.
+// keepsMigrationLock reports whether a guest has the lock of a migration although no migration task runs. For example, after a migration to
+// another cluster, the old copy of the guest keeps this lock permanently.
 func keepsMigrationLock(o *op.Op, s cluster.State, g pve.Guest) (bool, error) {
 	if !g.Lock.IsOfMigration() {
 		return false, nil
@@ -79,7 +81,8 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 		c.Note = "the container restarts"
 	}
 
-	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
+	// A guest in the HA state "error" may still run. The only way out of that state stops the guest, so the user has to decide.
+	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError {
 		return op.Forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
 	}
 	staysLocked, err := keepsMigrationLock(o, v.state, g)
@@ -95,7 +98,9 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 		_, names := rule.Nodes[r.Node]
 		return names && slices.Contains(rule.Resources, g.SID())
 	})
-	if ruleNamesNode || isMoving(v.state, g) { // the step before changes the rule, and this step is planned again then
+	// No target can be chosen yet if an HA rule still names the node: the step "ha-rules" changes the rule first, and this step is then
+	// planned again. A guest that is moving already needs no target.
+	if ruleNamesNode || isMoving(v.state, g) {
 		return c, nil
 	}
 
@@ -106,6 +111,8 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 	return c, err
 }
 
+// migrate migrates a guest to another node, and returns when it has left. It waits for a migration that runs already, and gives up after
+// two migrations of its own.
 func (r *NodeRemoval) migrate(o *op.Op, g pve.Guest) error {
 	c := o.Operation()
 	p := wait.Poll{Clock: o.Clock, What: g.String() + " to leave " + r.Node, Limit: op.DataLimit, Again: operation.Passing, Show: o.ReportWait}
@@ -140,19 +147,19 @@ func guestFile(node string, g pve.Guest) string {
 	return fmt.Sprintf("%s/%s/%d.conf", pve.DefaultFilesRoot, pve.GuestDir(node, g.Kind), g.VMID)
 }
 
-// A strandedGuest is the configuration of a guest on a dead node.
+// A strandedGuest describes a guest on a dead node: what it needs, according to its configuration, to start on another node.
 type strandedGuest struct {
 	onBoot    bool
-	mayBeCopy bool              // it has the lock of a migration, as the old copy of a guest in another cluster does
-	storages  []pve.Storage     // with its disks
-	local     []string          // those that only the dead node has
-	volumes   []localVolume     // on these
-	devices   []string          // paths and devices of the dead node; another node can have something else under their names
+	mayBeCopy bool              // it has a migration lock, so it may be the old copy of a guest that runs in another cluster
+	storages  []pve.Storage     // the shared storages with its disks
+	local     []string          // the names of the local storages with its disks
+	volumes   []localVolume     // its disks on local storages
+	devices   []string          // host paths and devices that it uses; on another node, these names can mean something else
 	obstacles map[string]string // by node: why the guest does not start there
-	movedTo   string            // the node that has got the guest since the guests were listed; nothing else is set then
+	movedTo   string            // its new node, if it has moved since the guests were listed; no other field is set then
 }
 
-// newNodeOf returns the node of a guest if that has changed, else "".
+// newNodeOf returns the node that has a guest now, or "" if that is still g.Node or the guest is gone.
 func newNodeOf(o *op.Op, member string, g pve.Guest) (string, error) {
 	rows, err := op.From(o, member, pve.ReadResources)
 	if err != nil {
@@ -166,6 +173,7 @@ func newNodeOf(o *op.Op, member string, g pve.Guest) (string, error) {
 	return "", nil
 }
 
+// readStranded reads the configuration of a guest from /etc/pve on a member, and finds out which storages and devices it needs.
 func readStranded(o *op.Op, member string, g pve.Guest) (s strandedGuest, err error) {
 	text, err := nodes.Read(o.Ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -206,12 +214,13 @@ func readStranded(o *op.Op, member string, g pve.Guest) (s strandedGuest, err er
 	return s, nil
 }
 
-// adviseAboutMove names a guest that HA or a person has moved during the command, which therefore does not start it.
+// adviseAboutMove asks the user to check a guest that HA or a person has moved while the command ran. The command does not start such a
+// guest.
 func (d *departure) adviseAboutMove(g pve.Guest, node string) {
 	d.addAdvice("check that " + g.String() + " runs on " + node + ": it has moved there during this command")
 }
 
-// adviseAboutCopy warns of a guest that can be the old copy of one in another cluster.
+// adviseAboutCopy warns the user if a guest may be the old copy of one that was migrated to another cluster.
 func (d *departure) adviseAboutCopy(g pve.Guest, s strandedGuest) {
 	if s.mayBeCopy {
 		d.addAdvice("find out whether " + g.String() + " has moved to another cluster before you unlock, start or restore it: " +
@@ -219,7 +228,8 @@ func (d *departure) adviseAboutCopy(g pve.Guest, s strandedGuest) {
 	}
 }
 
-// planRescue gives a guest of a dead node to another node. Only its configuration moves.
+// planRescue plans to give a guest of a dead node to another node, by moving its configuration file in /etc/pve. No disks move. The guest
+// is started there only if it has all that it needs, and if it starts at boot or HA is to run it.
 func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Change, error) {
 	haState := v.Suspended[g.SID()] // the state to request after the move; set already if an interrupted run has suspended HA
 	stuckState := stateWithoutFailover(v.state, g)
@@ -246,7 +256,9 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 	}
 
 	target := chooseTarget(v, s, replicas)
-	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
+	// Without a replica, the plan names no target. That is chosen at the time of the move, when it is known how much memory the guests
+	// before this one have taken.
+	place := "another node"
 	if len(replicas.found) > 0 {
 		place = target
 	}
@@ -306,7 +318,7 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 	return c, nil
 }
 
-// startObstacles returns the first reason of the forecast for each other node on which a guest does not start.
+// startObstacles returns, for each other online node on which a guest could not start, the first reason why not.
 func startObstacles(o *op.Op, v nodeView, g pve.Guest) (map[string]string, error) {
 	s := v.state
 	if err := o.Operation().ReadStarts(o.Ctx, &s, []pve.Guest{g}, v.others); err != nil {
@@ -326,8 +338,9 @@ func startObstacles(o *op.Op, v nodeView, g pve.Guest) (map[string]string, error
 	return obstacles, nil
 }
 
-// chooseTarget returns the node with the best replica of the guest, or else the one with its storages and the most free memory. A node
-// on which the guest does not start is the last choice.
+// chooseTarget returns the node that gets a guest of a dead node, or "" if there is none. That is the node with the best replica of the
+// guest. Without a replica, it is the node with the most free memory among those that have the guest's shared storages. A node on which the
+// guest cannot start is the last choice.
 func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target string) {
 	if len(replicas.found) > 0 {
 		return replicas.found[0].node
@@ -363,12 +376,14 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 	return target
 }
 
+// rescue moves the configuration file of a guest from the dead node to another node. With start, it first notes in the record that the
+// guest is to be started.
 func (r *NodeRemoval) rescue(o *op.Op, g pve.Guest, s strandedGuest, replicas guestReplicas, start bool) error {
 	v, err := r.checkGone(o)
 	if err != nil {
 		return err
 	}
-	if now, exists := v.state.Guest(g.VMID); now.Node != r.Node { // HA or a person was faster
+	if now, exists := v.state.Guest(g.VMID); now.Node != r.Node { // HA or a person has moved or removed the guest in the meantime
 		if exists {
 			r.adviseAboutMove(g, now.Node)
 		}
@@ -391,7 +406,7 @@ func (r *NodeRemoval) rescue(o *op.Op, g pve.Guest, s strandedGuest, replicas gu
 	return o.Run(v.state.Reader, nodes.MoveClusterFile(guestFile(r.Node, g), guestFile(target, g)))
 }
 
-// waitForFailover returns when HA has no guest on a dead node.
+// waitForFailover waits until the node has no guests any more. On a dead node, the guests that are left are those that HA moves by itself.
 func (r *NodeRemoval) waitForFailover(o *op.Op) error {
 	err := o.Wait("HA to move its guests", failoverTimeout, func(o *op.Op) (bool, string, error) {
 		s, err := o.Operation().ReadState(o.Ctx, r.Node)
@@ -409,13 +424,14 @@ func (r *NodeRemoval) waitForFailover(o *op.Op) error {
 	return err
 }
 
-// planStarts starts the guests in the record, once.
+// planStarts plans to start the guests that the record lists. Each is then removed from the record, so that a second run does not start it
+// again.
 func (d *departure) planStarts(o *op.Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, vmid := range v.Start {
 		g, exists := v.state.Guest(vmid)
 		text := "start " + g.String()
-		if !exists { // so its kind is not known
+		if !exists { // the guest was removed, so it is not known whether it was a VM or a container
 			text = "start guest " + strconv.Itoa(vmid)
 		}
 
@@ -436,7 +452,8 @@ func (d *departure) planStarts(o *op.Op, v nodeView) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// startGuest reports a guest that does not start as a fault. The repair of the cluster goes on.
+// startGuest starts a guest. If the guest does not run afterwards, that is recorded as a fault and is no error, so that the repair of the
+// cluster continues.
 func (d *departure) startGuest(o *op.Op, g pve.Guest) error {
 	if err := o.Start(g.Node, "POST", "/nodes/"+g.Node+"/startall", pve.Params{"vms": strconv.Itoa(g.VMID)}); err != nil {
 		return err

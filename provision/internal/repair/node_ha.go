@@ -13,15 +13,17 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The guests that HA leaves on a dead node. HA ignores them while their configurations move, so they keep their settings and rules.
+// This file handles the HA guests that HA does not fail over from a dead node. While this command moves the configuration of such a guest,
+// its HA state is "ignored". The guest is not removed from HA, so it keeps its HA settings and rules.
 
-// stateWithoutFailover returns the state because of which HA never moves a guest of a dead node, or "" (PVE::HA::Manager).
+// stateWithoutFailover returns the HA state of a guest on a dead node if HA never moves a guest in that state (PVE::HA::Manager). It
+// returns "" if HA does move the guest, or does not manage it.
 func stateWithoutFailover(s cluster.State, g pve.Guest) string {
 	service, _ := s.HA.Service(g.SID())
 	switch {
 	case !s.UnderHA(g):
 		return ""
-	case service.State.Phase() == pve.HAHalted: // freeze: it did not return from a reboot
+	case service.State.Phase() == pve.HAHalted: // such as freeze, if the node has not returned from a reboot
 		return string(service.State)
 	case service.Requested == pve.HARequestDisabled:
 		return string(service.Requested)
@@ -31,11 +33,11 @@ func stateWithoutFailover(s cluster.State, g pve.Guest) string {
 	return ""
 }
 
-// haStateAfterMove returns the state to request for a guest when its configuration has moved. complete says that another node has
-// all that it needs.
+// haStateAfterMove returns the HA state to request for a guest after its configuration has moved. canStart says that the new node has
+// everything that the guest needs.
 func haStateAfterMove(service pve.HAService, canStart bool) pve.HARequest {
 	switch {
-	case service.State == pve.HAServiceError: // the only way out of this state
+	case service.State == pve.HAServiceError: // "disabled" is the only request that ends the state "error"
 		return pve.HARequestDisabled
 	case service.Requested == pve.HARequestStarted && !canStart:
 		return pve.HARequestStopped
@@ -43,7 +45,8 @@ func haStateAfterMove(service pve.HAService, canStart bool) pve.HARequest {
 	return service.Requested
 }
 
-// suspendHA returns when the HA manager does not manage a guest any more. planHAResume requests the state after.
+// suspendHA sets the HA state of a guest to "ignored", and waits until the HA manager has released it. It first saves after in the record:
+// that is the state which planHAResume requests when the guest has moved.
 func (r *NodeRemoval) suspendHA(o *op.Op, g pve.Guest, after pve.HARequest) error {
 	err := r.editRecord(o, func(record *nodeRecord) {
 		if record.Suspended == nil {
@@ -67,7 +70,7 @@ func (r *NodeRemoval) suspendHA(o *op.Op, g pve.Guest, after pve.HARequest) erro
 		service, _ := s.HA.Service(g.SID())
 		next := pve.HARequestIgnored
 		if service.State == pve.HAServiceError {
-			next = pve.HARequestDisabled // Proxmox VE refuses all others
+			next = pve.HARequestDisabled // in the state "error", Proxmox VE accepts only this request
 		}
 		if service.Requested != next && service.Requested != "" {
 			return false, "the state " + strconv.Quote(string(next)) + " is requested", requestHAState(o, g.SID(), next)
@@ -80,7 +83,7 @@ func requestHAState(o *op.Op, sid string, state pve.HARequest) error {
 	return o.Send("", "PUT", pve.HAResources().Path+"/"+sid, pve.Params{"state": string(state)})
 }
 
-// planHAResume gives the guests in the record back to HA.
+// planHAResume plans to give the guests that suspendHA has set to "ignored" back to HA.
 func (d *departure) planHAResume(o *op.Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, sid := range slices.Sorted(maps.Keys(v.Suspended)) {
@@ -94,7 +97,8 @@ func (d *departure) planHAResume(o *op.Op, v nodeView) ([]engine.Change, error) 
 					return err
 				}
 
-				if pve.ParseHARequest(resources[sid].State) == pve.HARequestIgnored { // else the user has changed or removed it
+				// Do not touch a resource that the user has changed or removed in the meantime.
+				if pve.ParseHARequest(resources[sid].State) == pve.HARequestIgnored {
 					if err := requestHAState(o, sid, state); err != nil {
 						return err
 					}

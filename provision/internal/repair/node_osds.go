@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The OSDs of a node that leaves for good.
+// This file drains and removes the OSDs of a node that leaves the cluster permanently.
 
-// decideForOSDs returns the way for the OSDs of the node, which is chosen once.
+// decideForOSDs returns whether the OSDs of the node are drained before their removal. The first call decides that, and later calls repeat
+// it.
 func (d *departure) decideForOSDs(o *op.Op, v nodeView) (decision osdDecision, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -26,11 +27,12 @@ func (d *departure) decideForOSDs(o *op.Op, v nodeView) (decision osdDecision, e
 		d.decision = new(decision)
 	}
 	decision = *d.decision
-	decision.ids = v.ceph.osds // those that are left
+	decision.ids = v.ceph.osds // only the OSDs that are not removed yet
 	return decision, nil
 }
 
-// whyOSDsStay returns why the OSDs cannot be removed. Working copies are not given up for lack of room.
+// whyOSDsStay returns why the OSDs of the node cannot be removed. If the other OSDs have no room for the data, an online node is refused,
+// because its copies still work. A dead node is then removed without a drain.
 func (d *departure) whyOSDsStay(o *op.Op, v nodeView) (operation.Reasons, error) {
 	decision, err := d.decideForOSDs(o, v)
 	switch {
@@ -109,6 +111,8 @@ func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error
 	return changes, nil
 }
 
+// removeOSD purges one OSD of the node from Ceph, after it has checked that this is still the OSD of the plan and that the data has enough
+// other copies.
 func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
 	v, err := d.readBeforeRemoval(o)
 	if err != nil {
@@ -122,7 +126,8 @@ func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
 		return err
 	}
 
-	if err := removeRecord(o, osdRecordName(id)); err != nil { // of a replacement that waits for its disk
+	// An `osd replace` of this OSD may still wait for its new disk. Its record is obsolete now.
+	if err := removeRecord(o, osdRecordName(id)); err != nil {
 		return err
 	}
 	if v.online {

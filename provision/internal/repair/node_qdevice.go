@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The quorum device during `node add`. Proxmox VE requires its removal before a join.
+// This file handles the quorum device during `node add`. Proxmox VE requires that it is removed before a node joins.
 
-// planQDevicePause removes the quorum device. It refuses if the device is needed afterwards and could not be added again.
+// planQDevicePause plans to remove the quorum device before the join. It refuses if the cluster needs the device afterwards, and no node
+// could add it again.
 func (a *NodeAddition) planQDevicePause(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if v.listed && !a.replacesOldSystem(v) {
 		return nil, nil
@@ -37,7 +38,7 @@ func (a *NodeAddition) planQDevicePause(o *op.Op, v nodeView) ([]engine.Change, 
 	}
 
 	byHand := "`pvecm qdevice remove`"
-	if v.listed { // that command needs all members online
+	if v.listed { // `pvecm qdevice remove` needs all members online, so the old member must go first
 		byHand = "`pvecm delnode " + a.node + "` and " + byHand
 	}
 	why = op.Reworded(why, "it could not be added again after the join: ",
@@ -45,6 +46,7 @@ func (a *NodeAddition) planQDevicePause(o *op.Op, v nodeView) ([]engine.Change, 
 	return []engine.Change{op.Refused(removal, why)}, nil
 }
 
+// hasEvenNodeCount returns whether the cluster has an even number of nodes after the join, and so needs a quorum device.
 func (a *NodeAddition) hasEvenNodeCount(o *op.Op) bool { return len(o.Names())%2 == 0 }
 
 // nodeForQDevice returns the first candidate that can log in to the quorum device without a password, or the reasons why none can.
@@ -74,6 +76,7 @@ func (a *NodeAddition) restoresQDevice(o *op.Op, v nodeView) bool {
 	return a.needsJoin(v) && v.QDevice != "" && a.hasEvenNodeCount(o)
 }
 
+// planQDevice plans to add the quorum device again after the join.
 func (a *NodeAddition) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if !a.restoresQDevice(o, v) {
 		return nil, nil
@@ -101,7 +104,8 @@ func (a *NodeAddition) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error
 	}}, nil
 }
 
-// nodesWithoutQDevice lists the nodes that are not connected to the quorum device. A setup can stop after some of them.
+// nodesWithoutQDevice returns a message for each node that is not connected to the quorum device. All nodes are asked, because `pvecm
+// qdevice setup` can stop after it has configured only some.
 func (a *NodeAddition) nodesWithoutQDevice(o *op.Op) ([]string, error) {
 	if !a.restoresQDevice(o, a.firstView()) {
 		return nil, nil

@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// What still names a node after `pvecm delnode`.
+// This file removes the references to a node that `pvecm delnode` leaves behind: in HA rules, SSH keys, /etc/pve/nodes, storages and
+// /etc/hosts.
 
-// planRules removes the node from HA rules and groups. That comes first, or HA would bring guests back to it.
+// planRules plans to remove the node from HA rules and groups. This must happen before its guests move, or HA would move them back.
 func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
 	major, _, err := o.PVERelease(v.state.Reader)
 	if err != nil {
@@ -52,6 +53,7 @@ func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
 	return changes, err
 }
 
+// refusedIf marks all changes as forbidden if why has a reason.
 func refusedIf(why operation.Reasons, changes []engine.Change) []engine.Change {
 	for i := range changes {
 		if len(why) > 0 {
@@ -61,14 +63,16 @@ func refusedIf(why operation.Reasons, changes []engine.Change) []engine.Change {
 	return changes
 }
 
-// weightsWithout returns the nodes of a rule without the node. A rule that only prefers it then prefers no node.
+// weightsWithout returns the nodes and priorities of an HA rule or group without the node that leaves. If no node is left, a strict rule is
+// refused. Any other rule then gets all members with the same priority, so that it prefers none.
 func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) (left pve.Weights, why operation.Reasons) {
 	if _, names := have[r.Node]; !names {
 		return have, nil
 	}
 	left = maps.Clone(have)
 	members := slices.DeleteFunc(v.state.NodeNames(), func(n string) bool { return n == r.Node })
-	maps.DeleteFunc(left, func(n string, _ int) bool { return !slices.Contains(members, n) }) // Proxmox VE refuses earlier members too
+	// Also drop the nodes that were removed earlier, because Proxmox VE refuses a rule that names a node outside the cluster.
+	maps.DeleteFunc(left, func(n string, _ int) bool { return !slices.Contains(members, n) })
 	switch {
 	case len(left) > 0:
 	case strict:
@@ -81,7 +85,8 @@ func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) 
 	return left, why
 }
 
-// planKeys removes what lets the old system log in to the cluster.
+// planKeys plans to remove the node's SSH key for root from the cluster's authorized_keys, so that the old system cannot log in any more,
+// and its host key from known_hosts.
 func (d *departure) planKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
 	const private = pve.DefaultFilesRoot + "/priv/"
 	keys, err := planSharedFile(o, v.state.Reader, private+"authorized_keys", "remove the SSH key of root@"+d.node, func(text string) string {
@@ -117,7 +122,7 @@ func withoutLines(text string, match func(words []string) bool) string {
 
 func nodeDir(node string) string { return pve.DefaultFilesRoot + "/nodes/" + node }
 
-// planDirectories removes the directory of the node with its keys, and the lock of its HA agent.
+// planDirectories plans to remove the node's directory in /etc/pve/nodes, which has its keys, and the lock of its HA agent.
 func (r *NodeRemoval) planDirectories(o *op.Op, v nodeView) ([]engine.Change, error) {
 	lock := pve.DefaultFilesRoot + "/priv/lock/ha_agent_" + r.Node + "_lock"
 	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(v.state.Reader), nodeDir(r.Node), lock)
@@ -150,6 +155,7 @@ func (r *NodeRemoval) checkEmpty(o *op.Op) (nodeView, error) {
 	return v, r.checkUnused(v)
 }
 
+// checkUnused returns an error if the node has guests or OSDs.
 func (r *NodeRemoval) checkUnused(v nodeView) error {
 	if guests := v.guests(r.Node); len(guests) > 0 {
 		return fmt.Errorf("%s has the guest %s again", r.Node, guests[0])
@@ -171,7 +177,8 @@ func (r *NodeRemoval) removeDirectory(o *op.Op) error {
 	return o.Run(v.state.Reader, nodes.RemoveTree(nodeDir(r.Node)))
 }
 
-// planStorages removes the node from storages. Storages and backup jobs that have no other node stay for the user.
+// planStorages plans to remove the node from the node lists of storages. A storage or a backup job that is restricted to this node alone is
+// not changed: the user gets advice about it.
 func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error) {
 	storages, err := op.From(o, v.state.Reader, pve.Storages().ByName)
 	if err != nil {
@@ -179,7 +186,7 @@ func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error
 	}
 	var changes []engine.Change
 	for _, id := range slices.Sorted(maps.Keys(storages)) {
-		if slices.Equal(storages[id].Nodes, pve.List{r.Node}) { // without nodes, it would be on all of them
+		if slices.Equal(storages[id].Nodes, pve.List{r.Node}) { // an empty list would enable the storage on all nodes
 			r.addAdvice("remove the storage " + id + ", which only " + r.Node + " had")
 			continue
 		}
@@ -215,7 +222,8 @@ func (r *NodeRemoval) planHostNames(o *op.Op, v nodeView) ([]engine.Change, erro
 	})
 }
 
-// withoutHost returns /etc/hosts without the names of a node. Other names in their lines stay.
+// withoutHost returns the text of /etc/hosts without the short and the full name of a node. A line that has other names too is kept with
+// those.
 func withoutHost(text, node string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {

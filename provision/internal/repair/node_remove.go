@@ -17,21 +17,23 @@ import (
 	"github.com/quorate/quorate/provision/internal/setup"
 )
 
-// A NodeRemoval is the job of `quorate node remove`. The cluster file of its steps must not have the node, but their connections must.
+// A NodeRemoval is the job of `quorate node remove`. In the Env for its steps, Spec must not list the node, but Nodes must have a
+// connection to it.
 type NodeRemoval struct {
 	Node   string
-	Accept []string // risks of migrations
+	Accept []string // the risks that the user accepts for the migration of the node's guests
 
 	departure
 }
 
-// NewNodeRemoval prepares the removal of a node. staysOff is the name of the node if the user has confirmed that it is off for good.
-// asks says that ConfirmDead is called before the first change.
+// NewNodeRemoval prepares the removal of a node. staysOff is the value of --stays-off: the name of the node, if the user has confirmed that
+// it is off permanently. asks says that the caller calls ConfirmDead before the first change, so the plan does not need that confirmation.
 func NewNodeRemoval(node, staysOff string, asks bool) *NodeRemoval {
 	return &NodeRemoval{Node: node, departure: departure{node: node, recordName: "remove-" + node, staysOff: staysOff, canAsk: asks}}
 }
 
-// ConfirmDead asks for the name of the node if the plan treats it as dead.
+// ConfirmDead lets the user type the name of the node, to confirm that it stays off. It asks only if the plan treats the node as dead and
+// --stays-off has not confirmed that.
 func (r *NodeRemoval) ConfirmDead(ask func(question string) (string, error)) error {
 	if !r.isDead(r.firstView()) || r.staysOff == r.Node {
 		return nil
@@ -39,12 +41,15 @@ func (r *NodeRemoval) ConfirmDead(ask func(question string) (string, error)) err
 	return r.confirm(ask)
 }
 
-// Steps is the method of steps.Job. What restores redundancy comes before the OSDs, whose data can move for hours.
+// Steps implements steps.Job. The guests and the daemons of Ceph move before the OSDs are drained, because they restore redundancy quickly,
+// whereas a drain can take hours.
 func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 	view := &sharedView[nodeView]{read: r.read}
 	step := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
 		return view.step(e, engine.Step{Name: name, Title: title}, plan)
 	}
+	// successors returns the step that creates replacements for the node's Ceph daemons. For an online node it comes before their removal,
+	// so that the old monitor still counts for the quorum. For a dead node it comes after it.
 	successors := func(name string, online bool) engine.Step {
 		s := engine.Step{Name: name, Title: "daemons of Ceph on other nodes", Resume: e.Resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
 		return view.step(e, s, func(o *op.Op, v nodeView) ([]engine.Change, error) {
@@ -70,13 +75,14 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 	})
 
 	work := []engine.Step{
-		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode), // before a rule lets HA move a guest
+		// The jobs go first, because a changed HA rule can make HA move a guest, whose jobs would then overwrite its replicas.
+		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode),
 		step("ha-rules", "HA rules without "+r.Node, r.planRules),
 		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: waitForGuests}, r.planGuests),
 		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
 		step("guests-start", "guests that were moved", r.planStarts),
 		view.step(e, engine.Step{Name: "replication", Title: "replication jobs", Wait: e.Do(r.waitForJobRemovals)}, r.planJobsToNode),
-		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there
+		successors("ceph-before", true),
 		step("ceph-daemons", "daemons of Ceph on "+r.Node, r.planDaemonRemoval),
 		successors("ceph-after", false),
 		view.step(e, engine.Step{Name: "ceph-drain", Title: "new copies of the data", Wait: waitForDrain}, r.planOSDDrain),
@@ -95,12 +101,14 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 	return verifyByState(e, inOrder(slices.Concat([]engine.Step{begin}, work, monitoringSteps(e), []engine.Step{end})...))
 }
 
-// monitoringSteps are those of `quorate setup`. They are unused if the file has no monitoring.
+// monitoringSteps returns the steps of `quorate setup`, which update the exporters and the pagers for the changed list of nodes. They do
+// nothing if the cluster file has no monitoring.
 func monitoringSteps(e *op.Env) []engine.Step {
 	return []engine.Step{setup.Access(e), setup.Exporter(e), setup.InstallPager(e)}
 }
 
-// hasRemains returns whether the cluster has more of the node than names in files.
+// hasRemains returns whether there is anything of the node left to remove: a record, its membership, guests, parts of Ceph, or its
+// directories in /etc/pve. A mere mention of its name, as in /etc/hosts, does not count.
 func (r *NodeRemoval) hasRemains(o *op.Op, v nodeView) (bool, error) {
 	if v.saved || v.listed || r.isDead(v) || v.ceph.hasBucket {
 		return true, nil
@@ -109,7 +117,8 @@ func (r *NodeRemoval) hasRemains(o *op.Op, v nodeView) (bool, error) {
 	return len(directories) > 0, err
 }
 
-// planBegin has the reasons against the removal, and saves the configuration.
+// planBegin plans the first step. It refuses the removal if there is a reason against it. Otherwise it saves a copy of the configuration,
+// and the record.
 func (r *NodeRemoval) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		members := strings.Join(v.state.NodeNames(), ", ")
@@ -154,7 +163,7 @@ func (r *NodeRemoval) whyNotRemovable(o *op.Op, v nodeView) (operation.Reasons, 
 		}
 	}
 
-	comingMonitors := 0
+	comingMonitors := 0 // monitors that are created before the one of the node is removed
 	if v.online {
 		this, err := o.Program()
 		if err != nil {
@@ -190,15 +199,16 @@ func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) operation.Reasons {
 	return operation.Unaccepted(reasons, nil)
 }
 
-// backupDir is also the default directory of `quorate backup`.
+// backupDir is where the configuration is saved before a node is removed. `quorate backup` uses the same directory by default.
 const backupDir = "/var/backups/quorate"
 
-// saveConfiguration writes a copy of the configuration on a node, which has all its secrets anyway. It returns NODE:DIRECTORY.
+// saveConfiguration saves /etc/pve and the maps of Ceph on another member, and returns the place as NODE:DIRECTORY. The copy contains
+// secrets, so it is kept on a member, which has them anyway.
 func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	member := v.state.Reader
 	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
 	archive, err := o.Output(member, nodes.PackClusterFiles())
-	if err != nil && !nodes.ExitedWith(err, 1) { // 1: a file has changed while tar read it
+	if err != nil && !nodes.ExitedWith(err, 1) { // tar exits with 1 if a file has changed while it was read
 		return "", err
 	}
 
@@ -235,6 +245,7 @@ func (r *NodeRemoval) planPowerOff(o *op.Op, v nodeView) ([]engine.Change, error
 	}}, nil
 }
 
+// powerOff switches the node off, after it has checked again that the node is empty and that the cluster keeps its quorum.
 func (r *NodeRemoval) powerOff(o *op.Op) error {
 	v, err := r.read(o)
 	if err != nil {
@@ -256,7 +267,8 @@ func (r *NodeRemoval) powerOff(o *op.Op) error {
 		}
 	}
 
-	// The connection can end before the answer arrives. The wait shows whether the node is off.
+	// The shutdown can end the connection before the command answers, and an earlier run may have begun it already. Errors are ignored in
+	// both cases: the wait shows whether the node is off.
 	err = o.Run(r.Node, nodes.Change("systemctl", "poweroff"))
 	disconnected := nodes.Unreachable(err) || nodes.ExitedWith(err, -1)
 	if err != nil && !disconnected && !v.SwitchedOff {
@@ -295,7 +307,8 @@ func (r *NodeRemoval) waitUntilOff(o *op.Op) error {
 	})
 }
 
-// planLastMembership is planMembership for a node that must be empty. A node that shuts down answers longer than its corosync.
+// planLastMembership is planMembership with two more checks before the change. The node must have no guests and no OSDs. If this command
+// has switched it off, it must have stopped answering, which happens only some time after its corosync has ended.
 func (r *NodeRemoval) planLastMembership(o *op.Op, v nodeView) ([]engine.Change, error) {
 	changes, err := r.planMembership(o, v)
 	for i, c := range changes {
@@ -314,7 +327,8 @@ func (r *NodeRemoval) planLastMembership(o *op.Op, v nodeView) ([]engine.Change,
 	return changes, err
 }
 
-// planQDevice removes the quorum device if an odd number of nodes is left. With it, they would tolerate fewer failures.
+// planQDevice plans to remove the quorum device if an odd number of nodes is left. Such a cluster tolerates fewer failures with the device
+// than without it.
 func (r *NodeRemoval) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error) {
 	left := len(v.others) + len(r.offlineMembers(v))
 	switch {

@@ -12,13 +12,13 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The ZFS replicas of a guest whose node is dead. The state of a replication job is a file on that node, so only the snapshots on the
-// other nodes show how old a replica is.
+// This file finds the ZFS replicas of a guest whose node is dead. Proxmox VE keeps the state of a replication job in a file on the guest's
+// node, so only the snapshots on the other nodes show how old a replica is.
 
 // A localVolume is a disk of a guest on a storage that is not shared.
 type localVolume struct {
 	id      string // STORAGE:VOLUME
-	pool    string // "" if replication does not copy the volume
+	pool    string // the ZFS pool; "" if replication does not copy the volume
 	dataset string
 }
 
@@ -26,15 +26,15 @@ func localVolumeOf(need pve.Need, storage pve.Storage) localVolume {
 	if storage.Type != "zfspool" || need.NoReplicate {
 		return localVolume{id: need.Name}
 	}
-	name := need.Name[strings.LastIndexAny(need.Name, ":/")+1:] // a linked clone is BASE/NAME
+	name := need.Name[strings.LastIndexAny(need.Name, ":/")+1:] // the volume of a linked clone is STORAGE:BASE/NAME
 	return localVolume{id: need.Name, pool: storage.Pool, dataset: storage.Pool + "/" + name}
 }
 
-// A replica is what one node has of the local disks of a guest.
+// A replica is the copy of a guest's local disks on one node.
 type replica struct {
 	node    string
-	time    time.Time // of its oldest disk
-	newer   []string  // disks with a later state: a job sends one disk after the other
+	time    time.Time // the last replication of the disk that is most out of date
+	newer   []string  // disks that are newer than time, because a job was interrupted between two disks
 	missing []string
 }
 
@@ -52,8 +52,8 @@ func (r replica) String() string {
 // guestReplicas are all replicas of a guest.
 type guestReplicas struct {
 	found  []replica            // the best first: the most disks, then the newest
-	unread []string             // a sentence for each node that may have one too
-	jobs   []pve.ReplicationJob // of the guest
+	unread []string             // a message for each node that may have a replica, but could not be read
+	jobs   []pve.ReplicationJob // the replication jobs of the guest
 }
 
 func (r guestReplicas) String() string {
@@ -64,8 +64,8 @@ func (r guestReplicas) String() string {
 	return strings.Join(append(texts, r.unread...), "; ")
 }
 
-// replicaNodes returns the nodes to which a guest was replicated. The source of a job counts too: Proxmox VE turns a job around only
-// some time after its guest has moved.
+// replicaNodes returns the other members that may have a replica of a guest, from its jobs and from the record. The source of a job is
+// included: when a guest moves to the target, Proxmox VE swaps source and target only some time later.
 func (d *departure) replicaNodes(v nodeView, vmid int, jobs []pve.ReplicationJob) []string {
 	names := slices.Clone(v.Replicated[vmid])
 	for _, job := range jobsOf(vmid, jobs) {
@@ -81,7 +81,8 @@ func jobsOf(vmid int, jobs []pve.ReplicationJob) []pve.ReplicationJob {
 	return slices.DeleteFunc(slices.Clone(jobs), func(job pve.ReplicationJob) bool { return job.Guest.V != int64(vmid) })
 }
 
-// readReplicas asks only the nodes of the guest's jobs. Volumes on other nodes can be those of a former guest with its ID.
+// readReplicas reads the replicas of a guest. It asks only the nodes that the guest's replication jobs name or have named. On other nodes,
+// volumes with the same names can belong to a former guest with the same VMID.
 func (d *departure) readReplicas(o *op.Op, v nodeView, g pve.Guest, s strandedGuest) (r guestReplicas, err error) {
 	if !slices.ContainsFunc(s.volumes, func(volume localVolume) bool { return volume.pool != "" }) {
 		return r, nil
@@ -121,6 +122,8 @@ func (d *departure) readReplicas(o *op.Op, v nodeView, g pve.Guest, s strandedGu
 	return r, nil
 }
 
+// unreadText returns the message for a node whose replica cannot be read. If a job has this node as its target, the message says how to
+// continue without the replica.
 func (r guestReplicas) unreadText(node, why string) string {
 	text := "the replica on " + node + " cannot be read: " + why
 	for _, job := range r.jobs {
@@ -131,7 +134,9 @@ func (r guestReplicas) unreadText(node, why string) string {
 	return text
 }
 
-// unreadAdvice is for a guest on a dead node whose jobs are removed already, so that no job can be removed to leave a replica out.
+// unreadAdvice tells the user how to move a guest to its best readable replica by hand, when another replica cannot be read. Usually the
+// user removes the job of the unreadable replica instead, so this returns "" while the guest has jobs. It also returns "" for an HA guest,
+// and if no replica was found.
 func (r guestReplicas) unreadAdvice(v nodeView, g pve.Guest) string {
 	if len(r.jobs) > 0 || len(r.found) == 0 || v.state.UnderHA(g) {
 		return ""
@@ -140,9 +145,11 @@ func (r guestReplicas) unreadAdvice(v nodeView, g pve.Guest) string {
 	return "; to use the replica on " + best + " anyway, run `mv " + guestFile(g.Node, g) + " " + guestFile(best, g) + "`, then this command again"
 }
 
-// deleteJobCommand removes only the entry of the job. Without --force, Proxmox VE deletes the replica too.
+// deleteJobCommand returns the command that removes a replication job but keeps its replica. Without --force, Proxmox VE would delete the
+// replica too.
 func deleteJobCommand(job pve.ReplicationJob) string { return "`pvesr delete " + job.ID + " --force`" }
 
+// readReplica reads which of a guest's local disks a node has a replica of, and how old these are.
 func readReplica(o *op.Op, node string, volumes []localVolume) (replica, error) {
 	r := replica{node: node}
 	pools := map[string]map[string]time.Time{} // the time of the last replication, by ZFS pool and dataset
@@ -172,7 +179,7 @@ func readReplica(o *op.Op, node string, volumes []localVolume) (replica, error) 
 	return r, nil
 }
 
-// startAdvice is for a guest whose configuration is on the node with its best replica.
+// startAdvice tells the user what to do with a guest that was moved to the node with its best replica, and is off.
 func (r guestReplicas) startAdvice(g pve.Guest) string {
 	best := r.found[0]
 	if len(best.missing) > 0 {
@@ -182,7 +189,7 @@ func (r guestReplicas) startAdvice(g pve.Guest) string {
 	return "start " + g.String() + " on " + best.node + " if its replica is recent enough: " + r.String()
 }
 
-// restoreAdvice is for a guest whose local disks are lost, and which has no replica.
+// restoreAdvice tells the user how to restore a guest whose local disks are lost, and which has no replica.
 func (s strandedGuest) restoreAdvice(g pve.Guest) string {
 	if len(s.storages) > 0 {
 		return "restore " + g.String() + " from a backup under another VMID: a restore over it deletes its disks on shared storage, which are intact"
@@ -190,8 +197,8 @@ func (s strandedGuest) restoreAdvice(g pve.Guest) string {
 	return "restore " + g.String() + " from a backup"
 }
 
-// adviseAboutLocalDisks says what to do with a guest that has local disks on a node that was installed again. They can have survived, and
-// are then newer than each replica, so the command does not move the guest.
+// adviseAboutLocalDisks tells the user what to do with a guest that has local disks on a node that was installed again. The command does
+// not move the guest to a replica: the disks may have survived the installation, and are then newer than any replica.
 func (a *NodeAddition) adviseAboutLocalDisks(o *op.Op, v nodeView, g pve.Guest, s strandedGuest) error {
 	r, err := a.readReplicas(o, v, g, s)
 	if err != nil {
@@ -219,7 +226,8 @@ func (a *NodeAddition) adviseAboutLocalDisks(o *op.Op, v nodeView, g pve.Guest, 
 	return nil
 }
 
-// adviseAboutLocalDisksAgain repeats that advice after an interruption, for the guests that are still off.
+// adviseAboutLocalDisksAgain calls adviseAboutLocalDisks for the node's guests that are still off. A run that continues an interrupted one
+// needs this, because the advice of the first run was never shown.
 func (a *NodeAddition) adviseAboutLocalDisksAgain(o *op.Op, v nodeView) error {
 	for _, g := range v.guests(a.node) {
 		if g.IsOn() {

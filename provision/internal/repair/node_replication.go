@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The replication jobs of a node that leaves.
+// This file removes the replication jobs from and to a node that leaves.
 
 func replicationJobs(o *op.Op, v nodeView) ([]pve.ReplicationJob, error) {
 	jobs, err := op.Read[[]pve.ReplicationJob](o, v.state.Reader, "/cluster/replication")
@@ -22,8 +22,9 @@ func replicationJobs(o *op.Op, v nodeView) ([]pve.ReplicationJob, error) {
 	return jobs, err
 }
 
-// planJobsOfDeadNode removes the jobs of the guests of a dead node, before they move. On the new node of a guest, each of its jobs is
-// due at once, and rolls its target back to the newest common snapshot (PVE::Replication, `zfs recv -F`).
+// planJobsOfDeadNode plans to remove the replication jobs of a dead node's guests. This must happen before the guests move. On the new node
+// of a guest, each of its jobs would run at once and roll its target back to the newest common snapshot, which can destroy a newer replica
+// (PVE::Replication, `zfs recv -F`).
 func (r *NodeRemoval) planJobsOfDeadNode(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if !r.isDead(v) {
 		return nil, nil
@@ -56,7 +57,8 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *op.Op, v nodeView) ([]engine.Change,
 	return changes, nil
 }
 
-// saveReplicaNodes keeps the nodes with replicas of a guest in the record, because its jobs do not name them much longer.
+// saveReplicaNodes saves in the record which nodes have replicas of a guest. Only the guest's replication jobs name these nodes, and the
+// jobs are about to be removed.
 func (r *NodeRemoval) saveReplicaNodes(o *op.Op, vmid int, names []string) error {
 	return r.editRecord(o, func(record *nodeRecord) {
 		if record.Replicated == nil {
@@ -66,7 +68,8 @@ func (r *NodeRemoval) saveReplicaNodes(o *op.Op, vmid int, names []string) error
 	})
 }
 
-// planJobsToNode removes the jobs that copy to the node. Proxmox VE turns a job around when its guest migrates to its target.
+// planJobsToNode plans to remove the replication jobs whose target is the node. That includes jobs that get this target: when a guest
+// migrates to the target of its job, Proxmox VE swaps source and target.
 func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, error) {
 	jobs, err := replicationJobs(o, v)
 	if err != nil {
@@ -93,7 +96,7 @@ func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, err
 		if n, _ := v.state.Node(g.Node); n.Online {
 			c.Note += "; the snapshots of the job on the guest's node are removed"
 			c.Do = o.Do(func(o *op.Op) error { return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
-		} else { // no node would run the removal
+		} else { // the guest's node would carry out a normal removal, but it is offline
 			r.adviseAboutSnapshots(job)
 			c.Do = o.Do(func(o *op.Op) error { return deleteJob(o, job) })
 		}
@@ -102,8 +105,9 @@ func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, err
 	return changes, nil
 }
 
+// jobRemoval returns the change that removes a replication job, without its Do. It also advises the user to create a new job later.
 func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Change {
-	name := "guest " + strconv.FormatInt(job.Guest.V, 10) // a job can outlive its guest, and does not have its kind
+	name := "guest " + strconv.FormatInt(job.Guest.V, 10) // used if the guest is gone: a job does not say whether it was a VM
 	if g, exists := v.state.Guest(int(job.Guest.V)); exists {
 		name = g.String()
 	}
@@ -115,7 +119,7 @@ func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Chan
 	}
 }
 
-// jobRemovalTimeout is the time for pvescheduler to remove jobs. It starts each minute, and runs one job after the other.
+// jobRemovalTimeout is how long pvescheduler may take to remove the marked jobs. It starts once a minute, and runs one job after the other.
 const jobRemovalTimeout = 30 * time.Minute
 
 // A markedJob is a replication job with its mark for removal. A DELETE without force only sets this mark.
@@ -126,7 +130,8 @@ type markedJob struct {
 	Removal pve.Text `json:"remove_job"`
 }
 
-// waitForJobRemovals returns
+// waitForJobRemovals waits until the replication jobs from and to the node that are marked for removal are gone. The node of each guest
+// removes them, together with their snapshots.
 func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
 	err := o.Wait("the replication jobs to be removed", jobRemovalTimeout, func(o *op.Op) (bool, string, error) {
 		jobs, err := op.Read[[]markedJob](o, "", "/cluster/replication")
@@ -145,18 +150,19 @@ func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
 	return err
 }
 
-// adviseAboutSnapshots names what deleteJob leaves.
+// adviseAboutSnapshots tells the user to remove the ZFS snapshots of a job later, because deleteJob leaves them behind.
 func (r *NodeRemoval) adviseAboutSnapshots(job pve.ReplicationJob) {
 	r.addAdvice("when the guest of the job " + job.ID + " works, remove its ZFS snapshots `@__replicate_" + job.ID +
 		"_…` on all nodes, unless a new job has this ID: they keep old data, and grow")
 }
 
-// deleteJob removes only the entry of a job, at once. All replicas and snapshots stay.
+// deleteJob removes a replication job from the configuration at once. Its replicas and snapshots stay.
 func deleteJob(o *op.Op, job pve.ReplicationJob) error {
 	return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
 }
 
-// checkNoJobs is the last check before the configuration of a guest moves.
+// checkNoJobs returns an error if a guest still has a replication job, which could overwrite a replica when the guest moves. It runs right
+// before the guest's configuration is moved.
 func checkNoJobs(o *op.Op, v nodeView, g pve.Guest) error {
 	jobs, err := replicationJobs(o, v)
 	if err != nil {
@@ -168,8 +174,9 @@ func checkNoJobs(o *op.Op, v nodeView, g pve.Guest) error {
 	return nil
 }
 
-// adviseAboutReplicas says what to do with the guests that had replication jobs on the dead node, and have left it: in this run or an
-// earlier one, and by this command or by HA, which does not consider the age of a replica.
+// adviseAboutReplicas gives advice for each guest that had replication jobs on the dead node and is on another node now. It does not matter
+// whether this run, an earlier run or HA has moved the guest. HA does not consider the age of replicas, so the guest may be on a node that
+// does not have the best one.
 func (r *NodeRemoval) adviseAboutReplicas(o *op.Op) error {
 	v, err := r.read(o)
 	if err != nil {

@@ -28,17 +28,18 @@ import (
 type OSDReplacement struct {
 	ID     int
 	Disk   string // serial number or path of the new disk; "" if it is not there yet
-	DBDisk string // replaces the disk for the DB of the old OSD, and for its WAL if that was on the same disk
-	Again  string // the command without Disk, for Next
+	DBDisk string // a new disk for the DB, and for the WAL if that was on the old DB's disk; "" keeps the old disk
+	Again  string // the command line without --disk, for the advice of Next
 
 	mu       sync.Mutex
 	decision *osdDecision
-	accepted *pve.Disk // the new disk, since the first read that had no reason against it
-	last     osdView   // the latest one of the old OSD
+	accepted *pve.Disk // the new disk, as it was when it first passed all checks; nil before that
+	last     osdView   // the latest view that describes the old OSD, for Next
 	file     *spec.Cluster
 }
 
-// An osdDecision is made once, so that a run does what its plan has shown.
+// An osdDecision says whether OSDs are drained before they are destroyed, and whether a new OSD is created first. It is made only once, so
+// that a run does what its plan has shown.
 type osdDecision struct {
 	retirement
 	noRoom   operation.Reasons // why the data cannot move to the other OSDs
@@ -48,7 +49,8 @@ type osdDecision struct {
 // drains returns whether the data moves before the old OSD is destroyed.
 func (d osdDecision) drains() bool { return len(d.noRoom) == 0 || d.newFirst }
 
-// finalState returns the last state of an OSD for a plan. It includes the way, because the comparison of two plans ignores their remarks.
+// finalState returns the value of Change.To for the destruction of an OSD. It also says if there is no drain: the engine ignores notes when
+// it compares two plans, and a plan without a drain must not match one with a drain.
 func (d osdDecision) finalState(state string) string {
 	if d.drains() {
 		return state
@@ -60,30 +62,33 @@ func (d osdDecision) finalState(state string) string {
 type osdView struct {
 	osdDecision
 	osdRecord
-	saved      bool   // the record is in /etc/pve
+	saved      bool   // the record was read from /etc/pve, so the replacement has begun
 	doneReason string // why there is nothing to replace, or ""
 	data       copies.Cluster
 	disks      nodedisk.Inventory
 	uses       nodedisk.Uses
 
-	old         *ceph.OSD // nil after its destruction
-	placeholder bool      // the ID is still that of the destroyed OSD
+	old         *ceph.OSD // the OSD to replace; nil once it is destroyed
+	placeholder bool      // the OSD map still has the ID, in the state "destroyed"
 	target      newDisk
 }
 
-// canCreateNewFirst returns whether the new OSD can be created beside a working old one. A disk for DBs seldom has room for one more.
+// canCreateNewFirst returns whether the new OSD can be created while the old one still works. This is not tried for an OSD with a separate
+// DB or WAL, because their disk seldom has room for one more.
 func (v osdView) canCreateNewFirst() bool {
 	return v.old != nil && bool(v.old.Up) && v.target.isFree() && v.DB == nil && v.WAL == nil
 }
 
-// needsNewOSDAfterDrain returns whether the new OSD is created after the drain, for the copies that have found no other place.
+// needsNewOSDAfterDrain returns whether the new OSD is created between the drain and the destruction of the old one. That is the case if
+// the drain has left copies on the old OSD for which Ceph finds no other place.
 func (v osdView) needsNewOSDAfterDrain() bool {
 	return v.canCreateNewFirst() && v.drains() && !v.newFirst && !bool(v.old.In) && v.data.Stranded(v.ids) > 0
 }
 
-// Steps is the method of steps.Job.
+// Steps implements steps.Job.
 func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 	view := &sharedView[osdView]{read: r.read}
+	// Wait for the creation of an OSD that an interrupted run has started.
 	resume := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
 		if err != nil || v.doneReason != "" {
@@ -101,6 +106,7 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 		return err
 	})
 
+	// If the new OSD was created after the drain, wait until the remaining copies have moved to it.
 	waitForRest := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.drains() || v.target.osd == nil || v.newFirst {
@@ -123,6 +129,7 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 	)
 }
 
+// read reads the state of the replacement: the record, Ceph, the disks of the node, and the new disk.
 func (r *OSDReplacement) read(o *op.Op) (v osdView, err error) {
 	m, err := quorateMember(o)
 	if err != nil {
@@ -177,7 +184,8 @@ func disksOfMember(o *op.Op, m pve.Members, node string) (nodedisk.Inventory, er
 	return nodedisk.Read(o, node)
 }
 
-// readWithoutRecord reads an OSD whose replacement has not begun, or finds that it has ended.
+// readWithoutRecord fills in v if /etc/pve has no record. Then the replacement has not begun, and the record is made from the OSD; or it
+// has ended, and v.doneReason is set.
 func (r *OSDReplacement) readWithoutRecord(ceph cephop.Shell, m pve.Members, v *osdView) error {
 	osd, exists := v.data.OSD(r.ID)
 	if !exists {
@@ -198,14 +206,15 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephop.Shell, m pve.Members, v *
 		return err
 	}
 
-	// The new OSD usually has the ID of the old one. The same command must not destroy it too.
+	// The new OSD usually gets the ID of the old one. If the user repeats the command after its end, it must not destroy the new OSD.
 	if disk, why := v.disks.Named(r.Disk); len(why) == 0 && v.disks.StableName(disk) == v.Data.Name {
 		v.doneReason = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", cephop.OSDName(r.ID), r.Disk)
 	}
 	return nil
 }
 
-// findFinished looks for the new disk of an OSD that does not exist any more.
+// findFinished is for an OSD ID that does not exist. If the disk of --disk has an OSD of this cluster, the replacement has ended with
+// another ID, and v.doneReason is set. Otherwise it returns an error.
 func (r *OSDReplacement) findFinished(o *op.Op, m pve.Members, v *osdView) error {
 	for _, node := range o.Names() {
 		if _, online := m.Has(node); !online || r.Disk == "" {
@@ -226,14 +235,14 @@ func (r *OSDReplacement) findFinished(o *op.Op, m pve.Members, v *osdView) error
 	return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", cephop.OSDName(r.ID))
 }
 
-// decide chooses the way at the first read.
+// decide sets v.osdDecision. The first call makes the decision, and later calls repeat it. It also saves the view for Next.
 func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if r.decision == nil {
 		var leaving []int
-		if v.old != nil || v.placeholder { // else the ID can be that of the new OSD
+		if v.old != nil || v.placeholder { // otherwise the ID is free, or belongs to the new OSD already
 			leaving = []int{r.ID}
 		}
 		d := osdDecision{retirement: newRetirement(ceph.Node, leaving, v.data.OSDMap)}
@@ -248,14 +257,16 @@ func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 	}
 
 	v.osdDecision = *r.decision
-	if r.last.UUID == "" || r.last.UUID == v.UUID { // at the end, the ID is that of the new OSD
+	// After the last step the record is gone, and a view describes the new OSD with the same ID. Next needs the old one.
+	if r.last.UUID == "" || r.last.UUID == v.UUID {
 		r.last = *v
 	}
 	r.file = ceph.Op.Spec
 	return nil
 }
 
-// planRecord names the disk, and has all reasons against the replacement.
+// planRecord plans the first step. It tells the user which disk is replaced, refuses the replacement if there is a reason against it, and
+// otherwise saves the record.
 func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error) {
 	name := cephop.OSDName(r.ID)
 	if v.doneReason != "" {
@@ -361,12 +372,14 @@ func (r *OSDReplacement) planDestroy(o *op.Op, v osdView) ([]engine.Change, erro
 	}}, nil
 }
 
+// destroy stops the old OSD and marks it as destroyed. Its ID and its place in the CRUSH map stay.
 func (r *OSDReplacement) destroy(o *op.Op, v osdView) error {
 	ceph := cephop.Shell{Op: o, Node: v.cephNode}
 	if err := v.stopAndCheck(o, v.Node, r.checkNewDisks); err != nil {
 		return err
 	}
-	if !v.drains() { // else Ceph marks the OSD out after ten minutes, and fills the other OSDs of the node
+	// Without a drain, set noout. Ceph would otherwise mark the OSD out after ten minutes, and overfill the other OSDs of the node.
+	if !v.drains() {
 		if err := ceph.Change("osd", "add-noout", cephop.OSDName(r.ID)); err != nil {
 			return err
 		}
@@ -409,7 +422,8 @@ func (r *OSDReplacement) planErase(o *op.Op, v osdView) ([]engine.Change, error)
 	}}, nil
 }
 
-// erase selects the volumes by the UUID of the OSD, so the names of disks do not matter.
+// erase erases the volumes of the destroyed OSD. They are selected by the UUID of the OSD, so it does not matter if device names have
+// changed.
 func (r *OSDReplacement) erase(o *op.Op, v osdView) error {
 	if v.old != nil {
 		return errors.New(cephop.OSDName(r.ID) + " is not destroyed yet")

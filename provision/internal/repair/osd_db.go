@@ -16,14 +16,14 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A dbDevice is the place of a DB or a WAL.
+// A dbDevice is the separate DB or WAL of the old OSD.
 type dbDevice struct {
 	osdDevice
 	kind   string  // db or wal
-	minGiB float64 // that Proxmox VE accepts
+	minGiB float64 // the smallest size that Proxmox VE accepts
 }
 
-// newGiB returns the size for the new OSD.
+// newGiB returns the size in GiB to request for the new OSD: the old size, rounded down to two decimals, but at least minGiB.
 func (d dbDevice) newGiB() float64 {
 	gib := float64(d.Bytes) / (1 << 30)
 	return max(math.Floor(gib*100)/100, d.minGiB)
@@ -40,7 +40,8 @@ func (r osdRecord) dbDevices() []dbDevice {
 	return all
 }
 
-// isOnDBDisk needs both names: a disk that was gone has only its former Dev, which another disk can have got.
+// isOnDBDisk returns whether d is on the same disk as the old OSD's DB. Equal device names are not enough: for a disk that was gone when
+// the record was made, Dev is its former name, which another disk may have got since. So both disks must be gone, or both present.
 func (r osdRecord) isOnDBDisk(d dbDevice) bool {
 	if r.DB == nil {
 		return false
@@ -60,7 +61,8 @@ type dbPlace struct {
 
 func (p dbPlace) device() string { return p.disk.Dev + p.partition }
 
-// dbPlaces returns the places for the new OSD. The check and the request both use them.
+// dbPlaces returns where the new OSD gets its DB and its WAL: where the old OSD had them, or on the disk of --db-disk. The checks and the
+// API request both use this function, so they cannot disagree.
 func (r *OSDReplacement) dbPlaces(record osdRecord, disks nodedisk.Inventory) []dbPlace {
 	var places []dbPlace
 	for _, old := range record.dbDevices() {
@@ -71,7 +73,7 @@ func (r *OSDReplacement) dbPlaces(record osdRecord, disks nodedisk.Inventory) []
 			place.disk, place.missing = disks.Named(old.Name)
 			place.partition = old.Partition
 		}
-		// Proxmox VE refuses one device for both, and Ceph then keeps the WAL in the DB.
+		// Proxmox VE refuses the same device for the DB and the WAL. The WAL is then left out, and Ceph keeps it inside the DB.
 		if len(places) == 0 || places[0].device() != place.device() {
 			places = append(places, place)
 		}
@@ -84,7 +86,7 @@ const nameAnotherDBDisk = "name another disk with --db-disk, and the new disk wi
 // whyNoDB returns why Proxmox VE would not create the DB or the WAL of the new OSD.
 func (r *OSDReplacement) whyNoDB(v osdView) operation.Reasons {
 	for _, place := range r.dbPlaces(v.osdRecord, v.disks) {
-		if len(place.missing) > 0 { // it can come together with the new disk
+		if len(place.missing) > 0 { // the user may put in the missing disk later, together with the new data disk
 			continue
 		}
 		advice := nameAnotherDBDisk
@@ -98,13 +100,14 @@ func (r *OSDReplacement) whyNoDB(v osdView) operation.Reasons {
 	return nil
 }
 
-// The defaults of LVM.
+// The default sizes of LVM's metadata on a physical volume, and of an extent, in bytes.
 const (
 	lvmHeader = 1 << 20
 	lvmExtent = 4 << 20
 )
 
-// whyNoVolume follows createosd in PVE::API2::Ceph::OSD, for the time when the volumes of the old OSD are erased.
+// whyNoVolume returns why Proxmox VE would not create a DB or WAL volume at a place, once the volumes of the old OSD are erased. It follows
+// the checks of createosd in PVE::API2::Ceph::OSD.
 func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 	extents := int64(math.Ceil(place.old.newGiB() * (1 << 30) / lvmExtent))
 	bytes := extents * lvmExtent
@@ -115,7 +118,9 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 		return operation.Because(dbDiskMissing, "it has no partition %s any more", place.device())
 	case v.uses.HasPartitions(device):
 		if v.saved && device.GPT.V && place.old.Partition == "" && v.isOldDisk(place) {
-			return nil // an earlier release has begun with a DB on a plain partition, and Proxmox VE appends another
+			// An earlier release of quorate has begun this replacement, for a DB on a plain partition. Proxmox VE appends another
+			// partition.
+			return nil
 		}
 		return operation.Because(diskNotEmpty, "it has partitions")
 	case device.Used == "" || v.isGroupErased(place) || v.needsGroup(place): // the device gets a new volume group
@@ -142,12 +147,14 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 	return nil
 }
 
+// isOldDisk returns whether a place is on the disk on which the old OSD had this DB or WAL.
 func (v osdView) isOldDisk(place dbPlace) bool {
 	old, _ := v.disks.Named(place.old.Name)
 	return old.Dev == place.disk.Dev
 }
 
-// isGroupErased returns whether the volume group of a place has only volumes of the old OSD. ceph-volume removes it with the last one.
+// isGroupErased returns whether the volume group at a place disappears when the old OSD is erased. That happens if the group has only
+// volumes of that OSD, because ceph-volume removes a group together with its last volume.
 func (v osdView) isGroupErased(place dbPlace) bool {
 	erased := 0
 	for _, volume := range v.disks.VolumesOf(v.UUID) {
@@ -158,8 +165,8 @@ func (v osdView) isGroupErased(place dbPlace) bool {
 	return erased > 0 && erased == v.uses.PhysicalVolume(place.device()).Volumes
 }
 
-// needsGroup returns whether a place is a partition that loses its volume group, or has lost it. The partition keeps the type for LVM,
-// so Proxmox VE looks for a group there, and creates none.
+// needsGroup returns whether a place is a partition for which this command must create a volume group, because the group is erased with the
+// old OSD or is gone already. The partition keeps the type "LVM", so Proxmox VE expects a group there and creates none.
 func (v osdView) needsGroup(place dbPlace) bool {
 	device, found := v.uses.Device(place.disk, place.partition)
 	if !found || place.partition == "" || device.Used != "LVM" || device.Mounted.V {
@@ -168,8 +175,8 @@ func (v osdView) needsGroup(place dbPlace) bool {
 	return v.isGroupErased(place) || v.uses.PhysicalVolume(place.device()).Group == ""
 }
 
-// planGroups creates the groups of needsGroup. Wiping the partition would work too, but its type hides from Proxmox VE whether it has
-// got other data since, and vgcreate checks that.
+// planGroups plans a new volume group on each partition for which needsGroup is true. Wiping the partition would work too, but is less
+// safe: because of its type, Proxmox VE does not show whether the partition has got other data, whereas vgcreate checks that.
 func (r *OSDReplacement) planGroups(o *op.Op, v osdView) ([]engine.Change, error) {
 	if v.doneReason != "" || v.target.osd != nil || v.target.creating || r.replacedByHand(v) {
 		return nil, nil

@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// whyUnsupported returns why the command does not replace an OSD with this layout. It supports an OSD that has a whole disk, with its DB
-// and WAL there or in a volume group on one other disk or partition. Each of these disks can be dead.
+// whyUnsupported returns why this command cannot replace the OSD with its present disk layout. Supported is an OSD on a whole disk, whose
+// DB and WAL are either inside it or in a volume group on one other disk or partition. Any of these disks may be dead.
 //
-// A replacement that has begun continues: earlier releases accepted more layouts.
+// A replacement that has begun is not checked, because earlier releases of quorate accepted more layouts.
 func (r *OSDReplacement) whyUnsupported(v osdView) operation.Reasons {
 	if v.saved {
 		return nil
@@ -32,6 +32,7 @@ func (r *OSDReplacement) manualSteps() string {
 		"if so, mark the OSD out, wait until `ceph osd safe-to-destroy %d` agrees, stop it, run `pveceph osd destroy %[1]d --cleanup` and `pveceph osd create`", r.ID)
 }
 
+// whyNoWholeDisk returns a reason if the data of the old OSD is not on a whole disk of its own.
 func (v osdView) whyNoWholeDisk() operation.Reasons {
 	if why := v.whyNoSimpleVolume("block", "data"); len(why) > 0 {
 		return why
@@ -50,18 +51,20 @@ func (v osdView) whyNoWholeDisk() operation.Reasons {
 	return nil
 }
 
+// whyNotInGroup returns a reason if a DB or WAL of the old OSD is not in a volume group on another disk that can be identified again later.
 func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons {
 	what := strings.ToUpper(db.kind)
 	disk, missing := v.disks.Named(db.Name)
 	gone := len(missing) > 0
 	_, hasVolume := v.volume(db.kind)
-	// A dead disk that is still in the node shows no volumes.
+	// A dead disk that is still in the node shows no volumes, so its layout cannot be checked. That does not matter if --db-disk replaces
+	// it.
 	replaced := r.DBDisk != "" && v.isOnDBDisk(db) && !v.uses.HasPartitions(disk)
 
 	switch {
 	case !gone && db.Name == v.Data.Name:
 		return operation.Because(layoutUnsupported, "the %s is a separate volume on the disk of the OSD", what)
-	case !gone && db.Name == disk.Dev: // after a reboot, another disk can have this name
+	case !gone && db.Name == disk.Dev: // the disk has only its kernel name, which another disk can have after a reboot
 		return operation.Because(layoutUnsupported, "the disk of the %s (%s) has no serial number and no link in /dev/disk/by-id", what, disk.Dev)
 	case hasVolume || v.oldIsUp():
 		return v.whyNoSimpleVolume(db.kind, what)
@@ -75,7 +78,9 @@ func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons
 	return nil
 }
 
-// whyNoSimpleVolume returns why a part of the OSD is not in a volume group on one disk or partition. That of a dead OSD can be missing.
+// whyNoSimpleVolume returns a reason if a part of the old OSD is not a logical volume in a volume group on a single disk or partition. kind
+// is block, db or wal, and what is the name of the part in the message. If the OSD is down, a missing volume is accepted, because its disk
+// may be dead.
 func (v osdView) whyNoSimpleVolume(kind, what string) operation.Reasons {
 	volume, found := v.volume(kind)
 	if !found {
@@ -102,7 +107,7 @@ func (v osdView) whyNoSimpleVolume(kind, what string) operation.Reasons {
 
 func (v osdView) oldIsUp() bool { return v.old != nil && bool(v.old.Up) }
 
-// volume returns the volume of the old OSD with a kind.
+// volume returns the logical volume of the old OSD that has a kind: block, db or wal.
 func (v osdView) volume(kind string) (nodes.OSDVolume, bool) {
 	volumes := v.disks.VolumesOf(v.UUID)
 	i := slices.IndexFunc(volumes, func(volume nodes.OSDVolume) bool { return volume.Kind == kind })

@@ -24,14 +24,16 @@ import (
 type newDisk struct {
 	pve.Disk
 	name     string            // see nodedisk.Inventory.StableName; "" if the user has named none
-	osd      *ceph.OSD         // that it has already
-	creating bool              // a task of an interrupted run creates the OSD
+	osd      *ceph.OSD         // the new OSD, if it exists on this disk already
+	creating bool              // a task that an interrupted run has started is still creating the OSD
 	refusal  operation.Reasons // why it cannot be used, and what to do
 }
 
 // isFree returns whether an OSD can be created on the disk now.
 func (d newDisk) isFree() bool { return d.name != "" && len(d.refusal) == 0 && d.Empty() }
 
+// findNewDisk looks up the disk of --disk, and checks whether the new OSD can be created on it or exists there already. A reason against
+// the disk is returned in the field refusal, not as an error.
 func (r *OSDReplacement) findNewDisk(o *op.Op, v osdView) (d newDisk, err error) {
 	if r.Disk == "" {
 		return d, nil
@@ -65,7 +67,7 @@ func (r *OSDReplacement) findNewDisk(o *op.Op, v osdView) (d newDisk, err error)
 			nodedisk.Text(d.Disk), cmp.Or(strings.Join(uses, ", "), string(d.Used)), v.disks.EmptyDisks())
 		return d, nil
 	}
-	if d.Size.V < v.Data.Bytes-v.Data.Bytes/10 { // disks of the same nominal size differ by some percent
+	if d.Size.V < v.Data.Bytes-v.Data.Bytes/10 { // allow 10 % less, because disks of the same nominal size differ slightly
 		d.refusal = operation.Because(diskTooSmall,
 			"the new disk has %d GB, but the old OSD had %d GB; use a disk of about this size or a larger one",
 			d.Size.V/1e9, v.Data.Bytes/1e9)
@@ -75,8 +77,9 @@ func (r *OSDReplacement) findNewDisk(o *op.Op, v osdView) (d newDisk, err error)
 	return d, nil
 }
 
-// checkStillUsable makes the refusal of a disk that was accepted before an error of the view, and so of each step. If the disk was never
-// accepted, planRecord has the refusal, and no step runs.
+// checkStillUsable returns an error if the new disk has passed the checks earlier in this run, but fails them now or was exchanged. The
+// error makes the read of the view fail, and so stops every step. A disk that has never passed is no error here: planRecord refuses it, and
+// no step runs.
 func (r *OSDReplacement) checkStillUsable(v osdView) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,8 +102,8 @@ func (r *OSDReplacement) checkStillUsable(v osdView) error {
 	return op.Advise(err, v.Node, "check the disks of the node, and run the command again")
 }
 
-// checkNewDisks reads the node again, and returns an error unless the new OSD runs or can be created. The data can move for hours
-// between the plan and the destruction of the old OSD.
+// checkNewDisks reads the node again, and returns an error if the new OSD is down or could not be created. It runs before the old OSD is
+// destroyed, because the drain can take hours, and the checks of the plan are outdated by then.
 func (r *OSDReplacement) checkNewDisks(o *op.Op) error {
 	v, err := r.read(o)
 	if err != nil {
@@ -113,7 +116,8 @@ func (r *OSDReplacement) checkNewDisks(o *op.Op) error {
 	return cmp.Or(err, op.ErrorOf(why))
 }
 
-// createParams returns the request for the new OSD, with the names that the disks have now. why says why there is none.
+// createParams returns the parameters of the API request that creates the new OSD, with the present device names of the disks. If the
+// request cannot be made, why has the reason.
 func (r *OSDReplacement) createParams(record osdRecord, disks nodedisk.Inventory, data pve.Disk) (p pve.Params, why operation.Reasons) {
 	p = pve.Params{"dev": data.Dev}
 	op.AddOptional(p, "crush-device-class", record.Class)
@@ -140,6 +144,7 @@ func (r *OSDReplacement) createParams(record osdRecord, disks nodedisk.Inventory
 	return p, nil
 }
 
+// planNewFirst plans to create the new OSD before the drain. That is done if the other OSDs have no room for the data.
 func (r *OSDReplacement) planNewFirst(o *op.Op, v osdView) ([]engine.Change, error) {
 	if v.old == nil || !v.newFirst || v.target.osd != nil {
 		return nil, nil
@@ -158,6 +163,7 @@ func (r *OSDReplacement) planNewAfterDrain(o *op.Op, v osdView) ([]engine.Change
 	return []engine.Change{c}, nil
 }
 
+// planCreate plans to free the ID of the destroyed OSD, and to create the new OSD unless an earlier step does that.
 func (r *OSDReplacement) planCreate(o *op.Op, v osdView) ([]engine.Change, error) {
 	if v.doneReason != "" || len(v.target.refusal) > 0 || r.Disk == "" {
 		return nil, nil
@@ -176,7 +182,7 @@ func (r *OSDReplacement) planCreate(o *op.Op, v osdView) ([]engine.Change, error
 	return changes, nil
 }
 
-// freeID removes what is left of the destroyed OSD. Proxmox VE gives a new OSD the lowest free ID.
+// freeID purges the destroyed OSD from Ceph. Proxmox VE gives a new OSD the lowest free ID, so the new OSD usually gets the same one.
 func (r *OSDReplacement) freeID(o *op.Op, v osdView) error {
 	ceph := cephop.Shell{Op: o, Node: v.cephNode}
 	if err := o.Run(v.Node, nodes.Change("systemctl", "disable", cephop.OSDUnit(r.ID))); err != nil {
@@ -212,7 +218,8 @@ func (r *OSDReplacement) newOSDChange(o *op.Op, v osdView) engine.Change {
 	}, nodedisk.Text(v.target.Disk)+"; "+settings)
 }
 
-// create finds the disks again by their serial numbers. Proxmox VE refuses a disk that is not empty.
+// create creates the new OSD, and waits until it is up and in. It looks the disks up again by their serial numbers, because device names
+// can change. It need not check that the disk is empty: Proxmox VE refuses one that is not.
 func (r *OSDReplacement) create(o *op.Op, v osdView) error {
 	disks, err := nodedisk.Read(o, v.Node)
 	if err != nil {
@@ -256,12 +263,14 @@ func (r *OSDReplacement) waitForNewOSD(o *op.Op, v osdView) (osd ceph.OSD, err e
 	return osd, op.Advise(err, v.Node, "check `journalctl -u %s` on this node", cephop.OSDUnit(volumes[0].OSD))
 }
 
-// replacedByHand returns whether another OSD has the ID, although this command was given no new disk.
+// replacedByHand returns whether the user has created a new OSD without this command: the old OSD is gone, another one has its ID, and this
+// run has no --disk.
 func (r *OSDReplacement) replacedByHand(v osdView) bool {
 	_, exists := v.data.OSD(r.ID)
 	return r.Disk == "" && v.old == nil && exists && !v.placeholder
 }
 
+// planFill plans the last step: to wait until Ceph has filled the new OSD, and to remove the record.
 func (r *OSDReplacement) planFill(o *op.Op, v osdView) ([]engine.Change, error) {
 	c := engine.Change{Path: cephop.OSDName(r.ID) + "/record", From: "open", To: "finished", Action: engine.Update}
 	switch {
@@ -280,21 +289,24 @@ func (r *OSDReplacement) planFill(o *op.Op, v osdView) ([]engine.Change, error) 
 	return []engine.Change{c}, nil
 }
 
+// finish waits until Ceph has moved data to the new OSD, and then removes the record.
 func (r *OSDReplacement) finish(o *op.Op, v osdView) error {
 	osd, err := r.waitForNewOSD(o, v)
 	if err != nil {
 		return err
 	}
 
+	// From here on, the wait must also fail if the new OSD goes down.
 	v.others = append(slices.Clone(v.others), osd.ID)
 	var rest restTimer
 	filled := func(data copies.Cluster) (bool, error) {
-		if len(inButDownOSDs(data.OSDMap)) > 0 { // the placement groups cannot become clean
+		if len(inButDownOSDs(data.OSDMap)) > 0 { // while another OSD is down, not all placement groups can become clean
 			return data.Serves(osd.ID) && data.Progress().Moving == 0, nil
 		}
 		if data.Progress().Unclean == 0 {
 			return true, nil
 		}
+		// Some placement groups are not clean. If Ceph has stopped moving data, it has found no OSD for them, and waiting does not help.
 		if !rest.observe(o.Clock.Now(), data.Serves(osd.ID) && data.AtRest(nil)) {
 			return false, nil
 		}
@@ -310,7 +322,7 @@ func (r *OSDReplacement) finish(o *op.Op, v osdView) error {
 	return removeRecord(o, osdRecordName(r.ID))
 }
 
-// inButDownOSDs returns the OSDs that should have data, and are down.
+// inButDownOSDs returns the OSDs that are down, but still marked in.
 func inButDownOSDs(m ceph.OSDMap) []int {
 	var ids []int
 	for _, osd := range m.OSDs {
@@ -321,7 +333,7 @@ func inButDownOSDs(m ceph.OSDMap) []int {
 	return ids
 }
 
-// Next is the method of steps.Job.
+// Next implements steps.Job. It tells the user which disk to pull, how to continue, and what to change in the cluster file.
 func (r *OSDReplacement) Next() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -362,10 +374,10 @@ func (r *OSDReplacement) Next() []string {
 	return next
 }
 
-// Faults is the method of steps.Job. Each fault ends a replacement.
+// Faults implements steps.Job. It returns nothing, because each fault ends a replacement with an error.
 func (*OSDReplacement) Faults() []string { return nil }
 
-// fileEditForDisk returns the change that a cluster file needs for the new disk, or "".
+// fileEditForDisk returns advice on how to edit the cluster file for the new disk, or "" if no edit is needed.
 func fileEditForDisk(file *spec.Cluster, v osdView) string {
 	node, listed := file.Node(v.Node)
 	if file.File() == "" || !listed {
@@ -380,7 +392,7 @@ func fileEditForDisk(file *spec.Cluster, v osdView) string {
 	where := "in " + file.File() + ", under osds: of node " + v.Node + ", "
 	for _, want := range node.OSDs {
 		if found, _ := want.Choose([]pve.Disk{v.target.Disk}, map[string]bool{}); len(found) > 0 {
-			return "" // the file selects the new disk
+			return "" // an entry of the file matches the new disk already
 		}
 	}
 

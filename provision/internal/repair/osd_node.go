@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// whyNoNewOSD returns why Proxmox VE would not create the new OSD on a usable disk. Its own checks come too late: the old OSD is
-// destroyed by then.
+// whyNoNewOSD returns why Proxmox VE would refuse to create the new OSD, for reasons other than the new data disk. Proxmox VE makes these
+// checks only when the OSD is created, and by then the old one is destroyed.
 func (r *OSDReplacement) whyNoNewOSD(o *op.Op, v osdView) (operation.Reasons, error) {
 	hasNewOSD := v.target.osd != nil || v.target.creating
 	awaitsNewDisk := v.old == nil && r.Disk == "" // this run neither destroys nor creates an OSD
@@ -29,7 +29,8 @@ func (r *OSDReplacement) whyNoNewOSD(o *op.Op, v osdView) (operation.Reasons, er
 	return op.Reworded(why, "Proxmox VE would not create an OSD on "+v.Node+": ", ""), err
 }
 
-// whyNoCephFiles checks the files that only the creation of an OSD needs.
+// whyNoCephFiles returns a reason if a node lacks ceph-volume, or if its /etc/ceph/ceph.conf is not the link to /etc/pve. Running OSDs work
+// without both, but Proxmox VE needs them to create one.
 func whyNoCephFiles(o *op.Op, node string) (operation.Reasons, error) {
 	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(node), "/usr/sbin/ceph-volume", nodes.CephConfigFile)
 	if err != nil {
@@ -39,12 +40,12 @@ func whyNoCephFiles(o *op.Op, node string) (operation.Reasons, error) {
 	if !hasProgram {
 		return operation.Because(noCephVolume, "ceph-volume is missing; run `apt install ceph-volume` there"), nil
 	}
-	if !hasConfig { // Proxmox VE creates the link
+	if !hasConfig { // Proxmox VE creates a missing link by itself
 		return nil, nil
 	}
 
 	target, err := o.Output(node, nodes.Query("readlink", nodes.CephConfigFile))
-	if err != nil && !nodes.ExitedWith(err, 1) { // 1: it is no link
+	if err != nil && !nodes.ExitedWith(err, 1) { // readlink exits with 1 if the file is not a link
 		return nil, err
 	}
 	if strings.TrimSpace(target) != cephop.ConfPath {
@@ -54,7 +55,8 @@ func whyNoCephFiles(o *op.Op, node string) (operation.Reasons, error) {
 	return nil, nil
 }
 
-// whyNoOSDAddress asks as Proxmox VE does, which passes the whole option to ip(8). So a list fails, although Ceph accepts one.
+// whyNoOSDAddress returns a reason if Proxmox VE would find no address of the node in the network for OSDs. Proxmox VE passes the whole
+// value of cluster_network or public_network to ip(8), so a list of networks fails, although Ceph accepts one.
 func whyNoOSDAddress(o *op.Op, node string) (operation.Reasons, error) {
 	text, err := o.ReadFile(node, cephop.ConfPath)
 	if err != nil {

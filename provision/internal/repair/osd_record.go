@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/nodedisk"
 )
 
-// An osdRecord is what the new OSD gets from the old one. Ceph forgets it when the old one is destroyed.
+// An osdRecord has the settings and disks of the old OSD, from which the new one is created. It is saved in /etc/pve, because Ceph forgets
+// them when the old OSD is destroyed.
 type osdRecord struct {
 	UUID      string     `json:"uuid"`
 	Node      string     `json:"node"`
@@ -25,7 +26,7 @@ type osdRecord struct {
 	Data      osdDevice  `json:"data"`
 	DB        *osdDevice `json:"db,omitempty"`
 	WAL       *osdDevice `json:"wal,omitempty"`
-	// Earlier are the UUIDs of the other OSDs on the node. None of them is the new one.
+	// Earlier are the UUIDs of the other OSDs that the node had at the start. An OSD with one of these is not the new OSD.
 	Earlier []string `json:"earlier,omitempty"`
 }
 
@@ -35,7 +36,7 @@ type osdDevice struct {
 	Partition string `json:"partition,omitempty"`
 	Model     string `json:"model,omitempty"`
 	Serial    string `json:"serial,omitempty"`
-	Bytes     int64  `json:"bytes"` // that the OSD has there
+	Bytes     int64  `json:"bytes"` // the size of the OSD's part of the disk
 	Dev       string `json:"dev,omitempty"`
 }
 
@@ -45,7 +46,7 @@ func (d osdDevice) String() string {
 	return "model " + cmp.Or(d.Model, "unknown") + ", serial number " + cmp.Or(d.Serial, "unknown")
 }
 
-// settings describes what the new OSD gets.
+// settings describes the device class, encryption, DB and WAL of the OSD, for a plan.
 func (r osdRecord) settings() string {
 	parts := []string{"class " + cmp.Or(r.Class, "none"), "not encrypted"}
 	if r.Encrypted {
@@ -60,7 +61,8 @@ func (r osdRecord) settings() string {
 	return strings.Join(parts, ", ")
 }
 
-// osdMetadata is what an OSD has reported to the monitors at its last start. They keep it while the OSD is down.
+// osdMetadata is the output of `ceph osd metadata`: what an OSD has reported to the monitors at its last start. The monitors keep it while
+// the OSD is down.
 type osdMetadata struct {
 	Host      string `json:"hostname"`
 	DeviceIDs string `json:"device_ids"` // sdb=VENDOR_MODEL_SERIAL,nvme0n1=MODEL_SERIAL
@@ -86,7 +88,7 @@ func readOSDMetadata(c cephop.Shell, id int) (osdMetadata, error) {
 	return meta, err
 }
 
-// describeOSD makes the record of an OSD that exists. Its disk can be gone.
+// describeOSD makes the record of an OSD that Ceph still has. It also works if the node no longer sees the OSD's disks.
 func describeOSD(c cephop.Shell, osd ceph.OSD, meta osdMetadata, disks nodedisk.Inventory) (osdRecord, error) {
 	r := osdRecord{UUID: osd.UUID, Node: meta.Host}
 	layout, err := c.Layout()
@@ -117,8 +119,9 @@ func describeOSD(c cephop.Shell, osd ceph.OSD, meta osdMetadata, disks nodedisk.
 	return r, nil
 }
 
-// device finds a disk of an OSD by its volume, or else by the serial number that Ceph has. name is the one at the last start of the
-// OSD, which another disk can have now.
+// device describes the disk with one part of an OSD; kind is block, db or wal. It finds the disk by the OSD's logical volume, or else by
+// the device ID in the metadata. name is the kernel name of the disk at the last start of the OSD. Another disk may have that name now, so
+// it is not used to find the disk.
 func (m osdMetadata) device(disks nodedisk.Inventory, uuid, kind, name string, bytes int64) osdDevice {
 	describe := func(d pve.Disk, partition string) osdDevice {
 		return osdDevice{Name: disks.StableName(d), Partition: partition, Model: string(d.Model), Serial: nodedisk.SerialOf(d), Bytes: bytes, Dev: d.Dev}
@@ -134,6 +137,7 @@ func (m osdMetadata) device(disks nodedisk.Inventory, uuid, kind, name string, b
 		return describe(disk, "")
 	}
 
+	// The node no longer has the disk. Take its model and serial number from the device ID.
 	gone := osdDevice{Bytes: bytes, Dev: "/dev/" + name}
 	if i := strings.LastIndex(id, "_"); i >= 0 {
 		gone.Model = id[:i]
@@ -142,8 +146,8 @@ func (m osdMetadata) device(disks nodedisk.Inventory, uuid, kind, name string, b
 	return gone
 }
 
-// usesBesideOSD lists what else the node loses when the data disk of an OSD is pulled. Disks with its serial number, such as the
-// namespaces of an NVMe disk, are pulled with it.
+// usesBesideOSD lists what the node would lose apart from the OSD if the OSD's data disk were pulled. That includes other disks with the
+// same serial number, such as further namespaces of an NVMe drive.
 func usesBesideOSD(u nodedisk.Uses, osd osdRecord) []string {
 	own, _ := u.Inventory.Named(osd.Data.Name)
 	var uses []string

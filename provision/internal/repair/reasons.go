@@ -2,39 +2,39 @@ package repair
 
 import "github.com/quorate/quorate/internal/cluster"
 
-// Codes of the reasons against a change, beside those of internal/cluster and internal/operation.
+// The codes of the reasons for which these jobs refuse a change. The packages cluster and operation have further codes.
 const (
-	// Of disks.
+	// Reasons that concern a disk.
 	diskNotEmpty      cluster.Code = "DiskNotEmpty"
 	diskTooSmall      cluster.Code = "DiskTooSmall"
 	diskChanged       cluster.Code = "DiskChanged"
 	layoutUnsupported cluster.Code = "LayoutUnsupported"
 
-	// Of the DB and the WAL of an OSD.
+	// Reasons that concern the DB or the WAL of an OSD.
 	osdHadNoDB           cluster.Code = "OSDHadNoDB"
 	dbDiskMissing        cluster.Code = "DBDiskMissing"
 	dbDiskIsDataDisk     cluster.Code = "DBDiskIsDataDisk"
 	volumeGroupNotOfCeph cluster.Code = "VolumeGroupNotOfCeph"
 	volumeGroupFull      cluster.Code = "VolumeGroupFull"
 
-	// Of the node of a new OSD.
+	// Reasons that concern the node on which an OSD is created.
 	noCephVolume      cluster.Code = "NoCephVolume"
 	cephConfNotLinked cluster.Code = "CephConfNotLinked"
 	noOSDAddress      cluster.Code = "NoOSDAddress"
 
-	// Of the data in Ceph.
+	// Reasons that concern the data in Ceph.
 	noPlaceForCopies cluster.Code = "NoPlaceForCopies"
 	osdsTooFull      cluster.Code = "OSDsTooFull"
 	osdsWouldBeFull  cluster.Code = "OSDsWouldBeFull"
 	dataDamaged      cluster.Code = "DataDamaged"
 	tooFewCopies     cluster.Code = "TooFewCopies"
 
-	// Of a node that leaves.
+	// Reasons that concern a node that leaves the cluster.
 	nodeStillAnswers     cluster.Code = "NodeStillAnswers"
 	staysOffNotConfirmed cluster.Code = "StaysOffNotConfirmed"
 	onlyNodeOfRule       cluster.Code = "OnlyNodeOfRule"
 
-	// Of the quorum device.
+	// Reasons that concern the quorum device.
 	qdeviceHasName   cluster.Code = "QDeviceHasName"
 	noLoginToQDevice cluster.Code = "NoLoginToQDevice"
 )

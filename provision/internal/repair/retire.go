@@ -22,18 +22,19 @@ import (
 
 // A retirement takes OSDs out of service without the loss of data. `osd replace` and `node remove` share it.
 type retirement struct {
-	cephNode string
-	ids      []int
-	others   []int // OSDs that were up when the command started
+	cephNode string // the node that runs the ceph commands
+	ids      []int  // the OSDs that leave
+	others   []int  // the other OSDs that were up when the command started
 }
 
 const (
-	// backfillMargin is the distance to the fill level at which Ceph stops a backfill. CRUSH fills OSDs unevenly.
+	// backfillMargin is subtracted from Ceph's backfillfull ratio when the fill level after a drain is estimated. The margin is needed
+	// because CRUSH fills OSDs unevenly.
 	backfillMargin = 0.05
 
 	dataPollInterval = 5 * time.Second
-	stallTimeout     = 5 * time.Minute // placement groups that are not clean, while none of them moves
-	settleTimeout    = 5 * time.Minute // peering, and the recovery of the last writes
+	stallTimeout     = 5 * time.Minute // a wait for data fails if no placement group has moved for this long
+	settleTimeout    = 5 * time.Minute // how long checkCopies waits for peering, and for the recovery of the last writes
 )
 
 func newRetirement(cephNode string, ids []int, m ceph.OSDMap) retirement {
@@ -41,7 +42,7 @@ func newRetirement(cephNode string, ids []int, m ceph.OSDMap) retirement {
 	return retirement{cephNode: cephNode, ids: ids, others: others}
 }
 
-// whyNoRoom returns why the data of the OSDs cannot move to other OSDs.
+// whyNoRoom returns why the data of the leaving OSDs cannot move to the other OSDs, or no reason if it can.
 func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons, error) {
 	layout, err := cephop.Shell{Op: o, Node: r.cephNode}.Layout()
 	if err != nil {
@@ -57,7 +58,8 @@ func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons,
 	bytesDown := data.BytesDown(layout)
 	in := r.stillIn(data.OSDMap)
 	if len(in) < len(r.ids) {
-		// Without a margin: the places are chosen, and a second run must accept what the first one has begun.
+		// Some of the OSDs are out already, so Ceph has chosen the new places of their data. This check needs no margin, and with one, a
+		// second run could refuse the drain that the first run has begun.
 		if fill := addPlannedMoves(layout, data); fill > layout.BackfillFull {
 			return wouldBeFull(fill), nil
 		}
@@ -77,8 +79,8 @@ func wouldBeFull(fill float64) operation.Reasons {
 	return operation.Because(osdsWouldBeFull, "other OSDs would be %.0f %% full", 100*fill)
 }
 
-// addPlannedMoves changes the layout to that after the moves that Ceph has planned. It returns the used share of the fullest OSD that
-// gets data.
+// addPlannedMoves updates the used bytes of each OSD in layout to what they will be after the moves that Ceph has planned. It returns the
+// fill level, from 0 to 1, of the fullest OSD that gains data.
 func addPlannedMoves(layout *crush.Layout, data copies.Cluster) (fill float64) {
 	growth := data.Growth(layout)
 	for i := range layout.OSDs {
@@ -91,8 +93,9 @@ func addPlannedMoves(layout *crush.Layout, data copies.Cluster) (fill float64) {
 	return fill
 }
 
-// addUseOfDead enters the OSDs that leave and are down as if they still reported their use. Their weight alone suggests too little on
-// a small host that has a copy of all data.
+// addUseOfDead estimates the used bytes of the leaving OSDs that are down, and enters them in layout as if these OSDs were up. Each gets
+// its share, by CRUSH weight, of bytesDown, the size of the copies on all OSDs that are down. An estimate from the weight alone would be
+// too low for a small host that has a copy of all data.
 func (r retirement) addUseOfDead(layout *crush.Layout, bytesDown float64) {
 	weightDown := 0.0
 	for _, osd := range layout.OSDs {
@@ -108,6 +111,7 @@ func (r retirement) addUseOfDead(layout *crush.Layout, bytesDown float64) {
 	}
 }
 
+// stillIn returns those of the leaving OSDs that exist and are not marked out.
 func (r retirement) stillIn(m ceph.OSDMap) []int {
 	return slices.DeleteFunc(slices.Clone(r.ids), func(id int) bool {
 		osd, exists := m.OSD(id)
@@ -115,7 +119,8 @@ func (r retirement) stillIn(m ceph.OSDMap) []int {
 	})
 }
 
-// whyNotDestroyable returns why the OSDs must stay, and what to do. With moves, their data gets new copies first.
+// whyNotDestroyable returns why the leaving OSDs must not be destroyed, with advice. moves says that they are drained first. Too few copies
+// on the other OSDs are then no reason, because the drain makes new ones.
 func (r retirement) whyNotDestroyable(data copies.Cluster, moves bool) operation.Reasons {
 	if flags := data.Hindrances(); len(flags) > 0 {
 		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `%s`", flagNames(flags), flags[0].Unset)
@@ -140,7 +145,7 @@ func flagNames(flags []ceph.Hindrance) string {
 
 const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
 
-// checkOthersRun returns an error if another OSD has failed since the command started.
+// checkOthersRun returns an error if an OSD that was up when the command started, and that does not leave, is not in running.
 func (r retirement) checkOthersRun(running []int) error {
 	lost := slices.DeleteFunc(slices.Clone(r.others), func(id int) bool { return slices.Contains(running, id) })
 	if len(lost) == 0 {
@@ -149,7 +154,7 @@ func (r retirement) checkOthersRun(running []int) error {
 	return op.Advise(fmt.Errorf("%s failed while this command ran", cephop.OSDNames(lost)), "", "check `ceph health detail`, and repair that first")
 }
 
-// waitForData waits as long as Ceph moves data, until done returns true. It stops at a second fault.
+// waitForData polls Ceph until done returns true. It fails if another OSD goes down, or if no data has moved for stallTimeout.
 func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster) (bool, error)) error {
 	lastMoved := o.Clock.Now()
 	p := wait.Poll{Clock: o.Clock, What: what, Every: dataPollInterval, Limit: op.DataLimit, Again: nodes.Passing, Show: o.ReportWait}
@@ -172,7 +177,8 @@ func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster)
 		}
 
 		state := progress.String()
-		if flags := data.Hindrances(); len(flags) > 0 { // placement groups that a flag holds back still count as moving
+		// Show flags such as nobackfill. The placement groups that they hold back still count as moving, so the wait does not fail.
+		if flags := data.Hindrances(); len(flags) > 0 {
 			state += "; Ceph has the flag " + flagNames(flags)
 		}
 		if progress.Moving > 0 {
@@ -185,8 +191,8 @@ func (r retirement) waitForData(o *op.Op, what string, done func(copies.Cluster)
 	})
 }
 
-// checkCopies returns nil if all data has enough complete copies on other OSDs that answer. It is the last thing before each command
-// that destroys an OSD or its data, and no flag skips it.
+// checkCopies returns nil if all data has enough complete copies on OSDs that stay and that answer. It runs right before each command that
+// destroys an OSD or its data, and no option of quorate skips it.
 func (r retirement) checkCopies(o *op.Op) error {
 	ceph := cephop.Shell{Op: o, Node: r.cephNode}
 	p := wait.Poll{Clock: o.Clock, What: "complete copies on other OSDs than " + cephop.OSDNames(r.ids), Limit: settleTimeout, Show: o.ReportWait}
@@ -205,6 +211,7 @@ func (r retirement) checkCopies(o *op.Op) error {
 			return false, why, nil
 		}
 
+		// The OSD map shows an OSD as up for some time after its node has failed, so repeat the check with the OSDs that answer now.
 		answering, err := ceph.Answering()
 		if err != nil {
 			return false, "", err
@@ -217,8 +224,8 @@ func (r retirement) checkCopies(o *op.Op) error {
 	})
 }
 
-// stopAndCheck stops the OSDs on their node, and makes checkCopies and the other checks before and after that. If one fails then, it
-// starts those again that were up, because their copies may be needed now.
+// stopAndCheck stops the leaving OSDs on their node. It runs checkCopies and extraChecks both before and after the stop. If the stop or the
+// second round of checks fails, it starts the OSDs that were up again, because their copies may be needed now.
 func (r retirement) stopAndCheck(o *op.Op, node string, extraChecks ...func(*op.Op) error) error {
 	check := func() error {
 		// checkCopies can wait for minutes, so it runs first. The results of the other checks are then up to date.
@@ -251,13 +258,15 @@ func (r retirement) stopAndCheck(o *op.Op, node string, extraChecks ...func(*op.
 	for _, id := range r.ids {
 		if slices.Contains(before.Up(), id) && o.Ctx.Err() == nil {
 			o.Report.Progress(node, "starting "+cephop.OSDName(id)+" again")
-			_ = o.Run(node, nodes.ResetOSDStarts(id)) // if that was needed and has failed, the start fails too
+			// Reset systemd's start limit. The error can be ignored: if the reset was needed, the start reports the failure.
+			_ = o.Run(node, nodes.ResetOSDStarts(id))
 			err = errors.Join(err, o.Run(node, nodes.Change("systemctl", "start", cephop.OSDUnit(id))))
 		}
 	}
 	return err
 }
 
+// stop stops the services of the leaving OSDs, and waits until Ceph shows them as down.
 func (r retirement) stop(o *op.Op, node string) error {
 	for _, id := range r.ids {
 		if err := o.Run(node, nodes.Change("systemctl", "stop", cephop.OSDUnit(id))); err != nil {
