@@ -10,9 +10,9 @@ import (
 // A CephRelease is a major release of Ceph.
 type CephRelease struct {
 	Name  string
-	Major int       // of its version
+	Major int       // the first number of its version
 	PVE   []int     // major releases of Proxmox VE that have packages for it
-	End   time.Time // of the support by Proxmox, if one of these releases is still in use
+	End   time.Time // the end of its support by Proxmox; zero for releases without an entry in PVE
 }
 
 // CephReleases returns the releases of Ceph, oldest first.

@@ -24,7 +24,7 @@ type decoder struct {
 	invisible []string            // paths of texts with invisible characters
 }
 
-// rules are the limits of a value, from the tags of its field.
+// rules are the constraints on a value, from the struct tags of its field: need (required), form, enum, min and max.
 type rules struct {
 	need     bool
 	hasForm  bool
@@ -46,7 +46,8 @@ func rulesOf(f reflect.StructField) rules {
 	return r
 }
 
-// yamlKeys returns the names of the fields in the file, in the order of the struct. Only fields at the end have no name.
+// yamlKeys returns the YAML keys of a struct's fields, in their order. Fields without a key must be at the end of the struct, so that an
+// index into the result is also the index of the field.
 func yamlKeys(t reflect.Type) []string {
 	var names []string
 	for i := range t.NumField() {
@@ -57,7 +58,7 @@ func yamlKeys(t reflect.Type) []string {
 	return names
 }
 
-// joinPath returns the path of a key.
+// joinPath returns the path of a key in the mapping at path, such as spec.nodes.
 func joinPath(path, key string) string {
 	if path == "" {
 		return key
@@ -65,6 +66,8 @@ func joinPath(path, key string) string {
 	return path + "." + key
 }
 
+// fail adds a mistake at the position of n. If fix is empty and the value has a hidden cause, such as an invisible character, that cause
+// becomes the advice.
 func (d *decoder) fail(path string, n *yaml.Node, fix, format string, args ...any) {
 	if cause := textfile.Cause(n.Value); cause != "" && fix == "" {
 		fix = "it " + cause
@@ -129,13 +132,13 @@ func (d *decoder) unmarshalText(path string, n *yaml.Node, v reflect.Value) {
 	}
 }
 
-// withoutInvisible returns a value
-// purpose. It keeps them, and its path is noted for a warning.
+// withoutInvisible returns n without the invisible characters in its quoted value. Free text, such as a file name, may contain them on
+// purpose. So with isFreeText, n is returned unchanged, and its path is recorded for a warning.
 func (d *decoder) withoutInvisible(path string, n *yaml.Node, isFreeText bool) *yaml.Node {
 	if !yamlfile.IsQuoted(n) || !strings.ContainsFunc(n.Value, textfile.IsInvisible) {
 		return n
 	}
-	clean := *n // aliases share n
+	clean := *n // a copy, because YAML aliases can refer to the same node
 	clean.Value = textfile.Clean([]byte(n.Value))
 	if !isFreeText {
 		return &clean
@@ -165,7 +168,8 @@ func (d *decoder) entries(path string, n *yaml.Node, visit func(at, name string,
 	for i := 0; i < len(n.Content) && !d.errs.isFull(); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		name := key.Value
-		if yamlfile.IsNull(value) { // {qdevice:} has a key without a value, but the library includes the colon in the key
+		// In {qdevice:}, the YAML library takes the colon for a part of the key.
+		if yamlfile.IsNull(value) {
 			name = strings.TrimSuffix(name, ":")
 		}
 		if line := lines[name]; line > 0 {
@@ -248,7 +252,8 @@ func (d *decoder) list(path string, n *yaml.Node, v reflect.Value, r rules) {
 
 func (d *decoder) string(path string, n *yaml.Node, v reflect.Value, r rules) {
 	word := n.Value
-	if n.ShortTag() == "!!bool" && slices.Contains(r.enum, "off") { // a YAML 1.1 program has written true for on
+	// Tools for YAML 1.1 rewrite on and off as true and false, so translate these back.
+	if n.ShortTag() == "!!bool" && slices.Contains(r.enum, "off") {
 		word = "off"
 		if strings.EqualFold(n.Value, "true") {
 			word = "on"
@@ -287,7 +292,7 @@ func (d *decoder) int(path string, n *yaml.Node, v reflect.Value, r rules) {
 	v.SetInt(int64(i))
 }
 
-// describeType describes the types that are read from text.
+// describeType says what a valid value looks like, for an error about an address, a network, a size or an amount of memory.
 func describeType(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[netip.Addr]():

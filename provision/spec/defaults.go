@@ -8,7 +8,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// addDerivedDefaults sets the default values that depend on other fields. All others are in the tag `default` of the field.
+// addDerivedDefaults sets the default values that depend on other fields. The constant defaults are in the struct tag `default` of each
+// field.
 func (c *Cluster) addDerivedDefaults() {
 	s := &c.Spec
 	if ceph := &s.Ceph; c.inFile("spec.ceph") {
@@ -47,14 +48,15 @@ func (c *Cluster) addDerivedDefaults() {
 // setIfZero sets a field that has no value.
 func setIfZero[T comparable](field *T, value T) { *field = cmp.Or(*field, value) }
 
-// addDefaults sets the default values of the tags, and records all values that are not in the file.
+// addDefaults gives each empty field the value of its struct tag `default`. It also records each value that does not come from the file, so
+// that Given can recognize defaults.
 func (c *Cluster) addDefaults() {
 	walk("", reflect.ValueOf(c).Elem(), "", func(path string, v reflect.Value, tag reflect.StructTag) {
 		// For a field with the tag `keep`, a 0 or false in the file is a value, so the default does not replace it.
 		keepsZero := tag.Get("keep") != "" && c.inFile(path)
 		if text := tag.Get("default"); text != "" && v.IsZero() && !keepsZero {
 			if err := yaml.Unmarshal([]byte(text), v.Addr().Interface()); err != nil {
-				panic(err) // the tag is wrong
+				panic(err) // a mistake in a struct tag, not in the user's file
 			}
 		}
 		if path != "" && !c.inFile(path) && !v.IsZero() {

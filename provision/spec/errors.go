@@ -36,7 +36,8 @@ func (e Error) Error() string {
 	return plaintext.Line(strings.TrimPrefix(place+" "+text, " "))
 }
 
-// shorten removes the middle of a text that quotes a very long value. Its end says what is wrong.
+// shorten removes the middle of a very long text, such as a message that quotes a huge value. The end is kept, because it says what is
+// wrong.
 func shorten(text string) string {
 	const end = 200 // bytes
 	if len(text) <= 3*end {
@@ -51,7 +52,7 @@ const maxErrors = 100
 // isFull returns whether there are more mistakes than Parse reports.
 func (e Errors) isFull() bool { return len(e) > maxErrors }
 
-// add adds a mistake, unless there are enough.
+// add appends a mistake, unless the list has more than maxErrors already.
 func (e *Errors) add(mistake Error) {
 	if e.isFull() {
 		return

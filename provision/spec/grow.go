@@ -11,11 +11,12 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// WithMachine describes a cluster and, as its last node, a machine that gets the networks, the repository and the Ceph release of the
-// members. The inventory has the members and the machine. The addresses of the members are unmanaged, so no step changes them.
+// WithMachine returns the description of a cluster with one more machine as its last node. The machine gets the networks, the repository
+// and the Ceph release of the members. found is the inventory of the members and the machine. The addresses of the members are marked as
+// unmanaged, so that no step changes them.
 //
-// In each network, the machine gets the first of these addresses: one of chosen, one that it has, the one that its name had on the
-// corosync link, the one that continues the numbering of the members.
+// In each network, the machine gets the first of these addresses that exists: one from chosen, one that the machine has already, the one
+// that a former member with its name has on the corosync link, or the one that follows the numbering of the members.
 func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, error) {
 	own, _ := found.Node(machine.Name)
 	members := withoutMachine(found, machine.Name)
@@ -23,7 +24,7 @@ func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, e
 		return nil, fmt.Errorf("read the cluster and the machine: %w", err)
 	}
 
-	if !own.Has(machine.Management) { // there is a router or a tunnel
+	if !own.Has(machine.Management) { // the machine is reached through NAT or a tunnel, so use the address that it has itself
 		machine.Management = ownAddress(own)
 	}
 	if !machine.Management.IsValid() {
@@ -67,7 +68,8 @@ func withoutMachine(found nodes.Inventory, name string) nodes.Inventory {
 	return found
 }
 
-// unreadForJoin returns the errors of the facts without which a network or Ceph could be left out.
+// unreadForJoin returns the first error among the facts that a join depends on. If one of these were missing, the machine could join
+// without one of the networks, or without Ceph.
 func unreadForJoin(members nodes.Inventory, own nodes.Machine) error {
 	errs := []error{members.Members.Err(), members.Ring.Err(), members.Totem.Err(), members.Options.Err(),
 		members.Ceph.Global.Err(), members.Ceph.Mons.Err(), members.Ceph.Config.Err()}
@@ -80,11 +82,11 @@ func unreadForJoin(members nodes.Inventory, own nodes.Machine) error {
 	return cmp.Or(errs...)
 }
 
-// ownAddress returns the address of the name of a machine.
+// ownAddress returns the address to which a machine resolves its own host name. It is invalid if the machine reports none.
 func ownAddress(m nodes.Machine) (address netip.Addr) {
 	for _, n := range m.Members.Or(pve.Members{}).Nodes {
 		if n.Name == m.Name {
-			address, _ = netip.ParseAddr(n.IP) // invalid after an error
+			address, _ = netip.ParseAddr(n.IP) // an error leaves the address invalid
 		}
 	}
 	return address
@@ -101,16 +103,17 @@ func listsAllNodes(m nodes.Machine, all []Node) bool {
 	return len(all) > 1
 }
 
-// A nicPlanner connects a machine to the networks of a cluster.
+// A nicPlanner chooses the address and the port of a new machine in each network of a cluster.
 type nicPlanner struct {
 	c           *Cluster
 	members     nodes.Inventory
-	own         nodes.Machine
+	own         nodes.Machine // what was read from the new machine
 	machine     Node
-	chosen      []NIC
-	formerRings map[int]string // of a member with the name of the machine
+	chosen      []NIC          // the addresses and ports from --nic
+	formerRings map[int]string // the corosync addresses of a former member with the machine's name, by link
 }
 
+// nic returns the address and the port of the machine in the network with a name.
 func (g nicPlanner) nic(name string) (NIC, error) {
 	net := g.c.Spec.Networks[name]
 	nic, _ := find(g.chosen, func(n NIC) bool { return g.belongsTo(name, n.Address) })
@@ -132,7 +135,8 @@ func (g nicPlanner) nic(name string) (NIC, error) {
 	return g.withPort(name, nic)
 }
 
-// belongsTo reports whether a chosen address is for a network. One without a subnet gets the address that is in no other network.
+// belongsTo reports whether an address from --nic is meant for a network. A network whose addresses have no common subnet has a single
+// address as its CIDR. It gets a chosen address that no network contains.
 func (g nicPlanner) belongsTo(name string, a netip.Addr) bool {
 	contains := func(name string) bool { return g.c.Spec.Networks[name].CIDR.Contains(a) }
 	if g.c.Spec.Networks[name].CIDR.IsSingleIP() {
@@ -141,32 +145,34 @@ func (g nicPlanner) belongsTo(name string, a netip.Addr) bool {
 	return contains(name)
 }
 
-// existingAddress returns an address that the machine has in a network.
+// existingAddress returns an address that the machine has already in a network. It is invalid if there is none.
 func (g nicPlanner) existingAddress(name string) netip.Addr {
 	var own []netip.Addr
 	for _, p := range g.own.Addresses() {
 		own = append(own, p.Addr())
 	}
-	if next := g.nextAddress(name); slices.Contains(own, next) { // one of several in this subnet
+	if next := g.nextAddress(name); slices.Contains(own, next) { // if it has several, prefer the one that follows the members' numbering
 		return next
 	}
 	return firstIn([]netip.Prefix{g.c.Spec.Networks[name].CIDR}, own...)
 }
 
-// formerAddress returns the address that a member with the name of the machine has on the corosync link of a network.
+// formerAddress returns the address that corosync.conf has for the machine's name on the link of a network. It is invalid unless the
+// machine replaces a member with the same name.
 func (g nicPlanner) formerAddress(net Network) (address netip.Addr) {
 	if net.CorosyncLink != nil {
-		address, _ = netip.ParseAddr(g.formerRings[*net.CorosyncLink]) // invalid for a host name
+		address, _ = netip.ParseAddr(g.formerRings[*net.CorosyncLink]) // stays invalid if corosync.conf has a host name
 	}
 	return address
 }
 
-// nextAddress returns the address with the last byte of the management address, if the addresses of all members are made like that.
+// nextAddress returns the machine's address in a network by the members' numbering: the same last byte as in the management address, so
+// that 10.0.10.14 gives 10.0.20.14. It is invalid unless all members follow this scheme.
 func (g nicPlanner) nextAddress(name string) (next netip.Addr) {
 	withLastByte := func(a, of netip.Addr) netip.Addr {
 		bytes := a.AsSlice()
 		bytes[len(bytes)-1] = of.As16()[15]
-		out, _ := netip.AddrFromSlice(bytes) // it has the length of an address
+		out, _ := netip.AddrFromSlice(bytes) // cannot fail: bytes comes from an address
 		return out
 	}
 	for _, n := range g.c.Spec.Nodes {
@@ -185,7 +191,8 @@ func (g nicPlanner) nextAddress(name string) (next netip.Addr) {
 	return next
 }
 
-// existingNIC describes an address that the machine has. It gets the MTU of the others if its interface is like theirs.
+// existingNIC describes an address that the machine has already. If its interface is set up like those of the members, apply manages it,
+// and so gives it the network's MTU. Otherwise the address is unmanaged.
 func (g nicPlanner) existingNIC(net Network, address netip.Addr) NIC {
 	i := importer{inventory: nodes.Inventory{Nodes: []nodes.Machine{g.own}}}
 	nic, here := i.nic(Node{Name: g.own.Name}, netip.PrefixFrom(address, net.CIDR.Bits()), net.CIDR)
@@ -195,7 +202,8 @@ func (g nicPlanner) existingNIC(net Network, address netip.Addr) NIC {
 	return nic
 }
 
-// withPort gives an address the port that the members use for it, unless the user has chosen one.
+// withPort returns nic with the port that all members use in a network, unless the user has chosen a port. It is an error if the port is
+// not known, or if the machine does not have it.
 func (g nicPlanner) withPort(name string, nic NIC) (NIC, error) {
 	net := g.c.Spec.Networks[name]
 	var ports []string
@@ -231,8 +239,8 @@ func (g nicPlanner) withPort(name string, nic NIC) (NIC, error) {
 	return nic, nil
 }
 
-// MissingBridges returns the bridges that all members have, and that the last node of c neither has nor gets. Without an address,
-// they are no network of the cluster.
+// MissingBridges returns the bridges that all members have, but that the last node of c neither has nor gets. These are bridges without an
+// address, for guests only, which are not networks of the cluster file.
 func MissingBridges(found nodes.Inventory, c *Cluster) []string {
 	machine := c.Spec.Nodes[len(c.Spec.Nodes)-1].Name
 	own, _ := found.Node(machine)

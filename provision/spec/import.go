@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// NoCluster is the name in the file of a node that is not in a cluster.
+// NoCluster is the cluster name that FromInventory uses for a node that is not in a cluster.
 const NoCluster = "imported"
 
-// FromInventory describes an existing cluster. Its inventory must contain all VMs. Marshal lists what the file cannot
-// describe in a comment at the end.
+// FromInventory describes an existing cluster. The inventory must contain all VMs. What a cluster file cannot describe is left out, and
+// Marshal lists it in a comment at the end of the file.
 func FromInventory(f nodes.Inventory) *Cluster {
 	m := f.Members.Or(pve.Members{})
 	i := importer{inventory: f, c: &Cluster{APIVersion: APIVersion, Kind: Kind, Metadata: Metadata{Name: cmp.Or(m.Name, NoCluster)}}}
@@ -47,16 +47,18 @@ func FromInventory(f nodes.Inventory) *Cluster {
 	return i.c
 }
 
+// An importer builds a Cluster from the inventory of an existing cluster.
 type importer struct {
 	inventory nodes.Inventory
 	c         *Cluster
 }
 
+// omit records something of the cluster that the file does not describe. Marshal writes these notes at the end of the file.
 func (i *importer) omit(format string, args ...any) {
 	i.c.notes = append(i.c.notes, fmt.Sprintf(format, args...))
 }
 
-// omitUnreadParts lists the parts of the cluster that are missing in the file because they could not be read.
+// omitUnreadParts adds a note for each part of the cluster that is missing in the file because it could not be read.
 func (i *importer) omitUnreadParts() {
 	f := i.inventory
 	for _, part := range []struct {
@@ -81,8 +83,9 @@ func (i *importer) omitUnreadParts() {
 	}
 }
 
-// whyInvalid returns why a part of the file would be refused, or "". change adds this part. A cluster can have objects that
-// Quorate would not accept, and they must not make the whole file invalid.
+// whyInvalid lets change add an object to a copy of the file, and parses that copy. It returns the first mistake below path, or "". A
+// cluster can have objects that a cluster file may not have. They are found this way and left out, so that they do not make the whole file
+// invalid.
 func (i *importer) whyInvalid(path string, change func(*Spec)) string {
 	c := *i.c
 	// No other part of the file refers to guests, backup jobs or notes, so the trial copy does not need them.
@@ -128,12 +131,12 @@ func (i *importer) repository() string {
 	return "leave"
 }
 
-// nodes lists the members by their IDs. The node with the lowest ID created the cluster.
+// nodes adds the members with their OSDs, sorted by node ID. So the node that has created the cluster comes first, as the file requires.
 func (i *importer) nodes(m pve.Members) {
 	byID := func(a, b pve.Member) int { return cmp.Compare(a.ID.V, b.ID.V) }
 	for _, member := range slices.SortedFunc(slices.Values(m.Nodes), byID) {
 		a, err := netip.ParseAddr(member.IP)
-		if err != nil { // pmxcfs has not seen the node since its own start
+		if err != nil { // pmxcfs has no address for a node that has been offline since pmxcfs started
 			a = i.inventory.Ring.Or(nil)[member.Name].Address()
 		}
 		if !a.IsValid() {
@@ -156,7 +159,8 @@ func (i *importer) nodes(m pve.Members) {
 	}
 }
 
-// keepValid returns the objects that the file accepts, and omits the others. set replaces all objects of their kind.
+// keepValid returns those of the objects in all that a cluster file accepts, and adds a note for each of the others. path is the place of
+// their list in the file, name describes an object in a note, and set replaces that list in a Spec.
 func keepValid[T any](i *importer, path string, all []T, name func(T) string, set func(*Spec, []T)) []T {
 	set(&i.c.Spec, nil)
 	return slices.DeleteFunc(all, func(o T) bool {
@@ -168,7 +172,8 @@ func keepValid[T any](i *importer, path string, all []T, name func(T) string, se
 	})
 }
 
-// onlyMembers removes nodes that are not in the cluster any more. Proxmox VE keeps their names in other objects.
+// onlyMembers returns a copy of a map by node name, without the nodes that are not in the cluster any more. Proxmox VE keeps the names of
+// removed nodes in HA groups and rules.
 func onlyMembers[V any](i *importer, nodes map[string]V) map[string]V {
 	out := maps.Clone(nodes)
 	maps.DeleteFunc(out, func(name string, _ V) bool {

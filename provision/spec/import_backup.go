@@ -19,7 +19,7 @@ func (i *importer) jobs() {
 		case "0":
 			j.Compress = "none"
 		case "1":
-			j.Compress = "" // the default of vzdump
+			j.Compress = "" // "1" selects the default of vzdump
 		}
 
 		switch {

@@ -61,14 +61,16 @@ func (i *importer) cephRelease() string {
 	return ""
 }
 
-// daemonNodes returns the nodes of daemons. On Proxmox VE, a daemon has the name of its node.
+// daemonNodes returns the nodes that run one of the daemons. Proxmox VE names a daemon after its node, so the name counts as well as the
+// host.
 func (i *importer) daemonNodes(daemons []pve.CephDaemon) []string {
 	return slices.DeleteFunc(i.c.NodeNames(), func(node string) bool {
 		return !slices.ContainsFunc(daemons, func(d pve.CephDaemon) bool { return d.Host == node || d.Name == node })
 	})
 }
 
-// pools groups the pools of Ceph as Proxmox VE creates them: a file system and an erasure-coded pool have two each.
+// pools describes the pools and the file systems of Ceph. Proxmox VE creates two Ceph pools for each file system and for each erasure-coded
+// pool, and each such pair becomes one entry in the file.
 func (i *importer) pools() {
 	f := i.inventory.Ceph
 	c := &i.c.Spec.Ceph

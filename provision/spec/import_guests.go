@@ -36,11 +36,12 @@ func (i *importer) guests() {
 		func(s *Spec, one []Guest) { s.Guests = one })
 }
 
-// hardwareSetting matches settings without which a guest may not start on a new cluster.
+// hardwareSetting matches the settings of a VM that the cluster file cannot describe, and without which the VM may not start on a new
+// cluster. The import lists them in its notes.
 var hardwareSetting = regexp.MustCompile(`^(bios|machine|args|efidisk0|tpmstate0|(hostpci|usb|virtiofs)\d+)$`)
 
-// guest describes a VM. Settings that are not in its configuration get the default value of Proxmox VE, which can differ
-// from the default value of the file.
+// guest describes a VM. A setting that its configuration does not have is written with the default of Proxmox VE, because the default of
+// the cluster file can be another one.
 func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 	memory, _ := strconv.Atoi(cmp.Or(vm.Memory.First("current"), "512"))
 	g := Guest{

@@ -34,7 +34,8 @@ func (i *importer) ha() {
 			continue
 		}
 
-		// Failback is a setting of each resource. The file has it only for all guests of a group.
+		// Proxmox VE 9 has failback as a setting of each HA resource, but the file has it only for a whole group. So the group gets
+		// nofailback only if all resources of the rule have failback turned off.
 		withoutFailback := 0
 		for _, s := range i.inventory.HAResources.Or(nil) {
 			if slices.Contains(r.Resources, s.SID) && s.Failback.Known && !s.Failback.V {

@@ -15,8 +15,8 @@ import (
 // nodeAddresses are the addresses of nodes in one network, by the name of the node.
 type nodeAddresses map[string]netip.Addr
 
-// networks describes the networks for management, Ceph, corosync and migrations. It starts from the addresses that the cluster
-// uses, because a node can have several in one network, and the API does not list all of them.
+// networks describes the networks for management, Ceph, corosync and migrations. It starts from the addresses that these services use, and
+// not from the interfaces: a node can have several addresses in one network, and the API does not list all of them.
 func (i *importer) networks() {
 	if len(i.c.Spec.Nodes) == 0 {
 		return
@@ -46,9 +46,9 @@ func (i *importer) cephNetworks() {
 
 	public := i.cephSubnets("public_network")
 	cluster := i.cephSubnets("cluster_network")
-	if len(public) == 0 { // the monitors listen on the address of the host name
+	if len(public) == 0 { // without public_network, the monitors use the management addresses
 		public = []netip.Prefix{i.c.Spec.Networks["mgmt"].CIDR}
-		if public[0].IsSingleIP() { // Ceph needs a network with all monitors
+		if public[0].IsSingleIP() { // the nodes have no common subnet, but Ceph needs one that contains all monitors
 			public[0] = smallestNetwork(public[0].Addr(), monitors)
 		}
 	}
@@ -61,7 +61,8 @@ func (i *importer) cephNetworks() {
 	i.editNetwork("ceph-cluster", cluster[0], i.addressesIn(cluster, nil), func(n *Network) { n.Ceph = "cluster" })
 }
 
-// cephSubnets returns the subnets in an option of Ceph. As in Ceph, ceph.conf comes before the database of the monitors.
+// cephSubnets returns the subnets in an option of Ceph, such as public_network. As in Ceph itself, a value in ceph.conf takes precedence
+// over one in the monitors' configuration database.
 func (i *importer) cephSubnets(option string) []netip.Prefix {
 	value := i.inventory.Ceph.Global.Or(nil)[option]
 	for _, s := range i.inventory.Ceph.Config.Or(nil) {
@@ -120,7 +121,8 @@ func (i *importer) linkAddresses(number int) (nodeAddresses, error) {
 	return out, nil
 }
 
-// resolve returns the address that one of the names of a node has on this node, or an invalid one.
+// resolve returns the address to which the node n resolves name, which is its host name or a name in its /etc/hosts. The address is invalid
+// if the name is not found.
 func (i *importer) resolve(n Node, name string) netip.Addr {
 	if name == n.Name {
 		return n.Management
@@ -136,7 +138,8 @@ func (i *importer) resolve(n Node, name string) netip.Addr {
 	return netip.Addr{}
 }
 
-// addressesIn returns an address of each node that has one in the subnets. used are addresses that daemons are known to use.
+// addressesIn returns one address in the subnets for each node that has one. used has the addresses that daemons are known to use, and
+// these are preferred.
 func (i *importer) addressesIn(subnets []netip.Prefix, used nodeAddresses) nodeAddresses {
 	out := nodeAddresses{}
 	for _, n := range i.c.Spec.Nodes {
@@ -153,7 +156,8 @@ func (i *importer) addressesIn(subnets []netip.Prefix, used nodeAddresses) nodeA
 	return out
 }
 
-// firstIn returns the first address in the first subnet that has one, or an invalid one.
+// firstIn returns the first of the addresses that is in the first subnet, or else in the second, and so on. The result is invalid if no
+// subnet contains any of them.
 func firstIn(subnets []netip.Prefix, addresses ...netip.Addr) netip.Addr {
 	for _, subnet := range subnets {
 		if a, ok := find(addresses, subnet.Contains); ok {
@@ -185,7 +189,7 @@ func (i *importer) ownAddresses(n Node) []netip.Addr {
 	return out
 }
 
-// otherNodeHas returns whether another node has an address too, such as an anycast gateway.
+// otherNodeHas returns whether a node other than node has an address. All nodes can have the same one, for example for an anycast gateway.
 func (i *importer) otherNodeHas(node string, a netip.Addr) bool {
 	for _, m := range i.inventory.Nodes {
 		if m.Name != node && m.Has(a) {
@@ -195,9 +199,11 @@ func (i *importer) otherNodeHas(node string, a netip.Addr) bool {
 	return false
 }
 
-// enclosingNetwork returns the network of addresses: the subnet of the first node that has one. In a routed mesh, every address can be a
-// network of its own. The result is then the smallest network with all of them. Addresses of a hoster can be far apart, and have no
-// network in common: the result is then the address of the first node alone.
+// enclosingNetwork returns the subnet for a network in which the nodes have these addresses. Usually that is the subnet on the interface of
+// the first node.
+//
+// In a routed mesh, each address can be a /32 or /128 of its own. The result is then the smallest subnet that contains all of them. Public
+// addresses from a hosting provider can be too far apart for that. The result is then the address of the first node alone.
 func (i *importer) enclosingNetwork(addresses nodeAddresses) netip.Prefix {
 	for _, n := range i.c.Spec.Nodes {
 		m, _ := i.inventory.Node(n.Name)
@@ -225,7 +231,7 @@ func (i *importer) enclosingNetwork(addresses nodeAddresses) netip.Prefix {
 	return netip.PrefixFrom(first, first.BitLen())
 }
 
-// smallestNetwork returns the smallest network with the first address, and with the others of its family.
+// smallestNetwork returns the smallest subnet that contains first, and all of addresses that have the same IP version.
 func smallestNetwork(first netip.Addr, addresses nodeAddresses) netip.Prefix {
 	smallest := netip.PrefixFrom(first, first.BitLen())
 	for _, a := range addresses {
@@ -236,8 +242,8 @@ func smallestNetwork(first netip.Addr, addresses nodeAddresses) netip.Prefix {
 	return smallest
 }
 
-// editNetwork calls change for the network of the file with this subnet and these addresses. It adds the network under the given name if
-// the file does not have it.
+// editNetwork calls change for the network of the file with this subnet and these addresses. If the file has no such network, it is first
+// added under name.
 func (i *importer) editNetwork(name string, subnet netip.Prefix, addresses nodeAddresses, change func(*Network)) {
 	if shared := i.findNetwork(addresses, func(n Network) bool { return n.CIDR == subnet }); shared != "" {
 		name = shared
@@ -249,7 +255,7 @@ func (i *importer) editNetwork(name string, subnet netip.Prefix, addresses nodeA
 	i.c.Spec.Networks[name] = n
 }
 
-// findNetwork returns the name of a network that fits, and in which the nodes have these addresses, or "".
+// findNetwork returns the name of the first network for which fits is true and in which the nodes have exactly these addresses, or "".
 func (i *importer) findNetwork(addresses nodeAddresses, fits func(Network) bool) string {
 	for _, name := range i.c.NetworkNames() {
 		differs := func(n Node) bool { return n.NICs[name].Address != addresses[n.Name] }
@@ -260,8 +266,9 @@ func (i *importer) findNetwork(addresses nodeAddresses, fits func(Network) bool)
 	return ""
 }
 
-// addNetwork adds a network, and the addresses and ports of the nodes in it. Its MTU, gateway and bridge are set if all managed
-// addresses have the same. Without bridge and port, apply uses the interface that has the address.
+// addNetwork adds a network to the file, with the address and the port of each node in it. The network gets an MTU, a gateway or a bridge
+// only if the interfaces of all managed addresses agree on it. Without a bridge and a port in the file, apply uses the interface that has
+// the address.
 func (i *importer) addNetwork(name string, subnet netip.Prefix, addresses nodeAddresses) {
 	var found []Network // the settings of the interface of each managed address
 	for _, node := range i.c.Spec.Nodes {
@@ -299,7 +306,8 @@ func (i *importer) addNetwork(name string, subnet netip.Prefix, addresses nodeAd
 	i.c.Spec.Networks[name] = n
 }
 
-// hasGateway returns whether a network of the file has a gateway of the same family. The file can have only one.
+// hasGateway returns whether a network of the file has a gateway with the same IP version as like. The file allows only one gateway for
+// each version.
 func (i *importer) hasGateway(like netip.Addr) bool {
 	for _, n := range i.c.Spec.Networks {
 		if n.Gateway.IsValid() && n.Gateway.Is4() == like.Is4() {
@@ -309,8 +317,9 @@ func (i *importer) hasGateway(like netip.Addr) bool {
 	return false
 }
 
-// nic describes an address of a node, and the settings of its interface. The address is unmanaged unless it is what apply would
-// configure: the address of exactly one interface in the API, with the prefix length of the network.
+// nic describes an address of a node, and returns the MTU, gateway and bridge of its interface as a Network. The address is managed only if
+// apply would configure it the same way: exactly one interface in the API has it, with the prefix length of the network, and no other
+// network of the file manages it.
 func (i *importer) nic(node Node, address, subnet netip.Prefix) (NIC, Network) {
 	m, _ := i.inventory.Node(node.Name)
 	all := m.Network.Or(nil)
@@ -351,14 +360,14 @@ func (n Node) manages(a netip.Addr) bool {
 	return false
 }
 
-// The range of the MTU in the file.
+// The smallest and the largest MTU that a cluster file accepts.
 const (
 	minMTU = 576
 	maxMTU = 65520
 )
 
-// uniformMTU returns the MTU of an interface. It is 0 if the file does not accept it, or if an interface below has a smaller one,
-// which apply would raise.
+// uniformMTU returns the MTU of an interface, or 0 to leave the MTU out of the file. It is left out if the file does not accept the value,
+// or if an underlying interface has a smaller MTU, because apply would then raise that one.
 func uniformMTU(all pve.Network, iface pve.Interface) int {
 	mtu := all.MTU(iface.Name)
 	for _, below := range slices.Concat(iface.Ports, []string{iface.Below}) {
@@ -372,7 +381,7 @@ func uniformMTU(all pve.Network, iface pve.Interface) int {
 	return mtu
 }
 
-// commonValue returns a value that is the same in all networks, or else zero.
+// commonValue returns the result of value if it is the same for all networks, and otherwise the zero value.
 func commonValue[T comparable](networks []Network, value func(Network) T) (out T) {
 	for i, n := range networks {
 		if i > 0 && value(n) != out {
@@ -392,7 +401,8 @@ func ParseNetwork(s string) netip.Prefix {
 	return netip.Prefix{}
 }
 
-// qdevice returns the address of the quorum device, or none. corosync-qdevice reports HOST:PORT, without brackets around IPv6.
+// qdevice returns the address of the quorum device, or "none". corosync-qdevice reports it as HOST:PORT, without brackets around an IPv6
+// address.
 func (i *importer) qdevice() string {
 	q := i.inventory.QDevice.Or(nil)
 	hostAndPort := q["QNetd host"]

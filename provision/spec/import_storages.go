@@ -18,7 +18,7 @@ func (i *importer) storages() {
 		}
 
 		s := Storage{ID: f.ID, Type: f.Type, Content: slices.Sorted(slices.Values(f.Content)), Prune: toPrune(f.Prune)}
-		// Proxmox VE keeps the names of removed nodes.
+		// Proxmox VE keeps the names of removed nodes in the node list of a storage.
 		isRemoved := func(node string) bool { return !slices.Contains(i.c.NodeNames(), node) }
 		s.Nodes = slices.DeleteFunc(slices.Sorted(slices.Values(f.Nodes)), isRemoved)
 		if len(f.Nodes) > 0 && len(s.Nodes) == 0 {
@@ -78,8 +78,8 @@ func (i *importer) storages() {
 	}
 }
 
-// isExternalCeph returns whether the monitors of a storage are not on the nodes. Storages of old versions of Proxmox VE name
-// the monitors of the nodes too.
+// isExternalCeph returns whether a storage is on another Ceph cluster: it has monhost, and none of these monitors is a node. monhost alone
+// is not enough, because old versions of Proxmox VE also set it for the cluster's own Ceph.
 func (i *importer) isExternalCeph(f pve.Storage) bool {
 	monitors := pve.ParseList(f.Rest["monhost"])
 	for _, n := range i.c.Spec.Nodes {
@@ -100,7 +100,7 @@ func (i *importer) isExternalCeph(f pve.Storage) bool {
 	return len(monitors) > 0
 }
 
-// toPrune reads the property prune-backups.
+// toPrune converts the property prune-backups of a storage or a backup job.
 func toPrune(p pve.Properties) (out Prune) {
 	for key, field := range out.Properties() {
 		*field, _ = strconv.Atoi(p[key])

@@ -30,7 +30,8 @@ func sectionComments() map[string]string {
 	}
 }
 
-// Marshal writes a cluster file with comments. Parse returns the same Cluster from it. For a secret, the file has its place.
+// Marshal writes a cluster file with comments. Parse returns the same Cluster from it. For a secret, the file says only where it is read
+// from.
 func Marshal(c *Cluster) ([]byte, error) {
 	node := encode(reflect.ValueOf(*c), "", sectionComments())
 	if len(c.notes) > 0 {
@@ -51,7 +52,7 @@ func Marshal(c *Cluster) ([]byte, error) {
 	return yamlfile.EscapeHidden(b.Bytes()), nil
 }
 
-// encode returns the YAML of a value. comments are those above fields, by path.
+// encode returns the YAML node for the value at path. comments has the comments to write above fields, by path.
 func encode(v reflect.Value, path string, comments map[string]string) *yaml.Node {
 	switch x := v.Interface().(type) {
 	case Secret:
@@ -124,7 +125,7 @@ func textNode(s string) *yaml.Node {
 	return n
 }
 
-// plainNode returns a number or truth value without quotes.
+// plainNode returns a node for s without quotes if s is an integer or a boolean, and otherwise the same as textNode.
 func plainNode(s string) *yaml.Node {
 	if n := (&yaml.Node{Kind: yaml.ScalarNode, Value: s}); n.ShortTag() == "!!int" || n.ShortTag() == "!!bool" {
 		return n
@@ -143,7 +144,8 @@ func oneLine(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-// flowWidth returns the width of a node on one line. ok is false if it has more levels, or a comment.
+// flowWidth returns the width that a node has if it is written on one line. ok is false if that is not possible: the node is nested deeper
+// than levels, or has a comment or a line break.
 func flowWidth(n *yaml.Node, levels int) (width int, ok bool) {
 	if n.Kind == yaml.ScalarNode {
 		return len(n.Value) + 2, n.HeadComment == "" && !strings.Contains(n.Value, "\n")

@@ -32,7 +32,8 @@ func parse(name string, data []byte) (*Cluster, Errors) {
 	c := &Cluster{file: name, positions: d.positions, defaults: map[string]string{}}
 	d.value("", body, reflect.ValueOf(c).Elem(), rules{need: true})
 	if len(d.errs) > 0 {
-		return nil, d.errs // Validate would report values that could not be read as missing
+		// Do not validate: Validate would report each value that could not be decoded once more, as missing.
+		return nil, d.errs
 	}
 	c.invisible = d.invisible
 	c.addDerivedDefaults()

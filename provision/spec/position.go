@@ -33,8 +33,9 @@ func (c *Cluster) inFile(path string) bool {
 	return ok
 }
 
-// Given returns whether a value comes from the file, or was set after the file was read. Default values are only used for
-// new objects. Objects that exist keep the settings that the file does not contain.
+// Given returns whether the user has chosen the value of the field at path: it is in the file, or was set after the file was read. It is
+// false for a default value. Steps use defaults only for new objects, so an existing object keeps the settings that the file does not
+// mention.
 func (c *Cluster) Given(path string, value any) bool {
 	if c.inFile(path) {
 		return true

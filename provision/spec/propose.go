@@ -22,21 +22,23 @@ var starter []byte
 //go:embed schema.json
 var schema []byte
 
+// Starter returns an example of a cluster file, for the user to edit.
 func Starter() []byte { return slices.Clone(starter) }
 
+// Schema returns the JSON Schema of the cluster file.
 func Schema() []byte { return slices.Clone(schema) }
 
 // A Machine is a new installation of Proxmox VE that is not in a cluster.
 type Machine struct {
 	Name    string
-	Address netip.Addr // of one of its interfaces
+	Address netip.Addr // its management address, which one of its interfaces must have
 	API     string     // host:port, if the machine is not reached at its address
 	SSH     string
 	Version pve.Version
 	Network pve.Network
 	Speeds  map[string]int // Mbit/s of the ports that have a link
 	Disks   []pve.Disk
-	Ceph    string // version of its package, if that is installed
+	Ceph    string // the version of the installed Ceph package, or ""
 }
 
 // Propose writes a commented cluster file for new machines. The first machine creates the cluster.
@@ -96,13 +98,14 @@ func proposedPGNum(osds, copies int) int {
 	return pgNum
 }
 
+// A proposal is the data for the template of the cluster file that Propose writes.
 type proposal struct {
 	Cluster, Password   string
 	Major               int
-	Release             string // of Ceph
+	Release             string // the release of Ceph
 	Management, Storage Network
 	NewStorage          bool     // the machines have no addresses in Storage yet
-	Unused              []string // ports without a link, by machine
+	Unused              []string // for each machine whose unused ports have no link: its name and these ports
 	Nodes               []proposedNode
 	Monitors            []string
 	OSDs, Copies, PGs   int
@@ -111,9 +114,10 @@ type proposal struct {
 type proposedNode struct {
 	Machine
 	Management, Storage NIC
-	Disks, OtherDisks   []string // as in the file; others with the reason why they are not used
+	Disks, OtherDisks   []string // lines for the file: the disks for OSDs, and the others with why they are not used
 }
 
+// Speed returns the speed of a port, or of the first port of a bridge, such as "10 Gbit/s". It is "" if the port has no link.
 func (m Machine) Speed(port string) string {
 	if mbit := m.Speeds[portOf(m.Network[port])]; mbit > 0 {
 		return fmt.Sprintf("%g Gbit/s", float64(mbit)/1000)
@@ -124,6 +128,7 @@ func (m Machine) Speed(port string) string {
 // minOSDSize is the minimum size of a disk for an OSD in bytes. Smaller disks are soon full.
 const minOSDSize = 20e9
 
+// classifyDisks sorts the disks of the machine into Disks, which become OSDs, and OtherDisks. Partitions and the system disk are left out.
 func (n *proposedNode) classifyDisks() {
 	for _, d := range n.Machine.Disks {
 		size := strings.TrimSpace(fmt.Sprintf("%d GB %s", d.Size.V/1e9, plaintext.Line(string(d.Model))))
@@ -155,7 +160,8 @@ func (n *proposedNode) classifyDisks() {
 	}
 }
 
-// managementNetwork finds the network of the addresses of the machines.
+// managementNetwork sets the management network from the addresses of the machines, and adds a node for each machine. All addresses must be
+// in one subnet.
 func (p *proposal) managementNetwork(machines []Machine) error {
 	bridge := machines[0].Network.Holding(machines[0].Address)
 	isNotOnBridge := func(m Machine) bool {
@@ -198,7 +204,8 @@ func portOf(i pve.Interface) string {
 	return i.Name
 }
 
-// storageNetwork finds a second network for all machines, or else an unused port with a link on each machine.
+// storageNetwork chooses the network for Ceph: a second network in which all machines have an address, or else a new one if each machine
+// has an unused port with a link. Otherwise p.Storage stays empty.
 func (p *proposal) storageNetwork(machines []Machine) {
 	for _, name := range machines[0].Network.Names() {
 		for _, a := range machines[0].Network[name].Addresses() {
@@ -236,7 +243,7 @@ func (p *proposal) storageNetwork(machines []Machine) {
 	}
 }
 
-// useExistingNetwork uses a network if all machines have an address in it.
+// useExistingNetwork makes a network the storage network if all machines have an address in it, and returns whether they have.
 func (p *proposal) useExistingNetwork(network netip.Prefix) bool {
 	mtu := 0 // the smallest of all machines
 	for i := range p.Nodes {

@@ -20,18 +20,22 @@ func find[T any](items []T, match func(T) bool) (item T, ok bool) {
 	return items[i], true
 }
 
+// Node returns the node with a name, and whether the file has it.
 func (c *Cluster) Node(name string) (Node, bool) {
 	return find(c.Spec.Nodes, func(n Node) bool { return n.Name == name })
 }
 
+// Pool returns the Ceph pool with a name, and whether the file has it.
 func (c *Cluster) Pool(name string) (Pool, bool) {
 	return find(c.Spec.Ceph.Pools, func(p Pool) bool { return p.Name == name })
 }
 
+// Storage returns the storage with an ID, and whether the file has it.
 func (c *Cluster) Storage(id string) (Storage, bool) {
 	return find(c.Spec.Storage, func(s Storage) bool { return s.ID == id })
 }
 
+// Group returns the HA group with a name, and whether the file has it.
 func (c *Cluster) Group(name string) (HAGroup, bool) {
 	return find(c.Spec.HA.Groups, func(g HAGroup) bool { return g.Name == name })
 }
@@ -69,28 +73,32 @@ func (c *Cluster) Racks() []string {
 	return racks
 }
 
+// HasQDevice returns whether the file has a quorum device.
 func (c *Cluster) HasQDevice() bool {
 	return c.Spec.Corosync.QDevice != "" && c.Spec.Corosync.QDevice != "none"
 }
 
-// Reaches returns whether the nodes reach a gateway in this network. Routers often announce a link-local address such as fe80::1.
+// Reaches returns whether a gateway can be reached directly from this network. In an IPv6 network, that includes link-local addresses such
+// as fe80::1, which routers often announce.
 func (n Network) Reaches(gateway netip.Addr) bool {
 	isLinkLocal := gateway.Is6() && gateway.IsLinkLocalUnicast() && n.CIDR.Addr().Is6()
 	return n.CIDR.Contains(gateway) || isLinkLocal
 }
 
-// gateway returns the gateway of an interface in this network, or an invalid one.
+// gateway returns the gateway that an interface has in this network. The address is invalid if there is none.
 func (n Network) gateway(i pve.Interface) netip.Addr {
 	gateway := i.Gateway6
 	if n.CIDR.Addr().Is4() {
 		gateway = i.Gateway4
 	}
-	if !n.Reaches(gateway) { // the node has a route to it, which apply keeps
+	// A gateway outside the network needs a route of its own. The file cannot describe that, and apply keeps it as it is.
+	if !n.Reaches(gateway) {
 		return netip.Addr{}
 	}
 	return gateway
 }
 
+// A Link is a corosync link.
 type Link struct {
 	Number   int
 	Network  string // name in spec.networks, or "" for the management addresses
@@ -131,9 +139,10 @@ func (n Node) LinkAddress(l Link) netip.Addr {
 	return n.NICs[l.Network].Address
 }
 
+// NetworkNames returns the names of all networks, sorted.
 func (c *Cluster) NetworkNames() []string { return sortedKeys(c.Spec.Networks) }
 
-// findCIDR returns the first network that matches, or an invalid one.
+// findCIDR returns the subnet of the first network that matches. It is invalid if none does.
 func (c *Cluster) findCIDR(match func(Network) bool) netip.Prefix {
 	for _, name := range c.NetworkNames() {
 		if n := c.Spec.Networks[name]; match(n) {
@@ -158,10 +167,12 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 
 const byIDFolder = "/dev/disk/by-id/"
 
-// nvmeDisk matches an NVMe disk and the number of its namespace. Since systemd 254, /dev/nvme0n1 has the names X and X_1.
+// nvmeDisk matches the device name of an NVMe disk, and captures the number of its namespace. Since systemd 254, /dev/nvme0n1 has two links
+// in /dev/disk/by-id: NAME and NAME_1.
 var nvmeDisk = regexp.MustCompile(`^/dev/nvme\d+n(\d+)$`)
 
-// Choose returns the disks of a node for this entry, and adds them to taken. missing says why there are not enough disks.
+// Choose returns those of a node's disks that this entry selects. taken has the device names of the disks that earlier entries have
+// selected, and Choose adds its own. If there are not enough disks, missing says why.
 func (o OSD) Choose(disks []pve.Disk, taken map[string]bool) (found []pve.Disk, missing string) {
 	if o.Match != nil {
 		found, missing = o.Match.choose(disks, taken)
@@ -190,8 +201,8 @@ func (o OSD) chooseByName(disks []pve.Disk, taken map[string]bool) (found []pve.
 	return disks[i : i+1], ""
 }
 
-// namesDisk returns whether the entry has a name of this disk. A disk has several names in /dev/disk/by-id, but the API returns
-// only one of them. The others end with the serial number, or with the World Wide Name.
+// namesDisk returns whether dev: or byId: of the entry refers to the disk d. A disk has several names in /dev/disk/by-id, but the API
+// returns only one of them. The others are recognized by the serial number or the World Wide Name at their end.
 func (o OSD) namesDisk(d pve.Disk) bool {
 	name, byID := strings.CutPrefix(cmp.Or(o.ByID, o.Dev), byIDFolder)
 	switch {
@@ -227,10 +238,11 @@ func (o OSD) namesDisk(d pve.Disk) bool {
 	return endsWithSerial(id)
 }
 
-// hasValue returns whether the API has a value for a property of a disk.
+// hasValue returns whether a property of a disk is known. The API returns "unknown" for one that it cannot read.
 func hasValue(s string) bool { return s != "" && s != "unknown" }
 
-// choose returns disks that are already OSDs before empty disks, so that a second run chooses the same disks.
+// choose returns m.Count matching disks that are not taken, or fewer with a message. It prefers disks that are OSDs already to empty ones,
+// so that a second run chooses the same disks.
 func (m Match) choose(disks []pve.Disk, taken map[string]bool) ([]pve.Disk, string) {
 	var fit []pve.Disk
 	for _, d := range disks {
@@ -278,6 +290,7 @@ func compareDeviceNames(a, b string) int {
 	return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 }
 
+// CountOSDs returns the number of OSDs that the file gives to some nodes.
 func CountOSDs(nodes ...Node) (count int) {
 	for _, n := range nodes {
 		for _, o := range n.OSDs {

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 )
 
-// SecretFile is the first line of a file that other users cannot read.
+// SecretFile returns a Secret that is read from the first line of a file. Other users must not be able to read the file.
 func SecretFile(path string) Secret { return Secret{"file", path} }
 
 // Source returns the place of the secret for messages, such as "environment variable X".
@@ -22,7 +22,8 @@ func (s Secret) Source() string {
 	return "nowhere"
 }
 
-// redacted is how a Secret is printed. A user may have written the secret itself in the place of its name.
+// redacted is printed instead of a Secret. A Secret only says where the secret is, but a user may have written the secret itself there by
+// mistake.
 const redacted = "***"
 
 // String returns ***.
@@ -37,7 +38,7 @@ func (Secret) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redacted) }
 // MarshalJSON returns "***".
 func (Secret) MarshalJSON() ([]byte, error) { return []byte(`"` + redacted + `"`), nil }
 
-// MarshalYAML returns ***. [Marshal], which writes a cluster file, writes the place instead.
+// MarshalYAML returns ***. [Marshal] does not use it: in a cluster file, it writes where the secret is.
 func (Secret) MarshalYAML() (any, error) { return redacted, nil }
 
 // LogValue returns *** for log/slog.

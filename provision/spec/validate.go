@@ -21,8 +21,8 @@ type validator struct {
 	errs Errors
 }
 
-// Validate checks names, references between parts of the file, and values that exclude each other. Package preflight
-// checks whether the cluster is well designed. It stops after 101 mistakes.
+// Validate checks names, references between parts of the file, and values that exclude each other. It stops after 101 mistakes. It does not
+// check whether the cluster is well designed: package preflight does that.
 func (c *Cluster) Validate() Errors {
 	v := &validator{c: c}
 	v.forms()
@@ -39,6 +39,7 @@ func (c *Cluster) Validate() Errors {
 	return v.errs.sorted()
 }
 
+// require adds a mistake at the field path unless ok is true. fix is the advice for the user, or "", and format and args give the message.
 func (v *validator) require(ok bool, path, fix, format string, args ...any) {
 	if !ok && !v.errs.isFull() {
 		p := v.c.Position(path)
@@ -46,7 +47,8 @@ func (v *validator) require(ok bool, path, fix, format string, args ...any) {
 	}
 }
 
-// requireUnique requires that no two items have the same key. Empty keys do not count.
+// requireUnique adds a mistake for each item of a list whose key an earlier item has too. list is the path of the list, and field the name
+// of the key in the file. Empty keys are not compared.
 func requireUnique[T any](v *validator, list string, items []T, field string, key func(T) string) {
 	first := map[string]int{}
 	for i, item := range items {
@@ -137,7 +139,8 @@ func (v *validator) nodes() {
 			v.require(inside, at+".address", "", "the address %s is not in the network %s", nic.Address, net.CIDR)
 			v.require(!nic.Unmanaged || nic.Port == "", at+".port", "remove port: or unmanaged:", "an unmanaged address has no port")
 
-			// Networks can overlap. Only one of them configures the address.
+			// Networks can overlap, so a node may have the same address in several of them. Only one of these entries may configure the
+			// address; the others must be unmanaged.
 			other, used := owner[nic.Address]
 			configuredTwice := !nic.Unmanaged && managed[nic.Address]
 			sharedWithinNode := other == n.Name && !configuredTwice
@@ -152,7 +155,8 @@ func (v *validator) nodes() {
 	}
 }
 
-// rack refuses what Ceph would refuse after the OSDs are made. All items of a CRUSH map share one set of names.
+// rack checks the name of a node's rack. Ceph would refuse a bad name only after the OSDs have been created. Racks, hosts, OSDs and the
+// root share one namespace in the CRUSH map.
 func (v *validator) rack(n Node, at string) {
 	if n.Rack == "" || len(n.OSDs) == 0 {
 		return
@@ -281,7 +285,7 @@ func (v *validator) storages() {
 
 		v.require(len(s.Content) > 0, at, "add content: with one or more of "+strings.Join(kind.content, ", "), "no content types given")
 		for j, content := range s.Content {
-			// Preflight reports backups on RBD, and says what to use instead.
+			// Backups on RBD are accepted here, because a preflight check reports them with advice on what to use instead.
 			isBackupOnRBD := s.Type == StorageRBD && content == "backup"
 			ok := slices.Contains(kind.content, content) || isBackupOnRBD
 			v.require(ok, fmt.Sprintf("%s.content[%d]", at, j), suggest(content, kind.content), "a storage of type %s supports %s, not %q", s.Type, strings.Join(kind.content, ", "), content)
@@ -301,7 +305,8 @@ func (v *validator) storages() {
 // installerStorages are the storages that the installer of Proxmox VE creates.
 var installerStorages = []string{"local", "local-lvm", "local-zfs"}
 
-// requireStorage requires a storage that supports a content type.
+// requireStorage adds a mistake at path unless the storage id exists and supports a content type. The storages of the installer are always
+// accepted.
 func (v *validator) requireStorage(path, id, content string) {
 	s, ok := v.c.Storage(id)
 	isBackupOnRBD := s.Type == StorageRBD && content == "backup" // the preflight check RBDNoBackupContent reports this
@@ -384,15 +389,16 @@ func (v *validator) monitoring() {
 	v.require(m.Exporter.Package == "" || m.Exporter.Install, at+".exporter.package", "add install: true", "the package is not installed without install: true")
 }
 
-// A form is the allowed syntax of a text. Texts that are used in commands and configuration files on the nodes must not
-// contain special characters of a shell or of these files.
+// A form is the allowed syntax of a text field, which names it in its struct tag `form`. Texts that reach commands and configuration files
+// on the nodes need one, so that they cannot contain characters that are special to a shell or in these files.
 type form struct {
 	pattern *lazyregexp.Regexp
-	problem string // follows the value in an error
+	problem string // the error message after the quoted value
 	fix     string
 }
 
-// forms by the tag `form` of the fields. A text without a form can have all characters except control characters.
+// forms has each form by the name that the struct tag `form` uses. A text field without this tag can contain all characters except control
+// characters.
 var forms = map[string]form{
 	"host":        {lazyregexp.New(`^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$`), "is not a valid name", "use letters, digits and -, without a domain, and begin with a letter or digit"},
 	"guest":       {lazyregexp.New(`^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?(\.[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?)*$`), "is not a valid name", "use letters, digits and -, and begin with a letter or digit"},
@@ -423,6 +429,7 @@ var forms = map[string]form{
 	"variable":    {lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`), "is not a valid name of an environment variable", "example: PVE_PASSWORD"},
 }
 
+// forms checks the syntax of all texts in the file, including the keys of maps.
 func (v *validator) forms() {
 	walk("", reflect.ValueOf(v.c).Elem(), "", func(path string, value reflect.Value, tag reflect.StructTag) {
 		switch x := value.Interface().(type) {
@@ -447,6 +454,7 @@ func (v *validator) forms() {
 	})
 }
 
+// text checks that a text has no control characters, and that it matches the form with the name tag, if there is one.
 func (v *validator) text(path, text, tag string) {
 	if text == "" || v.errs.isFull() {
 		return
@@ -465,7 +473,8 @@ func (v *validator) text(path, text, tag string) {
 	v.require(false, path, f.fix, "%q %s", text, f.problem)
 }
 
-// isControl returns whether no text of a cluster file can contain a character.
+// isControl returns whether a character is forbidden in all texts of a cluster file: a control character, or the one that stands for
+// invalid UTF-8.
 func isControl(r rune) bool { return unicode.IsControl(r) || r == unicode.ReplacementChar }
 
 func hasControl(text string) bool { return strings.ContainsFunc(text, isControl) }

@@ -38,7 +38,8 @@ func ParseBytes(s string) (Bytes, error) {
 	number := strings.TrimRight(s, "BKMGTibkmgt")
 	factor, ok := units[strings.ToUpper(s[len(number):])]
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	// 2^62 leaves room below the largest int64, where a float is no longer exact.
+	// The limit of 2^62 is well below the largest int64, near which a float64 is too inexact for the comparison. !(n >= 0) also refuses
+	// NaN.
 	if !ok || err != nil || !(n >= 0) || n*factor > 1<<62 {
 		return 0, fmt.Errorf("%q is not a size such as 512M, 8G or 960GB", s)
 	}
@@ -58,7 +59,8 @@ func (b Bytes) String() string {
 	return strconv.FormatInt(int64(b), 10) + unit
 }
 
-// UnmarshalText implements encoding.TextUnmarshaler. A small number needs a unit, because people write 40 for 40 GiB.
+// UnmarshalText implements encoding.TextUnmarshaler. It refuses a number below 1 MiB without a unit, because someone who writes 40 means 40
+// GiB and not 40 bytes.
 func (b *Bytes) UnmarshalText(text []byte) (err error) {
 	*b, err = ParseBytes(string(text))
 	_, numberErr := strconv.ParseFloat(string(text), 64)
@@ -71,6 +73,7 @@ func (b *Bytes) UnmarshalText(text []byte) (err error) {
 
 var errNoUnit = errors.New("the size has no unit")
 
+// MarshalText implements encoding.TextMarshaler.
 func (b Bytes) MarshalText() ([]byte, error) { return []byte(b.String()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -80,7 +83,7 @@ func (m *MiB) UnmarshalText(text []byte) error {
 		*m = MiB(n)
 		return nil
 	}
-	b, err := ParseBytes(strings.TrimRight(s, "Bb")) // memory of 4GB has 4 GiB
+	b, err := ParseBytes(strings.TrimRight(s, "Bb")) // drop the B, because 4GB of memory means 4 GiB
 	if err != nil || b%mebi != 0 {
 		return fmt.Errorf("%q is not an amount of memory such as 2048 (MiB) or 2G", s)
 	}
@@ -88,18 +91,23 @@ func (m *MiB) UnmarshalText(text []byte) error {
 	return nil
 }
 
+// MarshalText implements encoding.TextMarshaler.
 func (m MiB) MarshalText() ([]byte, error) { return strconv.AppendInt(nil, int64(m), 10), nil }
 
 // Secret is the place of a secret: an environment variable, a file or a prompt. The cluster file never contains the
 // secret itself.
 type Secret struct{ kind, place string }
 
+// SecretEnv returns a Secret that is read from an environment variable.
 func SecretEnv(name string) Secret { return Secret{"env", name} }
 
+// SecretPrompt returns a Secret for which the user is asked with a text.
 func SecretPrompt(text string) Secret { return Secret{"prompt", text} }
 
+// IsZero returns whether no place of a secret is given.
 func (s Secret) IsZero() bool { return s == Secret{} }
 
+// A Resolver reads secrets from the environment, from files and from the terminal.
 type Resolver interface {
 	// Env returns an environment variable, and whether it is set.
 	Env(name string) (string, bool)
@@ -109,12 +117,13 @@ type Resolver interface {
 	Prompt(ctx context.Context, text string) (string, error)
 }
 
+// ErrNoSecret is the error of Resolve for a Secret without a place.
 var ErrNoSecret = errors.New("no secret given")
 
 // ErrNotSet is wrapped by the error about a secret whose environment variable is missing.
 var ErrNotSet = errors.New("is not set")
 
-// Resolve reads the secret. Its errors contain the place, but never the secret.
+// Resolve reads the secret. Its errors say where the secret was looked for, but never contain the secret.
 func (s Secret) Resolve(ctx context.Context, r Resolver) (value string, err error) {
 	switch s.kind {
 	case "env":
