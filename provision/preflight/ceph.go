@@ -126,7 +126,7 @@ func ecFits(r *run) {
 	}
 }
 
-// warnOfSimilarRacks warns of two spellings of one rack.
+// warnOfSimilarRacks warns about two rack names that differ only in case or in separators, and so probably mean the same rack.
 func warnOfSimilarRacks(r *run) {
 	separators := strings.NewReplacer("-", "", "_", "", ".", "")
 	first := map[string]string{}
@@ -176,7 +176,8 @@ func (r *run) poolExists(p spec.Pool) bool {
 	})
 }
 
-// Placement groups per OSD. Ceph refuses a pool above mon_max_pg_per_osd.
+// Limits for the number of placement groups per OSD. maxPGs is the default of mon_max_pg_per_osd, above which Ceph refuses to create a
+// pool.
 const (
 	minPGs    = 50
 	maxPGs    = 250
@@ -197,7 +198,7 @@ func pgTarget(r *run) {
 		if p.Erasure == nil {
 			copies += p.PGNum * p.Size
 		} else {
-			copies += p.PGNum*(p.Erasure.K+p.Erasure.M) + 32*p.Size // Proxmox VE adds a pool for metadata
+			copies += p.PGNum*(p.Erasure.K+p.Erasure.M) + 32*p.Size // plus the replicated metadata pool that Proxmox VE adds
 		}
 	}
 	for _, f := range filesystems {
@@ -253,12 +254,13 @@ func rbdCache(r *run) {
 	}
 }
 
+// An osdEntry is an entry of osds: in the cluster file, together with the disks that it selects on its node.
 type osdEntry struct {
 	spec.OSD
 	path    string
 	node    node
-	all     []pve.Disk // of the node
-	disks   []pve.Disk // that apply would use for it
+	all     []pve.Disk // all disks of the node
+	disks   []pve.Disk // the disks that apply would use for this entry
 	missing string     // why there are not enough disks
 }
 
@@ -284,8 +286,8 @@ func (r *run) osds() []osdEntry {
 	return out
 }
 
-// withForeignOSDs marks the OSDs on disks as those of another cluster, if this one has no Ceph yet. Otherwise the plan compares them
-// with the OSD map.
+// withForeignOSDs marks the OSDs on the disks as belonging to another cluster, if this cluster has no Ceph monitors yet. If it has some,
+// the disks are returned unchanged: the plan finds foreign OSDs by comparing them with the OSD map.
 func (r *run) withForeignOSDs(disks []pve.Disk) []pve.Disk {
 	if monitors, known := r.Facts.Ceph.Mons.Get(); !known || len(monitors) > 0 {
 		return disks
@@ -323,7 +325,8 @@ func describeDisks(disks []pve.Disk) string {
 	return cmp.Or(strings.Join(out, ", "), "no disks")
 }
 
-// isSystemDisk returns whether the operating system uses a disk.
+// isSystemDisk returns whether the operating system uses the disk d or one of its partitions. disks are all disks and partitions of the
+// node.
 func isSystemDisk(d pve.Disk, disks []pve.Disk) bool {
 	if len(d.OSDs()) > 0 {
 		return false

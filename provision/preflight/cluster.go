@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// maxClusterName is the limit of the API of Proxmox VE.
+// maxClusterName is the longest name of a cluster that the API of Proxmox VE accepts.
 const maxClusterName = 15
 
 func clusterName(r *run) {
@@ -113,7 +113,7 @@ func cephAddresses(r *run) {
 		}
 		for i, n := range r.spec.Nodes {
 			if r.spec.Networks[name].Ceph == "cluster" && len(n.OSDs) == 0 {
-				continue // only OSDs use it
+				continue // only OSDs use Ceph's cluster network
 			}
 			if !n.NICs[name].Address.IsValid() && slices.Contains(r.Spec.CephNodes(), n.Name) {
 				r.add(Error, fmt.Sprintf("spec.nodes[%d]", i), fmt.Sprintf("add nics: {%s: {address: …}}", name), "%s has no address in network %s, which Ceph uses", n.Name, name)
@@ -128,8 +128,8 @@ const (
 	maxLatency         = 10 * time.Millisecond
 )
 
-// Probes returns the measurements for CorosyncLatency, MTUEqual and PortsOpen: from each node to the next two. With up to five nodes,
-// these are all pairs.
+// Probes returns the network measurements that the checks CorosyncLatency, MTUEqual and PortsOpen need. Each node measures the way to the
+// next two nodes in the file. With up to five nodes, that covers all pairs.
 func Probes(c *spec.Cluster) []nodes.Probe {
 	isLink := map[string]bool{} // by network; "" stands for the management addresses
 	for _, l := range c.Links() {
@@ -174,7 +174,8 @@ func probesBetween(c *spec.Cluster, from, to spec.Node, isLink map[string]bool) 
 	return out
 }
 
-// forEachProbe calls f for the measurements between nodes that already have their addresses.
+// forEachProbe calls f for each network measurement. It skips a measurement if one of the two nodes does not have its address in that
+// network yet. If nothing was measured at all, it adds a warning.
 func (r *run) forEachProbe(f func(from, to node, p nodes.ProbeResult)) {
 	all := r.reachableNodes()
 	measured := false
@@ -193,7 +194,8 @@ func (r *run) forEachProbe(f func(from, to node, p nodes.ProbeResult)) {
 	}
 }
 
-// measurement is fact for the result of pings. A firewall that blocks them is a warning, and a dead network an error.
+// measurement returns the result of a measurement with pings, and whether it is known. If it is not, measurement adds a finding: an error
+// if the other node cannot be reached on the network at all, and otherwise a warning, for example if a firewall blocks ping.
 func measurement[T any](r *run, node, what string, k nodes.Known[T]) (T, bool) {
 	f := Finding{Check: r.check.Name, Node: node, Unknown: true, Found: fmt.Sprintf("%s could not be measured: %v", what, k.Err())}
 	switch {
@@ -250,7 +252,8 @@ func mtuEqual(r *run) {
 	})
 }
 
-// awaitsMTU returns whether apply has yet to raise the MTU of the node in a network.
+// awaitsMTU returns whether the node's interface in a network has a smaller MTU than mtu, and apply is going to raise it. A test with large
+// packets must fail until then.
 func (n node) awaitsMTU(network string, mtu int) bool {
 	nic := n.NICs[network]
 	all := n.facts.Network.Or(nil)

@@ -44,6 +44,7 @@ func backupSchedule(r *run) {
 	}
 }
 
+// forEachHAGuest calls f for each guest that HA manages, with the guest's path in the cluster file.
 func (r *run) forEachHAGuest(f func(g spec.Guest, at string)) {
 	for i, g := range r.spec.Guests {
 		if g.HA != nil && pve.ParseHARequest(g.HA.State) != pve.HARequestIgnored {
@@ -129,14 +130,15 @@ func diskNames(r *run) {
 	}
 }
 
-// calendarWords are complete calendar events.
+// calendarWords are the keywords that are a calendar event by themselves.
 var calendarWords = []string{"minutely", "hourly", "daily", "weekly", "monthly", "quarterly", "semiannually", "semi-annually", "yearly", "annually"}
 
-// A calendar event of Proxmox VE has up to three parts: weekdays, a date and a time. Each of them can be missing. The expressions take
-// 300 KiB, which the exporter does not need.
+// calendarParts returns the regular expressions for the three parts of a calendar event of Proxmox VE, in their order: weekdays, date and
+// time. Each part is optional. They are compiled on first use, because they take 300 KiB, and the exporter in the same program never needs
+// them.
 var calendarParts = sync.OnceValue(func() (parts []*regexp.Regexp) {
 	list := func(item string) string { return item + "(," + item + ")*" }
-	// values are lists such as *, 5, 1..7, */15 or 0/30.
+	// values returns the expression for a comma-separated list of items such as *, 5, 1..7, */15 or 0/30.
 	values := func(number string) string {
 		return list(`(\*|` + number + `(\.\.` + number + `)?)(/0*[1-9]\d{0,3})?`)
 	}

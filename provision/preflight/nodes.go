@@ -68,7 +68,8 @@ func hostnameResolves(r *run) {
 	}
 }
 
-// checkOwnName checks the addresses that /etc/hosts of a node has for its host name.
+// checkOwnName checks that /etc/hosts of a node resolves its host name to its management address. addresses are all that the file has for
+// this name.
 func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 	entry := fmt.Sprintf("write \"%s %s\" to /etc/hosts of this node", n.Management, n.Name)
 	// A host name can have several addresses, for example of IPv4 and IPv6. That is no mistake if the node has them, and pmxcfs has
@@ -97,7 +98,8 @@ func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 	}
 }
 
-// requireAddress checks that a node has an address. The API does not list all addresses, so this can need SSH.
+// requireAddress adds an error if a node does not have an address. The API does not list all addresses, so the result is only a warning if
+// the addresses could not be read over SSH.
 func (r *run) requireAddress(n node, a netip.Addr, fix string) {
 	if n.facts.Has(a) {
 		return
@@ -185,7 +187,8 @@ func notClustered(r *run) {
 	}
 }
 
-// joiners returns the nodes that will join the cluster. The first node does not join if it creates the cluster.
+// joiners returns the nodes that apply will join to the cluster. If there is no cluster yet, the first node creates it and is not among
+// them.
 func (r *run) joiners() []node {
 	clusterExists := slices.ContainsFunc(r.reachableNodes(), func(n node) bool { return n.facts.Members.Or(pve.Members{}).Name != "" })
 	return slices.DeleteFunc(r.reachableNodes(), func(n node) bool {
@@ -204,7 +207,7 @@ func noGuestsOnJoiner(r *run) {
 	}
 }
 
-// shortList lists up to five values.
+// shortList returns the first five values as text, followed by "…" if there are more.
 func shortList[T any](list []T) string {
 	var words []string
 	for _, v := range list[:min(len(list), 5)] {
@@ -310,6 +313,7 @@ const (
 	systemMemory         = 1 * gib
 )
 
+// countDaemons returns the number of OSDs that the file gives a node, and the number of its monitors, managers and metadata servers.
 func (r *run) countDaemons(n spec.Node) (osds, others int) {
 	for _, name := range slices.Concat(r.spec.Ceph.Monitors, r.spec.Ceph.Managers, r.spec.Ceph.MDS) {
 		if name == n.Name {

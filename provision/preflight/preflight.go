@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
+// A Level is the severity of a finding.
 type Level int
 
 // The levels. An Error stops plan and apply, unless its check is ignored.
@@ -26,23 +27,26 @@ const (
 
 func (l Level) String() string { return [...]string{"info", "warning", "error"}[l] }
 
+// MarshalText implements encoding.TextMarshaler.
 func (l Level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
+// A Finding is one result of a check: what is wrong or worth knowing, and what to do about it.
 type Finding struct {
 	Check   string `json:"check"`
 	Level   Level  `json:"level"`
 	Node    string `json:"node,omitempty"` // "" for the cluster
-	File    string `json:"file,omitempty"` // with Line, Column and Path, if it is about a field
+	File    string `json:"file,omitempty"` // File, Line, Column and Path are set for a field of the cluster file
 	Line    int    `json:"line,omitempty"`
 	Column  int    `json:"column,omitempty"`
 	Path    string `json:"path,omitempty"`
-	Found   string `json:"found"`             // a sentence
+	Found   string `json:"found"`             // what the check has found, as a sentence
 	Fix     string `json:"fix"`               // what to do
 	Unknown bool   `json:"unknown,omitempty"` // data for the check is missing
 	Ignored bool   `json:"ignored,omitempty"` // an error that --ignore-preflight changed into a warning
 	Already bool   `json:"already,omitempty"` // an error that the existing cluster already has, changed into a warning
 
-	// PingBlocked is the cause of Unknown: the other node answers, but a firewall blocks ping.
+	// PingBlocked is set together with Unknown if a measurement was not possible because a firewall blocks ping, although the other node
+	// answers.
 	PingBlocked bool `json:"pingBlocked,omitempty"`
 }
 
@@ -62,19 +66,21 @@ func (f Finding) String() string {
 	return text
 }
 
+// Input is the data that the checks read.
 type Input struct {
 	Spec  *spec.Cluster
-	Facts *nodes.Inventory // nil runs only the checks of the file
-	Now   time.Time        // for the support of Ceph releases
+	Facts *nodes.Inventory // what was read from the machines; with nil, only the checks of the file run
+	Now   time.Time        // to decide whether a Ceph release is still supported
 
-	// The nodes get the exporter from the machine that runs quorate.
+	// Program and Files are the program and the files on the machine that runs quorate. The nodes get their exporter from there.
 	Program steps.ProgramSource
 	Files   steps.Files
 }
 
+// A Check is one preflight check.
 type Check struct {
 	Name  string
-	Level Level  // of the most severe finding
+	Level Level  // the level of the most severe finding that it can have
 	Help  string // one line
 	Facts bool   // needs the inventory of the machines
 	Ceph  bool   // only for a cluster with Ceph
@@ -82,13 +88,16 @@ type Check struct {
 	run func(*run)
 }
 
+// A Report is the result of all checks.
 type Report struct {
 	Findings []Finding `json:"findings"`
 	Passed   []string  `json:"passed"` // names of the checks without findings
 }
 
+// Failed returns whether the report has an error.
 func (r Report) Failed() bool { return r.Count(Error) > 0 }
 
+// Count returns the number of findings of a level.
 func (r Report) Count(l Level) int {
 	count := 0
 	for _, f := range r.Findings {
@@ -99,6 +108,7 @@ func (r Report) Count(l Level) int {
 	return count
 }
 
+// All stands for all checks in the list of checks to ignore.
 const All = "all"
 
 // Run runs the checks. Errors of the checks in ignore become warnings. An unknown name in ignore is an error.
@@ -140,7 +150,8 @@ func Run(in Input, ignore []string) (Report, error) {
 	return report, nil
 }
 
-// existingErrors returns the findings that the existing cluster has already. They must not prevent another change.
+// existingErrors runs the checks of the file on a description of the running cluster, and returns their findings, keyed by Check + Found. A
+// mistake that the cluster has already must not prevent an unrelated change, so Run turns such errors into warnings.
 func (in Input) existingErrors(checks []Check) map[string]bool {
 	out := map[string]bool{}
 	if in.Facts == nil || in.Facts.Members.Or(pve.Members{}).Name != in.Spec.Metadata.Name {
@@ -157,7 +168,7 @@ func (in Input) existingErrors(checks []Check) map[string]bool {
 	return out
 }
 
-// Findings runs one check. Unlike Run, it keeps the levels of what the cluster already has.
+// Findings runs one check. Unlike Run, it does not turn errors that the running cluster already has into warnings.
 func (c Check) Findings(in Input) []Finding { return c.findings(in) }
 
 func (c Check) findings(in Input) []Finding {
@@ -176,6 +187,7 @@ type run struct {
 	found []Finding
 }
 
+// add adds a finding about the field of the cluster file at path. fix is the advice, and format and args say what was found.
 func (r *run) add(l Level, path, fix, format string, args ...any) {
 	f := Finding{Check: r.check.Name, Level: l, Path: path, Found: fmt.Sprintf(format, args...), Fix: fix}
 	if p := r.Spec.Position(path); path != "" && p.Line > 0 {
@@ -186,10 +198,12 @@ func (r *run) add(l Level, path, fix, format string, args ...any) {
 	r.found = append(r.found, f)
 }
 
+// addNode adds a finding about a machine. fix is the advice, and format and args say what was found.
 func (r *run) addNode(node string, l Level, fix, format string, args ...any) {
 	r.found = append(r.found, Finding{Check: r.check.Name, Level: l, Node: node, Found: fmt.Sprintf(format, args...), Fix: fix})
 }
 
+// addUnknown adds a warning that a value which the check needs could not be read.
 func (r *run) addUnknown(node, what string, why error) {
 	r.found = append(r.found, Finding{
 		Check: r.check.Name, Level: Warning, Node: node, Unknown: true,
@@ -198,7 +212,7 @@ func (r *run) addUnknown(node, what string, why error) {
 	})
 }
 
-// fact returns a value of the inventory, or adds a warning.
+// fact returns a value of the inventory, and whether it is known. If it is not, fact adds a warning that what could not be read.
 func fact[T any](r *run, node, what string, k nodes.Known[T]) (T, bool) {
 	v, ok := k.Get()
 	if !ok {
@@ -207,13 +221,15 @@ func fact[T any](r *run, node, what string, k nodes.Known[T]) (T, bool) {
 	return v, ok
 }
 
+// A node is a node of the cluster file, together with what was read from its machine.
 type node struct {
 	spec.Node
-	path  string // in the file
+	path  string // its place in the cluster file, such as spec.nodes[0]
 	facts nodes.Machine
 }
 
-// runsTask returns whether a task of one of these types runs on the node. apply waits for it, so an unfinished state is no problem.
+// runsTask returns whether a task of one of these types runs on the node. Checks accept the half-finished state that such a task causes,
+// because apply waits for the task.
 func (n node) runsTask(types ...string) bool {
 	return slices.ContainsFunc(n.facts.Running.Or(nil), func(t pve.Task) bool { return slices.Contains(types, string(t.Type)) })
 }

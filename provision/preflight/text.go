@@ -8,13 +8,14 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// maxWarningsShown is the maximum number of warnings of one check in a text.
+// maxWarningsShown is the number of warnings and infos of one check that WriteText shows at most.
 const maxWarningsShown = 3
 
-// maxErrorsShown is the maximum number of errors of one check in a text.
+// maxErrorsShown is the number of errors of one check that WriteText shows at most.
 const maxErrorsShown = 100
 
-// WriteText writes the findings of at least a level for people. Equal findings of several nodes are one line. title is what was checked.
+// WriteText writes the findings with the level least or a higher one, as text for people. Equal findings of several nodes become one line.
+// title names what was checked, for the summary at the end.
 func (r Report) WriteText(w io.Writer, title string, least Level) error {
 	lines := r.mergedFindings(least)
 

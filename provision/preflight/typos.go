@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Values that are probably mistyped. Each can be intended, so these checks only warn.
+// The checks in this file look for values that are probably mistyped. Each such value can also be intended, so they only warn.
 
-// minUsualMTU is the least MTU of IPv6. Tunnels and VLANs of hosters have more.
+// minUsualMTU is the smallest MTU that IPv6 allows. Even tunnels and the VLANs of hosting providers have a larger one.
 const minUsualMTU = 1280
 
 func mtuUsual(r *run) {
@@ -26,6 +26,8 @@ func mtuUsual(r *run) {
 	}
 }
 
+// managementAddress warns if a node's management address is in one of the file's networks, but the node has another address in that
+// network.
 func managementAddress(r *run) {
 	for i, n := range r.spec.Nodes {
 		isManagement := func(nic spec.NIC) bool { return nic.Address == n.Management }
@@ -43,9 +45,11 @@ func managementAddress(r *run) {
 	}
 }
 
-// usualBridge matches the names that Proxmox VE proposes. The nodes often have such bridges that the file does not mention.
+// usualBridge matches the bridge names that Proxmox VE proposes. Nodes often have bridges with such names that the cluster file does not
+// mention.
 var usualBridge = regexp.MustCompile(`^vmbr\d+$`)
 
+// guestBridges warns about a guest's bridge that is neither in the cluster file nor on the guest's node, if its name is probably a mistake.
 func guestBridges(r *run) {
 	var declared []string
 	for _, name := range r.Spec.NetworkNames() {
@@ -66,7 +70,7 @@ func guestBridges(r *run) {
 			isUsual := usualBridge.MatchString(card.Bridge)
 			differsOnlyInNumber := isUsual && usualBridge.MatchString(similar) // such as vmbr0 and vmbr1, which is no sign of a typo
 			switch {
-			case isUsual && onNode != nil: // another name can be a VNet, which is not among the interfaces
+			case isUsual && onNode != nil: // a name other than vmbrN can be an SDN VNet, which the node's interfaces do not list
 				r.add(Warning, at, "correct the name, or create the bridge", "%s has no bridge %s, and the file does not create it", g.Node, card.Bridge)
 			case similar != "" && !differsOnlyInNumber:
 				r.add(Warning, at, "did you mean "+similar+"?", "no network of the file has the bridge %s", card.Bridge)
@@ -84,7 +88,7 @@ func (r *run) interfacesOf(node string) pve.Network {
 	return m.Network.Or(nil)
 }
 
-// cpuVersion matches the end of a CPU type such as Haswell-v4. Each release of QEMU adds some.
+// cpuVersion matches the version suffix of a CPU type such as Haswell-v4. Each release of QEMU adds versions, so the check ignores them.
 var cpuVersion = regexp.MustCompile(`-v\d+$`)
 
 func spelling(r *run) {
@@ -111,14 +115,15 @@ func (r *run) warnIfMisspelt(path, what, word string, known []string) {
 	}
 }
 
-// newerCPUTypes are those whose features the forecast does not know.
+// newerCPUTypes returns valid CPU types that pve.CPUTypeNames does not list, because quorate does not know their CPU features.
 func newerCPUTypes() []string {
 	return strings.Fields(`SapphireRapids GraniteRapids DiamondRapids SierraForest ClearwaterForest Denverton Snowridge
 		EPYC-Genoa EPYC-Turin Dhyana YongFeng n270
 		cortex-a35 cortex-a53 cortex-a55 cortex-a57 cortex-a72 cortex-a76 cortex-a710 neoverse-n1 neoverse-n2 neoverse-v1`)
 }
 
-// commonCephOptions are the options that people often set, and all options of Ceph with a similar name.
+// commonCephOptions returns the Ceph options that people often set. It also has all real options whose names are similar to these, so that
+// they are not reported as typos.
 func commonCephOptions() []string {
 	return strings.Fields(`
 		bluestore_compression_algorithm bluestore_compression_mode cluster_network mds_cache_memory_limit mon_allow_pool_delete
