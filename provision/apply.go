@@ -189,7 +189,8 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 
 // unfinished adds to the error of a run what was done, and how to continue.
 func (s *Session) unfinished(res *engine.Result, err error, interrupted bool, record string) error {
-	if res.Plan == nil || !res.Touched && len(res.Failed) == 0 {
+	noStepHadEffect := !res.Touched && len(res.Failed) == 0
+	if res.Plan == nil || noStepHadEffect {
 		if interrupted {
 			err = errors.New("interrupted: nothing was changed")
 		}
@@ -232,8 +233,11 @@ func (s *Session) writeResult(res *engine.Result, r *Report) error {
 			return err
 		}
 	}
-	if _, err := fmt.Fprintf(out, "%s in %s\n", res.Summary(), res.Took.Round(time.Second)); err != nil || r != nil && !r.OK() {
+	if _, err := fmt.Fprintf(out, "%s in %s\n", res.Summary(), res.Took.Round(time.Second)); err != nil {
 		return err
+	}
+	if r != nil && !r.OK() {
+		return nil
 	}
 	return s.writeNext(s.Next)
 }

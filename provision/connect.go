@@ -73,6 +73,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 		return nil, err
 	}
 
+	hasNoAPILogin := password == "" && token == ""
 	return nodes.NewFleet(nodes.FleetConfig{
 		Hosts:        hosts(c),
 		Via:          o.Via,
@@ -80,7 +81,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 		Password:     pve.NewSecret(password),
 		TokenID:      tokenID,
 		Token:        pve.NewSecret(token),
-		Tickets:      o.Tickets || password == "" && token == "",
+		Tickets:      o.Tickets || hasNoAPILogin,
 		Pin:          cmp.Or(access.API.TLS.Pin, nodes.PinFirstUse),
 		CAFile:       Home(access.API.TLS.CAFile),
 		Certificates: certificates,

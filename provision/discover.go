@@ -97,7 +97,10 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 		own, _ := read(ctx, "nodes/"+n.Name+"/ssh_known_hosts")
 		keys := keysOf(string(own)+"\n"+string(all), host, n.Name, node.Host())
 		for line := range strings.Lines(string(saved)) {
-			if name, _, _ := strings.Cut(line, " "); name == host && keys == "" || strings.HasPrefix(name, "["+node.Host()+"]:") {
+			name, _, _ := strings.Cut(line, " ")
+			isOnlyKnownKey := name == host && keys == ""
+			isForOtherPort := strings.HasPrefix(name, "["+node.Host()+"]:")
+			if isOnlyKnownKey || isForOtherPort {
 				known.WriteString(line)
 			}
 		}

@@ -89,9 +89,14 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 	if err != nil || !slices.Contains(monitored, true) {
 		return err
 	}
-	if this, err := s.Program(); err != nil || !this.Cgo && c.Package == "" {
-		return cmp.Or(err, errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: "+
-			"run the command on a node, or download the Debian package of quorate and add --package=FILE"))
+
+	program, err := s.Program()
+	if err != nil {
+		return err
+	}
+	if !program.Cgo && c.Package == "" {
+		return errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: " +
+			"run the command on a node, or download the Debian package of quorate and add --package=FILE")
 	}
 
 	err = s.PrepareSetup(ctx, c.Package)

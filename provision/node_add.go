@@ -136,7 +136,8 @@ func (s *Session) checkAddressesFree(ctx context.Context, set nodes.Set, found n
 // ParseNIC reads the value of the flag --nic: ADDRESS or ADDRESS=PORT.
 func ParseNIC(text string) (nic spec.NIC, err error) {
 	address, port, _ := strings.Cut(text, "=")
-	if nic.Address, err = netip.ParseAddr(address); err != nil || port != "" && !spec.IsInterfaceName(port) {
+	isBadPort := port != "" && !spec.IsInterfaceName(port)
+	if nic.Address, err = netip.ParseAddr(address); err != nil || isBadPort {
 		return nic, errors.New("--nic " + text + ": write an address such as 10.0.20.14, or 10.0.20.14=eno2 with its port")
 	}
 	nic.Port = port

@@ -105,9 +105,10 @@ func (s *Session) steps(nodes nodes.Set) []engine.Step {
 // fail returns the exit code of an error, and the error without secrets.
 func (s *Session) fail(err error, wrote bool) (int, error) {
 	code := engine.ExitCode(err, wrote, nodes.Unreachable)
-	var held *nodes.HeldError
-	_, failedChecks := errors.AsType[*PreflightError](err)
-	if failedChecks || errors.As(err, &held) && !wrote {
+	_, preflightFailed := errors.AsType[*PreflightError](err)
+	_, lockIsHeld := errors.AsType[*nodes.HeldError](err)
+	lockedOut := lockIsHeld && !wrote
+	if preflightFailed || lockedOut {
 		code = engine.ExitPreflight
 	}
 	if text := s.Redact.Clean(err.Error()); text != err.Error() {

@@ -40,7 +40,10 @@ func peers(c *cluster.Ceph) bool {
 			}
 		}
 	}
-	return slices.Contains(c.Codes(), cephhealth.PGAvailability) || c.Unclean == 0 && slices.Contains(c.Codes(), cephhealth.PGDegraded)
+
+	reportsInactive := slices.Contains(c.Codes(), cephhealth.PGAvailability)
+	reportsDegradedThoughClean := c.Unclean == 0 && slices.Contains(c.Codes(), cephhealth.PGDegraded)
+	return reportsInactive || reportsDegradedThoughClean
 }
 
 // onlyMoves returns whether all OSDs run, and the placement groups that are not clean are on their way to other OSDs. Only after a

@@ -53,6 +53,8 @@ type Change struct {
 // Writes returns whether apply makes the change.
 func (c Change) Writes() bool { return c.Action == Create || c.Action == Update }
 
+func (c Change) isRisky() bool { return c.Risk == Medium || c.Risk == High }
+
 // String returns the change in one line: "pve1: create a Ceph monitor".
 func (c Change) String() string {
 	text, note := cmp.Or(c.Text, c.Path), c.Note
@@ -62,7 +64,7 @@ func (c Change) String() string {
 	if c.Node != "" {
 		text = c.Node + ": " + text
 	}
-	if c.Writes() && (c.Risk == Medium || c.Risk == High) {
+	if c.Writes() && c.isRisky() {
 		text += fmt.Sprintf(" [risk: %s]", c.Risk)
 	}
 	if note != "" {

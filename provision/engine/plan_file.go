@@ -93,7 +93,8 @@ func (p *Plan) Matches(saved *Plan) bool {
 }
 
 func sameChange(now, saved Change) bool {
-	return now.Step == saved.Step && now.Node == saved.Node && now.Path == saved.Path &&
-		now.Action == saved.Action && now.Risk == saved.Risk &&
-		now.From == saved.From && (now.To == saved.To || now.ToOfProgram)
+	sameObject := now.Step == saved.Step && now.Node == saved.Node && now.Path == saved.Path
+	sameAction := now.Action == saved.Action && now.Risk == saved.Risk
+	sameResult := now.To == saved.To || now.ToOfProgram
+	return sameObject && sameAction && now.From == saved.From && sameResult
 }

@@ -48,7 +48,7 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 func (p *Plan) Summary() string {
 	risky := 0
 	for _, c := range p.Changes(Create, Update) {
-		if c.Risk == Medium || c.Risk == High {
+		if c.isRisky() {
 			risky++
 		}
 	}

@@ -57,5 +57,6 @@ func UndoPager(e *Env) []engine.Step { return setup.UndoPager(e.shared()) }
 // WritesLocalFile reports whether a change writes a file on the machine of the command: the targets for Prometheus, or the API token.
 func WritesLocalFile(c engine.Change) bool {
 	kind, _, _ := strings.Cut(c.Path, "/")
-	return c.Writes() && c.Node == "" && (kind == "targets" || kind == "token")
+	isLocalFile := kind == "targets" || kind == "token"
+	return c.Writes() && c.Node == "" && isLocalFile
 }

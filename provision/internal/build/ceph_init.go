@@ -53,16 +53,20 @@ func planCephConf(o *op.Op) ([]engine.Change, error) {
 		}}, nil
 	}
 
-	isPublic := spec.ParseNetwork(conf["public_network"])
-	isCluster := spec.ParseNetwork(conf["cluster_network"])
-	if !isCluster.IsValid() {
-		isCluster = isPublic
+	havePublic := spec.ParseNetwork(conf["public_network"])
+	haveCluster := spec.ParseNetwork(conf["cluster_network"])
+	if !haveCluster.IsValid() {
+		haveCluster = havePublic
 	}
-	if !public.IsValid() || !isPublic.IsValid() || isPublic == public && (!cluster.IsValid() || isCluster == cluster) {
+	if !public.IsValid() || !havePublic.IsValid() {
+		return nil, nil // nothing to compare
+	}
+	clusterMatches := !cluster.IsValid() || haveCluster == cluster
+	if havePublic == public && clusterMatches {
 		return nil, nil
 	}
 
-	is := networkText(isPublic, isCluster)
+	is := networkText(havePublic, haveCluster)
 	return []engine.Change{{
 		Path: "ceph.conf/networks", From: is, To: want, Action: engine.Forbidden, Text: "change the networks of Ceph " + fromTo(is, want),
 		Note: "each daemon must be changed by hand; follow the documentation of Ceph, or correct the file",

@@ -90,7 +90,7 @@ func cephRepository(o *op.Op, node, release string) (string, error) {
 	if repo := o.Want().PVE.Repository; repo != "leave" {
 		return cmp.Or(repo, "no-subscription"), nil
 	}
-	if major, minor, err := o.PVERelease(node); err != nil || major > 9 || major == 9 && minor > 0 {
+	if major, minor, err := o.PVERelease(node); err != nil || isAtLeastPVE91(major, minor) {
 		return "manual", err
 	}
 	found, err := op.Read[nodes.Repositories](o, node, "/nodes/"+node+"/apt/repositories")

@@ -106,7 +106,8 @@ func planNewPool(e *op.Env, p spec.Pool) engine.Change {
 // crushRule returns the CRUSH rule of a replicated pool, or "" for the default rule, which uses different hosts.
 func crushRule(p spec.Pool) string {
 	domain := cmp.Or(p.FailureDomain, "host")
-	if p.Erasure != nil || domain == "host" && p.DeviceClass == "" {
+	defaultRuleFits := domain == "host" && p.DeviceClass == ""
+	if p.Erasure != nil || defaultRuleFits {
 		return ""
 	}
 	return strings.TrimSuffix("replicated_"+domain+"_"+p.DeviceClass, "_")
@@ -161,7 +162,8 @@ func poolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Change
 		grow("size", "size", is.Size, p.Size)
 		change("min_size", "minSize", strconv.Itoa(is.MinSize), strconv.Itoa(p.MinSize), engine.Low)
 	}
-	if p.Autoscale != "on" && (is.Autoscale != "on" || isGiven(e, p.Autoscale, "%s.autoscale", at)) {
+	autoscalerStaysOn := is.Autoscale == "on" && !isGiven(e, p.Autoscale, "%s.autoscale", at)
+	if p.Autoscale != "on" && !autoscalerStaysOn {
 		grow("pg_num", "pgNum", is.PGNum, p.PGNum)
 	}
 	change("pg_autoscale_mode", "autoscale", is.Autoscale, p.Autoscale, engine.Low)

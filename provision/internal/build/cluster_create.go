@@ -44,7 +44,7 @@ func createCluster(o *op.Op, node string, links map[int]string) error {
 		return err
 	}
 	p := addLinks(pve.Params{"clustername": o.Name()}, links)
-	if t := o.Want().Corosync.TokenCoefficient; t > 0 && (major > 9 || major == 9 && minor >= 1) {
+	if t := o.Want().Corosync.TokenCoefficient; t > 0 && isAtLeastPVE91(major, minor) {
 		p["token-coefficient"] = t
 	}
 	return o.Start(node, "POST", "/cluster/config", p)

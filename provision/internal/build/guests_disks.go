@@ -38,7 +38,8 @@ func editDisk(e *op.Env, config pve.Settings, want spec.Disk, at string) {
 
 	changed := isNew
 	given := givenIn(e, at, isNew)
-	if given(want.Cache, "cache") && (isNew || cmp.Or(d.Options["cache"], "none") != want.Cache) {
+	cacheDiffers := isNew || cmp.Or(d.Options["cache"], "none") != want.Cache
+	if given(want.Cache, "cache") && cacheDiffers {
 		changed = true
 		d.Options["cache"] = want.Cache
 	}

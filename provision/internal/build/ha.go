@@ -88,7 +88,10 @@ func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, rules
 	set(given(g.HA.State, "state") && !oldName, &r.State, g.HA.State)
 	set(g.HA.Group != "" && !rules, &r.Group, g.HA.Group)
 	for j, h := range e.Want().HA.Groups {
-		if rules && h.Name == g.HA.Group && (isNew || isGiven(e, h.NoFailback, "spec.ha.groups[%d].nofailback", j)) {
+		if !rules || h.Name != g.HA.Group {
+			continue
+		}
+		if isNew || isGiven(e, h.NoFailback, "spec.ha.groups[%d].nofailback", j) {
 			r.Failback = truth(!h.NoFailback)
 		}
 	}

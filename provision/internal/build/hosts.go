@@ -92,7 +92,8 @@ func withHost(lines []string, n spec.Node) []string {
 		if addr == n.Management && own < 0 {
 			own = len(kept)
 		}
-		if addr == n.Management || err == nil && addr.Is4() != n.Management.Is4() {
+		isOtherFamily := err == nil && addr.Is4() != n.Management.Is4()
+		if addr == n.Management || isOtherFamily {
 			kept = append(kept, line)
 			continue
 		}

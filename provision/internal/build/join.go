@@ -140,7 +140,8 @@ func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Chan
 		return err
 	})
 
-	if err != nil && (o.Ctx.Err() != nil || !restarts(err)) {
+	mayBeRestarting := err != nil && o.Ctx.Err() == nil && restarts(err)
+	if err != nil && !mayBeRestarting {
 		return nil, err
 	}
 	if e, ok := errors.AsType[*pve.Error](err); ok && online && e.Kind == pve.Forbidden {
@@ -205,7 +206,8 @@ func startJoin(o *op.Op, m pve.Members, n spec.Node) (upid string, err error) {
 	member, _ := o.Spec.Node(m.Node)
 	address := member.Management.String()
 	password := o.JoinPassword.Reveal()
-	if o.BySSH || password == "" && o.Want().Access.API.Password.IsZero() {
+	hasNoPassword := password == "" && o.Want().Access.API.Password.IsZero()
+	if o.BySSH || hasNoPassword {
 		return "", joinBySSH(o, n, m.Node, address)
 	}
 

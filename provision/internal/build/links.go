@@ -56,7 +56,8 @@ func differentLinks(e *op.Env, n spec.Node, have map[int]string) []engine.Change
 			continue
 		}
 		is, err := netip.ParseAddr(have[l.Number])
-		if have[l.Number] == "" || err == nil && is != addr {
+		hasOtherAddress := err == nil && is != addr
+		if have[l.Number] == "" || hasOtherAddress {
 			same = false
 		}
 	}

@@ -35,7 +35,9 @@ func planQDevice(o *op.Op) ([]engine.Change, error) {
 	}
 
 	want := o.Want().Corosync.QDevice
-	if port, same := strings.CutPrefix(host, want+":"); host == want || same && !strings.Contains(port, ":") {
+	port, hasPrefix := strings.CutPrefix(host, want+":")
+	isWantedHostWithPort := hasPrefix && !strings.Contains(port, ":") // with a further colon, host is a longer IPv6 address
+	if host == want || isWantedHostWithPort {
 		return nil, nil
 	}
 

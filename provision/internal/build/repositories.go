@@ -42,7 +42,8 @@ func wantedRepositories(o *op.Op, node string) ([]string, error) {
 
 	release := o.Want().Ceph.Release
 	given := isGiven(o.Env, release, "spec.ceph.release")
-	if release == "" || member && !given {
+	keepsCephRepository := member && !given
+	if release == "" || keepsCephRepository {
 		return []string{repo}, nil
 	}
 	if !given {

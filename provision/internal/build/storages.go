@@ -89,7 +89,9 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	s.Type = want.Type
 	given := givenIn(e, at, isNew)
 	set(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
-	set(len(want.Nodes) > 0 && (isNew || e.Prune || len(s.Nodes) > 0), &s.Nodes, mergeList(e, s.Nodes, want.Nodes...)) // no nodes means all nodes
+	// An existing storage without a list of nodes is on all nodes. A list would remove it from the others, so that needs --prune.
+	staysOnAllNodes := !isNew && !e.Prune && len(s.Nodes) == 0
+	set(len(want.Nodes) > 0 && !staysOnAllNodes, &s.Nodes, mergeList(e, s.Nodes, want.Nodes...))
 	s.Prune = retention(e, s.Prune, want.Prune)
 
 	s.Pool = cmp.Or(want.Pool, s.Pool)
@@ -131,7 +133,9 @@ func InactiveStorages(o *op.Op) ([]string, error) {
 		for _, st := range o.Want().Storage {
 			active := slices.ContainsFunc(onNode, func(s pve.Settings) bool { return s["storage"] == st.ID && pve.On(s["active"]) })
 			s, exists := have[st.ID]
-			expected := !exists || !s.Disabled.V && (len(s.Nodes) == 0 || slices.Contains(s.Nodes, n))
+			isForNode := len(s.Nodes) == 0 || slices.Contains(s.Nodes, n)
+			enabledOnNode := isForNode && !s.Disabled.V
+			expected := !exists || enabledOnNode
 			if expected && !active {
 				problems = append(problems, st.ID+" on "+n)
 			}

@@ -35,6 +35,14 @@ func truth(b bool) pve.Bool { return pve.Bool{V: b, Known: true} }
 
 func number(n int) pve.Int { return pve.Int{V: int64(n), Known: true} }
 
+// isAtLeastPVE91 returns whether a release of Proxmox VE is 9.1 or newer.
+func isAtLeastPVE91(major, minor int) bool {
+	if major == 9 {
+		return minor >= 1
+	}
+	return major > 9
+}
+
 // fromTo describes a changed value: "from 2 to 3", or "to 3" if there was none.
 func fromTo(from, to string) string {
 	if from == "" {

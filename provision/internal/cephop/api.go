@@ -35,7 +35,9 @@ func Node(o *op.Op) (node string, monitors map[string]pve.CephDaemon, err error)
 		return "", nil, err
 	}
 	for _, n := range o.Spec.CephNodes() {
-		if listed, online := m.Has(n); !listed || !online || m.Name == "" && n != m.Node {
+		listed, online := m.Has(n)
+		isOtherStandaloneNode := m.Name == "" && n != m.Node
+		if !listed || !online || isOtherStandaloneNode {
 			continue // it does not see the Ceph of the cluster
 		}
 		if monitors, err = Daemons(o, n, "mon"); err != nil || len(monitors) > 0 {
@@ -109,7 +111,8 @@ func WaitForPGs(o *op.Op) error {
 		}
 		n, states := status.Dirty()
 		state := fmt.Sprintf("%d of %d placement groups are not active and clean: %s", n, status.PGMap.Num, strings.Join(states, ", "))
-		return n == 0 || status.OSDMap.Up == status.OSDMap.Num && pve.DataMoves(states), state, nil
+		onlyMovesData := status.OSDMap.Up == status.OSDMap.Num && pve.DataMoves(states)
+		return n == 0 || onlyMovesData, state, nil
 	})
 	return op.Advise(err, "", "check `ceph health detail`")
 }

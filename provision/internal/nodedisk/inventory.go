@@ -49,7 +49,8 @@ func SerialOf(d pve.Disk) string {
 func (d Inventory) Named(name string) (disk pve.Disk, why operation.Reasons) {
 	var found []pve.Disk
 	for _, disk := range d.Disks {
-		if name != "" && (strings.EqualFold(SerialOf(disk), name) || disk.Dev == name || d.hasLink(disk, name)) {
+		matches := strings.EqualFold(SerialOf(disk), name) || disk.Dev == name || d.hasLink(disk, name)
+		if name != "" && matches {
 			found = append(found, disk)
 		}
 	}
