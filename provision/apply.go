@@ -46,29 +46,34 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	res, err := s.runAndShow(ctx, p, dir)
 	if err != nil {
 		code, err = s.fail(err, res.Touched)
-		return code, s.unfinished(res, err, code == engine.ExitInterrupted, dir.Path)
+		interrupted := code == engine.ExitInterrupted
+		return code, s.unfinished(res, err, interrupted, dir.Path)
 	}
+	return s.finish(ctx, res)
+}
 
+// finish ends a run that has made all its changes. It verifies the cluster if the run has applied the whole cluster file, writes the
+// result, and returns the exit code.
+func (s *Session) finish(ctx context.Context, res *engine.Result) (int, error) {
 	if s.job != nil {
 		s.Next = s.job.next(ctx)
 	}
-	if s.Undo != nil || s.job != nil || len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0 {
-		err = s.writeResult(res, nil)
-	} else {
-		var r Report
-		if res.Changed > 0 {
-			r = verifyChanged(ctx, s.env(s.nodes()))
-		} else {
-			r = Verify(ctx, s.env(s.nodes()), nil)
-		}
-		if err = s.writeResult(res, &r); err == nil && !r.OK() {
-			return engine.ExitVerify, errors.New("all changes were made, but some checks failed (see above); " +
-				"check again with `quorate provision verify`")
-		}
+
+	var report *Report
+	switch {
+	case !s.appliesWholeFile():
+	case res.Changed > 0:
+		report = new(verifyChanged(ctx, s.env(s.nodes())))
+	default:
+		report = new(Verify(ctx, s.env(s.nodes()), nil))
+	}
+	if err := s.writeResult(res, report); err != nil {
+		return engine.ExitError, err
 	}
 
-	if err != nil {
-		return engine.ExitError, err
+	if report != nil && !report.OK() {
+		return engine.ExitVerify, errors.New("all changes were made, but some checks failed (see above); " +
+			"check again with `quorate provision verify`")
 	}
 	if s.job != nil {
 		return s.job.outcome()
@@ -79,6 +84,11 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		}
 	}
 	return engine.ExitOK, nil
+}
+
+// appliesWholeFile returns whether the session runs all steps of the cluster file on all nodes.
+func (s *Session) appliesWholeFile() bool {
+	return s.Undo == nil && s.job == nil && len(s.Options.Target) == 0 && len(s.Options.Nodes) == 0
 }
 
 // checkRemoved returns an error that lists what Undo has left behind. Its steps skip what they cannot read, also in the middle of a
@@ -104,26 +114,32 @@ func (s *Session) checkRemoved(ctx context.Context, applied *engine.Plan) error 
 }
 
 // confirm shows the plan and asks for confirmation. It returns an error if the plan must not be applied.
-func (s *Session) confirm(ctx context.Context, p, want *engine.Plan) error {
+func (s *Session) confirm(ctx context.Context, p, saved *engine.Plan) error {
+	asksUser := s.Confirm != nil && saved == nil
+
 	var err error
 	if s.Format == FormatText {
 		err = p.WriteText(s.Redact.Writer(s.Out), s.Colour)
-	} else if s.Confirm != nil && want == nil {
+	} else if asksUser { // Out is reserved for the other format
 		err = p.WriteText(s.Redact.Writer(s.Err), false)
 	}
+	if err != nil {
+		return err
+	}
 
-	if err == nil {
-		err = p.Blocked()
+	if err := p.Blocked(); err != nil {
+		return err
 	}
-	if err == nil && want != nil && !p.Matches(want) && !p.Redacted(s.Redact).Matches(want) {
-		err = engine.ErrChanged
+	// A plan file has no secrets, so it may match only the redacted plan.
+	if saved != nil && !p.Matches(saved) && !p.Redacted(s.Redact).Matches(saved) {
+		return engine.ErrChanged
 	}
-	if err == nil && s.hasRunner() {
+	if s.hasRunner() {
 		s.Runner.Prepare(ctx, p)
 	}
 
-	if err != nil || p.Writes() == 0 || s.Confirm == nil || want != nil {
-		return err
+	if p.Writes() == 0 || !asksUser {
+		return nil
 	}
 	yes, err := s.Confirm("Apply this plan to cluster " + p.Cluster + "?")
 	if err == nil && !yes {

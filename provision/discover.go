@@ -49,10 +49,14 @@ func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *eng
 	if err != nil {
 		return nil, err
 	}
-	c, err = FileFromCluster(ctx, func(ctx context.Context, name string) ([]byte, error) {
+
+	readOverSSH := func(ctx context.Context, name string) ([]byte, error) {
 		text, err := nodes.Read(ctx, fleet.Shell(host), filepath.Join(pve.DefaultFilesRoot, name))
 		return []byte(text), err
-	}, connection.StateDir)
+	}
+	c, err = FileFromCluster(ctx, readOverSSH, connection.StateDir)
+
+	// A node that is in no cluster has no known address, so it is reached as host.
 	if err == nil && len(c.Spec.Nodes) == 1 && !c.Spec.Nodes[0].Management.IsValid() {
 		c.Spec.Nodes[0].Endpoint = spec.Endpoint{API: net.JoinHostPort(host, pve.DefaultPort), SSH: host}
 	}
@@ -76,16 +80,16 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 	}
 
 	c := &spec.Cluster{Metadata: spec.Metadata{Name: m.Name}}
-	all, _ := read(ctx, "priv/known_hosts") // until Proxmox VE 8.1; newer releases have a file for each node
-	file := filepath.Join(dir, m.Name, "known_hosts")
-	saved, _ := os.ReadFile(file) // also has keys that the user has confirmed
-	var known strings.Builder
+	sharedKeys, _ := read(ctx, "priv/known_hosts") // until Proxmox VE 8.1; newer releases have a file for each node
+	keyFile := filepath.Join(dir, m.Name, "known_hosts")
+	savedKeys, _ := os.ReadFile(keyFile) // also has keys that the user has confirmed
 	addressFile := filepath.Join(dir, m.Name, "addresses")
-	seen, addresses := readAddresses(addressFile), ""
+	savedAddresses := readAddresses(addressFile)
 
+	var keys, addresses string // the new contents of both files
 	for _, n := range m.Nodes {
 		if n.IP == "" { // pmxcfs has not seen the node since its start, and SSH may not be allowed on the network of corosync
-			n.IP = seen[n.Name]
+			n.IP = savedAddresses[n.Name]
 		}
 		if n.IP != "" {
 			addresses += n.Name + " " + n.IP + "\n"
@@ -93,28 +97,38 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 		node := spec.Node{Name: n.Name, Management: memberAddress(ctx, n, read)}
 		c.Spec.Nodes = append(c.Spec.Nodes, node)
 
-		host := knownhosts.Normalize(node.Host())
-		own, _ := read(ctx, "nodes/"+n.Name+"/ssh_known_hosts")
-		keys := keysOf(string(own)+"\n"+string(all), host, n.Name, node.Host())
-		for line := range strings.Lines(string(saved)) {
-			name, _, _ := strings.Cut(line, " ")
-			isOnlyKnownKey := name == host && keys == ""
-			isForOtherPort := strings.HasPrefix(name, "["+node.Host()+"]:")
-			if isOnlyKnownKey || isForOtherPort {
-				known.WriteString(line)
-			}
-		}
-		known.WriteString(keys)
+		nodeKeys, _ := read(ctx, "nodes/"+n.Name+"/ssh_known_hosts")
+		keys += knownHostsLines(node, string(nodeKeys)+"\n"+string(sharedKeys), string(savedKeys))
 	}
 
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), OSFiles{}.Write(file, []byte(known.String()), 0o600)); err != nil {
+	mkdirErr := os.MkdirAll(filepath.Dir(keyFile), 0o700)
+	writeErr := OSFiles{}.Write(keyFile, []byte(keys), 0o600)
+	if err := errors.Join(mkdirErr, writeErr); err != nil {
 		return nil, fmt.Errorf("save the SSH host keys of the cluster: %w", err)
 	}
 	_ = OSFiles{}.Write(addressFile, []byte(addresses), 0o600) // without it, the address of corosync is used
 
 	c.Spec.Access.SSH = rootSSH()
-	c.Spec.Access.SSH.KnownHosts = file
+	c.Spec.Access.SSH.KnownHosts = keyFile
 	return c, nil
+}
+
+// knownHostsLines returns the lines of known_hosts for a node. ofCluster is the known_hosts of the cluster, and saved is the one of an
+// earlier run. A saved key is kept if the cluster has no key of the node, or if it is for another port than 22.
+func knownHostsLines(node spec.Node, ofCluster, saved string) string {
+	host := knownhosts.Normalize(node.Host())
+	keys := keysOf(ofCluster, host, node.Name, node.Host())
+
+	var kept strings.Builder
+	for line := range strings.Lines(saved) {
+		name, _, _ := strings.Cut(line, " ")
+		isOnlyKnownKey := name == host && keys == ""
+		isForOtherPort := strings.HasPrefix(name, "["+node.Host()+"]:")
+		if isOnlyKnownKey || isForOtherPort {
+			kept.WriteString(line)
+		}
+	}
+	return kept.String() + keys
 }
 
 // readAddresses reads the addresses that the nodes had when they were last seen. The file can be missing.
@@ -133,7 +147,8 @@ func readAddresses(file string) map[string]string {
 func keysOf(text, host string, names ...string) string {
 	out := ""
 	for line := range strings.Lines(text) {
-		if name, key, ok := strings.Cut(strings.TrimSpace(line), " "); ok && slices.ContainsFunc(names, nodes.KnownHostsField(name).Matches) {
+		hostField, key, ok := strings.Cut(strings.TrimSpace(line), " ")
+		if ok && slices.ContainsFunc(names, nodes.KnownHostsField(hostField).Matches) {
 			out += host + " " + key + "\n"
 		}
 	}

@@ -23,7 +23,8 @@ func (OSFiles) Read(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	start, err := io.ReadAll(io.LimitReader(f, 64))
+
+	start, err := io.ReadAll(io.LimitReader(f, 64)) // enough to recognise a Debian package
 	if err != nil {
 		return nil, err
 	}
@@ -31,6 +32,7 @@ func (OSFiles) Read(path string) ([]byte, error) {
 	if steps.IsDeb(start) {
 		limit = textfile.MaxPackage
 	}
+
 	rest, err := textfile.ReadRest(f, limit)
 	if err != nil {
 		return nil, err

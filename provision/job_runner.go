@@ -35,22 +35,28 @@ func (j PlannedJob) Record(e engine.Event) { j.dir.Record(e) }
 // Work returns the operation that makes the changes in this process. It ends at once with ctx, and before its next change with its own
 // context. It changes nothing if the changes differ from confirmed, which can be nil. host is the name of this machine.
 func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host string) runner.Work {
-	return func(asked context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
+	return func(stopRequest context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
+
+		// A request to stop closes stop, which the engine checks before each change.
 		stop := make(chan struct{})
-		defer afterCancel(asked, func() { close(stop) })()
-		keepRunning := afterCancel(asked, cancel) // ends the wait for the lock
-		defer keepRunning()
+		unregisterStop := afterCancel(stopRequest, func() { close(stop) })
+		defer unregisterStop()
+
+		// While the run waits for the lock, a request to stop also cancels ctx. Announce is called once the run has the lock.
+		unregisterCancel := afterCancel(stopRequest, cancel)
+		defer unregisterCancel()
 
 		s := *j.session
 		s.Format = FormatJSON // the error has its causes, because `quorate status` shows it without the events
 		s.Options.Stop = stop
 		s.running = job
 		s.running.Announce = func(ctx context.Context) error {
-			keepRunning()
+			unregisterCancel()
 			return job.Announce(ctx)
 		}
+
 		var r runner.Result
 		res, err := s.run(ctx, confirmed, j.dir, onEvent)
 		if err == nil {
@@ -79,7 +85,7 @@ func afterCancel(ctx context.Context, do func()) (stop func() bool) {
 
 // render returns the result of a job in each format.
 func (s *Session) render(res *engine.Result) (r runner.Result) {
-	in := func(format string) (stdout, stderr string) {
+	renderAs := func(format string) (stdout, stderr string) {
 		var out, errs strings.Builder
 		writer := *s
 		writer.Format = format
@@ -88,8 +94,8 @@ func (s *Session) render(res *engine.Result) (r runner.Result) {
 		_ = writer.writeResult(res, nil) // a strings.Builder does not fail
 		return out.String(), errs.String()
 	}
-	r.Text, _ = in(FormatText)
-	r.JSONLine, _ = in(FormatJSONL)
-	r.JSON, r.Note = in(FormatJSON)
+	r.Text, _ = renderAs(FormatText)
+	r.JSONLine, _ = renderAs(FormatJSONL)
+	r.JSON, r.Note = renderAs(FormatJSON)
 	return r
 }

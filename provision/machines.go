@@ -47,13 +47,14 @@ func ReadMachines(ctx context.Context, c *spec.Cluster, set nodes.Set, want node
 		return nil, distinct(err)
 	}
 
+	// The connections are named by address, but the API needs the host names. These must be unique.
 	targets := make([]nodes.Target, len(out))
 	for i, m := range out {
-		at := c.Spec.Nodes[i].Name
-		targets[i] = nodes.Target{Name: m.Name, API: set.API(at), Shell: set.Shell(at)}
+		address := c.Spec.Nodes[i].Name
+		targets[i] = nodes.Target{Name: m.Name, API: set.API(address), Shell: set.Shell(address)}
 		if j := slices.IndexFunc(out[:i], func(o spec.Machine) bool { return o.Name == m.Name }); j >= 0 {
 			return nil, fmt.Errorf("the machines at %s and %s have the same host name %s: install one of them again with another name",
-				c.Spec.Nodes[j].Name, at, m.Name)
+				c.Spec.Nodes[j].Name, address, m.Name)
 		}
 	}
 
@@ -88,18 +89,18 @@ func distinct(err error) error {
 func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine, error) {
 	m := spec.Machine{Address: at.Management}
 	api := set.API(at.Name)
-	is, err := pve.ReadMembers(ctx, api)
+	members, err := pve.ReadMembers(ctx, api)
 	switch {
 	case err != nil:
 		return m, err
-	case is.Name != "":
+	case members.Name != "":
 		return m, fmt.Errorf("%s is already in cluster %s: `quorate provision import` writes a file for an existing cluster",
-			at.Name, is.Name)
-	case is.Node == "":
+			at.Name, members.Name)
+	case members.Node == "":
 		return m, fmt.Errorf("%s does not report its host name", at.Name)
 	}
 
-	m.Name = is.Node
+	m.Name = members.Node
 	if m.Network, err = pve.Interfaces(m.Name).ByName(ctx, api); err != nil {
 		return m, err
 	}
@@ -109,7 +110,7 @@ func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine
 
 	direct := m.Network.Holding(at.Management) != ""
 	if !direct { // there is a router or a tunnel
-		if m.Address, err = netip.ParseAddr(is.Nodes[0].IP); err != nil {
+		if m.Address, err = netip.ParseAddr(members.Nodes[0].IP); err != nil {
 			return m, fmt.Errorf("%s has no interface with this address, and reports no other address", at.Name)
 		}
 	}
@@ -128,8 +129,12 @@ func ClusterName(machines []spec.Machine) string {
 			prefix = prefix[:len(prefix)-1]
 		}
 	}
-	if prefix = strings.Trim(prefix, "-0123456789"); prefix == "" || len(prefix) > 7 {
+
+	const suffix = "-cluster"
+	const maxNameLength = 15 // the limit of Proxmox VE
+	prefix = strings.Trim(prefix, "-0123456789")
+	if prefix == "" || len(prefix+suffix) > maxNameLength {
 		prefix = "my"
 	}
-	return prefix + "-cluster"
+	return prefix + suffix
 }

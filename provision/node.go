@@ -69,17 +69,7 @@ func offlineMembers(m pve.Members, except string) []string {
 func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitoring, c NodeChange) error {
 	s.Spec.Spec.Monitoring = spec.Monitoring{}
 	if declared.Exporter.Install {
-		if _, err := s.FindCeph(ctx); err != nil {
-			return err
-		}
-		var err error
-		if slices.ContainsFunc(declared.Pager.Nodes, func(n string) bool { return !slices.Contains(s.Spec.NodeNames(), n) }) {
-			declared.Pager.Nodes, err = s.PagerNodes(ctx)
-			declared.Pager.Nodes = s.fillUp(declared.Pager.Nodes)
-		}
-		declared.Exporter.Package = cmp.Or(c.Package, declared.Exporter.Package)
-		s.Spec.Spec.Monitoring = declared
-		return err
+		return s.useDeclaredMonitoring(ctx, declared, c.Package)
 	}
 
 	monitored, err := parallel.Map(s.Spec.NodeNames(), func(node string) (bool, error) {
@@ -104,6 +94,25 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 	return err
 }
 
+// useDeclaredMonitoring puts the monitoring of the user's cluster file into s.Spec. deb replaces its Debian package, unless it is "".
+func (s *Session) useDeclaredMonitoring(ctx context.Context, declared spec.Monitoring, deb string) error {
+	if _, err := s.FindCeph(ctx); err != nil {
+		return err
+	}
+
+	// If the file puts a pager on a node that has left the cluster, the pagers are chosen as `quorate setup` does.
+	var err error
+	hasLeft := func(node string) bool { return !slices.Contains(s.Spec.NodeNames(), node) }
+	if slices.ContainsFunc(declared.Pager.Nodes, hasLeft) {
+		declared.Pager.Nodes, err = s.PagerNodes(ctx)
+		declared.Pager.Nodes = s.fillUp(declared.Pager.Nodes)
+	}
+
+	declared.Exporter.Package = cmp.Or(deb, declared.Exporter.Package)
+	s.Spec.Spec.Monitoring = declared
+	return err
+}
+
 // RemoveNode removes a living or a dead node from the cluster, and returns the exit code. accept lists risks of migrations.
 func (s *Session) RemoveNode(ctx context.Context, c NodeChange, accept []string) (int, error) {
 	if !spec.IsNodeName(c.Node) { // it becomes a part of paths
@@ -114,6 +123,7 @@ func (s *Session) RemoveNode(ctx context.Context, c NodeChange, accept []string)
 		return s.fail(err, false)
 	}
 
+	// The steps get a cluster file that has only the remaining members.
 	file := s.Spec
 	defer func() { s.Spec = file }()
 	s.Spec = &spec.Cluster{Metadata: file.Metadata}

@@ -27,6 +27,7 @@ func (s *Session) AddNode(ctx context.Context, c NodeChange, machine spec.Node, 
 	if err != nil {
 		return s.fail(err, false)
 	}
+
 	n, _ := s.Spec.Node(machine.Name)
 	a := steps.NewNodeAddition(n, c.StaysOff, s.asks(c))
 	j := &job{Job: a, command: "node add"}
@@ -47,14 +48,17 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 			strings.Join(offline, ", "), offline[0])
 	}
 
+	// To read the nodes, the session first needs a file that lists the members and the machine.
 	s.Spec = &spec.Cluster{Metadata: file.Metadata}
 	for _, member := range m.Nodes {
-		n, known := file.Node(member.Name)
-		if member.Name != machine.Name && !known {
-			return nil, fmt.Errorf("%s is in the cluster, but not in the cluster file: add it, or run the command without the file", member.Name)
-		} else if member.Name != machine.Name {
-			s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, n)
+		if member.Name == machine.Name {
+			continue
 		}
+		n, known := file.Node(member.Name)
+		if !known {
+			return nil, fmt.Errorf("%s is in the cluster, but not in the cluster file: add it, or run the command without the file", member.Name)
+		}
+		s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, n)
 	}
 	s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, machine)
 
@@ -67,7 +71,10 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 	}
 
 	found := nodes.TakeInventory(ctx, nodes.Targets(s.Spec.NodeNames(), set), nodes.Want{Parallel: s.Options.Parallel, Now: s.Clock.Now})
-	if old, listed := file.Node(machine.Name); listed && file.File() != "" {
+
+	// Describe the cluster as it was found. The user's cluster file adds the addresses that it has for the machine, and some settings.
+	hasUserFile := file.File() != ""
+	if old, listed := file.Node(machine.Name); listed && hasUserFile {
 		for _, name := range slices.Sorted(maps.Keys(old.NICs)) {
 			nics = append(nics, old.NICs[name])
 		}
@@ -77,7 +84,7 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 		return nil, err
 	}
 	grown.Spec.Access = file.Spec.Access
-	if file.File() != "" {
+	if hasUserFile {
 		grown.Spec.PVE.Repository = file.Spec.PVE.Repository
 		grown.Spec.PVE.Hosts = file.Spec.PVE.Hosts
 	}
@@ -95,7 +102,7 @@ func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []sp
 // waitForOldNetwork waits for the timer of an interrupted run. The addresses that the machine has until then would be taken for good.
 func (s *Session) waitForOldNetwork(ctx context.Context, set nodes.Set, machine spec.Node) error {
 	e := s.env(set)
-	machine.NICs = map[string]spec.NIC{"any": {}}
+	machine.NICs = map[string]spec.NIC{"any": {}} // WaitForOldNetwork skips a node without NICs
 	e.Spec = &spec.Cluster{Spec: spec.Spec{Nodes: []spec.Node{machine}}}
 	return e.WaitForOldNetwork(ctx, s.reportChanges())
 }
@@ -107,9 +114,10 @@ func (s *Session) checkMachine(found nodes.Inventory) error {
 	if err != nil {
 		return err
 	}
-	other := func(check string) bool { return !slices.Contains(checks, check) }
-	report.Findings = slices.DeleteFunc(report.Findings, func(f preflight.Finding) bool { return other(f.Check) })
-	report.Passed = slices.DeleteFunc(report.Passed, other)
+
+	isIrrelevant := func(check string) bool { return !slices.Contains(checks, check) }
+	report.Findings = slices.DeleteFunc(report.Findings, func(f preflight.Finding) bool { return isIrrelevant(f.Check) })
+	report.Passed = slices.DeleteFunc(report.Passed, isIrrelevant)
 	return s.judge(report)
 }
 

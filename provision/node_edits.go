@@ -24,7 +24,7 @@ func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, nod
 
 	edits := []string{"spec.nodes: remove " + node}
 	for _, g := range file.Spec.HA.Groups {
-		if _, names := g.Nodes[node]; names {
+		if _, hasNode := g.Nodes[node]; hasNode {
 			edits = append(edits, "HA group "+g.Name+": remove "+node+" from nodes")
 		}
 	}
@@ -75,47 +75,55 @@ func editsOf(file *spec.Cluster, edits []string) []string {
 func nodeEntry(file, found *spec.Cluster, n spec.Node) string {
 	text := fmt.Sprintf("    - name: %s\n      management: %s\n      nics:", n.Name, n.Management)
 	for _, name := range file.NetworkNames() {
-		for _, own := range slices.Sorted(maps.Keys(n.NICs)) {
-			nic := n.NICs[own]
-			cidr := file.Spec.Networks[name].CIDR
-			if hasNoSubnet := cidr.IsSingleIP() && cidr == found.Spec.Networks[own].CIDR; !hasNoSubnet && !cidr.Contains(nic.Address) {
-				continue
-			}
+		inFile := file.Spec.Networks[name]
+		for _, foundName := range slices.Sorted(maps.Keys(n.NICs)) {
+			nic := n.NICs[foundName]
+			onNode := found.Spec.Networks[foundName]
 
-			text += fmt.Sprintf("\n        %s: {address: %q", name, nic.Address)
-			if vlan := found.Spec.Networks[own].VLAN; nic.Port != "" && vlan != 0 && file.Spec.Networks[name].VLAN == 0 {
-				text += fmt.Sprintf(", port: %s.%d", nic.Port, vlan)
-			} else if nic.Port != "" {
-				text += ", port: " + nic.Port
+			// A network without a subnet has a single address as its CIDR, which does not contain the addresses of the other nodes.
+			isSameWithoutSubnet := inFile.CIDR.IsSingleIP() && inFile.CIDR == onNode.CIDR
+			if isSameWithoutSubnet || inFile.CIDR.Contains(nic.Address) {
+				text += "\n        " + name + ": " + nicEntry(nic, inFile.VLAN, onNode.VLAN)
+				break
 			}
-			if nic.Unmanaged {
-				text += ", unmanaged: true"
-			}
-			text += "}"
-			break
 		}
 	}
 	return text
 }
 
+// nicEntry returns a NIC as YAML in one line. If the node uses a VLAN that its network does not have in the file, the port gets this VLAN.
+func nicEntry(nic spec.NIC, vlanInFile, vlanOnNode int) string {
+	text := fmt.Sprintf("{address: %q", nic.Address)
+	if nic.Port != "" {
+		text += ", port: " + nic.Port
+		if vlanOnNode != 0 && vlanInFile == 0 {
+			text += fmt.Sprintf(".%d", vlanOnNode)
+		}
+	}
+	if nic.Unmanaged {
+		text += ", unmanaged: true"
+	}
+	return text + "}"
+}
+
 // editsOfLists compares the daemons of Ceph, the pagers and the quorum device of the file with the cluster.
 func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed string) (edits []string) {
-	differs := func(path string, have, want []string) {
-		slices.Sort(want)
-		if !slices.Equal(slices.Sorted(slices.Values(have)), want) {
-			edits = append(edits, path+": ["+strings.Join(want, ", ")+"]")
+	addIfDifferent := func(path string, inFile, inCluster []string) {
+		slices.Sort(inCluster)
+		if !slices.Equal(slices.Sorted(slices.Values(inFile)), inCluster) {
+			edits = append(edits, path+": ["+strings.Join(inCluster, ", ")+"]")
 		}
 	}
 	if pagers := s.Spec.Spec.Monitoring.Pager.Nodes; len(file.Spec.Monitoring.Pager.Nodes) > 0 && len(pagers) > 0 {
-		differs("spec.monitoring.pager.nodes", file.Spec.Monitoring.Pager.Nodes, slices.Clone(pagers))
+		addIfDifferent("spec.monitoring.pager.nodes", file.Spec.Monitoring.Pager.Nodes, slices.Clone(pagers))
 	}
 
-	unknown := func(err error) []string {
+	withReadError := func(err error) []string {
 		return append(edits, "the rest could not be read, `quorate provision plan` shows it: "+err.Error())
 	}
 	state, err := s.env(s.nodes()).State(ctx)
 	if err = errors.Join(err, state.Unread[cluster.PartVotes], state.Unread[cluster.PartCeph]); err != nil {
-		return unknown(err)
+		return withReadError(err)
 	}
 	if file.HasQDevice() && !state.Votes.QDevice {
 		edits = append(edits, "spec.corosync.qdevice: none")
@@ -124,13 +132,18 @@ func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed 
 	if !file.Spec.Ceph.Declared() || !state.Ceph.Runs() {
 		return edits
 	}
-	for _, kind := range []struct {
-		name, key string
-		have      []string
-	}{{"mon", "monitors", file.Spec.Ceph.Monitors}, {"mgr", "managers", file.Spec.Ceph.Managers}, {"mds", "mds", file.Spec.Ceph.MDS}} {
+	kinds := []struct {
+		name, key string // in the API, and in the file
+		inFile    []string
+	}{
+		{"mon", "monitors", file.Spec.Ceph.Monitors},
+		{"mgr", "managers", file.Spec.Ceph.Managers},
+		{"mds", "mds", file.Spec.Ceph.MDS},
+	}
+	for _, kind := range kinds {
 		daemons, err := pve.ReadCephDaemons(ctx, s.nodes().API(state.Ceph.Node), state.Ceph.Node, kind.name)
 		if err != nil {
-			return unknown(err)
+			return withReadError(err)
 		}
 		var hosts []string
 		for _, d := range daemons {
@@ -138,7 +151,7 @@ func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed 
 				hosts = append(hosts, d.Host)
 			}
 		}
-		differs("spec.ceph."+kind.key, kind.have, hosts)
+		addIfDifferent("spec.ceph."+kind.key, kind.inFile, hosts)
 	}
 	return edits
 }

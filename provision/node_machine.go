@@ -24,6 +24,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	}
 	machine := probe.Spec.Nodes[0]
 
+	// If an online member has the address, the session can reach the machine already.
 	m, err := s.members(ctx, "")
 	if err != nil {
 		return machine, err
@@ -34,6 +35,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 		}
 	}
 
+	// Connect with an empty known_hosts file, so that the user is asked about the host key, and remember this key.
 	dir, err := os.MkdirTemp("", "quorate-")
 	if err != nil {
 		return machine, err
@@ -60,10 +62,11 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	if err != nil || !spec.IsNodeName(own.Node) {
 		return machine, fmt.Errorf("%s does not report its name in /etc/pve/.members: check `systemctl status pve-cluster` there", address)
 	}
-	if _, online := m.Has(own.Node); online && own.Name != m.Name {
+	_, nameIsOnline := m.Has(own.Node)
+	if nameIsOnline && own.Name != m.Name {
 		return machine, fmt.Errorf("the machine at %s has the name %s, like a member that is online: install it with another name", address, own.Node)
 	}
-	if _, online := m.Has(own.Node); !online && own.Name != "" {
+	if !nameIsOnline && own.Name != "" {
 		return machine, fmt.Errorf("the machine at %s is no new installation, but an offline member of the cluster %s: "+
 			"check corosync there, and run this again when it is online; or install it again", address, own.Name)
 	}

@@ -62,31 +62,45 @@ func (s *Session) save(p *engine.Plan, file string) error {
 // detailed, the exit code is 2 if there are changes.
 func (s *Session) Plan(ctx context.Context, file string, detailed bool) (int, error) {
 	p, err := s.plan(ctx, false)
-	if err == nil && s.Format == FormatText {
-		err = p.WriteText(s.Redact.Writer(s.Out), s.Colour)
-	} else if err == nil {
-		err = engine.WriteJSON(s.Out, p.Redacted(s.Redact))
-	}
-
-	if err == nil && file != "" {
-		err = s.save(p, file)
-	}
-	if err == nil {
-		err = p.Blocked()
-	}
-	if err == nil && s.Format == FormatText {
-		next := "`quorate provision verify -f " + s.Spec.File() + "` checks the state of the cluster"
-		if p.Writes() > 0 {
-			next = "`quorate provision apply -f " + s.Spec.File() + "` makes these changes"
-		}
-		err = s.writeNext(next)
-	}
-
-	switch {
-	case err != nil:
+	if err != nil {
 		return s.fail(err, false)
-	case detailed && p.Writes() > 0:
+	}
+	if err := s.writePlan(p, file); err != nil {
+		return s.fail(err, false)
+	}
+
+	if detailed && p.Writes() > 0 {
 		return engine.ExitChanges, nil
 	}
 	return engine.ExitOK, nil
+}
+
+// writePlan shows a plan, and saves it unless file is "". It returns an error also if the plan cannot be applied.
+func (s *Session) writePlan(p *engine.Plan, file string) error {
+	var err error
+	if s.Format == FormatText {
+		err = p.WriteText(s.Redact.Writer(s.Out), s.Colour)
+	} else {
+		err = engine.WriteJSON(s.Out, p.Redacted(s.Redact))
+	}
+	if err != nil {
+		return err
+	}
+
+	if file != "" {
+		if err := s.save(p, file); err != nil {
+			return err
+		}
+	}
+	if err := p.Blocked(); err != nil {
+		return err
+	}
+
+	if s.Format != FormatText {
+		return nil
+	}
+	if p.Writes() > 0 {
+		return s.writeNext("`quorate provision apply -f " + s.Spec.File() + "` makes these changes")
+	}
+	return s.writeNext("`quorate provision verify -f " + s.Spec.File() + "` checks the state of the cluster")
 }

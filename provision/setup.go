@@ -67,6 +67,7 @@ func (s *Session) PrepareSetup(ctx context.Context, deb string) error {
 	if err != nil {
 		return err
 	}
+
 	s.Spec.Spec.Monitoring = Exporters(s.TokenFile(), ceph)
 	s.Spec.Spec.Monitoring.Exporter.Package = deb
 	s.Preflight = false
@@ -92,12 +93,12 @@ func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
 
 // fillUp adds only nodes that the run changes, and only if it changes all pagers: each one must know the others.
 func (s *Session) fillUp(pagers []string) []string {
-	stays := func(name string) bool { return len(s.Options.Nodes) > 0 && !slices.Contains(s.Options.Nodes, name) }
-	if slices.ContainsFunc(pagers, stays) {
+	isExcluded := func(name string) bool { return len(s.Options.Nodes) > 0 && !slices.Contains(s.Options.Nodes, name) }
+	if slices.ContainsFunc(pagers, isExcluded) {
 		return pagers
 	}
 	for _, name := range s.Spec.NodeNames() {
-		if len(pagers) < pager.Wanted && !stays(name) && !slices.Contains(pagers, name) {
+		if len(pagers) < pager.Wanted && !isExcluded(name) && !slices.Contains(pagers, name) {
 			pagers = append(pagers, name)
 		}
 	}
@@ -113,6 +114,7 @@ func (s *Session) installedPagers(ctx context.Context) ([]string, error) {
 		}
 		return program, nil
 	})
+
 	var have []string
 	for i, program := range programs {
 		if program != "" {

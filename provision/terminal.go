@@ -113,12 +113,12 @@ func (*Terminal) File(_ context.Context, path string) (string, error) {
 	defer f.Close()
 
 	// Check the open file, because the path can lead to another file a moment later.
-	i, err := f.Stat()
+	info, err := f.Stat()
 	if err != nil {
 		return "", err
 	}
-	if m := i.Mode().Perm(); m&0o077 != 0 {
-		return "", fmt.Errorf("other users can read %s (mode %04o): run `chmod 600 %[1]s`", path, m)
+	if mode := info.Mode().Perm(); mode&0o077 != 0 {
+		return "", fmt.Errorf("other users can read %s (mode %04o): run `chmod 600 %[1]s`", path, mode)
 	}
 
 	data, err := textfile.ReadRest(f, textfile.MaxConfig)

@@ -25,129 +25,184 @@ func Verify(ctx context.Context, e *steps.Env, accept []string) Report {
 
 // verify also returns the state of Ceph that it has judged. changed says that apply has just changed the cluster.
 func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (Report, *cluster.Ceph) {
-	r := Report{Cluster: e.Spec.Metadata.Name, At: e.Clock.Now().UTC()}
-	// check adds a check. read returns what was found, and whether this is correct.
-	check := func(name, want string, read func() (ok bool, found string, err error)) {
-		c := Check{Name: name, Want: want, Result: OK}
-		began := e.Clock.Now()
-		ok, found, err := read()
-		c.Found, c.Took = found, e.Clock.Now().Sub(began).Seconds()
-		if err != nil {
-			c.Result, c.Found = Unknown, err.Error()
-		} else if !ok {
-			c.Result = Failed
-		}
-		r.Checks = append(r.Checks, c)
-	}
+	v := &verifier{env: e, accept: accept, changed: changed}
+	v.report = Report{Cluster: e.Spec.Metadata.Name, At: e.Clock.Now().UTC()}
+	v.state, v.stateErr = e.State(ctx)
 
-	// none adds a check that passes if the list is empty.
-	none := func(needed bool, name, want, prefix string, list func(context.Context) ([]string, error)) {
-		if needed {
-			check(name, want, func() (bool, string, error) {
-				found, err := list(ctx)
-				if len(found) == 0 {
-					return true, "all", err
-				}
-				return false, prefix + strings.Join(found, ", "), err
-			})
-		}
+	v.checkQuorum(ctx)
+	if e.Spec.Spec.Ceph.Declared() {
+		v.checkCeph()
 	}
+	v.checkServices(ctx)
+	return v.report, v.state.Ceph
+}
 
-	file := e.Spec.Spec
-	s, err := e.State(ctx)
-	check("quorate", "cluster "+r.Cluster+" has quorum", func() (bool, string, error) {
+// A verifier collects the checks of one Report.
+type verifier struct {
+	env     *steps.Env
+	accept  []string // health checks of Ceph to ignore
+	changed bool     // apply has just changed the cluster
+
+	state    cluster.State
+	stateErr error // why state could not be read
+	report   Report
+}
+
+// add adds a check to the report. want is the expected state. read returns whether the check passes, and what it has found.
+func (v *verifier) add(name, want string, read func() (ok bool, found string, err error)) {
+	began := v.env.Clock.Now()
+	ok, found, err := read()
+	c := Check{Name: name, Want: want, Result: OK, Found: found, Took: v.env.Clock.Now().Sub(began).Seconds()}
+	if err != nil {
+		c.Result = Unknown
+		c.Found = err.Error()
+	} else if !ok {
+		c.Result = Failed
+	}
+	v.report.Checks = append(v.report.Checks, c)
+}
+
+// addProblems adds a check that passes if list returns no problems. The report shows the problems after prefix.
+func (v *verifier) addProblems(ctx context.Context, name, want, prefix string, list func(context.Context) ([]string, error)) {
+	v.add(name, want, func() (bool, string, error) {
+		problems, err := list(ctx)
+		if len(problems) == 0 {
+			return true, "all", err
+		}
+		return false, prefix + strings.Join(problems, ", "), err
+	})
+}
+
+// addCeph adds a check of Ceph. read is only called if Ceph runs and its state is known.
+func (v *verifier) addCeph(name, want string, read func(*cluster.Ceph) (ok bool, found string)) {
+	v.add(name, want, func() (bool, string, error) {
+		if err := cmp.Or(v.stateErr, v.state.Unread[cluster.PartCeph]); err != nil || !v.state.Ceph.Runs() {
+			return false, "Ceph is not installed", err
+		}
+		ok, found := read(v.state.Ceph)
+		return ok, found, nil
+	})
+}
+
+// checkQuorum checks the quorum, the votes, and that all nodes are online.
+func (v *verifier) checkQuorum(ctx context.Context) {
+	s := v.state
+	v.add("quorate", "cluster "+v.report.Cluster+" has quorum", func() (bool, string, error) {
 		switch {
-		case err != nil:
-			return false, "", err
+		case v.stateErr != nil:
+			return false, "", v.stateErr
 		case s.Name == "":
 			return false, s.Reader + " is not in a cluster", nil
 		case !*s.Quorate:
 			return false, "cluster " + s.Name + " has no quorum", nil
 		}
-		return s.Name == r.Cluster, "cluster " + s.Name + " has quorum", nil
+		return s.Name == v.report.Cluster, "cluster " + s.Name + " has quorum", nil
 	})
 
-	check("votes", "all votes are present", func() (bool, string, error) {
+	v.add("votes", "all votes are present", func() (bool, string, error) {
 		if s.Votes == nil {
-			return false, "", cmp.Or(err, s.Unread[cluster.PartVotes])
+			return false, "", cmp.Or(v.stateErr, s.Unread[cluster.PartVotes])
 		}
-		return s.Votes.Present == s.Votes.Expected && s.Votes.Present > 0, fmt.Sprintf("%d of %d", s.Votes.Present, s.Votes.Expected), nil
-	})
-	none(true, "nodes-online", "all nodes of the cluster file", "offline: ", func(context.Context) ([]string, error) {
-		return slices.DeleteFunc(e.Spec.NodeNames(), func(name string) bool { n, _ := s.Node(name); return n.Online }), err
+		allPresent := s.Votes.Present == s.Votes.Expected && s.Votes.Present > 0
+		return allPresent, fmt.Sprintf("%d of %d", s.Votes.Present, s.Votes.Expected), nil
 	})
 
-	// ceph adds a check of Ceph.
-	ceph := func(name, want string, read func(v *cluster.Ceph) (ok bool, found string)) {
-		if file.Ceph.Declared() {
-			check(name, want, func() (bool, string, error) {
-				if err := cmp.Or(err, s.Unread[cluster.PartCeph]); err != nil || !s.Ceph.Runs() {
-					return false, "Ceph is not installed", err
-				}
-				ok, found := read(s.Ceph)
-				return ok, found, nil
-			})
+	v.addProblems(ctx, "nodes-online", "all nodes of the cluster file", "offline: ", func(context.Context) ([]string, error) {
+		var offline []string
+		for _, name := range v.env.Spec.NodeNames() {
+			if n, _ := s.Node(name); !n.Online {
+				offline = append(offline, name)
+			}
 		}
-	}
+		return offline, v.stateErr
+	})
+}
+
+// checkCeph checks the health, the monitors, the OSDs and the placement groups.
+func (v *verifier) checkCeph() {
+	file := v.env.Spec.Spec
 
 	health := "HEALTH_OK"
-	if len(accept) > 0 {
-		health += ", or only " + strings.Join(accept, ", ")
+	if len(v.accept) > 0 {
+		health += ", or only " + strings.Join(v.accept, ", ")
 	}
-	ceph("ceph-health", health, func(v *cluster.Ceph) (bool, string) {
-		accept := accept
-		if changed && onlyMoves(v, changed) {
-			accept = append(slices.Clone(accept), cephhealth.PGDegraded)
-		}
-		found := strings.TrimSpace(v.Health + " " + strings.Join(v.Codes(), ", "))
-		if slices.ContainsFunc(v.Checks, func(k cluster.Check) bool { return !k.Muted && cephhealth.CheckNamed(k.Code).KeyType }) {
-			found += " (the checks about key types do not count here; see `quorate runbook CephKeysInsecure`)"
-		}
-		return len(s.Accept(accept).Ceph.Codes()) == 0, found
-	})
+	v.addCeph("ceph-health", health, v.judgeCephHealth)
 
-	ceph("ceph-monitors", "all in quorum", func(v *cluster.Ceph) (bool, string) {
-		missing := slices.DeleteFunc(slices.Clone(file.Ceph.Monitors), func(n string) bool { return slices.Contains(v.Quorum, n) })
+	v.addCeph("ceph-monitors", "all in quorum", func(c *cluster.Ceph) (bool, string) {
+		missing := slices.DeleteFunc(slices.Clone(file.Ceph.Monitors), func(n string) bool { return slices.Contains(c.Quorum, n) })
 		if len(missing) > 0 {
 			return false, "not in quorum: " + strings.Join(missing, ", ")
 		}
-		return true, "in quorum: " + strings.Join(v.Quorum, ", ")
+		return true, "in quorum: " + strings.Join(c.Quorum, ", ")
 	})
 
 	osds := spec.CountOSDs(file.Nodes...)
-	if s.Ceph.Runs() { // OSDs that the file does not list must run too
-		osds = max(osds, s.Ceph.Num)
+	if v.state.Ceph.Runs() { // OSDs that the file does not list must run too
+		osds = max(osds, v.state.Ceph.Num)
 	}
-	ceph("ceph-osds", fmt.Sprintf("%d OSDs, all up and in", osds), func(v *cluster.Ceph) (bool, string) {
-		return v.Up == v.Num && v.In == v.Num && v.Num >= osds, fmt.Sprintf("%d OSDs, %d up, %d in", v.Num, v.Up, v.In)
+	v.addCeph("ceph-osds", fmt.Sprintf("%d OSDs, all up and in", osds), func(c *cluster.Ceph) (bool, string) {
+		allUpAndIn := c.Up == c.Num && c.In == c.Num
+		return allUpAndIn && c.Num >= osds, fmt.Sprintf("%d OSDs, %d up, %d in", c.Num, c.Up, c.In)
 	})
 
-	ceph("ceph-placement-groups", "all active and clean", func(v *cluster.Ceph) (bool, string) {
-		if onlyMoves(v, changed) {
-			return true, fmt.Sprintf("all %d are active, and data still moves: %s", v.PGs, strings.Join(v.States, ", "))
+	v.addCeph("ceph-placement-groups", "all active and clean", func(c *cluster.Ceph) (bool, string) {
+		if onlyMoves(c, v.changed) {
+			return true, fmt.Sprintf("all %d are active, and data still moves: %s", c.PGs, strings.Join(c.States, ", "))
 		}
-		if v.Unclean > 0 {
-			return false, fmt.Sprintf("%d of %d are not active and clean: %s", v.Unclean, v.PGs, strings.Join(v.States, ", "))
+		if c.Unclean > 0 {
+			return false, fmt.Sprintf("%d of %d are not active and clean: %s", c.Unclean, c.PGs, strings.Join(c.States, ", "))
 		}
-		return true, fmt.Sprintf("all %d", v.PGs)
+		return true, fmt.Sprintf("all %d", c.PGs)
 	})
+}
 
-	haGuests := slices.ContainsFunc(file.Guests, func(g spec.Guest) bool { return g.HA != nil })
-	none(true, "same-view", "every node reports all other nodes online", "", e.Problems(steps.DifferentViews))
-	none(len(file.Storage) > 0, "storages", "active on all their nodes", "not active: ", e.Problems(steps.InactiveStorages))
-	none(len(file.Guests) > 0, "guest-disks", "all disks are on the storages of the cluster file", "", e.Problems(steps.MisplacedDisks))
-	none(haGuests, "ha-services", "all HA guests are started", "", e.Problems(steps.HANotStarted))
-	if haGuests {
-		check("ha-master", "an active HA manager", func() (bool, string, error) {
-			if s.HA == nil || s.HA.Arming == pve.HAStandby {
-				return false, "none", cmp.Or(err, s.Unread[cluster.PartHA])
+// judgeCephHealth returns whether Ceph reports only health checks that are accepted. While data moves after a change, PG_DEGRADED is
+// accepted too.
+func (v *verifier) judgeCephHealth(c *cluster.Ceph) (ok bool, found string) {
+	accept := v.accept
+	if v.changed && onlyMoves(c, v.changed) {
+		accept = append(slices.Clone(accept), cephhealth.PGDegraded)
+	}
+
+	found = strings.TrimSpace(c.Health + " " + strings.Join(c.Codes(), ", "))
+	isAboutKeyTypes := func(k cluster.Check) bool { return !k.Muted && cephhealth.CheckNamed(k.Code).KeyType }
+	if slices.ContainsFunc(c.Checks, isAboutKeyTypes) {
+		found += " (the checks about key types do not count here; see `quorate runbook CephKeysInsecure`)"
+	}
+	return len(v.state.Accept(accept).Ceph.Codes()) == 0, found
+}
+
+// checkServices checks that the nodes see each other. It also checks the storages, guests, HA, backup jobs and exporters, if the cluster
+// file has them.
+func (v *verifier) checkServices(ctx context.Context) {
+	e := v.env
+	file := e.Spec.Spec
+
+	v.addProblems(ctx, "same-view", "every node reports all other nodes online", "", e.Problems(steps.DifferentViews))
+	if len(file.Storage) > 0 {
+		v.addProblems(ctx, "storages", "active on all their nodes", "not active: ", e.Problems(steps.InactiveStorages))
+	}
+	if len(file.Guests) > 0 {
+		v.addProblems(ctx, "guest-disks", "all disks are on the storages of the cluster file", "", e.Problems(steps.MisplacedDisks))
+	}
+
+	if slices.ContainsFunc(file.Guests, func(g spec.Guest) bool { return g.HA != nil }) {
+		v.addProblems(ctx, "ha-services", "all HA guests are started", "", e.Problems(steps.HANotStarted))
+		v.add("ha-master", "an active HA manager", func() (bool, string, error) {
+			ha := v.state.HA
+			if ha == nil || ha.Arming == pve.HAStandby {
+				return false, "none", cmp.Or(v.stateErr, v.state.Unread[cluster.PartHA])
 			}
-			return true, s.HA.Master, nil
+			return true, ha.Master, nil
 		})
 	}
-	none(len(file.Backup.Jobs) > 0, "backup-jobs", "enabled, with a next run time", "", e.Problems(steps.JobsOff))
-	none(file.Monitoring.Exporter.Install, "exporters", "running on all nodes", "not running on ", e.Problems(steps.ExportersDown))
-	return r, s.Ceph
+
+	if len(file.Backup.Jobs) > 0 {
+		v.addProblems(ctx, "backup-jobs", "enabled, with a next run time", "", e.Problems(steps.JobsOff))
+	}
+	if file.Monitoring.Exporter.Install {
+		v.addProblems(ctx, "exporters", "running on all nodes", "not running on ", e.Problems(steps.ExportersDown))
+	}
 }
 
 // Verify checks whether the cluster is healthy and matches the file, and returns the exit code. accept lists health checks of Ceph to

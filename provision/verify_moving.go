@@ -52,5 +52,8 @@ func onlyMoves(c *cluster.Ceph, changed bool) bool {
 	if !c.Runs() || c.Unclean == 0 || c.Up < c.Num || !pve.DataMoves(c.States) {
 		return false
 	}
-	return changed || !slices.ContainsFunc(c.States, func(s string) bool { return strings.Contains(s, "degraded") || strings.Contains(s, "undersized") })
+	lacksCopies := func(state string) bool {
+		return strings.Contains(state, "degraded") || strings.Contains(state, "undersized")
+	}
+	return changed || !slices.ContainsFunc(c.States, lacksCopies)
 }

@@ -53,7 +53,9 @@ func Apply(ctx context.Context, steps []Step, want *Plan, opt Options) (*Result,
 
 	r := &run{opt: opt}
 	err = r.steps(ctx, steps, res)
-	res.Changed, res.Warnings, res.Touched = int(r.changed.Load()), int(r.warnings.Load()), r.touched.Load()
+	res.Changed = int(r.changed.Load())
+	res.Warnings = int(r.warnings.Load())
+	res.Touched = r.touched.Load()
 	opt.OnEvent(Event{Time: opt.Clock.Now(), Event: EventEnd, Text: res.Summary(), Pct: 100, Seconds: opt.Clock.Now().Sub(begun).Seconds()})
 	return res, err
 }
@@ -88,15 +90,16 @@ type run struct {
 
 func (r *run) percent() int { return min(100, 100*int(r.done.Load())/max(r.total, 1)) }
 
-// steps runs the steps that have changes, and the steps that they need: a new change can only be made when those are
-// complete.
-func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
-	changes, needed := map[string]int{}, map[string]bool{}
-	for _, p := range res.Plan.Steps {
+// workOfSteps selects the steps to run, and returns the units of work of each one, by name. A step runs if it has changes. It also runs
+// if a later step that runs needs it, because its Wait must have returned before that later step starts.
+func workOfSteps(steps []Step, plan *Plan) map[string]int {
+	changes := map[string]int{}
+	for _, p := range plan.Steps {
 		changes[p.ID] = len(Of(p.Changes, Create, Update))
 	}
 
-	counts := map[string]int{} // of the steps to run, for the percentage
+	work := map[string]int{}
+	needed := map[string]bool{}
 	for _, s := range slices.Backward(steps) {
 		n, planned := changes[s.Name]
 		if n == 0 && !needed[s.Name] {
@@ -105,28 +108,36 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 		for _, id := range s.Needs {
 			needed[id] = true
 		}
-		if planned {
-			counts[s.Name] = n + 1
-			r.total += n + 1
+		if planned { // Options.Target can exclude a step that is needed
+			work[s.Name] = n + 1
 		}
 	}
+	return work
+}
 
-	ended := 0                    // changes and checks of the steps before
-	failed := map[string]string{} // the step whose failure is the cause, by the steps that failed or cannot run
+// steps runs the steps in their order, and records their outcome in res. If a step fails, the steps that need it are skipped.
+func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
+	work := workOfSteps(steps, res.Plan)
+	for _, s := range steps {
+		r.total += work[s.Name]
+	}
+
+	ended := 0                       // units of work of the steps so far
+	blockedBy := map[string]string{} // for each step that has failed or cannot run, the name of the step that has failed
 	var errs []error
 	for _, s := range steps {
 		for _, id := range s.Needs {
-			if failed[s.Name] == "" && failed[id] != "" {
-				failed[s.Name] = failed[id]
+			if blockedBy[s.Name] == "" && blockedBy[id] != "" {
+				blockedBy[s.Name] = blockedBy[id]
 			}
 		}
-		if counts[s.Name] == 0 {
+		if work[s.Name] == 0 {
 			continue
 		}
 
 		r.done.Store(int64(ended))
-		ended += counts[s.Name]
-		if cause := failed[s.Name]; cause != "" {
+		ended += work[s.Name]
+		if cause := blockedBy[s.Name]; cause != "" {
 			res.Skipped = append(res.Skipped, s.Name)
 			r.send(s, Event{Event: EventSkip, Text: fmt.Sprintf("skipped, because step %s failed", cause)})
 			continue
@@ -141,7 +152,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 			return errors.Join(append(errs, err)...)
 		}
 
-		failed[s.Name] = s.Name
+		blockedBy[s.Name] = s.Name
 		for _, err := range parts(err) {
 			e := stepError(s, nil, err)
 			res.Failed = append(res.Failed, e)
@@ -166,7 +177,9 @@ func parts(err error) []error {
 }
 
 func (r *run) send(s Step, e Event) {
-	e.Time, e.Step, e.Pct = r.opt.Clock.Now(), s.Name, r.percent()
+	e.Time = r.opt.Clock.Now()
+	e.Step = s.Name
+	e.Pct = r.percent()
 	r.opt.OnEvent(e)
 }
 
@@ -177,8 +190,10 @@ func (r *run) step(ctx context.Context, s Step, ended int) error {
 
 	changed := 0
 	policy := wait.Policy{
-		Clock: r.opt.Clock, Tries: r.opt.Attempts, Pauses: []time.Duration{2 * time.Second, 5 * time.Second, 10 * time.Second, 20 * time.Second, 40 * time.Second},
-		Again: r.repeatable,
+		Clock:  r.opt.Clock,
+		Tries:  r.opt.Attempts,
+		Pauses: []time.Duration{2 * time.Second, 5 * time.Second, 10 * time.Second, 20 * time.Second, 40 * time.Second},
+		Again:  r.repeatable,
 		Report: func(err error) {
 			r.send(s, Event{Event: EventRetry, Text: err.Error(), Node: stepError(s, nil, err).Node})
 		},
@@ -206,7 +221,12 @@ func (r *run) repeatable(err error) bool {
 	if r.changed.Load() > 0 {
 		again = r.opt.Awaitable
 	}
-	return !slices.ContainsFunc(parts(err), func(e error) bool { return errors.Is(e, ErrInterrupted) || !again(e) })
+	for _, part := range parts(err) {
+		if errors.Is(part, ErrInterrupted) || !again(part) {
+			return false
+		}
+	}
+	return true
 }
 
 // try makes the changes of a step, waits, and reads the state again to check the result.
@@ -238,30 +258,37 @@ func (r *run) try(ctx context.Context, s Step, began time.Time) (changed int, er
 	if len(todo) == 0 {
 		return 0, nil
 	}
+	if err := r.checkComplete(ctx, s, report); err != nil {
+		return 0, err
+	}
+	return len(todo), nil
+}
 
+// checkComplete returns an error if a step still plans changes after it has made them. It tries for some seconds, because a change on
+// one node can become visible on the others a moment later.
+func (r *run) checkComplete(ctx context.Context, s Step, report Reporter) error {
 	var left []Change
-	// A change on one node can be visible on the others a moment later.
 	p := wait.Poll{Clock: r.opt.Clock, What: "the changes to be visible", Limit: 10 * time.Second, Show: report.ShowWait("")}
-	err = p.Until(ctx, func(ctx context.Context) (done bool, _ string, err error) {
+	err := p.Until(ctx, func(ctx context.Context) (done bool, _ string, err error) {
 		left, err = r.read(ctx, s)
 		if len(left) == 0 {
 			return true, "", err
 		}
 		return false, left[0].String(), err
 	})
-
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
-		return 0, err
+		return err
 	}
-	if len(left) > 0 {
-		var texts []string
-		for _, c := range left {
-			texts = append(texts, c.String())
-		}
-		return 0, &StepError{Step: s.Name, Node: left[0].Node, Path: left[0].Path,
-			Err: fmt.Errorf("the cluster still differs after the changes; still to do: %s", strings.Join(texts, "; "))}
+	if len(left) == 0 {
+		return nil
 	}
-	return len(todo), nil
+
+	var texts []string
+	for _, c := range left {
+		texts = append(texts, c.String())
+	}
+	return &StepError{Step: s.Name, Node: left[0].Node, Path: left[0].Path,
+		Err: fmt.Errorf("the cluster still differs after the changes; still to do: %s", strings.Join(texts, "; "))}
 }
 
 func (r *run) read(ctx context.Context, s Step) ([]Change, error) {
@@ -271,7 +298,8 @@ func (r *run) read(ctx context.Context, s Step) ([]Change, error) {
 	}
 	if forbidden := Of(found, Forbidden); len(forbidden) > 0 {
 		c := forbidden[0]
-		return nil, &StepError{Step: s.Name, Node: c.Node, Path: c.Path, Err: errors.New(strings.TrimPrefix(c.String(), c.Node+": "))}
+		text := strings.TrimPrefix(c.String(), c.Node+": ") // a StepError names the node itself
+		return nil, &StepError{Step: s.Name, Node: c.Node, Path: c.Path, Err: errors.New(text)}
 	}
 	return Of(found, Create, Update), nil
 }
@@ -282,7 +310,7 @@ func (r *run) nodes(ctx context.Context, s Step, todo []Change, began time.Time)
 	if s.Spread < 0 {
 		width = r.opt.Parallel
 	}
-	free := make(chan struct{}, max(width, 1))
+	slots := make(chan struct{}, max(width, 1))
 
 	var names []string
 	for _, c := range todo {
@@ -294,13 +322,16 @@ func (r *run) nodes(ctx context.Context, s Step, todo []Change, began time.Time)
 	errs := make([]error, len(names))
 	var changing sync.WaitGroup
 	for i, name := range names {
-		free <- struct{}{}
+		slots <- struct{}{}
+
+		// With one node at a time, the previous node is done here. Its failure ends the step.
 		if width <= 1 && i > 0 && errs[i-1] != nil && !s.CarryOn {
 			break
 		}
+		ofNode := slices.DeleteFunc(slices.Clone(todo), func(c Change) bool { return c.Node != name })
 		changing.Go(func() {
-			defer func() { <-free }()
-			errs[i] = r.changes(ctx, s, slices.DeleteFunc(slices.Clone(todo), func(c Change) bool { return c.Node != name }), began)
+			defer func() { <-slots }()
+			errs[i] = r.changes(ctx, s, ofNode, began)
 		})
 	}
 	changing.Wait()
@@ -339,7 +370,8 @@ func (r *run) reporter(s Step, began time.Time, path string) Reporter {
 		} else if path != "" {
 			r.touched.Store(true) // the change has started
 		}
-		e.Path, e.Seconds = path, r.opt.Clock.Now().Sub(began).Seconds()
+		e.Path = path
+		e.Seconds = r.opt.Clock.Now().Sub(began).Seconds()
 		r.send(s, e)
 	}}
 }

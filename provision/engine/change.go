@@ -57,9 +57,11 @@ func (c Change) isRisky() bool { return c.Risk == Medium || c.Risk == High }
 
 // String returns the change in one line: "pve1: create a Ceph monitor".
 func (c Change) String() string {
-	text, note := cmp.Or(c.Text, c.Path), c.Note
+	text := cmp.Or(c.Text, c.Path)
+	note := c.Note
 	if c.Action == Forbidden {
-		text, note = "cannot "+text+": "+c.Note, ""
+		text = "cannot " + text + ": " + c.Note
+		note = ""
 	}
 	if c.Node != "" {
 		text = c.Node + ": " + text

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -89,7 +88,9 @@ func (o Options) withDefaults() Options {
 	if o.Again == nil {
 		o.Again = nodes.Repeatable
 	}
-	o.Attempts = cmp.Or(max(o.Attempts, 0), 6)
+	if o.Attempts <= 0 {
+		o.Attempts = 6
+	}
 	return o
 }
 

@@ -84,7 +84,8 @@ func (e *BlockedError) Unwrap() []error { return e.Unknown }
 func (e *BlockedError) Error() string {
 	text := "the plan cannot be applied, nothing was changed:"
 	for i, u := range e.Unknown {
-		if i > 0 && i < len(e.Causes) && errors.Is(e.Causes[i], e.Causes[i-1]) {
+		repeatsCause := i > 0 && i < len(e.Causes) && errors.Is(e.Causes[i], e.Causes[i-1])
+		if repeatsCause {
 			continue // the steps share one read
 		}
 		text += "\n  the state of step " + u.Error()

@@ -12,17 +12,18 @@ import (
 // WriteText writes the plan for people.
 func (p *Plan) WriteText(w io.Writer, color bool) error {
 	marks := map[Action]string{Create: "+", Update: "~", Noop: " ", Forbidden: "!"}
-	colors := map[Action]string{Create: "\x1b[32m", Update: "\x1b[33m", Noop: "\x1b[2m", Forbidden: "\x1b[31m"}
+	const green, yellow, dim, red, reset = "\x1b[32m", "\x1b[33m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
+	colors := map[Action]string{Create: green, Update: yellow, Noop: dim, Forbidden: red}
 
 	var b strings.Builder
 	fmt.Fprintf(&b, "Plan for cluster %s\n", plaintext.Line(p.Cluster))
-	var failed error
+	var lastShown error
 	for _, s := range p.Steps {
-		if s.err != nil && errors.Is(s.err, failed) {
+		if s.err != nil && errors.Is(s.err, lastShown) {
 			continue // the steps share one read
 		}
 		if s.Unknown != "" {
-			failed = s.err
+			lastShown = s.err
 			fmt.Fprintf(&b, "\n%s (%s)\n  ? the current state cannot be read: %s\n", s.ID, s.Title, plaintext.Line(s.Unknown))
 			continue
 		}
@@ -33,7 +34,7 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 			}
 			line := "  " + marks[c.Action] + " " + plaintext.Lines(c.String())
 			if color {
-				line = colors[c.Action] + line + "\x1b[0m"
+				line = colors[c.Action] + line + reset
 			}
 			b.WriteString(line + "\n")
 		}

@@ -108,7 +108,7 @@ func JobsOff(o *op.Op) ([]string, error) {
 	for i, j := range o.Want().Backup.Jobs {
 		is, exists := have[j.ID]
 		switch {
-		case !j.Enabled:
+		case !j.Enabled: // the file disables the job
 		case !exists:
 			problems = append(problems, j.ID+" does not exist")
 		case is.Enabled.Known && !is.Enabled.V:

@@ -48,7 +48,8 @@ func planDaemons(o *op.Op, want DaemonSet) ([]engine.Change, error) {
 			Node: n, Path: want.Kind + "/" + n, To: "running", Action: engine.Create, Risk: engine.Low, Text: "create a Ceph " + want.Title,
 			Do: o.Do(func(o *op.Op) error { return CreateDaemon(o, want, n) }),
 		}
-		if want.Kind == "mgr" && len(monitors) == 0 && slices.Index(o.Want().Ceph.Monitors, n) == 0 {
+		getsFirstMonitor := len(monitors) == 0 && slices.Index(o.Want().Ceph.Monitors, n) == 0
+		if want.Kind == "mgr" && getsFirstMonitor {
 			c.Action = engine.Noop
 			c.Risk = engine.Safe
 			c.Text = "Proxmox VE creates this Ceph manager together with the first monitor"
@@ -91,7 +92,7 @@ func WaitForDaemons(o *op.Op, want DaemonSet) error {
 			switch d := all[n]; {
 			case d.Quorum.V, d.State == "active", strings.HasPrefix(d.State, "up:active"):
 				active++
-			case d.State == "standby", strings.HasPrefix(d.State, "up:"):
+			case d.State == "standby", strings.HasPrefix(d.State, "up:"): // the daemon runs, but is not active
 			default:
 				missing = append(missing, n)
 			}

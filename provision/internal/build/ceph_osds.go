@@ -91,7 +91,7 @@ func planOSD(e *op.Env, disks nodedisk.Inventory, d pve.Disk, want spec.OSD) []e
 	switch {
 	case len(d.OSDs()) > 0:
 		return nil
-	case d.Empty():
+	case d.Empty(): // c is correct as it is
 	case d.OfSystem():
 		c = op.Forbidden(c, "the operating system uses this disk; use another disk")
 	case want.Wipe && e.AllowWipe:
@@ -161,7 +161,8 @@ func osdsDown(o *op.Op) ([]string, error) {
 
 		var problems []string
 		for _, id := range ids {
-			if !slices.ContainsFunc(osds, func(o pve.OSD) bool { return int64(o.ID) == id && o.Up && o.In }) {
+			isUpAndIn := func(osd pve.OSD) bool { return int64(osd.ID) == id && osd.Up && osd.In }
+			if !slices.ContainsFunc(osds, isUpAndIn) {
 				problems = append(problems, fmt.Sprintf("%s on %s is not up and in", pve.OSDID(id), node))
 			}
 		}

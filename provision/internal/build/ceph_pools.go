@@ -35,7 +35,8 @@ func planPools(o *op.Op) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	var rules []string
+
+	var rules []string // the CRUSH rules that exist or are planned
 	if len(existing) > 0 && slices.ContainsFunc(want, func(p spec.Pool) bool { return crushRule(p) != "" }) {
 		found, err := cephop.Read[[]pve.Settings](o, "rules")
 		if err != nil {
@@ -48,33 +49,35 @@ func planPools(o *op.Op) ([]engine.Change, error) {
 
 	var changes []engine.Change
 	for i, p := range want {
-		first := len(changes)
+		var ofPool []engine.Change
 		if rule := crushRule(p); rule != "" && !slices.Contains(rules, rule) {
 			rules = append(rules, rule)
-			changes = append(changes, planNewRule(o.Env, p))
+			ofPool = append(ofPool, planNewRule(o.Env, p))
 		}
 
 		name := p.Name
 		if p.Erasure != nil {
-			name += "-data" // Proxmox VE creates two pools for an erasure code
+			name += "-data" // for an erasure code, Proxmox VE creates the pools NAME-data and NAME-metadata
 		}
 		if j := slices.IndexFunc(existing, func(is pve.Pool) bool { return is.Name == name }); j >= 0 {
-			changes = append(changes, poolChanges(o.Env, p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
+			ofPool = append(ofPool, poolChanges(o.Env, p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
 		} else {
-			changes = append(changes, planNewPool(o.Env, p))
+			ofPool = append(ofPool, planNewPool(o.Env, p))
 		}
-
-		if len(changes) == first {
+		if len(ofPool) == 0 {
 			continue
 		}
+
+		// With too few racks, one forbidden change replaces all changes of the pool.
 		why, err := whyNotInRacks(o, p)
 		if err != nil {
 			return nil, err
 		}
 		if len(why) > 0 {
 			c := engine.Change{Path: "pool/" + p.Name, Text: "put the copies of pool " + p.Name + " in racks"}
-			changes = append(changes[:first], op.Refused(c, why))
+			ofPool = []engine.Change{op.Refused(c, why)}
 		}
+		changes = append(changes, ofPool...)
 	}
 	return changes, nil
 }
@@ -139,7 +142,8 @@ func poolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Change
 	var out []engine.Change
 	// change plans the change of a field of the API, and returns whether there is one. key is its name in the file.
 	change := func(field, key, from, to string, risk engine.Risk) bool {
-		if to == "" || to == "0" || from == to || !isGiven(e, to, "%s.%s", at, key) {
+		isUnset := to == "" || to == "0"
+		if isUnset || from == to || !isGiven(e, to, "%s.%s", at, key) {
 			return false
 		}
 		out = append(out, engine.Change{

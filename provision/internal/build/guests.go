@@ -98,7 +98,7 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 	}
 
 	switch {
-	case is.node == "":
+	case is.node == "": // no guest has the VMID
 		c.Node = g.Node
 		c.Action = engine.Create
 		c.Risk = engine.Safe
@@ -186,6 +186,7 @@ func newVM(e *op.Env, g spec.Guest, at string) pve.VM {
 	v := pve.VM{Tags: pve.List{Tag}, Rest: pve.Settings{"vmid": strconv.Itoa(g.VMID), "ostype": "l26", "scsihw": "virtio-scsi-single"}}
 	editVM(e, &v, g, at, true)
 
+	// The guest boots from its first disk, and then from the ISO image.
 	var boot []string
 	if len(g.Disks) > 0 {
 		first := g.Disks[0]
@@ -210,19 +211,21 @@ func newVM(e *op.Env, g spec.Guest, at string) pve.VM {
 // editCard sets what the file contains of a network card.
 func editCard(e *op.Env, config pve.Settings, name string, want spec.Interface, at string) {
 	text, exists := config[name]
-	is := pve.ParseCard(text)
-	c := is
+	old := pve.ParseCard(text)
+	card := old
 	if !exists || isGiven(e, want.Model, "%s.model", at) {
-		c.Model = cmp.Or(want.Model, is.Model, "virtio")
+		card.Model = cmp.Or(want.Model, old.Model, "virtio")
 	}
-	c.Bridge = want.Bridge
+	card.Bridge = want.Bridge
 	if isGiven(e, want.VLAN, "%s.vlan", at) {
-		c.VLAN = want.VLAN
+		card.VLAN = want.VLAN
 	}
-	if want.MAC != "" && !strings.EqualFold(want.MAC, is.MAC) {
-		c.MAC = want.MAC
+	if want.MAC != "" && !strings.EqualFold(want.MAC, old.MAC) {
+		card.MAC = want.MAC
 	}
-	if !exists || c.Model != is.Model || c.Bridge != is.Bridge || c.VLAN != is.VLAN || c.MAC != is.MAC {
-		config[name] = c.String()
+
+	changed := card.Model != old.Model || card.Bridge != old.Bridge || card.VLAN != old.VLAN || card.MAC != old.MAC
+	if !exists || changed {
+		config[name] = card.String()
 	}
 }

@@ -18,7 +18,7 @@ func growImport(o *op.Op, g spec.Guest) error {
 		return err
 	}
 	for _, c := range planDisks(o.Env, g, guest{node: g.Node, kind: "qemu", vm: config[""]}) {
-		if c.Do == nil {
+		if c.Do == nil { // the change is forbidden, because a disk cannot shrink
 			return op.Advise(fmt.Errorf("the imported image has %s, and the file has size: %s", c.From, c.To), g.Node, "write size: %s", c.From)
 		}
 		if err := c.Do(o.Ctx, o.Report); err != nil {
@@ -33,7 +33,8 @@ func editDisk(e *op.Env, config pve.Settings, want spec.Disk, at string) {
 	d := pve.ParseDrive(config[want.Bus])
 	isNew := config[want.Bus] == ""
 	if isNew {
-		d.Volume = fmt.Sprintf("%s:%d", want.Storage, (int64(want.Size)+(1<<30)-1)>>30) // STORAGE:GiB creates a disk
+		sizeInGiB := (int64(want.Size) + (1 << 30) - 1) >> 30    // rounded up
+		d.Volume = fmt.Sprintf("%s:%d", want.Storage, sizeInGiB) // for the volume STORAGE:SIZE, Proxmox VE creates a disk
 	}
 
 	changed := isNew
@@ -44,19 +45,19 @@ func editDisk(e *op.Env, config pve.Settings, want spec.Disk, at string) {
 		d.Options["cache"] = want.Cache
 	}
 
-	flag := func(key string, on bool, value string) {
+	setFlag := func(key string, on bool, valueIfOn string) {
 		if !given(on, key) || on == pve.On(d.Options[key]) {
 			return
 		}
 		changed = true
 		delete(d.Options, key)
 		if on {
-			d.Options[key] = value
+			d.Options[key] = valueIfOn
 		}
 	}
-	flag("discard", want.Discard, "on")
-	flag("ssd", want.SSD, "1")
-	flag("iothread", want.IOThread, "1")
+	setFlag("discard", want.Discard, "on")
+	setFlag("ssd", want.SSD, "1")
+	setFlag("iothread", want.IOThread, "1")
 
 	maps.DeleteFunc(d.Options, func(_, value string) bool { return value == "" })
 	if changed {

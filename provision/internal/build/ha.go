@@ -64,31 +64,37 @@ func haGuests(e *op.Env) map[int]spec.Guest {
 func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
 
 // haResources plans the HA resources. rules says that the cluster has rules instead of groups.
-func haResources(e *op.Env, have map[string]pve.HAResource, rules bool) []engine.Change {
+func haResources(e *op.Env, have map[string]pve.HAResource, hasRules bool) []engine.Change {
 	var out []engine.Change
 	for i, g := range e.Want().Guests {
 		if g.HA == nil {
 			continue
 		}
 		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + guestText(g), Risk: engine.Low}
-		edit := func(r *pve.HAResource) { editHAResource(e, r, g, fmt.Sprintf("spec.guests[%d].ha", i), rules) }
+		edit := func(r *pve.HAResource) { editHAResource(e, r, g, fmt.Sprintf("spec.guests[%d].ha", i), hasRules) }
 		out = append(out, op.Object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
 	}
 	return out
 }
 
 // editHAResource sets what the file contains. at is the path of the HA settings of the guest in the file.
-func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, rules bool) {
+func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRules bool) {
 	isNew := r.SID == ""
 	given := givenIn(e, at, isNew)
 	r.SID = sid(g)
 	set(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, number(g.HA.MaxRestart))
 	set(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, number(g.HA.MaxRelocate))
-	oldName := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // of the same state
-	set(given(g.HA.State, "state") && !oldName, &r.State, g.HA.State)
-	set(g.HA.Group != "" && !rules, &r.Group, g.HA.Group)
+	hasState := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // also if it has the old word "enabled" for "started"
+	set(given(g.HA.State, "state") && !hasState, &r.State, g.HA.State)
+
+	if !hasRules {
+		set(g.HA.Group != "", &r.Group, g.HA.Group)
+		return
+	}
+
+	// In Proxmox VE 9, failback is a setting of the resource. The file has it in the group of the guest.
 	for j, h := range e.Want().HA.Groups {
-		if !rules || h.Name != g.HA.Group {
+		if h.Name != g.HA.Group {
 			continue
 		}
 		if isNew || isGiven(e, h.NoFailback, "spec.ha.groups[%d].nofailback", j) {
@@ -149,7 +155,8 @@ func lastFailedStart(o *op.Op, vmid int) string {
 	tasks, _ := op.Read[[]pve.Task](o, "", "/cluster/tasks") // the error of the caller does not depend on them
 	var last pve.Task
 	for _, t := range tasks {
-		if t.OfGuest().IsFailedStart() && string(t.ID) == strconv.Itoa(vmid) && t.StartTime.V > last.StartTime.V {
+		isFailedStart := t.OfGuest().IsFailedStart() && string(t.ID) == strconv.Itoa(vmid)
+		if isFailedStart && t.StartTime.V > last.StartTime.V {
 			last = t
 		}
 	}

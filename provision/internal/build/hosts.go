@@ -78,8 +78,9 @@ func withHosts(text string, want []spec.Node) string {
 
 // withHost returns the lines of /etc/hosts with the address of one node.
 func withHost(lines []string, n spec.Node) []string {
-	own := -1                // line with the address of the node
-	var kept, moved []string // lines, and names with the domain
+	var kept []string      // the lines of the result
+	var fullNames []string // names of the node with a domain, from the lines with a wrong address
+	own := -1              // index in kept of the first line with the address of the node
 	for _, line := range lines {
 		entry, comment, commented := strings.Cut(line, "#")
 		words := strings.Fields(entry)
@@ -98,17 +99,19 @@ func withHost(lines []string, n spec.Node) []string {
 			continue
 		}
 
-		line = words[0]
+		// The line gives the node a wrong address. It keeps only its other names, and is removed if it has none.
+		var otherNames []string
 		for _, name := range words[1:] {
 			if strings.HasPrefix(name, n.Name+".") {
-				moved = append(moved, name)
+				fullNames = append(fullNames, name)
 			} else if name != n.Name {
-				line += " " + name
+				otherNames = append(otherNames, name)
 			}
 		}
-		if line == words[0] {
-			continue // no name is left
+		if len(otherNames) == 0 {
+			continue
 		}
+		line = words[0] + " " + strings.Join(otherNames, " ")
 		if commented {
 			line += " #" + comment
 		}
@@ -119,8 +122,9 @@ func withHost(lines []string, n spec.Node) []string {
 		own = len(kept)
 		kept = append(kept, n.Management.String()+" "+n.Name)
 	}
-	if len(moved) > 0 {
-		kept[own] = strings.Join(slices.Insert(strings.Fields(kept[own]), 1, moved...), " ")
+	if len(fullNames) > 0 { // they come first after the address
+		words := slices.Insert(strings.Fields(kept[own]), 1, fullNames...)
+		kept[own] = strings.Join(words, " ")
 	}
 	return kept
 }

@@ -128,8 +128,9 @@ func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Chang
 
 // planUnfinishedJoin plans nothing if a node that the cluster lists is up. Otherwise it returns c as a wait or a repair.
 func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
-	restarts := func(err error) bool { return nodes.Passing(err) || nodes.Unreachable(err) } // as during a join
-	policy := wait.Policy{Clock: o.Clock, Pauses: []time.Duration{2 * time.Second}, Again: restarts}
+	// Read the cluster as the node itself sees it. During a join, its API restarts and does not answer for a while.
+	isRestartError := func(err error) bool { return nodes.Passing(err) || nodes.Unreachable(err) }
+	policy := wait.Policy{Clock: o.Clock, Pauses: []time.Duration{2 * time.Second}, Again: isRestartError}
 	_, online := m.Has(c.Node)
 	if online {
 		policy.Tries = 3 // one lost request must not make --repair-join remove a working member
@@ -140,14 +141,15 @@ func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Chan
 		return err
 	})
 
-	mayBeRestarting := err != nil && o.Ctx.Err() == nil && restarts(err)
+	mayBeRestarting := err != nil && o.Ctx.Err() == nil && isRestartError(err)
 	if err != nil && !mayBeRestarting {
 		return nil, err
 	}
 	if e, ok := errors.AsType[*pve.Error](err); ok && online && e.Kind == pve.Forbidden {
 		return nil, err // the node works, but this user lacks a right
 	}
-	if err == nil && online && own.Name == o.Name() && own.Quorate {
+	hasJoined := err == nil && online && own.Name == o.Name() && own.Quorate
+	if hasJoined {
 		return nil, nil
 	}
 

@@ -46,8 +46,9 @@ func certify(o *op.Op, name string) error {
 		if err != nil {
 			return false, "", err
 		}
-		if uncertified != name || made {
-			return uncertified != name, "the certificate is missing", nil
+		hasCertificate := uncertified != name
+		if hasCertificate || made { // it is created only once
+			return hasCertificate, "the certificate is missing", nil
 		}
 
 		o.Report.Progress(name, "creating the certificate again, because it is missing after the join")

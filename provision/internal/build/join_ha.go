@@ -67,7 +67,7 @@ func membersWithoutQuorum(m pve.Members, joining string) []string {
 			online = append(online, n.Name)
 		}
 	}
-	if 2*len(online) > listed {
+	if hasMajority := 2*len(online) > listed; hasMajority {
 		return nil
 	}
 	slices.Sort(online)
@@ -82,7 +82,8 @@ func usesWatchdogs(h pve.HA) bool {
 	}
 	managed := slices.ContainsFunc(h.Services, func(s pve.HAService) bool { return s.Requested != pve.HARequestIgnored })
 	hasLock := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.State.MayHaveWatchdog() })
-	return managed || hasLock || h.Arming != pve.HAStandby
+	hasActiveCRM := h.Arming != pve.HAStandby
+	return managed || hasLock || hasActiveCRM
 }
 
 // HADaemonStates is what the daemons of HA do on some nodes.

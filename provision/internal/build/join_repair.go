@@ -47,7 +47,8 @@ func forceQuorum(o *op.Op, m pve.Members, name string) error {
 	if err != nil {
 		return err
 	}
-	if len(ring) != 2 || ring[name].Name == "" || ring[m.Node].Name == "" {
+	hasOnlyTheseTwo := len(ring) == 2 && ring[name].Name != "" && ring[m.Node].Name != ""
+	if !hasOnlyTheseTwo {
 		err := fmt.Errorf("%s has no quorum, and the cluster has %d nodes", m.Node, len(ring))
 		return op.Advise(err, m.Node, "bring the other nodes online first: without quorum no node can be removed")
 	}

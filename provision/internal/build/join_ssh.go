@@ -40,10 +40,12 @@ func exchangeKeys(o *op.Op, name, member, address string) error {
 	if len(host) < 2 {
 		return fmt.Errorf("%s: %s does not contain an SSH host key", member, nodes.HostKeyFile)
 	}
+	keyType, hostKey := host[0], host[1]
+
 	if err := addLine(o, member, nodes.AuthorizedKeys, strings.TrimSpace(key)); err != nil {
 		return err
 	}
-	return addLine(o, name, nodes.KnownHosts, address+" "+host[0]+" "+host[1])
+	return addLine(o, name, nodes.KnownHosts, address+" "+keyType+" "+hostKey)
 }
 
 // rootKey returns the public SSH key of root on a node. It creates the key if there is none.

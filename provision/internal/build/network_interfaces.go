@@ -37,13 +37,14 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	c = changes[0]
 	p.all[name], _ = pve.Edit(p.all[name], edit)
 
-	now := p.all.Refused()
-	for _, other := range slices.Sorted(maps.Keys(now)) {
-		if why := now[other]; why != p.refused[other] {
+	// The change is forbidden if it gives Proxmox VE a new reason to refuse any interface.
+	refused := p.all.Refused()
+	for _, other := range slices.Sorted(maps.Keys(refused)) {
+		if why := refused[other]; why != p.refused[other] {
 			c = op.Forbidden(c, other+": "+why)
 		}
 	}
-	p.refused = now
+	p.refused = refused
 	if lost := p.all[name].Dropped(); lost != "" {
 		c = op.Forbidden(c, name+" has the option "+lost+", which Proxmox VE would remove; edit /etc/network/interfaces by hand")
 	}
@@ -77,15 +78,20 @@ type attachment struct {
 func (p *networkPlan) nic(name string, net spec.Network, nic spec.NIC) {
 	a := attachment{name: name, net: net, address: netip.PrefixFrom(nic.Address, net.CIDR.Bits()), holder: p.all.Holding(nic.Address)}
 	a.port, a.below = p.port(net, nic)
-	a.target = cmp.Or(net.Bridge, a.port, a.holder)            // without bridge and port in the file, the interface that has the address
-	if slices.Contains(p.all.Holders(nic.Address), a.target) { // in a routed mesh, other interfaces have it too
+
+	// If the file names neither a bridge nor a port, the address stays on the interface that has it.
+	a.target = cmp.Or(net.Bridge, a.port, a.holder)
+	// In a routed mesh, several interfaces have the address. If the target is one of them, the others do not matter.
+	if slices.Contains(p.all.Holders(nic.Address), a.target) {
 		a.holder = a.target
 	}
+
 	is := p.all[a.target]
 	a.isPort = slices.Contains(slices.Concat(is.Ports, is.OVSPorts), a.port)
 	if isGiven(p.Env, net.MTU, "spec.networks.%s.mtu", name) {
 		a.mtu = net.MTU
 	}
+
 	if c, refused := p.refusal(a); refused {
 		p.changes = append(p.changes, c)
 		return
@@ -102,6 +108,11 @@ func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
 		Text: fmt.Sprintf("set the address %s on %s", a.address, cmp.Or(a.target, "an interface")),
 	}
 
+	needsCard := card != "" && !a.isPort && a.holder != card
+	addsBridgePort := a.net.Bridge != "" && a.port != "" && !a.isPort
+	changesMTU := a.mtu > 0 && a.mtu != p.all.MTU(a.target)
+	currentAddress := is.Family(a.address)
+
 	switch {
 	case a.target == "":
 		c.Note = fmt.Sprintf("no interface has this address; add bridge: to network %s, or port: to the node, "+
@@ -109,20 +120,20 @@ func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
 	case a.holder != "" && a.holder != a.target:
 		c.From = a.holder + " has it"
 		c.Note = fmt.Sprintf("%s has this address; correct network %s in the file, or remove the address from %[1]s by hand", a.holder, a.name)
-	case card != "" && !a.isPort && a.holder != card && p.all.Missing(card):
+	case needsCard && p.all.Missing(card):
 		c.Note = fmt.Sprintf("the node has no interface %s; use one of %s", card, strings.Join(p.all.Names(), ", "))
 	case !exists && a.net.Bridge != "" && a.port == "":
 		c.Note = fmt.Sprintf("the node has no bridge %s; add port: to network %s of the node, and apply creates the bridge", a.target, a.name)
-	case is.Family(a.address).IsValid() && is.Family(a.address) != a.address:
-		c.From = is.Family(a.address).String()
+	case currentAddress.IsValid() && currentAddress != a.address:
+		c.From = currentAddress.String()
 		c.Note = a.target + " has the address " + c.From +
 			", and apply does not change addresses; correct the file, or change the address by hand"
-	case a.net.Bridge != "" && a.port != "" && !a.isPort && exists && is.Kind != "bridge":
+	case addsBridgePort && exists && is.Kind != "bridge":
 		c.Text = "add port " + a.port + " to " + a.target
 		c.From = is.Kind
 		c.To = "a bridge with port " + a.port
 		c.Note = a.target + " is not a Linux bridge; add the port by hand"
-	case a.mtu > 0 && a.mtu != p.all.MTU(a.target) && strings.HasPrefix(is.Kind, "OVS"):
+	case changesMTU && strings.HasPrefix(is.Kind, "OVS"):
 		c.From = strconv.Itoa(p.all.MTU(a.target))
 		c.To = strconv.Itoa(a.mtu)
 		c.Text = "change the MTU of " + a.target + " " + fromTo(c.From, c.To)
@@ -135,6 +146,8 @@ func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
 func (p *networkPlan) attach(a attachment) {
 	is := p.all[a.target]
 	bridged := a.net.Bridge != ""
+
+	// First the interfaces under the target: a VLAN that becomes a port of the bridge, and the MTUs.
 	if bridged && a.below != "" && !a.isPort {
 		p.raiseMTU(a.below, a.mtu)
 		p.edit(a.port, "", func(i *pve.Interface) { a.newVLAN(i, a.port) })
@@ -146,9 +159,12 @@ func (p *networkPlan) attach(a attachment) {
 	}
 
 	note := ""
-	if bridged && a.port != "" && !a.isPort && len(is.Ports) > 0 && !p.Prune {
+	addsBridgePort := bridged && a.port != "" && !a.isPort
+	if addsBridgePort && len(is.Ports) > 0 && !p.Prune {
 		note = strings.Join(is.Ports, " ") + " remains a port too, and two ports to the same switch are a loop; --prune removes it"
 	}
+
+	// Then the target itself, which is created if it does not exist.
 	setMTU := a.mtu > 0 && p.all.MTU(a.target) != a.mtu
 	p.edit(a.target, note, func(i *pve.Interface) {
 		if i.Name == "" && bridged {

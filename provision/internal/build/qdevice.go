@@ -55,7 +55,11 @@ func planQDevice(o *op.Op) ([]engine.Change, error) {
 func QDeviceHost(o *op.Op, member string) (string, error) {
 	device, err := op.From(o, member, pve.ReadQDevice)
 	host := device["QNetd host"]
-	return host[:max(strings.LastIndex(host, ":"), 0)], err
+	colon := strings.LastIndex(host, ":")
+	if colon < 0 {
+		return "", err
+	}
+	return host[:colon], err
 }
 
 // AddQDevice installs corosync-qdevice on all nodes, and then adds host as the quorum device from a member.

@@ -71,42 +71,10 @@ func PlanRepositories(o *op.Op, node string) ([]engine.Change, error) {
 		return nil, err
 	}
 
-	var changes []engine.Change
-	for _, f := range found.Files {
-		for i, r := range f.Repositories {
-			if !r.Enabled.V || !r.Enterprise() || o.Want().PVE.Repository == "enterprise" {
-				continue
-			}
-			changes = append(changes, engine.Change{
-				Node: node, Text: "disable the enterprise repository in " + f.Path, Path: "repository" + f.Path,
-				From: "on", To: "off", Action: engine.Update, Note: "it needs a subscription",
-				Do: o.Do(func(o *op.Op) error {
-					return o.Send(node, "POST", path, pve.Params{"path": f.Path, "index": i, "enabled": false})
-				}),
-			})
-		}
-	}
+	changes := planDisableEnterprise(o.Env, node, path, found)
+	changes = append(changes, planEnable(o.Env, node, path, found, wanted)...)
 
-	enabled := map[string]bool{}
-	for _, r := range found.Standard {
-		enabled[r.Handle] = r.Status.V
-	}
-	for _, name := range wanted {
-		on, known := enabled[name]
-		if on {
-			continue
-		}
-		c := engine.Change{
-			Node: node, Text: "enable the repository " + name, Path: "repository/" + name, From: "off", To: "on", Action: engine.Update,
-			Do: o.Do(func(o *op.Op) error { return o.Send(node, "PUT", path, pve.Params{"handle": name}) }),
-		}
-		if !known {
-			names := strings.Join(slices.Sorted(maps.Keys(enabled)), ", ")
-			c = op.Forbidden(c, "this version of Proxmox VE does not know the repository; use one of "+names)
-		}
-		changes = append(changes, c)
-	}
-
+	// The last change also updates the package lists.
 	if len(changes) > 0 {
 		last := &changes[len(changes)-1]
 		write := last.Do
@@ -118,6 +86,56 @@ func PlanRepositories(o *op.Op, node string) ([]engine.Change, error) {
 		})
 	}
 	return changes, nil
+}
+
+// planDisableEnterprise plans to disable the enterprise repositories of a node, unless the file asks for them. path is the API path of its repositories.
+func planDisableEnterprise(e *op.Env, node, path string, found nodes.Repositories) []engine.Change {
+	if e.Want().PVE.Repository == "enterprise" {
+		return nil
+	}
+
+	var changes []engine.Change
+	for _, f := range found.Files {
+		for i, r := range f.Repositories {
+			if !r.Enabled.V || !r.Enterprise() {
+				continue
+			}
+			changes = append(changes, engine.Change{
+				Node: node, Text: "disable the enterprise repository in " + f.Path, Path: "repository" + f.Path,
+				From: "on", To: "off", Action: engine.Update, Note: "it needs a subscription",
+				Do: e.Do(func(o *op.Op) error {
+					return o.Send(node, "POST", path, pve.Params{"path": f.Path, "index": i, "enabled": false})
+				}),
+			})
+		}
+	}
+	return changes
+}
+
+// planEnable plans to enable the wanted repositories of a node. path is the API path of its repositories.
+func planEnable(e *op.Env, node, path string, found nodes.Repositories, wanted []string) []engine.Change {
+	enabled := map[string]bool{}
+	for _, r := range found.Standard {
+		enabled[r.Handle] = r.Status.V
+	}
+
+	var changes []engine.Change
+	for _, name := range wanted {
+		on, known := enabled[name]
+		if on {
+			continue
+		}
+		c := engine.Change{
+			Node: node, Text: "enable the repository " + name, Path: "repository/" + name, From: "off", To: "on", Action: engine.Update,
+			Do: e.Do(func(o *op.Op) error { return o.Send(node, "PUT", path, pve.Params{"handle": name}) }),
+		}
+		if !known {
+			names := strings.Join(slices.Sorted(maps.Keys(enabled)), ", ")
+			c = op.Forbidden(c, "this version of Proxmox VE does not know the repository; use one of "+names)
+		}
+		changes = append(changes, c)
+	}
+	return changes
 }
 
 // updateLists reads the package lists again, and the list of updates that the API shows.

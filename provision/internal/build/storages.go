@@ -18,8 +18,8 @@ import (
 
 // Storages creates and changes the storages of Proxmox VE.
 func Storages(e *op.Env) engine.Step {
-	active := e.WaitUntilNone("all storages to be active on all nodes", op.CephLimit, "not active: ", InactiveStorages)
-	reported := e.WaitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", unreportedStorages)
+	waitUntilActive := e.WaitUntilNone("all storages to be active on all nodes", op.CephLimit, "not active: ", InactiveStorages)
+	waitUntilReported := e.WaitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", unreportedStorages)
 	return engine.Step{
 		Name:   "storages",
 		Title:  "storages of Proxmox VE",
@@ -27,11 +27,11 @@ func Storages(e *op.Env) engine.Step {
 		Unused: len(e.Want().Storage) == 0,
 		Plan:   e.Plan(planStorages),
 		Wait: func(ctx context.Context, r engine.Reporter) error {
-			if err := active(ctx, r); err != nil {
+			if err := waitUntilActive(ctx, r); err != nil {
 				return err
 			}
 			// A pvestatd that sends nothing is no fault of the storages, and `quorate status` names it.
-			if err := reported(ctx, r); !errors.Is(err, wait.ErrTimeout) {
+			if err := waitUntilReported(ctx, r); !errors.Is(err, wait.ErrTimeout) {
 				return err
 			}
 			return nil
@@ -51,7 +51,8 @@ func unreportedStorages(o *op.Op) ([]string, error) {
 	var problems []string
 	for _, row := range rows {
 		inFile := slices.ContainsFunc(o.Want().Storage, func(st spec.Storage) bool { return st.ID == string(row.Storage) })
-		if row.Type == "storage" && inFile && slices.Contains(o.Names(), row.Node) && row.Status != "available" {
+		isRelevant := row.Type == "storage" && inFile && slices.Contains(o.Names(), row.Node)
+		if isRelevant && row.Status != "available" {
 			problems = append(problems, string(row.Storage)+" on "+row.Node)
 		}
 	}
@@ -89,6 +90,7 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	s.Type = want.Type
 	given := givenIn(e, at, isNew)
 	set(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
+
 	// An existing storage without a list of nodes is on all nodes. A list would remove it from the others, so that needs --prune.
 	staysOnAllNodes := !isNew && !e.Prune && len(s.Nodes) == 0
 	set(len(want.Nodes) > 0 && !staysOnAllNodes, &s.Nodes, mergeList(e, s.Nodes, want.Nodes...))

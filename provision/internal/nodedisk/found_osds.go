@@ -104,9 +104,12 @@ func Erase(o *op.Op, node, name string) (dev string, err error) {
 	if len(why) > 0 {
 		return "", op.ErrorOf(why)
 	}
-	now := f.StableName(d)
-	otherLink := isLink(now) && isLink(name)
-	if now != name && !otherLink { // of two disks with one serial number, only the other can be left
+
+	// The stable name of the disk must still be the planned one. For example, if two disks had the same serial number and the planned
+	// one was pulled, the name can lead to the other. A disk has several links, so two different links are no such sign.
+	currentName := f.StableName(d)
+	bothAreLinks := isLink(currentName) && isLink(name)
+	if currentName != name && !bothAreLinks {
 		return "", op.Advise(errors.New("the disks have changed since the plan, so "+name+" is not erased"), node, "run the command again")
 	}
 
@@ -115,6 +118,7 @@ func Erase(o *op.Op, node, name string) (dev string, err error) {
 		return d.Dev, o.Start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})
 	}
 
+	// The API refuses a disk with active volumes, so ceph-volume erases a disk that has the volumes of an OSD.
 	if f.OSDs, err = currentOSDs(o); err != nil {
 		return "", err
 	}
@@ -152,11 +156,18 @@ func PlanActivation(o *op.Op, f FoundOSDs) ([]engine.Change, error) {
 	var down []nodes.OSDVolume
 	var paths []string
 	for _, v := range f.Volumes {
-		if osd, ours := f.OSDs.WithUUID(v.UUID); ours && v.Kind == "block" && !bool(osd.Up) && !slices.Contains(osd.State, "new") {
+		osd, ours := f.OSDs.WithUUID(v.UUID)
+		if !ours || v.Kind != "block" {
+			continue
+		}
+		hasNeverStarted := slices.Contains(osd.State, "new")
+		if !bool(osd.Up) && !hasNeverStarted {
 			down = append(down, v)
 			paths = append(paths, "/var/lib/ceph/osd/ceph-"+strconv.Itoa(v.OSD)+"/whoami")
 		}
 	}
+
+	// The activation of an OSD creates its file whoami.
 	activated, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(f.Node), paths...)
 	if err != nil {
 		return nil, err

@@ -152,10 +152,13 @@ func (d Inventory) Under(v nodes.OSDVolume) (disk pve.Disk, partition string, fo
 
 // WithDeviceID returns the disk that Ceph calls VENDOR_MODEL_SERIAL.
 func (d Inventory) WithDeviceID(id string) (pve.Disk, bool) {
-	found := slices.DeleteFunc(slices.Clone(d.Disks), func(disk pve.Disk) bool {
-		serial := strings.Join(strings.Fields(SerialOf(disk)), "_")
-		return serial == "" || !strings.HasSuffix(id, "_"+serial)
-	})
+	var found []pve.Disk
+	for _, disk := range d.Disks {
+		serial := strings.Join(strings.Fields(SerialOf(disk)), "_") // the ID has underscores in place of spaces
+		if serial != "" && strings.HasSuffix(id, "_"+serial) {
+			found = append(found, disk)
+		}
+	}
 	if len(found) != 1 {
 		return pve.Disk{}, false
 	}

@@ -109,16 +109,19 @@ func (u Uses) volumeText(v nodes.OSDVolume) string {
 // deviceText describes the use of a disk or a partition. It returns "" if there is none beside the volumes of OSDs.
 func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
 	i := slices.IndexFunc(u.Physical, func(p nodes.PhysicalVolume) bool { return p.Device == d.Dev && p.Group != "" })
+	inVolumeGroup := i >= 0
+	isBlankOrLVM := slices.Contains([]pve.Text{"", "LVM", "LVM2_member", "Device Mapper"}, d.Used)
+
 	switch {
-	case i >= 0 && u.hasOnlyOSDs(u.Physical[i]):
+	case inVolumeGroup && u.hasOnlyOSDs(u.Physical[i]):
 		return ""
-	case i >= 0:
+	case inVolumeGroup:
 		return fmt.Sprintf("the volume group %s on %s", u.Physical[i].Group, d.Dev)
 	case d.Mounted.V || d.Used == "mounted":
 		return "a mounted file system on " + d.Dev
 	case d.OfSystem():
 		return "the boot loader on " + d.Dev
-	case ofOSD && slices.Contains([]pve.Text{"", "LVM", "LVM2_member", "Device Mapper"}, d.Used): // it is erased, or cannot be read any more
+	case ofOSD && isBlankOrLVM: // it is erased, or cannot be read any more
 		return ""
 	case d.Used != "":
 		return string(d.Used) + " on " + d.Dev

@@ -25,10 +25,13 @@ func (o *Op) Cluster() (pve.Members, error) { return o.findCluster(o.Ctx) }
 
 func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
 	names := e.Names()
+
+	// The node that had quorum last time is asked first.
 	order := slices.Clone(names)
 	reader, _ := e.reader.Load().(string)
 	if i := slices.Index(names, reader); i > 0 {
-		order = slices.Insert(slices.Delete(order, i, i+1), 0, reader)
+		order = slices.Delete(order, i, i+1)
+		order = slices.Insert(order, 0, reader)
 	}
 	f := cluster.Find(ctx, e.Name(), order, func(ctx context.Context, node string) (pve.Members, error) {
 		return nodes.MembersAt(ctx, e.Nodes, node)
@@ -72,7 +75,7 @@ func (e *Env) Connect(ctx context.Context, patient bool) error {
 		return wait.Retry(ctx, policy, func(context.Context) error { return o.Answers(node) }), nil
 	})
 
-	member := slices.Index(failed, nil)
+	member := slices.Index(failed, nil) // the first node that has answered, or -1
 	var errs []error
 	for i, err := range failed {
 		if patient && member >= 0 && err != nil && nodes.Awaitable(err) {

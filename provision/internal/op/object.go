@@ -20,35 +20,16 @@ func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 		return nil
 	}
 
-	verb := "create"
-	c.Action = engine.Create
 	if exists {
-		verb = "change"
-		c.Action = engine.Update
+		c = describeUpdate(c, differences, k.Fixed)
+	} else {
+		c = describeCreation(c, differences, name)
 	}
-
-	var old, to, texts []string
-	for _, d := range differences {
-		isName := d.To == name && slices.Contains([]string{"storage", "sid", "group", "rule", "id", "iface"}, d.Field)
-		if exists || !isName { // c.Text has the name
-			texts = append(texts, differenceText(d.Field, d.From, d.To))
-		}
-		if exists {
-			old = append(old, strings.TrimSpace(d.Field+" "+d.From))
-		}
-		to = append(to, strings.TrimSpace(d.Field+" "+d.To))
-		if exists && slices.Contains(k.Fixed, d.Field) {
-			c = Forbidden(c, "Proxmox VE cannot change "+d.Field+" after creation; use another name in the file. Remove the old one only if nothing uses it")
-		}
-	}
-	c.From = strings.Join(old, ", ")
-	c.To = strings.Join(to, ", ")
-	c.Text = verb + " " + c.Text
-	c = WithDetails(c, strings.Join(texts, ", "))
 
 	c.Do = e.Do(func(o *Op) (err error) {
 		if exists {
-			o.Keep(strings.ReplaceAll(strings.TrimPrefix(c.Node+"-"+c.Path, "-"), "/", "-"), c.From)
+			nodeAndPath := strings.TrimPrefix(c.Node+"-"+c.Path, "-")
+			o.Keep(strings.ReplaceAll(nodeAndPath, "/", "-"), c.From)
 			return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Update(ctx, api, name, edit) })
 		}
 		var more pve.Params
@@ -60,6 +41,43 @@ func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 		return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Create(ctx, api, want, more) })
 	})
 	return []engine.Change{c}
+}
+
+// describeCreation completes c as the creation of the object with this name.
+func describeCreation(c engine.Change, fields []pve.Difference, name string) engine.Change {
+	var to, details []string
+	for _, d := range fields {
+		to = append(to, strings.TrimSpace(d.Field+" "+d.To))
+		isName := d.To == name && slices.Contains([]string{"storage", "sid", "group", "rule", "id", "iface"}, d.Field)
+		if !isName { // c.Text has the name already
+			details = append(details, differenceText(d.Field, d.From, d.To))
+		}
+	}
+
+	c.Action = engine.Create
+	c.From = ""
+	c.To = strings.Join(to, ", ")
+	c.Text = "create " + c.Text
+	return WithDetails(c, strings.Join(details, ", "))
+}
+
+// describeUpdate completes c as the change of an existing object. The change is forbidden if one of the fields in fixed differs.
+func describeUpdate(c engine.Change, differences []pve.Difference, fixed []string) engine.Change {
+	c.Action = engine.Update
+	var from, to, details []string
+	for _, d := range differences {
+		from = append(from, strings.TrimSpace(d.Field+" "+d.From))
+		to = append(to, strings.TrimSpace(d.Field+" "+d.To))
+		details = append(details, differenceText(d.Field, d.From, d.To))
+		if slices.Contains(fixed, d.Field) {
+			c = Forbidden(c, "Proxmox VE cannot change "+d.Field+" after creation; use another name in the file. Remove the old one only if nothing uses it")
+		}
+	}
+
+	c.From = strings.Join(from, ", ")
+	c.To = strings.Join(to, ", ")
+	c.Text = "change " + c.Text
+	return WithDetails(c, strings.Join(details, ", "))
 }
 
 // differenceText describes the change of one field.

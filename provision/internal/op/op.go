@@ -95,7 +95,8 @@ func (o *Op) Until(p wait.Poll, check func(context.Context) (done bool, state st
 		if p.Limit != DataLimit { // a short wait belongs to its change
 			w.End = "it ends by itself; `quorate operation stop` stops the operation before its next change"
 		}
-		defer o.Waiting(w)()
+		done := o.Waiting(w)
+		defer done()
 	}
 	return p.Until(o.Ctx, check)
 }

@@ -27,10 +27,10 @@ type Program struct {
 // Package builds the Debian package from which the program was installed. The program contains all its files, except the licences.
 func (p Program) Package() (name string, data []byte, err error) {
 	d := packaging.Deb{Program: p.Data, Version: version.Version, Revision: version.Revision}
-	if d.Copyright, err = os.ReadFile(packaging.PackagedCopyright); errors.Is(err, fs.ErrNotExist) {
-		d.Copyright, err = []byte("Apache-2.0\n"), nil // dpkg can be configured not to install documentation
-	}
-	if err != nil {
+	d.Copyright, err = os.ReadFile(packaging.PackagedCopyright)
+	if errors.Is(err, fs.ErrNotExist) { // dpkg can be configured not to install documentation
+		d.Copyright = []byte("Apache-2.0\n")
+	} else if err != nil {
 		return "", nil, err
 	}
 	return d.Build()
