@@ -47,7 +47,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	if err != nil {
 		code, err = s.fail(err, res.Touched)
 		interrupted := code == engine.ExitInterrupted
-		return code, s.unfinished(res, err, interrupted, dir.Path)
+		return code, s.unfinishedError(res, err, interrupted, dir.Path)
 	}
 	return s.finish(ctx, res)
 }
@@ -203,8 +203,8 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 	return engine.Apply(ctx, s.steps(lock.Guard(s.nodes())), p, opt)
 }
 
-// unfinished adds to the error of a run what was done, and how to continue.
-func (s *Session) unfinished(res *engine.Result, err error, interrupted bool, record string) error {
+// unfinishedError adds to the error of a run what was done, and how to continue.
+func (s *Session) unfinishedError(res *engine.Result, err error, interrupted bool, record string) error {
 	noStepHadEffect := !res.Touched && len(res.Failed) == 0
 	if res.Plan == nil || noStepHadEffect {
 		if interrupted {

@@ -117,7 +117,7 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 // earlier run. A saved key is kept if the cluster has no key of the node, or if it is for another port than 22.
 func knownHostsLines(node spec.Node, ofCluster, saved string) string {
 	host := knownhosts.Normalize(node.Host())
-	keys := keysOf(ofCluster, host, node.Name, node.Host())
+	keys := renamedHostKeys(ofCluster, host, node.Name, node.Host())
 
 	var kept strings.Builder
 	for line := range strings.Lines(saved) {
@@ -143,8 +143,8 @@ func readAddresses(file string) map[string]string {
 	return all
 }
 
-// keysOf returns the lines of a known_hosts file for one of the names. They get the name host.
-func keysOf(text, host string, names ...string) string {
+// renamedHostKeys returns the lines of a known_hosts file for one of the names. They get the name host.
+func renamedHostKeys(text, host string, names ...string) string {
 	out := ""
 	for line := range strings.Lines(text) {
 		hostField, key, ok := strings.Cut(strings.TrimSpace(line), " ")

@@ -65,7 +65,7 @@ func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host strin
 			r.Exit, err = s.job.outcome()
 		} else {
 			r.Exit, err = s.fail(err, res.Touched)
-			err = s.unfinished(res, err, r.Exit == engine.ExitInterrupted, j.dir.Path+" on "+host)
+			err = s.unfinishedError(res, err, r.Exit == engine.ExitInterrupted, j.dir.Path+" on "+host)
 		}
 		if err != nil {
 			r.Error = ui.PlainError(s.Redact.Clean(err.Error()))

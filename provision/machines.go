@@ -44,7 +44,7 @@ func ReadMachines(ctx context.Context, c *spec.Cluster, set nodes.Set, want node
 	set = nodes.ReadOnly(set)
 	out, err := parallel.Map(c.Spec.Nodes, func(n spec.Node) (spec.Machine, error) { return readMachine(ctx, set, n) })
 	if err != nil {
-		return nil, distinct(err)
+		return nil, withoutDuplicateErrors(err)
 	}
 
 	// The connections are named by address, but the API needs the host names. These must be unique.
@@ -69,9 +69,9 @@ func ReadMachines(ctx context.Context, c *spec.Cluster, set nodes.Set, want node
 	return out, nil
 }
 
-// distinct removes repetitions from joined errors. If all machines have the same problem, such as unknown host keys, one message
+// withoutDuplicateErrors removes repetitions from joined errors. If all machines have the same problem, such as unknown host keys, one message
 // is enough.
-func distinct(err error) error {
+func withoutDuplicateErrors(err error) error {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
 		return err

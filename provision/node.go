@@ -27,15 +27,15 @@ type NodeChange struct {
 	Package  string // for the exporters, as in `quorate setup`
 }
 
-// asks returns whether the user can be asked for the name of a dead node.
-func (s *Session) asks(c NodeChange) bool { return s.Confirm != nil && c.Ask != nil }
+// canAskForName returns whether the user can be asked for the name of a dead node.
+func (s *Session) canAskForName(c NodeChange) bool { return s.Confirm != nil && c.Ask != nil }
 
 // runNodeJob is runJob with the question about a dead node before the usual one.
 func (s *Session) runNodeJob(ctx context.Context, c NodeChange, j *job, confirmDead func(func(string) (string, error)) error) (int, error) {
 	if c.StaysOff != "" && c.StaysOff != c.Node {
 		return s.fail(&engine.UsageError{Text: fmt.Sprintf("--stays-off names %s, but the node is %s", c.StaysOff, c.Node)}, false)
 	}
-	if confirm := s.Confirm; s.asks(c) {
+	if confirm := s.Confirm; s.canAskForName(c) {
 		defer func() { s.Confirm = confirm }()
 		s.Confirm = func(question string) (bool, error) {
 			if err := confirmDead(c.Ask); err != nil {
@@ -105,7 +105,7 @@ func (s *Session) useDeclaredMonitoring(ctx context.Context, declared spec.Monit
 	hasLeft := func(node string) bool { return !slices.Contains(s.Spec.NodeNames(), node) }
 	if slices.ContainsFunc(declared.Pager.Nodes, hasLeft) {
 		declared.Pager.Nodes, err = s.PagerNodes(ctx)
-		declared.Pager.Nodes = s.fillUp(declared.Pager.Nodes)
+		declared.Pager.Nodes = s.addMissingPagers(declared.Pager.Nodes)
 	}
 
 	declared.Exporter.Package = cmp.Or(deb, declared.Exporter.Package)
@@ -134,7 +134,7 @@ func (s *Session) RemoveNode(ctx context.Context, c NodeChange, accept []string)
 		}
 	}
 
-	r := steps.NewNodeRemoval(c.Node, c.StaysOff, s.asks(c))
+	r := steps.NewNodeRemoval(c.Node, c.StaysOff, s.canAskForName(c))
 	r.Accept = accept
 	j := &job{Job: r, command: "node remove"}
 	var later []string

@@ -20,7 +20,7 @@ import (
 func (s *Session) AddNode(ctx context.Context, c NodeChange, machine spec.Node, nics []spec.NIC) (int, error) {
 	file := s.Spec
 	defer func() { s.Spec = file }()
-	notes, err := s.describeWith(ctx, machine, nics)
+	notes, err := s.describeClusterWith(ctx, machine, nics)
 	if err == nil {
 		err = s.prepareMonitoring(ctx, file.Spec.Monitoring, c)
 	}
@@ -29,15 +29,15 @@ func (s *Session) AddNode(ctx context.Context, c NodeChange, machine spec.Node, 
 	}
 
 	n, _ := s.Spec.Node(machine.Name)
-	a := steps.NewNodeAddition(n, c.StaysOff, s.asks(c))
+	a := steps.NewNodeAddition(n, c.StaysOff, s.canAskForName(c))
 	j := &job{Job: a, command: "node add"}
 	j.after = func(ctx context.Context) []string { return append(notes, s.editsAfterAddition(ctx, file, n)...) }
 	return s.runNodeJob(ctx, c, j, a.ConfirmDead)
 }
 
-// describeWith replaces the file of the session by one that describes the cluster with the machine as its last node. It returns what
+// describeClusterWith replaces the file of the session by one that describes the cluster with the machine as its last node. It returns what
 // the machine does not get.
-func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []spec.NIC) (notes []string, err error) {
+func (s *Session) describeClusterWith(ctx context.Context, machine spec.Node, nics []spec.NIC) (notes []string, err error) {
 	file := s.Spec
 	m, err := s.members(ctx, machine.Name)
 	if err != nil {
@@ -104,7 +104,7 @@ func (s *Session) waitForOldNetwork(ctx context.Context, set nodes.Set, machine 
 	e := s.env(set)
 	machine.NICs = map[string]spec.NIC{"any": {}} // WaitForOldNetwork skips a node without NICs
 	e.Spec = &spec.Cluster{Spec: spec.Spec{Nodes: []spec.Node{machine}}}
-	return e.WaitForOldNetwork(ctx, s.reportChanges())
+	return e.WaitForOldNetwork(ctx, s.progressPrinter())
 }
 
 // checkMachine runs the preflight checks that concern a join.
@@ -118,7 +118,7 @@ func (s *Session) checkMachine(found nodes.Inventory) error {
 	isIrrelevant := func(check string) bool { return !slices.Contains(checks, check) }
 	report.Findings = slices.DeleteFunc(report.Findings, func(f preflight.Finding) bool { return isIrrelevant(f.Check) })
 	report.Passed = slices.DeleteFunc(report.Passed, isIrrelevant)
-	return s.judge(report)
+	return s.showPreflight(report)
 }
 
 // checkAddressesFree returns an error if something answers at an address that the machine is going to get.

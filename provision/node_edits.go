@@ -39,7 +39,7 @@ func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, nod
 		}
 	}
 
-	return editsOf(file, append(edits, s.editsOfLists(ctx, file, node)...))
+	return formatEdits(file, append(edits, s.editsOfLists(ctx, file, node)...))
 }
 
 // editsAfterAddition returns nothing without a file. n has only the networks that its machine has got.
@@ -61,10 +61,10 @@ func (s *Session) editsAfterAddition(ctx context.Context, file *spec.Cluster, n 
 	if old.Fingerprint != "" {
 		edits = append(edits, "node "+n.Name+": write the new fingerprint, which `pvenode cert info` shows")
 	}
-	return editsOf(file, append(edits, s.editsOfLists(ctx, file, "")...))
+	return formatEdits(file, append(edits, s.editsOfLists(ctx, file, "")...))
 }
 
-func editsOf(file *spec.Cluster, edits []string) []string {
+func formatEdits(file *spec.Cluster, edits []string) []string {
 	if len(edits) == 0 {
 		return nil
 	}

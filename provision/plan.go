@@ -22,7 +22,7 @@ func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 			return nil, fmt.Errorf("connect to the nodes: %w", err)
 		}
 		if apply {
-			if err := e.WaitForOldNetwork(ctx, s.reportChanges()); err != nil {
+			if err := e.WaitForOldNetwork(ctx, s.progressPrinter()); err != nil {
 				return nil, err
 			}
 		}
@@ -35,8 +35,8 @@ func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 	return engine.MakePlan(ctx, s.steps(set), s.options())
 }
 
-// reportChanges returns a function that shows a text, unless it is the same as the one before.
-func (s *Session) reportChanges() func(text string) {
+// progressPrinter returns a function that shows a text, unless it is the same as the one before.
+func (s *Session) progressPrinter() func(text string) {
 	var mu sync.Mutex
 	last := ""
 	return func(text string) {
@@ -49,8 +49,8 @@ func (s *Session) reportChanges() func(text string) {
 	}
 }
 
-// save writes a plan to a file, for `apply --plan`.
-func (s *Session) save(p *engine.Plan, file string) error {
+// savePlan writes a plan to a file, for `apply --plan`.
+func (s *Session) savePlan(p *engine.Plan, file string) error {
 	var text bytes.Buffer
 	if err := engine.WriteJSON(&text, p.Redacted(s.Redact)); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (s *Session) writePlan(p *engine.Plan, file string) error {
 	}
 
 	if file != "" {
-		if err := s.save(p, file); err != nil {
+		if err := s.savePlan(p, file); err != nil {
 			return err
 		}
 	}

@@ -28,11 +28,11 @@ func (s *Session) preflight(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.judge(report)
+	return s.showPreflight(report)
 }
 
-// judge shows the errors and warnings of a report. It returns a *PreflightError if there are errors.
-func (s *Session) judge(report preflight.Report) error {
+// showPreflight shows the errors and warnings of a report. It returns a *PreflightError if there are errors.
+func (s *Session) showPreflight(report preflight.Report) error {
 	err := report.WriteText(s.Redact.Writer(s.Err), "preflight", preflight.Warning)
 	if failed := failedChecks(report); err == nil && len(failed) > 0 {
 		return &PreflightError{Names: failed}

@@ -67,8 +67,8 @@ const (
 
 // Time limits of Undo for one answer and one change. A service has 30 s to stop.
 const (
-	undoRead  = 20 * time.Second
-	undoWrite = 2 * time.Minute
+	undoReadTimeout  = 20 * time.Second
+	undoWriteTimeout = 2 * time.Minute
 )
 
 // nodes returns the connections. Some answers are cached.
@@ -77,7 +77,7 @@ func (s *Session) nodes() nodes.Set {
 		set := s.Nodes
 		if s.Undo != nil {
 			report := func(text string) { _, _ = fmt.Fprintln(s.Redact.Writer(s.Err), plaintext.Lines(text)) }
-			set = nodes.Limited(set, nodes.Limits{Read: undoRead, Write: undoWrite, Report: report})
+			set = nodes.Limited(set, nodes.Limits{Read: undoReadTimeout, Write: undoWriteTimeout, Report: report})
 		}
 		s.cached = nodes.Cached(set)
 	}
@@ -88,7 +88,7 @@ func (s *Session) env(nodes nodes.Set) *steps.Env {
 	return &steps.Env{
 		Spec: s.Spec, Nodes: nodes, Clock: s.Clock, Resolver: s.Resolver, Redact: s.Redact,
 		Files: s.Files, Program: s.Program, Flags: s.Flags, SomeNodes: len(s.Options.Nodes) > 0, Stop: s.Options.Stop,
-		ShowWait: s.reportChanges(), Waiting: s.running.Waiting,
+		ShowWait: s.progressPrinter(), Waiting: s.running.Waiting,
 	}
 }
 

@@ -73,7 +73,7 @@ func (s *Session) PrepareSetup(ctx context.Context, deb string) error {
 	s.Preflight = false
 	s.Options.Target = []string{"monitoring", "exporter"}
 	if len(pagers) > 0 {
-		s.Spec.Spec.Monitoring.Pager.Nodes = s.fillUp(pagers)
+		s.Spec.Spec.Monitoring.Pager.Nodes = s.addMissingPagers(pagers)
 		s.Options.Target = append(s.Options.Target, "pager")
 	}
 	return nil
@@ -88,11 +88,11 @@ func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
 	if err != nil || len(pagers) > 0 {
 		return pagers, err
 	}
-	return s.fillUp(nil), nil
+	return s.addMissingPagers(nil), nil
 }
 
-// fillUp adds only nodes that the run changes, and only if it changes all pagers: each one must know the others.
-func (s *Session) fillUp(pagers []string) []string {
+// addMissingPagers adds only nodes that the run changes, and only if it changes all pagers: each one must know the others.
+func (s *Session) addMissingPagers(pagers []string) []string {
 	isExcluded := func(name string) bool { return len(s.Options.Nodes) > 0 && !slices.Contains(s.Options.Nodes, name) }
 	if slices.ContainsFunc(pagers, isExcluded) {
 		return pagers

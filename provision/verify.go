@@ -146,7 +146,7 @@ func (v *verifier) checkCeph() {
 	})
 
 	v.addCeph("ceph-placement-groups", "all active and clean", func(c *cluster.Ceph) (bool, string) {
-		if onlyMoves(c, v.changed) {
+		if onlyMovesData(c, v.changed) {
 			return true, fmt.Sprintf("all %d are active, and data still moves: %s", c.PGs, strings.Join(c.States, ", "))
 		}
 		if c.Unclean > 0 {
@@ -160,7 +160,7 @@ func (v *verifier) checkCeph() {
 // accepted too.
 func (v *verifier) judgeCephHealth(c *cluster.Ceph) (ok bool, found string) {
 	accept := v.accept
-	if v.changed && onlyMoves(c, v.changed) {
+	if v.changed && onlyMovesData(c, v.changed) {
 		accept = append(slices.Clone(accept), cephhealth.PGDegraded)
 	}
 

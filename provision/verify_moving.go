@@ -23,13 +23,13 @@ func verifyChanged(ctx context.Context, e *steps.Env) (r Report) {
 	_ = p.Until(ctx, func(ctx context.Context) (bool, string, error) { // after the limit, the report shows the fault
 		var ceph *cluster.Ceph
 		r, ceph = verify(ctx, e, nil, true)
-		return r.OK() || !peers(ceph), "", nil
+		return r.OK() || !isPeering(ceph), "", nil
 	})
 	return r
 }
 
-// peers returns whether placement groups look for their OSDs, or did so a moment ago: the health follows seconds later.
-func peers(c *cluster.Ceph) bool {
+// isPeering returns whether placement groups look for their OSDs, or did so a moment ago: the health follows seconds later.
+func isPeering(c *cluster.Ceph) bool {
 	if !c.Runs() || c.Up < c.Num {
 		return false
 	}
@@ -46,9 +46,9 @@ func peers(c *cluster.Ceph) bool {
 	return reportsInactive || reportsDegradedThoughClean
 }
 
-// onlyMoves returns whether all OSDs run, and the placement groups that are not clean are on their way to other OSDs. Only after a
+// onlyMovesData returns whether all OSDs run, and the placement groups that are not clean are on their way to other OSDs. Only after a
 // change may copies be missing meanwhile.
-func onlyMoves(c *cluster.Ceph, changed bool) bool {
+func onlyMovesData(c *cluster.Ceph, changed bool) bool {
 	if !c.Runs() || c.Unclean == 0 || c.Up < c.Num || !pve.DataMoves(c.States) {
 		return false
 	}

@@ -52,7 +52,7 @@ func Apply(ctx context.Context, steps []Step, want *Plan, opt Options) (*Result,
 	}
 
 	r := &run{opt: opt}
-	err = r.steps(ctx, steps, res)
+	err = r.runSteps(ctx, steps, res)
 	res.Changed = int(r.changed.Load())
 	res.Warnings = int(r.warnings.Load())
 	res.Touched = r.touched.Load()
@@ -115,8 +115,8 @@ func workOfSteps(steps []Step, plan *Plan) map[string]int {
 	return work
 }
 
-// steps runs the steps in their order, and records their outcome in res. If a step fails, the steps that need it are skipped.
-func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
+// runSteps runs the steps in their order, and records their outcome in res. If a step fails, the steps that need it are skipped.
+func (r *run) runSteps(ctx context.Context, steps []Step, res *Result) error {
 	work := workOfSteps(steps, res.Plan)
 	for _, s := range steps {
 		r.total += work[s.Name]
@@ -143,7 +143,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 			continue
 		}
 
-		err := r.step(ctx, s, ended)
+		err := r.runStep(ctx, s, ended)
 		switch {
 		case err == nil:
 			res.Done = append(res.Done, s.Name)
@@ -153,7 +153,7 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 		}
 
 		blockedBy[s.Name] = s.Name
-		for _, err := range parts(err) {
+		for _, err := range splitErrors(err) {
 			e := stepError(s, nil, err)
 			res.Failed = append(res.Failed, e)
 			errs = append(errs, e)
@@ -163,15 +163,15 @@ func (r *run) steps(ctx context.Context, steps []Step, res *Result) error {
 	return errors.Join(errs...)
 }
 
-// parts returns the errors that were joined to err.
-func parts(err error) []error {
+// splitErrors returns the errors that were joined to err.
+func splitErrors(err error) []error {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
 		return []error{err}
 	}
 	var out []error
 	for _, e := range joined.Unwrap() {
-		out = append(out, parts(e)...)
+		out = append(out, splitErrors(e)...)
 	}
 	return out
 }
@@ -183,8 +183,8 @@ func (r *run) send(s Step, e Event) {
 	r.opt.OnEvent(e)
 }
 
-// step runs a step. It repeats it after errors that can disappear by themselves. ended is the progress of the run at its end.
-func (r *run) step(ctx context.Context, s Step, ended int) error {
+// runStep runs a step. It repeats it after errors that can disappear by themselves. ended is the progress of the run at its end.
+func (r *run) runStep(ctx context.Context, s Step, ended int) error {
 	began := r.opt.Clock.Now()
 	r.send(s, Event{Event: EventStart, Text: s.Title})
 
@@ -193,13 +193,13 @@ func (r *run) step(ctx context.Context, s Step, ended int) error {
 		Clock:  r.opt.Clock,
 		Tries:  r.opt.Attempts,
 		Pauses: []time.Duration{2 * time.Second, 5 * time.Second, 10 * time.Second, 20 * time.Second, 40 * time.Second},
-		Again:  r.repeatable,
+		Again:  r.isRepeatable,
 		Report: func(err error) {
 			r.send(s, Event{Event: EventRetry, Text: err.Error(), Node: stepError(s, nil, err).Node})
 		},
 	}
 	err := wait.Retry(ctx, policy, func(ctx context.Context) (err error) {
-		changed, err = r.try(ctx, s, began)
+		changed, err = r.tryStep(ctx, s, began)
 		return err
 	})
 	if err != nil {
@@ -215,13 +215,13 @@ func (r *run) step(ctx context.Context, s Step, ended int) error {
 	return nil
 }
 
-// repeatable returns whether all parts of an error can disappear by themselves.
-func (r *run) repeatable(err error) bool {
+// isRepeatable returns whether all parts of an error can disappear by themselves.
+func (r *run) isRepeatable(err error) bool {
 	again := r.opt.Again
 	if r.changed.Load() > 0 {
 		again = r.opt.Awaitable
 	}
-	for _, part := range parts(err) {
+	for _, part := range splitErrors(err) {
 		if errors.Is(part, ErrInterrupted) || !again(part) {
 			return false
 		}
@@ -229,8 +229,8 @@ func (r *run) repeatable(err error) bool {
 	return true
 }
 
-// try makes the changes of a step, waits, and reads the state again to check the result.
-func (r *run) try(ctx context.Context, s Step, began time.Time) (changed int, err error) {
+// tryStep makes the changes of a step, waits, and reads the state again to check the result.
+func (r *run) tryStep(ctx context.Context, s Step, began time.Time) (changed int, err error) {
 	if s.Unused {
 		return 0, nil
 	}
@@ -242,11 +242,11 @@ func (r *run) try(ctx context.Context, s Step, began time.Time) (changed int, er
 		}
 	}
 
-	todo, err := r.read(ctx, s)
+	todo, err := r.pendingChanges(ctx, s)
 	if err != nil {
 		return 0, err
 	}
-	if err := r.nodes(ctx, s, todo, began); err != nil {
+	if err := r.changeNodes(ctx, s, todo, began); err != nil {
 		return 0, err
 	}
 
@@ -270,7 +270,7 @@ func (r *run) checkComplete(ctx context.Context, s Step, report Reporter) error 
 	var left []Change
 	p := wait.Poll{Clock: r.opt.Clock, What: "the changes to be visible", Limit: 10 * time.Second, Show: report.ShowWait("")}
 	err := p.Until(ctx, func(ctx context.Context) (done bool, _ string, err error) {
-		left, err = r.read(ctx, s)
+		left, err = r.pendingChanges(ctx, s)
 		if len(left) == 0 {
 			return true, "", err
 		}
@@ -291,7 +291,7 @@ func (r *run) checkComplete(ctx context.Context, s Step, report Reporter) error 
 		Err: fmt.Errorf("the cluster still differs after the changes; still to do: %s", strings.Join(texts, "; "))}
 }
 
-func (r *run) read(ctx context.Context, s Step) ([]Change, error) {
+func (r *run) pendingChanges(ctx context.Context, s Step) ([]Change, error) {
 	found, err := s.changes(ctx, r.opt)
 	if err != nil {
 		return nil, stepError(s, nil, err)
@@ -304,8 +304,8 @@ func (r *run) read(ctx context.Context, s Step) ([]Change, error) {
 	return Of(found, Create, Update), nil
 }
 
-// nodes makes the changes of all nodes, and of several nodes at the same time if the step allows it.
-func (r *run) nodes(ctx context.Context, s Step, todo []Change, began time.Time) error {
+// changeNodes makes the changes of all nodes, and of several nodes at the same time if the step allows it.
+func (r *run) changeNodes(ctx context.Context, s Step, todo []Change, began time.Time) error {
 	width := min(s.Spread, r.opt.Parallel)
 	if s.Spread < 0 {
 		width = r.opt.Parallel
@@ -331,14 +331,14 @@ func (r *run) nodes(ctx context.Context, s Step, todo []Change, began time.Time)
 		ofNode := slices.DeleteFunc(slices.Clone(todo), func(c Change) bool { return c.Node != name })
 		changing.Go(func() {
 			defer func() { <-slots }()
-			errs[i] = r.changes(ctx, s, ofNode, began)
+			errs[i] = r.makeChanges(ctx, s, ofNode, began)
 		})
 	}
 	changing.Wait()
 	return errors.Join(errs...)
 }
 
-func (r *run) changes(ctx context.Context, s Step, changes []Change, began time.Time) error {
+func (r *run) makeChanges(ctx context.Context, s Step, changes []Change, began time.Time) error {
 	var errs []error
 	for _, c := range changes {
 		select {

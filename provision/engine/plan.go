@@ -53,7 +53,7 @@ type StepPlan struct {
 // is part of the plan. An error means that the steps or the options are wrong.
 func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 	opt = opt.withDefaults()
-	if err := check(steps, opt.Target); err != nil {
+	if err := checkStepNames(steps, opt.Target); err != nil {
 		return nil, err
 	}
 
@@ -78,8 +78,8 @@ func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 	return p, nil
 }
 
-// check requires that each step comes after the steps that it needs, and that the targets exist.
-func check(steps []Step, targets []string) error {
+// checkStepNames requires that each step comes after the steps that it needs, and that the targets exist.
+func checkStepNames(steps []Step, targets []string) error {
 	var names []string
 	for _, s := range steps {
 		for _, n := range s.Needs {

@@ -46,7 +46,7 @@ func OpenRunDir(base, cluster string, now time.Time, r *Redactor) (*RunDir, erro
 		err = fmt.Errorf("%w (lock file: %s)", ErrLocked, lock.Name())
 	} else if err == nil {
 		mkdir := func(path string) error { return os.Mkdir(path, 0o700) }
-		d.Path, err = unused(filepath.Join(home, now.UTC().Format("20060102T150405Z")), "-", mkdir)
+		d.Path, err = createUnique(filepath.Join(home, now.UTC().Format("20060102T150405Z")), "-", mkdir)
 	}
 	if err == nil {
 		d.events, err = os.OpenFile(filepath.Join(d.Path, "events.jsonl"), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
@@ -57,8 +57,8 @@ func OpenRunDir(base, cluster string, now time.Time, r *Redactor) (*RunDir, erro
 	return d, nil
 }
 
-// unused calls create with path, then with numbers behind it, until the path does not exist yet.
-func unused(path, separator string, create func(path string) error) (string, error) {
+// createUnique calls create with path, then with numbers behind it, until the path does not exist yet.
+func createUnique(path, separator string, create func(path string) error) (string, error) {
 	name := path
 	for i := 1; ; i++ {
 		err := create(name)
@@ -71,10 +71,10 @@ func unused(path, separator string, create func(path string) error) (string, err
 
 // Record writes an event to events.jsonl.
 func (d *RunDir) Record(e Event) {
-	d.check("record event", ui.WriteEvent(d.redact.Writer(d.events), e))
+	d.noteError("record event", ui.WriteEvent(d.redact.Writer(d.events), e))
 }
 
-func (d *RunDir) check(what string, err error) {
+func (d *RunDir) noteError(what string, err error) {
 	if err != nil {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -88,13 +88,13 @@ func (d *RunDir) Keep(name string, data []byte) { d.write(name, d.redact.Clean(s
 // KeepPlan writes a plan without secrets to plan.json.
 func (d *RunDir) KeepPlan(p *Plan) {
 	var text strings.Builder
-	d.check("keep the plan", WriteJSON(&text, p.Redacted(d.redact)))
+	d.noteError("keep the plan", WriteJSON(&text, p.Redacted(d.redact)))
 	d.write("plan.json", text.String())
 }
 
 func (d *RunDir) write(name, text string) {
 	name = strings.ReplaceAll(strings.TrimLeft(name, "."), "/", "_")
-	_, err := unused(filepath.Join(d.Path, name), ".", func(path string) error {
+	_, err := createUnique(filepath.Join(d.Path, name), ".", func(path string) error {
 		f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func (d *RunDir) write(name, text string) {
 		_, err = f.WriteString(text)
 		return errors.Join(err, f.Close())
 	})
-	d.check("keep "+name, err)
+	d.noteError("keep "+name, err)
 }
 
 // Close ends the run and releases the lock.

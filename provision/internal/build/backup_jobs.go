@@ -49,25 +49,25 @@ func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {
 	b.ID = j.ID
 	b.Schedule = j.Schedule
 	b.Storage = j.Storage
-	set(given(j.Enabled, "enabled"), &b.Enabled, truth(j.Enabled))
-	set(given(j.Mode, "mode"), &b.Mode, j.Mode)
-	set(given(j.Compress, "compress"), &b.Compress, strings.Replace(j.Compress, "none", "0", 1))
-	set(j.Notify != "", &b.Notify, j.Notify)
+	setIf(given(j.Enabled, "enabled"), &b.Enabled, knownBool(j.Enabled))
+	setIf(given(j.Mode, "mode"), &b.Mode, j.Mode)
+	setIf(given(j.Compress, "compress"), &b.Compress, strings.Replace(j.Compress, "none", "0", 1))
+	setIf(j.Notify != "", &b.Notify, j.Notify)
 	b.Prune = retention(e, b.Prune, j.Prune)
 
 	// A job has either all guests or a list.
 	if j.All {
-		b.All = truth(true)
+		b.All = knownBool(true)
 		b.VMIDs = nil
 		if len(j.Exclude) > 0 {
-			b.Exclude = mergeList(e, b.Exclude, texts(j.Exclude)...)
+			b.Exclude = mergeList(e, b.Exclude, decimalStrings(j.Exclude)...)
 		}
 		return
 	}
 
 	b.All = pve.Bool{}
 	b.Exclude = nil
-	b.VMIDs = mergeList(e, b.VMIDs, texts(j.VMIDs)...)
+	b.VMIDs = mergeList(e, b.VMIDs, decimalStrings(j.VMIDs)...)
 }
 
 // retention returns the backups to keep. Values that are not in the file stay, except keep-all.
@@ -89,7 +89,7 @@ func retention(e *op.Env, have pve.Properties, p spec.Prune) pve.Properties {
 	return out
 }
 
-func texts(numbers []int) []string {
+func decimalStrings(numbers []int) []string {
 	var out []string
 	for _, n := range numbers {
 		out = append(out, fmt.Sprint(n))

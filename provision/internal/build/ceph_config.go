@@ -64,11 +64,11 @@ func planCephOption(e *op.Env, have []pve.CephSetting, section, option, want str
 // sameValue compares values of options. Ceph writes true for 1, and bytes for 64M.
 func sameValue(a, b string) bool {
 	parseFloat := func(s string) (float64, error) { return strconv.ParseFloat(s, 64) }
-	return a == b || equal(a, b, strconv.ParseBool) || equal(a, b, parseFloat) || equal(a, b, spec.ParseBytes)
+	return a == b || equalAfterParsing(a, b, strconv.ParseBool) || equalAfterParsing(a, b, parseFloat) || equalAfterParsing(a, b, spec.ParseBytes)
 }
 
-// equal returns whether two texts can be parsed and have the same value.
-func equal[T comparable](a, b string, parse func(string) (T, error)) bool {
+// equalAfterParsing returns whether two texts can be parsed and have the same value.
+func equalAfterParsing[T comparable](a, b string, parse func(string) (T, error)) bool {
 	x, errX := parse(a)
 	y, errY := parse(b)
 	return errX == nil && errY == nil && x == y

@@ -22,7 +22,7 @@ func InstallCeph(e *op.Env, names []string) engine.Step {
 		Unused: len(e.Spec.CephNodes()) == 0,
 		Plan:   e.Plan(func(o *op.Op) ([]engine.Change, error) { return planCephPackages(o, names) }),
 		Wait: e.WaitUntilNone("the Ceph packages", op.AnswerLimit, "missing on ", func(o *op.Op) ([]string, error) {
-			return withoutCephPackages(o, names)
+			return nodesWithoutCeph(o, names)
 		}),
 	}
 }
@@ -32,8 +32,8 @@ func CephPackage(o *op.Op, node string) (string, error) {
 	return op.OfNode(o, node, pve.ReadCephPackage)
 }
 
-// withoutCephPackages lists the nodes that need Ceph and do not have its packages.
-func withoutCephPackages(o *op.Op, names []string) ([]string, error) {
+// nodesWithoutCeph lists the nodes that need Ceph and do not have its packages.
+func nodesWithoutCeph(o *op.Op, names []string) ([]string, error) {
 	return op.OnNodes(o, names, func(o *op.Op, node string) ([]string, error) {
 		if installed, err := CephPackage(o, node); err != nil || installed != "" {
 			return nil, err

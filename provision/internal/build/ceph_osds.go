@@ -20,15 +20,15 @@ func OSDs(e *op.Env) engine.Step {
 		Needs:   []string{"ceph-mgrs"},
 		Spread:  -1,
 		CarryOn: true,
-		Unused:  len(withOSDs(e)) == 0,
+		Unused:  len(nodesWithOSDs(e)) == 0,
 		Resume:  e.Resume("cephcreateosd", "wipedisk"),
-		Plan:    e.PlanEach(withOSDs(e), planOSDs),
+		Plan:    e.PlanEach(nodesWithOSDs(e), planOSDs),
 		Wait:    e.WaitUntilNone("all OSDs to be up and in", op.CephLimit, "", osdsDown),
 	}
 }
 
-// withOSDs returns the nodes that have OSDs in the file.
-func withOSDs(e *op.Env) []string {
+// nodesWithOSDs returns the nodes that have OSDs in the file.
+func nodesWithOSDs(e *op.Env) []string {
 	var names []string
 	for _, n := range e.Want().Nodes {
 		if len(n.OSDs) > 0 {
@@ -141,7 +141,7 @@ func osdsDown(o *op.Op) ([]string, error) {
 		return nil, err
 	}
 
-	return op.OnNodes(o, withOSDs(o.Env), func(o *op.Op, node string) ([]string, error) {
+	return op.OnNodes(o, nodesWithOSDs(o.Env), func(o *op.Op, node string) ([]string, error) {
 		disks, err := listDisks(o, node)
 		if err != nil {
 			return nil, err

@@ -60,7 +60,7 @@ func planPools(o *op.Op) ([]engine.Change, error) {
 			name += "-data" // for an erasure code, Proxmox VE creates the pools NAME-data and NAME-metadata
 		}
 		if j := slices.IndexFunc(existing, func(is pve.Pool) bool { return is.Name == name }); j >= 0 {
-			ofPool = append(ofPool, poolChanges(o.Env, p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
+			ofPool = append(ofPool, planPoolChanges(o.Env, p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
 		} else {
 			ofPool = append(ofPool, planNewPool(o.Env, p))
 		}
@@ -102,7 +102,7 @@ func planNewPool(e *op.Env, p spec.Pool) engine.Change {
 	}
 	return op.WithDetails(engine.Change{
 		Text: "create pool " + p.Name, Path: "pool/" + p.Name, To: text, Action: engine.Create, Risk: engine.Low,
-		Do: e.Do(func(o *op.Op) error { return cephop.Start(o, "POST", "pool", newPool(p)) }),
+		Do: e.Do(func(o *op.Op) error { return cephop.Start(o, "POST", "pool", newPoolParams(p)) }),
 	}, text)
 }
 
@@ -116,8 +116,8 @@ func crushRule(p spec.Pool) string {
 	return strings.TrimSuffix("replicated_"+domain+"_"+p.DeviceClass, "_")
 }
 
-// newPool returns the parameters of the request that creates a pool.
-func newPool(p spec.Pool) pve.Params {
+// newPoolParams returns the parameters of the request that creates a pool.
+func newPoolParams(p spec.Pool) pve.Params {
 	out := pve.Params{"name": p.Name}
 	op.AddOptional(out, "pg_num", p.PGNum)
 	op.AddOptional(out, "pg_autoscale_mode", p.Autoscale)
@@ -137,8 +137,8 @@ func newPool(p spec.Pool) pve.Params {
 	return out
 }
 
-// poolChanges plans the changes of a pool. at is the path of the pool in the file.
-func poolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
+// planPoolChanges plans the changes of a pool. at is the path of the pool in the file.
+func planPoolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
 	var out []engine.Change
 	// change plans the change of a field of the API, and returns whether there is one. key is its name in the file.
 	change := func(field, key, from, to string, risk engine.Risk) bool {

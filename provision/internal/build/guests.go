@@ -141,7 +141,7 @@ func createGuest(o *op.Op, g spec.Guest, at string) error {
 	if err != nil || g.Template.Import == "" {
 		return err
 	}
-	return growImport(o, g)
+	return growImportedDisk(o, g)
 }
 
 // guestText names a guest of the file for people: vm:100 (mail).
@@ -153,11 +153,11 @@ func defaultName(g spec.Guest) string { return "VM" + strconv.Itoa(g.VMID) }
 // editVM sets what the file contains. at is the path of the guest in the file.
 func editVM(e *op.Env, v *pve.VM, g spec.Guest, at string, isNew bool) {
 	given := givenIn(e, at, isNew)
-	set(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
-	set(given(g.OnBoot, "onBoot"), &v.OnBoot, truth(g.OnBoot))
+	setIf(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
+	setIf(given(g.OnBoot, "onBoot"), &v.OnBoot, knownBool(g.OnBoot))
 
-	set(g.CPU.Cores > 0 && given(g.CPU.Cores, "cpu.cores"), &v.Cores, number(g.CPU.Cores))
-	set(g.CPU.Sockets > 0 && given(g.CPU.Sockets, "cpu.sockets"), &v.Sockets, number(g.CPU.Sockets))
+	setIf(g.CPU.Cores > 0 && given(g.CPU.Cores, "cpu.cores"), &v.Cores, knownInt(g.CPU.Cores))
+	setIf(g.CPU.Sockets > 0 && given(g.CPU.Sockets, "cpu.sockets"), &v.Sockets, knownInt(g.CPU.Sockets))
 	cpuType := cmp.Or(v.CPU.First("cputype"), "kvm64") // the default of Proxmox VE
 	if g.CPU.Type != "" && g.CPU.Type != cpuType && given(g.CPU.Type, "cpu.type") {
 		v.CPU = v.CPU.WithFirst("cputype", g.CPU.Type)

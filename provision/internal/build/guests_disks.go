@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// growImport gives an imported disk the size of the file. It has the size of the image at first.
-func growImport(o *op.Op, g spec.Guest) error {
+// growImportedDisk gives an imported disk the size of the file. It has the size of the image at first.
+func growImportedDisk(o *op.Op, g spec.Guest) error {
 	config, err := op.From(o, g.Node, pve.VMConfig(g.Node, g.VMID).ByName)
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ func HA(e *op.Env) engine.Step {
 		Needs:  []string{"guests", "options"},
 		Unused: len(haGuests(e)) == 0 && len(e.Want().HA.Groups) == 0,
 		Plan:   e.Plan(planHA),
-		Wait:   e.WaitUntilNone("the HA manager to start the guests", op.HALimit, "", haStarting),
+		Wait:   e.WaitUntilNone("the HA manager to start the guests", op.HALimit, "", haStartProblems),
 	}
 }
 
@@ -39,14 +39,14 @@ func planHA(o *op.Op) ([]engine.Change, error) {
 		if err != nil {
 			return nil, err
 		}
-		return append(haGroups(o.Env, groups), haResources(o.Env, resources, false)...), nil // a resource needs its group
+		return append(planHAGroups(o.Env, groups), planHAResources(o.Env, resources, false)...), nil // a resource needs its group
 	}
 
 	rules, err := op.From(o, "", pve.HARules().ByName)
 	if err != nil {
 		return nil, err
 	}
-	return append(haResources(o.Env, resources, true), haRules(o.Env, rules)...), nil // a rule needs its resources
+	return append(planHAResources(o.Env, resources, true), planHARules(o.Env, rules)...), nil // a rule needs its resources
 }
 
 // haGuests returns the HA guests of the file, by their index.
@@ -63,8 +63,8 @@ func haGuests(e *op.Env) map[int]spec.Guest {
 // sid returns the ID of the HA resource of a guest.
 func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
 
-// haResources plans the HA resources. rules says that the cluster has rules instead of groups.
-func haResources(e *op.Env, have map[string]pve.HAResource, hasRules bool) []engine.Change {
+// planHAResources plans the HA resources. rules says that the cluster has rules instead of groups.
+func planHAResources(e *op.Env, have map[string]pve.HAResource, hasRules bool) []engine.Change {
 	var out []engine.Change
 	for i, g := range e.Want().Guests {
 		if g.HA == nil {
@@ -82,13 +82,13 @@ func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRu
 	isNew := r.SID == ""
 	given := givenIn(e, at, isNew)
 	r.SID = sid(g)
-	set(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, number(g.HA.MaxRestart))
-	set(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, number(g.HA.MaxRelocate))
+	setIf(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, knownInt(g.HA.MaxRestart))
+	setIf(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, knownInt(g.HA.MaxRelocate))
 	hasState := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // also if it has the old word "enabled" for "started"
-	set(given(g.HA.State, "state") && !hasState, &r.State, g.HA.State)
+	setIf(given(g.HA.State, "state") && !hasState, &r.State, g.HA.State)
 
 	if !hasRules {
-		set(g.HA.Group != "", &r.Group, g.HA.Group)
+		setIf(g.HA.Group != "", &r.Group, g.HA.Group)
 		return
 	}
 
@@ -98,7 +98,7 @@ func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRu
 			continue
 		}
 		if isNew || isGiven(e, h.NoFailback, "spec.ha.groups[%d].nofailback", j) {
-			r.Failback = truth(!h.NoFailback)
+			r.Failback = knownBool(!h.NoFailback)
 		}
 	}
 }
@@ -128,8 +128,8 @@ func HANotStarted(o *op.Op) ([]string, error) {
 	return unstartedTexts(guests), err
 }
 
-// haStarting is HANotStarted for a wait. It returns an error for a guest that the HA manager has given up.
-func haStarting(o *op.Op) ([]string, error) {
+// haStartProblems is HANotStarted for a wait. It returns an error for a guest that the HA manager has given up.
+func haStartProblems(o *op.Op) ([]string, error) {
 	guests, err := unstartedGuests(o)
 	for _, g := range guests {
 		if g.state == pve.HAServiceError {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// weights returns the nodes of the file with their priorities. Other nodes stay, unless --prune is set.
-func weights(e *op.Env, have pve.Weights, want map[string]int) pve.Weights {
+// mergeWeights returns the nodes of the file with their priorities. Other nodes stay, unless --prune is set.
+func mergeWeights(e *op.Env, have pve.Weights, want map[string]int) pve.Weights {
 	out := pve.Weights{}
 	if !e.Prune {
 		maps.Copy(out, have)
@@ -21,17 +21,17 @@ func weights(e *op.Env, have pve.Weights, want map[string]int) pve.Weights {
 	return out
 }
 
-// haGroups plans the HA groups of Proxmox VE 8.
-func haGroups(e *op.Env, have map[string]pve.HAGroup) []engine.Change {
+// planHAGroups plans the HA groups of Proxmox VE 8.
+func planHAGroups(e *op.Env, have map[string]pve.HAGroup) []engine.Change {
 	var out []engine.Change
 	for i, g := range e.Want().HA.Groups {
 		c := engine.Change{Path: "ha-group/" + g.Name, Text: "HA group " + g.Name, Risk: engine.Low}
 		edit := func(h *pve.HAGroup) {
 			given := givenIn(e, fmt.Sprintf("spec.ha.groups[%d]", i), h.Name == "")
 			h.Name = g.Name
-			h.Nodes = weights(e, h.Nodes, g.Nodes)
-			set(given(g.Restricted, "restricted"), &h.Restricted, truth(g.Restricted))
-			set(given(g.NoFailback, "nofailback"), &h.NoFailback, truth(g.NoFailback))
+			h.Nodes = mergeWeights(e, h.Nodes, g.Nodes)
+			setIf(given(g.Restricted, "restricted"), &h.Restricted, knownBool(g.Restricted))
+			setIf(given(g.NoFailback, "nofailback"), &h.NoFailback, knownBool(g.NoFailback))
 		}
 		out = append(out, op.Object(e, pve.HAGroups(), c, g.Name, have, edit, nil)...)
 	}
@@ -40,8 +40,8 @@ func haGroups(e *op.Env, have map[string]pve.HAGroup) []engine.Change {
 
 const nodeAffinity = "node-affinity"
 
-// haRules plans the node-affinity rules of Proxmox VE 9, one for each group of the file.
-func haRules(e *op.Env, have map[string]pve.HARule) []engine.Change {
+// planHARules plans the node-affinity rules of Proxmox VE 9, one for each group of the file.
+func planHARules(e *op.Env, have map[string]pve.HARule) []engine.Change {
 	members := map[string][]string{} // resources of each rule in the file
 	ruleOf := map[string]string{}
 	for _, g := range haGuests(e) {
@@ -74,11 +74,11 @@ func haRules(e *op.Env, have map[string]pve.HARule) []engine.Change {
 				isNew := r.Name == ""
 				r.Name = g.Name
 				r.Type = nodeAffinity
-				r.Nodes = weights(e, r.Nodes, g.Nodes)
+				r.Nodes = mergeWeights(e, r.Nodes, g.Nodes)
 				if len(members[g.Name]) > 0 {
 					r.Resources = mergeList(e, r.Resources, slices.Sorted(slices.Values(members[g.Name]))...)
 				}
-				set(isNew || isGiven(e, g.Restricted, "spec.ha.groups[%d].restricted", i), &r.Strict, truth(g.Restricted))
+				setIf(isNew || isGiven(e, g.Restricted, "spec.ha.groups[%d].restricted", i), &r.Strict, knownBool(g.Restricted))
 			}
 			out = append(out, op.Object(e, pve.HARules(), c, g.Name, have, edit, nil)...)
 		}

@@ -40,8 +40,8 @@ func planHosts(o *op.Op, node string) ([]engine.Change, error) {
 		return nil, nil
 	}
 
-	added := without(text, is.Data)
-	removed := without(is.Data, text)
+	added := linesNotIn(text, is.Data)
+	removed := linesNotIn(is.Data, text)
 	var parts []string
 	if len(added) > 0 {
 		parts = append(parts, "add "+strings.Join(added, ", "))
@@ -60,8 +60,8 @@ func planHosts(o *op.Op, node string) ([]engine.Change, error) {
 	}}, nil
 }
 
-// without returns the lines of a that b does not have.
-func without(a, b string) []string {
+// linesNotIn returns the lines of a that b does not have.
+func linesNotIn(a, b string) []string {
 	other := strings.Split(b, "\n")
 	return slices.DeleteFunc(strings.Split(a, "\n"), func(l string) bool { return slices.Contains(other, l) })
 }

@@ -41,7 +41,7 @@ func PlanMembers(o *op.Op) ([]engine.Change, error) {
 		if ring, err = op.From(o, m.Node, pve.ReadRing); err != nil {
 			return nil, err
 		}
-		if uncertified, err = withoutCertificate(o, m.Node); err != nil {
+		if uncertified, err = memberWithoutCertificate(o, m.Node); err != nil {
 			return nil, err
 		}
 	}
@@ -59,7 +59,7 @@ func PlanMembers(o *op.Op) ([]engine.Change, error) {
 			changes = append(changes, engine.Change{
 				Node: name, Text: "create the missing certificate of the API", Path: "member/" + name + "/certificate",
 				From: "missing", To: "made", Action: engine.Update, Risk: engine.Safe,
-				Do: o.Do(func(o *op.Op) error { return certify(o, name) }),
+				Do: o.Do(func(o *op.Op) error { return ensureCertificate(o, name) }),
 			})
 		}
 		if listed && len(changes) == 0 {
@@ -121,7 +121,7 @@ func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Chang
 		c.From = fmt.Sprintf("%d guests", len(guests))
 		c = op.Forbidden(c, "the node has "+c.From+", whose VMIDs may exist in the cluster; back up these guests and remove them")
 	default:
-		return unlessHAResets(o, m, c)
+		return forbidIfHAWouldReset(o, m, c)
 	}
 	return []engine.Change{c}, nil
 }
@@ -158,7 +158,7 @@ func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Chan
 	c.Text = "remove the node from the cluster and join it again"
 	c.Summary = c.Text
 	if o.RepairJoin {
-		return unlessHAResets(o, m, c)
+		return forbidIfHAWouldReset(o, m, c)
 	}
 
 	c.Risk = engine.Safe
@@ -190,7 +190,7 @@ func joinNode(o *op.Op, n spec.Node, listed bool) error {
 	if err := waitForJoin(o, m.Node, n.Name, upid); err != nil {
 		return err
 	}
-	if err := certify(o, n.Name); err != nil {
+	if err := ensureCertificate(o, n.Name); err != nil {
 		return err
 	}
 	return renewAfterJoin(o, m)

@@ -30,19 +30,19 @@ func readFingerprint(o *op.Op, member string) (string, error) {
 	return "", nil
 }
 
-// certificateByHand is the advice after a failure. A second run sees a new certificate, but not whether the API has loaded it.
-const certificateByHand = "run `pvecm updatecerts --force` and `systemctl restart pvedaemon pveproxy` on this node"
+// certificateAdvice is the advice after a failure. A second run sees a new certificate, but not whether the API has loaded it.
+const certificateAdvice = "run `pvecm updatecerts --force` and `systemctl restart pvedaemon pveproxy` on this node"
 
-// certify creates the certificate of a new member if it is missing. A join creates it while pmxcfs takes over the files of the
+// ensureCertificate creates the certificate of a new member if it is missing. A join creates it while pmxcfs takes over the files of the
 // cluster, and can lose it. Without this certificate, no other node can join.
-func certify(o *op.Op, name string) error {
+func ensureCertificate(o *op.Op, name string) error {
 	made := false
 	return o.Wait("the certificate of "+name, op.JoinLimit, func(o *op.Op) (bool, string, error) {
 		// These tasks may be creating it.
 		if err := o.Tasks().Resume(o.Ctx, []string{name}, o.Report, "clustercreate", "clusterjoin"); err != nil {
 			return false, "", err
 		}
-		uncertified, err := withoutCertificate(o, name) // the node itself sees its files first
+		uncertified, err := memberWithoutCertificate(o, name) // the node itself sees its files first
 		if err != nil {
 			return false, "", err
 		}
@@ -54,13 +54,13 @@ func certify(o *op.Op, name string) error {
 		o.Report.Progress(name, "creating the certificate again, because it is missing after the join")
 		err = o.Run(name, nodes.MakeCertificate(name)...)
 		made = err == nil
-		return false, "the certificate was created", op.Advise(err, name, certificateByHand)
+		return false, "the certificate was created", op.Advise(err, name, certificateAdvice)
 	})
 }
 
-// withoutCertificate returns the first member without a certificate, or "". Proxmox VE names it in the error of the join
+// memberWithoutCertificate returns the first member without a certificate, or "". Proxmox VE names it in the error of the join
 // information.
-func withoutCertificate(o *op.Op, member string) (string, error) {
+func memberWithoutCertificate(o *op.Op, member string) (string, error) {
 	_, err := readFingerprint(o, member)
 	if failed, ok := errors.AsType[*pve.Error](err); ok {
 		_, path, _ := strings.Cut(failed.Text, "'/etc/pve/nodes/")
@@ -107,7 +107,7 @@ func renewAfterJoin(o *op.Op, m pve.Members) error {
 
 func renewAPICertificate(o *op.Op, name string) error {
 	if err := o.Run(name, nodes.RenewCertificate()...); err != nil {
-		return op.Advise(err, name, certificateByHand)
+		return op.Advise(err, name, certificateAdvice)
 	}
 	return o.Wait("the API of "+name, op.JoinLimit, func(o *op.Op) (bool, string, error) {
 		_, err := o.ClusterAt(name)

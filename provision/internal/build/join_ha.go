@@ -19,8 +19,8 @@ const (
 	startCRMCommand = "`systemctl start --job-mode=ignore-dependencies pve-ha-crm`"
 )
 
-// unlessHAResets returns the join c. It is forbidden if the members lose their quorum during the join while HA has their watchdogs.
-func unlessHAResets(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
+// forbidIfHAWouldReset returns the join c. It is forbidden if the members lose their quorum during the join while HA has their watchdogs.
+func forbidIfHAWouldReset(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	members := membersWithoutQuorum(m, c.Node)
 	if len(members) == 0 {
 		return []engine.Change{c}, nil

@@ -18,16 +18,16 @@ func Network(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "network",
 		Title:  "addresses, bridges and MTUs",
-		Unused: len(withNICs(e)) == 0,
+		Unused: len(nodesWithNICs(e)) == 0,
 		Resume: e.Do(resumeNetwork),
-		Plan:   e.PlanEach(withNICs(e), planNetwork),
+		Plan:   e.PlanEach(nodesWithNICs(e), planNetwork),
 
 		PartialPlan: true,
 	}
 }
 
-// withNICs returns the nodes that have an address that apply configures.
-func withNICs(e *op.Env) []string {
+// nodesWithNICs returns the nodes that have an address that apply configures.
+func nodesWithNICs(e *op.Env) []string {
 	var names []string
 	for _, n := range e.Want().Nodes {
 		for _, nic := range n.NICs {
@@ -47,7 +47,7 @@ func isRestoring(o *op.Op, node string) (bool, error) {
 
 // resumeNetwork waits until no node has a timer that restores its old network.
 func resumeNetwork(o *op.Op) error {
-	for _, n := range withNICs(o.Env) {
+	for _, n := range nodesWithNICs(o.Env) {
 		restoring, err := isRestoring(o, n)
 		if err == nil && restoring {
 			err = waitForRestore(o, n)
@@ -71,7 +71,7 @@ func waitForRestore(o *op.Op, node string) error {
 // before would be wrong.
 func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string)) error {
 	o := &op.Op{Env: e, Ctx: ctx, Report: engine.Reporter{Send: func(e engine.Event) { report(e.Text) }}}
-	for _, n := range withNICs(o.Env) {
+	for _, n := range nodesWithNICs(o.Env) {
 		// A node that does not answer only stops a run that includes the step. The step reads the timer again.
 		if restoring, err := isRestoring(o, n); err != nil || !restoring {
 			continue
@@ -107,7 +107,7 @@ func planNetwork(o *op.Op, node string) ([]engine.Change, error) {
 	n, _ := o.Spec.Node(node)
 	for _, name := range slices.Sorted(maps.Keys(n.NICs)) {
 		if net, ok := o.Want().Networks[name]; ok && !n.NICs[name].Unmanaged {
-			p.nic(name, net, n.NICs[name])
+			p.planNIC(name, net, n.NICs[name])
 		}
 	}
 
@@ -155,7 +155,7 @@ func waitForNetworks(o *op.Op, node string) error {
 		}
 		n, _ := o.Spec.Node(node)
 		for _, network := range slices.Sorted(maps.Keys(n.NICs)) {
-			if problem, err := unreachable(o, node, network); err != nil || problem != "" {
+			if problem, err := reachabilityProblem(o, node, network); err != nil || problem != "" {
 				return false, problem, err
 			}
 		}
@@ -163,8 +163,8 @@ func waitForNetworks(o *op.Op, node string) error {
 	})
 }
 
-// unreachable describes why a node does not reach any other node in a network, or returns "".
-func unreachable(o *op.Op, node, network string) (problem string, err error) {
+// reachabilityProblem describes why a node does not reach any other node in a network, or returns "".
+func reachabilityProblem(o *op.Op, node, network string) (problem string, err error) {
 	for _, other := range o.Want().Nodes {
 		nic, exists := other.NICs[network]
 		if other.Name == node || !exists {

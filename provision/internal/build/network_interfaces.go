@@ -63,19 +63,19 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 
 // An attachment says how a node is to be connected to a network of the file.
 type attachment struct {
-	name    string // of the network
-	net     spec.Network
-	address netip.Prefix
-	port    string // carries the network
-	below   string // under the port, if that is a VLAN
-	holder  string // has the address now
-	target  string // gets the address
-	isPort  bool   // port belongs to the bridge target already
-	mtu     int    // 0 if the file has none
+	name       string // of the network
+	net        spec.Network
+	address    netip.Prefix
+	port       string // carries the network
+	below      string // under the port, if that is a VLAN
+	holder     string // has the address now
+	target     string // gets the address
+	isInBridge bool   // port belongs to the bridge target already
+	mtu        int    // 0 if the file has none
 }
 
-// nic plans the changes for the address of the node in one network.
-func (p *networkPlan) nic(name string, net spec.Network, nic spec.NIC) {
+// planNIC plans the changes for the address of the node in one network.
+func (p *networkPlan) planNIC(name string, net spec.Network, nic spec.NIC) {
 	a := attachment{name: name, net: net, address: netip.PrefixFrom(nic.Address, net.CIDR.Bits()), holder: p.all.Holding(nic.Address)}
 	a.port, a.below = p.port(net, nic)
 
@@ -87,7 +87,7 @@ func (p *networkPlan) nic(name string, net spec.Network, nic spec.NIC) {
 	}
 
 	is := p.all[a.target]
-	a.isPort = slices.Contains(slices.Concat(is.Ports, is.OVSPorts), a.port)
+	a.isInBridge = slices.Contains(slices.Concat(is.Ports, is.OVSPorts), a.port)
 	if isGiven(p.Env, net.MTU, "spec.networks.%s.mtu", name) {
 		a.mtu = net.MTU
 	}
@@ -108,8 +108,8 @@ func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
 		Text: fmt.Sprintf("set the address %s on %s", a.address, cmp.Or(a.target, "an interface")),
 	}
 
-	needsCard := card != "" && !a.isPort && a.holder != card
-	addsBridgePort := a.net.Bridge != "" && a.port != "" && !a.isPort
+	needsCard := card != "" && !a.isInBridge && a.holder != card
+	addsBridgePort := a.net.Bridge != "" && a.port != "" && !a.isInBridge
 	changesMTU := a.mtu > 0 && a.mtu != p.all.MTU(a.target)
 	currentAddress := is.Family(a.address)
 
@@ -148,9 +148,9 @@ func (p *networkPlan) attach(a attachment) {
 	bridged := a.net.Bridge != ""
 
 	// First the interfaces under the target: a VLAN that becomes a port of the bridge, and the MTUs.
-	if bridged && a.below != "" && !a.isPort {
+	if bridged && a.below != "" && !a.isInBridge {
 		p.raiseMTU(a.below, a.mtu)
-		p.edit(a.port, "", func(i *pve.Interface) { a.newVLAN(i, a.port) })
+		p.edit(a.port, "", func(i *pve.Interface) { a.initVLANIfNew(i, a.port) })
 	}
 	for _, under := range slices.Concat(is.Ports, []string{a.port, a.below, is.Below}) {
 		if under != a.target {
@@ -159,7 +159,7 @@ func (p *networkPlan) attach(a attachment) {
 	}
 
 	note := ""
-	addsBridgePort := bridged && a.port != "" && !a.isPort
+	addsBridgePort := bridged && a.port != "" && !a.isInBridge
 	if addsBridgePort && len(is.Ports) > 0 && !p.Prune {
 		note = strings.Join(is.Ports, " ") + " remains a port too, and two ports to the same switch are a loop; --prune removes it"
 	}
@@ -171,19 +171,19 @@ func (p *networkPlan) attach(a attachment) {
 			i.Name = a.target
 			i.Kind = "bridge"
 		}
-		a.newVLAN(i, a.target)
-		set(len(i.Addresses()) == 0, &i.Auto, truth(true)) // else the interface has no address after a reboot
-		set(a.address.Addr().Is4(), &i.Address4, a.address)
-		set(a.address.Addr().Is6(), &i.Address6, a.address)
-		set(a.net.Gateway.Is4(), &i.Gateway4, a.net.Gateway)
-		set(a.net.Gateway.Is6(), &i.Gateway6, a.net.Gateway)
-		set(setMTU, &i.MTU, a.mtu)
-		set(bridged && i.Kind == "bridge" && a.port != "", &i.Ports, mergeList(p.Env, i.Ports, a.port))
+		a.initVLANIfNew(i, a.target)
+		setIf(len(i.Addresses()) == 0, &i.Auto, knownBool(true)) // else the interface has no address after a reboot
+		setIf(a.address.Addr().Is4(), &i.Address4, a.address)
+		setIf(a.address.Addr().Is6(), &i.Address6, a.address)
+		setIf(a.net.Gateway.Is4(), &i.Gateway4, a.net.Gateway)
+		setIf(a.net.Gateway.Is6(), &i.Gateway6, a.net.Gateway)
+		setIf(setMTU, &i.MTU, a.mtu)
+		setIf(bridged && i.Kind == "bridge" && a.port != "", &i.Ports, mergeList(p.Env, i.Ports, a.port))
 	})
 }
 
-// newVLAN makes an interface that does not exist yet the VLAN of the network.
-func (a attachment) newVLAN(i *pve.Interface, name string) {
+// initVLANIfNew makes an interface that does not exist yet the VLAN of the network.
+func (a attachment) initVLANIfNew(i *pve.Interface, name string) {
 	if i.Name != "" {
 		return
 	}
@@ -192,7 +192,7 @@ func (a attachment) newVLAN(i *pve.Interface, name string) {
 	i.Below = a.below
 	i.VLAN = a.net.VLAN
 	i.MTU = a.mtu
-	i.Auto = truth(true)
+	i.Auto = knownBool(true)
 }
 
 // port returns the interface that carries the network. For a VLAN, below is the interface under it.

@@ -156,7 +156,7 @@ func TestPoolsGrowButDoNotShrink(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w, p := want, is
 			tt.change(&w, &p)
-			if got := lines(poolChanges(&op.Env{Spec: &spec.Cluster{}}, w, p, "spec.ceph.pools[0]")); got != tt.want {
+			if got := lines(planPoolChanges(&op.Env{Spec: &spec.Cluster{}}, w, p, "spec.ceph.pools[0]")); got != tt.want {
 				t.Errorf("got:\n%s\nwant:\n%s", got, tt.want)
 			}
 		})
@@ -242,18 +242,18 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 	c.Spec.HA.Groups = []spec.HAGroup{{Name: "crit", Nodes: map[string]int{"pve1": 2, "pve2": 1, "pve3": 0}, Restricted: true}}
 	c.Spec.Guests = []spec.Guest{{VMID: 100, HA: &spec.GuestHA{State: "started", Group: "crit", MaxRestart: 3, MaxRelocate: 3}}}
 	e := &op.Env{Spec: c}
-	if got, want := lines(append(haGroups(e, nil), haResources(e, nil, false)...)),
+	if got, want := lines(append(planHAGroups(e, nil), planHAResources(e, nil, false)...)),
 		"create ha-group/crit:  → group crit, nodes pve1:2,pve2:1,pve3, restricted 1\ncreate ha-resource/vm:100:  → group crit, max_relocate 3, max_restart 3, sid vm:100"; got != want {
 		t.Errorf("PVE 8: got:\n%s\nwant:\n%s", got, want)
 	}
-	if got, want := lines(append(haResources(e, nil, true), haRules(e, nil)...)),
+	if got, want := lines(append(planHAResources(e, nil, true), planHARules(e, nil)...)),
 		"create ha-resource/vm:100:  → max_relocate 3, max_restart 3, sid vm:100\ncreate ha-rule/crit:  → nodes pve1:2,pve2:1,pve3, resources vm:100, rule crit, strict 1, type node-affinity"; got != want {
 		t.Errorf("PVE 9: got:\n%s\nwant:\n%s", got, want)
 	}
 	three := pve.Int{V: 3, Known: true}
 	resources := map[string]pve.HAResource{"vm:100": {SID: "vm:100", MaxRestart: three, MaxRelocate: three, State: "enabled"}}
 	rule := func(name string, members ...string) pve.HARule {
-		return pve.HARule{Name: name, Type: nodeAffinity, Nodes: pve.ParseWeights("pve3,pve2:1,pve1:2,pve4"), Resources: members, Strict: truth(true)}
+		return pve.HARule{Name: name, Type: nodeAffinity, Nodes: pve.ParseWeights("pve3,pve2:1,pve1:2,pve4"), Resources: members, Strict: knownBool(true)}
 	}
 	away := rule("away", "vm:100")
 	away.Affinity = "negative"
@@ -277,7 +277,7 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 		for _, r := range tt.rules {
 			have[r.Name] = r
 		}
-		if got := lines(append(haResources(e, resources, true), haRules(e, have)...)); got != tt.want {
+		if got := lines(append(planHAResources(e, resources, true), planHARules(e, have)...)); got != tt.want {
 			t.Errorf("%s: got:\n%s\nwant:\n%s", tt.name, got, tt.want)
 		}
 	}

@@ -82,7 +82,7 @@ func PlanRepositories(o *op.Op, node string) ([]engine.Change, error) {
 			if err := write(o.Ctx, o.Report); err != nil {
 				return err
 			}
-			return updateLists(o, node)
+			return updatePackageLists(o, node)
 		})
 	}
 	return changes, nil
@@ -138,7 +138,7 @@ func planEnable(e *op.Env, node, path string, found nodes.Repositories, wanted [
 	return changes
 }
 
-// updateLists reads the package lists again, and the list of updates that the API shows.
-func updateLists(o *op.Op, node string) error {
+// updatePackageLists reads the package lists again, and the list of updates that the API shows.
+func updatePackageLists(o *op.Op, node string) error {
 	return o.Start(node, "POST", "/nodes/"+node+"/apt/update", nil)
 }

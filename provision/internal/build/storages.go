@@ -19,7 +19,7 @@ import (
 // Storages creates and changes the storages of Proxmox VE.
 func Storages(e *op.Env) engine.Step {
 	waitUntilActive := e.WaitUntilNone("all storages to be active on all nodes", op.CephLimit, "not active: ", InactiveStorages)
-	waitUntilReported := e.WaitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", unreportedStorages)
+	waitUntilReported := e.WaitUntilNone("pvestatd to report the storages", pvestatdTimeout, "not yet: ", unreportedStorages)
 	return engine.Step{
 		Name:   "storages",
 		Title:  "storages of Proxmox VE",
@@ -39,8 +39,8 @@ func Storages(e *op.Env) engine.Step {
 	}
 }
 
-// reportLimit is the time of three rounds of pvestatd.
-const reportLimit = 30 * time.Second
+// pvestatdTimeout is the time of three rounds of pvestatd.
+const pvestatdTimeout = 30 * time.Second
 
 // unreportedStorages lists the storages that the cluster does not show as available yet. pvestatd sends that every ten seconds.
 func unreportedStorages(o *op.Op) ([]string, error) {
@@ -89,11 +89,11 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	s.ID = want.ID
 	s.Type = want.Type
 	given := givenIn(e, at, isNew)
-	set(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
+	setIf(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
 
 	// An existing storage without a list of nodes is on all nodes. A list would remove it from the others, so that needs --prune.
 	staysOnAllNodes := !isNew && !e.Prune && len(s.Nodes) == 0
-	set(len(want.Nodes) > 0 && !staysOnAllNodes, &s.Nodes, mergeList(e, s.Nodes, want.Nodes...))
+	setIf(len(want.Nodes) > 0 && !staysOnAllNodes, &s.Nodes, mergeList(e, s.Nodes, want.Nodes...))
 	s.Prune = retention(e, s.Prune, want.Prune)
 
 	s.Pool = cmp.Or(want.Pool, s.Pool)
@@ -101,8 +101,8 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 		s.Pool = want.Pool + "-metadata"
 		s.DataPool = want.Pool + "-data"
 	}
-	set(want.Type == spec.StorageRBD && given(want.KRBD, "krbd"), &s.KRBD, truth(want.KRBD))
-	set(want.Type == spec.StorageDir && given(want.Shared, "shared"), &s.Shared, truth(want.Shared))
+	setIf(want.Type == spec.StorageRBD && given(want.KRBD, "krbd"), &s.KRBD, knownBool(want.KRBD))
+	setIf(want.Type == spec.StorageDir && given(want.Shared, "shared"), &s.Shared, knownBool(want.Shared))
 	if isNew || s.Filesystem != "" { // else the storage uses the only file system
 		s.Filesystem = cmp.Or(want.Filesystem, s.Filesystem)
 	}

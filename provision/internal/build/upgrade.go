@@ -40,7 +40,7 @@ func planUpgrade(o *op.Op, node string) ([]engine.Change, error) {
 			if err := o.Run(node, nodes.InstallPackages()); err != nil {
 				return err
 			}
-			return updateLists(o, node)
+			return updatePackageLists(o, node)
 		}),
 	}}, nil
 }

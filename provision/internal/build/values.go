@@ -17,7 +17,7 @@ func givenIn(e *op.Env, path string, isNew bool) func(value any, key string) boo
 	return func(value any, key string) bool { return isNew || isGiven(e, value, "%s.%s", path, key) }
 }
 
-func set[T any](ok bool, field *T, value T) {
+func setIf[T any](ok bool, field *T, value T) {
 	if ok {
 		*field = value
 	}
@@ -31,9 +31,9 @@ func mergeList(e *op.Env, have pve.List, want ...string) pve.List {
 	return have.With(want...)
 }
 
-func truth(b bool) pve.Bool { return pve.Bool{V: b, Known: true} }
+func knownBool(b bool) pve.Bool { return pve.Bool{V: b, Known: true} }
 
-func number(n int) pve.Int { return pve.Int{V: int64(n), Known: true} }
+func knownInt(n int) pve.Int { return pve.Int{V: int64(n), Known: true} }
 
 // isAtLeastPVE91 returns whether a release of Proxmox VE is 9.1 or newer.
 func isAtLeastPVE91(major, minor int) bool {

@@ -41,15 +41,15 @@ func (c Shell) Output(command nodes.Command) (string, error) {
 	return text, err
 }
 
-// ask runs a command that only reads, and returns its JSON.
-func (c Shell) ask(words ...string) ([]byte, error) {
+// queryJSON runs a command that only reads, and returns its JSON.
+func (c Shell) queryJSON(words ...string) ([]byte, error) {
 	text, err := c.Output(nodes.Query(slices.Concat([]string{"ceph"}, words, []string{"--format", "json"})...))
 	return []byte(text), err
 }
 
 // Ask decodes the answer of a command that only reads.
 func Ask[T any](c Shell, words ...string) (answer T, err error) {
-	text, err := c.ask(words...)
+	text, err := c.queryJSON(words...)
 	if err != nil {
 		return answer, err
 	}
@@ -93,7 +93,7 @@ func (c Shell) ExitsZero(words []string, no ...int) (bool, error) {
 
 // OSDMap reads the OSD map.
 func (c Shell) OSDMap() (ceph.OSDMap, error) {
-	text, err := c.ask("osd", "dump")
+	text, err := c.queryJSON("osd", "dump")
 	if err != nil {
 		return ceph.OSDMap{}, err
 	}
@@ -103,7 +103,7 @@ func (c Shell) OSDMap() (ceph.OSDMap, error) {
 // Data reads the placement groups, and then the OSD map, which is therefore not older.
 func (c Shell) Data() (data copies.Cluster, err error) {
 	err = c.Op.Wait("the manager of Ceph", op.AnswerLimit, func(o *op.Op) (bool, string, error) {
-		text, err := c.ask("pg", "dump", "pgs_brief")
+		text, err := c.queryJSON("pg", "dump", "pgs_brief")
 		if err != nil {
 			return false, "", err
 		}

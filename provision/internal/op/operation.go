@@ -9,12 +9,12 @@ import (
 func (o *Op) Operation() *operation.Cluster {
 	c := operation.NewCluster(o.Name(), o.Names(), o.Nodes, o.Clock)
 	c.Unguarded = o.Nodes
-	c.OnEvent = o.progressOf
+	c.OnEvent = o.reportProgress
 	return c
 }
 
-// progressOf shows the events of an operation as the progress of the current change.
-func (o *Op) progressOf(e engine.Event) {
+// reportProgress shows the events of an operation as the progress of the current change.
+func (o *Op) reportProgress(e engine.Event) {
 	if o.Report.Send != nil && e.Text != "" {
 		o.Report.Progress(e.Node, e.Text)
 	}
