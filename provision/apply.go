@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
-// Apply makes the changes and returns the exit code. want is a saved plan, or nil. If it is set, Apply does not ask, and stops if the
-// changes are different now.
+// Apply makes the changes and returns the exit code. want is a saved plan, or nil. With a saved plan, Apply does not ask for confirmation,
+// and changes nothing if the current plan differs from the saved one.
 func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err error) {
 	dir, err := engine.OpenRunDir(cmp.Or(s.RecordDir, s.StateDir), s.Spec.Metadata.Name, s.Clock.Now(), s.Redact)
 	if err != nil {
@@ -40,7 +40,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		return s.Runner.Run(ctx, PlannedJob{Plan: p, session: s, dir: dir})
 	}
 	if s.Confirm == nil && want == nil {
-		p = nil // nobody has confirmed this plan, so the changes can differ when the run starts
+		p = nil // the user has not confirmed this plan, so the run need not match it
 	}
 
 	res, err := s.runAndShow(ctx, p, dir)
@@ -91,8 +91,8 @@ func (s *Session) appliesWholeFile() bool {
 	return s.Undo == nil && s.job == nil && len(s.Options.Target) == 0 && len(s.Options.Nodes) == 0
 }
 
-// checkRemoved returns an error that lists what Undo has left behind. Its steps skip what they cannot read, also in the middle of a
-// run, so only a new plan shows this.
+// checkRemoved returns an error that lists what the steps of Session.Undo have left behind. These steps skip a node that they cannot read,
+// even in the middle of a run. So checkRemoved makes a new plan to find out what is left.
 func (s *Session) checkRemoved(ctx context.Context, applied *engine.Plan) error {
 	p := applied
 	if applied.Writes() > 0 {
@@ -113,14 +113,15 @@ func (s *Session) checkRemoved(ctx context.Context, applied *engine.Plan) error 
 	return errors.New("not everything was removed. Run the same command again when these problems are solved:" + left)
 }
 
-// confirm shows the plan and asks for confirmation. It returns an error if the plan must not be applied.
+// confirm shows the plan p and asks for confirmation. If saved is not nil, it compares p with this saved plan instead of asking. It returns
+// an error if p must not be applied.
 func (s *Session) confirm(ctx context.Context, p, saved *engine.Plan) error {
 	asksUser := s.Confirm != nil && saved == nil
 
 	var err error
 	if s.Format == FormatText {
 		err = p.WriteText(s.Redact.Writer(s.Out), s.Colour)
-	} else if asksUser { // Out is reserved for the other format
+	} else if asksUser { // Out must contain only JSON, so the user reads the plan on Err
 		err = p.WriteText(s.Redact.Writer(s.Err), false)
 	}
 	if err != nil {
@@ -130,7 +131,7 @@ func (s *Session) confirm(ctx context.Context, p, saved *engine.Plan) error {
 	if err := p.Blocked(); err != nil {
 		return err
 	}
-	// A plan file has no secrets, so it may match only the redacted plan.
+	// Secrets are removed from a plan before it is saved. So the saved plan is also compared with the redacted form of p.
 	if saved != nil && !p.Matches(saved) && !p.Redacted(s.Redact).Matches(saved) {
 		return engine.ErrChanged
 	}
@@ -167,7 +168,7 @@ func (s *Session) runAndShow(ctx context.Context, p *engine.Plan, dir *engine.Ru
 	return s.run(ctx, p, dir, show)
 }
 
-// run applies the plan. It holds the lock of the cluster.
+// run takes the lock of the cluster, applies the plan, and releases the lock. p can be nil, see engine.Apply.
 func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, show func(engine.Event)) (*engine.Result, error) {
 	opt := s.options()
 	opt.Keep = dir.Keep
@@ -178,7 +179,7 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 
 	request := nodes.LockRequest{
 		For: "provision apply", Who: s.running.Who, Wait: s.Wait, Report: engine.WaitEvents(opt.OnEvent),
-		WithoutQuorum: true, // an interrupted join can have taken the quorum
+		WithoutQuorum: true, // after an interrupted join, the cluster can be without quorum
 	}
 	if s.job != nil {
 		request.For = s.job.command
@@ -203,7 +204,8 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 	return engine.Apply(ctx, s.steps(lock.Guard(s.nodes())), p, opt)
 }
 
-// unfinishedError adds to the error of a run what was done, and how to continue.
+// unfinishedError returns the error of a failed run, extended by what was done and how to continue. record is the directory with the record
+// of the run.
 func (s *Session) unfinishedError(res *engine.Result, err error, interrupted bool, record string) error {
 	noStepHadEffect := !res.Touched && len(res.Failed) == 0
 	if res.Plan == nil || noStepHadEffect {
@@ -228,7 +230,9 @@ func (s *Session) writeResult(res *engine.Result, r *Report) error {
 	if r != nil {
 		r = new(r.redacted(s.Redact))
 	}
-	if s.job != nil && s.Format != FormatText && s.Next != "" { // it names the disk to pull
+
+	// The JSON formats have no field for the next step of a job. The user needs it, for example to know which disk to pull.
+	if s.job != nil && s.Format != FormatText && s.Next != "" {
 		if _, err := fmt.Fprintf(s.Redact.Writer(s.Err), "Next: %s\n", s.Next); err != nil {
 			return err
 		}

@@ -20,20 +20,20 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// A Connection contains what the flags and this machine add to the access section of the file.
+// A Connection has the connection settings that come from flags and from this machine. They add to spec.access of the cluster file.
 type Connection struct {
 	Via       string // nodes.ViaAPI or nodes.ViaSSH
 	AgentSock string // SSH_AUTH_SOCK
 	StateDir  string
-	Tickets   bool                        // use SSH as root to log in to the API
-	Confirm   func([]nodes.HostKey) error // returns an error unless new host keys are correct
+	Tickets   bool                        // log in to the API with tickets that root creates over SSH
+	Confirm   func([]nodes.HostKey) error // is called with unknown SSH host keys; an error rejects them
 	Now       func() time.Time
 	Log       *slog.Logger
 
-	SSHPassword string // is used if the file has none
+	SSHPassword string // is used if the cluster file has no password for SSH
 }
 
-// Connect prepares the connections to all nodes of the file, and reads the secrets for them. It does not connect yet.
+// Connect prepares the connections to all nodes of the cluster file c, and reads their secrets. It does not connect yet.
 func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engine.Redactor, o Connection) (*nodes.Fleet, error) {
 	access := c.Spec.Access
 	secrets := accessSecrets{resolver: r, redact: redact}
@@ -56,7 +56,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 		ssh.AgentSock = o.AgentSock
 	}
 	user := cmp.Or(access.API.User, "root@pam")
-	if ssh.Password == "" && user == "root@pam" && ssh.User == "root" { // the same account
+	if ssh.Password == "" && user == "root@pam" && ssh.User == "root" { // root@pam is the Linux user root, so both have one password
 		ssh.Password = password
 	}
 	if ssh.Password == "" && o.SSHPassword != "" {
@@ -65,7 +65,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 	}
 
 	file := ""
-	if c.Metadata.Name != "" { // new machines have no cluster yet
+	if c.Metadata.Name != "" { // for new machines there is no cluster name yet, and their certificates are not saved
 		file = filepath.Join(o.StateDir, c.Metadata.Name, "certificates.pem")
 	}
 	certificates, err := nodes.OpenCertificates(file)
@@ -92,13 +92,13 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 	})
 }
 
-// accessSecrets reads the secrets of the access section, and adds them to the redactor.
+// accessSecrets reads the secrets in spec.access of the cluster file, and adds them to the redactor.
 type accessSecrets struct {
 	resolver spec.Resolver
 	redact   *engine.Redactor
 }
 
-// read returns a secret, or "" if the file has none. path is its place below spec.access.
+// read returns the value of a secret, or "" if the cluster file does not set it. path is its key below spec.access, for errors.
 func (a accessSecrets) read(ctx context.Context, path string, s spec.Secret) (string, error) {
 	if s.IsZero() {
 		return "", nil
@@ -111,7 +111,7 @@ func (a accessSecrets) read(ctx context.Context, path string, s spec.Secret) (st
 	return value, nil
 }
 
-// token returns the two parts of the API token, or nothing if the file has none.
+// token returns the ID and the secret of the API token. Both are "" if the cluster file has no token.
 func (a accessSecrets) token(ctx context.Context, s spec.Secret) (id, secret string, err error) {
 	text, err := a.read(ctx, "api.token", s)
 	if err != nil || text == "" {
@@ -129,7 +129,7 @@ func (a accessSecrets) token(ctx context.Context, s spec.Secret) (id, secret str
 	return id, secret, nil
 }
 
-// ssh returns the settings of SSH with their secrets.
+// ssh returns the SSH settings, with the key and the passwords that the cluster file refers to.
 func (a accessSecrets) ssh(ctx context.Context, access spec.SSHAccess) (ssh nodes.SSHConfig, err error) {
 	ssh = nodes.SSHConfig{User: cmp.Or(access.User, "root"), Command: access.Command}
 	if ssh.Passphrase, err = a.read(ctx, "ssh.keyPassphrase", access.KeyPassphrase); err != nil {
@@ -163,12 +163,12 @@ func (a accessSecrets) ssh(ctx context.Context, access spec.SSHAccess) (ssh node
 	return ssh, nil
 }
 
-// hosts returns where the API and SSH of each node are reached.
+// hosts returns the addresses of the API and of SSH for each node of the cluster file.
 func hosts(c *spec.Cluster) []nodes.Host {
 	var out []nodes.Host
 	for _, n := range c.Spec.Nodes {
 		addr := n.Host()
-		ssh := addr // with the port of ssh_config(5)
+		ssh := addr // without a port, the one in ssh_config(5) applies
 		if port := c.Spec.Access.SSH.Port; port != 0 {
 			ssh = net.JoinHostPort(addr, strconv.Itoa(port))
 		}

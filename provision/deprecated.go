@@ -18,7 +18,7 @@ import (
 // Deprecated: Use [Terminal].
 type OSResolver = Terminal
 
-// Names returns the names of the nodes in the file.
+// Names returns the names of the nodes in the cluster file.
 //
 // Deprecated: Use [spec.Cluster.NodeNames].
 func Names(c *spec.Cluster) []string { return c.NodeNames() }
@@ -51,12 +51,12 @@ func LivingAt(ctx context.Context, host string, r spec.Resolver, redact *engine.
 	return FileFromNode(ctx, host, r, redact, c)
 }
 
-// RootsSSH returns the login as root with the keys of the agent and of this user.
+// RootsSSH returns the SSH settings for a login as root, with the keys of the SSH agent and of the current user.
 //
 // Deprecated: Fill a [spec.SSHAccess].
 func RootsSSH() spec.SSHAccess { return rootSSH() }
 
-// Exists returns whether there is a file that is not empty.
+// Exists returns whether a file exists and is not empty.
 //
 // Deprecated: Use [os.Stat].
 func (OSFiles) Exists(path string) (bool, error) {

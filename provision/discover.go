@@ -24,13 +24,14 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// `quorate setup` and other commands need no cluster file. They read from a node of the cluster how to connect to all nodes. Setup is
-// `provision apply` with such a file and the result of Exporters.
+// `quorate setup` and other commands work without a cluster file from the user. The functions below make one in memory, from the files in
+// /etc/pve of one node. It says only how to connect to all nodes. `quorate setup` adds the result of Exporters, and applies it.
 
-// A ClusterFile reads a file below /etc/pve on a node.
+// A ClusterFile reads a file of pmxcfs on a node. name is relative to /etc/pve.
 type ClusterFile func(ctx context.Context, name string) ([]byte, error)
 
-// OnThisNode reads the files of this machine. Its read of a file that hangs continues when the context has ended.
+// OnThisNode returns a ClusterFile for /etc/pve of this machine. If pmxcfs hangs, the ClusterFile returns when its context ends, and the
+// blocked read stays in the background.
 func OnThisNode() ClusterFile {
 	return func(ctx context.Context, name string) ([]byte, error) {
 		read := pve.FromFiles(pve.DefaultFilesRoot, func(etcPVE fs.FS) ([]byte, error) { return pve.ReadFile(etcPVE, name) })
@@ -38,7 +39,7 @@ func OnThisNode() ClusterFile {
 	}
 }
 
-// FileFromNode returns the file for the cluster of a node, which is reached over SSH as root. host is a name, an address, or a name in
+// FileFromNode is FileFromCluster for a remote node, to which it logs in over SSH as root. host is a host name, an address, or an alias in
 // ~/.ssh/config.
 func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *engine.Redactor, connection Connection) (*spec.Cluster, error) {
 	host = strings.TrimPrefix(host, "root@")
@@ -56,15 +57,15 @@ func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *eng
 	}
 	c, err = FileFromCluster(ctx, readOverSSH, connection.StateDir)
 
-	// A node that is in no cluster has no known address, so it is reached as host.
+	// A standalone node has no address in /etc/pve, so the connections use host.
 	if err == nil && len(c.Spec.Nodes) == 1 && !c.Spec.Nodes[0].Management.IsValid() {
 		c.Spec.Nodes[0].Endpoint = spec.Endpoint{API: net.JoinHostPort(host, pve.DefaultPort), SSH: host}
 	}
 	return c, errors.Join(err, fleet.Close())
 }
 
-// FileFromCluster returns a file that contains only how to connect to the nodes of a cluster: over SSH as root, with the host keys that
-// the cluster knows. It saves these keys in dir.
+// FileFromCluster returns a cluster file that says only how to connect to the nodes of a cluster: over SSH as root, with the host keys that
+// the cluster knows. It saves these keys and the addresses of the nodes below dir.
 func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.Cluster, error) {
 	text, err := read(ctx, ".members")
 	if err != nil {
@@ -74,21 +75,23 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 	if err != nil {
 		return nil, fmt.Errorf("/etc/pve/.members: %w", err)
 	}
-	if m.Name == "" { // the file of a single node has no list
+	if m.Name == "" { // on a standalone node, .members has no cluster name and no list of nodes
 		m.Name = m.Node
 		m.Nodes = []pve.Member{{Name: m.Node}}
 	}
 
 	c := &spec.Cluster{Metadata: spec.Metadata{Name: m.Name}}
-	sharedKeys, _ := read(ctx, "priv/known_hosts") // until Proxmox VE 8.1; newer releases have a file for each node
+	sharedKeys, _ := read(ctx, "priv/known_hosts") // has all host keys until Proxmox VE 8.1; later, each node has its own file
 	keyFile := filepath.Join(dir, m.Name, "known_hosts")
-	savedKeys, _ := os.ReadFile(keyFile) // also has keys that the user has confirmed
+	savedKeys, _ := os.ReadFile(keyFile) // from an earlier run; includes the keys that the user has confirmed
 	addressFile := filepath.Join(dir, m.Name, "addresses")
 	savedAddresses := readAddresses(addressFile)
 
-	var keys, addresses string // the new contents of both files
+	var keys, addresses string // the new contents of keyFile and addressFile
 	for _, n := range m.Nodes {
-		if n.IP == "" { // pmxcfs has not seen the node since its start, and SSH may not be allowed on the network of corosync
+		// pmxcfs has no address for a node that it has not seen since its own start. The saved address is better than the one in
+		// corosync.conf, because SSH may not be allowed on the network of corosync.
+		if n.IP == "" {
 			n.IP = savedAddresses[n.Name]
 		}
 		if n.IP != "" {
@@ -106,7 +109,7 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 	if err := errors.Join(mkdirErr, writeErr); err != nil {
 		return nil, fmt.Errorf("save the SSH host keys of the cluster: %w", err)
 	}
-	_ = OSFiles{}.Write(addressFile, []byte(addresses), 0o600) // without it, the address of corosync is used
+	_ = OSFiles{}.Write(addressFile, []byte(addresses), 0o600) // if this fails, a later run falls back to the addresses in corosync.conf
 
 	c.Spec.Access.SSH = rootSSH()
 	c.Spec.Access.SSH.KnownHosts = keyFile
@@ -143,7 +146,7 @@ func readAddresses(file string) map[string]string {
 	return all
 }
 
-// renamedHostKeys returns the lines of a known_hosts file for one of the names. They get the name host.
+// renamedHostKeys returns those lines of the known_hosts file text that match one of names, with their host field replaced by host.
 func renamedHostKeys(text, host string, names ...string) string {
 	out := ""
 	for line := range strings.Lines(text) {
@@ -155,8 +158,8 @@ func renamedHostKeys(text, host string, names ...string) string {
 	return out
 }
 
-// memberAddress returns the address of a member of the cluster. pmxcfs lists a node that it has not seen since its own start without
-// one; corosync.conf has an address or a host name of every member. The result is invalid if neither helps.
+// memberAddress returns the address of a member of the cluster. pmxcfs has no address for a node that it has not seen since its own start.
+// Then the address or host name in corosync.conf is used. If that fails too, the result is the zero Addr.
 func memberAddress(ctx context.Context, m pve.Member, read ClusterFile) netip.Addr {
 	if addr, err := netip.ParseAddr(m.IP); err == nil {
 		return addr
@@ -171,7 +174,7 @@ func memberAddress(ctx context.Context, m pve.Member, read ClusterFile) netip.Ad
 		return addr
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the DNS server can be offline too
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // during an outage, the DNS server may not answer
 	defer cancel()
 	for _, link := range slices.Sorted(maps.Keys(conf.Nodes[i].Rings)) {
 		if found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", conf.Nodes[i].Rings[link]); err == nil {
@@ -181,7 +184,7 @@ func memberAddress(ctx context.Context, m pve.Member, read ClusterFile) netip.Ad
 	return netip.Addr{}
 }
 
-// rootSSH returns the login as root with the keys of the agent and of this user.
+// rootSSH returns the SSH settings for a login as root, with the keys of the SSH agent and of the current user.
 func rootSSH() spec.SSHAccess {
 	return spec.SSHAccess{User: "root", Agent: true, KnownHosts: "~/.ssh/known_hosts"}
 }

@@ -16,7 +16,7 @@ import (
 // OSFiles are the files of this machine. They implement steps.Files.
 type OSFiles struct{}
 
-// Read returns the content of a file. A Debian package can have 256 MiB, and another file 8 MiB.
+// Read returns the content of a file. The size limit is 256 MiB for a Debian package, and 8 MiB for other files.
 func (OSFiles) Read(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -40,7 +40,7 @@ func (OSFiles) Read(path string) ([]byte, error) {
 	return append(start, rest...), nil
 }
 
-// Write replaces a file in one step.
+// Write replaces a file atomically.
 func (OSFiles) Write(path string, data []byte, mode uint32) error {
 	return packaging.ReplaceFile(path, data, fs.FileMode(mode))
 }
@@ -53,7 +53,7 @@ func (OSFiles) Remove(path string) error {
 	return nil
 }
 
-// Home replaces ~ at the beginning of a path.
+// Home replaces ~/ at the beginning of a path with the home directory of the user.
 func Home(path string) string {
 	if name, ok := strings.CutPrefix(path, "~/"); ok {
 		if home, err := os.UserHomeDir(); err == nil {

@@ -10,12 +10,13 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
-// Import describes the cluster that the nodes of the file are in. The access section and the endpoints of the file stay.
+// Import reads a running cluster and returns a cluster file that describes it. s.Spec says how to connect to the nodes; its access section,
+// endpoints and keys are copied to the result.
 func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 	want := nodes.Want{VMs: nodes.AllVMs, Parallel: s.Options.Parallel}
 	found := nodes.TakeInventory(ctx, nodes.Targets(s.Spec.NodeNames(), s.nodes()), want)
 	for _, n := range found.Nodes {
-		if err := n.Version.Err(); err != nil { // its disks would be missing in the file
+		if err := n.Version.Err(); err != nil { // the result would lack the disks of this node
 			return nil, fmt.Errorf("%s does not answer, but import needs all nodes: %w", n.Name, err)
 		}
 	}
@@ -47,8 +48,8 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 	return c, err
 }
 
-// changesRepositories returns whether apply would change a package repository with this file, or whether that is unknown. The
-// file names one repository for Proxmox VE and Ceph on all nodes, and a cluster can have a mix.
+// changesRepositories returns whether applying c would change a package repository. It also returns true if that cannot be read. A cluster
+// file has one repository setting for Proxmox VE and Ceph on all nodes, so it cannot describe a cluster that uses a mix.
 func (s *Session) changesRepositories(ctx context.Context, c *spec.Cluster) bool {
 	e := s.env(nodes.ReadOnly(s.nodes()))
 	e.Spec = c
@@ -61,10 +62,10 @@ func (s *Session) changesRepositories(ctx context.Context, c *spec.Cluster) bool
 	return false
 }
 
-// omitRepository makes apply leave the repositories of the members as they are.
+// omitRepository changes an imported file so that apply does not change the repositories of the existing members.
 func omitRepository(p *spec.PVE) {
 	if p.Repository == "no-subscription" {
-		p.Repository = "" // new nodes still get it, as the default
+		p.Repository = "" // no-subscription is the default, which applies only to new nodes
 	} else {
 		p.Repository = "leave"
 	}

@@ -9,11 +9,12 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
-// A job is what a session runs instead of the steps for a cluster file.
+// A job is the replacement of a disk, or the addition or removal of a node. A session with a job runs the steps of the job instead of
+// steps.All.
 type job struct {
 	steps.Job
-	command string                         // for the lock
-	after   func(context.Context) []string // adds to Next; can be nil
+	command string                         // such as "node add"; the lock of the cluster shows it to other runs
+	after   func(context.Context) []string // returns more things for the user to do, after those of Job.Next; can be nil
 }
 
 // next returns what the user has to do after a successful run.
@@ -38,7 +39,7 @@ func (s *Session) ReplaceOSD(ctx context.Context, r *steps.OSDReplacement) (int,
 	return s.runJob(ctx, &job{Job: r, command: "osd replace"})
 }
 
-// runJob shows the plan of a job, asks, and makes the changes.
+// runJob shows the plan of a job, asks for confirmation, makes the changes, and returns the exit code.
 func (s *Session) runJob(ctx context.Context, j *job) (int, error) {
 	s.job = j
 	defer func() { s.job = nil }()

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// A JobRunner runs the replacement of a disk or a node as a long operation, in this process or on a node.
+// A JobRunner runs the replacement of a disk, or the addition or removal of a node, as a long operation. The operation runs in this process
+// or in a systemd unit on a node.
 type JobRunner interface {
 	// Prepare is called when the plan is shown, before the confirmation.
 	Prepare(context.Context, *engine.Plan)
@@ -21,7 +22,7 @@ type JobRunner interface {
 
 func (s *Session) hasRunner() bool { return s.job != nil && s.Runner != nil }
 
-// A PlannedJob is a job that can start. It is valid until JobRunner.Run returns.
+// A PlannedJob is a job whose plan is ready to be applied. It is valid until JobRunner.Run returns.
 type PlannedJob struct {
 	Plan *engine.Plan
 
@@ -29,11 +30,12 @@ type PlannedJob struct {
 	dir     *engine.RunDir
 }
 
-// Record adds an event of another process to the record of this run.
+// Record adds an event to the record of this run. It is for the events of a job that runs in another process.
 func (j PlannedJob) Record(e engine.Event) { j.dir.Record(e) }
 
-// Work returns the operation that makes the changes in this process. It ends at once with ctx, and before its next change with its own
-// context. It changes nothing if the changes differ from confirmed, which can be nil. host is the name of this machine.
+// Work returns the operation that makes the changes in this process. When ctx ends, the operation ends at once. When the context that is
+// passed to the operation is canceled, it completes the current change and then stops. It changes nothing if its plan differs from
+// confirmed, which can be nil. host is the name of this machine.
 func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host string) runner.Work {
 	return func(stopRequest context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -49,7 +51,9 @@ func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host strin
 		defer unregisterCancel()
 
 		s := *j.session
-		s.Format = FormatJSON // the error has its causes, because `quorate status` shows it without the events
+		// With FormatText, the error of a failed run omits its causes, because the events have shown them. `quorate status` shows this
+		// error without the events, so it needs the causes.
+		s.Format = FormatJSON
 		s.Options.Stop = stop
 		s.running = job
 		s.running.Announce = func(ctx context.Context) error {
@@ -74,7 +78,7 @@ func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host strin
 	}
 }
 
-// afterCancel is context.AfterFunc without the deadline, which is no request to stop.
+// afterCancel is like context.AfterFunc, but calls do only if ctx is canceled. An expired deadline is not a request to stop.
 func afterCancel(ctx context.Context, do func()) (stop func() bool) {
 	return context.AfterFunc(ctx, func() {
 		if errors.Is(ctx.Err(), context.Canceled) {

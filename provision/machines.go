@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// FileForMachines returns a file that contains only how to connect to new machines. Each one is ADDRESS or ADDRESS:SSHPORT. Their
-// names are their addresses.
+// FileForMachines returns a cluster file that says only how to connect to new machines. Each entry of machines is ADDRESS or
+// ADDRESS:SSHPORT. The host names are not known yet, so each node has its address as its name.
 func FileForMachines(password spec.Secret, machines []string) (*spec.Cluster, error) {
 	c := &spec.Cluster{}
 	c.Spec.Access.API.Password = password
@@ -69,8 +69,8 @@ func ReadMachines(ctx context.Context, c *spec.Cluster, set nodes.Set, want node
 	return out, nil
 }
 
-// withoutDuplicateErrors removes repetitions from joined errors. If all machines have the same problem, such as unknown host keys, one message
-// is enough.
+// withoutDuplicateErrors removes errors with equal texts from a joined error. If all machines have the same problem, such as unknown host
+// keys, one message is enough.
 func withoutDuplicateErrors(err error) error {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
@@ -85,7 +85,8 @@ func withoutDuplicateErrors(err error) error {
 	return errors.Join(errs...)
 }
 
-// readMachine reads the name and the network of a machine, and refuses a member of a cluster.
+// readMachine reads the name, the network interfaces and the installed Ceph version of a machine. It returns an error if the machine is in
+// a cluster already.
 func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine, error) {
 	m := spec.Machine{Address: at.Management}
 	api := set.API(at.Name)
@@ -109,7 +110,7 @@ func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine
 	}
 
 	direct := m.Network.Holding(at.Management) != ""
-	if !direct { // there is a router or a tunnel
+	if !direct { // the machine is reached through NAT or a tunnel, so use the address that it reports itself
 		if m.Address, err = netip.ParseAddr(members.Nodes[0].IP); err != nil {
 			return m, fmt.Errorf("%s has no interface with this address, and reports no other address", at.Name)
 		}
@@ -121,7 +122,7 @@ func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine
 	return m, nil
 }
 
-// ClusterName returns a name for a cluster, from the common beginning of the names of its machines.
+// ClusterName proposes a cluster name from the common prefix of the host names: "pve-cluster" for pve1 and pve2.
 func ClusterName(machines []spec.Machine) string {
 	prefix := machines[0].Name
 	for _, m := range machines {

@@ -20,17 +20,18 @@ import (
 // A NodeChange is what `quorate node remove` and `quorate node add` have in common.
 type NodeChange struct {
 	Node string
-	// StaysOff is the name of the node if the user has confirmed that its dead system never starts again. Otherwise Ask gets this
-	// question, if the session has Confirm.
+	// StaysOff repeats the name of the node if the user has confirmed with --stays-off that the dead node will never start again. Without
+	// this confirmation, Ask is called to get it, provided that Session.Confirm is set.
 	StaysOff string
 	Ask      func(question string) (string, error)
-	Package  string // for the exporters, as in `quorate setup`
+	Package  string // the Debian package for the exporters, as in `quorate setup`; can be ""
 }
 
 // canAskForName returns whether the user can be asked for the name of a dead node.
 func (s *Session) canAskForName(c NodeChange) bool { return s.Confirm != nil && c.Ask != nil }
 
-// runNodeJob is runJob with the question about a dead node before the usual one.
+// runNodeJob is runJob for a node. Before the usual confirmation, it calls confirmDead, which lets the user confirm that a dead node stays
+// off.
 func (s *Session) runNodeJob(ctx context.Context, c NodeChange, j *job, confirmDead func(func(string) (string, error)) error) (int, error) {
 	if c.StaysOff != "" && c.StaysOff != c.Node {
 		return s.fail(&engine.UsageError{Text: fmt.Sprintf("--stays-off names %s, but the node is %s", c.StaysOff, c.Node)}, false)
@@ -47,13 +48,13 @@ func (s *Session) runNodeJob(ctx context.Context, c NodeChange, j *job, confirmD
 	return s.runJob(ctx, j)
 }
 
-// members returns the cluster as a node with quorum sees it. It does not ask the node in except.
+// members returns the cluster as a node with quorum sees it. It does not ask the node named except.
 func (s *Session) members(ctx context.Context, except string) (pve.Members, error) {
 	c := operation.NewCluster(s.Spec.Metadata.Name, s.Spec.NodeNames(), s.nodes(), s.Clock)
 	return c.Members(ctx, except)
 }
 
-// offlineMembers returns the members that are offline, beside the node in except.
+// offlineMembers returns the members that are offline, other than the node named except.
 func offlineMembers(m pve.Members, except string) []string {
 	var names []string
 	for _, n := range m.Nodes {
@@ -64,8 +65,8 @@ func offlineMembers(m pve.Members, except string) []string {
 	return names
 }
 
-// prepareMonitoring puts the monitoring into the file of the session: that of the user's cluster file, or else that of `quorate setup`
-// if a node has its exporter. A cluster without monitoring gets none.
+// prepareMonitoring sets the monitoring section of s.Spec. declared is that section of the user's cluster file, and is used if it installs
+// exporters. Otherwise, if a node has an exporter, the settings of `quorate setup` are used. Otherwise the section stays empty.
 func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitoring, c NodeChange) error {
 	s.Spec.Spec.Monitoring = spec.Monitoring{}
 	if declared.Exporter.Install {
@@ -90,7 +91,7 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 	}
 
 	err = s.PrepareSetup(ctx, c.Package)
-	s.Options.Target = nil // the job selects its steps
+	s.Options.Target = nil // PrepareSetup has limited the run to the steps of setup, but the job has other steps too
 	return err
 }
 
@@ -113,9 +114,10 @@ func (s *Session) useDeclaredMonitoring(ctx context.Context, declared spec.Monit
 	return err
 }
 
-// RemoveNode removes a living or a dead node from the cluster, and returns the exit code. accept lists risks of migrations.
+// RemoveNode removes a running or a dead node from the cluster, and returns the exit code. accept lists the risks that the user accepts for
+// the migrations of its guests.
 func (s *Session) RemoveNode(ctx context.Context, c NodeChange, accept []string) (int, error) {
-	if !spec.IsNodeName(c.Node) { // it becomes a part of paths
+	if !spec.IsNodeName(c.Node) { // the name becomes a part of file paths and API paths
 		return s.fail(&engine.UsageError{Text: fmt.Sprintf("%q is not the name of a node; `quorate status` lists the nodes", c.Node)}, false)
 	}
 	m, err := s.members(ctx, c.Node)

@@ -35,8 +35,8 @@ func (s *Session) AddNode(ctx context.Context, c NodeChange, machine spec.Node, 
 	return s.runNodeJob(ctx, c, j, a.ConfirmDead)
 }
 
-// describeClusterWith replaces the file of the session by one that describes the cluster with the machine as its last node. It returns what
-// the machine does not get.
+// describeClusterWith replaces s.Spec with a cluster file that describes the running cluster, with the new machine as its last node. It
+// also checks that the machine can join. notes tell the user which bridges must be created on the machine by hand.
 func (s *Session) describeClusterWith(ctx context.Context, machine spec.Node, nics []spec.NIC) (notes []string, err error) {
 	file := s.Spec
 	m, err := s.members(ctx, machine.Name)
@@ -99,7 +99,8 @@ func (s *Session) describeClusterWith(ctx context.Context, machine spec.Node, ni
 	return notes, s.checkAddressesFree(ctx, set, found, m.Node)
 }
 
-// waitForOldNetwork waits for the timer of an interrupted run. The addresses that the machine has until then would be taken for good.
+// waitForOldNetwork waits while a timer of an interrupted run is going to restore the old network of the machine. Otherwise the addresses
+// that are about to be removed would be read as its permanent ones.
 func (s *Session) waitForOldNetwork(ctx context.Context, set nodes.Set, machine spec.Node) error {
 	e := s.env(set)
 	machine.NICs = map[string]spec.NIC{"any": {}} // WaitForOldNetwork skips a node without NICs

@@ -13,10 +13,11 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// The changes that the user's cluster file needs after a node has come or gone. Quorate does not write the file, because it has the
-// comments and anchors of the user.
+// After a node was added or removed, the user's cluster file is out of date. The functions below list the edits that it needs. Quorate does
+// not write the file, because that would lose its comments and YAML anchors.
 
-// editsAfterRemoval returns nothing without a file.
+// editsAfterRemoval returns the edits that the user's cluster file needs after the removal of a node. It returns nil if the command has no
+// cluster file, or if the file does not list the node.
 func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, node string) []string {
 	if _, listed := file.Node(node); !listed || file.File() == "" {
 		return nil
@@ -42,7 +43,8 @@ func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, nod
 	return formatEdits(file, append(edits, s.editsOfLists(ctx, file, node)...))
 }
 
-// editsAfterAddition returns nothing without a file. n has only the networks that its machine has got.
+// editsAfterAddition returns the edits that the user's cluster file needs after the node n was added, or nil if the command has no cluster
+// file. n has only the NICs that the new machine has really got.
 func (s *Session) editsAfterAddition(ctx context.Context, file *spec.Cluster, n spec.Node) []string {
 	if file.File() == "" {
 		return nil
@@ -64,6 +66,7 @@ func (s *Session) editsAfterAddition(ctx context.Context, file *spec.Cluster, n 
 	return formatEdits(file, append(edits, s.editsOfLists(ctx, file, "")...))
 }
 
+// formatEdits joins edits to one instruction for the user. It returns nil if there are none.
 func formatEdits(file *spec.Cluster, edits []string) []string {
 	if len(edits) == 0 {
 		return nil
@@ -71,7 +74,8 @@ func formatEdits(file *spec.Cluster, edits []string) []string {
 	return []string{"change " + file.File() + ":\n  " + strings.Join(edits, "\n  ")}
 }
 
-// nodeEntry returns the lines for a node, with the names that the networks have in the file. found has the networks of n.
+// nodeEntry returns the YAML entry of n for spec.nodes of the user's cluster file. The NICs of n refer to the networks of found, which was
+// read from the cluster. The entry uses the names that these networks have in file.
 func nodeEntry(file, found *spec.Cluster, n spec.Node) string {
 	text := fmt.Sprintf("    - name: %s\n      management: %s\n      nics:", n.Name, n.Management)
 	for _, name := range file.NetworkNames() {
@@ -91,7 +95,8 @@ func nodeEntry(file, found *spec.Cluster, n spec.Node) string {
 	return text
 }
 
-// nicEntry returns a NIC as YAML in one line. If the node uses a VLAN that its network does not have in the file, the port gets this VLAN.
+// nicEntry returns a NIC as YAML in one line. If the node uses a VLAN for the network but the cluster file has none, the port is written as
+// PORT.VLAN.
 func nicEntry(nic spec.NIC, vlanInFile, vlanOnNode int) string {
 	text := fmt.Sprintf("{address: %q", nic.Address)
 	if nic.Port != "" {
@@ -106,7 +111,8 @@ func nicEntry(nic spec.NIC, vlanInFile, vlanOnNode int) string {
 	return text + "}"
 }
 
-// editsOfLists compares the daemons of Ceph, the pagers and the quorum device of the file with the cluster.
+// editsOfLists returns the edits for the pager nodes, the quorum device and the Ceph daemons, where the cluster file differs from the
+// cluster. Daemons on the node named removed are ignored.
 func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed string) (edits []string) {
 	addIfDifferent := func(path string, inFile, inCluster []string) {
 		slices.Sort(inCluster)
@@ -133,7 +139,7 @@ func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed 
 		return edits
 	}
 	kinds := []struct {
-		name, key string // in the API, and in the file
+		name, key string // the kind in the API, and its key below spec.ceph
 		inFile    []string
 	}{
 		{"mon", "monitors", file.Spec.Ceph.Monitors},

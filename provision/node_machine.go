@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// FindMachine logs in to the machine at ADDRESS or ADDRESS:SSHPORT, and returns its name and how to reach it. The user confirms its SSH
-// host key, because a key that is known for its address is that of a former installation. Only an online member must have its known key.
+// FindMachine logs in to the machine at ADDRESS or ADDRESS:SSHPORT, and returns its name and how to reach it. The user must confirm its SSH
+// host key, because a key that is already known for this address belongs to a former installation. The exception is the address of an
+// online member, which must have its known key.
 func (s *Session) FindMachine(ctx context.Context, address string, how Connection) (spec.Node, error) {
 	probe, err := FileForMachines(spec.Secret{}, []string{address})
 	if err != nil {
@@ -72,12 +73,13 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	}
 
 	machine.Name = own.Node
-	machine.Endpoint.API = net.JoinHostPort(machine.Host(), pve.DefaultPort) // its address in the cluster can be another
+	// The machine can get another management address in the cluster, so the endpoints keep the address at which it was reached.
+	machine.Endpoint.API = net.JoinHostPort(machine.Host(), pve.DefaultPort)
 	machine.Endpoint.SSH = cmp.Or(machine.Endpoint.SSH, hosts(probe)[0].SSH)
 	return machine, nil
 }
 
-// WithNode returns a copy of a file for Connect, in which a node replaces the one with its name.
+// WithNode returns a copy of the cluster file c, for Connect. The copy has n as its last node, and no other node of that name.
 func WithNode(c *spec.Cluster, n spec.Node) *spec.Cluster {
 	out := *c
 	others := slices.DeleteFunc(slices.Clone(c.Spec.Nodes), func(other spec.Node) bool { return other.Name == n.Name })

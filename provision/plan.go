@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// plan connects to the nodes, runs the preflight checks, and makes the plan. Its connections can only read. Apply also waits for
-// nodes that restore their old network.
+// plan connects to the nodes, runs the preflight checks, and makes the plan. Its connections can only read. If apply is true, it first
+// waits for nodes that are about to restore their old network after an interrupted run.
 func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 	set := nodes.ReadOnly(s.nodes())
 	if s.Undo == nil && s.job == nil {
@@ -35,7 +35,7 @@ func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 	return engine.MakePlan(ctx, s.steps(set), s.options())
 }
 
-// progressPrinter returns a function that shows a text, unless it is the same as the one before.
+// progressPrinter returns a function that prints a text to s.Err, unless the text equals the previous one.
 func (s *Session) progressPrinter() func(text string) {
 	var mu sync.Mutex
 	last := ""
@@ -58,8 +58,8 @@ func (s *Session) savePlan(p *engine.Plan, file string) error {
 	return os.WriteFile(file, text.Bytes(), 0o600)
 }
 
-// Plan shows the changes that Apply would make, and returns the exit code. It also saves the plan in a file, unless its name is "". With
-// detailed, the exit code is 2 if there are changes.
+// Plan shows the changes that Apply would make, and returns the exit code. If file is not "", it also saves the plan there. If detailed is
+// true and there are changes, the exit code is 2.
 func (s *Session) Plan(ctx context.Context, file string, detailed bool) (int, error) {
 	p, err := s.plan(ctx, false)
 	if err != nil {

@@ -28,7 +28,7 @@ type Check = ui.Check
 
 // A Report is the result of Verify.
 type Report struct {
-	Title   string    `json:"-"` // in JUnit; the default is "quorate provision verify CLUSTER"
+	Title   string    `json:"-"` // used only in JUnit; the default is "quorate provision verify CLUSTER"
 	Cluster string    `json:"cluster"`
 	At      time.Time `json:"at"`
 	Checks  []Check   `json:"checks"`
@@ -63,7 +63,7 @@ func (r Report) WriteText(w io.Writer) error {
 	return err
 }
 
-// WriteJUnit writes the report for CI systems. A state that could not be read is an error.
+// WriteJUnit writes the report as JUnit XML, for CI systems. A check whose state could not be read is a JUnit error, not a failure.
 func (r Report) WriteJUnit(w io.Writer) error {
 	title := cmp.Or(r.Title, "quorate provision verify "+r.Cluster)
 	return ui.WriteJUnit(w, ui.Suite{Title: title, Cluster: r.Cluster, At: r.At, Checks: r.Checks})

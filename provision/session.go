@@ -1,8 +1,10 @@
 // Package provision contains the runs of `quorate provision plan`, `apply` and `verify`.
 //
-// A Session connects to the nodes, runs the preflight checks, and makes a plan. Until then it can only read. Apply shows the plan,
-// asks for confirmation, makes the changes, and verifies the cluster. cmd/quorate provides the file, the connections and the
-// terminal.
+// A Session connects to the nodes, runs the preflight checks, and makes a plan. Up to this point, its connections can only read. Apply
+// shows the plan, asks for confirmation, makes the changes, and verifies the cluster. cmd/quorate provides the cluster file, the
+// connections and the terminal.
+//
+// The cluster file is a spec.Cluster. It comes from the user's YAML file or, for commands that need none, from the running cluster.
 package provision
 
 import (
@@ -20,40 +22,42 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
-// A Session is one run of plan, apply or verify, with its file, its connections and its output.
+// A Session is one run of plan, apply or verify, with its cluster file, its connections and its output.
 type Session struct {
 	Spec     *spec.Cluster
 	Nodes    nodes.Set
 	Clock    wait.Clock
 	Resolver spec.Resolver
 	Files    steps.Files
-	Program  steps.ProgramSource // is copied to the nodes
+	Program  steps.ProgramSource // returns the quorate binary that is copied to the nodes
 	Redact   *engine.Redactor
-	StateDir string // for the records of runs
+	StateDir string // directory for the records of runs
 
-	Undo      func(*steps.Env) []engine.Step      // steps that remove what was installed, instead of steps.All; nodes need not answer
+	// Undo returns steps that remove what was installed. If it is set, they run instead of steps.All, even if some nodes do not answer.
+	Undo func(*steps.Env) []engine.Step
+
 	Preflight bool                                // run the preflight checks first
 	Ignore    []string                            // preflight checks whose errors are only warnings
-	Confirm   func(question string) (bool, error) // nil means yes
+	Confirm   func(question string) (bool, error) // asks the user before the first change; if nil, Apply does not ask
 	Next      string                              // what the user can do after a successful run
 
 	Out      io.Writer // results
 	Err      io.Writer // progress
 	Terminal bool      // Err is a terminal
-	Colour   bool      // of the plan in Out
+	Colour   bool      // write the plan to Out in colour
 	Verbose  bool
 	Format   string
 
-	Wait bool // wait for other runs
+	Wait bool // if another run has the lock of the cluster, wait instead of failing
 	steps.Flags
-	Options engine.Options // Target, Nodes, Parallel and Stop
+	Options engine.Options // the caller sets Target, Nodes, Parallel and Stop
 
-	Runner    JobRunner // gets the plan of ReplaceOSD, AddNode and RemoveNode; with nil, the session applies it
-	RecordDir string    // replaces StateDir for the record of the run, and for its lock
+	Runner    JobRunner // applies the plans of ReplaceOSD, AddNode and RemoveNode; if nil, the session applies them
+	RecordDir string    // if set, the record of the run and its lock file are here instead of in StateDir
 
-	running operation.Job // of the Runner
+	running operation.Job // the operation in which the Runner runs this session; zero without a Runner
 	cached  nodes.Set
-	job     *job // runs instead of steps.All; nodes need not answer
+	job     *job // if set, its steps run instead of steps.All, even if some nodes do not answer
 }
 
 // The formats of the output.
@@ -65,13 +69,14 @@ const (
 	FormatHTML  = "html"
 )
 
-// Time limits of Undo for one answer and one change. A service has 30 s to stop.
+// The steps of Session.Undo have a time limit for each read and for each change. A change may stop services, and each of them has 30 s for
+// that.
 const (
 	undoReadTimeout  = 20 * time.Second
 	undoWriteTimeout = 2 * time.Minute
 )
 
-// nodes returns the connections. Some answers are cached.
+// nodes returns the connections. Replies that take a node seconds, such as its lists of disks and packages, are cached.
 func (s *Session) nodes() nodes.Set {
 	if s.cached == nil {
 		set := s.Nodes
@@ -102,7 +107,7 @@ func (s *Session) steps(nodes nodes.Set) []engine.Step {
 	return steps.All(s.env(nodes))
 }
 
-// fail returns the exit code of an error, and the error without secrets.
+// fail returns the exit code for an error, and the error without secrets. wrote says whether the run has changed anything.
 func (s *Session) fail(err error, wrote bool) (int, error) {
 	code := engine.ExitCode(err, wrote, nodes.Unreachable)
 	_, preflightFailed := errors.AsType[*PreflightError](err)

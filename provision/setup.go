@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// FindCeph adds the monitors of the cluster to the file, and returns whether there are any. The exporter needs nothing else of Ceph,
-// and reading the whole cluster over SSH takes minutes. A node without the packages of Ceph reports no monitors, so a cluster has no
-// Ceph only if all nodes say so.
+// FindCeph adds the Ceph monitors of the cluster to s.Spec, and returns whether there are any. It reads only the monitors, because the
+// exporter needs nothing else of Ceph, and reading the whole cluster over SSH takes minutes. A node without the Ceph packages reports no
+// monitors, so FindCeph asks further nodes until one reports some.
 func (s *Session) FindCeph(ctx context.Context) (bool, error) {
 	var failed []error
 	for _, n := range s.Spec.NodeNames() {
@@ -38,8 +38,8 @@ func (s *Session) FindCeph(ctx context.Context) (bool, error) {
 	return false, errors.Join(failed...)
 }
 
-// Exporters returns the monitoring of `quorate setup`: an exporter on every node, with an account that can only read. secret is the
-// file for the secret of its token.
+// Exporters returns the monitoring section that `quorate setup` applies: an exporter on every node, with an API token that can only read.
+// secret is the path of the file in which the secret of this token is saved.
 func Exporters(secret string, ceph bool) spec.Monitoring {
 	m := spec.Monitoring{
 		User: "quorate@pve", Role: "PVEAuditor", Token: spec.MonitoringToken{ID: "exporter", PrivSep: true, SecretOut: secret},
@@ -56,8 +56,8 @@ func (s *Session) TokenFile() string {
 	return filepath.Join(s.StateDir, s.Spec.Metadata.Name, "exporter.token")
 }
 
-// PrepareSetup makes Apply do what `quorate setup` does: it installs the exporters and, if the cluster has a pager, upgrades the
-// pagers and fills them up to three. deb is the Debian package to install, or "" for the running program. All nodes must answer.
+// PrepareSetup makes Apply do what `quorate setup` does: it installs the exporters. If the cluster has a pager, it also upgrades the
+// pagers, and adds more until there are three. deb is the Debian package to install, or "" for the running program. All nodes must answer.
 func (s *Session) PrepareSetup(ctx context.Context, deb string) error {
 	ceph, err := s.FindCeph(ctx)
 	if err != nil {
@@ -82,7 +82,7 @@ func (s *Session) PrepareSetup(ctx context.Context, deb string) error {
 // IsSecure reports whether the exporters require TLS and a login after Apply.
 func (s *Session) IsSecure(ctx context.Context) (bool, error) { return s.env(s.nodes()).IsSecure(ctx) }
 
-// PagerNodes returns the nodes that have a pager or, if there are none, the first three. All nodes must answer.
+// PagerNodes returns the nodes that have a pager or, if no node has one, the first three nodes. All nodes must answer.
 func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
 	pagers, err := s.installedPagers(ctx)
 	if err != nil || len(pagers) > 0 {
@@ -91,7 +91,8 @@ func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
 	return s.addMissingPagers(nil), nil
 }
 
-// addMissingPagers adds only nodes that the run changes, and only if it changes all pagers: each one must know the others.
+// addMissingPagers adds nodes to pagers until there are pager.Wanted. If Options.Nodes limits the run, it adds only those nodes. It adds
+// none if the run excludes an existing pager, because each pager must be configured with all others.
 func (s *Session) addMissingPagers(pagers []string) []string {
 	isExcluded := func(name string) bool { return len(s.Options.Nodes) > 0 && !slices.Contains(s.Options.Nodes, name) }
 	if slices.ContainsFunc(pagers, isExcluded) {
@@ -105,6 +106,7 @@ func (s *Session) addMissingPagers(pagers []string) []string {
 	return pagers
 }
 
+// installedPagers returns the nodes on which a pager is installed.
 func (s *Session) installedPagers(ctx context.Context) ([]string, error) {
 	names := s.Spec.NodeNames()
 	programs, err := parallel.Map(names, func(node string) (string, error) {

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// Screen returns w or, for a terminal, a writer that wraps long lines between words. It needs whole lines in each Write.
+// Screen returns a writer that wraps long lines between words if w is a terminal, and otherwise w. Each Write must have whole lines.
 func Screen(w io.Writer) io.Writer { return ui.Screen(w) }
 
 // Fold wraps lines that are longer than width.
@@ -30,7 +30,7 @@ func IsTerminal(f interface{ Fd() uintptr }) bool { return ui.IsTerminal(f) }
 type Terminal struct {
 	In  *os.File
 	Out io.Writer
-	// Stop ends Confirm and Ask with an empty answer when it is closed. In must not be read after that. It may be nil.
+	// When Stop is closed, Confirm and Ask return an empty answer. In must not be read after that. Stop may be nil.
 	Stop <-chan struct{}
 
 	mu    sync.Mutex
@@ -60,7 +60,8 @@ func (t *Terminal) Ask(question string) (string, error) {
 	return strings.TrimSpace(line), err
 }
 
-// readLine returns the next line, or "" after Stop. A read of a terminal cannot be canceled, so it then ends with the program.
+// readLine returns the next line, or "" when Stop is closed. A read from a terminal cannot be canceled, so after Stop the reading goroutine
+// stays until the program ends.
 func (t *Terminal) readLine() (string, error) {
 	type answer struct {
 		line string
@@ -80,7 +81,8 @@ func (t *Terminal) readLine() (string, error) {
 	}
 }
 
-// HostKeys returns a function that asks the user about unknown host keys. With accept, it accepts all of them.
+// HostKeys returns a function that asks the user to confirm unknown SSH host keys. If accept is true, the function only prints the keys,
+// and accepts them.
 func (t *Terminal) HostKeys(accept bool) func([]nodes.HostKey) error {
 	return func(keys []nodes.HostKey) error {
 		if accept {
@@ -112,7 +114,7 @@ func (*Terminal) File(_ context.Context, path string) (string, error) {
 	}
 	defer f.Close()
 
-	// Check the open file, because the path can lead to another file a moment later.
+	// Check the permissions of the open file, not of the path: the file at the path can be replaced between a check and the read.
 	info, err := f.Stat()
 	if err != nil {
 		return "", err
@@ -158,7 +160,7 @@ func (t *Terminal) Prompt(_ context.Context, text string) (string, error) {
 	return t.asked[text], nil
 }
 
-// Answered returns what the user has typed at a Prompt, or "". It does not ask.
+// Answered returns what the user has typed at an earlier Prompt with this text, or "". It does not ask.
 func (t *Terminal) Answered(text string) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -16,14 +16,14 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
-// Verify checks whether the cluster is healthy and matches the file. It only reads. accept lists health checks of Ceph to ignore, such as
-// POOL_NO_REDUNDANCY.
+// Verify checks whether the cluster is healthy and matches the cluster file. It only reads. accept lists health checks of Ceph to ignore,
+// such as POOL_NO_REDUNDANCY.
 func Verify(ctx context.Context, e *steps.Env, accept []string) Report {
 	r, _ := verify(ctx, e, accept, false)
 	return r
 }
 
-// verify also returns the state of Ceph that it has judged. changed says that apply has just changed the cluster.
+// verify is Verify, and also returns the state of Ceph that it has read. changed says that apply has just changed the cluster.
 func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (Report, *cluster.Ceph) {
 	v := &verifier{env: e, accept: accept, changed: changed}
 	v.report = Report{Cluster: e.Spec.Metadata.Name, At: e.Clock.Now().UTC()}
@@ -137,7 +137,7 @@ func (v *verifier) checkCeph() {
 	})
 
 	osds := spec.CountOSDs(file.Nodes...)
-	if v.state.Ceph.Runs() { // OSDs that the file does not list must run too
+	if v.state.Ceph.Runs() { // OSDs that the cluster file does not list must run too
 		osds = max(osds, v.state.Ceph.Num)
 	}
 	v.addCeph("ceph-osds", fmt.Sprintf("%d OSDs, all up and in", osds), func(c *cluster.Ceph) (bool, string) {
@@ -205,12 +205,13 @@ func (v *verifier) checkServices(ctx context.Context) {
 	}
 }
 
-// Verify checks whether the cluster is healthy and matches the file, and returns the exit code. accept lists health checks of Ceph to
-// ignore.
+// Verify checks whether the cluster is healthy and matches the cluster file, writes the report, and returns the exit code. accept lists
+// health checks of Ceph to ignore.
 func (s *Session) Verify(ctx context.Context, accept []string) (int, error) {
 	e := s.env(nodes.ReadOnly(s.nodes()))
 	if err := e.Connect(ctx, false); err != nil {
-		if _, serr := e.State(ctx); serr != nil { // if at least one node answers, the report names the others
+		// Give up only if the state cannot be read at all. Otherwise the report names the nodes that do not answer.
+		if _, serr := e.State(ctx); serr != nil {
 			return s.fail(err, false)
 		}
 	}

@@ -16,11 +16,11 @@ import (
 // peeringLimit is how long a change of OSDs or pools may leave placement groups inactive.
 const peeringLimit = 2 * time.Minute
 
-// verifyChanged is Verify after apply has changed something. New OSDs make placement groups peer for seconds, and then move data for
-// hours. Neither is a fault.
+// verifyChanged is Verify for a cluster that apply has just changed. After new OSDs were created, placement groups peer for some seconds,
+// and then move data for hours. Neither is a fault, so verifyChanged waits for the peering and accepts moving data.
 func verifyChanged(ctx context.Context, e *steps.Env) (r Report) {
 	p := wait.Poll{Clock: e.Clock, What: "placement groups to peer", Limit: peeringLimit, Show: e.ShowWait}
-	_ = p.Until(ctx, func(ctx context.Context) (bool, string, error) { // after the limit, the report shows the fault
+	_ = p.Until(ctx, func(ctx context.Context) (bool, string, error) { // after a timeout, the last report shows the fault
 		var ceph *cluster.Ceph
 		r, ceph = verify(ctx, e, nil, true)
 		return r.OK() || !isPeering(ceph), "", nil
@@ -28,7 +28,8 @@ func verifyChanged(ctx context.Context, e *steps.Env) (r Report) {
 	return r
 }
 
-// isPeering returns whether placement groups look for their OSDs, or did so a moment ago: the health follows seconds later.
+// isPeering returns whether all OSDs are up and placement groups are peering, or were a moment ago. The health checks of Ceph clear some
+// seconds after the states of the placement groups, so a remaining health check counts as peering too.
 func isPeering(c *cluster.Ceph) bool {
 	if !c.Runs() || c.Up < c.Num {
 		return false
@@ -46,8 +47,8 @@ func isPeering(c *cluster.Ceph) bool {
 	return reportsInactive || reportsDegradedThoughClean
 }
 
-// onlyMovesData returns whether all OSDs run, and the placement groups that are not clean are on their way to other OSDs. Only after a
-// change may copies be missing meanwhile.
+// onlyMovesData returns whether all OSDs are up, some placement groups are not clean, and all of those are active and in recovery or
+// backfill. Degraded or undersized placement groups are accepted only if changed is true, that is, right after apply.
 func onlyMovesData(c *cluster.Ceph, changed bool) bool {
 	if !c.Runs() || c.Unclean == 0 || c.Up < c.Num || !pve.DataMoves(c.States) {
 		return false

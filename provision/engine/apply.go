@@ -20,10 +20,11 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
+// A Result is the outcome of Apply. Done and Skipped are names of steps.
 type Result struct {
 	Plan     *Plan
-	Changed  int  // number of changes
-	Touched  bool // something was changed, or a change was started and its end is unknown
+	Changed  int  // number of changes that were made
+	Touched  bool // a change was made, or was started and may have had an effect
 	Done     []string
 	Failed   []*StepError
 	Skipped  []string
@@ -31,8 +32,8 @@ type Result struct {
 	Took     time.Duration
 }
 
-// Apply makes all changes. It changes nothing if a change is forbidden, if a state cannot be read, or if the changes differ
-// from want, which can be nil. If a step fails, the steps that need it are skipped. The Result is never nil.
+// Apply makes a new plan and then all its changes. It changes nothing if a change is forbidden, if the state of a step cannot be read, or
+// if the new plan differs from want, which can be nil. If a step fails, the steps that need it are skipped. The Result is never nil.
 func Apply(ctx context.Context, steps []Step, want *Plan, opt Options) (*Result, error) {
 	opt = opt.withDefaults()
 	res := &Result{}
@@ -60,6 +61,7 @@ func Apply(ctx context.Context, steps []Step, want *Plan, opt Options) (*Result,
 	return res, err
 }
 
+// Summary returns the result in one line, such as "3 changes made, 2 steps done".
 func (r *Result) Summary() string {
 	text := Count(r.Changed, "change") + " made, " + Count(len(r.Done), "step") + " done"
 	if r.Warnings > 0 {
@@ -70,7 +72,7 @@ func (r *Result) Summary() string {
 		failed = append(failed, e.Step)
 	}
 	if len(failed) > 0 {
-		text += "; failed: " + strings.Join(slices.Compact(failed), ", ") // the errors of a step are together
+		text += "; failed: " + strings.Join(slices.Compact(failed), ", ") // the errors of a step are adjacent, so it is named once
 	}
 	if len(r.Skipped) > 0 {
 		text += "; not started: " + strings.Join(r.Skipped, ", ")
@@ -78,12 +80,13 @@ func (r *Result) Summary() string {
 	return text
 }
 
+// A run is the state of one call of Apply.
 type run struct {
 	opt               Options
 	changed, warnings atomic.Int64
 	touched           atomic.Bool
 
-	// For the percentage: each change counts 1, and the check at the end of each step 1.
+	// The progress in units of work. Each change is one unit, and so is the check at the end of each step.
 	total int
 	done  atomic.Int64
 }
@@ -163,7 +166,7 @@ func (r *run) runSteps(ctx context.Context, steps []Step, res *Result) error {
 	return errors.Join(errs...)
 }
 
-// splitErrors returns the errors that were joined to err.
+// splitErrors undoes errors.Join, also if it is nested. For any other error, it returns only that error.
 func splitErrors(err error) []error {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
@@ -183,7 +186,8 @@ func (r *run) send(s Step, e Event) {
 	r.opt.OnEvent(e)
 }
 
-// runStep runs a step. It repeats it after errors that can disappear by themselves. ended is the progress of the run at its end.
+// runStep runs a step, and repeats it after temporary errors. ended is the number of units of work that the run has done when this step is
+// complete.
 func (r *run) runStep(ctx context.Context, s Step, ended int) error {
 	began := r.opt.Clock.Now()
 	r.send(s, Event{Event: EventStart, Text: s.Title})
@@ -215,7 +219,8 @@ func (r *run) runStep(ctx context.Context, s Step, ended int) error {
 	return nil
 }
 
-// isRepeatable returns whether all parts of an error can disappear by themselves.
+// isRepeatable returns whether all errors that are joined in err are temporary. After the first change of the run, more errors count as
+// temporary, because services may be restarting.
 func (r *run) isRepeatable(err error) bool {
 	again := r.opt.Again
 	if r.changed.Load() > 0 {
@@ -229,7 +234,8 @@ func (r *run) isRepeatable(err error) bool {
 	return true
 }
 
-// tryStep makes the changes of a step, waits, and reads the state again to check the result.
+// tryStep is one attempt at a step. It waits for tasks of an interrupted run, plans the step again, makes the changes, calls Step.Wait, and
+// checks that no change is left.
 func (r *run) tryStep(ctx context.Context, s Step, began time.Time) (changed int, err error) {
 	if s.Unused {
 		return 0, nil
@@ -291,6 +297,7 @@ func (r *run) checkComplete(ctx context.Context, s Step, report Reporter) error 
 		Err: fmt.Errorf("the cluster still differs after the changes; still to do: %s", strings.Join(texts, "; "))}
 }
 
+// pendingChanges plans a step again, and returns the changes to make. It returns an error if a change is forbidden.
 func (r *run) pendingChanges(ctx context.Context, s Step) ([]Change, error) {
 	found, err := s.changes(ctx, r.opt)
 	if err != nil {
@@ -304,7 +311,7 @@ func (r *run) pendingChanges(ctx context.Context, s Step) ([]Change, error) {
 	return Of(found, Create, Update), nil
 }
 
-// changeNodes makes the changes of all nodes, and of several nodes at the same time if the step allows it.
+// changeNodes makes the changes in todo, grouped by node. It changes several nodes at the same time if Step.Spread allows it.
 func (r *run) changeNodes(ctx context.Context, s Step, todo []Change, began time.Time) error {
 	width := min(s.Spread, r.opt.Parallel)
 	if s.Spread < 0 {
@@ -338,6 +345,7 @@ func (r *run) changeNodes(ctx context.Context, s Step, todo []Change, began time
 	return errors.Join(errs...)
 }
 
+// makeChanges makes changes one after the other. It stops at the first error, unless Step.CarryOn is set.
 func (r *run) makeChanges(ctx context.Context, s Step, changes []Change, began time.Time) error {
 	var errs []error
 	for _, c := range changes {
@@ -362,13 +370,13 @@ func (r *run) makeChanges(ctx context.Context, s Step, changes []Change, began t
 	return errors.Join(errs...)
 }
 
-// reporter returns the Reporter for a change of a step. path is "" for a task of an earlier run.
+// reporter returns the Reporter for the change with this path. path is "" for Step.Resume and Step.Wait, which belong to no change.
 func (r *run) reporter(s Step, began time.Time, path string) Reporter {
 	return Reporter{Keep: r.opt.Keep, Send: func(e Event) {
 		if e.Event == EventWarning {
 			r.warnings.Add(1)
 		} else if path != "" {
-			r.touched.Store(true) // the change has started
+			r.touched.Store(true) // a change that reports progress has started
 		}
 		e.Path = path
 		e.Seconds = r.opt.Clock.Now().Sub(began).Seconds()

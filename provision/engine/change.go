@@ -14,7 +14,7 @@ type Action string
 const (
 	Create    Action = "create"
 	Update    Action = "update"
-	Noop      Action = "noop"      // only informs
+	Noop      Action = "noop"      // changes nothing; the line is only information
 	Forbidden Action = "forbidden" // apply refuses this change; the note has the reason
 )
 
@@ -31,19 +31,21 @@ const (
 // A Change is one line of a plan.
 type Change struct {
 	Step   string `json:"step"`
-	Node   string `json:"node,omitempty"` // that is changed, or runs the task; "" for the cluster
-	Path   string `json:"path"`           // of the object: "pool/vm-storage", "pool/vm-storage/size"
+	Node   string `json:"node,omitempty"` // the node that is changed or runs the task; "" for the whole cluster
+	Path   string `json:"path"`           // names the object: "pool/vm-storage", "pool/vm-storage/size"
 	From   string `json:"from,omitempty"`
 	To     string `json:"to,omitempty"`
 	Action Action `json:"action"`
 	Risk   Risk   `json:"risk"`
 	Note   string `json:"note,omitempty"` // for a forbidden change: the reason, and what to do
-	Text   string `json:"text,omitempty"` // an order such as "create pool vm-storage"; for Noop a statement
+	Text   string `json:"text,omitempty"` // an imperative such as "create pool vm-storage"; for Noop a statement
 
-	// Summary is Text without its details, for the error of a change that fails: "create pool vm-storage". "" stands for Text.
+	// Summary is Text without its details, such as "create pool vm-storage". The error of a failed change shows it. If it is "", Text is
+	// used.
 	Summary string `json:"-"`
 
-	// ToOfProgram says that To describes only what this version of quorate brings along. It can differ in a saved plan.
+	// ToOfProgram is true if To depends only on the version of quorate, such as the number of files that it installs. Plan.Matches then
+	// ignores To, because another version may have saved the plan.
 	ToOfProgram bool `json:"-"`
 
 	// Do makes the change. It returns when the change is complete.
@@ -75,7 +77,7 @@ func (c Change) String() string {
 	return strings.ReplaceAll(strings.TrimRight(text, "\n"), "\n", " | ")
 }
 
-// Of returns the changes that have one of some actions.
+// Of returns those changes whose Action is one of actions.
 func Of(changes []Change, actions ...Action) []Change {
 	return slices.DeleteFunc(slices.Clone(changes), func(c Change) bool { return !slices.Contains(actions, c.Action) })
 }

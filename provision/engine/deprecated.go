@@ -40,7 +40,7 @@ var ErrTimeout = wait.ErrTimeout
 // Deprecated: Write the loop in the step.
 type Poll struct {
 	Clock Clock
-	What  string        // is waited for, as in "waited 1m for WHAT"
+	What  string        // what the poll waits for, as in "waited 1m for WHAT"
 	Every time.Duration // default 2 s
 	Limit time.Duration
 	Again func(error) bool   // which errors of the check mean "not yet"; may be nil
@@ -63,7 +63,7 @@ func (p Poll) Until(ctx context.Context, check func(context.Context) (done bool,
 	})
 }
 
-// withDefaults fills the fields that are not set, and makes OnEvent call Tell.
+// withDefaults fills the fields that are not set. If OnEvent is nil, the deprecated field Tell takes its place.
 func (o Options) withDefaults() Options {
 	if o.Clock == nil {
 		o.Clock = wait.WallClock{}
@@ -94,7 +94,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// resume returns Resume, or else Settle.
+// resume returns Resume or, if that is nil, the deprecated field Settle.
 func (s Step) resume() func(context.Context, Reporter) error {
 	if s.Resume != nil {
 		return s.Resume
@@ -102,7 +102,7 @@ func (s Step) resume() func(context.Context, Reporter) error {
 	return s.Settle
 }
 
-// Order returns the steps so that each comes after those that it needs, and otherwise as given.
+// Order sorts the steps so that each comes after those that it needs. Apart from that, they keep their order.
 //
 // Deprecated: List the steps in their order.
 func Order(steps []Step) ([]Step, error) {

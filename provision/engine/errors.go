@@ -15,11 +15,11 @@ type UsageError = operation.UsageError
 type StepError struct {
 	Step string
 	Node string
-	Path string // of the change, "" while reading or waiting
-	Text string // of the change
-	UPID string
-	Log  []string // the last lines of the task
-	Hint string   // the next step, if Err is an *Advice
+	Path string   // Change.Path; "" if the step failed while it read or waited
+	Text string   // Change.Summary, or else Change.Text
+	UPID string   // ID of the failed task of Proxmox VE, or ""
+	Log  []string // the last lines of the log of the task
+	Hint string   // what the user can do, if Err is an *Advice
 	Err  error
 }
 
@@ -36,7 +36,7 @@ func (e *StepError) Error() string {
 
 func (e *StepError) Unwrap() error { return e.Err }
 
-// A TaskError is a task of Proxmox VE that failed.
+// A TaskError is the error of a failed task of Proxmox VE.
 type TaskError = operation.TaskError
 
 // An Advice is an error with what to do next.
@@ -72,7 +72,7 @@ func stepError(s Step, c *Change, err error) *StepError {
 	return e
 }
 
-// A BlockedError is a plan that cannot be applied.
+// A BlockedError says why a plan cannot be applied.
 type BlockedError struct {
 	Unknown   []error // steps whose state cannot be read
 	Forbidden []Change
@@ -86,7 +86,7 @@ func (e *BlockedError) Error() string {
 	for i, u := range e.Unknown {
 		repeatsCause := i > 0 && i < len(e.Causes) && errors.Is(e.Causes[i], e.Causes[i-1])
 		if repeatsCause {
-			continue // the steps share one read
+			continue // several steps have failed on the same read, which is shown once
 		}
 		text += "\n  the state of step " + u.Error()
 	}
@@ -97,10 +97,10 @@ func (e *BlockedError) Error() string {
 }
 
 var (
-	// ErrChanged means that the cluster or the file has changed since the plan was made.
+	// ErrChanged means that the cluster or the cluster file has changed since the plan was made.
 	ErrChanged = errors.New("the cluster or the file has changed since the plan was made; run the plan command again")
 	// ErrInterrupted means that the user stopped the run.
 	ErrInterrupted = operation.ErrInterrupted
-	// ErrLocked means that another run is active.
+	// ErrLocked means that another run of this user on this machine has the lock file for the cluster.
 	ErrLocked = errors.New("another quorate command of this user is changing the cluster: wait until it ends")
 )

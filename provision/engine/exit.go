@@ -20,7 +20,8 @@ const (
 	ExitInterrupted = operation.ExitInterrupted
 )
 
-// ExitCode returns the exit code of the program after err. wrote says whether anything was changed.
+// ExitCode returns the exit code of the program after err. wrote says whether anything was changed. unreachable recognises the errors of
+// nodes that do not answer; it can be nil.
 func ExitCode(err error, wrote bool, unreachable func(error) bool) int {
 	var (
 		usage   *UsageError

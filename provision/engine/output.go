@@ -33,7 +33,7 @@ type Printer = ui.Printer
 // JSONLines returns a function that writes events, one JSON object in each line.
 func JSONLines(w io.Writer) func(Event) { return ui.JSONLines(w) }
 
-// WaitEvents makes events from the states of a wait. The first state of each wait stays on the screen.
+// WaitEvents returns a function that sends the states of a wait as events. On a terminal, the first state of each wait stays on the screen.
 func WaitEvents(send func(Event)) func(what, state string) { return ui.WaitEvents(send) }
 
 // WriteJSON writes a value as indented JSON.

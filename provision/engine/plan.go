@@ -16,15 +16,15 @@ type Options struct {
 	Cluster  string
 	Target   []string // run only these steps; empty means all
 	Nodes    []string // change only these nodes; empty means all
-	Parallel int      // maximum number of steps that read, and of nodes that are changed, at the same time
+	Parallel int      // maximum number of steps that are planned, or of nodes that are changed, at the same time
 	Clock    wait.Clock
-	Stop     <-chan struct{}                // ends the run after the current change; can be nil
+	Stop     <-chan struct{}                // closing it ends the run after the current change; can be nil
 	OnEvent  func(Event)                    // gets all events of Apply
-	Keep     func(name string, data []byte) // saves data before Apply changes it
+	Keep     func(name string, data []byte) // saves the old state of an object before Apply changes it
 
 	Attempts  int              // how often a step is tried; default 6
-	Again     func(error) bool // which errors may disappear by themselves; default: those of connections and locks
-	Awaitable func(error) bool // replaces Again after the first change, when services restart
+	Again     func(error) bool // which errors are temporary; default: errors of connections and locks
+	Awaitable func(error) bool // replaces Again after the first change, because services may then be restarting
 
 	// Deprecated: Use OnEvent.
 	Tell func(Event)
@@ -35,7 +35,7 @@ type Plan struct {
 	Cluster string     `json:"cluster"`
 	Made    time.Time  `json:"made"`
 	Steps   []StepPlan `json:"steps"`
-	Hash    string     `json:"hash"` // of all changes
+	Hash    string     `json:"hash"` // checksum of the plan, to detect an edited file
 }
 
 // A StepPlan is the part of a plan for one step.
@@ -49,8 +49,8 @@ type StepPlan struct {
 	err error
 }
 
-// MakePlan reads the cluster and compares it with the steps. It changes nothing. If the state of a step cannot be read, this
-// is part of the plan. An error means that the steps or the options are wrong.
+// MakePlan calls Plan of each selected step. It changes nothing. If the state of a step cannot be read, the plan records this in
+// StepPlan.Unknown. An error means that the steps or the options are wrong, or that ctx has ended.
 func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 	opt = opt.withDefaults()
 	if err := checkStepNames(steps, opt.Target); err != nil {
@@ -68,7 +68,7 @@ func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 	p.Steps, _ = parallel.MapLimit(selected, max(opt.Parallel, 1), func(s Step) (StepPlan, error) {
 		step := StepPlan{ID: s.Name, Title: s.Title, Needs: s.Needs}
 		step.read(ctx, s, opt)
-		return step, nil // the error is part of the plan
+		return step, nil // step.read has stored its error in step
 	})
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func MakePlan(ctx context.Context, steps []Step, opt Options) (*Plan, error) {
 	return p, nil
 }
 
-// checkStepNames requires that each step comes after the steps that it needs, and that the targets exist.
+// checkStepNames returns an error if a step comes before a step that it needs, or if a target is not the name of a step.
 func checkStepNames(steps []Step, targets []string) error {
 	var names []string
 	for _, s := range steps {
@@ -97,7 +97,7 @@ func checkStepNames(steps []Step, targets []string) error {
 	return nil
 }
 
-// read plans the step. It retries for some seconds, for example while Ceph monitors elect a leader.
+// read fills p with the changes of s. It retries for some seconds after temporary errors, for example while Ceph monitors elect a leader.
 func (p *StepPlan) read(ctx context.Context, s Step, opt Options) {
 	policy := wait.Policy{Clock: opt.Clock, Tries: 6, Pauses: []time.Duration{2 * time.Second}, Again: opt.Again}
 	p.err = wait.Retry(ctx, policy, func(ctx context.Context) (err error) {
@@ -109,8 +109,9 @@ func (p *StepPlan) read(ctx context.Context, s Step, opt Options) {
 	}
 }
 
+// changes calls Plan of the step, fills in defaults, and drops the changes of nodes that opt.Nodes excludes.
 func (s Step) changes(ctx context.Context, opt Options) ([]Change, error) {
-	out := []Change{} // not null in JSON
+	out := []Change{} // not nil, so that JSON has [] instead of null
 	if s.Unused {
 		return out, nil
 	}
@@ -127,6 +128,7 @@ func (s Step) changes(ctx context.Context, opt Options) ([]Change, error) {
 	return out, err
 }
 
+// Changes returns the changes of all steps whose Action is one of actions.
 func (p *Plan) Changes(actions ...Action) []Change {
 	var out []Change
 	for _, s := range p.Steps {
@@ -135,6 +137,7 @@ func (p *Plan) Changes(actions ...Action) []Change {
 	return out
 }
 
+// Writes returns the number of changes that Apply would make.
 func (p *Plan) Writes() int { return len(p.Changes(Create, Update)) }
 
 // Blocked returns why the plan cannot be applied, or nil.

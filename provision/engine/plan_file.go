@@ -52,15 +52,15 @@ func (p *Plan) Redacted(r *Redactor) *Plan {
 	return &out
 }
 
-// hash returns the checksum of a plan file. It covers everything except the time.
+// hash returns the checksum of a plan file. It covers all fields except Made and Hash.
 func (p Plan) hash() string {
 	p.Made = time.Time{}
 	p.Hash = ""
 	return sumOfJSON(p)
 }
 
-// firstFormatHash returns the checksum in the first format of plan files, whose changes have no Text. The names and the order of
-// these fields are part of that format.
+// firstFormatHash returns the checksum as the first format of plan files has it. In that format, changes have no Text. The checksum covers
+// the JSON of the structs below, so the names and the order of their fields must not change.
 func (p Plan) firstFormatHash() string {
 	type step struct {
 		ID      string
@@ -78,12 +78,12 @@ func (p Plan) firstFormatHash() string {
 }
 
 func sumOfJSON(v any) string {
-	data, _ := json.Marshal(v) // there are only strings, so this cannot fail
+	data, _ := json.Marshal(v) // a plan has no value that JSON cannot encode
 	return fmt.Sprintf("%x", sha256.Sum256(data))
 }
 
-// Matches returns whether p makes exactly the changes of an earlier plan. Titles, texts and notes are not compared, because another
-// version of quorate has other words for the same change.
+// Matches returns whether p makes exactly the changes of a saved plan. Titles, texts and notes are not compared, because another version of
+// quorate can describe the same change in other words.
 func (p *Plan) Matches(saved *Plan) bool {
 	incomplete := slices.ContainsFunc(saved.Steps, func(s StepPlan) bool { return s.Unknown != "" })
 	if incomplete || p.Cluster != saved.Cluster {

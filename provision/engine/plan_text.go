@@ -20,7 +20,7 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 	var lastShown error
 	for _, s := range p.Steps {
 		if s.err != nil && errors.Is(s.err, lastShown) {
-			continue // the steps share one read
+			continue // several steps have failed on the same read, which is shown once
 		}
 		if s.Unknown != "" {
 			lastShown = s.err

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// A RunDir contains the record of a run: events.jsonl, the plan, and copies of changed configurations. It holds a lock, so
-// that a user has only one run for each cluster.
+// A RunDir is the directory with the record of a run: events.jsonl, the plan, and the old versions of changed configurations. It holds a
+// lock file, so that a user has only one run for each cluster at a time.
 type RunDir struct {
 	Path string
 
@@ -24,7 +24,7 @@ type RunDir struct {
 	events *os.File
 
 	mu  sync.Mutex
-	err error // the first one
+	err error // the first error of writing the record; Close returns it
 }
 
 // OpenRunDir creates base/cluster/TIME, and locks base/cluster. It fails with ErrLocked if another run has the lock.
@@ -57,7 +57,8 @@ func OpenRunDir(base, cluster string, now time.Time, r *Redactor) (*RunDir, erro
 	return d, nil
 }
 
-// createUnique calls create with path, then with numbers behind it, until the path does not exist yet.
+// createUnique calls create with path. If that path exists, it appends separator and 1, 2, 3 and so on, until it finds a free one. It
+// returns the path that was used.
 func createUnique(path, separator string, create func(path string) error) (string, error) {
 	name := path
 	for i := 1; ; i++ {
@@ -74,6 +75,7 @@ func (d *RunDir) Record(e Event) {
 	d.noteError("record event", ui.WriteEvent(d.redact.Writer(d.events), e))
 }
 
+// noteError keeps err for Close, if it is the first error.
 func (d *RunDir) noteError(what string, err error) {
 	if err != nil {
 		d.mu.Lock()
@@ -92,6 +94,7 @@ func (d *RunDir) KeepPlan(p *Plan) {
 	d.write("plan.json", text.String())
 }
 
+// write creates a new file in the directory. It never overwrites one: if the name is in use, the file gets a number.
 func (d *RunDir) write(name, text string) {
 	name = strings.ReplaceAll(strings.TrimLeft(name, "."), "/", "_")
 	_, err := createUnique(filepath.Join(d.Path, name), ".", func(path string) error {
@@ -105,7 +108,7 @@ func (d *RunDir) write(name, text string) {
 	d.noteError("keep "+name, err)
 }
 
-// Close ends the run and releases the lock.
+// Close releases the lock. Its error includes the first error of writing the record.
 func (d *RunDir) Close() error {
 	return errors.Join(d.err, d.events.Close(), d.lock.Close())
 }

@@ -12,23 +12,24 @@ type Step struct {
 	Title string
 	Needs []string // steps that must be complete before this one
 
-	Unused bool // the cluster file has nothing for this step, which then always counts as complete
+	Unused bool // the cluster file has nothing for this step, so the step is not planned and counts as complete
 
-	// Plan reads the cluster and returns the changes that it needs. After an error the state is unknown, and apply changes
-	// nothing. Objects that an earlier step is going to create do not exist yet, which is not an error.
+	// Plan reads the cluster and returns the changes that the step needs. After an error the state is unknown, and apply changes nothing.
+	// Plan can be called before the earlier steps have run, so it must not fail if their objects are missing.
 	Plan func(ctx context.Context) ([]Change, error)
-	// Wait returns when later steps can rely on this step. It can be nil.
+	// Wait is called after the changes, and returns when later steps can rely on this step. It can be nil.
 	Wait func(ctx context.Context, report Reporter) error
-	// Resume waits for tasks of an interrupted run, so that no task is started twice. It can be nil.
+	// Resume is called before the changes. It waits for the Proxmox VE tasks of an interrupted run, so that no task is started twice. It
+	// can be nil.
 	Resume func(ctx context.Context, report Reporter) error
 	// Deprecated: Use Resume.
 	Settle func(ctx context.Context, report Reporter) error
 
 	Spread  int  // maximum number of nodes that are changed at the same time; 0 means one, -1 means Options.Parallel
-	CarryOn bool // make the other changes if one fails
+	CarryOn bool // if a change fails, still make the other changes of the step
 
-	// PartialPlan is true if Plan can stop listing a change before that change is complete. For example, Plan reads a new file,
-	// but not whether a service has loaded it.
+	// PartialPlan is true if Plan can omit a change that is only half made. For example, Plan sees a new file, but not whether a service
+	// has loaded it. So after a change of the step has failed, an empty plan does not prove that the change is complete.
 	PartialPlan bool
 }
 

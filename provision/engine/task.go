@@ -11,5 +11,5 @@ type TaskStatus = operation.TaskStatus
 // A LogReader reads the log of a task. Each Read continues where the last one ended.
 type LogReader = operation.LogReader
 
-// NodeOf returns the node of a task, UPID:NODE:…, or "".
+// NodeOf returns the node in the ID of a task (UPID:NODE:…), or "" if there is none.
 func NodeOf(upid string) string { return operation.NodeOf(upid) }

@@ -16,7 +16,7 @@ import (
 // Deprecated: Use [RunAgainLater].
 const Later = RunAgainLater
 
-// ReadProgram reads a Go program, and what it was built for.
+// ReadProgram reads a Go binary, and the platform that it was built for.
 //
 // Deprecated: Use [RunningProgram], or fill a [Program].
 func ReadProgram(path string) (Program, error) {
@@ -43,12 +43,12 @@ func ReadProgram(path string) (Program, error) {
 	return p, nil
 }
 
-// Name returns the name of the cluster in the file.
+// Name returns the name of the cluster in the cluster file.
 //
 // Deprecated: Read Env.Spec.
 func (e *Env) Name() string { return e.Spec.Metadata.Name }
 
-// Wants returns which parts of a cluster the file describes.
+// Wants returns which parts of a cluster the cluster file describes.
 //
 // Deprecated: Read Env.Spec.
 func (e *Env) Wants() (ceph, storage, guests, ha, backup bool) {
@@ -57,12 +57,12 @@ func (e *Env) Wants() (ceph, storage, guests, ha, backup bool) {
 	return s.Ceph.Declared(), len(s.Storage) > 0, len(s.Guests) > 0, ha, len(s.Backup.Jobs) > 0
 }
 
-// WantsExporters returns whether the file installs the exporter.
+// WantsExporters returns whether the cluster file installs the exporter.
 //
 // Deprecated: Read Env.Spec.
 func (e *Env) WantsExporters() bool { return e.Spec.Spec.Monitoring.Exporter.Install }
 
-// DisksWanted returns the number of OSDs in the file. exact is false if an entry leaves its number open.
+// DisksWanted returns the number of OSDs in the cluster file. exact is false if an entry has match without count.
 //
 // Deprecated: Read Env.Spec.
 func (e *Env) DisksWanted() (n int, exact bool) {

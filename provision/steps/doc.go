@@ -5,8 +5,8 @@
 //   - [Undo] and [UndoPager] remove the exporter and the pager.
 //   - A [Job] is `quorate osd replace`, `quorate node add` or `quorate node remove`.
 //
-// Settings that are not in the file are not compared. An object that an earlier step is going to create counts as missing, so
-// a plan for new machines is complete.
+// Settings that are not in the cluster file are not compared. A step can be planned before the earlier steps have run, and then treats
+// their objects as missing. So a plan for new machines lists the changes of all steps.
 //
 // This package is the exported API. The code of the steps is in the packages build, setup and repair below provision/internal.
 package steps

@@ -21,14 +21,14 @@ type Files = op.Files
 // Flags are the flags of apply that change the steps.
 type Flags = op.Flags
 
-// PagerFlags are the flags of `quorate pager install` that the cluster stores. An empty one keeps the stored setting.
+// PagerFlags are the flags of `quorate pager install` whose values are stored in the cluster. An empty field keeps the stored value.
 type PagerFlags = op.PagerFlags
 
-// shared returns e with the type that the steps use. It is no copy.
+// shared converts the pointer e to the internal type that the steps use. It does not copy the Env.
 func (e *Env) shared() *op.Env { return (*op.Env)(e) }
 
-// Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses
-// the old login. With patient, Connect waits for such a node.
+// Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses the old login.
+// If patient is true, Connect waits for a node in this state.
 func (e *Env) Connect(ctx context.Context, patient bool) error {
 	return e.shared().Connect(ctx, patient)
 }
@@ -38,13 +38,14 @@ func (e *Env) State(ctx context.Context) (cluster.State, error) {
 	return e.shared().State(ctx)
 }
 
-// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none.
+// AnswerAt checks from a node whether an address is in use. It returns what the address has answered to, such as "a ping", or "" if nothing
+// answers.
 func (e *Env) AnswerAt(ctx context.Context, node string, address netip.Addr) (string, error) {
 	return repair.AnswerAt(&op.Op{Env: e.shared(), Ctx: ctx}, node, address)
 }
 
-// WaitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
-// before would be wrong.
+// WaitForOldNetwork waits while a node has a timer from an interrupted run, which is going to restore its old network. A plan that is made
+// before then would be based on the network that is about to be removed.
 func (e *Env) WaitForOldNetwork(ctx context.Context, report func(text string)) error {
 	return build.WaitForOldNetwork(ctx, e.shared(), report)
 }

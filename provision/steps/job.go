@@ -17,8 +17,9 @@ type Job interface {
 	Faults() []string
 }
 
-// An OSDReplacement is the Job of `quorate osd replace`. ID is the OSD. Disk is the serial number or path of the new disk, or "" if it
-// is not there yet. DBDisk replaces the disk for the DB of the old OSD. Again is the command without Disk, for Next.
+// An OSDReplacement is the Job of `quorate osd replace`. ID is the number of the OSD. Disk is the serial number or path of the new disk, or
+// "" if it is not installed yet. DBDisk replaces the disk that has the DB of the old OSD. Again is the command line without Disk, which
+// Next shows for the second run.
 type OSDReplacement repair.OSDReplacement
 
 // Steps implements Job.
@@ -35,8 +36,8 @@ func (r *OSDReplacement) Faults() []string { return (*repair.OSDReplacement)(r).
 // A NodeAddition is the Job of `quorate node add`. The cluster file of its steps describes the members and, as its last node, the new
 // machine.
 //
-// If the cluster has an offline member with the name of the machine, this is its new installation. The old one is removed first, but
-// its OSDs, its guests and the settings that name it stay.
+// If the cluster has an offline member with the name of the machine, the machine is a new installation of that member. The old member is
+// then removed first, but its OSDs, its guests and the settings that name it stay.
 type NodeAddition repair.NodeAddition
 
 // NewNodeAddition prepares the join of a node. staysOff and asks are as in NewNodeRemoval.
@@ -44,7 +45,7 @@ func NewNodeAddition(n spec.Node, staysOff string, asks bool) *NodeAddition {
 	return (*NodeAddition)(repair.NewNodeAddition(n, staysOff, asks))
 }
 
-// ConfirmDead asks for the name of the node if the plan replaces its old installation.
+// ConfirmDead lets the user type the name of the node as a confirmation, if the plan replaces its old installation.
 func (a *NodeAddition) ConfirmDead(ask func(question string) (string, error)) error {
 	return (*repair.NodeAddition)(a).ConfirmDead(ask)
 }
@@ -60,17 +61,17 @@ func (a *NodeAddition) Next() []string { return (*repair.NodeAddition)(a).Next()
 // Faults implements Job.
 func (a *NodeAddition) Faults() []string { return (*repair.NodeAddition)(a).Faults() }
 
-// A NodeRemoval is the Job of `quorate node remove`. The cluster file of its steps must not have the node, but their connections must.
-// Accept lists the accepted risks of migrations.
+// A NodeRemoval is the Job of `quorate node remove`. In the Env of its steps, Spec must not list the node, but Nodes must have a connection
+// to it. Accept lists the risks that the user accepts for the migrations of its guests.
 type NodeRemoval repair.NodeRemoval
 
-// NewNodeRemoval prepares the removal of a node. staysOff is the name of the node if the user has confirmed that it is off for good.
-// asks says that ConfirmDead is called before the first change.
+// NewNodeRemoval prepares the removal of a node. staysOff is the name of the node if the user has confirmed that it will never start again.
+// asks is true if the caller will call ConfirmDead before the first change.
 func NewNodeRemoval(node, staysOff string, asks bool) *NodeRemoval {
 	return (*NodeRemoval)(repair.NewNodeRemoval(node, staysOff, asks))
 }
 
-// ConfirmDead asks for the name of the node if the plan treats it as dead.
+// ConfirmDead lets the user type the name of the node as a confirmation, if the plan treats the node as dead.
 func (r *NodeRemoval) ConfirmDead(ask func(question string) (string, error)) error {
 	return (*repair.NodeRemoval)(r).ConfirmDead(ask)
 }

@@ -14,8 +14,8 @@ type Op struct {
 	checks []op.ProblemFinder
 }
 
-// Problems returns a function that lists the problems of the checks that f selects. f is a function such as DifferentViews, or
-// calls some of them.
+// Problems returns a function that runs checks and lists the problems that they find. f selects the checks: it is a function such as
+// DifferentViews, or one that calls several of those.
 func (e *Env) Problems(f func(*Op)) func(context.Context) ([]string, error) {
 	return func(ctx context.Context) ([]string, error) {
 		selected := &Op{Env: e}
@@ -37,16 +37,16 @@ func (e *Env) Problems(f func(*Op)) func(context.Context) ([]string, error) {
 // DifferentViews makes Problems list the nodes that have no quorum or see other nodes offline.
 func DifferentViews(o *Op) { o.checks = append(o.checks, build.DifferentViews) }
 
-// InactiveStorages makes Problems list the storages of the file that are not active.
+// InactiveStorages makes Problems list the storages of the cluster file that are not active.
 func InactiveStorages(o *Op) { o.checks = append(o.checks, build.InactiveStorages) }
 
-// MisplacedDisks makes Problems list the disks of the file that are missing or on another storage.
+// MisplacedDisks makes Problems list the disks of the cluster file that are missing or on another storage.
 func MisplacedDisks(o *Op) { o.checks = append(o.checks, build.MisplacedDisks) }
 
-// HANotStarted makes Problems list the guests that the HA manager should have started.
+// HANotStarted makes Problems list the guests that the HA manager should have started, but has not.
 func HANotStarted(o *Op) { o.checks = append(o.checks, build.HANotStarted) }
 
-// JobsOff makes Problems list the backup jobs of the file that are missing, disabled, or without a next run.
+// JobsOff makes Problems list the backup jobs of the cluster file that are missing, disabled, or without a next run.
 func JobsOff(o *Op) { o.checks = append(o.checks, build.JobsOff) }
 
 // ExportersDown makes Problems list the nodes on which the exporter does not run.

@@ -7,13 +7,13 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A Program is the quorate that is copied to the nodes.
+// A Program is the quorate binary that is copied to the nodes.
 type Program = op.Program
 
 // A ProgramSource returns the program. It reads the file only once.
 type ProgramSource = op.ProgramSource
 
-// RunningProgram returns the source of the program that runs.
+// RunningProgram returns a ProgramSource for the binary of this process.
 func RunningProgram() ProgramSource { return op.RunningProgram() }
 
 // Sum returns the SHA-256 sum as sha256sum(1) prints it.

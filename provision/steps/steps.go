@@ -11,7 +11,7 @@ import (
 // Tag is the tag of guests that were created from a cluster file.
 const Tag = build.Tag
 
-// RunAgainLater marks what cannot be removed now, because a node does not answer or the cluster has no quorum.
+// RunAgainLater is the Change.To of an object that cannot be removed now, because a node does not answer or the cluster has no quorum.
 const RunAgainLater = setup.RunAgainLater
 
 // All returns the steps of `quorate provision apply`, in their order.
@@ -47,14 +47,14 @@ func All(env *Env) []engine.Step {
 	}
 }
 
-// Undo returns the steps that remove the pager and what `quorate setup` has installed. They also work if nodes do not answer or the
-// cluster has no quorum. Objects that others use or have created stay.
+// Undo returns the steps that remove the pager and what `quorate setup` has installed. The steps also run if nodes do not answer or the
+// cluster has no quorum. They keep objects that quorate has not created, or that something else uses.
 func Undo(e *Env) []engine.Step { return setup.Undo(e.shared()) }
 
 // UndoPager returns the steps that remove the pager. The Debian packages stay installed.
 func UndoPager(e *Env) []engine.Step { return setup.UndoPager(e.shared()) }
 
-// WritesLocalFile reports whether a change writes a file on the machine of the command: the targets for Prometheus, or the API token.
+// WritesLocalFile reports whether a change writes a file on the machine that runs quorate: the targets for Prometheus, or the API token.
 func WritesLocalFile(c engine.Change) bool {
 	kind, _, _ := strings.Cut(c.Path, "/")
 	isLocalFile := kind == "targets" || kind == "token"

@@ -43,7 +43,7 @@ func planBackupJobs(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// editJob sets what the file contains. at is the path of the job in the file.
+// editJob sets those fields of the backup job b that the cluster file has in j. at is the path of j in that file.
 func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {
 	given := givenIn(e, at, b.ID == "")
 	b.ID = j.ID
@@ -55,7 +55,7 @@ func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {
 	setIf(j.Notify != "", &b.Notify, j.Notify)
 	b.Prune = retention(e, b.Prune, j.Prune)
 
-	// A job has either all guests or a list.
+	// A backup job selects either all guests, with exclusions, or a list of VMIDs.
 	if j.All {
 		b.All = knownBool(true)
 		b.VMIDs = nil
@@ -70,7 +70,8 @@ func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {
 	b.VMIDs = mergeList(e, b.VMIDs, decimalStrings(j.VMIDs)...)
 }
 
-// retention returns the backups to keep. Values that are not in the file stay, except keep-all.
+// retention returns the prune-backups setting with the values of the cluster file. Existing values that the file does not have stay, unless
+// --prune is set. keep-all is removed, because it excludes all other values.
 func retention(e *op.Env, have pve.Properties, p spec.Prune) pve.Properties {
 	want := pve.Properties{}
 	for key, n := range p.Properties() {
@@ -97,7 +98,7 @@ func decimalStrings(numbers []int) []string {
 	return out
 }
 
-// JobsOff lists the backup jobs of the file that are missing, disabled, or without a next run.
+// JobsOff lists the backup jobs of the cluster file that are missing, disabled, or without a next run.
 func JobsOff(o *op.Op) ([]string, error) {
 	have, err := op.From(o, "", pve.BackupJobs().ByName)
 	if err != nil {
@@ -108,7 +109,7 @@ func JobsOff(o *op.Op) ([]string, error) {
 	for i, j := range o.Want().Backup.Jobs {
 		is, exists := have[j.ID]
 		switch {
-		case !j.Enabled: // the file disables the job
+		case !j.Enabled: // the cluster file disables the job
 		case !exists:
 			problems = append(problems, j.ID+" does not exist")
 		case is.Enabled.Known && !is.Enabled.V:

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// CephConfig sets options in the configuration database of Ceph. The API can only read it.
+// CephConfig sets options in the configuration database of Ceph. It runs `ceph config set`, because the API can only read this database.
 func CephConfig(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-config",
@@ -39,6 +39,7 @@ func planCephConfig(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
+// planCephOption plans to set one option, unless it has the wanted value already. have is the configuration database.
 func planCephOption(e *op.Env, have []pve.CephSetting, section, option, want string) []engine.Change {
 	c := engine.Change{Path: "ceph-config/" + section + "/" + option, To: want, Action: engine.Create, Risk: engine.Low}
 	for _, s := range have {
@@ -61,7 +62,8 @@ func planCephOption(e *op.Env, have []pve.CephSetting, section, option, want str
 	return []engine.Change{c}
 }
 
-// sameValue compares values of options. Ceph writes true for 1, and bytes for 64M.
+// sameValue returns whether two texts are the same value of a Ceph option. Ceph normalises values: it stores 1 as true, and 64M as a number
+// of bytes.
 func sameValue(a, b string) bool {
 	parseFloat := func(s string) (float64, error) { return strconv.ParseFloat(s, 64) }
 	return a == b || equalAfterParsing(a, b, strconv.ParseBool) || equalAfterParsing(a, b, parseFloat) || equalAfterParsing(a, b, spec.ParseBytes)

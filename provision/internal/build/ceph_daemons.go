@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A DaemonSet is one daemon of Ceph on each of some nodes.
+// A DaemonSet describes the Ceph daemons of one kind: there is one on each of Nodes.
 type DaemonSet struct {
 	Kind   string // mon, mgr or mds
 	Title  string
@@ -18,7 +18,7 @@ type DaemonSet struct {
 	Active int // minimum number of active daemons
 }
 
-// daemonStep completes a step that creates a set of daemons, and waits for them.
+// daemonStep adds to the step s the functions that create a set of daemons and wait for them.
 func daemonStep(e *op.Env, want DaemonSet, s engine.Step) engine.Step {
 	s.Unused = len(want.Nodes) == 0
 	s.Resume = e.Resume("cephcreate" + want.Kind)
@@ -76,8 +76,8 @@ func CreateDaemon(o *op.Op, want DaemonSet, node string) error {
 	return WaitForDaemons(o, want)
 }
 
-// WaitForDaemons waits until all daemons are active or in standby, and at least some are active. A monitor is active if it is in
-// quorum.
+// WaitForDaemons waits until all daemons of the set are active or in standby, and at least want.Active of them are active. A monitor counts
+// as active if it is in quorum.
 func WaitForDaemons(o *op.Op, want DaemonSet) error {
 	first := want.Nodes[0]
 	err := o.Wait("the Ceph "+want.Title+" on "+strings.Join(want.Nodes, ", "), op.CephLimit, func(o *op.Op) (bool, string, error) {

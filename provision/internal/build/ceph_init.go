@@ -23,7 +23,7 @@ func CephInit(e *op.Env) engine.Step {
 	}
 }
 
-// cephConfNode returns the node that reads and creates ceph.conf.
+// cephConfNode returns the node through which ceph.conf is read and created.
 func cephConfNode(o *op.Op) (string, error) {
 	node, _, err := cephop.Node(o)
 	if err != nil || node != "" {
@@ -33,6 +33,7 @@ func cephConfNode(o *op.Op) (string, error) {
 	return m.Node, err
 }
 
+// planCephConf plans the creation of ceph.conf. If it exists with other networks than the cluster file has, the change is forbidden.
 func planCephConf(o *op.Op) ([]engine.Change, error) {
 	node, err := cephConfNode(o)
 	if err != nil {

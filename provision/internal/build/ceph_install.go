@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// InstallCeph installs the packages of Ceph. The API cannot do this. pvedaemon and pveproxy restart at the end.
+// InstallCeph installs the Ceph packages on the named nodes. It runs `pveceph install`, because the API cannot install them. That command
+// restarts pvedaemon and pveproxy at its end.
 func InstallCeph(e *op.Env, names []string) engine.Step {
 	return engine.Step{
 		Name:   "ceph-install",
@@ -65,7 +66,7 @@ func planCephPackages(o *op.Op, names []string) ([]engine.Change, error) {
 	})
 }
 
-// planNewCeph plans the packages of a node that has none.
+// planNewCeph plans the installation of Ceph on a node that has no Ceph packages.
 func planNewCeph(o *op.Op, node string, choice cephChoice) ([]engine.Change, error) {
 	c := engine.Change{Node: node, Text: "install Ceph", Path: "packages/ceph", To: choice.release, Action: engine.Create, Risk: engine.Low}
 	if choice.conflict != "" {
@@ -84,8 +85,9 @@ func planNewCeph(o *op.Op, node string, choice cephChoice) ([]engine.Change, err
 	return []engine.Change{c}, nil
 }
 
-// cephRepository returns the value for `pveceph install --repository`, which writes this repository. With "leave", Proxmox VE has the
-// value manual since 9.0.11. Before 9.1 it gets the one that is enabled, and "" means that there is none.
+// cephRepository returns the value for `pveceph install --repository`. That command also writes this repository to the sources of apt,
+// which `repository: leave` in the cluster file forbids. For that case, Proxmox VE has the value "manual" since 9.0.11, and it is used from
+// 9.1 on. An older release gets the Ceph repository that is enabled already, or "" if none is enabled.
 func cephRepository(o *op.Op, node, release string) (string, error) {
 	if repo := o.Want().PVE.Repository; repo != "leave" {
 		return cmp.Or(repo, "no-subscription"), nil
@@ -102,7 +104,8 @@ func cephRepository(o *op.Op, node, release string) (string, error) {
 	return "", err
 }
 
-// checkInstalledCeph reports packages of another release than the file names or the cluster runs. It changes nothing.
+// checkInstalledCeph compares the Ceph version that is installed on a node with the release of the cluster file and of the cluster. It
+// returns a difference as a forbidden change or as a note, never as a change to make. member says that the node is in the cluster.
 func checkInstalledCeph(e *op.Env, node, installed string, member bool, choice cephChoice) []engine.Change {
 	has := releaseOf(installed)
 	want := e.Want().Ceph.Release
@@ -116,11 +119,11 @@ func checkInstalledCeph(e *op.Env, node, installed string, member bool, choice c
 	case has == choice.release:
 		return nil
 	case !choice.running && choice.conflict == "":
-		return nil // the file names a release that is not known, which the preflight checks report
+		return nil // the cluster file names an unknown release, which the preflight checks report
 	case !choice.running || !member:
 		c = op.Forbidden(c, cmp.Or(choice.conflict, "the cluster runs Ceph "+choice.release+"; install this release on the node"))
 	case choice.release == "":
-		return nil // the steps for the monitors report them
+		return nil // no monitor reports its version; the step ceph-mons reports monitors that are down
 	default: // an upgrade of Ceph has begun
 		c.Action = engine.Noop
 		c.Text = "the packages are of Ceph " + has + ", but the monitors run " + choice.release
@@ -129,8 +132,9 @@ func checkInstalledCeph(e *op.Env, node, installed string, member bool, choice c
 	return []engine.Change{c}
 }
 
-// installCephOn tries several times. Many failures are temporary: a mirror does not answer, another apt has the lock, or pveproxy
-// needs more than 90 s to reload on a busy node (seen on 8.4). Packages that are installed already take no time in the next attempt.
+// installCephOn runs `pveceph install` on a node, up to three times. Many failures are temporary: a mirror does not answer, another apt has
+// the lock, or pveproxy needs more than 90 s to reload on a busy node (seen on 8.4). A further attempt is quick, because it skips the
+// packages that are installed already.
 func installCephOn(o *op.Op, node, repo, release string) error {
 	o.Report.Progress(node, "installing Ceph")
 	policy := wait.Policy{

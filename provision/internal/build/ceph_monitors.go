@@ -18,8 +18,8 @@ func Monitors(e *op.Env) engine.Step {
 	return daemonStep(e, want, engine.Step{Name: "ceph-mons", Title: "Ceph monitors", Needs: []string{"ceph-init"}})
 }
 
-// monitorParams returns the parameters for a new monitor. Without mon-address, Proxmox VE refuses a node that has several addresses
-// in the public network, or none in one of its subnets (PVE::API2::Ceph::MON).
+// monitorParams returns the parameters for a new monitor, which are its addresses. Without the parameter mon-address, Proxmox VE refuses a
+// node that has several addresses in the public network, or no address in one of the subnets of that network (PVE::API2::Ceph::MON).
 func monitorParams(o *op.Op, node string) (pve.Params, error) {
 	own := publicAddress(o.Env, node)
 	if !own.IsValid() {
@@ -36,7 +36,8 @@ func monitorParams(o *op.Op, node string) (pve.Params, error) {
 			continue
 		}
 
-		// With IPv4 and IPv6, a monitor has an address of each family. The file has only one.
+		// If the public network has IPv4 and IPv6, a monitor needs an address of each family. The cluster file has only one, so the other
+		// one is read from the node.
 		others, err := AddressesIn(o, node, subnet)
 		if err != nil {
 			return nil, err
@@ -50,7 +51,7 @@ func monitorParams(o *op.Op, node string) (pve.Params, error) {
 	return pve.Params{"mon-address": strings.Join(addresses, ",")}, nil
 }
 
-// publicAddress returns the address of a node in the public network of Ceph. It is invalid if the file has none.
+// publicAddress returns the address of a node in the public network of Ceph, or the zero Addr if the cluster file has none.
 func publicAddress(e *op.Env, node string) netip.Addr {
 	n, _ := e.Spec.Node(node)
 	for name, nic := range n.NICs {

@@ -27,7 +27,7 @@ func OSDs(e *op.Env) engine.Step {
 	}
 }
 
-// nodesWithOSDs returns the nodes that have OSDs in the file.
+// nodesWithOSDs returns the nodes that have OSDs in the cluster file.
 func nodesWithOSDs(e *op.Env) []string {
 	var names []string
 	for _, n := range e.Want().Nodes {
@@ -72,7 +72,8 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// planOSD plans an OSD on a disk that has none.
+// planOSD plans an OSD on the disk d, or nothing if d has one. A disk that is not empty is erased only if the cluster file has `wipe: true`
+// and --allow-wipe is set.
 func planOSD(e *op.Env, disks nodedisk.Inventory, d pve.Disk, want spec.OSD) []engine.Change {
 	node := disks.Node
 	c := engine.Change{Node: node, Path: "osd" + d.Dev, From: "empty", To: "an OSD", Action: engine.Create, Risk: engine.Medium}
@@ -91,7 +92,7 @@ func planOSD(e *op.Env, disks nodedisk.Inventory, d pve.Disk, want spec.OSD) []e
 	switch {
 	case len(d.OSDs()) > 0:
 		return nil
-	case d.Empty(): // c is correct as it is
+	case d.Empty(): // the OSD can be created without erasing the disk
 	case d.OfSystem():
 		c = op.Forbidden(c, "the operating system uses this disk; use another disk")
 	case want.Wipe && e.AllowWipe:
@@ -121,7 +122,7 @@ func planOSD(e *op.Env, disks nodedisk.Inventory, d pve.Disk, want spec.OSD) []e
 func createOSD(o *op.Op, node, dev string, want spec.OSD) error {
 	p := pve.Params{"dev": dev}
 	op.AddOptional(p, "db_dev", want.DB)
-	op.AddOptional(p, "db_dev_size", float64(want.DBSize)/(1<<30)) // GiB
+	op.AddOptional(p, "db_dev_size", float64(want.DBSize)/(1<<30)) // the API takes GiB
 	op.AddOptional(p, "crush-device-class", want.DeviceClass)
 	op.AddOptional(p, "encrypted", want.Encrypted)
 	return o.Start(node, "POST", "/nodes/"+node+"/ceph/osd", p)

@@ -106,7 +106,8 @@ func planNewPool(e *op.Env, p spec.Pool) engine.Change {
 	}, text)
 }
 
-// crushRule returns the CRUSH rule of a replicated pool, or "" for the default rule, which uses different hosts.
+// crushRule returns the name of the CRUSH rule that a pool needs, such as replicated_rack_ssd. It returns "" if no rule must be created:
+// for an erasure-coded pool, and if the default rule fits, which puts the copies on different hosts.
 func crushRule(p spec.Pool) string {
 	domain := cmp.Or(p.FailureDomain, "host")
 	defaultRuleFits := domain == "host" && p.DeviceClass == ""
@@ -133,14 +134,15 @@ func newPoolParams(p spec.Pool) pve.Params {
 		code += ",device-class=" + p.DeviceClass
 	}
 	out["erasure-coding"] = code
-	out["add_storages"] = false // the storage of Proxmox VE has other content types than the file
+	out["add_storages"] = false // the automatic storage would have other content types than the cluster file
 	return out
 }
 
-// planPoolChanges plans the changes of a pool. at is the path of the pool in the file.
+// planPoolChanges plans the changes that make the existing pool `is` match p. at is the path of p in the cluster file.
 func planPoolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
 	var out []engine.Change
-	// change plans the change of a field of the API, and returns whether there is one. key is its name in the file.
+	// change plans a new value for one setting, and returns whether it has added a change. field is the name of the setting in the API, and
+	// key is its name in the cluster file.
 	change := func(field, key, from, to string, risk engine.Risk) bool {
 		isUnset := to == "" || to == "0"
 		if isUnset || from == to || !isGiven(e, to, "%s.%s", at, key) {
@@ -149,12 +151,13 @@ func planPoolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Ch
 		out = append(out, engine.Change{
 			Text: "change " + field + " of pool " + p.Name + " " + fromTo(from, to), Path: "pool/" + p.Name + "/" + field,
 			From: from, To: to, Action: engine.Update, Risk: risk,
-			Do: e.Do(func(o *op.Op) error { return cephop.Start(o, "PUT", "pool/"+is.Name, pve.Params{field: to}) }), // other settings stay
+			// This request keeps the settings of the pool that are not sent.
+			Do: e.Do(func(o *op.Op) error { return cephop.Start(o, "PUT", "pool/"+is.Name, pve.Params{field: to}) }),
 		})
 		return true
 	}
 
-	// grow refuses a smaller value.
+	// grow is like change, for a number that may only increase. A decrease is forbidden.
 	grow := func(field, key string, have, want int) {
 		if change(field, key, strconv.Itoa(have), strconv.Itoa(want), engine.Medium) && want < have {
 			out[len(out)-1] = op.Forbidden(out[len(out)-1],
@@ -166,6 +169,7 @@ func planPoolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Ch
 		grow("size", "size", is.Size, p.Size)
 		change("min_size", "minSize", strconv.Itoa(is.MinSize), strconv.Itoa(p.MinSize), engine.Low)
 	}
+	// pg_num is not compared while the autoscaler manages it.
 	autoscalerStaysOn := is.Autoscale == "on" && !isGiven(e, p.Autoscale, "%s.autoscale", at)
 	if p.Autoscale != "on" && !autoscalerStaysOn {
 		grow("pg_num", "pgNum", is.PGNum, p.PGNum)

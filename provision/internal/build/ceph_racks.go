@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// tooFewRacks is the code of a reason against a change.
+// tooFewRacks is the reason code for a pool that needs more racks than the cluster has.
 const tooFewRacks cluster.Code = "TooFewRacks"
 
-// Racks puts the hosts of the CRUSH map into racks. A host is there when it has its first OSD.
+// Racks moves the hosts of the CRUSH map into their racks. It runs after the OSDs, because a host appears in the map with its first OSD.
 func Racks(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-racks",
@@ -52,7 +52,8 @@ func planRacks(o *op.Op) ([]engine.Change, error) {
 			Node: n.Name, Text: "change the rack " + fromTo(have[n.Name], n.Rack), Path: "crush/" + n.Name, From: have[n.Name], To: n.Rack,
 			Action: engine.Update, Risk: engine.Medium,
 			Do: o.Do(func(o *op.Op) error {
-				_, err := cephop.Run(o, nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack)) // creates the rack
+				// The command creates the rack if it does not exist.
+				_, err := cephop.Run(o, nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack))
 				return err
 			}),
 		})
@@ -60,7 +61,7 @@ func planRacks(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// whyNotInRacks returns why a pool could not place its copies in different racks.
+// whyNotInRacks returns a reason if a pool has the failure domain rack, but there are too few racks with OSDs for its copies or chunks.
 func whyNotInRacks(o *op.Op, p spec.Pool) (operation.Reasons, error) {
 	if p.FailureDomain != "rack" {
 		return nil, nil

@@ -17,9 +17,9 @@ type cephChoice struct {
 	conflict string // why no release can be chosen, and what to do; or ""
 }
 
-// chooseCeph returns the release that the monitors run. Before there are monitors, it is the one in the file, or else the one that
-// some nodes have already, or else the default. The default changes with new versions of quorate, so it never counts for a
-// running cluster.
+// chooseCeph returns the Ceph release to install on new nodes. If there are monitors, it is the release that they run. Otherwise it is the
+// release in the cluster file, or else the one that some nodes have installed, or else the default. The default changes with new versions
+// of quorate, so it is never used for a running cluster.
 func chooseCeph(o *op.Op) (cephChoice, error) {
 	_, monitors, err := cephop.Node(o)
 	if err != nil {
@@ -56,7 +56,8 @@ func chooseCeph(o *op.Op) (cephChoice, error) {
 	return choice, nil
 }
 
-// chooseFromPackages is chooseCeph for a file without a release, before Ceph has monitors.
+// chooseFromPackages chooses the release if Ceph has no monitors and the cluster file names none. It takes the release of the installed
+// packages, or the default if no node has any.
 func chooseFromPackages(o *op.Op) (cephChoice, error) {
 	versions, err := op.OnNodes(o, o.Spec.CephNodes(), func(o *op.Op, node string) ([]string, error) {
 		version, err := CephPackage(o, node)
@@ -76,7 +77,8 @@ func chooseFromPackages(o *op.Op) (cephChoice, error) {
 	return choice, nil
 }
 
-// releaseOf returns the name of the release of a version. For a release that is not known, it is the major number.
+// releaseOf returns the name of the Ceph release of a version, such as "squid" for 19.2.1. For an unknown release, it returns the major
+// number.
 func releaseOf(version string) string {
 	if r, ok := spec.CephReleaseOf(version); ok {
 		return r.Name

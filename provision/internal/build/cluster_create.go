@@ -50,7 +50,7 @@ func createCluster(o *op.Op, node string, links map[int]string) error {
 	return o.Start(node, "POST", "/cluster/config", p)
 }
 
-// waitForQuorum is needed because the task ends before corosync has quorum.
+// waitForQuorum waits until the new cluster has quorum. The task that creates the cluster ends before that.
 func waitForQuorum(o *op.Op) error {
 	err := o.Wait("quorum of cluster "+o.Name(), op.QuorumLimit, func(o *op.Op) (bool, string, error) {
 		m, err := o.Cluster()

@@ -2,8 +2,8 @@ package build
 
 import "github.com/quorate/quorate/provision/internal/op"
 
-// DifferentViews lists the nodes that have no quorum or see other nodes offline. If the network fails in one direction only, the
-// other nodes do not notice.
+// DifferentViews lists the nodes that have no quorum or see other nodes offline. It asks every node, because if the network fails in one
+// direction only, the other nodes may not notice.
 func DifferentViews(o *op.Op) ([]string, error) {
 	return op.OnNodes(o, o.Names(), func(o *op.Op, n string) ([]string, error) {
 		m, err := o.ClusterAt(n)

@@ -43,13 +43,13 @@ func planGuests(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// A guest is an existing guest with a VMID of the file.
+// A guest is an existing guest with a VMID of the cluster file.
 type guest struct {
 	node, kind string // kind is qemu or lxc
 	vm         pve.VM
 }
 
-// readGuests returns the existing guests that have a VMID of the file.
+// readGuests returns the existing guests that have a VMID of the cluster file.
 func readGuests(o *op.Op) (map[int]guest, error) {
 	all, err := op.From(o, "", pve.ReadGuests)
 	if err != nil {
@@ -72,11 +72,12 @@ func readGuests(o *op.Op) (map[int]guest, error) {
 	return out, nil
 }
 
-// readVM reads the configuration of a VM. If a migration has ended since the list of guests was read, it is on another node.
+// readVM reads the configuration of a VM. If that fails, a migration may have ended since the list of guests was read. So readVM looks up
+// the node of the VM again, and retries there if it has changed.
 func readVM(o *op.Op, g pve.Guest) (guest, error) {
 	config, err := op.From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
 	if err != nil {
-		now, _ := op.From(o, "", pve.ReadGuests) // without the list, the first error is returned
+		now, _ := op.From(o, "", pve.ReadGuests) // if this fails too, the first error is returned
 		if i := slices.IndexFunc(now, func(n pve.Guest) bool { return n.VMID == g.VMID && n.Node != g.Node }); i >= 0 {
 			g = now[i]
 			config, err = op.From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
@@ -85,7 +86,8 @@ func readVM(o *op.Op, g pve.Guest) (guest, error) {
 	return guest{node: g.Node, kind: g.Kind, vm: config[""]}, err
 }
 
-// planGuest plans the changes of one guest. at is its path in the file.
+// planGuest plans the changes of the guest g. `is` is the existing guest with its VMID, or the zero value. at is the path of g in the
+// cluster file.
 func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 	name := cmp.Or(is.vm.Name, defaultName(g))
 	cores := max(1, g.CPU.Cores)
@@ -104,8 +106,8 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.Risk = engine.Safe
 		c.Do = e.Do(func(o *op.Op) error { return createGuest(o, g, at) })
 	case pve.GuestLock(is.vm.Lock).IsOfCreation():
-		// A task creates the VM. Its name and tags are set at the end. Resume has waited for this task, so a VM that is still
-		// locked when Do runs has no task any more.
+		// The VM has the lock of a task that is creating it. Its name and tags are only set at the end, so they cannot be compared yet.
+		// During apply, Resume first waits for this task. If the VM is still locked after that, no task is left, and Do reports an error.
 		c.From = "being created"
 		c.Action = engine.Update
 		c.Risk = engine.Safe
@@ -134,6 +136,7 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 	return []engine.Change{c}
 }
 
+// createGuest creates a VM. If its first disk is imported from an image, it then grows that disk.
 func createGuest(o *op.Op, g spec.Guest, at string) error {
 	err := o.Write(g.Node, func(ctx context.Context, api pve.API) (string, error) {
 		return pve.VMs(g.Node).Create(ctx, api, newVM(o.Env, g, at), nil)
@@ -144,13 +147,13 @@ func createGuest(o *op.Op, g spec.Guest, at string) error {
 	return growImportedDisk(o, g)
 }
 
-// guestText names a guest of the file for people: vm:100 (mail).
+// guestText names a guest of the cluster file for people: vm:100 (mail).
 func guestText(g spec.Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) }
 
 // defaultName returns the name that Proxmox VE shows for a VM without a name.
 func defaultName(g spec.Guest) string { return "VM" + strconv.Itoa(g.VMID) }
 
-// editVM sets what the file contains. at is the path of the guest in the file.
+// editVM sets those fields of the VM v that the cluster file has in g. at is the path of g in that file.
 func editVM(e *op.Env, v *pve.VM, g spec.Guest, at string, isNew bool) {
 	given := givenIn(e, at, isNew)
 	setIf(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
@@ -208,7 +211,7 @@ func newVM(e *op.Env, g spec.Guest, at string) pve.VM {
 	return v
 }
 
-// editCard sets what the file contains of a network card.
+// editCard sets those settings of a network card that the cluster file has in want. name is the key of the card in config, such as net0.
 func editCard(e *op.Env, config pve.Settings, name string, want spec.Interface, at string) {
 	text, exists := config[name]
 	old := pve.ParseCard(text)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// growImportedDisk gives an imported disk the size of the file. It has the size of the image at first.
+// growImportedDisk grows an imported disk to its size in the cluster file. After the import, the disk has the size of the image.
 func growImportedDisk(o *op.Op, g spec.Guest) error {
 	config, err := op.From(o, g.Node, pve.VMConfig(g.Node, g.VMID).ByName)
 	if err != nil {
@@ -28,7 +28,7 @@ func growImportedDisk(o *op.Op, g spec.Guest) error {
 	return nil
 }
 
-// editDisk sets the options of a disk that are in the file. A missing disk is created.
+// editDisk sets those options of a disk that the cluster file has in want. If config lacks the disk, editDisk adds a new one.
 func editDisk(e *op.Env, config pve.Settings, want spec.Disk, at string) {
 	d := pve.ParseDrive(config[want.Bus])
 	isNew := config[want.Bus] == ""
@@ -65,7 +65,8 @@ func editDisk(e *op.Env, config pve.Settings, want spec.Disk, at string) {
 	}
 }
 
-// planDisks lets disks grow. Other changes of size and storage are forbidden.
+// planDisks plans to grow the disks that are smaller than in the cluster file. Shrinking a disk or moving it to another storage is
+// forbidden.
 func planDisks(e *op.Env, g spec.Guest, is guest) []engine.Change {
 	var out []engine.Change
 	for _, want := range g.Disks {
@@ -104,7 +105,7 @@ func planDisks(e *op.Env, g spec.Guest, is guest) []engine.Change {
 	return out
 }
 
-// MisplacedDisks lists the disks of the file that are missing or on another storage.
+// MisplacedDisks lists the disks of the cluster file that are missing or on another storage.
 func MisplacedDisks(o *op.Op) ([]string, error) {
 	have, err := readGuests(o)
 	if err != nil {

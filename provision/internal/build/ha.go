@@ -39,17 +39,19 @@ func planHA(o *op.Op) ([]engine.Change, error) {
 		if err != nil {
 			return nil, err
 		}
-		return append(planHAGroups(o.Env, groups), planHAResources(o.Env, resources, false)...), nil // a resource needs its group
+		// The groups come first, because a resource refers to its group.
+		return append(planHAGroups(o.Env, groups), planHAResources(o.Env, resources, false)...), nil
 	}
 
 	rules, err := op.From(o, "", pve.HARules().ByName)
 	if err != nil {
 		return nil, err
 	}
-	return append(planHAResources(o.Env, resources, true), planHARules(o.Env, rules)...), nil // a rule needs its resources
+	// The resources come first, because a rule refers to them.
+	return append(planHAResources(o.Env, resources, true), planHARules(o.Env, rules)...), nil
 }
 
-// haGuests returns the HA guests of the file, by their index.
+// haGuests returns the guests of the cluster file that have HA settings, by their index in spec.guests.
 func haGuests(e *op.Env) map[int]spec.Guest {
 	out := map[int]spec.Guest{}
 	for i, g := range e.Want().Guests {
@@ -63,7 +65,7 @@ func haGuests(e *op.Env) map[int]spec.Guest {
 // sid returns the ID of the HA resource of a guest.
 func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
 
-// planHAResources plans the HA resources. rules says that the cluster has rules instead of groups.
+// planHAResources plans the HA resources. hasRules is true on Proxmox VE 9, which has rules instead of groups.
 func planHAResources(e *op.Env, have map[string]pve.HAResource, hasRules bool) []engine.Change {
 	var out []engine.Change
 	for i, g := range e.Want().Guests {
@@ -77,14 +79,14 @@ func planHAResources(e *op.Env, have map[string]pve.HAResource, hasRules bool) [
 	return out
 }
 
-// editHAResource sets what the file contains. at is the path of the HA settings of the guest in the file.
+// editHAResource sets those fields of the HA resource r that the cluster file has in g. at is the path of g.HA in that file.
 func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRules bool) {
 	isNew := r.SID == ""
 	given := givenIn(e, at, isNew)
 	r.SID = sid(g)
 	setIf(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, knownInt(g.HA.MaxRestart))
 	setIf(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, knownInt(g.HA.MaxRelocate))
-	hasState := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // also if it has the old word "enabled" for "started"
+	hasState := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // r.State can be "enabled", the old word for "started"
 	setIf(given(g.HA.State, "state") && !hasState, &r.State, g.HA.State)
 
 	if !hasRules {
@@ -92,7 +94,7 @@ func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRu
 		return
 	}
 
-	// In Proxmox VE 9, failback is a setting of the resource. The file has it in the group of the guest.
+	// In Proxmox VE 9, failback is a setting of the resource. The cluster file has it in the group of the guest.
 	for j, h := range e.Want().HA.Groups {
 		if h.Name != g.HA.Group {
 			continue
@@ -103,7 +105,7 @@ func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRu
 	}
 }
 
-// An unstartedGuest is a guest that the HA manager should have started.
+// An unstartedGuest is a guest that the HA manager should have started, but has not.
 type unstartedGuest struct {
 	spec.Guest
 	state pve.HAState // of its HA service; "" if it has none
@@ -122,13 +124,14 @@ func unstartedTexts(guests []unstartedGuest) []string {
 	return texts
 }
 
-// HANotStarted lists the guests that the HA manager should have started, with their states.
+// HANotStarted lists the guests that the HA manager should have started but has not, with their HA states.
 func HANotStarted(o *op.Op) ([]string, error) {
 	guests, err := unstartedGuests(o)
 	return unstartedTexts(guests), err
 }
 
-// haStartProblems is HANotStarted for a wait. It returns an error for a guest that the HA manager has given up.
+// haStartProblems lists what the step ha still waits for: guests that are not started, or an active HA manager. It returns an error for a
+// guest in the HA state "error", because the HA manager does not try to start that guest again.
 func haStartProblems(o *op.Op) ([]string, error) {
 	guests, err := unstartedGuests(o)
 	for _, g := range guests {
@@ -142,7 +145,7 @@ func haStartProblems(o *op.Op) ([]string, error) {
 		return unstartedTexts(guests), err
 	}
 
-	// A manager starts some seconds after the first resource was created, also if no guest is to run.
+	// An HA manager becomes active some seconds after the first resource was created, even if no guest is to run. Wait for it too.
 	h, err := o.Operation().StateReader().HA(o.Ctx, o.Member)
 	if err != nil || h.Arming != pve.HAStandby {
 		return nil, err
@@ -152,7 +155,7 @@ func haStartProblems(o *op.Op) ([]string, error) {
 
 // lastFailedStart describes why a guest did not start.
 func lastFailedStart(o *op.Op, vmid int) string {
-	tasks, _ := op.Read[[]pve.Task](o, "", "/cluster/tasks") // the error of the caller does not depend on them
+	tasks, _ := op.Read[[]pve.Task](o, "", "/cluster/tasks") // only for the text of an error, so a failure is ignored
 	var last pve.Task
 	for _, t := range tasks {
 		isFailedStart := t.OfGuest().IsFailedStart() && string(t.ID) == strconv.Itoa(vmid)
@@ -166,7 +169,7 @@ func lastFailedStart(o *op.Op, vmid int) string {
 	return "the last start on " + last.Node + " ended with: " + o.Tasks().Failure(o.Ctx, last.UPID, string(last.Status)).Reason()
 }
 
-// unstartedGuests returns the guests that the HA manager should have started, ordered by VMID.
+// unstartedGuests returns the guests that the HA manager should have started but has not, ordered by VMID.
 func unstartedGuests(o *op.Op) ([]unstartedGuest, error) {
 	resources, err := op.From(o, "", pve.HAResources().ByName)
 	if err != nil {
@@ -185,7 +188,7 @@ func unstartedGuests(o *op.Op) ([]unstartedGuest, error) {
 
 	var unstarted []unstartedGuest
 	for _, g := range haGuests(o.Env) {
-		if state[sid(g)] == pve.HAServiceMigrate { // a live migration, if the guest runs
+		if state[sid(g)] == pve.HAServiceMigrate { // a guest that runs during its migration counts as started
 			runs, err := guestRuns(o, g.VMID)
 			if err != nil {
 				return nil, err

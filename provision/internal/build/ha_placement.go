@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// mergeWeights returns the nodes of the file with their priorities. Other nodes stay, unless --prune is set.
+// mergeWeights returns the nodes of an HA group or rule with the priorities in want. Nodes that are only in have stay, unless --prune is
+// set.
 func mergeWeights(e *op.Env, have pve.Weights, want map[string]int) pve.Weights {
 	out := pve.Weights{}
 	if !e.Prune {
@@ -40,10 +41,10 @@ func planHAGroups(e *op.Env, have map[string]pve.HAGroup) []engine.Change {
 
 const nodeAffinity = "node-affinity"
 
-// planHARules plans the node-affinity rules of Proxmox VE 9, one for each group of the file.
+// planHARules plans the node-affinity rules of Proxmox VE 9, one for each group of the cluster file.
 func planHARules(e *op.Env, have map[string]pve.HARule) []engine.Change {
-	members := map[string][]string{} // resources of each rule in the file
-	ruleOf := map[string]string{}
+	members := map[string][]string{} // the resources of each rule, according to the cluster file
+	ruleOf := map[string]string{}    // the rule of each resource
 	for _, g := range haGuests(e) {
 		if g.HA.Group != "" {
 			ruleOf[sid(g)] = g.HA.Group
@@ -86,13 +87,13 @@ func planHARules(e *op.Env, have map[string]pve.HARule) []engine.Change {
 	return out
 }
 
-// RuleChange returns the path, the noun and the risk for a change of an HA rule.
+// RuleChange returns the template of a change of an HA rule, for op.Object.
 func RuleChange(name string) engine.Change {
 	return engine.Change{Path: "ha-rule/" + name, Text: "HA rule " + name, Risk: engine.Low}
 }
 
-// leaveOldRules removes resources from their rules if the file assigns them to others, because a resource can be in only one
-// node-affinity rule. It also makes these changes in have.
+// leaveOldRules plans to remove resources from their current rules if ruleOf assigns them to other rules. This comes first, because a
+// resource can be in only one node-affinity rule. It also removes them in have, so that the later changes start from that state.
 func leaveOldRules(e *op.Env, have map[string]pve.HARule, ruleOf map[string]string) []engine.Change {
 	var out []engine.Change
 	for _, name := range slices.Sorted(maps.Keys(have)) {

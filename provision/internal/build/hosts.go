@@ -66,8 +66,9 @@ func linesNotIn(a, b string) []string {
 	return slices.DeleteFunc(strings.Split(a, "\n"), func(l string) bool { return slices.Contains(other, l) })
 }
 
-// withHosts returns /etc/hosts with the address of each node. It removes other addresses of the same family from the names
-// of the nodes. The name with the domain moves with the name of the node. Other names and comments stay.
+// withHosts returns the text of /etc/hosts in which the name of each node has its management address. If a line gives this name another
+// address of the same family, the name is removed from that line. Fully qualified names of the node, such as pve1.example.com, move to the
+// line with the management address. Other names and comments stay.
 func withHosts(text string, want []spec.Node) string {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	for _, n := range want {
@@ -76,10 +77,10 @@ func withHosts(text string, want []spec.Node) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// withHost returns the lines of /etc/hosts with the address of one node.
+// withHost does the work of withHosts for one node.
 func withHost(lines []string, n spec.Node) []string {
 	var kept []string      // the lines of the result
-	var fullNames []string // names of the node with a domain, from the lines with a wrong address
+	var fullNames []string // fully qualified names of the node, from the lines with a wrong address
 	own := -1              // index in kept of the first line with the address of the node
 	for _, line := range lines {
 		entry, comment, commented := strings.Cut(line, "#")
@@ -122,7 +123,7 @@ func withHost(lines []string, n spec.Node) []string {
 		own = len(kept)
 		kept = append(kept, n.Management.String()+" "+n.Name)
 	}
-	if len(fullNames) > 0 { // they come first after the address
+	if len(fullNames) > 0 { // the fully qualified name must be the first name of the line
 		words := slices.Insert(strings.Fields(kept[own]), 1, fullNames...)
 		kept[own] = strings.Join(words, " ")
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Join adds the other nodes, one after the other: corosync accepts one new node at a time, and this needs quorum.
+// Join adds all nodes except the first to the cluster, one after the other. Corosync accepts one new node at a time, and each join needs
+// quorum.
 func Join(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "join",
@@ -28,7 +29,7 @@ func Join(e *op.Env) engine.Step {
 	}
 }
 
-// PlanMembers plans the joins of the nodes in the file. It also checks the certificates and the corosync links of the members.
+// PlanMembers plans the joins of the nodes in the cluster file. It also checks the certificates and the corosync links of the members.
 func PlanMembers(o *op.Op) ([]engine.Change, error) {
 	m, err := o.Cluster()
 	if err != nil {
@@ -88,7 +89,7 @@ func waitForAllOnline(o *op.Op) error {
 	})
 }
 
-// PlanJoin plans the join of a node. listed says that it is in corosync.conf of the cluster.
+// PlanJoin plans the join of the node n to the cluster m. listed is true if corosync.conf of the cluster has the node already.
 func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
 	c := engine.Change{Node: n.Name, Path: "member/" + n.Name, To: linkText(nodeLinks(o.Env, n)), Action: engine.Create, Risk: engine.Low}
 	c.Text = "join the cluster"
@@ -126,14 +127,15 @@ func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Chang
 	return []engine.Change{c}, nil
 }
 
-// planUnfinishedJoin plans nothing if a node that the cluster lists is up. Otherwise it returns c as a wait or a repair.
+// planUnfinishedJoin plans for a node that is in corosync.conf already. If the node is online and has quorum, there is no change. Otherwise
+// the join c becomes a wait for the node or, with --repair-join, a removal and a new join.
 func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	// Read the cluster as the node itself sees it. During a join, its API restarts and does not answer for a while.
 	isRestartError := func(err error) bool { return nodes.Passing(err) || nodes.Unreachable(err) }
 	policy := wait.Policy{Clock: o.Clock, Pauses: []time.Duration{2 * time.Second}, Again: isRestartError}
 	_, online := m.Has(c.Node)
 	if online {
-		policy.Tries = 3 // one lost request must not make --repair-join remove a working member
+		policy.Tries = 3 // retry, because one lost request must not make --repair-join remove a working member
 	}
 	var own pve.Members
 	err := wait.Retry(o.Ctx, policy, func(context.Context) (err error) {
@@ -146,7 +148,7 @@ func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Chan
 		return nil, err
 	}
 	if e, ok := errors.AsType[*pve.Error](err); ok && online && e.Kind == pve.Forbidden {
-		return nil, err // the node works, but this user lacks a right
+		return nil, err // the node works, but the API user lacks a privilege
 	}
 	hasJoined := err == nil && online && own.Name == o.Name() && own.Quorate
 	if hasJoined {
@@ -167,7 +169,8 @@ func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Chan
 	return []engine.Change{c}, nil
 }
 
-// joinNode makes a node a member. If the cluster lists the node already, join waits for it, or repairs it with --repair-join.
+// joinNode makes a node a member. If the cluster lists the node already, joinNode only waits for it or, with --repair-join, removes it and
+// joins it again.
 func joinNode(o *op.Op, n spec.Node, listed bool) error {
 	m, err := o.Cluster()
 	if err != nil {
@@ -181,7 +184,8 @@ func joinNode(o *op.Op, n spec.Node, listed bool) error {
 
 	upid := ""
 	if !listed || o.RepairJoin {
-		// The request can fail although the node is a member by now. The rest can be repaired.
+		// The join can report an error although the node has become a member. Then the error is ignored, because the calls below repair
+		// what may be missing.
 		if upid, err = startJoin(o, m, n); err != nil && !seesOnline(o, m.Node, n.Name) {
 			return err
 		}
@@ -203,7 +207,7 @@ func seesOnline(o *op.Op, member, name string) bool {
 	return err == nil && online && m.Quorate
 }
 
-// startJoin starts the join and returns its task. A join over SSH has none.
+// startJoin starts the join and returns the UPID of its task. A join over SSH has no task, and returns "".
 func startJoin(o *op.Op, m pve.Members, n spec.Node) (upid string, err error) {
 	member, _ := o.Spec.Node(m.Node)
 	address := member.Management.String()
@@ -213,7 +217,7 @@ func startJoin(o *op.Op, m pve.Members, n spec.Node) (upid string, err error) {
 		return "", joinBySSH(o, n, m.Node, address)
 	}
 
-	// For some seconds after the previous join, the members cannot return this information.
+	// For some seconds after the previous join, a member cannot return its join information.
 	var fingerprint string
 	err = o.Wait("the join information of "+m.Node, op.AnswerLimit, func(o *op.Op) (done bool, state string, err error) {
 		fingerprint, err = readFingerprint(o, m.Node)
@@ -236,8 +240,8 @@ func startJoin(o *op.Op, m pve.Members, n spec.Node) (upid string, err error) {
 	return upid, nil
 }
 
-// waitForJoin waits until the cluster and the new node see each other, and both have quorum. The API of the new node restarts
-// with another key and certificate, so the member is asked first.
+// waitForJoin waits until the cluster and the new node see each other, and both have quorum. It asks member first, because the API of the
+// new node restarts during the join, with another key and certificate. upid is the task of the join, or "".
 func waitForJoin(o *op.Op, member, name, upid string) error {
 	var failed *engine.TaskError
 	var last pve.Members
@@ -249,7 +253,7 @@ func waitForJoin(o *op.Op, member, name, upid string) error {
 		last = m
 		state := joinState(m, name)
 		if _, online := m.Has(name); !online || !m.Quorate {
-			// A task that fails after the node is online can be repaired.
+			// The task is checked only until the node is online with quorum. If the task fails after that, joinNode can repair the rest.
 			if t := taskStatus(o, upid); t.Failed() {
 				failed = o.Tasks().Failure(o.Ctx, upid, t.Exit)
 			}
@@ -289,8 +293,8 @@ func joinState(m pve.Members, name string) string {
 	return m.Node + " reports the node online"
 }
 
-// taskStatus returns the state of the task of a join. It is empty if there is no task, or if the node does not answer. It only
-// explains a failure: the members of the cluster show whether the join is complete.
+// taskStatus returns the state of the task of a join. It is the zero value if there is no task, or if the node does not answer. Errors are
+// ignored, because the task only explains a failure: the list of members shows whether the join is complete.
 func taskStatus(o *op.Op, upid string) (t engine.TaskStatus) {
 	if upid != "" {
 		t, _ = o.Tasks().Status(o.Ctx, upid)

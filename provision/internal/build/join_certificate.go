@@ -30,24 +30,25 @@ func readFingerprint(o *op.Op, member string) (string, error) {
 	return "", nil
 }
 
-// certificateAdvice is the advice after a failure. A second run sees a new certificate, but not whether the API has loaded it.
+// certificateAdvice is shown if creating a certificate has failed. It does not advise a second run, because that run would see a new
+// certificate, but not whether the API has loaded it.
 const certificateAdvice = "run `pvecm updatecerts --force` and `systemctl restart pvedaemon pveproxy` on this node"
 
-// ensureCertificate creates the certificate of a new member if it is missing. A join creates it while pmxcfs takes over the files of the
-// cluster, and can lose it. Without this certificate, no other node can join.
+// ensureCertificate creates the API certificate of a new member if it is missing. A join writes the certificate while pmxcfs takes over the
+// files of the cluster, so it can get lost. While a member has no certificate, no other node can join.
 func ensureCertificate(o *op.Op, name string) error {
 	made := false
 	return o.Wait("the certificate of "+name, op.JoinLimit, func(o *op.Op) (bool, string, error) {
-		// These tasks may be creating it.
+		// A task of these types may still be creating the certificate, so wait for it first.
 		if err := o.Tasks().Resume(o.Ctx, []string{name}, o.Report, "clustercreate", "clusterjoin"); err != nil {
 			return false, "", err
 		}
-		uncertified, err := memberWithoutCertificate(o, name) // the node itself sees its files first
+		uncertified, err := memberWithoutCertificate(o, name) // ask the node itself, which sees a new file before the other members
 		if err != nil {
 			return false, "", err
 		}
 		hasCertificate := uncertified != name
-		if hasCertificate || made { // it is created only once
+		if hasCertificate || made { // after one creation, only wait until the certificate is visible
 			return hasCertificate, "the certificate is missing", nil
 		}
 
@@ -58,8 +59,8 @@ func ensureCertificate(o *op.Op, name string) error {
 	})
 }
 
-// memberWithoutCertificate returns the first member without a certificate, or "". Proxmox VE names it in the error of the join
-// information.
+// memberWithoutCertificate returns the first member that has no API certificate, or "". If one is missing, the request for the join
+// information fails, and its error has the path of the certificate, with the name of the node.
 func memberWithoutCertificate(o *op.Op, member string) (string, error) {
 	_, err := readFingerprint(o, member)
 	if failed, ok := errors.AsType[*pve.Error](err); ok {
@@ -71,8 +72,9 @@ func memberWithoutCertificate(o *op.Op, member string) (string, error) {
 	return "", err
 }
 
-// planRenewal plans a new certificate for a member whose certificate is from an old CA. A node that joins can take its empty
-// /etc/pve for that of the cluster for some seconds. Then it creates a new CA, which replaces that of the cluster.
+// planRenewal plans a new certificate for a member whose certificate is from an old CA. This can happen in a join: for some seconds, the
+// joining node can mistake its empty /etc/pve for that of the cluster. It then creates a new CA, which replaces the CA of the cluster.
+// reader is the member on which the certificate is read.
 func planRenewal(o *op.Op, reader, name string) ([]engine.Change, error) {
 	if old, err := nodes.HasCertificateOfOldCA(o.Ctx, o.Nodes.Shell(reader), name); err != nil || !old {
 		return nil, err
@@ -84,7 +86,8 @@ func planRenewal(o *op.Op, reader, name string) ([]engine.Change, error) {
 	}}, nil
 }
 
-// renewAfterJoin renews the certificates of the members from before a join, if it has replaced their CA.
+// renewAfterJoin renews the certificates of the online members in m, if a join has replaced the CA of the cluster. m is from before the
+// join.
 func renewAfterJoin(o *op.Op, m pve.Members) error {
 	for _, name := range o.Names() {
 		if _, online := m.Has(name); !online {

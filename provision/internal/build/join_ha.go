@@ -11,15 +11,17 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// The commands that stop HA on a node and start it again, in all releases. The LRM needs a CRM to stop.
+// The commands that stop HA on a node and start it again. They work in all releases. The LRM is stopped first, because it needs a running
+// CRM to stop.
 const (
 	stopHACommands = "`systemctl stop pve-ha-lrm`, and after that `systemctl stop pve-ha-crm`"
 	StartHACommand = "`systemctl start pve-ha-crm pve-ha-lrm`"
-	// An ordinary start would wait for the end of an LRM that is stopping.
+	// An ordinary start of the CRM would wait until a stopping LRM has ended, but that LRM waits for a CRM.
 	startCRMCommand = "`systemctl start --job-mode=ignore-dependencies pve-ha-crm`"
 )
 
-// forbidIfHAWouldReset returns the join c. It is forbidden if the members lose their quorum during the join while HA has their watchdogs.
+// forbidIfHAWouldReset returns the join c, or makes it a forbidden change. It is forbidden if the members lose their quorum during the join
+// while HA uses their watchdogs, because a slow join would then reset them.
 func forbidIfHAWouldReset(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	members := membersWithoutQuorum(m, c.Node)
 	if len(members) == 0 {
@@ -53,11 +55,12 @@ func forbidIfHAWouldReset(o *op.Op, m pve.Members, c engine.Change) ([]engine.Ch
 		c.Node, strings.Join(daemons.Running, ", "), commands, StartHACommand))}, nil
 }
 
-// membersWithoutQuorum returns the online members if they have no majority from the moment when corosync.conf lists a new node
-// until that node is online. Proxmox VE allows no quorum device during a join.
+// membersWithoutQuorum returns the online members if they lose their quorum during a join, and otherwise nil. The vote of the new node is
+// expected as soon as corosync.conf lists it, but is missing until the node is online. A quorum device need not be counted, because Proxmox
+// VE allows none during a join.
 func membersWithoutQuorum(m pve.Members, joining string) []string {
 	online := []string{m.Node}
-	listed := 2 // with the new node
+	listed := 2 // m.Node and the new node
 	for _, n := range m.Nodes {
 		if n.Name == joining || n.Name == m.Node {
 			continue
@@ -74,8 +77,8 @@ func membersWithoutQuorum(m pve.Members, joining string) []string {
 	return online
 }
 
-// usesWatchdogs returns whether a daemon of HA that runs has a watchdog, or can take one at any time. The daemons keep theirs for
-// 10 minutes or more after the last resource was removed.
+// usesWatchdogs returns whether a running HA daemon has an active watchdog, or can activate one at any time. The daemons keep their
+// watchdogs for 10 minutes or more after the last HA resource was removed.
 func usesWatchdogs(h pve.HA) bool {
 	if h.Arming == pve.HADisarmed {
 		return false
@@ -86,10 +89,10 @@ func usesWatchdogs(h pve.HA) bool {
 	return managed || hasLock || hasActiveCRM
 }
 
-// HADaemonStates is what the daemons of HA do on some nodes.
+// HADaemonStates says on which nodes the HA daemons run. A node on which only one of the two runs is in both lists.
 type HADaemonStates struct {
-	Running []string // nodes on which a daemon runs
-	Stopped []string // nodes on which a daemon is stopped
+	Running []string // nodes on which the LRM or the CRM runs
+	Stopped []string // nodes on which the LRM or the CRM is stopped
 	HasCRM  bool     // a CRM runs on one of the nodes
 }
 
@@ -115,7 +118,8 @@ func HADaemons(o *op.Op, names []string) (d HADaemonStates, err error) {
 	return d, nil
 }
 
-// hasNotStopped returns whether a unit is active, starts or stops. An LRM can be stopping for ever, and keeps its watchdog meanwhile.
+// hasNotStopped returns whether a unit is active, activating or deactivating. An LRM can stay in deactivating for ever, and keeps its
+// watchdog meanwhile.
 func hasNotStopped(o *op.Op, node, unit string) (bool, error) {
 	state, err := o.Output(node, nodes.Query("systemctl", "is-active", unit))
 	active, err := op.ActiveFrom(err)

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// removeNode removes a node that did not finish its join. A node with guests was a member before, and is refused. The cluster
-// knows these guests even if the node does not answer.
+// removeNode removes a node that did not finish its join. It refuses a node with guests, because that node was a working member before. The
+// guests are read from another member, so this check also works if the node does not answer.
 func removeNode(o *op.Op, m pve.Members, name string) error {
 	guests, err := op.From(o, m.Node, pve.ReadGuests)
 	if err != nil {
@@ -40,8 +40,8 @@ func removeNode(o *op.Op, m pve.Members, name string) error {
 	})
 }
 
-// forceQuorum gives quorum to a single member that waits for the vote of the new node. This is only safe if corosync.conf has no
-// other node, and corosync of the new node is stopped first.
+// forceQuorum gives quorum to the only member of a cluster, which lacks the vote of the new node. It runs `pvecm expected 1`. That is only
+// safe if corosync.conf has no third node, and corosync on the new node is stopped first.
 func forceQuorum(o *op.Op, m pve.Members, name string) error {
 	ring, err := op.From(o, m.Node, pve.ReadRing)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// joinBySSH joins a node without the password of root. address is that of the member.
+// joinBySSH joins the node n with `pvecm add` over SSH, which needs no password of root. address is the address of member.
 func joinBySSH(o *op.Op, n spec.Node, member, address string) error {
 	if err := exchangeKeys(o, n.Name, member, address); err != nil {
 		return fmt.Errorf("allow root of %s to log in to %s: %w", n.Name, member, err)
@@ -20,7 +20,7 @@ func joinBySSH(o *op.Op, n spec.Node, member, address string) error {
 	if err != nil {
 		return err
 	}
-	if !strings.Contains(out.Stdout, "successfully added node") { // the exit code is also 0 if the login failed
+	if !strings.Contains(out.Stdout, "successfully added node") { // `pvecm add` exits with 0 even if the login failed
 		return fmt.Errorf("`pvecm add` failed: %s", strings.TrimSpace(out.Stdout+"\n"+out.Stderr))
 	}
 	return nil
@@ -60,7 +60,7 @@ func rootKey(o *op.Op, node string) (string, error) {
 	return o.Output(node, nodes.ReadFile(nodes.RootKey))
 }
 
-// addLine adds a line to a file that does not have it.
+// addLine appends a line to a file on a node, unless the file has this line already.
 func addLine(o *op.Op, node, path, line string) error {
 	text, err := o.ReadFile(node, path)
 	if err != nil || slices.Contains(strings.Split(text, "\n"), line) {

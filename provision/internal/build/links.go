@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// nodeLinks returns the addresses of a node on the corosync links, as the API needs them: ADDRESS,priority=N.
+// nodeLinks returns the corosync links of a node by their number, in the form of the API: ADDRESS or ADDRESS,priority=N.
 func nodeLinks(e *op.Env, n spec.Node) map[int]string {
 	out := map[int]string{}
 	for _, l := range e.Spec.Links() {
@@ -44,8 +44,8 @@ func linkText(links map[int]string) string {
 	return strings.Join(parts, "; ")
 }
 
-// differentLinks returns a forbidden change if the corosync links of a member differ from the file. It ignores links that are
-// not in the file, and host names.
+// differentLinks returns a forbidden change if the corosync links of a member differ from the cluster file. have are its links in
+// corosync.conf. Links that are not in the cluster file are ignored, and so are links that have a host name instead of an address.
 func differentLinks(e *op.Env, n spec.Node, have map[int]string) []engine.Change {
 	want := map[int]string{}
 	same := true

@@ -26,7 +26,7 @@ func Network(e *op.Env) engine.Step {
 	}
 }
 
-// nodesWithNICs returns the nodes that have an address that apply configures.
+// nodesWithNICs returns the nodes that have at least one NIC that apply configures, which is one without `unmanaged: true`.
 func nodesWithNICs(e *op.Env) []string {
 	var names []string
 	for _, n := range e.Want().Nodes {
@@ -67,12 +67,12 @@ func waitForRestore(o *op.Op, node string) error {
 	})
 }
 
-// WaitForOldNetwork waits for the timers of an interrupted run, which restore the old network of a node. A plan that was made
-// before would be wrong.
+// WaitForOldNetwork waits while a node has a timer from an interrupted run, which is going to restore its old network. A plan that is made
+// before then would be based on the network that is about to be removed.
 func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string)) error {
 	o := &op.Op{Env: e, Ctx: ctx, Report: engine.Reporter{Send: func(e engine.Event) { report(e.Text) }}}
 	for _, n := range nodesWithNICs(o.Env) {
-		// A node that does not answer only stops a run that includes the step. The step reads the timer again.
+		// An error is ignored here, because it must not stop a run that leaves out the step "network". That step reads the timer again.
 		if restoring, err := isRestoring(o, n); err != nil || !restoring {
 			continue
 		}
@@ -83,6 +83,7 @@ func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string))
 	return nil
 }
 
+// planNetwork plans the changes of the interfaces of a node, and their activation as the last change.
 func planNetwork(o *op.Op, node string) ([]engine.Change, error) {
 	all, err := op.From(o, node, pve.Interfaces(node).ByName)
 	if err != nil {
@@ -148,6 +149,8 @@ func activateNetwork(o *op.Op, node string) error {
 	return guard.Release(o.Ctx)
 }
 
+// waitForNetworks waits until the API of a node answers, and the node reaches another node in each of its networks. It gives up after half
+// of DeadManTime, well before the timer on the node restores the old network.
 func waitForNetworks(o *op.Op, node string) error {
 	return o.Wait(node+" to answer on all its networks", nodes.DeadManTime/2, func(o *op.Op) (bool, string, error) {
 		if err := o.Answers(node); err != nil {
@@ -163,7 +166,8 @@ func waitForNetworks(o *op.Op, node string) error {
 	})
 }
 
-// reachabilityProblem describes why a node does not reach any other node in a network, or returns "".
+// reachabilityProblem describes why a node reaches none of the other nodes in a network. It returns "" if the node reaches one, or if no
+// other node has its address in this network yet.
 func reachabilityProblem(o *op.Op, node, network string) (problem string, err error) {
 	for _, other := range o.Want().Nodes {
 		nic, exists := other.NICs[network]
@@ -171,8 +175,9 @@ func reachabilityProblem(o *op.Op, node, network string) (problem string, err er
 			continue
 		}
 
+		// The other node pings its own address, which shows whether the address is configured.
 		configured, err := o.Pings(other.Name, nic.Address)
-		if err != nil { // one of the remaining nodes may answer
+		if err != nil { // go on, because one of the remaining nodes may answer
 			problem = fmt.Sprintf("it is not known whether %s has its address in network %s: %v", other.Name, network, err)
 			continue
 		}
@@ -183,7 +188,7 @@ func reachabilityProblem(o *op.Op, node, network string) (problem string, err er
 		if reached, err := o.Pings(node, nic.Address); err != nil || reached {
 			return "", err
 		}
-		if nodes.NeighborAnswers(o.Ctx, o.Nodes.Shell(node), nic.Address).Or(false) { // a firewall blocks the ping
+		if nodes.NeighborAnswers(o.Ctx, o.Nodes.Shell(node), nic.Address).Or(false) { // the link works, and only a firewall blocks the ping
 			return "", nil
 		}
 		problem = fmt.Sprintf("%s does not reach %s at %s in network %s (check the cable, the switch and the VLAN)",

@@ -17,12 +17,12 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// A networkPlan collects the changes of the interfaces of one node. It reads nothing.
+// A networkPlan collects the changes of the interfaces of one node. Its methods read nothing from the node.
 type networkPlan struct {
 	*op.Env
 	node    string
-	all     pve.Network       // with all changes of the plan
-	staged  bool              // other changes were waiting to be activated
+	all     pve.Network       // the interfaces, with the changes that are planned so far
+	staged  bool              // the node already had changes that wait to be activated
 	refused map[string]string // interfaces that Proxmox VE would refuse, with the reason
 	changes []engine.Change
 }
@@ -53,7 +53,7 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	c.Do = func(ctx context.Context, report engine.Reporter) error {
 		err := write(ctx, report)
 		if err != nil && !p.staged && ctx.Err() == nil {
-			// Remove the incomplete configuration, so that nobody activates it.
+			// Revert the staged changes, so that nobody activates an incomplete configuration. They are all from this run.
 			err = errors.Join(err, p.Nodes.API(p.node).Do(ctx, "DELETE", "/nodes/"+p.node+"/network", nil, nil))
 		}
 		return err
@@ -61,17 +61,17 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	p.changes = append(p.changes, c)
 }
 
-// An attachment says how a node is to be connected to a network of the file.
+// An attachment says how a node is to be connected to one network of the cluster file.
 type attachment struct {
 	name       string // of the network
 	net        spec.Network
 	address    netip.Prefix
-	port       string // carries the network
-	below      string // under the port, if that is a VLAN
-	holder     string // has the address now
-	target     string // gets the address
-	isInBridge bool   // port belongs to the bridge target already
-	mtu        int    // 0 if the file has none
+	port       string // the interface that carries the network: a NIC, a bond or a VLAN; can be ""
+	below      string // if port is a VLAN, its parent interface
+	holder     string // the interface that has the address now, or ""
+	target     string // the interface that is to have the address
+	isInBridge bool   // target is a bridge that has port already
+	mtu        int    // 0 if the cluster file has none
 }
 
 // planNIC plans the changes for the address of the node in one network.
@@ -79,7 +79,7 @@ func (p *networkPlan) planNIC(name string, net spec.Network, nic spec.NIC) {
 	a := attachment{name: name, net: net, address: netip.PrefixFrom(nic.Address, net.CIDR.Bits()), holder: p.all.Holding(nic.Address)}
 	a.port, a.below = p.port(net, nic)
 
-	// If the file names neither a bridge nor a port, the address stays on the interface that has it.
+	// If the cluster file names neither a bridge nor a port, the address stays on the interface that has it.
 	a.target = cmp.Or(net.Bridge, a.port, a.holder)
 	// In a routed mesh, several interfaces have the address. If the target is one of them, the others do not matter.
 	if slices.Contains(p.all.Holders(nic.Address), a.target) {
@@ -142,7 +142,7 @@ func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
 	return c, c.Note != ""
 }
 
-// attach plans the changes of the interfaces of an attachment, the lowest first.
+// attach plans the changes of the interfaces of an attachment. It plans the lower interfaces before those that are built on them.
 func (p *networkPlan) attach(a attachment) {
 	is := p.all[a.target]
 	bridged := a.net.Bridge != ""
@@ -172,7 +172,7 @@ func (p *networkPlan) attach(a attachment) {
 			i.Kind = "bridge"
 		}
 		a.initVLANIfNew(i, a.target)
-		setIf(len(i.Addresses()) == 0, &i.Auto, knownBool(true)) // else the interface has no address after a reboot
+		setIf(len(i.Addresses()) == 0, &i.Auto, knownBool(true)) // without auto, the address is missing after a reboot
 		setIf(a.address.Addr().Is4(), &i.Address4, a.address)
 		setIf(a.address.Addr().Is6(), &i.Address6, a.address)
 		setIf(a.net.Gateway.Is4(), &i.Gateway4, a.net.Gateway)
@@ -182,7 +182,7 @@ func (p *networkPlan) attach(a attachment) {
 	})
 }
 
-// initVLANIfNew makes an interface that does not exist yet the VLAN of the network.
+// initVLANIfNew sets up i as the VLAN interface of the network, if i does not exist yet.
 func (a attachment) initVLANIfNew(i *pve.Interface, name string) {
 	if i.Name != "" {
 		return
@@ -200,7 +200,7 @@ func (p *networkPlan) port(net spec.Network, nic spec.NIC) (port, below string) 
 	if net.VLAN == 0 || nic.Port == "" {
 		return nic.Port, ""
 	}
-	for _, name := range p.all.Names() { // a VLAN can have any name
+	for _, name := range p.all.Names() { // an existing VLAN interface can have any name, not only PORT.VLAN
 		if i := p.all[name]; i.Kind == "vlan" && i.VLAN == net.VLAN && i.Below == nic.Port {
 			return name, nic.Port
 		}
@@ -208,8 +208,8 @@ func (p *networkPlan) port(net spec.Network, nic spec.NIC) (port, below string) 
 	return nic.Port + "." + strconv.Itoa(net.VLAN), nic.Port
 }
 
-// raiseMTU sets a minimum MTU on an interface and on those under it. This comes first, because Proxmox VE refuses an MTU that is
-// larger than the MTU of an interface below.
+// raiseMTU raises the MTU of an interface and of the interfaces under it to at least mtu. It changes bridge ports and the parent of a VLAN
+// first, because Proxmox VE refuses an MTU that is larger than theirs.
 func (p *networkPlan) raiseMTU(name string, mtu int) {
 	i, exists := p.all[name]
 	if !exists || p.all.MTU(name) >= mtu {
@@ -220,7 +220,7 @@ func (p *networkPlan) raiseMTU(name string, mtu int) {
 	}
 	p.edit(name, "", func(i *pve.Interface) { i.MTU = mtu })
 	for _, slave := range i.Slaves {
-		if p.all[slave].MTU > 0 { // others follow their bond
+		if p.all[slave].MTU > 0 { // a slave without its own MTU gets that of its bond
 			p.raiseMTU(slave, mtu)
 		}
 	}

@@ -27,13 +27,13 @@ func planOptions(o *op.Op) ([]engine.Change, error) {
 	return op.Object(o.Env, pve.ClusterOptions(), c, "", have, func(options *pve.Options) { editOptions(o.Env, options) }, nil), nil
 }
 
-// editOptions sets what the file contains.
+// editOptions sets the migration network and the shutdown policy, if the cluster file has them.
 func editOptions(e *op.Env, o *pve.Options) {
-	// The web interface writes the network with the address of a node.
+	// The networks are compared after parsing, because the web interface writes a network with the address of a node: 10.0.0.11/24.
 	if network := e.Spec.MigrationNetwork(); network.IsValid() && network != spec.ParseNetwork(o.Migration["network"]) {
 		o.Migration = o.Migration.With(pve.Properties{"network": network.String()})
 		if o.Migration.First("type") == "" {
-			o.Migration["type"] = "secure" // the default, but the API needs it if there is another property
+			o.Migration["type"] = "secure" // the default type, which the API requires as soon as another property is set
 		}
 	}
 	if policy := e.Want().HA.ShutdownPolicy; policy != "" {

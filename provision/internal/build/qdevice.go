@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// QDevice adds a quorum device. The API cannot do this.
+// QDevice adds a quorum device. It runs `pvecm qdevice setup`, because the API cannot add one.
 func QDevice(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "qdevice",
@@ -62,7 +62,7 @@ func QDeviceHost(o *op.Op, member string) (string, error) {
 	return host[:colon], err
 }
 
-// AddQDevice installs corosync-qdevice on all nodes, and then adds host as the quorum device from a member.
+// AddQDevice installs corosync-qdevice on all nodes. Then it runs `pvecm qdevice setup` on member, which adds host as the quorum device.
 func AddQDevice(o *op.Op, member, host string) error {
 	for _, n := range o.Names() {
 		o.Report.Progress(n, "installing corosync-qdevice")

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Repositories enables the package repositories of Proxmox VE and Ceph. It disables the enterprise repositories if the file
-// asks for others: without a subscription, they make every update fail.
+// Repositories enables the package repositories of Proxmox VE and Ceph. If the cluster file asks for other repositories than enterprise, it
+// disables the enterprise ones: without a subscription, they make every `apt update` fail.
 func Repositories(e *op.Env) engine.Step {
 	repo := e.Want().PVE.Repository
 	return engine.Step{
@@ -27,8 +27,9 @@ func Repositories(e *op.Env) engine.Step {
 	}
 }
 
-// wantedRepositories returns the names of the repositories of a node. On a member of a cluster, only those in the file count: a
-// default value could install another release of Ceph with the next update. A new node gets the release of the cluster.
+// wantedRepositories returns the names of the repositories that a node is to have. A member of a cluster gets only those that the cluster
+// file names explicitly, because a default value could install another release of Ceph with the next update. A new node gets the Ceph
+// repository of the release that the cluster runs.
 func wantedRepositories(o *op.Op, node string) ([]string, error) {
 	m, err := o.ClusterAt(node)
 	if err != nil {
@@ -52,7 +53,7 @@ func wantedRepositories(o *op.Op, node string) ([]string, error) {
 			return nil, err
 		}
 		if choice.conflict != "" {
-			return []string{repo}, nil // the step ceph-install reports it
+			return []string{repo}, nil // the step ceph-install reports the conflict
 		}
 		release = choice.release
 	}
@@ -88,7 +89,8 @@ func PlanRepositories(o *op.Op, node string) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// planDisableEnterprise plans to disable the enterprise repositories of a node, unless the file asks for them. path is the API path of its repositories.
+// planDisableEnterprise plans to disable the enterprise repositories of a node, unless the cluster file asks for them. path is the API path
+// of the repositories of the node.
 func planDisableEnterprise(e *op.Env, node, path string, found nodes.Repositories) []engine.Change {
 	if e.Want().PVE.Repository == "enterprise" {
 		return nil
@@ -138,7 +140,7 @@ func planEnable(e *op.Env, node, path string, found nodes.Repositories, wanted [
 	return changes
 }
 
-// updatePackageLists reads the package lists again, and the list of updates that the API shows.
+// updatePackageLists runs `apt update` through the API, which also refreshes the list of updates that the API shows.
 func updatePackageLists(o *op.Op, node string) error {
 	return o.Start(node, "POST", "/nodes/"+node+"/apt/update", nil)
 }

@@ -30,7 +30,7 @@ func Storages(e *op.Env) engine.Step {
 			if err := waitUntilActive(ctx, r); err != nil {
 				return err
 			}
-			// A pvestatd that sends nothing is no fault of the storages, and `quorate status` names it.
+			// A timeout is ignored: the storages are active, and `quorate status` reports a pvestatd that sends nothing.
 			if err := waitUntilReported(ctx, r); !errors.Is(err, wait.ErrTimeout) {
 				return err
 			}
@@ -42,7 +42,8 @@ func Storages(e *op.Env) engine.Step {
 // pvestatdTimeout is the time of three rounds of pvestatd.
 const pvestatdTimeout = 30 * time.Second
 
-// unreportedStorages lists the storages that the cluster does not show as available yet. pvestatd sends that every ten seconds.
+// unreportedStorages lists the storages that /cluster/resources does not show as available yet. pvestatd updates this state every ten
+// seconds.
 func unreportedStorages(o *op.Op) ([]string, error) {
 	rows, err := op.From(o, "", pve.ReadResources)
 	if err != nil {
@@ -83,7 +84,7 @@ func storagePassword(o *op.Op, st spec.Storage) (pve.Params, error) {
 	return pve.Params{"password": password}, err
 }
 
-// editStorage sets what the file contains. at is the path of the storage in the file.
+// editStorage sets those fields of the storage s that the cluster file has in want. at is the path of want in that file.
 func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	isNew := s.ID == ""
 	s.ID = want.ID
@@ -103,7 +104,7 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	}
 	setIf(want.Type == spec.StorageRBD && given(want.KRBD, "krbd"), &s.KRBD, knownBool(want.KRBD))
 	setIf(want.Type == spec.StorageDir && given(want.Shared, "shared"), &s.Shared, knownBool(want.Shared))
-	if isNew || s.Filesystem != "" { // else the storage uses the only file system
+	if isNew || s.Filesystem != "" { // an existing storage without this setting uses the only file system, and is not changed
 		s.Filesystem = cmp.Or(want.Filesystem, s.Filesystem)
 	}
 	if !strings.EqualFold(s.Fingerprint, want.Fingerprint) {
@@ -119,7 +120,7 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	s.Path = cmp.Or(want.Path, s.Path)
 }
 
-// InactiveStorages lists the storages of the file that are not active, as STORAGE on NODE. Disabled storages are ignored.
+// InactiveStorages lists the storages of the cluster file that are not active, as STORAGE on NODE. Disabled storages are ignored.
 func InactiveStorages(o *op.Op) ([]string, error) {
 	have, err := op.From(o, "", pve.Storages().ByName)
 	if err != nil {

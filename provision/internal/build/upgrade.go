@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Upgrade installs all updates on new machines. Members of a cluster need maintenance mode for this, see `quorate
-// rolling-update`.
+// Upgrade installs all updates on nodes that are not in a cluster yet. Members of a cluster are skipped, because they need maintenance mode
+// for an update; see `quorate rolling-update`.
 func Upgrade(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "upgrade",
@@ -37,7 +37,7 @@ func planUpgrade(o *op.Op, node string) ([]engine.Change, error) {
 		Action: engine.Update, Risk: engine.Low, Note: "a new kernel is used after the next boot",
 		Do: o.Do(func(o *op.Op) error {
 			o.Report.Progress(node, "running apt-get dist-upgrade")
-			if err := o.Run(node, nodes.InstallPackages()); err != nil {
+			if err := o.Run(node, nodes.InstallPackages()); err != nil { // without names, it upgrades all packages
 				return err
 			}
 			return updatePackageLists(o, node)

@@ -7,23 +7,26 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// isGiven returns whether a value comes from the file. Default values are only used for new objects.
+// isGiven returns whether a value is set in the cluster file, as opposed to being a default. Defaults are only used for new objects. path
+// and args are the format and the arguments for the path of the value in the file.
 func isGiven(e *op.Env, value any, path string, args ...any) bool {
 	return e.Spec.Given(fmt.Sprintf(path, args...), value)
 }
 
-// givenIn returns a function that says whether an object gets a value of the file. path is where the object is in the file.
+// givenIn returns a function that says whether a value is to be set on an object. A new object gets all values, including defaults. An
+// existing one gets only those that the cluster file sets. path is where the object is in that file.
 func givenIn(e *op.Env, path string, isNew bool) func(value any, key string) bool {
 	return func(value any, key string) bool { return isNew || isGiven(e, value, "%s.%s", path, key) }
 }
 
+// setIf sets a field to value if ok is true.
 func setIf[T any](ok bool, field *T, value T) {
 	if ok {
 		*field = value
 	}
 }
 
-// mergeList returns a list with the entries of the file. Other entries stay, unless --prune is set.
+// mergeList returns the list have with the entries in want added. With --prune, the result has only those in want.
 func mergeList(e *op.Env, have pve.List, want ...string) pve.List {
 	if e.Prune {
 		have = nil

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Watchdog sets the kernel module that resets a node without quorum. It is used after the next boot. A restart of watchdog-mux
-// would reset a node with active HA guests.
+// Watchdog sets the watchdog module with which HA resets a node that has lost quorum. The module is used after the next boot. The step does
+// not restart watchdog-mux, because that would reset a node with active HA guests.
 func Watchdog(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "watchdog",
@@ -41,7 +41,7 @@ func planWatchdog(o *op.Op, node string) ([]engine.Change, error) {
 	}}, nil
 }
 
-// withWatchdog returns the file with another module. Other lines stay.
+// withWatchdog returns the text of /etc/default/pve-ha-manager with WATCHDOG_MODULE set to module. Other lines stay, except empty ones.
 func withWatchdog(text, module string) string {
 	const key = "WATCHDOG_MODULE="
 	var out strings.Builder

@@ -27,8 +27,9 @@ func Daemons(o *op.Op, node, kind string) (map[string]pve.CephDaemon, error) {
 	return out, nil
 }
 
-// Node returns a member of the cluster that can answer for Ceph, and the monitors. A member without the packages of Ceph reports
-// no monitors, so the next one is asked. Before Ceph has monitors, node is the first member that is to have Ceph, or "".
+// Node returns an online member through which Ceph can be read, and the monitors that it reports. A member without the Ceph packages
+// reports no monitors, so the next one is asked. If no member reports any, node is the first online member that has Ceph in the cluster
+// file, or "" if there is none.
 func Node(o *op.Op) (node string, monitors map[string]pve.CephDaemon, err error) {
 	m, err := o.Cluster()
 	if err != nil {
@@ -38,7 +39,7 @@ func Node(o *op.Op) (node string, monitors map[string]pve.CephDaemon, err error)
 		listed, online := m.Has(n)
 		isOtherStandaloneNode := m.Name == "" && n != m.Node
 		if !listed || !online || isOtherStandaloneNode {
-			continue // it does not see the Ceph of the cluster
+			continue // this node cannot read the Ceph of the cluster
 		}
 		if monitors, err = Daemons(o, n, "mon"); err != nil || len(monitors) > 0 {
 			return n, monitors, err
@@ -48,7 +49,7 @@ func Node(o *op.Op) (node string, monitors map[string]pve.CephDaemon, err error)
 	return node, nil, nil
 }
 
-// NeedNode is Node for a change or a wait, which need a node.
+// NeedNode is like Node, but returns an error if there is no node. It is for changes and waits.
 func NeedNode(o *op.Op) (string, error) {
 	node, _, err := Node(o)
 	if err == nil && node == "" {
@@ -57,7 +58,8 @@ func NeedNode(o *op.Op) (string, error) {
 	return node, err
 }
 
-// FindNode returns an online member that can answer for Ceph, or "" if the cluster has no Ceph. It needs no cluster file.
+// FindNode returns the first online member, other than except, that reports Ceph monitors. It returns "" if the cluster has no Ceph. Unlike
+// Node, it does not need the Ceph section of a cluster file.
 func FindNode(o *op.Op, m pve.Members, except string) (string, error) {
 	for _, n := range o.Names() {
 		if _, online := m.Has(n); !online || n == except {
@@ -70,7 +72,7 @@ func FindNode(o *op.Op, m pve.Members, except string) (string, error) {
 	return "", nil
 }
 
-// Read reads from the API of Ceph. There is no data before Ceph has monitors.
+// Read reads /nodes/NODE/ceph/WHAT from the API of Proxmox VE. It returns the zero value if Ceph has no monitors yet.
 func Read[T any](o *op.Op, what string) (T, error) {
 	node, monitors, err := Node(o)
 	if err != nil || len(monitors) == 0 {
@@ -80,7 +82,7 @@ func Read[T any](o *op.Op, what string) (T, error) {
 	return pve.ReadCeph[T](o.Ctx, o.Nodes.API(node), node, what)
 }
 
-// Start sends a request below /ceph/ that starts a task, and waits for the task.
+// Start sends a request to /nodes/NODE/ceph/PATH that starts a task, and waits for the task.
 func Start(o *op.Op, method, path string, p pve.Params) error {
 	node, err := NeedNode(o)
 	if err != nil {
@@ -98,7 +100,8 @@ func Run(o *op.Op, c nodes.Command) (string, error) {
 	return o.Output(node, c)
 }
 
-// WaitForPGs waits until all placement groups are active and clean, or move their data. That can take hours, and guests work meanwhile.
+// WaitForPGs waits until all placement groups are active and clean, or are active and only move data. It does not wait for the end of a
+// recovery or backfill, because that can take hours, and guests work meanwhile.
 func WaitForPGs(o *op.Op) error {
 	err := o.Wait("all placement groups to be active and clean", op.TaskLimit, func(o *op.Op) (bool, string, error) {
 		node, _, err := Node(o)

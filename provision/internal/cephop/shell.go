@@ -27,7 +27,7 @@ type Shell struct {
 	Node string
 }
 
-// commandLimit ends a command that finds no monitor with quorum, or no manager.
+// commandLimit is the timeout of each command. Without it, ceph would hang if the monitors have no quorum or no manager is active.
 const commandLimit = 2 * time.Minute
 
 // Output runs a command with a time limit, and returns its standard output.
@@ -47,7 +47,7 @@ func (c Shell) queryJSON(words ...string) ([]byte, error) {
 	return []byte(text), err
 }
 
-// Ask decodes the answer of a command that only reads.
+// Ask runs a ceph command that only reads, and decodes its JSON output.
 func Ask[T any](c Shell, words ...string) (answer T, err error) {
 	text, err := c.queryJSON(words...)
 	if err != nil {
@@ -65,7 +65,8 @@ func (c Shell) Change(words ...string) error {
 	return err
 }
 
-// Purge frees the ID of an OSD. Ceph would keep the IOPS that mClock has measured on its disk, for the next OSD with this ID.
+// Purge removes an OSD from Ceph, which frees its ID. It first removes the IOPS that mClock has measured for the old disk, because Ceph
+// would apply them to the next OSD with this ID.
 func (c Shell) Purge(id int) error {
 	for _, option := range []string{"osd_mclock_max_capacity_iops_hdd", "osd_mclock_max_capacity_iops_ssd"} {
 		if err := c.Change("config", "rm", OSDName(id), option); err != nil {
@@ -82,7 +83,8 @@ const (
 	exitBusy     = 16
 )
 
-// ExitsZero runs a command whose exit code is the answer. no are the exit codes that mean no.
+// ExitsZero runs a ceph command that answers a question with its exit code. It returns true for 0, false for the exit codes in no, and an
+// error for all others.
 func (c Shell) ExitsZero(words []string, no ...int) (bool, error) {
 	_, err := c.Output(nodes.Query(append([]string{"ceph"}, words...)...))
 	if nodes.ExitedWith(err, no...) {
@@ -100,7 +102,8 @@ func (c Shell) OSDMap() (ceph.OSDMap, error) {
 	return ceph.ParseOSDMap(text)
 }
 
-// Data reads the placement groups, and then the OSD map, which is therefore not older.
+// Data reads the placement groups and the OSD map. It reads the map last, so that the map is not older than the placement groups. It waits
+// if the manager has no reports of the placement groups yet.
 func (c Shell) Data() (data copies.Cluster, err error) {
 	err = c.Op.Wait("the manager of Ceph", op.AnswerLimit, func(o *op.Op) (bool, string, error) {
 		text, err := c.queryJSON("pg", "dump", "pgs_brief")
@@ -127,23 +130,24 @@ func (c Shell) Layout() (*crush.Layout, error) {
 	return state.Layout, err
 }
 
-// SafeToDestroy returns whether Ceph has made new copies of all data of some OSDs.
+// SafeToDestroy returns whether these OSDs can be destroyed without loss of redundancy, because their data is on other OSDs.
 func (c Shell) SafeToDestroy(ids []int) (bool, error) {
 	return c.ExitsZero(append([]string{"osd", "safe-to-destroy"}, Numbers(ids)...), exitBusy, exitTryAgain)
 }
 
-// tellAnswer matches the answer of one OSD among several. Errors go to stderr.
+// tellAnswer matches the start of the answer of one OSD in the output of `ceph tell osd.*`. The errors of other OSDs go to stderr.
 var tellAnswer = regexp.MustCompile(`(?m)^osd\.(\d+): \{`)
 
-// Answering returns the OSDs that answer now. The OSD map shows the OSDs of a node as up for 20 s after it has lost its power.
+// Answering returns the OSDs that answer `ceph tell` now. The OSD map is not enough, because it still shows the OSDs of a node as up for 20
+// s after the node has lost its power.
 func (c Shell) Answering() ([]int, error) {
 	text, err := c.Output(nodes.Query("ceph", "tell", "osd.*", "version", "--format", "json"))
 	var ids []int
 	for _, match := range tellAnswer.FindAllStringSubmatch(text, -1) {
-		id, _ := strconv.Atoi(match[1]) // digits
+		id, _ := strconv.Atoi(match[1]) // the pattern matches only digits
 		ids = append(ids, id)
 	}
-	if op.CommandFailed(err) && len(ids) > 0 { // it fails if one OSD is down
+	if op.CommandFailed(err) && len(ids) > 0 { // the command fails if any OSD is down, but prints the answers of the others
 		return ids, nil
 	}
 	return ids, err

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// OSDs that are on the disks of a node before quorate has created any: those of a former cluster, and those of this cluster after a
-// new installation of the node.
+// The disks of a node can have OSDs before quorate creates any. They are from a former cluster, or from this cluster if the node was
+// installed again.
 
 // currentOSDs reads the OSD map of this cluster. It is empty before Ceph has monitors.
 func currentOSDs(o *op.Op) (ceph.OSDMap, error) {
@@ -44,21 +44,22 @@ func currentOSDs(o *op.Op) (ceph.OSDMap, error) {
 	return ceph.OSDMap{}, nil
 }
 
-// FoundOSDs are the disks of a node, with the OSDs that this Ceph has on them.
+// FoundOSDs has the disks of a node and the OSD map of this cluster, which shows whether an OSD on a disk belongs to this cluster.
 type FoundOSDs struct {
 	Inventory
 	OSDs ceph.OSDMap
 }
 
-// FindOSDs completes the disks of the API. That takes the ID of an OSD from the tags of a volume, whatever cluster it belongs to. A
-// disk with the OSD of another cluster is returned as one that is only used.
+// FindOSDs corrects the list of disks from the API. The API takes the ID of an OSD from the LVM tags of a volume, even if the OSD belongs
+// to another cluster. FindOSDs returns the disk of a foreign OSD as used, but without an OSD.
 func FindOSDs(o *op.Op, node string, disks []pve.Disk) (f FoundOSDs, err error) {
 	f.Inventory = Inventory{Node: node, Disks: slices.Clone(disks)}
 	if !slices.ContainsFunc(disks, func(d pve.Disk) bool { return len(d.OSDs()) > 0 }) {
 		return f, nil
 	}
 
-	// The volumes first: an OSD that is being created is in the map before it has volumes.
+	// Read the volumes before the OSD map. A new OSD is in the map before it has volumes, so in this order an OSD that is being created is
+	// not mistaken for one of another cluster.
 	if f.Volumes, err = nodes.ReadOSDVolumes(o.Ctx, o.Nodes.Shell(node)); err != nil {
 		return f, err
 	}
@@ -74,16 +75,16 @@ func FindOSDs(o *op.Op, node string, disks []pve.Disk) (f FoundOSDs, err error) 
 	return f, nil
 }
 
-// hasOwnOSD returns whether this Ceph has data on a disk, also if it is only a DB.
+// hasOwnOSD returns whether a disk has data of an OSD of this cluster, even if that is only its DB.
 func (f FoundOSDs) hasOwnOSD(d pve.Disk) bool {
 	volumes := f.VolumesOn(d)
-	if len(volumes) == 0 { // an OSD from before ceph-volume, which has a mounted partition
+	if len(volumes) == 0 { // an OSD that is older than ceph-volume has a mounted partition and no LVM volume
 		return slices.ContainsFunc(d.OSDs(), func(id int64) bool { _, exists := f.OSDs.OSD(int(id)); return exists })
 	}
 	return slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { _, ours := f.OSDs.WithUUID(v.UUID); return ours })
 }
 
-// Present returns the OSDs of this Ceph whose data is on the disks.
+// Present returns the OSDs of this cluster whose data is on the disks.
 func (f FoundOSDs) Present() []int {
 	var ids []int
 	for _, v := range f.Volumes {
@@ -94,7 +95,8 @@ func (f FoundOSDs) Present() []int {
 	return ids
 }
 
-// Erase erases a disk that has no data of this Ceph. It returns the name that the disk has now.
+// Erase erases the disk with this stable name (see Inventory.StableName), unless it has data of this cluster. It returns the current device
+// path of the disk, such as /dev/sdb.
 func Erase(o *op.Op, node, name string) (dev string, err error) {
 	var f FoundOSDs
 	if f.Inventory, err = Read(o, node); err != nil {
@@ -105,8 +107,8 @@ func Erase(o *op.Op, node, name string) (dev string, err error) {
 		return "", op.ErrorOf(why)
 	}
 
-	// The stable name of the disk must still be the planned one. For example, if two disks had the same serial number and the planned
-	// one was pulled, the name can lead to the other. A disk has several links, so two different links are no such sign.
+	// The disk must still have the stable name from the plan. For example, if two disks had the same serial number and the planned one was
+	// pulled, name can lead to the other one. Two different links are accepted, because a disk has several.
 	currentName := f.StableName(d)
 	bothAreLinks := isLink(currentName) && isLink(name)
 	if currentName != name && !bothAreLinks {
@@ -132,7 +134,8 @@ func Erase(o *op.Op, node, name string) (dev string, err error) {
 	return d.Dev, o.Run(node, nodes.EraseDisk(d.Dev))
 }
 
-// whyNotErased returns why ceph-volume could damage more than the OSDs of another cluster on a disk.
+// whyNotErased returns the reasons against erasing a disk with OSD volumes of another cluster: the cases in which ceph-volume could damage
+// more than these volumes.
 func (f FoundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 	if d.OfSystem() {
 		return operation.Because(diskOfSystem, "the disk %s is used by the operating system", Text(d))
@@ -142,7 +145,7 @@ func (f FoundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 			return operation.Because(osdOnPartition, "the disk %s has an OSD on a partition, so its other partitions can have other data",
 				Text(d))
 		}
-		// ceph-volume unmounts the directory of the OSD with this ID, whatever cluster that belongs to.
+		// When it erases a volume, ceph-volume unmounts /var/lib/ceph/osd/ceph-ID, even if a running OSD of this cluster has the same ID.
 		if slices.ContainsFunc(f.Volumes, func(other nodes.OSDVolume) bool { return other.OSD == v.OSD && other.Open }) {
 			return operation.Because(osdIDInUse, "the disk %s has %s of another cluster, and an OSD with this ID runs on the node",
 				Text(d), cephop.OSDName(v.OSD))
@@ -151,7 +154,8 @@ func (f FoundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 	return nil
 }
 
-// PlanActivation starts the OSDs of this Ceph that a node has not run since its installation. An OSD that was only stopped stays so.
+// PlanActivation plans to start those OSDs of this cluster that have not run on the node since it was installed again. An OSD that was
+// activated on this installation and then stopped is not started.
 func PlanActivation(o *op.Op, f FoundOSDs) ([]engine.Change, error) {
 	var down []nodes.OSDVolume
 	var paths []string
@@ -192,7 +196,8 @@ func PlanActivation(o *op.Op, f FoundOSDs) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// linkCephConf makes the link that Proxmox VE makes only with the first daemon that it creates on a node.
+// linkCephConf creates the link from /etc/ceph/ceph.conf to /etc/pve/ceph.conf if it is missing. Proxmox VE creates this link only with the
+// first daemon that it creates on a node, and not when an existing OSD is activated.
 func linkCephConf(o *op.Op, node string) error {
 	found, err := o.Existing(node, nodes.CephConfigFile)
 	if err != nil || len(found) > 0 {

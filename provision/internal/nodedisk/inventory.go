@@ -18,7 +18,7 @@ type Inventory struct {
 	Node    string
 	Disks   []pve.Disk
 	Volumes []nodes.OSDVolume
-	links   map[string]string // see nodes.ReadDiskLinks
+	links   map[string]string // the device of each link in /dev/disk/by-id, by the path of the link
 }
 
 // Read reads the disks of a node. It never gets a cached answer. It leaves out SMART, for which a failing disk can need minutes.
@@ -45,7 +45,8 @@ func SerialOf(d pve.Disk) string {
 	return strings.TrimSpace(string(d.Serial))
 }
 
-// Named returns the disk with a serial number or a path. why says why there is none.
+// Named returns the disk that has name as its serial number, its device path or one of its links. Unless exactly one disk matches, why has
+// the reason.
 func (d Inventory) Named(name string) (disk pve.Disk, why operation.Reasons) {
 	var found []pve.Disk
 	for _, disk := range d.Disks {
@@ -64,10 +65,11 @@ func (d Inventory) Named(name string) (disk pve.Disk, why operation.Reasons) {
 		len(found), d.Node, name)
 }
 
-// ByIDFolder has the links of udev that name a disk by its model, serial number or World Wide Name.
+// ByIDFolder is the directory with the links of udev that name a disk by its model, serial number or World Wide Name.
 const ByIDFolder = "/dev/disk/by-id/"
 
-// hasLink returns whether a link below ByIDFolder names a disk. The API returns one of the links of a disk, and not always the same.
+// hasLink returns whether a link below ByIDFolder names a disk. The links on the node are checked first, because the API returns only one
+// link of each disk, and not always the same one.
 func (d Inventory) hasLink(disk pve.Disk, link string) bool {
 	if d.links[link] == disk.Dev {
 		return true
@@ -75,7 +77,8 @@ func (d Inventory) hasLink(disk pve.Disk, link string) bool {
 	if wwn := wwnLink(disk); wwn != "" {
 		return link == wwn
 	}
-	return link == disk.ByID // disks with the same model and serial number claim one link, which is then not unique
+	// Disks with the same model and serial number report the same link. It then matches all of them, and Named refuses it as not unique.
+	return link == disk.ByID
 }
 
 func isLink(name string) bool { return strings.HasPrefix(name, ByIDFolder) }
@@ -91,7 +94,8 @@ func wwnLink(disk pve.Disk) string {
 	return ByIDFolder + "wwn-" + string(disk.WWN)
 }
 
-// longestLink returns the most specific link of a disk, or "". The link of LVM does not count, because it ends with the volumes.
+// longestLink returns the longest link of a disk, which is the most specific one, or "". Links named lvm-* are ignored, because they
+// disappear when the disk is erased.
 func (d Inventory) longestLink(disk pve.Disk) string {
 	longest := ""
 	for _, link := range slices.Sorted(maps.Keys(d.links)) {
@@ -102,7 +106,8 @@ func (d Inventory) longestLink(disk pve.Disk) string {
 	return longest
 }
 
-// StableName returns the name by which a disk is found again: its serial number or else its World Wide Name, if no other disk has it.
+// StableName returns a name that finds the disk again after device paths have changed. This is its serial number if that is unique, or else
+// its World Wide Name if that is unique, or else another link. The device path is the last resort.
 func (d Inventory) StableName(disk pve.Disk) string {
 	if _, why := d.Named(SerialOf(disk)); len(why) == 0 {
 		return SerialOf(disk)
@@ -113,7 +118,7 @@ func (d Inventory) StableName(disk pve.Disk) string {
 	return cmp.Or(d.longestLink(disk), disk.ByID, disk.Dev)
 }
 
-// EmptyDisks lists the disks that can get an OSD.
+// EmptyDisks describes the disks that can get an OSD, for a message to the user.
 func (d Inventory) EmptyDisks() string {
 	var texts []string
 	for _, disk := range d.Disks {
@@ -140,7 +145,7 @@ func (d Inventory) VolumesOf(uuid string) []nodes.OSDVolume {
 	return slices.DeleteFunc(slices.Clone(d.Volumes), func(v nodes.OSDVolume) bool { return v.UUID != uuid })
 }
 
-// Under returns the disk of a volume, and what the name of its partition has behind that of the disk.
+// Under returns the disk on which a volume is. partition is the suffix of its partition, such as "3" or "p3", or "" for the whole disk.
 func (d Inventory) Under(v nodes.OSDVolume) (disk pve.Disk, partition string, found bool) {
 	for _, disk := range d.Disks {
 		if partition, on := v.On(disk.Dev); on {
@@ -150,7 +155,8 @@ func (d Inventory) Under(v nodes.OSDVolume) (disk pve.Disk, partition string, fo
 	return pve.Disk{}, "", false
 }
 
-// WithDeviceID returns the disk that Ceph calls VENDOR_MODEL_SERIAL.
+// WithDeviceID returns the disk with a device ID of Ceph, which has the form VENDOR_MODEL_SERIAL. It returns false unless exactly one disk
+// has this serial number.
 func (d Inventory) WithDeviceID(id string) (pve.Disk, bool) {
 	var found []pve.Disk
 	for _, disk := range d.Disks {
@@ -165,7 +171,7 @@ func (d Inventory) WithDeviceID(id string) (pve.Disk, bool) {
 	return found[0], true
 }
 
-// Text describes a disk that is there.
+// Text describes a disk for people, with its device path, size, model and serial number.
 func Text(d pve.Disk) string {
 	serial := "no serial number"
 	if SerialOf(d) != "" {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Uses knows what is on the disks of a node. Advice to pull a disk needs it, and so does the refusal of a disk.
+// Uses describes what is on the disks of a node. It is needed to advise that a disk can be pulled, and to explain why a disk is refused.
 type Uses struct {
 	Inventory  Inventory
 	Partitions []pve.Disk
@@ -40,7 +40,8 @@ func ReadUses(o *op.Op, disks Inventory, osds ceph.OSDMap) (Uses, error) {
 // Of lists all that is on a disk.
 func (u Uses) Of(disk pve.Disk) []string { return u.Beside(disk, "", "") }
 
-// Beside lists what is on a disk, without the OSD with a UUID, whose data is or was on osdDevice.
+// Beside lists what is on a disk apart from the OSD with this UUID. osdDevice is the disk or partition that has or had the data of this
+// OSD, or "".
 func (u Uses) Beside(disk pve.Disk, uuid, osdDevice string) []string {
 	var uses []string
 	for _, volume := range u.Inventory.VolumesOn(disk) {
@@ -75,7 +76,7 @@ func (u Uses) HasPartitions(disk pve.Disk) bool {
 	return slices.ContainsFunc(u.Partitions, func(p pve.Disk) bool { return p.Parent == disk.Dev })
 }
 
-// Device returns a partition of a disk, or the disk if partition is "".
+// Device returns the partition of a disk with a suffix such as "3" or "p3", or the disk itself if partition is "".
 func (u Uses) Device(disk pve.Disk, partition string) (pve.Disk, bool) {
 	for _, p := range u.Partitions {
 		if p.Dev == disk.Dev+partition {
@@ -85,7 +86,7 @@ func (u Uses) Device(disk pve.Disk, partition string) (pve.Disk, bool) {
 	return disk, partition == ""
 }
 
-// PhysicalVolume returns the zero value if LVM does not use a device.
+// PhysicalVolume returns the LVM physical volume on a device, or the zero value if LVM does not use the device.
 func (u Uses) PhysicalVolume(device string) nodes.PhysicalVolume {
 	for _, p := range u.Physical {
 		if p.Device == device {
@@ -95,6 +96,7 @@ func (u Uses) PhysicalVolume(device string) nodes.PhysicalVolume {
 	return nodes.PhysicalVolume{}
 }
 
+// volumeText describes the volume of an OSD, such as "osd.3" or "the DB of osd.3".
 func (u Uses) volumeText(v nodes.OSDVolume) string {
 	text := cephop.OSDName(v.OSD)
 	if _, ours := u.osds.WithUUID(v.UUID); !ours {
@@ -106,7 +108,8 @@ func (u Uses) volumeText(v nodes.OSDVolume) string {
 	return text
 }
 
-// deviceText describes the use of a disk or a partition. It returns "" if there is none beside the volumes of OSDs.
+// deviceText describes the use of a disk or a partition. It returns "" if the device is unused or has only volumes of OSDs. ofOSD is true
+// for the device of the OSD that Beside leaves out.
 func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
 	i := slices.IndexFunc(u.Physical, func(p nodes.PhysicalVolume) bool { return p.Device == d.Dev && p.Group != "" })
 	inVolumeGroup := i >= 0
@@ -121,17 +124,17 @@ func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
 		return "a mounted file system on " + d.Dev
 	case d.OfSystem():
 		return "the boot loader on " + d.Dev
-	case ofOSD && isBlankOrLVM: // it is erased, or cannot be read any more
+	case ofOSD && isBlankOrLVM: // the volume of the OSD is erased or unreadable, and nothing else is on the device
 		return ""
 	case d.Used != "":
 		return string(d.Used) + " on " + d.Dev
-	case d.Parent != "": // the DB of an OSD and the disk of a guest need no signature
+	case d.Parent != "": // a partition without a signature can still be in use, as the DB of an OSD or the disk of a guest
 		return "the partition " + d.Dev
 	}
 	return ""
 }
 
-// hasOnlyOSDs returns whether all volumes in the group of a physical volume belong to OSDs and lie on it.
+// hasOnlyOSDs returns whether all logical volumes in the volume group of p belong to OSDs and are on p.
 func (u Uses) hasOnlyOSDs(p nodes.PhysicalVolume) bool {
 	count := 0
 	for _, v := range u.Inventory.Volumes {

@@ -21,7 +21,7 @@ func (o *Op) api(node string) (pve.API, error) {
 	return o.Nodes.API(cmp.Or(node, o.Member)), nil
 }
 
-// From calls a function with the API of a node.
+// From calls f with the API of a node, or of a member with quorum if node is "".
 func From[T any](o *Op, node string, f func(context.Context, pve.API) (T, error)) (T, error) {
 	api, err := o.api(node)
 	if err != nil {
@@ -31,12 +31,12 @@ func From[T any](o *Op, node string, f func(context.Context, pve.API) (T, error)
 	return f(o.Ctx, api)
 }
 
-// OfNode calls a function that reads something of a node from its API.
+// OfNode calls read with the API and the name of a node, so that the node is asked about itself.
 func OfNode[T any](o *Op, node string, read func(context.Context, pve.API, string) (T, error)) (T, error) {
 	return read(o.Ctx, o.Nodes.API(node), node)
 }
 
-// Call sends a request and returns the reply.
+// Call sends a request to a node, or to a member with quorum if node is "", and returns the reply.
 func Call[T any](o *Op, node, method, path string, p pve.Params) (T, error) {
 	return From(o, node, func(ctx context.Context, api pve.API) (reply T, err error) {
 		err = api.Do(ctx, method, path, p, &reply)
@@ -47,7 +47,7 @@ func Call[T any](o *Op, node, method, path string, p pve.Params) (T, error) {
 // Read sends a GET request and returns the reply.
 func Read[T any](o *Op, node, path string) (T, error) { return Call[T](o, node, "GET", path, nil) }
 
-// Send sends a request that is complete when the reply arrives.
+// Send sends a request that starts no task, and ignores the data of the reply.
 func (o *Op) Send(node, method, path string, p pve.Params) error {
 	api, err := o.api(node)
 	if err != nil {
@@ -56,7 +56,7 @@ func (o *Op) Send(node, method, path string, p pve.Params) error {
 	return api.Do(o.Ctx, method, path, p, nil)
 }
 
-// Tasks returns what starts tasks of Proxmox VE and waits for them.
+// Tasks returns the object that starts tasks of Proxmox VE and waits for them.
 func (e *Env) Tasks() engine.Tasks {
 	return engine.Tasks{Nodes: e.Nodes, Clock: e.Clock, Limit: TaskLimit}
 }
@@ -66,7 +66,7 @@ func (o *Op) Start(node, method, path string, p pve.Params) error {
 	return o.Tasks().Start(o.Ctx, node, method, path, p, o.Report)
 }
 
-// Write calls a function that sends a request, and waits for the task of the request if it has started one.
+// Write calls request with the API of a node. If request returns the UPID of a task, Write waits for that task.
 func (o *Op) Write(node string, request func(context.Context, pve.API) (upid string, err error)) error {
 	upid, err := From(o, node, request)
 	if err != nil || upid == "" {
@@ -76,7 +76,7 @@ func (o *Op) Write(node string, request func(context.Context, pve.API) (upid str
 	return o.Tasks().Wait(o.Ctx, upid, o.Report)
 }
 
-// Resume returns a function that waits for tasks of some types from an interrupted run.
+// Resume returns the Resume function of a step. It waits for running tasks of these types, which an interrupted run may have left.
 func (e *Env) Resume(types ...string) func(context.Context, engine.Reporter) error {
 	return func(ctx context.Context, report engine.Reporter) error {
 		return e.Tasks().Resume(ctx, e.Names(), report, types...)

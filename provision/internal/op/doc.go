@@ -1,4 +1,4 @@
-// Package op has what the steps of the build, of setup and of the repairs share.
+// Package op has the code that the steps in the packages build, setup and repair share.
 //
 // An [Env] has the cluster file, the connections and the flags of one run. Its methods Plan, PlanEach and Do make the functions of an
 // engine.Step and an engine.Change. Each call of such a function gets a new [Op], which sends requests to the API, runs commands on

@@ -24,19 +24,19 @@ type Files interface {
 type Flags struct {
 	BySSH       bool // join over SSH, without the password of root
 	AllowWipe   bool
-	Prune       bool // remove list entries that are not in the file
+	Prune       bool // remove list entries that are not in the cluster file
 	RotateToken bool
 	RepairJoin  bool
 	RotateCA    bool // create a new CA for the exporters; the old one stays trusted
 	DropOldCA   bool // give all exporters a certificate from the new CA, and end the trust in the old one
 
-	JoinPassword pve.Secret // of root@pam, for a join through the API if the file has none
+	JoinPassword pve.Secret // password of root@pam for a join through the API; if empty, the one in the cluster file is used
 
 	Secure *bool      // turn TLS and the login of the exporters on or off; nil keeps what the cluster has
 	Pager  PagerFlags // the settings of the pager that change
 }
 
-// PagerFlags are the flags of `quorate pager install` that the cluster stores. An empty one keeps the stored setting.
+// PagerFlags are the flags of `quorate pager install` whose values are stored in the cluster. An empty field keeps the stored value.
 type PagerFlags struct {
 	Retention, DiskLimit, MemoryLimit string // "auto" removes the setting
 	RemoteWrite, ReplicaLabel         string // "none" removes the setting
@@ -51,28 +51,28 @@ type Env struct {
 	Resolver spec.Resolver
 	Redact   *engine.Redactor // gets all secrets, so that they are not shown
 	Files    Files
-	Program  ProgramSource     // is copied to the nodes
-	Stop     <-chan struct{}   // ends a wait for data that moves; can be nil
-	ShowWait func(line string) // gets the waits outside of a change, as in a plan; can be nil
+	Program  ProgramSource     // returns the quorate binary that is copied to the nodes
+	Stop     <-chan struct{}   // is closed when the user asks to stop, see Interrupted; can be nil
+	ShowWait func(line string) // shows a wait that belongs to no change, such as one during a plan; can be nil
 	Flags
-	SomeNodes bool // the run changes only some of the nodes
+	SomeNodes bool // the run is limited to some of the nodes
 
-	Waiting func(progress.Wait) (done func()) // publishes a wait of a long operation; can be nil
+	Waiting func(progress.Wait) (done func()) // makes a wait visible in `quorate status` until done is called; can be nil
 
-	rotated atomic.Bool  // the token was created again
-	reader  atomic.Value // name of the last node with quorum
+	rotated atomic.Bool  // this run has replaced the API token
+	reader  atomic.Value // name of the node that last answered with quorum
 }
 
-// Want returns the part `spec` of the cluster file.
+// Want returns the section `spec` of the cluster file, which is the wanted state.
 func (e *Env) Want() *spec.Spec { return &e.Spec.Spec }
 
-// Name returns the name of the cluster in the file.
+// Name returns the name of the cluster in the cluster file.
 func (e *Env) Name() string { return e.Spec.Metadata.Name }
 
-// Names returns the names of the nodes in the file.
+// Names returns the names of the nodes in the cluster file.
 func (e *Env) Names() []string { return e.Spec.NodeNames() }
 
-// LocalFile returns a file of this machine, or "" if it does not exist.
+// LocalFile returns the content of a file on the machine that runs quorate, or "" if it does not exist.
 func (e *Env) LocalFile(path string) (string, error) {
 	if path == "" {
 		return "", nil
@@ -84,7 +84,8 @@ func (e *Env) LocalFile(path string) (string, error) {
 	return string(data), err
 }
 
-// Interrupted returns an error if the user has asked to stop. A wait of hours checks it, because the engine stops only between changes.
+// Interrupted returns an error if the user has asked to stop. The engine stops only between changes, so a change that waits for hours must
+// call Interrupted itself.
 func (e *Env) Interrupted() error {
 	select {
 	case <-e.Stop:
@@ -94,8 +95,8 @@ func (e *Env) Interrupted() error {
 	}
 }
 
-// TokenRotated returns whether this run has created the API token again.
+// TokenRotated returns whether this run has replaced the API token.
 func (e *Env) TokenRotated() bool { return e.rotated.Load() }
 
-// MarkTokenRotated notes that this run has created the API token again.
+// MarkTokenRotated notes that this run has replaced the API token.
 func (e *Env) MarkTokenRotated() { e.rotated.Store(true) }

@@ -19,8 +19,9 @@ func (o *Op) ClusterAt(node string) (pve.Members, error) {
 	return nodes.MembersAt(o.Ctx, o.Nodes, node)
 }
 
-// Cluster returns the cluster as a node with quorum sees it. If there is no cluster yet, it returns the first node, which
-// will create the cluster. Objects that are created there stay, because the other nodes take over its /etc/pve.
+// Cluster returns the cluster as a node with quorum sees it. If there is no cluster yet, it returns the view of the first node of the
+// cluster file, which will create the cluster. Objects that are created on this node survive, because the nodes that join take over its
+// /etc/pve.
 func (o *Op) Cluster() (pve.Members, error) { return o.findCluster(o.Ctx) }
 
 func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
@@ -42,16 +43,16 @@ func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
 	case f.Quorate.Node != "":
 		e.reader.Store(f.Quorate.Node)
 		return f.Quorate, nil
-	case f.Without != nil: // a change will fail, because there is no quorum
+	case f.Without != nil: // no member has quorum: reads work, but a change will fail
 		return f.Without[0], nil
-	case f.Failed != nil || first < 0: // the cluster can be on the nodes that did not answer
+	case f.Failed != nil || first < 0: // the cluster may exist on the nodes that did not answer
 		return pve.Members{}, errors.Join(f.Failed...)
 	}
 	return f.Others[first], nil
 }
 
-// IsOff returns whether err, the error of a read from a node, is explained: the cluster reports the node offline. A lost connection
-// to a node that is online says nothing about its files.
+// IsOff returns whether a read from a node has failed with err because the node is offline: err is an error of the connection, and the
+// cluster reports the node offline too. A lost connection alone is not enough, because the node may still be running.
 func (o *Op) IsOff(node string, err error) bool {
 	if !nodes.Unreachable(err) {
 		return false
@@ -61,8 +62,8 @@ func (o *Op) IsOff(node string, err error) bool {
 	return err == nil && listed && !online
 }
 
-// Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses
-// the old login. With patient, Connect waits for such a node.
+// Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses the old login.
+// If patient is true, Connect waits for a node in this state.
 func (e *Env) Connect(ctx context.Context, patient bool) error {
 	names := e.Names()
 	policy := wait.Policy{Clock: e.Clock, Tries: 1, Pauses: []time.Duration{2 * time.Second}, Again: nodes.Repeatable}
@@ -71,7 +72,8 @@ func (e *Env) Connect(ctx context.Context, patient bool) error {
 	}
 
 	o := &Op{Env: e, Ctx: ctx}
-	failed, _ := parallel.Map(names, func(node string) (error, error) { // the error of each node is needed by itself
+	// parallel.Map would join the errors. They are returned as its values instead, to keep one for each node.
+	failed, _ := parallel.Map(names, func(node string) (error, error) {
 		return wait.Retry(ctx, policy, func(context.Context) error { return o.Answers(node) }), nil
 	})
 
@@ -95,16 +97,18 @@ func (o *Op) Answers(node string) error {
 	return err
 }
 
-// waitForMember waits until a node answers, if it is a member of the cluster. It returns the last error of the node.
+// waitForMember waits for a node whose first read has ended with the error failed. It waits only if member lists the node in the cluster.
+// It returns the last error of the node, or nil when the node answers.
 func (o *Op) waitForMember(member, node string, failed error) error {
 	m, err := o.ClusterAt(member)
 	if listed, _ := m.Has(node); err != nil || !listed {
 		return failed
 	}
 	if o.RepairJoin {
-		return nil // this run repairs the node
+		return nil // --repair-join handles a node that does not answer
 	}
-	_ = o.Wait(node+" to answer", AnswerLimit, func(o *Op) (bool, string, error) { // the error of the node says more than a timeout
+	// After a timeout, the last error of the node is returned, because it says more than the timeout.
+	_ = o.Wait(node+" to answer", AnswerLimit, func(o *Op) (bool, string, error) {
 		failed = o.Answers(node)
 		return true, "", failed
 	})

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// Object plans a new object, or a change of the fields that edit sets. c has the object's noun in Text ("storage local"), its
-// node and its risk. secrets returns parameters for a new object that the API does not show; it can be nil.
+// Object plans the creation or the change of the Proxmox VE object with this name, so that it has the fields that edit sets. have are the
+// existing objects of the kind k. c is the template of the change: its node, path and risk, and the object in Text ("storage local").
+// secrets returns further parameters for a creation that the API never shows, such as a password; it can be nil.
 func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have map[string]T, edit func(*T),
 	secrets func(*Op) (pve.Params, error),
 ) []engine.Change {

@@ -17,12 +17,12 @@ import (
 
 // An Op is one operation on the cluster: a plan, a change or a wait. One goroutine uses it.
 //
-// Its methods return every error. A value is empty only if the node has answered that the object does not exist.
+// Its methods ignore no error. They return an empty value without an error only if the node has answered that the object does not exist.
 type Op struct {
 	*Env
 	Ctx    context.Context
-	Report engine.Reporter // empty in a plan
-	Member string          // with quorum, if it was needed
+	Report engine.Reporter // the zero value during a plan
+	Member string          // the member with quorum that gets the requests for the node ""; set by the first of these requests
 }
 
 // Plan returns the Plan function of a step.
@@ -32,12 +32,12 @@ func (e *Env) Plan(f func(*Op) ([]engine.Change, error)) func(context.Context) (
 	}
 }
 
-// PlanEach returns a function that plans the changes of several nodes at the same time.
+// PlanEach returns the Plan function of a step that calls f for each of the named nodes, all at the same time.
 func (e *Env) PlanEach(names []string, f func(o *Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
 	return e.Plan(func(o *Op) ([]engine.Change, error) { return OnNodes(o, names, f) })
 }
 
-// Do returns a function that makes a change, or waits after it.
+// Do turns f into the Do function of a change, or the Wait or Resume function of a step.
 func (e *Env) Do(f func(*Op) error) func(context.Context, engine.Reporter) error {
 	return func(ctx context.Context, report engine.Reporter) error {
 		return f(&Op{Env: e, Ctx: ctx, Report: report})
@@ -55,7 +55,7 @@ func OnNodes[T any](o *Op, names []string, f func(o *Op, node string) ([]T, erro
 	return slices.Concat(parts...), nil
 }
 
-// Secret reads a secret of the file. what describes it in an error.
+// Secret reads a secret of the cluster file, and adds it to the redactor. what describes the secret in an error.
 func (o *Op) Secret(s spec.Secret, what string) (string, error) {
 	value, err := s.Resolve(o.Ctx, o.Resolver)
 	if err != nil {
@@ -65,7 +65,7 @@ func (o *Op) Secret(s spec.Secret, what string) (string, error) {
 	return value, nil
 }
 
-// Keep saves a value in the record of the run, before it is changed.
+// Keep saves the old state of an object in the record of the run. A change calls it before it writes.
 func (o *Op) Keep(name, data string) { o.Report.Keep(name, []byte(data)) }
 
 // Advise adds to an error what the user can do. It returns nil if err is nil.
@@ -76,8 +76,8 @@ func Advise(err error, node, format string, args ...any) error {
 	return &engine.Advice{Node: node, Err: err, Do: fmt.Sprintf(format, args...)}
 }
 
-// Wait returns when check returns true. Services restart, join or elect a leader after a change, so an error of reading means
-// "not yet". state describes what is missing.
+// Wait polls until check returns true, or the limit has passed. After a change, services restart, join or elect a leader, so a failed read
+// counts as "not yet". The state that check returns describes what is still missing.
 func (o *Op) Wait(what string, limit time.Duration, check func(o *Op) (done bool, state string, err error)) error {
 	p := wait.Poll{Clock: o.Clock, What: what, Limit: limit, Again: nodes.Awaitable, Show: o.ReportWait}
 	return o.Until(p, func(ctx context.Context) (bool, string, error) {
@@ -85,14 +85,14 @@ func (o *Op) Wait(what string, limit time.Duration, check func(o *Op) (done bool
 	})
 }
 
-// Until runs a wait, and publishes it for `quorate status`.
+// Until polls with p until check returns true. During a long operation, `quorate status` shows this wait.
 func (o *Op) Until(p wait.Poll, check func(context.Context) (done bool, state string, err error)) error {
 	if o.Waiting != nil {
 		w := progress.Wait{For: p.What, Until: o.Clock.Now().Add(p.Limit)}
 		if deadline, ok := o.Ctx.Deadline(); ok && deadline.Before(w.Until) {
 			w.Until = deadline
 		}
-		if p.Limit != DataLimit { // a short wait belongs to its change
+		if p.Limit != DataLimit { // only a wait for moving data can be stopped in the middle of a change
 			w.End = "it ends by itself; `quorate operation stop` stops the operation before its next change"
 		}
 		done := o.Waiting(w)
@@ -101,7 +101,7 @@ func (o *Op) Until(p wait.Poll, check func(context.Context) (done bool, state st
 	return p.Until(o.Ctx, check)
 }
 
-// ReportWait shows a wait as the progress of the current change, or by itself if there is none.
+// ReportWait shows the state of a wait as the progress of the current change. Outside of a change, it uses Env.ShowWait.
 func (o *Op) ReportWait(line string) {
 	switch {
 	case o.Report.Send != nil:
@@ -111,10 +111,11 @@ func (o *Op) ReportWait(line string) {
 	}
 }
 
-// A ProblemFinder lists what is wrong with a part of the cluster. Waits and `provision verify` use the same ones.
+// A ProblemFinder lists what is wrong with a part of the cluster. The waits of the steps and `provision verify` share these functions.
 type ProblemFinder func(*Op) ([]string, error)
 
-// WaitUntilNone returns a function that waits until find reports no problem.
+// WaitUntilNone returns the Wait function of a step, which waits until find reports no problem. Meanwhile it shows the problems after
+// prefix.
 func (e *Env) WaitUntilNone(what string, limit time.Duration, prefix string, find ProblemFinder) func(context.Context, engine.Reporter) error {
 	return e.Do(func(o *Op) error {
 		return o.Wait(what, limit, func(o *Op) (bool, string, error) {

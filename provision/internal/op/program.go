@@ -15,16 +15,17 @@ import (
 	"github.com/quorate/quorate/packaging"
 )
 
-// A Program is the quorate that is copied to the nodes.
+// A Program is the quorate binary that is copied to the nodes.
 type Program struct {
 	Path     string
 	Host     string // name of the machine on which it runs
-	OS, Arch string // names of Go: linux, amd64
-	Cgo      bool   // with the libraries of corosync and Ceph
+	OS, Arch string // as in GOOS and GOARCH: linux, amd64
+	Cgo      bool   // built with cgo, so that it can use the libraries of corosync and Ceph
 	Data     []byte
 }
 
-// Package builds the Debian package from which the program was installed. The program contains all its files, except the licences.
+// Package rebuilds the Debian package from which the program was installed. The program embeds all files of the package except the
+// copyright file, which is read from this machine.
 func (p Program) Package() (name string, data []byte, err error) {
 	d := packaging.Deb{Program: p.Data, Version: version.Version, Revision: version.Revision}
 	d.Copyright, err = os.ReadFile(packaging.PackagedCopyright)
@@ -39,7 +40,7 @@ func (p Program) Package() (name string, data []byte, err error) {
 // A ProgramSource returns the program. It reads the file only once.
 type ProgramSource func() (Program, error)
 
-// RunningProgram returns the source of the program that runs.
+// RunningProgram returns a ProgramSource for the binary of this process.
 func RunningProgram() ProgramSource {
 	return sync.OnceValues(func() (Program, error) {
 		path, err := os.Executable()
@@ -52,12 +53,12 @@ func RunningProgram() ProgramSource {
 		}
 		info, ok := debug.ReadBuildInfo()
 		cgo := ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "CGO_ENABLED", Value: "1"})
-		host, _ := os.Hostname() // unknown: the program is not on a node
+		host, _ := os.Hostname() // after an error, host is "", and this machine counts as none of the nodes
 		return Program{Path: path, Host: host, OS: runtime.GOOS, Arch: runtime.GOARCH, Cgo: cgo, Data: data}, nil
 	})
 }
 
-// Machine returns the output of `uname -m` on a node that can run the program, or "".
+// Machine returns what `uname -m` prints on a node that can run the program, or "" if no node can run it.
 func (p Program) Machine() string {
 	switch p.OS + "/" + p.Arch {
 	case "linux/amd64":

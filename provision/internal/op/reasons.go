@@ -7,11 +7,11 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// Refused returns a change that apply refuses for some reasons.
+// Refused returns c as a forbidden change, with the reasons as its note.
 func Refused(c engine.Change, why operation.Reasons) engine.Change { return Forbidden(c, why.String()) }
 
-// ErrorOf returns the reasons as the error of a change that has begun, or nil if there are none. The error of operation.Refuse
-// would say that nothing was changed.
+// ErrorOf returns the reasons as an error, or nil if there are none. It is for a run that may have made changes already. operation.Refuse
+// does not fit there, because its error says that nothing was changed.
 func ErrorOf(why operation.Reasons) error {
 	if len(why) == 0 {
 		return nil

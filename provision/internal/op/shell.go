@@ -37,7 +37,7 @@ func (o *Op) ReadFile(node, path string) (string, error) {
 	return text, err
 }
 
-// Sums returns the SHA-256 sums of those files that exist on a node, by path.
+// Sums returns the SHA-256 sums of files on a node, by path. Files that do not exist are left out.
 func (o *Op) Sums(node string, paths ...string) (map[string]string, error) {
 	return nodes.Sums(o.Ctx, o.Nodes.Shell(node), paths...)
 }
@@ -45,7 +45,7 @@ func (o *Op) Sums(node string, paths ...string) (map[string]string, error) {
 // Sum returns the SHA-256 sum as sha256sum(1) prints it.
 func Sum(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
-// Existing returns those of some files that exist on a node.
+// Existing returns those of paths that exist as files on a node.
 func (o *Op) Existing(node string, paths ...string) ([]string, error) {
 	sums, err := o.Sums(node, paths...)
 	if err != nil {
@@ -84,8 +84,8 @@ func (o *Op) IsActive(node, unit string) (bool, error) {
 	return ActiveFrom(o.Run(node, nodes.Query("systemctl", "is-active", unit)))
 }
 
-// ActiveFrom interprets the result of `systemctl is-active`. It exits with 3 if the unit is not active, and newer releases with 4
-// if it does not exist. Other codes mean that systemd was not asked.
+// ActiveFrom interprets the error of `systemctl is-active`. That command exits with 3 if the unit is not active, and in newer releases with
+// 4 if the unit does not exist. After any other error, the state of the unit is unknown.
 func ActiveFrom(err error) (bool, error) {
 	if nodes.ExitedWith(err, 3, 4) {
 		return false, nil
