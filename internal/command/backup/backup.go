@@ -29,17 +29,18 @@ type Backup struct {
 	Recipients []age.Recipient
 }
 
-// Parse checks the arguments of a backup. recipients are public keys: age1…
+// Parse checks the arguments of a backup. recipients are public keys: age1… An error never repeats one, because it can be a secret key
+// or a part of one.
 func Parse(dir string, keep int, recipients []string) (Backup, error) {
 	b := Backup{Dir: dir, Keep: keep}
-	for _, text := range recipients {
+	for i, text := range recipients {
 		r, err := age.ParseX25519Recipient(strings.TrimSpace(text))
 		switch {
-		case strings.HasPrefix(strings.ToUpper(text), "AGE-SECRET-KEY-"):
+		case hasSecretKey(text):
 			return b, &operation.UsageError{Text: "--for got a secret key; use the public key, which begins with age1"}
 		case err != nil:
-			return b, &operation.UsageError{Text: fmt.Sprintf("--for %q is not a public key; "+
-				"`quorate backup key FILE` creates a key and prints its public key, age1…", text)}
+			return b, &operation.UsageError{Text: fmt.Sprintf("value %d of --for is not a public key; "+
+				"`quorate backup key FILE` creates a key and prints its public key, age1…", i+1)}
 		}
 		b.Recipients = append(b.Recipients, r)
 	}

@@ -29,9 +29,17 @@ func NewKey(path string) (public string, err error) {
 	return public, errors.Join(err, f.Close())
 }
 
+// hasSecretKey reports whether a secret key is anywhere in a text.
+func hasSecretKey(text string) bool {
+	return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-")
+}
+
 // ReadKey reads a key file.
 func ReadKey(path string) ([]age.Identity, error) {
 	data, err := textfile.Read(path, textfile.MaxConfig)
+	if err != nil && hasSecretKey(path) { // err has the path
+		return nil, errors.New("cannot read the key file, whose name looks like a secret key; use the name of the file that has the key")
+	}
 	if err != nil {
 		return nil, err
 	}
