@@ -47,7 +47,7 @@ type drill struct {
 	readErr      error              // why the last read failed; nil if it succeeded
 	running      map[string]Service // the affected HA guests that run again, by HA resource ID
 	blindTime    time.Duration      // the total time in which no node answered
-	healthySince time.Time          // since when the cluster has been fully recovered; zero if it is not
+	healthySince time.Time          // since when the cluster has been fully recovered, without blindTime; zero if it is not
 }
 
 // A view is what a node reports about the cluster.

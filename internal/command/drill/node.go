@@ -200,7 +200,10 @@ func (d *nodeDrill) reportRecovery() {
 	r := d.report
 	switch {
 	case d.hasSeen(phaseBack):
-		d.checkRecovery() // updates d.missing
+		recovered := d.checkRecovery() // updates d.missing
+		if d.way.returns && !recovered && d.missing == nil {
+			r.Failed = append(r.Failed, "the recovery is not confirmed: the cluster was not seen to stay healthy; check `quorate status`")
+		}
 		for _, what := range d.missing {
 			r.Failed = append(r.Failed, "not recovered: "+what)
 		}
@@ -412,7 +415,8 @@ func (d *nodeDrill) cephRecoveryProblem(now *pve.CephStatus) string {
 }
 
 // checkRecovery reports whether the cluster is as healthy as before the failure, and lists in d.missing what is not. If the node had HA
-// guests, the cluster must have been healthy for settleTime, because the HA manager can still move guests back.
+// guests, the cluster must have been healthy for settleTime, because the HA manager can still move guests back. Time in which no node
+// answers does not count, and does not restart that wait.
 func (d *nodeDrill) checkRecovery() bool {
 	d.missing = nil
 	expect := func(ok bool, format string, args ...any) {
@@ -448,10 +452,15 @@ func (d *nodeDrill) checkRecovery() bool {
 		d.healthySince = time.Time{}
 		return false
 	}
-	if d.healthySince.IsZero() {
-		d.healthySince = d.observedAt
+	if d.readErr != nil { // d.last is outdated
+		return false
 	}
-	return len(d.guests) == 0 || d.observedAt.Sub(d.healthySince) >= settleTime
+
+	now := d.observedAt.Add(-d.blindTime) // this clock stops while no node answers
+	if d.healthySince.IsZero() {
+		d.healthySince = now
+	}
+	return len(d.guests) == 0 || now.Sub(d.healthySince) >= settleTime
 }
 
 // cleanUpAfterError ends the failure and removes the test VM, even if ctx has ended. It returns err together with the state in which the
