@@ -78,6 +78,8 @@ type knownKeys struct {
 	file    string          // the file that has keys[0]
 	others  []ssh.PublicKey // the keys of the address without a port, which ssh(1) accepts for any port
 	revoked []ssh.PublicKey
+	// othersRevoked are revoked for the address without a port. As in ssh(1), an entry with the port takes precedence.
+	othersRevoked []ssh.PublicKey
 }
 
 // readKnownKeys returns the keys that the files have for a host. alias is the option HostKeyAlias, or "". Like ssh(1), it ignores files
@@ -97,6 +99,8 @@ func readKnownKeys(files []string, h Host, alias string) *knownKeys {
 			case field.Matches(k.name):
 				k.keys = append(k.keys, key)
 				k.file = cmp.Or(k.file, file)
+			case alias == "" && field.Matches(address) && marker == "revoked":
+				k.othersRevoked = append(k.othersRevoked, key)
 			case alias == "" && field.Matches(address):
 				k.others = append(k.others, key)
 			}
@@ -151,7 +155,7 @@ func (k *knownKeys) verify(key ssh.PublicKey, confirm func(HostKey) error) error
 		return nil
 	case k.host.HostKey != "":
 		return &HostKeyError{Node: k.host.Name, Addr: k.host.SSH, Got: got, Want: k.host.HostKey}
-	case in(k.revoked):
+	case in(k.revoked), in(k.othersRevoked) && !in(k.keys):
 		return fmt.Errorf("%s: the SSH host key %s of %s is marked as revoked in known_hosts", k.host.Name, got, k.host.SSH)
 	case in(k.keys) || in(k.others):
 		return nil

@@ -186,6 +186,10 @@ func TestKnownHosts(t *testing.T) {
 		{"hashed, with a port", "192.0.2.1:2222", line(knownhosts.HashHostname("[192.0.2.1]:2222"), old), "changed"},
 		{"hashed, of another machine", "192.0.2.1:22", line(knownhosts.HashHostname("192.0.2.2"), now), "unknown"},
 		// As ssh(1) decides. knownhosts.New of golang.org/x/crypto decides these otherwise.
+		{"revoked without the port", "192.0.2.1:2222", "@revoked " + line("192.0.2.1", now), "revoked"},
+		{"known and revoked without the port", "192.0.2.1:2222", line("192.0.2.1", now) + "@revoked " + line("192.0.2.1", now), "revoked"},
+		{"revoked only with the port", "192.0.2.1:2222", line("192.0.2.1", now) + "@revoked " + line("[192.0.2.1]:2222", now), "revoked"},
+		{"the entry with the port comes first", "192.0.2.1:2222", "@revoked " + line("192.0.2.1", now) + line("[192.0.2.1]:2222", now), "known"},
 		{"a star that matches no character", "192.0.2.1:22", line("192.0.2.1*", old), "changed"},
 		{"a star that matches the port", "192.0.2.1:2222", line("*", old), "changed"},
 		{"the key of a CA is no host key", "192.0.2.1:22", "@cert-authority " + line("*", now), "unknown"},
