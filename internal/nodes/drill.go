@@ -134,9 +134,9 @@ func StartOSD(id int) Command { return Change("systemctl", "start", osdUnit(id))
 // image is POOL/NAME or POOL/NAMESPACE/NAME, as for SumImage and FillImage.
 func ImageExtents(image string) Command { return Query("rbd", "diff", "--format", "json", image) }
 
-// SumImage shows the SHA-256 sum of an RBD image.
+// SumImage shows the SHA-256 sum of an RBD image. It fails if the image cannot be read to its end.
 func SumImage(image string) Command {
-	return Query("bash", "-c", "rbd export --no-progress "+quote(image)+" - | sha256sum")
+	return Query("bash", "-c", "set -o pipefail; rbd export --no-progress "+quote(image)+" - | sha256sum")
 }
 
 // FillImage writes data to an RBD image that is not in use, at the offset 1 MiB. It passes the data to rbd as an incremental diff:

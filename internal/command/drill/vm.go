@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -133,9 +135,6 @@ func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error 
 	return nil
 }
 
-// emptySHA256 is the SHA-256 of empty input. The checksum command prints it if the export of the image fails.
-const emptySHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-
 // checksum returns the SHA-256 of the image of a test VM. The VM must not be running.
 func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillVM) (string, error) {
 	out, err := c.Nodes.Shell(node).Run(ctx, nodes.SumImage(vm.image))
@@ -143,7 +142,7 @@ func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillV
 		return "", fmt.Errorf("cannot read image %s: %w", vm.image, err)
 	}
 	sum, _, _ := strings.Cut(out.Stdout, " ")
-	if len(sum) != len(emptySHA256) || sum == emptySHA256 {
+	if len(sum) != hex.EncodedLen(sha256.Size) {
 		return "", fmt.Errorf("cannot read image %s: %s", vm.image, cmp.Or(strings.TrimSpace(out.Stderr), "no data"))
 	}
 	return sum, nil

@@ -149,7 +149,7 @@ func commands() []command {
 		{`ceph osd pool set (\S+) (\S+) (\S+)`, viaCeph(do(cephPoolSet))},
 		{`ceph (osd dump|osd tree|osd crush rule dump|osd df|df detail) --format json`, viaCeph(cephLayout)},
 		{`ceph (osd tree|osd dump|osd getcrushmap|osd crush dump|mon getmap|mon dump|auth export|versions|config dump)(?: --format=\S+)?`, viaCeph(line(func(s *shell) string { return s.args[1] }))},
-		{`bash -c rbd export --no-progress '?([^/]+)/([^ ']+).*`, rbdChecksum},
+		{`bash -c (?:set -o pipefail; )?rbd export --no-progress '?([^/]+)/([^ ']+).*`, rbdChecksum},
 	} {
 		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), c.run})
 	}
