@@ -159,24 +159,26 @@ func (n Network) reportsExistence() bool {
 }
 
 // MTU returns the MTU of an interface. If none is set, a bond has the smallest MTU of its slaves, and another interface has defaultMTU.
-func (n Network) MTU(name string) int {
+func (n Network) MTU(name string) int { return n.mtuBelow(nil, name) }
+
+// mtuBelow is MTU for a slave of the bonds in above. It ignores a slave that closes a cycle, which a file that was edited by hand can have.
+func (n Network) mtuBelow(above []string, name string) int {
 	i := n[name]
-	switch {
-	case i.MTU > 0:
+	if i.MTU > 0 {
 		return i.MTU
-	case len(i.Slaves) == 0:
-		return defaultMTU
 	}
 
-	least := 0
+	above = append(above, name)
+	var mtus []int
 	for _, slave := range i.Slaves {
-		mtu := n.MTU(slave)
-		isLeast := least == 0 || mtu < least
-		if slave != name && isLeast {
-			least = mtu
+		if !slices.Contains(above, slave) {
+			mtus = append(mtus, n.mtuBelow(above, slave))
 		}
 	}
-	return least
+	if mtus == nil {
+		return defaultMTU
+	}
+	return slices.Min(mtus)
 }
 
 // vlanName matches the name of a VLAN such as eno1.50. Such a VLAN can be used without an entry of its own.

@@ -209,19 +209,22 @@ func (p *networkPlan) port(net spec.Network, nic spec.NIC) (port, below string) 
 }
 
 // raiseMTU raises the MTU of an interface and of the interfaces under it to at least mtu. It changes bridge ports and the parent of a VLAN
-// first, because Proxmox VE refuses an MTU that is larger than theirs.
-func (p *networkPlan) raiseMTU(name string, mtu int) {
+// first, because Proxmox VE refuses an MTU that is larger than theirs. above are the interfaces that have led to this one, so that a
+// cycle ends.
+func (p *networkPlan) raiseMTU(name string, mtu int, above ...string) {
 	i, exists := p.all[name]
-	if !exists || p.all.MTU(name) >= mtu {
+	if !exists || p.all.MTU(name) >= mtu || slices.Contains(above, name) {
 		return
 	}
+
+	above = append(above, name)
 	for _, under := range append(slices.Clone(i.Ports), i.Below) {
-		p.raiseMTU(under, mtu)
+		p.raiseMTU(under, mtu, above...)
 	}
 	p.edit(name, "", func(i *pve.Interface) { i.MTU = mtu })
 	for _, slave := range i.Slaves {
 		if p.all[slave].MTU > 0 { // a slave without its own MTU gets that of its bond
-			p.raiseMTU(slave, mtu)
+			p.raiseMTU(slave, mtu, above...)
 		}
 	}
 }
