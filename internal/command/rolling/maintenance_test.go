@@ -187,3 +187,18 @@ func TestAFailedReadIsNotShownAsNoCriticalProblem(t *testing.T) {
 	r, _ := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve3"}})
 	operatelab.WantWords(t, strings.Join(r.Problems, "\n"), "critical problems can be missing here, because this is unknown: ", "got timeout")
 }
+
+func TestAFailedUpdateDoesNotGuessTheMaintenanceMode(t *testing.T) {
+	l := newRollingLab(t, pvesim.V92)
+	l.Fake.Inject(pvesim.Rule{Path: "/cluster/ha/status/manager_status", Nth: 2, Status: 403}) // the first read is that of the state
+	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: "pve2"}, c: l.Cluster}
+	v.ownsMaintenance = true
+
+	state, undo := v.describeLeftovers(t.Context())
+	if want := []string{"it is unknown whether pve2 is in maintenance mode"}; !slices.Equal(state, want) {
+		t.Errorf("got the state %q, want %q", state, want)
+	}
+	if want := []string{"`quorate maintenance disable pve2`"}; !slices.Equal(undo, want) {
+		t.Errorf("got the commands %q, want %q", undo, want)
+	}
+}

@@ -495,11 +495,15 @@ func (v *nodeRun) describeLeftovers(ctx context.Context) (state, undo []string) 
 
 	n, _ := s.Node(v.Node)
 	manager, err := maintenance.ReadHAManager(ctx, v.c, s.Reader)
-	if err != nil || manager.Requested(v.Node) || n.HA == pve.HANodeMaintenance {
+	inMaintenance := manager.Requested(v.Node) || n.HA == pve.HANodeMaintenance
+	if inMaintenance {
 		state = append(state, v.Node+" is in maintenance mode")
-		if v.ownsMaintenance {
-			undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
-		}
+	} else if err != nil {
+		state = append(state, "it is unknown whether "+v.Node+" is in maintenance mode")
+	}
+	mayBeInMaintenance := inMaintenance || err != nil
+	if mayBeInMaintenance && v.ownsMaintenance {
+		undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
 	}
 
 	if !n.Online {
