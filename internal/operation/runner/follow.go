@@ -71,6 +71,9 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 		result, ended, err := v.poll(ctx)
 		switch {
 		case ended:
+			if err != nil {
+				v.retryLastEvents(ctx)
+			}
 			_ = v.dir.create(ctx, seenFile) // after an error, `quorate status` shows the result for a day
 			return result, nil
 		case ctx.Err() != nil:
@@ -93,6 +96,16 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 		}
 
 		_ = wait.Sleep(ctx, followInterval) // the next poll fails if ctx has ended
+	}
+}
+
+// retryLastEvents reads the events of an operation that has ended, and warns if it cannot. It tries only briefly, because the result is
+// known, and the operation may have powered off its node.
+func (v *followState) retryLastEvents(ctx context.Context) {
+	policy := wait.Policy{Tries: 3, Pauses: []time.Duration{followInterval}}
+	if err := wait.Retry(ctx, policy, v.readEvents); err != nil {
+		v.OnEvent(ui.Event{Time: time.Now(), Step: string(v.Kind), Node: v.Node, Event: ui.EventWarning,
+			Text: "cannot read the last events of the operation: " + err.Error()})
 	}
 }
 
