@@ -42,14 +42,15 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 	err = cmd.Run()
 
 	var exit *exec.ExitError
+	exited := errors.As(err, &exit) && exit.Exited() // false if a signal has killed the client, which is no answer of the node
 	switch {
 	case err == nil:
 		return commandResult(s.host.Name, c, stdout.String(), stderr.String(), 0)
-	case errors.As(err, &exit) && exit.ExitCode() != sshFailed && ctx.Err() == nil:
+	case exited && exit.ExitCode() != sshFailed && ctx.Err() == nil:
 		return commandResult(s.host.Name, c, stdout.String(), stderr.String(), exit.ExitCode())
 	case ctx.Err() != nil:
 		err = ctx.Err()
-	case errors.As(err, &exit): // the connection has failed, and ssh prints the reason in its first line
+	case exited: // the connection has failed, and ssh prints the reason in its first line
 		first, _, _ := strings.Cut(stderr.String(), "\n")
 		err = errors.New(strings.TrimSpace(first))
 	}

@@ -259,7 +259,7 @@ func TestSSHWithoutAWayToLogInSaysSo(t *testing.T) {
 
 func TestAnExternalSSHGetsTheCommandAsOneWord(t *testing.T) {
 	fake := filepath.Join(t.TempDir(), "ssh")
-	script := "#!/bin/sh\necho '" + outputMark + "'\nfor a; do echo \"[$a]\"; done\ncat\ncase $1 in fail) exit 3;; lost) echo no route >&2; exit 255;; esac\n"
+	script := "#!/bin/sh\necho '" + outputMark + "'\nfor a; do echo \"[$a]\"; done\ncat\ncase $1 in fail) exit 3;; lost) echo no route >&2; exit 255;; killed) kill -KILL $$;; esac\n"
 	if err := os.WriteFile(fake, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -278,5 +278,8 @@ func TestAnExternalSSHGetsTheCommandAsOneWord(t *testing.T) {
 	var lost *LostError
 	if _, err := run("lost"); !errors.As(err, &lost) || !strings.Contains(err.Error(), "no route") {
 		t.Errorf("error %v, want a lost connection", err)
+	}
+	if _, err := run("killed"); !errors.As(err, &lost) || !strings.Contains(err.Error(), "signal: killed") {
+		t.Errorf("error %v, want a lost connection that names the signal", err)
 	}
 }
