@@ -5,7 +5,7 @@ import "github.com/quorate/quorate/internal/operation"
 // A Budget has the longest allowed durations, by the name of the measurement: downtime, duration, recovery, …
 type Budget = operation.Budget
 
-// ParseBudget parses a text such as "downtime=500ms,duration=10m". known are the allowed names; there must be at least one.
+// ParseBudget parses a text such as "downtime=500ms,duration=10m". known are the allowed names.
 func ParseBudget(text string, known ...string) (Budget, error) {
 	return operation.ParseBudget(text, known...)
 }

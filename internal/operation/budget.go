@@ -13,10 +13,14 @@ import (
 // A Budget has the longest allowed durations, by the name of the measurement: downtime, duration, recovery, …
 type Budget map[string]time.Duration
 
-// ParseBudget parses a text such as "downtime=500ms,duration=10m". known are the allowed names; there must be at least one.
+// ParseBudget parses a text such as "downtime=500ms,duration=10m". known are the allowed names.
 func ParseBudget(text string, known ...string) (Budget, error) {
 	b := Budget{}
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
+		if len(known) == 0 {
+			return nil, &UsageError{Text: fmt.Sprintf("--budget %s: this operation has no budgets", part)}
+		}
+
 		name, value, _ := strings.Cut(part, "=")
 		d, err := human.ParseDuration(value)
 		if !slices.Contains(known, name) || err != nil || d <= 0 {
