@@ -12,7 +12,7 @@ import (
 type Section struct {
 	Type string // in lower case; empty in a file of mappings
 	ID   string
-	// Values has a value for each line with the key, in the order of the file. The words of a value are separated by one space.
+	// Values has a value for each line with the key, in the order of the file. White space inside a value is kept.
 	// A key without a value, such as disable, has the empty string.
 	Values map[string][]string
 }
@@ -49,7 +49,8 @@ func parseSections(text string, header *regexp.Regexp) []Section {
 			}
 		case values != nil:
 			key := words[0]
-			values[key] = append(values[key], strings.Join(words[1:], " "))
+			_, value, _ := strings.Cut(line, key)
+			values[key] = append(values[key], strings.TrimSpace(value))
 		}
 	}
 	return sections

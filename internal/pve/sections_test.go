@@ -31,7 +31,7 @@ func TestParseSections(t *testing.T) {
 		{"a header with more words", "vm: 100 mail\n\tstate stopped\n", nil},
 		{"an indented header", " vm: 100\n\tstate stopped\n", nil},
 		{"a key without a value", "dir: a\n\tdisable\n", []Section{{"dir", "a", values{"disable": {""}}}}},
-		{"a value with several words", "vzdump: a\n\tcomment Job  #1: all\n", []Section{{"vzdump", "a", values{"comment": {"Job #1: all"}}}}},
+		{"a value with several words", "vzdump: a\n\tcomment Job  #1: all\n", []Section{{"vzdump", "a", values{"comment": {"Job  #1: all"}}}}},
 		{"a repeated key", "vzdump: a\n\texclude-path /b\n\texclude-path /a\n", []Section{{"vzdump", "a", values{"exclude-path": {"/b", "/a"}}}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestSectionsDoNotDependOnTheLayoutOfAFile(t *testing.T) {
 			writeLine(section.Type + ":" + oneOf("", " ", "\t") + section.ID)
 			for range random.IntN(5) {
 				key := oneOf("state", "comment", "map")
-				value := oneOf("", "1", "vm: 100", "a # b", "node=pve1,path=0000:01:00")
+				value := oneOf("", "1", "vm: 100", "a # b", "/mnt/a  b\tc", "node=pve1,path=0000:01:00")
 				section.Values[key] = append(section.Values[key], value)
 				writeLine(oneOf("\t", " ", "    ") + key + oneOf(" ", "\t", "  ") + value)
 			}
