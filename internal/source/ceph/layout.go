@@ -84,8 +84,7 @@ func (s Snapshot) layoutOSDs() (osds []crush.OSD, known bool) {
 			return nil, false
 		}
 
-		// The limit on the number of buckets ends the loop if a damaged tree has a cycle.
-		for above := item.parent; above != nil && len(osd.Buckets) < len(m.Tree); above = above.parent {
+		for above := item.parent; above != nil; above = above.parent {
 			osd.Buckets = append(osd.Buckets, crush.Bucket{Type: above.Type, Name: above.Name})
 		}
 		osds = append(osds, osd)

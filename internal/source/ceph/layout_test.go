@@ -36,3 +36,19 @@ func TestARuleThatTakesTwiceSeparatesOnlyOSDs(t *testing.T) {
 		t.Errorf("two takes: got %s", got)
 	}
 }
+
+func TestACrushTreeWithACycleIsAnError(t *testing.T) {
+	for _, tt := range []struct {
+		name, nodes string
+		hasCycle    bool
+	}{
+		{"a bucket in itself", `{"id":-1,"children":[-1,0]},{"id":0}`, true},
+		{"a root in its host", `{"id":-1,"children":[-2]},{"id":-2,"children":[0,-1]},{"id":0}`, true},
+		{"a cycle in the first of two entries", `{"id":-1,"children":[-1]},{"id":-1}`, true},
+		{"a host in two roots", `{"id":-1,"children":[-2]},{"id":-2,"children":[0]},{"id":0},{"id":-3,"children":[-2]},{"id":-2,"children":[0]}`, false},
+	} {
+		if err := Unmarshal([]byte(`{"nodes":[`+tt.nodes+`]}`), &bucketList{}); (err != nil) != tt.hasCycle {
+			t.Errorf("%s: %v", tt.name, err)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package ceph
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -70,7 +71,32 @@ func (l *bucketList) validate() error {
 			}
 		}
 	}
+
+	if l.hasCycle() {
+		return errors.New("the CRUSH hierarchy has a cycle")
+	}
 	return nil
+}
+
+// hasCycle reports whether a bucket is below itself. It removes the items from the leaves upwards, which never removes those of a cycle.
+func (l *bucketList) hasCycle() bool {
+	left := map[int][]int{} // the children of each item that is left
+	for _, b := range l.Nodes {
+		left[b.ID] = append(left[b.ID], b.Children...) // a bucket with several parents is listed several times
+	}
+	isLeft := func(id int) bool {
+		_, found := left[id]
+		return found
+	}
+
+	for len(left) > 0 {
+		before := len(left)
+		maps.DeleteFunc(left, func(_ int, children []int) bool { return !slices.ContainsFunc(children, isLeft) })
+		if len(left) == before {
+			return true
+		}
+	}
+	return false
 }
 
 func (l *ruleList) validate() error {
