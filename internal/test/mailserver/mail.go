@@ -14,6 +14,8 @@ type Mail struct {
 	From string   // of the envelope, without the angle brackets
 	To   []string // of the envelope, without the angle brackets
 	Data []byte   // the header and the body; lines end with \n
+
+	Encrypted bool // the connection had TLS
 }
 
 // Message splits the mail into its header and its body. It decodes neither.

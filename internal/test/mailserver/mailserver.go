@@ -1,12 +1,12 @@
 // Package mailserver is the SMTP server of the tests and of the demo. It hands each mail to its owner, and sends nothing on.
 //
 // Like the Postfix of a node, and unlike the libraries for SMTP servers, it accepts the sender "root" without a domain.
-// It offers no TLS.
 package mailserver
 
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -24,6 +24,10 @@ type Server struct {
 	// Logins are the methods that the server offers. It implements PLAIN and LOGIN. A client may also send without a login.
 	Logins         []string
 	User, Password string
+
+	// TLS, if set, makes the server offer STARTTLS. With ImplicitTLS, each connection begins with the handshake instead.
+	TLS         *tls.Config
+	ImplicitTLS bool
 
 	CheckRecipient func(address string) error // with nil, each address is accepted
 	Receive        func(Mail) error
@@ -78,8 +82,16 @@ func (s Server) StartOn(t testing.TB, listener net.Listener) {
 func (s Server) ServeConn(conn net.Conn) {
 	s.Name = cmp.Or(s.Name, "localhost")
 	session := session{server: s, client: textproto.NewConn(conn)}
+	if s.ImplicitTLS {
+		session.startTLS(conn)
+	}
+
 	reply := "220 " + s.Name
 	for session.client.PrintfLine("%s", reply) == nil {
+		if reply == readyForTLS {
+			session.startTLS(conn)
+		}
+
 		line, err := session.client.ReadLine()
 		if err != nil {
 			return
@@ -99,16 +111,47 @@ type session struct {
 	server Server
 	client *textproto.Conn
 	mail   Mail // the mail that the client is sending
+	hasTLS bool
+}
+
+// readyForTLS is the reply to STARTTLS. It is the last line without encryption.
+const readyForTLS = "220 Ready to start TLS"
+
+// startTLS encrypts the rest of the session. If the handshake fails, the next read or write fails.
+func (s *session) startTLS(conn net.Conn) {
+	s.client = textproto.NewConn(tls.Server(conn, s.server.TLS))
+	s.hasTLS = true
+}
+
+func (s *session) offersTLS() bool { return s.server.TLS != nil && !s.hasTLS }
+
+// extensions returns the reply to EHLO.
+func (s *session) extensions() string {
+	lines := []string{s.server.Name}
+	if s.offersTLS() {
+		lines = append(lines, "STARTTLS")
+	}
+	if len(s.server.Logins) > 0 {
+		lines = append(lines, "AUTH "+strings.Join(s.server.Logins, " "))
+	}
+
+	reply := ""
+	last := len(lines) - 1
+	for _, line := range lines[:last] {
+		reply += "250-" + line + "\r\n"
+	}
+	return reply + "250 " + lines[last]
 }
 
 // execute carries out one command, and returns the reply.
 func (s *session) execute(verb, argument string) string {
 	switch verb {
 	case "EHLO":
-		if len(s.server.Logins) == 0 {
-			return "250 " + s.server.Name
+		return s.extensions()
+	case "STARTTLS":
+		if s.offersTLS() {
+			return readyForTLS
 		}
-		return "250-" + s.server.Name + "\r\n250 AUTH " + strings.Join(s.server.Logins, " ")
 	case "HELO", "NOOP":
 		return replyTo(nil)
 	case "RSET":
@@ -139,7 +182,7 @@ func replyTo(err error) string {
 
 func (s *session) beginMail(argument string) error {
 	from, err := parsePath("FROM:", argument)
-	s.mail = Mail{From: from}
+	s.mail = Mail{From: from, Encrypted: s.hasTLS}
 	return err
 }
 
