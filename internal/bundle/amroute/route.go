@@ -49,7 +49,9 @@ func (r *Route) Setting(key string) *yaml.Node {
 	if r == nil {
 		return nil
 	}
-	if value := yamledit.Get(r.Node, key); value != nil && (yamledit.Text(value) != "" || value.Kind == yaml.SequenceNode) {
+	value := yamledit.Get(r.Node, key)
+	isList := value != nil && value.Kind == yaml.SequenceNode
+	if isList || yamledit.Text(value) != "" {
 		return value
 	}
 	return r.parent.Setting(key)

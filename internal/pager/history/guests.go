@@ -52,7 +52,10 @@ func (s stay) movedAway(outage span, seen time.Time) bool {
 // node for one scrape, whereas a guest that was lost stays there until HA moves it.
 func (s stay) leftBefore(outage span) bool {
 	node := outage.label("node")
-	has := func(p place, t time.Time) bool { return !p.from.After(t) && (p.lasts || p.to.After(t)) }
+	has := func(p place, t time.Time) bool {
+		notEnded := p.lasts || p.to.After(t)
+		return !p.from.After(t) && notEnded
+	}
 	arrived := slices.ContainsFunc(s, func(p place) bool { return p.node != node && has(p, outage.from.Add(scrapeInterval)) })
 	stayed := slices.ContainsFunc(s, func(p place) bool { return p.node == node && has(p, outage.from.Add(fastestFailover)) })
 	return arrived && !stayed
@@ -209,7 +212,12 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 	locked := during(facts.locks[a.id], a.span, b.step) // by a backup, or a migration with a restart
 	// Prometheus repeats the last status while it does not run, so a task of that time seems to be too early.
 	byTask = byTask || slices.ContainsFunc(facts.stops[a.id], func(at time.Time) bool { return b.unseenBetween(at, a.from) || b.unseenBetween(at, ran) })
-	if ran.IsZero() || byTask || a.before == "" || short && (locked || moved) || during(b.switchedOff, a.span, together) {
+	switch {
+	case ran.IsZero(), a.before == "": // the guest never ran, or its node is unknown
+		return false
+	case byTask, during(b.switchedOff, a.span, together):
+		return false
+	case short && locked, short && moved:
 		return false
 	}
 
@@ -242,7 +250,8 @@ func (b *builder) otherAbsences(told []absence) error {
 
 	for _, s := range off {
 		known := slices.ContainsFunc(told, func(a absence) bool { return a.id == s.label("id") && a.overlaps(s) })
-		if known || !s.lasts && s.to.Sub(s.from) < time.Minute || during(b.switchedOff, s, together) {
+		isShort := !s.lasts && s.length() < time.Minute
+		if known || isShort || during(b.switchedOff, s, together) {
 			continue
 		}
 

@@ -160,7 +160,8 @@ func (f *guestFacts) lastRun(id string, t time.Time) (end time.Time) {
 func (f *guestFacts) nextStatus(id string, t time.Time) (next time.Time, found bool) {
 	for _, spans := range [][]span{f.on, f.off} {
 		for _, s := range spans {
-			if s.to.After(t) && (!found || s.from.Before(next)) && s.label("id") == id {
+			isEarliest := !found || s.from.Before(next)
+			if s.to.After(t) && isEarliest && s.label("id") == id {
 				next = s.from
 				found = true
 			}
@@ -189,7 +190,9 @@ func (f *guestFacts) continues(a absence, off span) bool {
 // ranAfter reports whether a guest was seen running soon after a time.
 func (f *guestFacts) ranAfter(id string, t time.Time, step time.Duration) bool {
 	return slices.ContainsFunc(f.on, func(s span) bool {
-		return s.label("id") == id && s.from.Before(t.Add(together)) && (s.lasts || s.to.After(t.Add(step)))
+		beganInTime := s.from.Before(t.Add(together))
+		outlastsStep := s.lasts || s.to.After(t.Add(step))
+		return s.label("id") == id && beganInTime && outlastsStep
 	})
 }
 

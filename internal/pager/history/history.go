@@ -175,22 +175,40 @@ func lossBehind(e Event, events []Event) (Event, bool) {
 	}
 
 	var found []Event
-	for _, n := range events {
-		if n.Kind != "node" || n.Before || n.Cluster != e.Cluster || e.node != "" && e.node != n.node {
-			continue
-		}
-		if n.End != nil && e.Start.After(*n.End) || e.End != nil && e.End.Before(n.Start) {
-			continue // it began after the node was back, or ended before the node was lost
-		}
-		if d := e.Start.Sub(n.Start); (d >= 0 || e.Kind != "alert" && d > -together) && d < 2*together {
-			found = append(found, n)
+	for _, other := range events {
+		if mayBeEffectOf(e, other) {
+			found = append(found, other)
 		}
 	}
 
-	if len(found) == 0 || len(found) > 1 && e.node == "" {
+	isAmbiguous := len(found) > 1 && e.node == ""
+	if len(found) == 0 || isAmbiguous {
 		return Event{}, false
 	}
 	return found[0], true
+}
+
+// mayBeEffectOf reports whether loss is the loss of a node, and event e matches it in cluster, node and time.
+func mayBeEffectOf(e, loss Event) bool {
+	if loss.Kind != "node" || loss.Before || loss.Cluster != e.Cluster {
+		return false
+	}
+	if e.node != "" && e.node != loss.node {
+		return false
+	}
+
+	beganAfterReturn := loss.End != nil && e.Start.After(*loss.End)
+	endedBeforeLoss := e.End != nil && e.End.Before(loss.Start)
+	if beganAfterReturn || endedBeforeLoss {
+		return false
+	}
+
+	delay := e.Start.Sub(loss.Start)
+	if delay < 0 {
+		// Prometheus can see an effect shortly before it sees the loss. An alert that fired before the loss has another cause.
+		return e.Kind != "alert" && delay > -together
+	}
+	return delay < 2*together
 }
 
 // independent are the kinds of events that are not effects of a lost node.
@@ -658,7 +676,9 @@ func (b *builder) alerts() error {
 		name := s.label("alertname")
 		var services []string
 		for _, m := range sent {
-			if string(m.labels["alertname"]) == name && m.at.After(s.from.Add(-together)) && (s.lasts || m.at.Before(s.to)) {
+			afterStart := m.at.After(s.from.Add(-together))
+			beforeEnd := s.lasts || m.at.Before(s.to)
+			if string(m.labels["alertname"]) == name && afterStart && beforeEnd {
 				services = append(services, string(m.labels["kind"]))
 			}
 		}

@@ -16,7 +16,8 @@ func (b *builder) untilSeenOver(faults, unknown []span) []span {
 	extended := slices.Clone(faults)
 	for i, s := range extended {
 		for _, u := range unknown {
-			applies := u.label("cluster") == s.label("cluster") && (u.label("node") == "" || sameNode(u, s))
+			isClusterWide := u.label("node") == "" && u.label("cluster") == s.label("cluster")
+			applies := isClusterWide || sameNode(u, s)
 			if applies && !u.from.After(s.to) && u.to.After(s.to) {
 				s.to = u.to
 			}

@@ -166,16 +166,8 @@ func (b *builder) links() error {
 	if err != nil {
 		return err
 	}
-	down = slices.DeleteFunc(down, func(l span) bool {
-		return slices.ContainsFunc(b.outages, func(node span) bool {
-			if sameNode(node, l) && l.to.Sub(l.from) <= 2*b.step && l.around(node.to, 2*b.step) {
-				return true // the node is back, and some scrapes are older than that
-			}
-			// Corosync sees the links of a lost node fail first. Until the next scrape, the reports can name a good node.
-			oneScrape := l.length() <= b.step || l.length() <= time.Minute && !l.from.Before(node.from)
-			explained := sameNode(node, l) || oneScrape && node.label("cluster") == l.label("cluster")
-			return explained && l.to.Sub(l.from) < together && l.around(node.from, together)
-		})
+	down = slices.DeleteFunc(down, func(link span) bool {
+		return slices.ContainsFunc(b.outages, func(outage span) bool { return b.explainsLinkFault(outage, link) })
 	})
 
 	// The links of a node are known only while it is in the cluster. Their rule can see its loss first.
@@ -201,6 +193,26 @@ func (b *builder) links() error {
 		b.add("link", s, "corosync link %s of %s %s", s.label("link"), names(group, "node"), what)
 	}
 	return nil
+}
+
+// explainsLinkFault reports whether a short fault of a corosync link is only a side effect of the start or the end of a node's outage.
+func (b *builder) explainsLinkFault(outage, link span) bool {
+	// Right after the node is back, the last scrapes of some exporters still show its links as down.
+	if sameNode(outage, link) && link.length() <= 2*b.step && link.around(outage.to, 2*b.step) {
+		return true
+	}
+
+	// Corosync reports the links of a node as down before it reports the loss of the node.
+	isAtStart := link.length() < together && link.around(outage.from, together)
+	if sameNode(outage, link) {
+		return isAtStart
+	}
+
+	// Until all exporters are scraped again after the loss, the rule can attribute the failed link to a healthy node.
+	isOneStep := link.length() <= b.step
+	isShortAfterLoss := link.length() <= time.Minute && !link.from.Before(outage.from)
+	isTransient := isOneStep || isShortAfterLoss
+	return isAtStart && isTransient && outage.label("cluster") == link.label("cluster")
 }
 
 // timesDown returns how often the other nodes saw a link go down around a span. That can be more often than there are scrapes.

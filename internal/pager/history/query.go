@@ -95,7 +95,10 @@ func (r reader) each(ctx context.Context, expr string, f func(*model.SampleStrea
 
 // tooLarge reports whether Prometheus has ended a query at one of its limits.
 func tooLarge(err error) bool {
-	return err != nil && (strings.Contains(err.Error(), "too many samples") || strings.Contains(err.Error(), "query timed out in expression"))
+	if err == nil {
+		return false
+	}
+	return strings.Contains(err.Error(), "too many samples") || strings.Contains(err.Error(), "query timed out in expression")
 }
 
 // runs returns the spans in which the value of a series did not change. Those of one series are in the order of their start.

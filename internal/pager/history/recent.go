@@ -49,7 +49,11 @@ type Day struct {
 func (r *Recent) Read(ctx context.Context) (Day, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now := time.Now(); now.Sub(r.at) > recentEvery || r.starting() && now.Sub(r.at) > retryEvery {
+
+	now := time.Now()
+	isExpired := now.Sub(r.at) > recentEvery
+	isRetryDue := r.starting() && now.Sub(r.at) > retryEvery
+	if isExpired || isRetryDue {
 		// The result is for all readers of the page, so it must not end with the request of the first one.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recentLimit)
 		defer cancel()

@@ -17,17 +17,24 @@ func (b *builder) withoutShutdownEffects() []Event {
 			return false
 		}
 
-		return slices.ContainsFunc(b.switchedOff, func(s span) bool {
-			end := e.Start
-			switch {
-			case e.Lasts:
-				end = b.to
-			case e.End != nil:
-				end = *e.End
-			}
-			limit := s.to.Add(together)
-			ended := !end.After(limit) && (!e.Lasts || s.to.After(b.to))
-			return (e.Cluster == "" || e.Cluster == s.label("cluster")) && !e.Start.Before(s.from.Add(-b.step)) && ended && e.Start.Before(s.to)
-		})
+		return slices.ContainsFunc(b.switchedOff, func(shutdown span) bool { return b.isWithinShutdown(e, shutdown) })
 	})
+}
+
+// isWithinShutdown reports whether an event began during a `quorate shutdown` of its cluster, and did not outlast the shutdown.
+func (b *builder) isWithinShutdown(e Event, shutdown span) bool {
+	if e.Cluster != "" && e.Cluster != shutdown.label("cluster") {
+		return false
+	}
+	if e.Start.Before(shutdown.from.Add(-b.step)) || !e.Start.Before(shutdown.to) {
+		return false
+	}
+
+	switch {
+	case e.Lasts:
+		return shutdown.to.After(b.to) // the shutdown is not over either
+	case e.End != nil:
+		return !e.End.After(shutdown.to.Add(together))
+	}
+	return true // the event has no duration
 }

@@ -73,7 +73,8 @@ func exactStart(s span, values, healthy []span, before []loss) time.Time {
 
 		at := time.Unix(int64(v.value), 0)
 		isOld := slices.ContainsFunc(healthy, func(h span) bool {
-			return sameNode(h, s) && h.from.Before(s.from) && (h.from.Sub(at) > together || h.to.Sub(at) > 2*together)
+			wasHealthyLater := h.from.Sub(at) > together || h.to.Sub(at) > 2*together
+			return sameNode(h, s) && h.from.Before(s.from) && wasHealthyLater
 		})
 		isTaken := slices.ContainsFunc(before, func(l loss) bool {
 			return sameNode(l.span, s) && !at.After(l.seen.from) && recovered(healthy, l.seen, s)
@@ -114,7 +115,8 @@ func (b *builder) markLate() {
 	blind := slices.Concat(b.unseen, b.withoutQuorum)
 	for i, e := range b.events {
 		isAfter := func(s span) bool { return s.to.Sub(s.from) > together && e.Start.Sub(s.to).Abs() <= skewSteps*b.step }
-		followsGap := (e.Kind == "migration" || e.Kind == "task") && slices.ContainsFunc(blind, isAfter)
+		isMigrationOrTask := e.Kind == "migration" || e.Kind == "task"
+		followsGap := isMigrationOrTask && slices.ContainsFunc(blind, isAfter)
 		if e.late || followsGap {
 			b.events[i].Text += " (it may have happened earlier)"
 		}
