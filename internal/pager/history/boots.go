@@ -31,29 +31,47 @@ func (b *builder) boots() error {
 	b.bootTimes = map[bootKey]time.Time{}
 	reported := map[bootKey]int{} // index in b.events
 	for _, s := range b.bootIDs {
-		// The time changes if the clock is set, so the last one is the best.
-		var at time.Time
-		for _, t := range times {
-			if t.pager == s.pager && t.labels.Equal(s.labels) && t.overlaps(s) {
-				at = time.Unix(int64(t.value), 0)
-			}
-		}
+		at := bootTime(s, times)
 		why := bootreason.SummaryOf(s.label("reason"), s.label("before"), s.label("journal"))
 		if at.Before(b.from) || !why.Valid() {
 			continue
 		}
 
-		e := Event{Start: at, Kind: "boot", Cluster: s.label("cluster"), Text: s.label("node") + " booted: " + why.Sentence(), node: s.label("node"), alone: true}
+		e := Event{
+			Start:   at,
+			Kind:    "boot",
+			Cluster: s.label("cluster"),
+			Text:    s.label("node") + " booted: " + why.Sentence(),
+			node:    s.label("node"),
+			alone:   true,
+		}
+
+		// A boot has several runs: one on each pager, and a new one when its reason changes.
 		key := bootKey{e.Cluster, e.node, s.value}
-		if i, known := reported[key]; !known {
-			reported[key] = len(b.events)
+		i, known := reported[key]
+		switch {
+		case !known:
+			i = len(b.events)
+			reported[key] = i
 			b.events = append(b.events, e)
-		} else if why.Journal == bootreason.JournalRead { // it was unreadable at first
+		case why.Journal == bootreason.JournalRead:
+			// The earlier run can be from a time at which the exporter could not read the journal yet.
 			b.events[i] = e
 		}
-		b.bootTimes[key] = b.events[reported[key]].Start
+		b.bootTimes[key] = b.events[i].Start
 	}
 	return nil
+}
+
+// bootTime returns the boot time that a node reported together with a boot ID, or the zero time. The reported time changes when the
+// clock of the node is set, so the last value counts.
+func bootTime(bootID span, times []span) (at time.Time) {
+	for _, t := range times {
+		if t.pager == bootID.pager && t.labels.Equal(bootID.labels) && t.overlaps(bootID) {
+			at = time.Unix(int64(t.value), 0)
+		}
+	}
+	return at
 }
 
 // incidents reports near resets by the watchdog, and guests that the kernel has killed.

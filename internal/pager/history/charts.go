@@ -110,7 +110,8 @@ func timeTicks(from, to time.Time) (ticks []Tick) {
 			return ticks
 		}
 		if !at.Before(from) {
-			ticks = append(ticks, Tick{at.Format("15:04"), int(math.Round(100 * at.Sub(from).Seconds() / to.Sub(from).Seconds()))})
+			position := 100 * at.Sub(from).Seconds() / to.Sub(from).Seconds()
+			ticks = append(ticks, Tick{Text: at.Format("15:04"), Percent: int(math.Round(position))})
 		}
 	}
 }

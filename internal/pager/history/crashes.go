@@ -30,7 +30,9 @@ func (b *builder) crashes() (all []crash) {
 		boots := b.bootsOf(node)
 		for i := 1; i < len(boots); i++ {
 			old, next := boots[i-1], boots[i]
-			booted := earlier(b.bootTimes[bootKey{node.label("cluster"), node.label("node"), next.id}], next.first)
+			// The boot time comes from the clock of the node, which can be wrong. It cannot be later than the first scrape.
+			key := bootKey{node.label("cluster"), node.label("node"), next.id}
+			booted := earlier(b.bootTimes[key], next.first)
 			if next.reason == bootreason.Orderly || !booted.After(old.first) {
 				continue
 			}
@@ -98,7 +100,7 @@ func (b *builder) unseenCrashes(crashes []crash) {
 			off.from = c.booted
 		}
 		b.addCrash(c, off)
-		b.events[len(b.events)-1].late = isLate
+		b.lastEvent().late = isLate
 	}
 }
 

@@ -64,10 +64,12 @@ func (s stay) leftBefore(outage span) bool {
 // An absence is a time in which a guest did not run.
 type absence struct {
 	span
-	id, name, before, after string // nodes before and after it
-	ha                      bool
-	moved                   time.Time // when it got another node, zero if it did not
-	ranAgain                bool      // on that node
+	id, name string    // of the guest
+	before   string    // the node of the guest when the absence began
+	after    string    // the node of the guest when the absence ended
+	ha       bool      // the guest is under HA
+	moved    time.Time // when it got another node, zero if it did not
+	ranAgain bool      // on that node
 }
 
 func compareVMIDs(a, b absence) int {
@@ -98,99 +100,147 @@ func (b *builder) guests() error {
 
 // guestsOfCluster reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
 func (b *builder) guestsOfCluster() error {
-	var outages []span
-	for _, o := range b.outages {
-		// A node that only a minority has missed, and that has not booted, can have been in the cluster all the time.
-		unaffected := !b.clusterMissed(o) && b.powerDuring(o) == keptRunning
-		if o.label("cluster") == b.cluster && !unaffected {
-			outages = append(outages, o)
-		}
-	}
-
+	outages := b.outagesThatAffectGuests()
 	facts, err := b.readGuests(b.ctx, outages, b.readLost)
 	if err != nil {
 		return err
 	}
 
-	stays, names, off := facts.stays, facts.names, slices.Clone(facts.off)
-	var all []absence
-	for i, node := range outages {
-		mayBeOff := b.powerDuring(node) != keptRunning
-		var lost []absence
-		for _, g := range facts.lost[i] {
-			id := g.id
-			if b.step < fastestFailover && stays[id].leftBefore(node) { // with longer steps, a failover looks the same
-				continue
-			}
-			if b.unseenBetween(node.from.Add(-b.step), node.from) && stays[id].movedAway(node, b.seenFrom(node.from)) {
-				continue // Prometheus has not seen how it moved
-			}
-
-			a := absence{span: node, id: id, name: names[id], before: node.label("node"), after: node.label("node"), ha: g.ha}
-			for _, p := range stays[id] {
-				if p.node != a.before && p.from.After(a.from) && p.from.Before(a.to) {
-					a.after, a.to, a.lasts = p.node, p.from, false
-					a.moved = p.from
-				}
-			}
-			if a.moved.IsZero() && mayBeOff {
-				a.span = b.untilQuorum(a.span)
-			}
-
-			// For some minutes, Proxmox VE reports the guests of a lost node as running.
-			var unrelated []span
-			for _, s := range off {
-				if !facts.continues(a, s) {
-					unrelated = append(unrelated, s)
-					continue
-				}
-				if mayBeOff {
-					s, err = b.untilNextStatus(s, &facts)
-					if err != nil {
-						return err
-					}
-				}
-				if s.to.After(a.to) {
-					a.to, a.lasts = s.to, s.lasts
-				}
-			}
-			off = unrelated
-
-			if !a.moved.IsZero() {
-				a.after = stays[id].at(a.to) // HA tries a further node if the start fails
-				a.ranAgain = facts.ranAfter(id, a.to, b.step)
-			}
-			lost = append(lost, a)
-		}
-		b.lost(node, lost)
-		all = append(all, lost...)
-	}
-
-	for i, s := range off {
-		off[i], err = b.untilNextStatus(s, &facts)
-		if err != nil {
-			return err
-		}
-	}
-	told := slices.Clone(all)
-	silent, err := b.readNodes(`group by (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))`)
+	lost, stillOff, err := b.addGuestsOfOutages(outages, &facts)
 	if err != nil {
 		return err
 	}
-	for _, s := range bridged(off, facts.stayedOff) {
-		id := s.label("id")
-		a := absence{span: s, id: id, name: names[id], before: stays[id].at(s.from.Add(-b.step))}
-		all = append(all, a)
-		if b.stopped(a, &facts, silent) {
-			told = append(told, a)
-		}
-	}
-
-	if err := b.otherAbsences(told); err != nil {
+	stopped, reported, err := b.addStoppedGuests(stillOff, &facts)
+	if err != nil {
 		return err
 	}
-	b.moves(stays, names, all)
+	if err := b.otherAbsences(slices.Concat(lost, reported)); err != nil {
+		return err
+	}
+
+	b.moves(facts.stays, facts.names, slices.Concat(lost, stopped))
 	return nil
+}
+
+// outagesThatAffectGuests returns the node outages of b.cluster, without those that may be false. If no node with quorum saw a node
+// leave, and the node did not reboot, it can have been in the cluster all the time.
+func (b *builder) outagesThatAffectGuests() (outages []span) {
+	for _, outage := range b.outages {
+		mayBeFalse := !b.clusterMissed(outage) && b.powerDuring(outage) == keptRunning
+		if outage.label("cluster") == b.cluster && !mayBeFalse {
+			outages = append(outages, outage)
+		}
+	}
+	return outages
+}
+
+// addGuestsOfOutages adds events for the guests that ran on a node when its outage began. It returns the absences of these guests, and
+// the spans of facts.off that belong to no outage.
+func (b *builder) addGuestsOfOutages(outages []span, facts *guestFacts) (all []absence, unexplained []span, err error) {
+	unexplained = slices.Clone(facts.off)
+	for i, outage := range outages {
+		nodeMayBeOff := b.powerDuring(outage) != keptRunning
+
+		var lost []absence
+		for _, guest := range facts.lost[i] {
+			if b.hadLeftNode(facts.stays[guest.id], outage) {
+				continue
+			}
+
+			a := absenceIn(outage, guest, facts)
+			if a.moved.IsZero() && nodeMayBeOff {
+				a.span = b.untilQuorum(a.span)
+			}
+			unexplained, err = b.extendAbsence(&a, unexplained, nodeMayBeOff, facts)
+			if err != nil {
+				return nil, nil, err
+			}
+			if !a.moved.IsZero() {
+				a.after = facts.stays[a.id].at(a.to) // if the start fails on the first node, HA tries another one
+				a.ranAgain = facts.ranAfter(a.id, a.to, b.step)
+			}
+			lost = append(lost, a)
+		}
+
+		b.lost(outage, lost)
+		all = append(all, lost...)
+	}
+	return all, unexplained, nil
+}
+
+// hadLeftNode reports whether a guest that seems to be lost in the outage of a node had in fact migrated away before the outage.
+func (b *builder) hadLeftNode(guest stay, outage span) bool {
+	// If a step is as long as a failover, a migration just before the outage cannot be told from a failover.
+	if b.step < fastestFailover && guest.leftBefore(outage) {
+		return true
+	}
+
+	// If the outage began in a gap of the data, the guest can have migrated in the same gap.
+	beganInDataGap := b.unseenBetween(outage.from.Add(-b.step), outage.from)
+	return beganInDataGap && guest.movedAway(outage, b.seenFrom(outage.from))
+}
+
+// absenceIn returns the absence of a guest in the outage of its node. It ends with the outage, or when the guest gets another node.
+func absenceIn(outage span, guest lostGuest, facts *guestFacts) absence {
+	node := outage.label("node")
+	a := absence{span: outage, id: guest.id, name: facts.names[guest.id], before: node, after: node, ha: guest.ha}
+	for _, p := range facts.stays[guest.id] {
+		if p.node != node && p.from.After(a.from) && p.from.Before(a.to) {
+			a.after = p.node
+			a.moved = p.from
+			a.to = p.from
+			a.lasts = false
+		}
+	}
+	return a
+}
+
+// extendAbsence extends the absence of a lost guest by the spans of off that continue it, and returns the other spans. The spans can begin
+// later than the absence, because Proxmox VE reports the guests of a lost node as running for some minutes.
+func (b *builder) extendAbsence(a *absence, off []span, nodeMayBeOff bool, facts *guestFacts) (others []span, err error) {
+	for _, s := range off {
+		if !facts.continues(*a, s) {
+			others = append(others, s)
+			continue
+		}
+
+		if nodeMayBeOff {
+			s, err = b.untilNextStatus(s, facts)
+			if err != nil {
+				return nil, err
+			}
+		}
+		if s.to.After(a.to) {
+			a.to = s.to
+			a.lasts = s.lasts
+		}
+	}
+	return others, nil
+}
+
+// addStoppedGuests adds events for the times in which a guest was off, and that belong to no outage of its node. It returns all these
+// times as absences, and those that got an event. A stop on purpose gets none.
+func (b *builder) addStoppedGuests(off []span, facts *guestFacts) (all, reported []absence, err error) {
+	for i, s := range off {
+		off[i], err = b.untilNextStatus(s, facts)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	silent, err := b.readNodes(`group by (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))`)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for _, s := range bridged(off, facts.stayedOff) {
+		id := s.label("id")
+		a := absence{span: s, id: id, name: facts.names[id], before: facts.stays[id].at(s.from.Add(-b.step))}
+		all = append(all, a)
+		if b.stopped(a, facts, silent) {
+			reported = append(reported, a)
+		}
+	}
+	return all, reported, nil
 }
 
 // stayedOff reports whether only the status of a guest was missing between two times in which it was off. After a longer pause, it is a
@@ -202,41 +252,49 @@ func (f *guestFacts) stayedOff(pause span) bool {
 // stopped reports a guest that did not run while its node did, unless that was on purpose. silent are the times in which the
 // exporter of a node did not answer, so that its tasks are unknown.
 func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported bool) {
-	ran := facts.lastRun(a.id, a.from)
-	const repeated = 30 * time.Second // for which a short restart of Prometheus repeats the last status
-	byTask := slices.ContainsFunc(facts.stops[a.id], func(at time.Time) bool {
-		return at.After(ran.Add(-together-repeated)) && at.Before(a.from.Add(together))
-	})
-	short := !a.lasts && a.to.Sub(a.from) < together
-	moved := facts.stays[a.id].at(a.to) != a.before
-	locked := during(facts.locks[a.id], a.span, b.step) // by a backup, or a migration with a restart
-	// Prometheus repeats the last status while it does not run, so a task of that time seems to be too early.
-	byTask = byTask || slices.ContainsFunc(facts.stops[a.id], func(at time.Time) bool { return b.unseenBetween(at, a.from) || b.unseenBetween(at, ran) })
+	lastRun := facts.lastRun(a.id, a.from)
+	isShort := !a.lasts && a.length() < together
+	hasMoved := facts.stays[a.id].at(a.to) != a.before
+	wasLocked := during(facts.locks[a.id], a.span, b.step) // a backup or a restart migration locks the guest while it is stopped
 	switch {
-	case ran.IsZero(), a.before == "": // the guest never ran, or its node is unknown
+	case lastRun.IsZero(), a.before == "": // the guest was never seen running, or its node is unknown
 		return false
-	case byTask, during(b.switchedOff, a.span, together):
+	case b.wasStoppedByTask(a, lastRun, facts.stops[a.id]), during(b.switchedOff, a.span, together):
 		return false
-	case short && locked, short && moved:
+	case isShort && wasLocked, isShort && hasMoved:
 		return false
 	}
 
-	// The node may have been gone before its task was scraped, and a reboot of the guest is a task that does not count as a stop.
+	// The text says that no task had stopped the guest only if that is certain. A short absence can be a reboot, whose task does not
+	// count as a stop. And if the node went off or its status was missing, Prometheus may not have scraped the task.
 	nodeWentOff := slices.ContainsFunc(slices.Concat(b.outages, silent), func(o span) bool {
 		return o.label("node") == a.before && during([]span{o}, a.span, 2*together)
 	})
+	statusWasMissing := a.from.Sub(lastRun) > together
 	text := "%s on %s did not run, and no task had stopped it"
 	switch {
 	case b.mayHaveRunApart(a.before, a.span):
 		text = "%s on %s was off or unreachable"
-	case short, locked, nodeWentOff, during(b.withoutQuorum, a.span, b.step), a.from.Sub(ran) > together:
+	case isShort, wasLocked, nodeWentOff, during(b.withoutQuorum, a.span, b.step), statusWasMissing:
 		text = "%s on %s did not run"
 	}
 
 	b.add("guest", a.span, text, a.name, a.before)
-	b.events[len(b.events)-1].node = a.before
-	b.events[len(b.events)-1].late = a.from.Sub(ran) > together
+	b.lastEvent().node = a.before
+	b.lastEvent().late = statusWasMissing
 	return true
+}
+
+// wasStoppedByTask reports whether one of the tasks that stopped a guest explains an absence. stops are the times of these tasks, and
+// lastRun is the time until which the guest was last seen running.
+func (b *builder) wasStoppedByTask(a absence, lastRun time.Time, stops []time.Time) bool {
+	const shortRestart = 30 * time.Second // a restart of Prometheus can make lastRun this much too late
+	return slices.ContainsFunc(stops, func(stop time.Time) bool {
+		isNear := stop.After(lastRun.Add(-together-shortRestart)) && stop.Before(a.from.Add(together))
+		// For a gap in its data, Prometheus repeats the last status. So the guest seems to run on after a task in that gap.
+		isInDataGap := b.unseenBetween(stop, a.from) || b.unseenBetween(stop, lastRun)
+		return isNear || isInDataGap
+	})
 }
 
 // otherAbsences reports the guests that were off for the rules, and that have no event yet: those that did not start after a stop
@@ -269,7 +327,7 @@ func (b *builder) otherAbsences(told []absence) error {
 		} else {
 			b.add("guest", s, "%s did not run", name)
 		}
-		b.events[len(b.events)-1].alone = true
+		b.lastEvent().alone = true
 	}
 	return nil
 }
@@ -298,7 +356,7 @@ func (b *builder) halted() error {
 			return err
 		}
 		b.add("guest", s, "QEMU had stopped %s with the status %s", name, s.label("status"))
-		b.events[len(b.events)-1].alone = true
+		b.lastEvent().alone = true
 	}
 
 	paused, err := b.read(`group by (cluster, vmid) (ALERTS{alertname="VMPausedAfterMigration"})`)
@@ -311,30 +369,37 @@ func (b *builder) halted() error {
 			return err
 		}
 		b.add("guest", s, "%s stayed paused after its migration", name)
-		b.events[len(b.events)-1].alone = true
+		b.lastEvent().alone = true
 	}
 	return nil
 }
 
 // lost reports the guests that went down with their node.
 func (b *builder) lost(node span, guests []absence) {
-	var back, off, inHA, failed []absence
-	restarted := map[string][]absence{} // by their new node
+	var (
+		restarted   = map[string][]absence{} // under HA, and running again on the node that is the key
+		haFailed    []absence                // under HA and moved, but not running in time
+		haNotMoved  []absence                // under HA, and still on the lost node
+		stillOff    []absence                // not under HA, and off although the node is back
+		othersNotHA []absence
+	)
 	for _, a := range guests {
+		startedInTime := a.ranAgain && !a.lasts && a.to.Sub(a.moved) <= together
 		switch {
-		case a.ha && a.ranAgain && !a.lasts && a.to.Sub(a.moved) <= together:
+		case a.ha && startedInTime:
 			restarted[a.after] = append(restarted[a.after], a)
 		case a.ha && !a.moved.IsZero():
-			failed = append(failed, a)
+			haFailed = append(haFailed, a)
 		case a.ha:
-			inHA = append(inHA, a)
+			haNotMoved = append(haNotMoved, a)
 		case a.lasts && !node.lasts:
-			off = append(off, a)
+			stillOff = append(stillOff, a)
 		default:
-			back = append(back, a)
+			othersNotHA = append(othersNotHA, a)
 		}
 	}
 
+	// Each group is one event, which lasts until the last of its guests is back.
 	report := func(group []absence, kind, text string) {
 		if len(group) == 0 {
 			return
@@ -354,51 +419,74 @@ func (b *builder) lost(node span, guests []absence) {
 	case powerUnknown:
 		state = "guests off or unreachable"
 	}
-	report(back, "guest", state+": %s (not under HA)")
-	report(off, "guest", "guests still off: %s (not under HA)")
-	report(inHA, "ha", state+": %s (under HA)")
-	report(failed, "ha", "guests off: %s (HA moved them, but they did not start in time)")
+	report(othersNotHA, "guest", state+": %s (not under HA)")
+	report(stillOff, "guest", "guests still off: %s (not under HA)")
+	report(haNotMoved, "ha", state+": %s (under HA)")
+	report(haFailed, "ha", "guests off: %s (HA moved them, but they did not start in time)")
 	for _, to := range slices.Sorted(maps.Keys(restarted)) {
 		report(restarted[to], "ha", "HA restarted %s on "+to)
 	}
 }
 
-// moves reports migrations of guests that ran before and after them.
-func (b *builder) moves(stays map[string]stay, names map[string]string, stopped []absence) {
-	type way struct{ from, to string }
-	moved := map[way][]place{}
+// moves adds events for migrations. A change of node during an absence of the guest is not one: it is a failover or an offline move.
+func (b *builder) moves(stays map[string]stay, names map[string]string, absences []absence) {
+	type route struct{ from, to string }
+	arrivals := map[route][]place{}
 	for _, id := range slices.Sorted(maps.Keys(stays)) {
-		s := stays[id]
-		slices.SortFunc(s, func(a, b place) int { return a.from.Compare(b.from) })
-		for i := 1; i < len(s); i++ {
-			if s[i].node != s[i-1].node && !slices.ContainsFunc(stopped, func(a absence) bool { return a.id == id && a.from.Before(s[i].from) && !a.to.Before(s[i].from) }) {
-				w := way{s[i-1].node, s[i].node}
-				moved[w] = append(moved[w], s[i])
+		places := stays[id]
+		slices.SortFunc(places, compareStarts)
+		for i := 1; i < len(places); i++ {
+			source, target := places[i-1], places[i]
+			if source.node != target.node && !wasAbsentAt(absences, id, target.from) {
+				r := route{source.node, target.node}
+				arrivals[r] = append(arrivals[r], target)
 			}
 		}
 	}
 
-	byNodes := func(a, b way) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) }
-	for _, w := range slices.SortedFunc(maps.Keys(moved), byNodes) {
-		places := moved[w]
-		slices.SortStableFunc(places, func(a, b place) int { return a.from.Compare(b.from) })
-		for len(places) > 0 {
-			// Guests that move one after the other are one event.
-			n := 1
-			for n < len(places) && places[n].from.Sub(places[n-1].from) < 2*together {
-				n++
-			}
-
-			var guests []string
-			for _, p := range places[:n] {
-				if name := names[p.label("id")]; !slices.Contains(guests, name) {
-					guests = append(guests, name)
-				}
-			}
-			end := places[n-1].from
-			b.events = append(b.events, Event{Start: places[0].from, End: &end, Kind: "migration", Cluster: places[0].label("cluster"),
-				Text: fmt.Sprintf("%s moved from %s to %s", strings.Join(guests, ", "), w.from, w.to)})
-			places = places[n:]
+	byNodes := func(x, y route) int { return cmp.Or(cmp.Compare(x.from, y.from), cmp.Compare(x.to, y.to)) }
+	for _, r := range slices.SortedFunc(maps.Keys(arrivals), byNodes) {
+		for _, batch := range splitIntoBatches(arrivals[r]) {
+			b.addMigrationBatch(batch, r.from, r.to, names)
 		}
 	}
+}
+
+func compareStarts(a, b place) int { return a.from.Compare(b.from) }
+
+// wasAbsentAt reports whether one of the absences is of the guest id and includes the time t.
+func wasAbsentAt(absences []absence, id string, t time.Time) bool {
+	return slices.ContainsFunc(absences, func(a absence) bool { return a.id == id && a.from.Before(t) && !a.to.Before(t) })
+}
+
+// splitIntoBatches sorts the arrivals of guests on a node by time, and splits them at each pause of 3 minutes or more.
+func splitIntoBatches(arrivals []place) (batches [][]place) {
+	slices.SortStableFunc(arrivals, compareStarts)
+	for i, p := range arrivals {
+		if i == 0 || p.from.Sub(arrivals[i-1].from) >= 2*together {
+			batches = append(batches, nil)
+		}
+		last := len(batches) - 1
+		batches[last] = append(batches[last], p)
+	}
+	return batches
+}
+
+// addMigrationBatch adds one event for guests that migrated one after the other between the same two nodes.
+func (b *builder) addMigrationBatch(arrivals []place, source, target string, names map[string]string) {
+	var guests []string
+	for _, p := range arrivals {
+		if name := names[p.label("id")]; !slices.Contains(guests, name) {
+			guests = append(guests, name)
+		}
+	}
+
+	end := arrivals[len(arrivals)-1].from
+	b.events = append(b.events, Event{
+		Start:   arrivals[0].from,
+		End:     &end,
+		Kind:    "migration",
+		Cluster: arrivals[0].label("cluster"),
+		Text:    fmt.Sprintf("%s moved from %s to %s", strings.Join(guests, ", "), source, target),
+	})
 }

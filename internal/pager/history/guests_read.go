@@ -67,6 +67,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 		statesOf: func(runs []span) []span { return runs },
 	}
 
+	// First pass: the states of all guests in each block.
 	f := guestFacts{listed: map[int64]bool{}}
 	steady, err := r.readSteady(ctx, "guests", leastOfGuests)
 	if err != nil {
@@ -83,6 +84,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 		return f, err
 	}
 
+	// Only guests that have started, stopped, moved or lost their node need a second pass.
 	var ids []string
 	for id, states := range runningBlocks {
 		if differ(states, "state") {
@@ -108,6 +110,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 
+	// Second pass: the exact times of the states of these guests.
 	places, err := ofStates.refine(ctx, placed, placedBlocks, ids)
 	if err != nil {
 		return f, err
@@ -158,7 +161,7 @@ func (f *guestFacts) lastRun(id string, t time.Time) (end time.Time) {
 
 // nextStatus returns the first time from t on at which a guest had a status.
 func (f *guestFacts) nextStatus(id string, t time.Time) (next time.Time, found bool) {
-	for _, spans := range [][]span{f.on, f.off} {
+	for _, spans := range [][]span{f.on, f.off} { // both count as a status
 		for _, s := range spans {
 			isEarliest := !found || s.from.Before(next)
 			if s.to.After(t) && isEarliest && s.label("id") == id {
@@ -220,7 +223,8 @@ func (b *builder) readLost(node span) ([]lostGuest, error) {
 
 	// After a minute, each exporter has been scraped, and HA has not moved a guest yet.
 	recorded := fmt.Sprintf(`quorate:guest_of_absent_node{cluster=%q, node=%q}`, b.cluster, node.label("node"))
-	found, err := b.vector(b.ctx, current(recorded), earlier(node.from.Add(time.Minute), node.to.Add(-b.step)))
+	lastStep := node.to.Add(-b.step)
+	found, err := b.vector(b.ctx, current(recorded), earlier(node.from.Add(time.Minute), lastStep))
 	if err != nil {
 		return nil, err
 	}

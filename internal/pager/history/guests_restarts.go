@@ -43,7 +43,7 @@ func (b *builder) restarts() error {
 			text = "HA restarted %s on %s several times after it had ended without a task"
 		}
 		b.add("ha", s, text, name, s.label("node"))
-		b.events[len(b.events)-1].alone = true
+		b.lastEvent().alone = true
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -92,6 +91,7 @@ func readEvents(ctx context.Context, apis []*member, from, to time.Time) ([]Even
 func (b *builder) addEvents() error {
 	steps := []func() error{
 		b.gaps,
+		b.checkRules,
 		b.silentClusters,
 		b.quorum,
 		b.shutdowns,
@@ -119,32 +119,34 @@ func (b *builder) addEvents() error {
 
 // ordered returns the events in the order of their start. The effects of a lost node follow it, also if Prometheus saw them first.
 func ordered(events []Event) []Event {
-	cause := map[int]time.Time{}
+	type entry struct {
+		Event
+		sortTime time.Time // the start of the event or, for an effect, the start of its cause
+	}
+	entries := make([]entry, len(events))
 	for i, e := range events {
-		cause[i] = e.Start
+		entries[i] = entry{Event: e, sortTime: e.Start}
 		if loss, ok := lossBehind(e, events); ok {
-			cause[i] = loss.Start
-			events[i].Effect = true
-			events[i].node = loss.node
+			entries[i].sortTime = loss.Start
+			entries[i].Effect = true
+			entries[i].node = loss.node
 		}
 	}
 
-	order := slices.Collect(maps.Keys(cause))
-	slices.SortFunc(order, func(a, b int) int {
-		x, y := events[a], events[b]
+	slices.SortStableFunc(entries, func(x, y entry) int {
 		return cmp.Or(
-			cause[a].Compare(cause[b]),
-			falseFirst(x.Kind == "boot", y.Kind == "boot"), // a reset can have the time of the boot after it
+			x.sortTime.Compare(y.sortTime),
+			// The reset of a node can have the same time as the boot that follows it. The boot must come last.
+			falseFirst(x.Kind == "boot", y.Kind == "boot"),
 			cmp.Compare(x.story(), y.story()),
 			falseFirst(x.Effect, y.Effect),
 			x.Start.Compare(y.Start),
-			a-b,
 		)
 	})
 
-	all := make([]Event, len(order))
-	for i, at := range order {
-		all[i] = events[at]
+	all := make([]Event, len(entries))
+	for i, e := range entries {
+		all[i] = e.Event
 	}
 	return all
 }
@@ -268,6 +270,9 @@ func (b *builder) add(kind string, s span, format string, args ...any) {
 	b.events = append(b.events, newEvent(kind, s, fmt.Sprintf(format, args...)))
 }
 
+// lastEvent returns the event that was added last, so that the caller can set further fields.
+func (b *builder) lastEvent() *Event { return &b.events[len(b.events)-1] }
+
 // newEvent returns an event that lasted as long as s.
 func newEvent(kind string, s span, text string) Event {
 	e := Event{Start: s.from, Lasts: s.lasts, Before: s.before, Kind: kind, Cluster: s.label("cluster"), Text: text}
@@ -285,32 +290,41 @@ func (b *builder) gaps() error {
 		return err
 	}
 
-	at := b.from
+	gapStart := b.from
 	for _, s := range scraped {
-		b.unseen = append(b.unseen, span{from: at, to: s.from})
-		if s.from.Sub(at) > together {
-			text := "no data: Prometheus did not run, or had no targets"
-			if at.Equal(b.from) {
-				text = "no data: Prometheus did not run yet, or has deleted its data"
-			}
-			if len(b.pagers) > 1 {
-				text = fmt.Sprintf("no data: none of %d pagers has data of this time", len(b.pagers))
-			}
-			b.add("data", span{from: at, to: s.from}, "%s", text)
+		gap := span{from: gapStart, to: s.from}
+		b.unseen = append(b.unseen, gap)
+		if gap.length() > together {
+			b.add("data", gap, "%s", b.gapText(gap))
 		}
-		at = s.to
+		gapStart = s.to
 	}
-	if b.to.Sub(at) > together {
-		b.add("data", span{from: at, lasts: true}, "no data: Prometheus does not run, or has no targets")
+	if b.to.Sub(gapStart) > together {
+		b.add("data", span{from: gapStart, lasts: true}, "no data: Prometheus does not run, or has no targets")
 	}
+	return nil
+}
 
-	// A node that belongs to no cluster has only the second series.
-	recorded := fmt.Sprintf("group(present_over_time(quorate:node_up[%ds]) or present_over_time(quorate:instance_node[%[1]ds]))", int((2 * b.step).Seconds()))
-	evaluated, err := b.readNodes(recorded)
+// gapText returns the text of the event for a gap in the data that has ended.
+func (b *builder) gapText(gap span) string {
+	switch {
+	case len(b.pagers) > 1:
+		return fmt.Sprintf("no data: none of %d pagers has data of this time", len(b.pagers))
+	case gap.from.Equal(b.from):
+		return "no data: Prometheus did not run yet, or has deleted its data"
+	}
+	return "no data: Prometheus did not run, or had no targets"
+}
+
+// checkRules returns errNoRules if Quorate's recording rules have recorded nothing in the whole period.
+func (b *builder) checkRules() error {
+	// A node that belongs to no cluster has no series quorate:node_up, only quorate:instance_node.
+	const query = "group(present_over_time(quorate:node_up[%ds]) or present_over_time(quorate:instance_node[%[1]ds]))"
+	recorded, err := b.readNodes(fmt.Sprintf(query, int((2 * b.step).Seconds())))
 	if err != nil {
 		return err
 	}
-	if len(evaluated) == 0 {
+	if len(recorded) == 0 {
 		return errNoRules
 	}
 	return nil
@@ -342,11 +356,7 @@ func (b *builder) silentClusters() error {
 
 	for _, s := range silent {
 		if !s.lasts {
-			// A Prometheus that has just started has not scraped each node yet.
-			isStart := func(gap span) bool {
-				return gap.to.Sub(gap.from) > together && s.to.Sub(gap.to).Abs() < together && s.around(gap.to, together)
-			}
-			if slices.ContainsFunc(b.unseen, isStart) {
+			if b.isAtPrometheusStart(s) {
 				continue
 			}
 
@@ -361,6 +371,14 @@ func (b *builder) silentClusters() error {
 		b.add("quorum", s, "no node answered")
 	}
 	return nil
+}
+
+// isAtPrometheusStart reports whether a span began and ended right around the time at which Prometheus started after a gap in its data.
+// Prometheus has not scraped each node yet at that time.
+func (b *builder) isAtPrometheusStart(s span) bool {
+	return slices.ContainsFunc(b.unseen, func(gap span) bool {
+		return gap.length() > together && s.around(gap.to, together) && s.to.Sub(gap.to).Abs() < together
+	})
 }
 
 func (b *builder) quorum() error {
@@ -448,28 +466,27 @@ func (b *builder) shutdowns() error {
 		return err
 	}
 
-	byStart := map[float64]int{}
-	for _, s := range parts {
-		i, known := byStart[s.value]
-		if !known {
-			s.from = time.Unix(int64(s.value), 0)
-			byStart[s.value] = len(b.events)
-			b.add("shutdown", s, "the cluster was switched off by `quorate shutdown`, until all guests ran again")
+	// The metric is interrupted while the pagers are off. Its value is the start of the shutdown, so it identifies the parts of one.
+	var shutdowns []span
+	for _, part := range parts {
+		i := slices.IndexFunc(shutdowns, func(s span) bool { return s.value == part.value })
+		if i < 0 {
+			part.from = time.Unix(int64(part.value), 0)
+			shutdowns = append(shutdowns, part)
 			continue
 		}
-		b.events[i].Lasts, b.events[i].End = s.lasts, &s.to
-		if s.lasts {
-			b.events[i].End = nil
-		}
+		shutdowns[i].to = part.to
+		shutdowns[i].lasts = part.lasts
 	}
 
-	for _, i := range byStart {
-		e := b.events[i]
-		s := span{labels: model.Metric{"cluster": model.LabelValue(e.Cluster)}, from: e.Start, to: b.to.Add(b.step)}
-		if e.End != nil {
-			s.to = *e.End
+	for _, s := range shutdowns {
+		b.add("shutdown", s, "the cluster was switched off by `quorate shutdown`, until all guests ran again")
+
+		off := span{labels: model.Metric{"cluster": s.labels["cluster"]}, from: s.from, to: s.to}
+		if s.lasts {
+			off.to = b.to.Add(b.step)
 		}
-		b.switchedOff = append(b.switchedOff, s)
+		b.switchedOff = append(b.switchedOff, off)
 	}
 	return nil
 }
@@ -528,10 +545,14 @@ func (b *builder) readDaemonsDown(rule string, silent []span) ([]span, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A state that exists only while Ceph is silent is from before a restart of Prometheus. The rules lag by a step.
-	faults = slices.DeleteFunc(faults, func(s span) bool {
-		return slices.ContainsFunc(overlapping(silent, s), func(o span) bool { return !s.from.Before(o.from) && s.to.Sub(o.to) <= b.step })
-	})
+	// A fault that exists only while no exporter can read Ceph is an old value from before a restart of Prometheus. It may end one
+	// step later, because the rules lag behind the scrapes.
+	isOldValue := func(fault span) bool {
+		return slices.ContainsFunc(overlapping(silent, fault), func(unread span) bool {
+			return !fault.from.Before(unread.from) && fault.to.Sub(unread.to) <= b.step
+		})
+	}
+	faults = slices.DeleteFunc(faults, isOldValue)
 
 	gaps, err := b.withoutData(rule, faults, b.readNodes)
 	if err != nil {
@@ -550,7 +571,7 @@ func (b *builder) cephMonitors(silent []span) error {
 	for _, group := range groups(down, "cluster") {
 		b.add("ceph", whole(group), "Ceph: %s not in quorum", names(group, "ceph_daemon"))
 		// Proxmox VE names a monitor after its node.
-		b.events[len(b.events)-1].node = strings.TrimPrefix(names(group, "ceph_daemon"), "mon.")
+		b.lastEvent().node = strings.TrimPrefix(names(group, "ceph_daemon"), "mon.")
 	}
 	return nil
 }
@@ -568,7 +589,7 @@ func (b *builder) cephOSDs(silent []span) error {
 			b.add("ceph", s, "Ceph: %s on %s down", names(group, "ceph_daemon"), s.label("node"))
 		case s.lasts: // a new OSD has no node until it starts
 			b.add("ceph", s, "Ceph: %s not started yet", names(group, "ceph_daemon"))
-			b.events[len(b.events)-1].alone = true
+			b.lastEvent().alone = true
 		}
 	}
 	return nil
@@ -605,39 +626,61 @@ func (b *builder) tasks() error {
 		return err
 	}
 
-	for _, r := range rises(counters) {
-		node, kind := string(r.labels["node"]), string(r.labels["type"])
-		text := fmt.Sprintf("the task %s failed on %s", kind, node)
-		switch pve.TaskType(kind) {
-		case pve.TaskStartVM, pve.TaskStartContainer:
-			guests, err := b.notStarted(r)
-			if err != nil {
-				return err
-			}
-			if guests != nil {
-				text = fmt.Sprintf("the start of %s failed on %s", human.ShortList(guests), node)
-			}
-		case pve.TaskBackup:
-			text = "a backup failed on " + node
-		case "replication":
-			text = "a replication from " + node + " failed"
-		case pve.TaskHAMigrate:
-			continue // it only starts one of the next kind
-		case "migrate":
-			text = "a migration from " + node + " failed or was cancelled"
-			for _, s := range running {
-				if s.label("node") == node && s.from.Before(r.at) && r.at.Sub(s.to) < together {
-					name, err := b.nameOf(guestOf(s), s)
-					if err != nil {
-						return err
-					}
-					text = fmt.Sprintf("the migration of %s from %s failed or was cancelled", name, node)
-				}
-			}
+	for _, failure := range rises(counters) {
+		if pve.TaskType(failure.labels["type"]) == pve.TaskHAMigrate {
+			continue // this task of HA only starts the migration task, whose failure is counted too
 		}
-		b.events = append(b.events, Event{Start: r.at, Kind: "task", Cluster: string(r.labels["cluster"]), Text: text, late: r.late})
+		text, err := b.failedTaskText(failure, running)
+		if err != nil {
+			return err
+		}
+		cluster := string(failure.labels["cluster"])
+		b.events = append(b.events, Event{Start: failure.at, Kind: "task", Cluster: cluster, Text: text, late: failure.late})
 	}
 	return nil
+}
+
+// failedTaskText returns the text of the event for a failed task. migrations are the times in which a VM was being migrated.
+func (b *builder) failedTaskText(failure rise, migrations []span) (string, error) {
+	node := string(failure.labels["node"])
+	kind := string(failure.labels["type"])
+
+	switch pve.TaskType(kind) {
+	case pve.TaskStartVM, pve.TaskStartContainer:
+		guests, err := b.notStarted(failure)
+		if err != nil {
+			return "", err
+		}
+		if guests != nil {
+			return fmt.Sprintf("the start of %s failed on %s", human.ShortList(guests), node), nil
+		}
+	case pve.TaskBackup:
+		return "a backup failed on " + node, nil
+	case "replication":
+		return "a replication from " + node + " failed", nil
+	case "migrate":
+		return b.failedMigrationText(failure, migrations)
+	}
+	return fmt.Sprintf("the task %s failed on %s", kind, node), nil
+}
+
+// failedMigrationText returns the text of the event for a failed migration. The counter of failures does not name the guest, so the text
+// names the last VM that was migrating from the same node shortly before the failure, if there is one.
+func (b *builder) failedMigrationText(failure rise, migrations []span) (string, error) {
+	node := string(failure.labels["node"])
+	text := "a migration from " + node + " failed or was cancelled"
+	for _, s := range migrations {
+		ranShortlyBefore := s.from.Before(failure.at) && failure.at.Sub(s.to) < together
+		if s.label("node") != node || !ranShortlyBefore {
+			continue
+		}
+		name, err := b.nameOf(guestOf(s), s)
+		if err != nil {
+			return "", err
+		}
+		text = fmt.Sprintf("the migration of %s from %s failed or was cancelled", name, node)
+	}
+	return text, nil
 }
 
 // notStarted returns the guests whose start has failed on a node right before its counter rose.
@@ -674,15 +717,7 @@ func (b *builder) alerts() error {
 	for _, group := range groups(firing, "alertname") {
 		s := whole(group)
 		name := s.label("alertname")
-		var services []string
-		for _, m := range sent {
-			afterStart := m.at.After(s.from.Add(-together))
-			beforeEnd := s.lasts || m.at.Before(s.to)
-			if string(m.labels["alertname"]) == name && afterStart && beforeEnd {
-				services = append(services, string(m.labels["kind"]))
-			}
-		}
-		slices.Sort(services)
+		services := servicesThatSent(s, sent)
 		if services == nil && len(sent) > 0 {
 			continue
 		}
@@ -696,7 +731,7 @@ func (b *builder) alerts() error {
 			text += " for " + human.ShortList(guests)
 		}
 		if services != nil {
-			text += ", sent by " + strings.Join(slices.Compact(services), ", ")
+			text += ", sent by " + strings.Join(services, ", ")
 		}
 		e := newEvent("alert", s, text)
 		e.Severity = severityOf(group)
@@ -706,6 +741,19 @@ func (b *builder) alerts() error {
 		b.events = append(b.events, e)
 	}
 	return nil
+}
+
+// servicesThatSent returns the sorted kinds of services, such as ntfy, through which the relay sent a message about an alert.
+func servicesThatSent(alert span, messages []rise) (services []string) {
+	for _, m := range messages {
+		afterStart := m.at.After(alert.from.Add(-together))
+		beforeEnd := alert.lasts || m.at.Before(alert.to)
+		if string(m.labels["alertname"]) == alert.label("alertname") && afterStart && beforeEnd {
+			services = append(services, string(m.labels["kind"]))
+		}
+	}
+	slices.Sort(services)
+	return slices.Compact(services)
 }
 
 // severityOf returns the highest severity of some alerts.
@@ -747,28 +795,38 @@ func (b *builder) firing() ([]span, error) {
 		return nil, err
 	}
 
-	var all []span
-	last := map[int]int{} // index in all, by index in active
+	all := mergeWhileActive(firing, active)
+	b.correctStaleEnds(all, repeats)
+	return all, nil
+}
+
+// mergeWhileActive merges the firing spans of an alert that lie in the same span of active, in which the alert was pending or firing.
+func mergeWhileActive(firing, active []span) (merged []span) {
+	indexOf := map[int]int{} // from the index in active to the index in merged
 	for _, s := range firing {
 		within := slices.IndexFunc(active, func(a span) bool { return a.overlaps(s) && a.labels.Equal(s.labels) })
-		if i, again := last[within]; again && within >= 0 {
-			all[i] = whole([]span{all[i], s})
+		if i, known := indexOf[within]; known && within >= 0 {
+			merged[i] = whole([]span{merged[i], s})
 			continue
 		}
-		last[within] = len(all)
-		all = append(all, s)
+		indexOf[within] = len(merged)
+		merged = append(merged, s)
 	}
+	return merged
+}
 
-	// Such an alert ends one step after its last sample.
-	for _, repeated := range repeats {
-		end := repeated.from.Add(min(b.step-together, 0))
-		for i, s := range all {
+// correctStaleEnds shortens each alert that is directly followed by a time in stale, in which Prometheus only repeated its last sample.
+// A sample counts as stale only after 90 s, but the alert has ended one step after the sample.
+func (b *builder) correctStaleEnds(alerts, stale []span) {
+	excess := max(together-b.step, 0)
+	for _, repeated := range stale {
+		end := repeated.from.Add(-excess)
+		for i, s := range alerts {
 			if s.to.Equal(repeated.from) && s.labels.Equal(repeated.labels) && end.After(s.from) {
-				all[i].to = end
+				alerts[i].to = end
 			}
 		}
 	}
-	return all, nil
 }
 
 // sawEnd reports whether a pause of an alert is a real end. It is not if Prometheus has only stopped to write the alert, or if the data
@@ -777,10 +835,12 @@ func (b *builder) sawEnd(pause span, repeats []span) bool {
 	if pause.label("alertname") == "ClusterQuorumLost" {
 		return overlapping(b.withQuorum, pause) != nil
 	}
-	_, until := b.segmentAt(pause.from.Add(-b.step))
-	isRepeated := slices.ContainsFunc(repeats, func(s span) bool { return s.labels.Equal(pause.labels) && s.overlaps(pause) })
-	stopped := slices.ContainsFunc(b.unseen, func(gap span) bool { return !isBrief(gap) && gap.overlaps(pause) })
-	return !until.Before(pause.from) && !isRepeated && !stopped
+
+	_, segmentEnd := b.segmentAt(pause.from.Add(-b.step))
+	pagerChanged := segmentEnd.Before(pause.from)
+	isStale := slices.ContainsFunc(repeats, func(s span) bool { return s.labels.Equal(pause.labels) && s.overlaps(pause) })
+	isInDataGap := slices.ContainsFunc(b.unseen, func(gap span) bool { return !isBrief(gap) && gap.overlaps(pause) })
+	return !pagerChanged && !isStale && !isInDataGap
 }
 
 // guestsOf returns the names of the guests that alerts are about.

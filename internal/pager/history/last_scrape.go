@@ -53,6 +53,7 @@ func (r reader) timesOf(ctx context.Context, expr string) ([]span, error) {
 
 // between returns a reader for the steps from one step until right before another.
 func (r reader) between(from, to time.Time) reader {
-	r.from, r.to = from, to.Add(-r.step)
+	r.from = from
+	r.to = to.Add(-r.step)
 	return r
 }

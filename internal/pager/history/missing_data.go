@@ -29,7 +29,8 @@ func (b *builder) untilSeenOver(faults, unknown []span) []span {
 
 // withoutData returns the times in which the cluster of a fault had no series of a rule. read is b.read or b.readNodes.
 func (b *builder) withoutData(rule string, faults []span, read func(expr string) ([]span, error)) ([]span, error) {
-	next := map[string]time.Time{} // by cluster: the start of its next gap
+	// A gap matters only for a cluster with a fault that has ended. next has the start of the next possible gap of each such cluster.
+	next := map[string]time.Time{}
 	for _, s := range faults {
 		if !s.lasts {
 			next[s.label("cluster")] = b.from

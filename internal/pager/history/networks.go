@@ -11,7 +11,7 @@ import (
 func (b *builder) networks() error {
 	add := func(s span, format string, args ...any) {
 		b.add("network", s, format, args...)
-		b.events[len(b.events)-1].alone = true
+		b.lastEvent().alone = true
 	}
 
 	down, err := b.readFault(fault{selector: metricname.NetworkFaultInfo, value: 1, by: "cluster, node, network, text"})
@@ -22,7 +22,7 @@ func (b *builder) networks() error {
 		s := whole(group)
 		nodes := names(group, "node")
 		why := names(group, "text")
-		if slices.ContainsFunc(group, func(other span) bool { return !sameNode(other, s) }) {
+		if hasSeveralNodes(group) {
 			why += "; probably a switch had failed"
 		}
 		add(s, "the network %s of %s was down: %s", s.label("network"), nodes, why)
@@ -34,8 +34,10 @@ func (b *builder) networks() error {
 	}
 	for _, group := range groups(silent, "network") {
 		switch s := whole(group); {
-		case s.to.Sub(s.from) <= 2*b.step: // the probes notice a lost node before its scrape fails
-		case slices.ContainsFunc(group, func(other span) bool { return !sameNode(other, s) }): // one of them can be healthy
+		case s.length() <= 2*b.step:
+			// No event: when a node is lost, the network probes fail shortly before its scrape does.
+		case hasSeveralNodes(group):
+			// The text blames no node, because one of them can be healthy.
 			add(s, "%s did not reach each other on the network %s, although no port was known to be down", names(group, "node"), s.label("network"))
 		default:
 			add(s, "%s was cut off from the network %s, although no port was known to be down", s.label("node"), s.label("network"))
@@ -50,4 +52,8 @@ func (b *builder) networks() error {
 		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))
 	}
 	return nil
+}
+
+func hasSeveralNodes(group []span) bool {
+	return slices.ContainsFunc(group, func(s span) bool { return !sameNode(s, group[0]) })
 }

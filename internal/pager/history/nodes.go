@@ -34,19 +34,10 @@ func (b *builder) nodes() error {
 		return err
 	}
 
-	maintenance, err := b.read(current("quorate:node_maintenance"))
+	reasons, err := b.readOutageReasons()
 	if err != nil {
 		return err
 	}
-	corosyncDown, err := b.read(current("quorate:node_corosync_down"))
-	if err != nil {
-		return err
-	}
-	left, err := b.read(current("quorate:node_left"))
-	if err != nil {
-		return err
-	}
-
 	outages, err := b.readNodes(outagesQuery)
 	if err != nil {
 		return err
@@ -65,43 +56,72 @@ func (b *builder) nodes() error {
 			continue
 		}
 
-		s := l.seen
-		// The rules need a moment to find the reason, and to drop a wrong one.
-		settled := s
-		settled.from = s.from.Add(min(2*b.step, s.to.Sub(s.from)-b.step))
-		has := func(reasons []span) bool {
-			return slices.ContainsFunc(reasons, func(o span) bool { return sameNode(o, s) && o.overlaps(settled) })
-		}
-
-		text := "%s lost contact with the cluster"
-		switch {
-		case b.isJoining(s):
-			b.add("node", s, "%s was added to the cluster, and was not online yet", s.label("node"))
+		node := l.seen.label("node")
+		if b.isJoining(l.seen) {
+			b.add("node", l.seen, "%s was added to the cluster, and was not online yet", node)
 			continue
-		case during(b.switchedOff, s, 0):
-			text = "%s was off after `quorate shutdown`"
-		case has(maintenance) && has(left):
-			text = "%s was off for maintenance"
-		case has(maintenance):
-			text = "%s went offline in maintenance mode"
-		case has(corosyncDown):
-			text = "corosync did not run on %s"
-		case has(left):
-			text = "%s was shut down or rebooted"
-		case during(b.withoutQuorum, s, 0) && s.around(l.from, together) && b.answeredAnyPager(s):
-			text = "%s ran, but not all nodes reached it"
-		case during(b.withoutQuorum, s, 0) && s.around(l.from, together):
-			text = "%s did not answer"
-		case during(b.withoutQuorum, s, 0) && during(b.quorumLosses, l.span, scrapeInterval): // either side can be the one that left
-			text = "%s lost contact with other nodes, and later did not answer"
-		case !b.follows(l, b.online):
-			text = "%s was not in the cluster (it may have left earlier)"
 		}
+		b.add("node", l.span, b.outageFormat(l, reasons), node)
 		b.outages = append(b.outages, l.span)
-		b.add("node", l.span, text, s.label("node"))
 	}
 	b.unseenCrashes(crashes)
 	return nil
+}
+
+// outageReasons has the times in which the recording rules gave a reason why a node was not in the cluster.
+type outageReasons struct {
+	maintenance  []span // the node was in maintenance mode
+	corosyncDown []span // corosync did not run on the node
+	left         []span // the node had left the cluster in an orderly way
+}
+
+func (b *builder) readOutageReasons() (reasons outageReasons, err error) {
+	reasons.maintenance, err = b.read(current("quorate:node_maintenance"))
+	if err != nil {
+		return reasons, err
+	}
+	reasons.corosyncDown, err = b.read(current("quorate:node_corosync_down"))
+	if err != nil {
+		return reasons, err
+	}
+	reasons.left, err = b.read(current("quorate:node_left"))
+	return reasons, err
+}
+
+// outageFormat returns the text of the event for the outage of a node, with %s in place of the node's name.
+func (b *builder) outageFormat(l loss, reasons outageReasons) string {
+	// Reasons count only from the third step of the outage, or from its last one if it is shorter. At first, the rules can lack the
+	// reason or have a wrong one.
+	settled := l.seen
+	settled.from = l.seen.from.Add(min(2*b.step, l.seen.length()-b.step))
+	has := func(reason []span) bool {
+		return slices.ContainsFunc(reason, func(s span) bool { return sameNode(s, settled) && s.overlaps(settled) })
+	}
+	seenWithoutQuorum := during(b.withoutQuorum, l.seen, 0)
+	seenAtOnce := l.seen.around(l.from, together)
+
+	switch {
+	case during(b.switchedOff, l.seen, 0):
+		return "%s was off after `quorate shutdown`"
+	case has(reasons.maintenance) && has(reasons.left):
+		return "%s was off for maintenance"
+	case has(reasons.maintenance):
+		return "%s went offline in maintenance mode"
+	case has(reasons.corosyncDown):
+		return "corosync did not run on %s"
+	case has(reasons.left):
+		return "%s was shut down or rebooted"
+	case seenWithoutQuorum && seenAtOnce && b.answeredAnyPager(l.seen):
+		return "%s ran, but not all nodes reached it"
+	case seenWithoutQuorum && seenAtOnce:
+		return "%s did not answer"
+	case seenWithoutQuorum && during(b.quorumLosses, l.span, scrapeInterval):
+		// Without quorum, it is unknown whether this node left the others or they left it.
+		return "%s lost contact with other nodes, and later did not answer"
+	case !b.follows(l, b.online):
+		return "%s was not in the cluster (it may have left earlier)"
+	}
+	return "%s lost contact with the cluster"
 }
 
 // fences reports the times in which the HA state of a node was "fence".
@@ -112,10 +132,12 @@ func (b *builder) fences() error {
 	}
 
 	for _, s := range fences {
+		end := span{labels: s.labels, from: s.to}
 		text := "HA fenced %s"
-		if s.lasts {
+		switch {
+		case s.lasts:
 			text = "HA waits until %s is fenced"
-		} else if end := (span{labels: s.labels, from: s.to}); during(b.withoutQuorum, end, 2*b.step) {
+		case during(b.withoutQuorum, end, 2*b.step):
 			text = "HA waited to fence %s until quorum was lost"
 		}
 		b.add("ha", s, text, s.label("node"))
@@ -140,10 +162,11 @@ func (b *builder) answeredAnyPager(outage span) bool {
 
 // isJoining reports whether a node appeared in a running cluster, without having been online before.
 func (b *builder) isJoining(outage span) bool {
-	before := span{labels: outage.labels, from: outage.from.Add(-2 * b.step)}
+	justBefore := span{labels: outage.labels, from: outage.from.Add(-2 * b.step)}
+	clusterWasRunning := during(b.online, justBefore, 0)
 	wasOnline := slices.ContainsFunc(b.online, func(o span) bool { return sameNode(o, outage) && o.from.Before(outage.from) })
-	wasOff := slices.ContainsFunc(b.outages, func(o span) bool { return sameNode(o, outage) })
-	return !wasOnline && !wasOff && during(b.online, before, 0)
+	hadOutage := slices.ContainsFunc(b.outages, func(o span) bool { return sameNode(o, outage) })
+	return clusterWasRunning && !wasOnline && !hadOutage
 }
 
 // maintenance reports the times in maintenance mode. At a shutdown, HA can set this mode by itself.
@@ -180,7 +203,8 @@ func (b *builder) links() error {
 		unknown = append(unknown, s)
 	}
 
-	for _, group := range groups(bridged(b.untilSeenOver(down, unknown), isBrief), "link") {
+	faults := bridged(b.untilSeenOver(down, unknown), isBrief) // a link that flaps is one fault
+	for _, group := range groups(faults, "link") {
 		s := whole(group)
 		n, err := b.timesDown(s)
 		if err != nil {

@@ -51,6 +51,7 @@ func (b *builder) powerDuring(outage span) power {
 		return wasOff
 	}
 
+	// Find the boot with which the node was last in the cluster, and the boot after it.
 	boots := b.bootsOf(outage)
 	online := b.lastOnline(outage)
 	next := 0
@@ -61,11 +62,15 @@ func (b *builder) powerDuring(outage span) power {
 		return powerUnknown
 	}
 	old := boots[next-1]
-	// A new ID comes first, because Prometheus can repeat the old one after its own restart.
-	if next < len(boots) && boots[next].first.Sub(outage.to) <= together+b.step {
+
+	// Check for a new boot ID first: after a restart of Prometheus, the old ID can be a repeated value.
+	hasRebooted := next < len(boots) && boots[next].first.Sub(outage.to) <= together+b.step
+	if hasRebooted {
 		return b.powerBetween(old, boots[next], outage)
 	}
-	if !old.last.Before(outage.to) && old.last.Sub(outage.from) > skewSteps*b.step {
+
+	oldIDOutlastsOutage := !old.last.Before(outage.to) && old.last.Sub(outage.from) > skewSteps*b.step
+	if oldIDOutlastsOutage {
 		return keptRunning
 	}
 	return powerUnknown

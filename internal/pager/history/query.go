@@ -73,11 +73,13 @@ func answer[T model.Value](value model.Value, err error) (T, error) {
 // large, the parts become shorter.
 func (r reader) each(ctx context.Context, expr string, f func(*model.SampleStream)) error {
 	for from := r.from; !from.After(r.to); {
-		api, until := r.segmentAt(from)
-		to := from.Add(min(time.Duration(r.part-1), until.Sub(from)/r.step) * r.step)
+		// One query has at most r.part steps, all in the same segment.
+		api, segmentEnd := r.segmentAt(from)
+		furtherSteps := min(r.part-1, int(segmentEnd.Sub(from)/r.step))
+		to := from.Add(time.Duration(furtherSteps) * r.step)
 		value, _, _, err := api.QueryRange(ctx, expr, v1.Range{Start: from, End: to, Step: r.step})
 		if tooLarge(err) && to.After(from) {
-			r.part = max(int(to.Sub(from)/r.step)/2, 1)
+			r.part = max(furtherSteps/2, 1)
 			continue
 		}
 
@@ -120,6 +122,7 @@ func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 		}
 	}
 
+	// Of each steady period, read only the first step. The runs that include this step last until the end of the period.
 	rest := r
 	for _, same := range r.sameSteps() {
 		before := rest

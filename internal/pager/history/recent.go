@@ -75,6 +75,8 @@ func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 	d, valuesErr := r.readValues(ctx, now)
 	var err error
 	d.Events, d.Note, err = r.readEvents(ctx, now)
+
+	// A node without a pager has no values or charts, which needs no note. It can still get the events from the other nodes.
 	noPager := errors.Is(valuesErr, syscall.ECONNREFUSED)
 	if err != nil && noPager {
 		return d, valuesErr
@@ -95,6 +97,8 @@ func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event,
 	if err != nil {
 		note = "Only the pager of this node was read: " + err.Error() + ". `quorate history` reads all pagers."
 	}
+
+	// The failed attempt can have used up the time, so the local pager gets some more.
 	if deadline, _ := ctx.Deadline(); err != nil && time.Until(deadline) < aloneLimit {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), aloneLimit)
@@ -165,7 +169,7 @@ func (r reader) latest(ctx context.Context) (l Latest, failed error) {
 
 		*one.to = map[string]float64{}
 		for _, s := range v {
-			key := string(s.Metric["id"] + s.Metric["node"])
+			key := string(s.Metric["id"] + s.Metric["node"]) // each query has at most one of these two labels
 			if storage := s.Metric["storage"]; storage != "" {
 				key += "/" + string(storage)
 			}

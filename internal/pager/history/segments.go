@@ -78,7 +78,9 @@ func (r reader) readScores(ctx context.Context) ([]int, error) {
 	runs, err := r.runs(ctx, ifEvaluatedWithin(r.step, fmt.Sprintf(viewScore, quorumScore)))
 	scores := make([]int, r.to.Sub(r.from)/r.step+1)
 	for _, run := range runs {
-		for step := max(int(run.from.Sub(r.from)/r.step), 0); step < min(int(run.to.Sub(r.from)/r.step), len(scores)); step++ {
+		first := max(int(run.from.Sub(r.from)/r.step), 0)
+		end := min(int(run.to.Sub(r.from)/r.step), len(scores))
+		for step := first; step < end; step++ {
 			scores[step] = int(run.value)
 		}
 	}
@@ -96,54 +98,76 @@ func choosePagers(scores [][]int) []int {
 	}
 
 	chosen := make([]int, len(best))
-	highest := make([]int, len(best))
+	highestRank := make([]int, len(best))
 	for i, own := range scores {
-		good := hasBestView(own, best)
-		age := 0
-		for step := range good {
-			if !good[step] {
-				age = 0
-				continue
-			}
-			age++
-			if own[step] < quorumScore && best[step] >= quorumScore {
-				continue // even a short split must not look like an outage
-			}
-			rank := age
-			if !slices.Contains(good[step:min(step+skewSteps, len(good))], false) {
-				rank += len(good)
-			}
-			if rank > highest[step] {
-				highest[step] = rank
+		for step, rank := range rankPager(own, best) {
+			if rank > highestRank[step] {
+				highestRank[step] = rank
 				chosen[step] = i
 			}
 		}
 	}
 
+	// If no pager has data, or the only pager with quorum just restarts, stay with the previous pager: it has the newest values.
 	for step := 1; step < len(best); step++ {
-		if best[step] == 0 || onlyRestarts(scores, chosen[step-1], step) { // the pager that ran last has the newest values
+		if best[step] == 0 || onlyRestarts(scores, chosen[step-1], step) {
 			chosen[step] = chosen[step-1]
 		}
 	}
 	return chosen
 }
 
+// rankPager returns the rank of a pager at each step, from its own scores and the best scores of all pagers. The rank is the number of
+// steps for which the pager has had the best view, plus a bonus if it is not about to lose that view. A pager with rank 0 is no candidate.
+func rankPager(own, best []int) []int {
+	isBest := hasBestView(own, best)
+	bonus := len(isBest) // outweighs any number of steps
+
+	ranks := make([]int, len(isBest))
+	stepsAsBest := 0
+	for step := range isBest {
+		if !isBest[step] {
+			stepsAsBest = 0
+			continue
+		}
+		stepsAsBest++
+
+		// If only another pager reads a node with quorum, this one is cut off. Even for a moment, its data would show a false outage.
+		if own[step] < quorumScore && best[step] >= quorumScore {
+			continue
+		}
+
+		ranks[step] = stepsAsBest
+		nextSteps := isBest[step:min(step+skewSteps, len(isBest))]
+		if !slices.Contains(nextSteps, false) {
+			ranks[step] += bonus
+		}
+	}
+	return ranks
+}
+
 // onlyRestarts reports whether the only pager that reads a node with quorum has a short gap at a step. The others are cut off, and
 // their data would show an outage.
 func onlyRestarts(scores [][]int, pager, step int) bool {
-	const longest = 5 // steps; a longer gap is reported as a time without data
+	const maxGapSteps = 5 // a longer gap is reported as a time without data
 	own := scores[pager]
-	before, after := step, step
-	for before > 0 && own[before] == 0 && step-before < longest {
-		before--
-	}
-	for after < len(own)-1 && own[after] == 0 && after-before <= longest {
-		after++
-	}
-	if own[step] > 0 || min(own[before], own[after]) < quorumScore {
+	if own[step] > 0 {
 		return false
 	}
 
+	// Find the steps with data on both sides of the gap. The pager must have read a node with quorum at both.
+	before, after := step, step
+	for before > 0 && own[before] == 0 && step-before < maxGapSteps {
+		before--
+	}
+	for after < len(own)-1 && own[after] == 0 && after-before <= maxGapSteps {
+		after++
+	}
+	if own[before] < quorumScore || own[after] < quorumScore {
+		return false
+	}
+
+	// No other pager may have read a node with quorum in the gap, or shortly before it.
 	for i, other := range scores {
 		if i != pager && slices.Max(other[max(before-skewSteps, 0):after]) >= quorumScore {
 			return false
@@ -154,18 +178,25 @@ func onlyRestarts(scores [][]int, pager, step int) bool {
 
 // hasBestView returns for each step whether a pager has the best score, or differs from it for at most skewSteps.
 func hasBestView(own, best []int) []bool {
-	good := make([]bool, len(own))
+	isBest := make([]bool, len(own))
 	for step := 0; step < len(own); {
+		if own[step] >= best[step] {
+			isBest[step] = own[step] > 0
+			step++
+			continue
+		}
+
+		// The pager is behind from step until right before end.
 		end := step
 		for end < len(own) && own[end] < best[end] {
 			end++
 		}
 		isShort := end-step <= skewSteps
-		for end = max(end, step+1); step < end; step++ {
-			good[step] = isShort && own[step] > 0
+		for ; step < end; step++ {
+			isBest[step] = isShort && own[step] > 0
 		}
 	}
-	return good
+	return isBest
 }
 
 // queryEach is queryNodes on each pager. It is for facts that have their own time: only the pager on a node that is cut off has those

@@ -40,6 +40,7 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]
 			l.before = true
 		}
 
+		// With its exact start, the loss can overlap an earlier one of the same node.
 		i := slices.IndexFunc(all, func(o loss) bool { return sameNode(o.span, s) && o.overlaps(l.span) })
 		switch {
 		case i < 0:
@@ -72,16 +73,21 @@ func exactStart(s span, values, healthy []span, before []loss) time.Time {
 		}
 
 		at := time.Unix(int64(v.value), 0)
-		isOld := slices.ContainsFunc(healthy, func(h span) bool {
-			wasHealthyLater := h.from.Sub(at) > together || h.to.Sub(at) > 2*together
-			return sameNode(h, s) && h.from.Before(s.from) && wasHealthyLater
+		if at.After(s.from) {
+			continue // the start of a later loss
+		}
+
+		// The value is the start of an earlier loss if the node or the quorum has worked since, or if an earlier loss has this start.
+		hasWorkedSince := slices.ContainsFunc(healthy, func(h span) bool {
+			isClearlyLater := h.from.Sub(at) > together || h.to.Sub(at) > 2*together
+			return sameNode(h, s) && h.from.Before(s.from) && isClearlyLater
 		})
 		isTaken := slices.ContainsFunc(before, func(l loss) bool {
 			return sameNode(l.span, s) && !at.After(l.seen.from) && recovered(healthy, l.seen, s)
 		})
-		if lasted := v.to.Sub(v.from); !isOld && !isTaken && !at.After(s.from) && lasted > longest {
+		if !hasWorkedSince && !isTaken && v.length() > longest {
 			start = at
-			longest = lasted
+			longest = v.length()
 		}
 	}
 	return start

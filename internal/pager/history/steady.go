@@ -47,12 +47,15 @@ func (r reader) readSteadyOfSegment(ctx context.Context, part string, least time
 		return nil, nil
 	}
 	r.step = steadyStep
+
+	// The query has a result if the rule has marked each cluster that is scraped.
 	marks, err := r.runs(ctx, fmt.Sprintf(`group(%[1]s)
 		unless on () (group by (cluster) (present_over_time(up{job="proxmox"}[15m])) unless on (cluster) %[1]s)`, "quorate:history_steady:"+part))
 	var all []period
 	for _, m := range marks {
 		if m.to.Sub(m.from) >= least {
-			all = append(all, period{from: m.from.Add(-steadyFrom), to: m.to.Add(-steadyStep - steadyTo)})
+			lastMark := m.to.Add(-steadyStep)
+			all = append(all, period{from: m.from.Add(-steadyFrom), to: lastMark.Add(-steadyTo)})
 		}
 	}
 	return all, err
@@ -67,6 +70,7 @@ func (r reader) sameSteps() (all []period) {
 			continue
 		}
 
+		// Skip one step because the start is rounded down, and two more because an expression may look back that far.
 		same := period{from: stepAtOrBefore(p.from).Add(3 * r.step), to: stepAtOrBefore(p.to)}
 		if same.from.Before(next) {
 			same.from = next

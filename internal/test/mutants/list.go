@@ -197,8 +197,8 @@ func Faults() []Fault {
 		{
 			Name: "the history swaps the nodes of a migration",
 			File: "internal/pager/history/guests.go",
-			Old:  `way{s[i-1].node, s[i].node}`,
-			New:  `way{s[i].node, s[i-1].node}`,
+			Old:  `route{source.node, target.node}`,
+			New:  `route{target.node, source.node}`,
 		},
 		{
 			Name: "a message adds the waiting time of a rule to the start of the fault",
