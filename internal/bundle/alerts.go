@@ -45,7 +45,7 @@ func (s Settings) completeAlert(r *alerts.Rule) {
 // alerts, because the rules aggregate.
 func (s Settings) byCluster(usual string, valueOf func(Cluster) string) string {
 	var values []string
-	template := ""
+	template := "" // one open "if ... else" for each cluster with a value of its own
 	for _, c := range s.Clusters {
 		value := cmp.Or(valueOf(c), usual)
 		values = append(values, value)
@@ -56,5 +56,6 @@ func (s Settings) byCluster(usual string, valueOf func(Cluster) string) string {
 	if len(slices.Compact(values)) == 1 {
 		return values[0]
 	}
-	return template + usual + strings.Repeat("{{ end }}", strings.Count(template, "{{ if "))
+	openIfs := strings.Count(template, "{{ if ")
+	return template + usual + strings.Repeat("{{ end }}", openIfs)
 }

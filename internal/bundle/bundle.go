@@ -48,6 +48,7 @@ func Render(s Settings) (c Content, err error) {
 		}
 	}
 	if err := c.changeAlerts(changes, s); err != nil {
+		// The error names the file of a pager. Name the user's file instead.
 		return c, errors.New(strings.Replace(err.Error(), alertconfig.Path, s.AlertsFile, 1))
 	}
 	if err := c.useNames(s.Names()); err != nil {
@@ -101,6 +102,7 @@ func (c *Content) changeAlerts(text []byte, s Settings) error {
 		})
 	}
 
+	// Apply gets the pager's rules only so that it accepts the names of their alerts. The bundle does not contain them.
 	const pagerFile = "pager.yaml"
 	if c.Rules, err = config.Apply(names, map[string][]byte{pagerFile: install.PagerRules()}); err != nil {
 		return err

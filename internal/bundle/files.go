@@ -43,7 +43,10 @@ func useContainerPaths(jobs []Job, dir, mountedAt string) (outside []string) {
 	move := func(file *string) {
 		if name, inside := strings.CutPrefix(*file, dir+"/"); inside {
 			*file = path.Join(mountedAt, name)
-		} else if filepath.IsAbs(*file) && !strings.HasPrefix(*file, path.Clean(mountedAt)+"/") && !slices.Contains(outside, *file) {
+			return
+		}
+		isInMount := strings.HasPrefix(*file, path.Clean(mountedAt)+"/")
+		if filepath.IsAbs(*file) && !isInMount && !slices.Contains(outside, *file) {
 			outside = append(outside, *file)
 		}
 	}

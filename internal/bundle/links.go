@@ -24,8 +24,10 @@ func (s Settings) linkBases() (rules, dashboards string, err error) {
 	if len(s.Clusters) == 0 {
 		return "http://" + instanceOf("(printf `"+query+"` $labels.cluster)", "NODE:"+exporterPort), "", nil
 	}
+
+	// Each further cluster wraps the template in an "if". The first cluster is the last "else", so it also gets alerts without a cluster.
 	first := s.Clusters[0]
-	rules = first.runningNode(query) // also for alerts without a cluster
+	rules = first.runningNode(query)
 	for _, c := range s.Clusters[1:] {
 		rules = fmt.Sprintf(`{{ if eq $labels.cluster %q }}%s{{ else }}%s{{ end }}`, c.Name, c.runningNode(query), rules)
 	}

@@ -25,7 +25,10 @@ func (s Settings) Names() rulegen.Names {
 	names.Prefix = s.MetricPrefix
 	if len(s.JobLabels) > 0 {
 		names.NodeJob = s.JobLabels[0]
-		names.OtherJobs = append([]string{s.cephJob()}, s.JobLabels[min(2, len(s.JobLabels)):]...)
+		names.OtherJobs = []string{s.cephJob()}
+	}
+	if len(s.JobLabels) > 2 { // the first two are those for the nodes and for Ceph
+		names.OtherJobs = append(names.OtherJobs, s.JobLabels[2:]...)
 	}
 	return names
 }
@@ -78,7 +81,10 @@ func (s Settings) validateNames() error {
 	if err := names.Validate(); err != nil {
 		return err
 	}
-	if jobs := names.Jobs(); len(slices.Compact(slices.Sorted(slices.Values(jobs)))) < len(jobs) {
+
+	jobs := names.Jobs()
+	distinct := slices.Compact(slices.Sorted(slices.Values(jobs)))
+	if len(distinct) < len(jobs) {
 		return fmt.Errorf("the jobs %s do not have different names: correct --jobs", strings.Join(jobs, ", "))
 	}
 	return nil

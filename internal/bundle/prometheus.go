@@ -34,6 +34,7 @@ type MergedPrometheus struct {
 // Merge returns the text with the rule files and the jobs of the bundle. It replaces the entries of an earlier run, and changes no global
 // setting.
 func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
+	// Comment out the user's jobs that ours replace, and read the others.
 	text, replaced, err := yamledit.CommentOut(f.Text, []string{"scrape_configs"}, func(n *yaml.Node) bool { return isCopy(n, s.Jobs()) })
 	if err != nil {
 		return m, err
@@ -43,11 +44,12 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 		return m, err
 	}
 
+	// Choose the job labels and metric names, and make our jobs.
 	f.mountedAt = s.MountedAt
 	hasOthers := f.hasOtherJobs(root, theirs)
 	s = f.chooseNames(s, hasOthers && replaced == 0)
 	jobs := s.Jobs()
-	if !f.includes(root, "scrape_config_files", ScrapeFile) {
+	if !f.includes(root, "scrape_config_files", ScrapeFile) { // our jobs go into the user's file itself
 		jobs = f.keepCephLabels(jobs, s)
 	} else if replaced > 0 {
 		m.Notes = append(m.Notes, fmt.Sprintf("With %s, the metrics of Ceph get the label job=%q.", ScrapeFile, s.cephJob()))
@@ -59,6 +61,7 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 		useContainerPaths(jobs, f.BundleDir, s.MountedAt)
 	}
 
+	// Check that the user's remaining jobs can run beside ours.
 	for i, job := range theirs {
 		if err := job.conflict(jobs); err != nil {
 			return m, fmt.Errorf("line %d: %w", yamledit.Items(root, "scrape_configs")[i].Line, err)
@@ -68,8 +71,9 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 		m.Notes = append(m.Notes, "The jobs of the bundle replace yours for the same exporters.")
 	}
 	if hasOthers && s.MetricPrefix == "" {
+		flags := Settings{ChooseNames: true}.BesideOthers().NameFlags()
 		m.Notes = append(m.Notes, "Quorate's metrics have the names of prometheus-pve-exporter, Ceph's module and node_exporter. If you also scrape these, "+
-			"your queries can change. To prevent that, run `quorate bundle write DIR "+Settings{ChooseNames: true}.BesideOthers().NameFlags()+"`, and this command again.")
+			"your queries can change. To prevent that, run `quorate bundle write DIR "+flags+"`, and this command again.")
 	}
 
 	blocks, err := f.blocks(root, jobs)
@@ -127,9 +131,10 @@ func (f PrometheusFile) chooseNames(s Settings, besideOthers bool) Settings {
 		Jobs []Job `yaml:"scrape_configs"`
 	}
 	_ = yaml.Unmarshal(f.Text, &file) // without valid jobs, there are no names to keep
-	i := slices.IndexFunc(file.Jobs, func(j Job) bool {
+	isOurNodeJob := func(j Job) bool {
 		return strings.HasPrefix(j.Name, JobPrefix) && j.Path != cephPath && len(j.Static) == 1
-	})
+	}
+	i := slices.IndexFunc(file.Jobs, isOurNodeJob)
 	if i < 0 && besideOthers {
 		return s.BesideOthers()
 	}
@@ -240,7 +245,12 @@ func isCopy(n *yaml.Node, jobs []Job) bool {
 	var theirs Job
 	d := yaml.NewDecoder(strings.NewReader(text))
 	d.KnownFields(true)
-	if d.Decode(&theirs) != nil || len(theirs.Static) != 1 || len(theirs.Static[0].Labels) != 1 || theirs.Renames != nil {
+	if d.Decode(&theirs) != nil {
+		return false // the job has settings that ours do not have
+	}
+
+	// A copy has one group of targets, whose only label is cluster, and does not rename metrics.
+	if len(theirs.Static) != 1 || len(theirs.Static[0].Labels) != 1 || theirs.Renames != nil {
 		return false
 	}
 	return slices.ContainsFunc(jobs, func(ours Job) bool { return reflect.DeepEqual(ours.essentials(), theirs.essentials()) })

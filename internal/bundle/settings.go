@@ -99,7 +99,7 @@ func (s Settings) Validate() error {
 	}
 
 	names := map[string]bool{}
-	clusterOf := map[string]string{}
+	clusterOf := map[string]string{} // by HOST:PORT
 	for _, c := range s.Clusters {
 		if err := c.validate(); err != nil {
 			return err

@@ -59,6 +59,8 @@ func (c config) possibleRoutes(all []alert) (routes []*amroute.Route) {
 // describeRoutes says where the alerts of one severity go in the merged file.
 func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 	all = withSeverity(all, severity)
+
+	// usual are the receivers for the labels that are known in advance. others get an alert only if it has certain further labels.
 	var usual, others []string
 	for _, a := range all {
 		usual = append(usual, merged.route.Receivers(a)...)

@@ -36,12 +36,22 @@ type Matchers []Matcher
 
 // Match treats the labels that are not known in advance as missing.
 func (all Matchers) Match(a Labels) bool {
-	return !slices.ContainsFunc(all, func(m Matcher) bool { return !m.matches(a[m.Label]) })
+	for _, m := range all {
+		if !m.matches(a[m.Label]) {
+			return false
+		}
+	}
+	return true
 }
 
 // MayMatch assumes that the labels that are not known in advance match.
 func (all Matchers) MayMatch(a Labels) bool {
-	return !slices.ContainsFunc(all, func(m Matcher) bool { return a[m.Label] != "" && !m.matches(a[m.Label]) })
+	for _, m := range all {
+		if value := a[m.Label]; value != "" && !m.matches(value) {
+			return false
+		}
+	}
+	return true
 }
 
 var firstMatcher = regexp.MustCompile(`^\s*("[^"]+"|[^\s"=!~,]+)\s*(=~|!~|!=|=)\s*(?:"((?s:\\.|[^"\\])*)"|([^,]*?))\s*(?:,\s*|$)`)
@@ -62,17 +72,24 @@ func ReadMatchers(n *yaml.Node, prefix string) (Matchers, error) {
 
 	unescape := strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\n`, "\n")
 	for _, item := range yamledit.Items(n, prefix+"matchers") {
-		rest := strings.TrimSpace(strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(item.Value), "{"), "}"))
+		// One entry can have several matchers with commas between them, and braces around them.
+		rest := strings.TrimPrefix(strings.TrimSpace(item.Value), "{")
+		rest = strings.TrimSpace(strings.TrimSuffix(rest, "}"))
 		for rest != "" {
 			found := firstMatcher.FindStringSubmatch(rest)
 			if found == nil {
 				return nil, invalid
 			}
-			conditions = append(conditions, condition{strings.Trim(found[1], `"`), found[2], unescape.Replace(found[3] + found[4])})
+			conditions = append(conditions, condition{
+				label:    strings.Trim(found[1], `"`),
+				operator: found[2],
+				value:    unescape.Replace(found[3] + found[4]), // with or without quotes; the other group is empty
+			})
 			rest = rest[len(found[0]):]
 		}
 	}
 
+	// Each condition becomes an anchored regular expression.
 	var all Matchers
 	for _, c := range conditions {
 		if !strings.HasSuffix(c.operator, "~") {
@@ -82,7 +99,7 @@ func ReadMatchers(n *yaml.Node, prefix string) (Matchers, error) {
 		if err != nil {
 			return nil, invalid
 		}
-		all = append(all, Matcher{c.label, value, c.operator[0] == '!'})
+		all = append(all, Matcher{Label: c.label, value: value, negated: c.operator[0] == '!'})
 	}
 	return all, nil
 }

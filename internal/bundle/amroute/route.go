@@ -87,21 +87,23 @@ func (r *Route) Receivers(a Labels) (names []string) {
 
 // MayFind returns the routes that can send an alert which has reached r, whatever its other labels are.
 func (r *Route) MayFind(a Labels) (found []*Route) {
-	taken := false
+	someChildMatches := false // for certain; otherwise r itself can send the alert
 	for _, child := range r.Children {
 		if !child.Matchers.MayMatch(a) {
 			continue
 		}
 		found = append(found, child.MayFind(a)...)
-		if slices.ContainsFunc(child.Matchers, func(m Matcher) bool { return a[m.Label] == "" }) {
-			continue
+
+		dependsOnUnknownLabel := slices.ContainsFunc(child.Matchers, func(m Matcher) bool { return a[m.Label] == "" })
+		if dependsOnUnknownLabel {
+			continue // the alert can also pass this child, and reach the next one
 		}
-		taken = true
+		someChildMatches = true
 		if !child.continues {
 			break
 		}
 	}
-	if !taken {
+	if !someChildMatches {
 		found = append(found, r)
 	}
 	return found

@@ -40,12 +40,12 @@ func Strip(text []byte) ([]byte, error) { return replaceBlocks(text, "") }
 // replaceBlocks replaces each line of our blocks.
 func replaceBlocks(text []byte, with string) ([]byte, error) {
 	s := newSource(text)
-	begun := 0
+	begun := 0 // the line number of the open block's begin marker; 0 outside of a block
 	for i, line := range s.lines {
 		marker, _, _ := strings.Cut(strings.TrimSpace(line), ":")
 		if marker == beginMarker {
 			if begun > 0 {
-				break
+				break // the previous block has no end marker, which is reported below
 			}
 			begun = i + 1
 		}
@@ -143,7 +143,9 @@ func (s *source) addKeys(path []string, want *yaml.Node) bool {
 		}
 		switch value := Get(parent, name); {
 		case value != nil && value.Tag != nullTag:
+			// The key exists and has a value.
 		case value != nil:
+			// The key has a null value. Remove the text null or ~, so that entries can follow.
 			if value.Line > len(s.lines) {
 				return false
 			}
@@ -151,21 +153,25 @@ func (s *source) addKeys(path []string, want *yaml.Node) bool {
 			if isFlow(parent) {
 				before += " " + empty
 			}
-			s.lines[value.Line-1] = before + strings.TrimPrefix(from, value.Value) // removes null or ~
+			s.lines[value.Line-1] = before + strings.TrimPrefix(from, value.Value)
 		case parent.Tag == nullTag:
+			// The parent is empty: the key becomes its first entry.
 			key, _ := entry(Get(root, path[:i-1]...), path[i-1])
 			s.insertAfter(key.Line, key.Column+1, name+":")
 			*want = yaml.Node{Kind: yaml.MappingNode}
 		case parent.Kind != yaml.MappingNode:
 			return false
 		case isFlow(parent):
+			// The parent is written as {...}: the key goes right after the brace.
 			before, from := s.cut(parent)
 			s.lines[parent.Line-1] = before + strings.Replace(from, "{", "{"+name+": "+empty+", ", 1)
 		default:
+			// The parent is in block style: the key goes below its last entry.
 			indent := parent.Content[0].Column - 1
 			s.insertAfter(s.lastLine(parent, indent), indent, name+":")
 		}
 
+		// Add the same key to the expected content.
 		if Get(want, name) == nil {
 			if want.Kind != yaml.MappingNode {
 				*want = yaml.Node{Kind: yaml.MappingNode}
@@ -195,6 +201,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 		return refusal(b.Path)
 	}
 
+	// Find the line below which the block goes, and its indentation. The defaults are those for an empty list.
 	line := key.Line
 	indent := indentation(s.lines[line-1]) + 2
 	switch {
@@ -223,6 +230,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	}
 	s.insertAfter(line, indent, head+strings.TrimSuffix(b.Items, "\n")+"\n"+endMarker)
 
+	// Add the same entries to the expected content.
 	wanted := Get(want, b.Path...)
 	*wanted = *Sequence(slices.Insert(wanted.Content, at, items...)...)
 	return nil
@@ -256,7 +264,8 @@ func flowEntries(items []*yaml.Node) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		out.WriteString(strings.TrimSuffix(strings.TrimPrefix(text, "["), "]\n") + ",\n")
+		withoutBrackets := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]\n")
+		out.WriteString(withoutBrackets + ",\n")
 	}
 	return out.String(), nil
 }
@@ -281,7 +290,8 @@ func CommentOut(text []byte, path []string, isObsolete func(*yaml.Node) bool) ([
 		}
 		first := original.dashLine(item)
 		indent := indentation(original.lines[first-1])
-		for i := first - 1; i < original.lastLine(&yaml.Node{Line: first}, indent); i++ {
+		last := original.lastLine(&yaml.Node{Line: first}, indent)
+		for i := first - 1; i < last; i++ {
 			edited.lines[i] = replacedMarker + original.lines[i]
 		}
 	}

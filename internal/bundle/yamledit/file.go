@@ -70,11 +70,15 @@ func overwrite(path string, text, old []byte, backup string) error {
 		return errors.Join(f.Truncate(int64(len(content))), f.Sync())
 	}
 
-	switch err = fill(text); {
-	case err == nil:
-	case fill(old) == nil:
+	err = fill(text)
+	if err == nil {
+		return f.Close()
+	}
+
+	// The file can be written in part. Try to restore the old content.
+	if fill(old) == nil {
 		err = fmt.Errorf("%s is unchanged: %w", path, err)
-	default:
+	} else {
 		err = fmt.Errorf("%s is damaged: %w: copy %s over it before you reload its service", path, err, backup)
 	}
 	return errors.Join(err, f.Close())

@@ -67,10 +67,13 @@ func (s *source) cut(n *yaml.Node) (before, from string) {
 
 // lastLine returns the last line of a node whose key or dash has this indentation.
 func (s *source) lastLine(n *yaml.Node, indent int) int {
+	// Start at the line on which the last value inside the node begins.
 	for len(n.Content) > 0 {
 		n = n.Content[len(n.Content)-1]
 	}
 	last := min(n.Line, len(s.lines))
+
+	// The lines below it belong to the node while they are indented more deeply, or close a bracket. Other comments are skipped.
 	for i := last; i < len(s.lines); i++ {
 		content := strings.TrimSpace(s.lines[i])
 		switch {

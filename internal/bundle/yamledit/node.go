@@ -48,9 +48,12 @@ func parseAsWritten(text []byte) (*yaml.Node, error) {
 		return nil, Redact(err)
 	}
 
-	if err := decoder.Decode(&second); err == nil && second.Content[0].Tag != nullTag {
+	// A final --- with nothing after it is an empty second document, which is allowed.
+	err = decoder.Decode(&second)
+	if err == nil && second.Content[0].Tag != nullTag {
 		return nil, fmt.Errorf("line %d: a second YAML document begins: remove it", second.Line)
-	} else if err != nil && !errors.Is(err, io.EOF) {
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, Redact(err)
 	}
 	if document.Content[0].Kind != yaml.MappingNode {

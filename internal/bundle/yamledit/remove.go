@@ -51,7 +51,8 @@ func Remove(text, original []byte, commented string, others ...[]string) ([]byte
 	if err != nil {
 		return nil, err
 	}
-	if before != nil && Canonical(before) == Canonical(after) && bytes.Equal(withoutLayout(original), withoutLayout(s.bytes())) {
+	hasOriginalContent := before != nil && Canonical(before) == Canonical(after)
+	if hasOriginalContent && bytes.Equal(withoutLayout(original), withoutLayout(s.bytes())) {
 		return original, nil
 	}
 	return s.bytes(), nil
@@ -93,7 +94,8 @@ func (s *source) joinBrackets(original []string) {
 			continue
 		}
 
-		next := i + slices.IndexFunc(s.lines[i:], func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), endMarker) }) + 1
+		isEndMarker := func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), endMarker) }
+		next := i + slices.IndexFunc(s.lines[i:], isEndMarker) + 1 // the line below the block
 		if next == len(s.lines) {
 			return
 		}
@@ -122,7 +124,12 @@ func (s *source) removeEmptyKey(path []string) {
 
 // removeLastLineEnd undoes the line end that Merge has added to the last line of the original.
 func (s *source) removeLastLineEnd(original []string) {
-	if last := len(s.lines) - 1; last >= 0 && len(original) > 0 && s.lines[last] == original[len(original)-1]+s.newline {
-		s.lines[last] = original[len(original)-1]
+	if len(s.lines) == 0 || len(original) == 0 {
+		return
+	}
+	last := len(s.lines) - 1
+	originalLast := original[len(original)-1]
+	if s.lines[last] == originalLast+s.newline {
+		s.lines[last] = originalLast
 	}
 }

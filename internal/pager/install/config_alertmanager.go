@@ -18,6 +18,35 @@ func (c Config) alertmanager() ([]byte, error) {
 		return nil, err
 	}
 
+	doc.Receivers = append(doc.Receivers, object{"name": pager.HeartbeatReceiver}, object{"name": pager.EveryReceiver})
+	hooks := c.relayWebhooks()
+	for _, receiver := range doc.Receivers {
+		delete(receiver, "webhook_configs")
+		if own := hooks[receiver["name"].(string)]; own != nil {
+			receiver["webhook_configs"] = own
+		}
+	}
+
+	// Alertmanager retries a message that failed at the next group_interval.
+	routes, _ := doc.Route["routes"].([]any)
+	for _, r := range routes {
+		if route, ok := r.(object); ok && route["receiver"] == pager.PageReceiver {
+			route["group_interval"] = relay.RetryInterval.String()
+		}
+	}
+	doc.Route["routes"] = append(pagerRoutes(), routes...)
+
+	// While the cluster is switched off by `quorate shutdown`, Quorate's alerts are suppressed, except those about hardware and boots.
+	doc.Inhibit = append(doc.Inhibit, object{
+		"source_matchers": []string{"alertname = " + pager.OffAlert},
+		"target_matchers": []string{`subject =~ ".+"`, "subject != hardware", "subject != " + relay.EventSubject},
+		"equal":           []string{"cluster"},
+	})
+	return marshal(doc)
+}
+
+// relayWebhooks returns the webhook_configs that point to the relay, by the name of their receiver.
+func (c Config) relayWebhooks() map[string][]object {
 	hooks := map[string][]object{}
 	for _, hook := range relay.Webhooks(c.Notify) {
 		for _, name := range hook.Receivers {
@@ -28,51 +57,60 @@ func (c Config) alertmanager() ([]byte, error) {
 			})
 		}
 	}
+	return hooks
+}
 
-	doc.Receivers = append(doc.Receivers, object{"name": pager.HeartbeatReceiver}, object{"name": pager.EveryReceiver})
-	for _, r := range doc.Receivers {
-		delete(r, "webhook_configs")
-		if h := hooks[r["name"].(string)]; h != nil {
-			r["webhook_configs"] = h
-		}
+// pagerRoutes returns the routes that a pager has in front of those of the example configuration.
+func pagerRoutes() []any {
+	// Alertmanager repeats a message at the first group_interval after repeat_interval. So the heartbeat is sent once a minute.
+	heartbeat := object{
+		"matchers":        []string{"alertname = " + pager.HeartbeatAlert},
+		"receiver":        pager.HeartbeatReceiver,
+		"group_wait":      "0s",
+		"group_interval":  "1m",
+		"repeat_interval": "50s",
 	}
 
-	routes, _ := doc.Route["routes"].([]any)
-	for _, r := range routes {
-		if r, ok := r.(object); ok && r["receiver"] == pager.PageReceiver {
-			r["group_interval"] = relay.RetryInterval.String()
-		}
+	// If messages to one address fail, the alert about that goes to all addresses, so that it arrives at those that work.
+	undelivered := object{
+		"matchers":        []string{"alertname = " + pager.UndeliveredAlert},
+		"receiver":        pager.EveryReceiver,
+		"group_by":        []string{"alertname", "to"},
+		"group_wait":      "15s",
+		"group_interval":  "1m",
+		"repeat_interval": "1d",
 	}
 
-	doc.Route["routes"] = append([]any{object{
-		"matchers": []string{"alertname = " + pager.HeartbeatAlert}, "receiver": pager.HeartbeatReceiver,
-		// A repetition is due at the first interval after it: once a minute.
-		"group_wait": "0s", "group_interval": "1m", "repeat_interval": "50s",
-	}, object{
-		// The other receivers report that one of them does not get its messages.
-		"matchers": []string{"alertname = " + pager.UndeliveredAlert}, "receiver": pager.EveryReceiver, "group_by": []string{"alertname", "to"},
-		"group_wait": "15s", "group_interval": "1m", "repeat_interval": "1d",
-	}, object{
-		// Each node has its own test alert. In a common group, each of them would cause messages for all others.
-		"matchers": []string{"alertname = " + pager.TestAlert}, "receiver": pager.PageReceiver, "group_by": []string{"alertname", "instance", "test"},
-		"group_wait": "0s", "group_interval": "1m", "repeat_interval": "1d",
-	}, object{
-		// The pagers can see different ones of these. In a common group, each would send its own list again and again.
-		"matchers": []string{"subject = pager"}, "group_by": []string{"cluster", "alertname"},
-	}, object{
-		// A new event can wait for the end of an outage, or for an older pager. It is tried again at this interval.
-		// An event that the user has made critical takes the route for critical alerts, which has a short interval too.
-		"matchers": []string{"subject = " + relay.EventSubject, "severity != critical"}, "group_interval": "1m",
-	}, object{
-		// The message about a shutdown must leave before the router and the pager go off.
-		"matchers": []string{fmt.Sprintf(`alertname =~ "%s|%s"`, pager.ShutdownAlert, pager.StartedAlert), "severity = warning"},
-		"group_by": []string{"cluster", "alertname"}, "group_wait": "0s", "group_interval": "1m",
-	}}, routes...)
+	// Each node has its own test alert. In a common group, each new test alert would send the others again.
+	test := object{
+		"matchers":        []string{"alertname = " + pager.TestAlert},
+		"receiver":        pager.PageReceiver,
+		"group_by":        []string{"alertname", "instance", "test"},
+		"group_wait":      "0s",
+		"group_interval":  "1m",
+		"repeat_interval": "1d",
+	}
 
-	doc.Inhibit = append(doc.Inhibit, object{
-		"source_matchers": []string{"alertname = " + pager.OffAlert},
-		"target_matchers": []string{`subject =~ ".+"`, "subject != hardware", "subject != " + relay.EventSubject},
-		"equal":           []string{"cluster"},
-	})
-	return marshal(doc)
+	// Two pagers can have different alerts about the pagers. In a common group, each pager would send its own list again and again.
+	aboutPagers := object{
+		"matchers": []string{"subject = pager"},
+		"group_by": []string{"cluster", "alertname"},
+	}
+
+	// The relay can hold back the message about an event, such as a boot, until an outage is over or an older pager has sent it. A short
+	// group_interval makes Alertmanager retry soon. An event that the user has made critical takes the route for critical alerts,
+	// which has a short interval too.
+	events := object{
+		"matchers":       []string{"subject = " + relay.EventSubject, "severity != critical"},
+		"group_interval": "1m",
+	}
+
+	// The message about `quorate shutdown` must be sent before the router and the pager go off, so it has no group_wait.
+	shutdown := object{
+		"matchers":       []string{fmt.Sprintf(`alertname =~ "%s|%s"`, pager.ShutdownAlert, pager.StartedAlert), "severity = warning"},
+		"group_by":       []string{"cluster", "alertname"},
+		"group_wait":     "0s",
+		"group_interval": "1m",
+	}
+	return []any{heartbeat, undelivered, test, aboutPagers, events, shutdown}
 }

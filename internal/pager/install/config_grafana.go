@@ -23,11 +23,15 @@ func GrafanaProvisioning() []string {
 
 // Grafana returns the files for a Grafana on the node: the dashboards, and the pager as data source.
 func (c Config) Grafana(node string) ([]File, error) {
-	here := strings.NewReplacer(
-		"localhost:9090", pager.Local(pager.PrometheusPort), "localhost:9093", pager.Local(pager.AlertmanagerPort), "/etc/prometheus/quorate", pager.Dir,
-		// Grafana replaces a data source of the same name, and does not start with two default ones.
-		"name: Prometheus", "name: Quorate Prometheus", "name: Alertmanager", "name: Quorate Alertmanager",
-		"uid: quorate-", "uid: quorate-pager-", "isDefault: true", "isDefault: false",
+	forPager := strings.NewReplacer(
+		"localhost:9090", pager.Local(pager.PrometheusPort),
+		"localhost:9093", pager.Local(pager.AlertmanagerPort),
+		"/etc/prometheus/quorate", pager.Dir,
+		// The user's data sources must survive: Grafana replaces one with the same name, and does not start with two default ones.
+		"name: Prometheus", "name: Quorate Prometheus",
+		"name: Alertmanager", "name: Quorate Alertmanager",
+		"uid: quorate-", "uid: quorate-pager-",
+		"isDefault: true", "isDefault: false",
 	)
 
 	var out []File
@@ -36,7 +40,7 @@ func (c Config) Grafana(node string) ([]File, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, File{path, "0644", []byte(here.Replace(string(text))), GrafanaUnit})
+		out = append(out, File{path, "0644", []byte(forPager.Replace(string(text))), GrafanaUnit})
 	}
 
 	pages, err := readFiles(dashboardjson.Files())

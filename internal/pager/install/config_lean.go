@@ -37,17 +37,12 @@ var word = regexp.MustCompile(`[A-Za-z_:][A-Za-z0-9_:]*`)
 
 // dropUnread returns the rules of Prometheus that keep only the metrics that a rule file, a dashboard or a command names.
 func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
-	texts, err := readFiles(dashboardjson.Files())
+	dashboards, err := readFiles(dashboardjson.Files())
 	if err != nil {
 		return nil, err
 	}
-	named := map[string]bool{}
-	for _, text := range slices.Concat(slices.Collect(maps.Values(rules)), slices.Collect(maps.Values(texts))) {
-		// In JSON, a name can follow the escape of a line end.
-		for _, name := range word.FindAllString(strings.ReplaceAll(string(text), `\n`, " "), -1) {
-			named[name] = true
-		}
-	}
+	named := wordsIn(rules)
+	maps.Copy(named, wordsIn(dashboards))
 
 	keep := readByCommands()
 	for _, name := range ExportedNames() {
@@ -71,6 +66,19 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 		all = append(all, relabelConfig{Source: []string{"__name__", "id"}, Regex: "pve_disk_(?:usage|size)_bytes;(?:qemu|lxc)/.+", Action: "drop"})
 	}
 	return all, nil
+}
+
+// wordsIn returns the set of all words in some files that can be the name of a metric.
+func wordsIn(files map[string][]byte) map[string]bool {
+	words := map[string]bool{}
+	for _, text := range files {
+		// In a JSON string, a name can directly follow the escape \n. The n must not become part of the name.
+		plain := strings.ReplaceAll(string(text), `\n`, " ")
+		for _, name := range word.FindAllString(plain, -1) {
+			words[name] = true
+		}
+	}
+	return words
 }
 
 // ExportedNames returns the names of all series of the collectors.

@@ -62,7 +62,24 @@ func (c Config) ListUnknownMetrics() (unknown []UnknownMetric, err error) {
 		return nil, nil
 	}
 
-	c.Alerts = alertconfig.Config{}
+	known, err := c.knownMetrics(own)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range own {
+		for _, name := range MetricsIn(r.Expr) {
+			if !slices.Contains(known, name) && !unlisted.MatchString(name) {
+				unknown = append(unknown, UnknownMetric{Name: name, Line: r.Line, Suggestion: similarMetric(name, known)})
+			}
+		}
+	}
+	return unknown, nil
+}
+
+// knownMetrics returns the sorted names that the exporter exports, that the shipped rules record or read, and that the user's rules record.
+func (c Config) knownMetrics(own []alertconfig.OwnRule) ([]string, error) {
+	c.Alerts = alertconfig.Config{} // to get the shipped rules without the user's changes
 	shipped, err := c.ruleFiles(Limits{})
 	if err != nil {
 		return nil, err
@@ -85,23 +102,15 @@ func (c Config) ListUnknownMetrics() (unknown []UnknownMetric, err error) {
 		known = append(known, r.Record)
 	}
 	slices.Sort(known)
-	known = slices.Compact(known)
-
-	for _, r := range own {
-		for _, name := range MetricsIn(r.Expr) {
-			if !slices.Contains(known, name) && !unlisted.MatchString(name) {
-				unknown = append(unknown, UnknownMetric{Name: name, Line: r.Line, Suggestion: similarMetric(name, known)})
-			}
-		}
-	}
-	return unknown, nil
+	return slices.Compact(known), nil
 }
 
 // similarMetric returns a suggestion in brackets, or "".
 func similarMetric(name string, known []string) (suggestion string) {
-	least := 4
+	const maxDistance = 3
+	least := maxDistance + 1
 	for _, k := range known {
-		if len(name) > 2*len(k) {
+		if len(name) > 2*len(k) { // k is far too short to be what the user meant
 			continue
 		}
 		if distance := levenshtein.ComputeDistance(name, k); distance < least {

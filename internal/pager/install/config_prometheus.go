@@ -101,7 +101,8 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 	if err := doc.Global.Encode(shipped.Global); err != nil {
 		return nil, err
 	}
-	doc.Alerting.Alertmanagers = []alertmanagerConfig{{Static: []staticConfig{{Targets: []string{pager.Local(pager.AlertmanagerPort)}}}}}
+	localAlertmanager := staticConfig{Targets: []string{pager.Local(pager.AlertmanagerPort)}}
+	doc.Alerting.Alertmanagers = []alertmanagerConfig{{Static: []staticConfig{localAlertmanager}}}
 
 	var unread []relabelConfig
 	if limits.Lean {
@@ -116,10 +117,12 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 		job.Metrics = unread
 		doc.Scrapes = append(doc.Scrapes, job)
 	}
+
+	const prometheusMetrics = "go_memstats_next_gc_bytes|prometheus_tsdb_head_series|prometheus_rule_evaluation_failures_total|" +
+		"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"
 	doc.Scrapes = append(doc.Scrapes,
 		c.ownJob(self, pager.RelayJob, pager.RelayPort, ""),
-		c.ownJob(self, pager.PrometheusJob, pager.PrometheusPort, "go_memstats_next_gc_bytes|prometheus_tsdb_head_series|prometheus_rule_evaluation_failures_total|"+
-			"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"),
+		c.ownJob(self, pager.PrometheusJob, pager.PrometheusPort, prometheusMetrics),
 		c.ownJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, "alertmanager_cluster_members"),
 	)
 
@@ -142,8 +145,14 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 		job.Params = map[string][]string{}
 	}
 
+	// ofOwnNode sets a URL parameter only for the exporter on the pager's own node.
 	ofOwnNode := func(parameter, value string) relabelConfig {
-		return relabelConfig{Source: []string{"instance"}, Regex: regexp.QuoteMeta(self.Name) + ":[0-9]+", Target: "__param_" + parameter, Replacement: value}
+		return relabelConfig{
+			Source:      []string{"instance"},
+			Regex:       regexp.QuoteMeta(self.Name) + ":[0-9]+",
+			Target:      "__param_" + parameter,
+			Replacement: value,
+		}
 	}
 	job.Params["copies"] = []string{strconv.Itoa(copies)}
 	job.Targets = []relabelConfig{ofOwnNode("copies", "all")}
@@ -189,7 +198,7 @@ func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 	}
 	r.URL = u.String()
 
-	literal := strings.NewReplacer("$", "$$")
+	literal := strings.NewReplacer("$", "$$")                                                // in a replacement, a single $ refers to a group of the regex
 	r.Labels = []relabelConfig{{Target: "cluster", Replacement: literal.Replace(c.Cluster)}} // some recorded series have no cluster
 	if c.Settings.ReplicaLabel != "" {
 		r.Labels = append(r.Labels, relabelConfig{Target: c.Settings.ReplicaLabel, Replacement: literal.Replace(self.Name)})

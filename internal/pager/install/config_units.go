@@ -66,6 +66,7 @@ func (c Config) prometheusService(limits Limits) []byte {
 			fmt.Sprintf(" --query.max-samples=%d", memory*samplesPerGibibyte/1024)+queryLimits,
 		"ExecReload=/bin/kill -HUP $MAINPID")
 
+	// Prometheus also starts the service that updates its targets.
 	unit := c.service("Prometheus", fmt.Sprint(memory, "M"), settings...)
 	return bytes.Replace(unit, []byte("\nWants="), []byte("\nWants="+pager.TargetsUnit+" "), 1)
 }

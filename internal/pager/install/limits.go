@@ -60,16 +60,24 @@ type Limits struct {
 
 // Limits returns the limits for the size of the cluster, the disk of a node and the settings.
 func (c Config) Limits(disk Disk) Limits {
-	l := Limits{Series: allSeries().of(len(c.Nodes), c.Guests), Retention: c.Settings.Retention, Disk: c.Settings.DiskLimit, Memory: c.Settings.MemoryLimit}
+	l := Limits{
+		Series:    allSeries().of(len(c.Nodes), c.Guests),
+		Retention: c.Settings.Retention,
+		Disk:      c.Settings.DiskLimit,
+		Memory:    c.Settings.MemoryLimit,
+	}
 	if l.Series > leanAbove && !c.Settings.KeepAllSeries {
 		l.Lean = true
 		l.Series = leanSeries().of(len(c.Nodes), c.Guests)
 	}
+
+	// Choose each limit that the user has not set.
 	if l.Retention == 0 {
 		l.Retention = defaultRetention
 	}
 	if l.Memory == 0 {
-		l.Memory = (baseMemory + int64(l.Series)*memoryPerSeries + gibibyte - 1) / gibibyte * gibibyte
+		needed := baseMemory + int64(l.Series)*memoryPerSeries
+		l.Memory = (needed + gibibyte - 1) / gibibyte * gibibyte // rounded up to whole GiB
 	}
 	if l.Disk == 0 {
 		l.Disk = disk.limitFor(l.bytesFor(time.Duration(l.Retention)))
@@ -84,24 +92,30 @@ func (l Limits) bytesFor(d time.Duration) int64 {
 // limitFor returns a limit for some data, of at most a quarter of the room. It is a power of two, so that each run of setup does not
 // find another one. It is not below the installed limit while that is safe, because Prometheus would delete data.
 func (d Disk) limitFor(needed int64) int64 {
-	limit := max(gibibyte, int64(1)<<bits.Len64(uint64(needed)))
+	limit := max(gibibyte, powerOfTwoAbove(needed))
 	if d == (Disk{}) {
 		return limit
 	}
-	room := (d.Free + d.Used) / 4
-	limit = max(leastDisk, min(limit, int64(1)<<bits.Len64(uint64(room))>>1))
+
+	quarter := (d.Free + d.Used) / 4
+	limit = min(limit, powerOfTwoAbove(quarter)/2)
+	limit = max(limit, leastDisk)
 	if d.Limit > limit && d.Fits(d.Limit) {
 		return d.Limit
 	}
 	return limit
 }
 
+// powerOfTwoAbove returns the smallest power of two that is greater than n.
+func powerOfTwoAbove(n int64) int64 { return 1 << bits.Len64(uint64(n)) }
+
 // Fits reports whether data up to a limit leaves half of the free space.
 func (d Disk) Fits(limit int64) bool { return d == (Disk{}) || limit-d.Used <= d.Free/2 }
 
 // Kept returns the estimated time for which the pager has data.
 func (l Limits) Kept() time.Duration {
-	days := (float64(l.Disk)/float64(max(l.Series, 1)) - logBytesPerSeries) / bytesPerSeriesAndDay
+	diskPerSeries := float64(l.Disk) / float64(max(l.Series, 1))
+	days := (diskPerSeries - logBytesPerSeries) / bytesPerSeriesAndDay
 	if days >= time.Duration(l.Retention).Hours()/24 {
 		return time.Duration(l.Retention)
 	}
@@ -110,8 +124,9 @@ func (l Limits) Kept() time.Duration {
 
 // String describes the limits for a plan.
 func (l Limits) String() string {
+	roundedSeries := (l.Series + 500) / 1000 * 1000
 	return fmt.Sprintf("Prometheus stores about %d series for %s, in at most %s on disk and %s of memory",
-		(l.Series+500)/1000*1000, human.Days(l.Kept()), human.Size(l.Disk), human.Size(l.Memory))
+		roundedSeries, human.Days(l.Kept()), human.Size(l.Disk), human.Size(l.Memory))
 }
 
 var diskFlag = regexp.MustCompile(`--storage\.tsdb\.retention\.size=(\d+)([MG])B`)

@@ -131,10 +131,14 @@ func parseLimit(flag, text string, stored, least int64) (int64, error) {
 	case "auto":
 		return 0, nil
 	}
-	number := strings.TrimSuffix(strings.TrimSuffix(strings.ToUpper(strings.ReplaceAll(text, " ", "")), "B"), "I")
-	size, err := units.ParseBase2Bytes(number + "iB")
+
+	// Reduce 2G, 2gb and 2 GiB to 2G, and parse that as 2GiB.
+	short := strings.ToUpper(strings.ReplaceAll(text, " ", ""))
+	short = strings.TrimSuffix(short, "B")
+	short = strings.TrimSuffix(short, "I")
+	size, err := units.ParseBase2Bytes(short + "iB")
 	if err != nil || int64(size) < least {
 		return 0, fmt.Errorf("%s: expected auto, or a size of at least %dM such as 4G, got %q", flag, least/mebibyte, text)
 	}
-	return int64(size) / mebibyte * mebibyte, nil
+	return int64(size) / mebibyte * mebibyte, nil // rounded down to whole MiB
 }

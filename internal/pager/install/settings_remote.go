@@ -26,7 +26,7 @@ func parseRemoteWrite(given string, read func(string) ([]byte, error)) (string, 
 	}
 
 	data, err := read(given)
-	if err != nil && strings.Contains(given, "@") {
+	if err != nil && strings.Contains(given, "@") { // given can be a URL with a password, which err would quote
 		return "", errors.New("expected a URL that begins with http:// or https://, or a file with such a URL")
 	}
 	if err != nil {
@@ -55,7 +55,9 @@ func readStoreLine(address, line string) (string, error) {
 	if found := passwordLine.FindStringSubmatch(line); found != nil {
 		return withPassword(address, found[1])
 	}
-	line = textfile.Unquote(strings.TrimSpace(strings.Join(textfile.Lines([]byte(line)), " ")))
+
+	content := strings.Join(textfile.Lines([]byte(line)), " ") // without a comment
+	line = textfile.Unquote(strings.TrimSpace(content))
 	if line == "" {
 		return address, nil
 	}
@@ -100,6 +102,7 @@ func parseStoreURL(address string) (*url.URL, error) {
 	}
 
 	u, err := url.Parse(address)
+	// An unescaped #, / or ? in a password ends the host early. The rest of the password then shows up in the fragment, path or query.
 	invalid := err != nil || u.Fragment != "" || strings.Contains(u.Path+u.RawQuery, "@")
 	switch {
 	case strings.Contains(address, " "):

@@ -97,8 +97,10 @@ func (all targets) withNew(self string, m pve.Members) targets {
 // follow returns the targets for the members of the cluster. Only a node with quorum knows them. A node that has left the cluster
 // keeps its targets, because a pager without any would end all alerts.
 func (all targets) follow(m pve.Members) targets {
-	_, isOwn := all.find(m.Node)
-	if isMember, _ := m.Has(m.Node); m.Name == "" || !m.Quorate || !isMember || !isOwn {
+	_, hasOwnTarget := all.find(m.Node)
+	selfIsMember, _ := m.Has(m.Node)
+	isInQuorateCluster := m.Name != "" && m.Quorate && selfIsMember
+	if !isInQuorateCluster || !hasOwnTarget {
 		return all
 	}
 	var kept targets
@@ -122,6 +124,7 @@ const followEvery = 10 * time.Second
 
 // Run updates the file until ctx ends. While the members cannot be read, the file stays as it is.
 func (f Follower) Run(ctx context.Context) {
+	// A read of /etc/pve can hang. The Flight then starts no second read beside it.
 	reading := source.NewFlight[pve.Members](source.NewStats("pmxcfs", nil), 0)
 	problems := source.NewChangeLog(f.Log, "cannot update the list of nodes", "the list of nodes is updated again")
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, followEvery) {

@@ -146,16 +146,7 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 			}
 			one.labels["severity"] = value.Value
 		case "labels":
-			return eachKey(value, "labels as NAME: VALUE", func(label, text *yaml.Node) error {
-				if yamlfile.IsNull(text) {
-					return errorAt(label.Line, "the label %.40q has no value", label.Value)
-				}
-				if err := CheckLabel(label.Value, text.Value); err != nil {
-					return errorAt(label.Line, "%v", err)
-				}
-				one.labels[label.Value] = text.Value
-				return nil
-			})
+			return eachKey(value, "labels as NAME: VALUE", one.readLabel)
 		default:
 			return unknownKey(key, keys)
 		}
@@ -164,6 +155,18 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 
 	c.changes = append(c.changes, one)
 	return err
+}
+
+// readLabel checks one entry below labels:, and adds it to the change.
+func (c *change) readLabel(name, value *yaml.Node) error {
+	if yamlfile.IsNull(value) {
+		return errorAt(name.Line, "the label %.40q has no value", name.Value)
+	}
+	if err := CheckLabel(name.Value, value.Value); err != nil {
+		return errorAt(name.Line, "%v", err)
+	}
+	c.labels[name.Value] = value.Value
+	return nil
 }
 
 // readGroups checks what Prometheus does not: Alertmanager chooses the receiver by the label severity.
@@ -177,27 +180,37 @@ func (c *Config) readGroups(groups *yaml.Node) error {
 			return errorAt(g.Line, "expected a group with name: and a list rules:")
 		}
 		for _, r := range group.Rules {
-			if slip := slipInRule(r); slip != nil {
-				return errorAt(slip.Line, "%s", slip.Text)
+			if err := c.readRule(r); err != nil {
+				return err
 			}
-
-			var rule struct {
-				Alert  string
-				Record string
-				Expr   yaml.Node
-				Labels map[string]string
-			}
-			if r.Decode(&rule) != nil {
-				return errorAt(r.Line, "expected a rule with alert: or record:, expr: and labels:")
-			}
-			if rule.Alert != "" && !slices.Contains([]string{"critical", "warning", "info"}, rule.Labels["severity"]) {
-				return errorAt(r.Line, "the alert %.40q needs the label severity, with the value critical, warning or info", rule.Alert)
-			}
-			c.own = append(c.own, OwnRule{Record: rule.Record, Expr: rule.Expr.Value, Line: rule.Expr.Line})
 		}
 	}
 
 	c.groups = groups
+	return nil
+}
+
+// readRule records one of the user's rules. An alert must have a known severity, because Alertmanager chooses the receiver by that label.
+// Prometheus does not check that.
+func (c *Config) readRule(node yaml.Node) error {
+	if slip := slipInRule(node); slip != nil {
+		return errorAt(slip.Line, "%s", slip.Text)
+	}
+
+	var rule struct {
+		Alert  string
+		Record string
+		Expr   yaml.Node
+		Labels map[string]string
+	}
+	if node.Decode(&rule) != nil {
+		return errorAt(node.Line, "expected a rule with alert: or record:, expr: and labels:")
+	}
+	if rule.Alert != "" && !slices.Contains([]string{"critical", "warning", "info"}, rule.Labels["severity"]) {
+		return errorAt(node.Line, "the alert %.40q needs the label severity, with the value critical, warning or info", rule.Alert)
+	}
+
+	c.own = append(c.own, OwnRule{Record: rule.Record, Expr: rule.Expr.Value, Line: rule.Expr.Line})
 	return nil
 }
 

@@ -73,6 +73,7 @@ func (c Config) change(files map[string][]byte, names rulegen.Names, pagerFiles 
 		return err
 	}
 
+	// The shipped rules are generated again with the changes.
 	changes := map[string]rulegen.Change{}
 	for _, one := range c.changes {
 		changes[one.alert] = rulegen.Change{Off: one.off, For: one.hold, Threshold: one.threshold}
@@ -87,6 +88,7 @@ func (c Config) change(files map[string][]byte, names rulegen.Names, pagerFiles 
 		}
 	}
 
+	// The pager's own files have no generator, so they are edited.
 	for name := range pagerFiles {
 		if !parsed[name].edit(changes) {
 			continue
@@ -186,7 +188,8 @@ func withExpressions(n *yaml.Node, rename func(string) string) *yaml.Node {
 	changed.Content = nil
 	for i, child := range n.Content {
 		child = withExpressions(child, rename)
-		if n.Kind == yaml.MappingNode && i%2 == 1 && n.Content[i-1].Value == "expr" {
+		isMappingValue := n.Kind == yaml.MappingNode && i%2 == 1 // keys and values alternate
+		if isMappingValue && n.Content[i-1].Value == "expr" {
 			child.Value = rename(child.Value)
 		}
 		changed.Content = append(changed.Content, child)

@@ -62,7 +62,8 @@ func rulesUseLabel(name string) (bool, error) {
 				continue
 			}
 			for _, found := range labelUse.FindAllStringSubmatch(line, -1) {
-				if slices.Contains(word.FindAllString(strings.Join(found[1:], " "), -1), name) {
+				captured := strings.Join(found[1:], " ")
+				if slices.Contains(word.FindAllString(captured, -1), name) {
 					return true, nil
 				}
 			}
@@ -106,6 +107,7 @@ func EditAlerts(files map[string][]byte, edit func(*alerts.Rule)) error {
 		files[name] = edited
 	}
 
+	// The rules that read the series ALERTS must drop the added labels too.
 	list := strings.Join(append([]string{ownLabelsRemoved}, slices.Sorted(maps.Keys(added))...), ", ")
 	for name, text := range files {
 		if name != OwnFile {
