@@ -27,8 +27,8 @@ alerting:
         - targets: ['localhost:9093']
 `
 
-// usualDir is the path of the bundle in the shipped files. compose.yaml mounts it there.
-const usualDir = "/etc/prometheus/quorate"
+// defaultMountPath is the path of the bundle in the shipped files. compose.yaml mounts it there.
+const defaultMountPath = "/etc/prometheus/quorate"
 
 // UseContainerPaths gives the CA and password files in dir the paths that they have in the containers. It returns the other files,
 // which need mounts of their own.
@@ -36,7 +36,7 @@ func (c *Content) UseContainerPaths(dir string) (outside []string, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, err
 	}
-	return useContainerPaths(c.Jobs, dir, cmp.Or(c.MountedAt, usualDir)), nil
+	return useContainerPaths(c.Jobs, dir, cmp.Or(c.MountedAt, defaultMountPath)), nil
 }
 
 func useContainerPaths(jobs []Job, dir, mountedAt string) (outside []string) {
@@ -78,7 +78,7 @@ func (c Content) Files(compose bool) (map[string][]byte, error) {
 	}
 	if c.MountedAt != "" {
 		for name, text := range files {
-			files[name] = bytes.ReplaceAll(text, []byte(usualDir), []byte(path.Clean(c.MountedAt)))
+			files[name] = bytes.ReplaceAll(text, []byte(defaultMountPath), []byte(path.Clean(c.MountedAt)))
 		}
 	}
 

@@ -7,9 +7,9 @@ import (
 	"github.com/quorate/quorate/internal/manual"
 )
 
-// runningExporter finds one exporter of a cluster that answers. The scrape of a lost node can fail after the alert has begun, so it
+// runningExporterQuery finds one exporter of a cluster that answers. The scrape of a lost node can fail after the alert has begun, so it
 // prefers the members of the quorate partition, and then the newest answer.
-const runningExporter = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}` +
+const runningExporterQuery = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}` +
 	` and on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 1)` +
 	` or timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}) > 0`
 
@@ -20,7 +20,7 @@ func (s Settings) linkBases() (rules, dashboards string, err error) {
 		base, err := manual.ParseBase(s.RunbookURL)
 		return base, base, err
 	}
-	query := strings.ReplaceAll(runningExporter, `job="proxmox"`, fmt.Sprintf("job=%q", s.Names().NodeJob))
+	query := strings.ReplaceAll(runningExporterQuery, `job="proxmox"`, fmt.Sprintf("job=%q", s.Names().NodeJob))
 	if len(s.Clusters) == 0 {
 		return "http://" + instanceOf("(printf `"+query+"` $labels.cluster)", "NODE:"+exporterPort), "", nil
 	}

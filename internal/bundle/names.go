@@ -56,8 +56,8 @@ func (s Settings) BesideOthers() Settings {
 	return s
 }
 
-// alsoReading returns settings whose rules also read a job.
-func (s Settings) alsoReading(job string) Settings {
+// withJob returns settings whose rules also read a job.
+func (s Settings) withJob(job string) Settings {
 	read := s.Names().Jobs()
 	if slices.Contains(read, job) {
 		return s

@@ -55,7 +55,7 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 		m.Notes = append(m.Notes, fmt.Sprintf("With %s, the metrics of Ceph get the label job=%q.", ScrapeFile, s.cephJob()))
 	}
 	for _, job := range jobs {
-		s = s.alsoReading(job.Static[0].Labels["job"])
+		s = s.withJob(job.Static[0].Labels["job"])
 	}
 	if s.MountedAt != "" {
 		useContainerPaths(jobs, f.BundleDir, s.MountedAt)
@@ -117,7 +117,7 @@ func (f PrometheusFile) hasOtherJobs(root *yaml.Node, theirs []Job) bool {
 	if slices.ContainsFunc(theirs, func(j Job) bool { return j.Name != "prometheus" }) {
 		return true
 	}
-	ours := f.places(ScrapeFile)
+	ours := f.pathsOf(ScrapeFile)
 	return slices.ContainsFunc(f.patterns(root, "scrape_config_files"), func(pattern string) bool { return !slices.Contains(ours, pattern) })
 }
 
@@ -206,7 +206,7 @@ func (f PrometheusFile) blocks(root *yaml.Node, jobs []Job) (all []yamledit.Bloc
 // includes reports whether a pattern below key matches a name in the bundle.
 func (f PrometheusFile) includes(root *yaml.Node, key, name string) bool {
 	for _, pattern := range f.patterns(root, key) {
-		for _, file := range f.places(name) {
+		for _, file := range f.pathsOf(name) {
 			if matches, err := filepath.Match(pattern, file); err == nil && matches {
 				return true
 			}
@@ -215,8 +215,8 @@ func (f PrometheusFile) includes(root *yaml.Node, key, name string) bool {
 	return false
 }
 
-// places returns the paths of a name in the bundle, here and in a container.
-func (f PrometheusFile) places(name string) []string {
+// pathsOf returns the paths of a name in the bundle, here and in a container.
+func (f PrometheusFile) pathsOf(name string) []string {
 	all := []string{filepath.Join(f.BundleDir, name)}
 	if f.mountedAt != "" {
 		all = append(all, filepath.Join(f.mountedAt, name))

@@ -70,10 +70,10 @@ func withSeverity(all []alert, severity string) []alert {
 	return filter(all, func(a alert) bool { return a["severity"] == severity })
 }
 
-// sent returns the alerts that cause messages.
-func sent(all []alert) []alert {
+// withoutInfo returns the alerts that cause messages.
+func withoutInfo(all []alert) []alert {
 	return filter(all, func(a alert) bool { return a["severity"] != "info" })
 }
 
-// someNames names alerts in a warning.
-func someNames(all []alert) string { return human.ShortList(values(all, "alertname")) }
+// shortNameList names alerts in a warning.
+func shortNameList(all []alert) string { return human.ShortList(values(all, "alertname")) }

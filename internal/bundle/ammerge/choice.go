@@ -15,7 +15,7 @@ type Choice struct {
 	Bundle   string   `json:"bundle,omitempty"` // the directory; if empty, `quorate` beside the file
 }
 
-const choiceNote = "quorate flags: "
+const choiceNotePrefix = "quorate flags: "
 
 type storedChoice struct {
 	Version int `json:"version"`
@@ -28,13 +28,13 @@ func (c Choice) note() (string, error) {
 		return "", nil
 	}
 	text, err := json.Marshal(storedChoice{Version: 1, Choice: c})
-	return choiceNote + string(text), err
+	return choiceNotePrefix + string(text), err
 }
 
 // CompleteFrom fills the empty fields from the comment of an earlier run.
 func (c *Choice) CompleteFrom(text []byte) error {
 	for i, line := range strings.Split(string(text), "\n") {
-		note, found := strings.CutPrefix(strings.TrimSpace(line), "# "+choiceNote)
+		note, found := strings.CutPrefix(strings.TrimSpace(line), "# "+choiceNotePrefix)
 		if !found {
 			continue
 		}
@@ -53,8 +53,8 @@ func (c *Choice) CompleteFrom(text []byte) error {
 	return nil
 }
 
-// chosen returns the distinct names of receivers.
-func chosen(names []string) []string {
+// distinctNames returns the distinct names of receivers.
+func distinctNames(names []string) []string {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }

@@ -55,7 +55,7 @@ func inhibitionWarnings(theirs *yaml.Node, all []alert) (warnings []string, err 
 			continue // the usual rule between two severities of one alert
 		}
 
-		if found := describeMatches(target, sent(all)); found != "" {
+		if found := describeMatches(target, withoutInfo(all)); found != "" {
 			warnings = append(warnings, fmt.Sprintf("your inhibition rule number %d can suppress alerts of Quorate %s: "+
 				`to prevent that, add 'subject = ""' to its target_matchers`, i+1, found))
 		}
@@ -74,7 +74,7 @@ func describeMatches(side amroute.Matchers, all []alert) string {
 	case len(matched) == 0:
 		return ""
 	case slices.ContainsFunc(matched, side.Match):
-		return "(" + someNames(matched) + ")"
+		return "(" + shortNameList(matched) + ")"
 	}
-	return "(" + someNames(matched) + "), if their other labels match"
+	return "(" + shortNameList(matched) + "), if their other labels match"
 }

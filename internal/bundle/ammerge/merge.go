@@ -59,8 +59,8 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	if err := errors.Join(exampleErr, alertsErr, choice.CompleteFrom(text)); err != nil {
 		return nil, err
 	}
-	choice.Critical = chosen(choice.Critical)
-	choice.Warning = chosen(choice.Warning)
+	choice.Critical = distinctNames(choice.Critical)
+	choice.Warning = distinctNames(choice.Warning)
 
 	text, pasted, err := commentOutPasted(text, example.root)
 	if err != nil {
@@ -71,10 +71,10 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r := theirs.receiver(nobody); r != nil {
-		return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, nobody)
+	if r := theirs.receiver(discardReceiver); r != nil {
+		return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, discardReceiver)
 	}
-	if err := errors.Join(theirs.checkRoutedReceivers(nobody), theirs.checkChosen(slices.Concat(choice.Critical, choice.Warning))); err != nil {
+	if err := errors.Join(theirs.checkRoutedReceivers(discardReceiver), theirs.checkChosen(slices.Concat(choice.Critical, choice.Warning))); err != nil {
 		return nil, err
 	}
 
@@ -116,7 +116,7 @@ func ourBlocks(example config, all []alert, choice Choice, templates []string) (
 		return nil, err
 	}
 	receiver := &yaml.Node{Kind: yaml.MappingNode}
-	yamledit.Set(receiver, "name", yamledit.String(nobody))
+	yamledit.Set(receiver, "name", yamledit.String(discardReceiver))
 
 	for _, part := range []struct {
 		block yamledit.Block

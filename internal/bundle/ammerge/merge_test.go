@@ -54,7 +54,7 @@ func TestAmtoolAcceptsAndRoutesTheResult(t *testing.T) {
 		if err := os.WriteFile(file, mergeTwice(t, text, Choice{}).Text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		for alert, want := range map[string]string{"alertname=NodeDown severity=critical": own, "alertname=NodeAway severity=info": nobody} {
+		for alert, want := range map[string]string{"alertname=NodeDown severity=critical": own, "alertname=NodeAway severity=info": discardReceiver} {
 			name, severity, _ := strings.Cut(alert, " ")
 			out, err := exec.CommandContext(t.Context(), "amtool", "config", "routes", "test", "--config.file="+file,
 				"--verify.receivers="+want, name, severity, "subject=quorum").CombinedOutput()

@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// released has the fingerprint of each inhibition rule of the releases whose manual told users to copy them.
+// releasedFingerprints has the fingerprint of each inhibition rule of the releases whose manual told users to copy them.
 //
 //go:embed released.txt
-var released string
+var releasedFingerprints string
 
 func fingerprint(rule *yaml.Node) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(yamledit.Canonical(rule))))
@@ -23,7 +23,7 @@ func fingerprint(rule *yaml.Node) string {
 
 // commentOutPasted disables unchanged copies of our inhibition rules. Old ones suppress alerts that must now be sent.
 func commentOutPasted(text []byte, example *yaml.Node) ([]byte, int, error) {
-	known := strings.Fields(released)
+	known := strings.Fields(releasedFingerprints)
 	for _, rule := range yamledit.Items(example, "inhibit_rules") {
 		known = append(known, fingerprint(rule))
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// nobody is our only receiver. It has no address.
-const nobody = "quorate-nobody"
+// discardReceiver is our only receiver. It has no address.
+const discardReceiver = "quorate-nobody"
 
 // IsCopy reports whether a receiver is a copy of one of the user's, which older versions have made.
 func IsCopy(receiver string) bool { return receiver == "quorate-page" || receiver == "quorate-day" }
@@ -71,7 +71,7 @@ func (c config) checkRoutedReceivers(ours ...string) error {
 		name := yamledit.Text(r.Node, "receiver")
 		switch {
 		case name == "", c.receiver(name) != nil, slices.Contains(ours, name):
-		case IsCopy(name), name == nobody:
+		case IsCopy(name), name == discardReceiver:
 			return fmt.Errorf("line %d: your route uses the receiver %q, which this command removes: name one of your own receivers", r.Node.Line, name)
 		default:
 			return fmt.Errorf("line %d: the file has no receiver %q: correct this route", r.Node.Line, name)

@@ -19,7 +19,7 @@ const minGroupWait = 15 * time.Second
 // ourRoutes returns the route that drops our info alerts, and those to the receivers that the user has chosen.
 func ourRoutes(all []alert, choice Choice) []*yaml.Node {
 	info := withSeverity(all, "info")
-	routes := []*yaml.Node{newRoute(nobody, "severity = info", oneOf("subject", info), oneOf("alertname", info))}
+	routes := []*yaml.Node{newRoute(discardReceiver, "severity = info", oneOf("subject", info), oneOf("alertname", info))}
 	routes = append(routes, routesTo(choice.Critical, "critical", all)...)
 	return append(routes, routesTo(choice.Warning, "warning", all)...)
 }
@@ -65,7 +65,7 @@ func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 	for _, a := range all {
 		usual = append(usual, merged.route.Receivers(a)...)
 	}
-	usual = chosen(usual)
+	usual = distinctNames(usual)
 	for _, route := range merged.possibleRoutes(all) {
 		if !slices.Contains(usual, route.Receiver()) {
 			others = append(others, route.Receiver())
@@ -74,7 +74,7 @@ func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 
 	note := fmt.Sprintf("Quorate's %s alerts go to your receiver %s", severity, quoted(usual))
 	if others != nil {
-		note += ", or with other labels to " + quoted(chosen(others))
+		note += ", or with other labels to " + quoted(distinctNames(others))
 	}
 	r.Notes = append(r.Notes, note+".")
 
@@ -82,7 +82,7 @@ func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 	lost := filter(all, func(a alert) bool { return !slices.ContainsFunc(merged.route.Receivers(a), merged.hasAddress) })
 	switch {
 	case lost != nil:
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s alerts are not sent (%s), because their receiver has no address: %s", severity, someNames(lost), advice))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s alerts are not sent (%s), because their receiver has no address: %s", severity, shortNameList(lost), advice))
 	case slices.ContainsFunc(usual, merged.hasPlaceholder):
 		r.Warnings = append(r.Warnings, fmt.Sprintf("receiver %s for %s alerts has an example address: enter yours", quoted(usual), severity))
 	case severity == "critical" && merged.selectsOnlyOtherSeverities():
@@ -113,7 +113,7 @@ func (c config) selectsOnlyOtherSeverities() bool {
 func groupWaitWarnings(merged, example config, all []alert) []string {
 	var receivers []string
 	shortest := minGroupWait
-	for _, a := range sent(all) {
+	for _, a := range withoutInfo(all) {
 		needed := min(minGroupWait, example.route.Find(a)[0].Duration("group_wait"))
 		for _, r := range merged.route.MayFind(a) {
 			if wait := r.Duration("group_wait"); wait < needed && merged.hasAddress(r.Receiver()) {
@@ -126,5 +126,5 @@ func groupWaitWarnings(merged, example config, all []alert) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("your route to %s has a group_wait of %s, so one fault can cause several messages: set it to at least %s",
-		quoted(chosen(receivers)), model.Duration(shortest), minGroupWait)}
+		quoted(distinctNames(receivers)), model.Duration(shortest), minGroupWait)}
 }

@@ -24,13 +24,13 @@ var recordName = regexp.MustCompile(`\w+(:\w+)+`)
 // maxRules is the default of Mimir's limit for a group.
 const maxRules = 20
 
-// memoryFile gets the rules that keep last known values. With such a group in each file, there would be too many groups for Mimir.
-const memoryFile = "last-known.yaml"
+// lastKnownFile gets the rules that keep last known values. With such a group in each file, there would be too many groups for Mimir.
+const lastKnownFile = "last-known.yaml"
 
 // Split returns the same rules in smaller groups. A group that is split keeps its name, and is followed by its parts.
 func Split(groups []alerts.Group) []alerts.Group {
 	var all []alerts.Group
-	memory := alerts.Group{File: memoryFile}
+	memory := alerts.Group{File: lastKnownFile}
 	byGroup := parts()
 	for _, g := range groups {
 		if strings.HasSuffix(g.Name, rulegen.MemoryGroupSuffix) {

@@ -87,7 +87,7 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 	// All keys and line breaks come first, so that the blocks go into the same text as in the next run.
 	for _, b := range blocks {
 		if !s.addKeys(b.Path, want) || !s.breakAfterBracket(b.Path) || !s.parsesTo(want) {
-			return nil, refusal(b.Path)
+			return nil, cannotEditError(b.Path)
 		}
 	}
 
@@ -96,7 +96,7 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 			return nil, err
 		}
 		if !s.parsesTo(want) {
-			return nil, refusal(b.Path)
+			return nil, cannotEditError(b.Path)
 		}
 	}
 	return s.bytes(), nil
@@ -117,7 +117,7 @@ func entriesBeforeBlock(text []byte, theirs *yaml.Node, path []string) int {
 	return 0
 }
 
-func refusal(path []string) error {
+func cannotEditError(path []string) error {
 	return fmt.Errorf("cannot edit `%s` without changing your settings: write it as a list with dashes, without an anchor or alias, "+
 		"and end the file with a line break", strings.Join(path, "."))
 }
@@ -198,7 +198,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	last := len(b.Path) - 1
 	key, list := entry(Get(root, b.Path[:last]...), b.Path[last])
 	if key == nil {
-		return refusal(b.Path)
+		return cannotEditError(b.Path)
 	}
 
 	// Find the line below which the block goes, and its indentation. The defaults are those for an empty list.
@@ -207,7 +207,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	switch {
 	case list.Tag == nullTag:
 	case list.Kind != yaml.SequenceNode:
-		return refusal(b.Path)
+		return cannotEditError(b.Path)
 	case isFlow(list):
 		line = list.Line
 		at = 0
@@ -298,7 +298,7 @@ func CommentOut(text []byte, path []string, isObsolete func(*yaml.Node) bool) ([
 
 	Get(want, path...).Content = kept
 	if got, err := Theirs(edited.bytes()); err != nil || Canonical(got) != Canonical(want) {
-		return nil, 0, refusal(path)
+		return nil, 0, cannotEditError(path)
 	}
 	return edited.bytes(), len(items) - len(kept), nil
 }

@@ -63,7 +63,7 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 	coarse := r
 	coarse.step = blockSteps * r.step
 	coarse.from = r.blockEnd(r.blockOf(r.from))
-	coarse.part = blocksPerQuery
+	coarse.stepsPerQuery = blocksPerQuery
 	expr := strings.ReplaceAll(q.inBlock, "BLOCK", fmt.Sprintf("%ds", int(coarse.step.Seconds())))
 	runs, err := coarse.runs(ctx, expr)
 	if err != nil {
@@ -92,13 +92,13 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 	return guests, nil
 }
 
-// differ reports whether states have several values of a label.
-func differ(states []blockSpan, label string) bool {
+// hasSeveralValues reports whether states have several values of a label.
+func hasSeveralValues(states []blockSpan, label string) bool {
 	return slices.ContainsFunc(states, func(s blockSpan) bool { return s.state.label(label) != states[0].state.label(label) })
 }
 
-// refine returns the exact spans of the states of some guests.
-func (r reader) refine(ctx context.Context, q guestStates, blocks map[string][]blockSpan, ids []string) ([]span, error) {
+// readExactSpans returns the exact spans of the states of some guests.
+func (r reader) readExactSpans(ctx context.Context, q guestStates, blocks map[string][]blockSpan, ids []string) ([]span, error) {
 	var parts []span
 	changed := map[int][]string{} // guests by block
 	for _, id := range ids {

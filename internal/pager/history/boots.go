@@ -14,8 +14,8 @@ type bootKey struct {
 	number        float64
 }
 
-// boots reports each boot with its reason, also that of a node that was back before the cluster missed it.
-func (b *builder) boots() error {
+// addBoots reports each boot with its reason, also that of a node that was back before the cluster missed it.
+func (b *builder) addBoots() error {
 	read := func(metric string) ([]span, error) {
 		return b.queryEach(b.whileRunning("max by (cluster, node, reason, before, journal) (" + metric + " unless on (cluster, job, instance) (up == 0))"))
 	}
@@ -38,12 +38,12 @@ func (b *builder) boots() error {
 		}
 
 		e := Event{
-			Start:   at,
-			Kind:    "boot",
-			Cluster: s.label("cluster"),
-			Text:    s.label("node") + " booted: " + why.Sentence(),
-			node:    s.label("node"),
-			alone:   true,
+			Start:       at,
+			Kind:        "boot",
+			Cluster:     s.label("cluster"),
+			Text:        s.label("node") + " booted: " + why.Sentence(),
+			node:        s.label("node"),
+			independent: true,
 		}
 
 		// A boot has several runs: one on each pager, and a new one when its reason changes.
@@ -74,17 +74,17 @@ func bootTime(bootID span, times []span) (at time.Time) {
 	return at
 }
 
-// incidents reports near resets by the watchdog, and guests that the kernel has killed.
-func (b *builder) incidents() error {
-	nearMisses, err := b.moments("max by (cluster, node) (" + metricname.WatchdogNearMissTimestamp + ")")
+// addIncidents reports near resets by the watchdog, and guests that the kernel has killed.
+func (b *builder) addIncidents() error {
+	nearMisses, err := b.readTimestamps("max by (cluster, node) (" + metricname.WatchdogNearMissTimestamp + ")")
 	if err != nil {
 		return err
 	}
 	for _, s := range nearMisses {
-		b.addMoment("boot", s, "the HA watchdog of "+s.label("node")+" nearly expired")
+		b.addInstant("boot", s, "the HA watchdog of "+s.label("node")+" nearly expired")
 	}
 
-	kills, err := b.moments("max by (cluster, node, id) (" + metricname.GuestOOMKillTimestamp + ")")
+	kills, err := b.readTimestamps("max by (cluster, node, id) (" + metricname.GuestOOMKillTimestamp + ")")
 	if err != nil {
 		return err
 	}
@@ -93,13 +93,13 @@ func (b *builder) incidents() error {
 		if err != nil {
 			return err
 		}
-		b.addMoment("guest", s, "the kernel of "+s.label("node")+" killed "+name+" for lack of memory")
+		b.addInstant("guest", s, "the kernel of "+s.label("node")+" killed "+name+" for lack of memory")
 	}
 	return nil
 }
 
-// moments returns the values of timestamps in the period, each once. They can differ by a second if the clock is adjusted.
-func (b *builder) moments(expr string) ([]span, error) {
+// readTimestamps returns the values of timestamps in the period, each once. They can differ by a second if the clock is adjusted.
+func (b *builder) readTimestamps(expr string) ([]span, error) {
 	runs, err := b.queryEach(expr)
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (b *builder) moments(expr string) ([]span, error) {
 	var all []span
 	for _, s := range runs {
 		s.from = time.Unix(int64(s.value), 0)
-		known := slices.ContainsFunc(all, func(o span) bool { return o.around(s.from, 2*time.Second) && o.labels.Equal(s.labels) })
+		known := slices.ContainsFunc(all, func(o span) bool { return o.startsNear(s.from, 2*time.Second) && o.labels.Equal(s.labels) })
 		if !known && !s.from.Before(b.from) {
 			all = append(all, s)
 		}
@@ -116,6 +116,6 @@ func (b *builder) moments(expr string) ([]span, error) {
 	return all, nil
 }
 
-func (b *builder) addMoment(kind string, s span, text string) {
-	b.events = append(b.events, Event{Start: s.from, Kind: kind, Cluster: s.label("cluster"), Text: text, node: s.label("node"), alone: true})
+func (b *builder) addInstant(kind string, s span, text string) {
+	b.events = append(b.events, Event{Start: s.from, Kind: kind, Cluster: s.label("cluster"), Text: text, node: s.label("node"), independent: true})
 }

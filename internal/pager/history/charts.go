@@ -56,7 +56,7 @@ func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
 		{"Data that guests read and write in Ceph", `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes[15m]) + deriv(ceph_pool_wr_bytes[15m])), 0))`, byteRate, 1024},
 	} {
 		var values []model.SamplePair // of the only series
-		err := r.each(ctx, q.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })
+		err := r.eachSeries(ctx, q.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })
 		if err != nil {
 			failed = cmp.Or(failed, err)
 			continue

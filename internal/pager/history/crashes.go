@@ -17,8 +17,8 @@ type crash struct {
 	byWatchdog bool
 }
 
-// crashes returns the crashes of all nodes, for which Prometheus has seen both boots.
-func (b *builder) crashes() (all []crash) {
+// findCrashes returns the crashes of all nodes, for which Prometheus has seen both boots.
+func (b *builder) findCrashes() (all []crash) {
 	var nodes []span
 	for _, s := range b.bootIDs {
 		if !slices.ContainsFunc(nodes, func(n span) bool { return sameNode(n, s) }) {
@@ -57,22 +57,22 @@ func (b *builder) lastAnswer(node span, id float64, limit time.Time) (last time.
 	return earlier(last, limit)
 }
 
-// resetBehind returns the reset with which an outage began, if its node had answered without quorum until then.
-func (b *builder) resetBehind(l loss, crashes []crash) (crash, bool) {
+// resetAtStartOf returns the reset with which an outage began, if its node had answered without quorum until then.
+func (b *builder) resetAtStartOf(l loss, crashes []crash) (crash, bool) {
 	for _, c := range crashes {
-		if !sameNode(c.span, l.span) || !l.seen.around(c.from, skewSteps*b.step) {
+		if !sameNode(c.span, l.span) || !l.seen.startsNear(c.from, skewSteps*b.step) {
 			continue
 		}
-		if q, found := b.quorumLossBehind(c); found && during([]span{q}, l.span, scrapeInterval) {
+		if q, found := b.quorumLossBeforeReset(c); found && startsDuring([]span{q}, l.span, scrapeInterval) {
 			return c, true
 		}
 	}
 	return crash{}, false
 }
 
-// quorumLossBehind returns the loss of quorum after which a node answered until its watchdog was due. Its last answer then has the time
+// quorumLossBeforeReset returns the loss of quorum after which a node answered until its watchdog was due. Its last answer then has the time
 // of the reset. A node that fell silent with the loss can have run for another minute.
-func (b *builder) quorumLossBehind(c crash) (span, bool) {
+func (b *builder) quorumLossBeforeReset(c crash) (span, bool) {
 	const earliest, latest = 45 * time.Second, 2 * time.Minute // the watchdog expires after 60 s
 	for _, q := range b.quorumLosses {
 		ranOn := c.from.Sub(q.from)
@@ -83,24 +83,24 @@ func (b *builder) quorumLossBehind(c crash) (span, bool) {
 	return span{}, false
 }
 
-// unseenCrashes reports the crashes that are part of no outage: the node was back at once, or the last pager was off with it.
-func (b *builder) unseenCrashes(crashes []crash) {
+// addUnseenCrashes reports the crashes that are part of no outage: the node was back at once, or the last pager was off with it.
+func (b *builder) addUnseenCrashes(crashes []crash) {
 	for _, c := range crashes {
 		around := span{from: c.from.Add(-b.step), to: c.to.Add(b.step)}
 		isReported := slices.ContainsFunc(b.outages, func(o span) bool { return sameNode(o, c.span) && o.overlaps(around) })
-		if isReported || during(b.switchedOff, c.span, 0) {
+		if isReported || startsDuring(b.switchedOff, c.span, 0) {
 			continue
 		}
 
 		// The node can have run for any part of a long time without data.
-		_, wasDue := b.quorumLossBehind(c)
-		isLate := !wasDue && c.booted.Sub(c.from) > together
+		_, wasDue := b.quorumLossBeforeReset(c)
+		isLate := !wasDue && c.booted.Sub(c.from) > detectionDelay
 		off := c.span
 		if isLate {
 			off.from = c.booted
 		}
 		b.addCrash(c, off)
-		b.lastEvent().late = isLate
+		b.lastEvent().maybeEarlier = isLate
 	}
 }
 
@@ -117,7 +117,7 @@ func (b *builder) addCrash(c crash, off span) {
 	o := crashOutage{span: off, lastStatus: c.from.Add(-b.step)}
 	if online := b.lastOnline(c.span); !online.IsZero() {
 		o.lastStatus = online
-		o.neverJoined = online.Before(c.began.Add(-together))
+		o.neverJoined = online.Before(c.began.Add(-detectionDelay))
 	}
 	b.crashOutages = append(b.crashOutages, o)
 }

@@ -12,20 +12,20 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// fastestFailover is the least time from the loss of a node, as Prometheus sees it, until HA gives its guests another node.
-const fastestFailover = 45 * time.Second
+// minFailoverTime is the least time from the loss of a node, as Prometheus sees it, until HA gives its guests another node.
+const minFailoverTime = 45 * time.Second
 
-// A place is the node of a guest during a span.
-type place struct {
+// A placement is the node of a guest during a span.
+type placement struct {
 	span
 	node string
 }
 
-// A stay has the places of a guest, in order.
-type stay []place
+// A placementList has the places of a guest, in order.
+type placementList []placement
 
 // at returns the node of the guest at a time, or the last one before it.
-func (s stay) at(t time.Time) string {
+func (s placementList) at(t time.Time) string {
 	node := ""
 	for _, p := range s {
 		if node == "" || !p.from.After(t) {
@@ -37,10 +37,10 @@ func (s stay) at(t time.Time) string {
 
 // movedAway reports whether the guest was on another node before HA could have moved it in an outage, or already when
 // Prometheus first saw the outage.
-func (s stay) movedAway(outage span, seen time.Time) bool {
-	var last place
+func (s placementList) movedAway(outage span, seen time.Time) bool {
+	var last placement
 	for _, p := range s {
-		early := p.from.Before(outage.from.Add(fastestFailover)) || p.from.Before(seen)
+		early := p.from.Before(outage.from.Add(minFailoverTime)) || p.from.Before(seen)
 		if early && p.from.After(last.from) {
 			last = p
 		}
@@ -50,14 +50,14 @@ func (s stay) movedAway(outage span, seen time.Time) bool {
 
 // leftBefore reports whether the guest was already on another node when an outage began. An exporter can still list it on its old
 // node for one scrape, whereas a guest that was lost stays there until HA moves it.
-func (s stay) leftBefore(outage span) bool {
+func (s placementList) leftBefore(outage span) bool {
 	node := outage.label("node")
-	has := func(p place, t time.Time) bool {
+	has := func(p placement, t time.Time) bool {
 		notEnded := p.lasts || p.to.After(t)
 		return !p.from.After(t) && notEnded
 	}
-	arrived := slices.ContainsFunc(s, func(p place) bool { return p.node != node && has(p, outage.from.Add(scrapeInterval)) })
-	stayed := slices.ContainsFunc(s, func(p place) bool { return p.node == node && has(p, outage.from.Add(fastestFailover)) })
+	arrived := slices.ContainsFunc(s, func(p placement) bool { return p.node != node && has(p, outage.from.Add(scrapeInterval)) })
+	stayed := slices.ContainsFunc(s, func(p placement) bool { return p.node == node && has(p, outage.from.Add(minFailoverTime)) })
 	return arrived && !stayed
 }
 
@@ -65,10 +65,10 @@ func (s stay) leftBefore(outage span) bool {
 type absence struct {
 	span
 	id, name string    // of the guest
-	before   string    // the node of the guest when the absence began
-	after    string    // the node of the guest when the absence ended
+	fromNode string    // the node of the guest when the absence began
+	toNode   string    // the node of the guest when the absence ended
 	ha       bool      // the guest is under HA
-	moved    time.Time // when it got another node, zero if it did not
+	movedAt  time.Time // when it got another node, zero if it did not
 	ranAgain bool      // on that node
 }
 
@@ -78,8 +78,8 @@ func compareVMIDs(a, b absence) int {
 	return cmp.Compare(first.VMID, second.VMID)
 }
 
-// guests reports the guests of each cluster by itself, because clusters can have the same VMIDs and names of nodes.
-func (b *builder) guests() error {
+// addGuestEvents reports the guests of each cluster by itself, because clusters can have the same VMIDs and names of nodes.
+func (b *builder) addGuestEvents() error {
 	scraped, err := b.readNodes(`group by (cluster) (up{job="proxmox"})`)
 	if err != nil {
 		return err
@@ -91,15 +91,15 @@ func (b *builder) guests() error {
 
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		b.cluster = name
-		if err := b.guestsOfCluster(); err != nil {
+		if err := b.addGuestsOfCluster(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// guestsOfCluster reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
-func (b *builder) guestsOfCluster() error {
+// addGuestsOfCluster reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
+func (b *builder) addGuestsOfCluster() error {
 	outages := b.outagesThatAffectGuests()
 	facts, err := b.readGuests(b.ctx, outages, b.readLost)
 	if err != nil {
@@ -114,11 +114,11 @@ func (b *builder) guestsOfCluster() error {
 	if err != nil {
 		return err
 	}
-	if err := b.otherAbsences(slices.Concat(lost, reported)); err != nil {
+	if err := b.addOtherAbsences(slices.Concat(lost, reported)); err != nil {
 		return err
 	}
 
-	b.moves(facts.stays, facts.names, slices.Concat(lost, stopped))
+	b.addMigrations(facts.placements, facts.names, slices.Concat(lost, stopped))
 	return nil
 }
 
@@ -126,7 +126,7 @@ func (b *builder) guestsOfCluster() error {
 // leave, and the node did not reboot, it can have been in the cluster all the time.
 func (b *builder) outagesThatAffectGuests() (outages []span) {
 	for _, outage := range b.outages {
-		mayBeFalse := !b.clusterMissed(outage) && b.powerDuring(outage) == keptRunning
+		mayBeFalse := !b.wasMissedByCluster(outage) && b.powerDuring(outage) == keptRunning
 		if outage.label("cluster") == b.cluster && !mayBeFalse {
 			outages = append(outages, outage)
 		}
@@ -143,51 +143,51 @@ func (b *builder) addGuestsOfOutages(outages []span, facts *guestFacts) (all []a
 
 		var lost []absence
 		for _, guest := range facts.lost[i] {
-			if b.hadLeftNode(facts.stays[guest.id], outage) {
+			if b.hadLeftNode(facts.placements[guest.id], outage) {
 				continue
 			}
 
 			a := absenceIn(outage, guest, facts)
-			if a.moved.IsZero() && nodeMayBeOff {
+			if a.movedAt.IsZero() && nodeMayBeOff {
 				a.span = b.untilQuorum(a.span)
 			}
 			unexplained, err = b.extendAbsence(&a, unexplained, nodeMayBeOff, facts)
 			if err != nil {
 				return nil, nil, err
 			}
-			if !a.moved.IsZero() {
-				a.after = facts.stays[a.id].at(a.to) // if the start fails on the first node, HA tries another one
+			if !a.movedAt.IsZero() {
+				a.toNode = facts.placements[a.id].at(a.to) // if the start fails on the first node, HA tries another one
 				a.ranAgain = facts.ranAfter(a.id, a.to, b.step)
 			}
 			lost = append(lost, a)
 		}
 
-		b.lost(outage, lost)
+		b.addLostGuests(outage, lost)
 		all = append(all, lost...)
 	}
 	return all, unexplained, nil
 }
 
 // hadLeftNode reports whether a guest that seems to be lost in the outage of a node had in fact migrated away before the outage.
-func (b *builder) hadLeftNode(guest stay, outage span) bool {
+func (b *builder) hadLeftNode(guest placementList, outage span) bool {
 	// If a step is as long as a failover, a migration just before the outage cannot be told from a failover.
-	if b.step < fastestFailover && guest.leftBefore(outage) {
+	if b.step < minFailoverTime && guest.leftBefore(outage) {
 		return true
 	}
 
 	// If the outage began in a gap of the data, the guest can have migrated in the same gap.
-	beganInDataGap := b.unseenBetween(outage.from.Add(-b.step), outage.from)
-	return beganInDataGap && guest.movedAway(outage, b.seenFrom(outage.from))
+	beganInDataGap := b.isDataGap(outage.from.Add(-b.step), outage.from)
+	return beganInDataGap && guest.movedAway(outage, b.firstScrapedAfter(outage.from))
 }
 
 // absenceIn returns the absence of a guest in the outage of its node. It ends with the outage, or when the guest gets another node.
 func absenceIn(outage span, guest lostGuest, facts *guestFacts) absence {
 	node := outage.label("node")
-	a := absence{span: outage, id: guest.id, name: facts.names[guest.id], before: node, after: node, ha: guest.ha}
-	for _, p := range facts.stays[guest.id] {
+	a := absence{span: outage, id: guest.id, name: facts.names[guest.id], fromNode: node, toNode: node, ha: guest.ha}
+	for _, p := range facts.placements[guest.id] {
 		if p.node != node && p.from.After(a.from) && p.from.Before(a.to) {
-			a.after = p.node
-			a.moved = p.from
+			a.toNode = p.node
+			a.movedAt = p.from
 			a.to = p.from
 			a.lasts = false
 		}
@@ -232,11 +232,11 @@ func (b *builder) addStoppedGuests(off []span, facts *guestFacts) (all, reported
 		return nil, nil, err
 	}
 
-	for _, s := range bridged(off, facts.stayedOff) {
+	for _, s := range bridgePauses(off, facts.stayedOff) {
 		id := s.label("id")
-		a := absence{span: s, id: id, name: facts.names[id], before: facts.stays[id].at(s.from.Add(-b.step))}
+		a := absence{span: s, id: id, name: facts.names[id], fromNode: facts.placements[id].at(s.from.Add(-b.step))}
 		all = append(all, a)
-		if b.stopped(a, facts, silent) {
+		if b.addStoppedGuest(a, facts, silent) {
 			reported = append(reported, a)
 		}
 	}
@@ -246,20 +246,20 @@ func (b *builder) addStoppedGuests(off []span, facts *guestFacts) (all, reported
 // stayedOff reports whether only the status of a guest was missing between two times in which it was off. After a longer pause, it is a
 // new guest with the same ID.
 func (f *guestFacts) stayedOff(pause span) bool {
-	return pause.length() <= longestUnknown && !f.lastRun(pause.label("id"), pause.to).After(pause.from)
+	return pause.length() <= maxStatusDelay && !f.lastRun(pause.label("id"), pause.to).After(pause.from)
 }
 
-// stopped reports a guest that did not run while its node did, unless that was on purpose. silent are the times in which the
+// addStoppedGuest reports a guest that did not run while its node did, unless that was on purpose. silent are the times in which the
 // exporter of a node did not answer, so that its tasks are unknown.
-func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported bool) {
+func (b *builder) addStoppedGuest(a absence, facts *guestFacts, silent []span) (reported bool) {
 	lastRun := facts.lastRun(a.id, a.from)
-	isShort := !a.lasts && a.length() < together
-	hasMoved := facts.stays[a.id].at(a.to) != a.before
-	wasLocked := during(facts.locks[a.id], a.span, b.step) // a backup or a restart migration locks the guest while it is stopped
+	isShort := !a.lasts && a.length() < detectionDelay
+	hasMoved := facts.placements[a.id].at(a.to) != a.fromNode
+	wasLocked := startsDuring(facts.locks[a.id], a.span, b.step) // a backup or a restart migration locks the guest while it is stopped
 	switch {
-	case lastRun.IsZero(), a.before == "": // the guest was never seen running, or its node is unknown
+	case lastRun.IsZero(), a.fromNode == "": // the guest was never seen running, or its node is unknown
 		return false
-	case b.wasStoppedByTask(a, lastRun, facts.stops[a.id]), during(b.switchedOff, a.span, together):
+	case b.wasStoppedByTask(a, lastRun, facts.stops[a.id]), startsDuring(b.switchedOff, a.span, detectionDelay):
 		return false
 	case isShort && wasLocked, isShort && hasMoved:
 		return false
@@ -268,20 +268,20 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 	// The text says that no task had stopped the guest only if that is certain. A short absence can be a reboot, whose task does not
 	// count as a stop. And if the node went off or its status was missing, Prometheus may not have scraped the task.
 	nodeWentOff := slices.ContainsFunc(slices.Concat(b.outages, silent), func(o span) bool {
-		return o.label("node") == a.before && during([]span{o}, a.span, 2*together)
+		return o.label("node") == a.fromNode && startsDuring([]span{o}, a.span, 2*detectionDelay)
 	})
-	statusWasMissing := a.from.Sub(lastRun) > together
+	statusWasMissing := a.from.Sub(lastRun) > detectionDelay
 	text := "%s on %s did not run, and no task had stopped it"
 	switch {
-	case b.mayHaveRunApart(a.before, a.span):
+	case b.mayHaveRunIsolated(a.fromNode, a.span):
 		text = "%s on %s was off or unreachable"
-	case isShort, wasLocked, nodeWentOff, during(b.withoutQuorum, a.span, b.step), statusWasMissing:
+	case isShort, wasLocked, nodeWentOff, startsDuring(b.withoutQuorum, a.span, b.step), statusWasMissing:
 		text = "%s on %s did not run"
 	}
 
-	b.add("guest", a.span, text, a.name, a.before)
-	b.lastEvent().node = a.before
-	b.lastEvent().late = statusWasMissing
+	b.add("guest", a.span, text, a.name, a.fromNode)
+	b.lastEvent().node = a.fromNode
+	b.lastEvent().maybeEarlier = statusWasMissing
 	return true
 }
 
@@ -290,16 +290,16 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 func (b *builder) wasStoppedByTask(a absence, lastRun time.Time, stops []time.Time) bool {
 	const shortRestart = 30 * time.Second // a restart of Prometheus can make lastRun this much too late
 	return slices.ContainsFunc(stops, func(stop time.Time) bool {
-		isNear := stop.After(lastRun.Add(-together-shortRestart)) && stop.Before(a.from.Add(together))
+		isNear := stop.After(lastRun.Add(-detectionDelay-shortRestart)) && stop.Before(a.from.Add(detectionDelay))
 		// For a gap in its data, Prometheus repeats the last status. So the guest seems to run on after a task in that gap.
-		isInDataGap := b.unseenBetween(stop, a.from) || b.unseenBetween(stop, lastRun)
+		isInDataGap := b.isDataGap(stop, a.from) || b.isDataGap(stop, lastRun)
 		return isNear || isInDataGap
 	})
 }
 
-// otherAbsences reports the guests that were off for the rules, and that have no event yet: those that did not start after a stop
+// addOtherAbsences reports the guests that were off for the rules, and that have no event yet: those that did not start after a stop
 // on purpose, or that lost their node while they moved.
-func (b *builder) otherAbsences(told []absence) error {
+func (b *builder) addOtherAbsences(told []absence) error {
 	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
 	off, err := b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`)
 	if err != nil {
@@ -309,7 +309,7 @@ func (b *builder) otherAbsences(told []absence) error {
 	for _, s := range off {
 		known := slices.ContainsFunc(told, func(a absence) bool { return a.id == s.label("id") && a.overlaps(s) })
 		isShort := !s.lasts && s.length() < time.Minute
-		if known || isShort || during(b.switchedOff, s, together) {
+		if known || isShort || startsDuring(b.switchedOff, s, detectionDelay) {
 			continue
 		}
 
@@ -322,12 +322,12 @@ func (b *builder) otherAbsences(told []absence) error {
 			return err
 		}
 
-		if b.mayHaveRunApart(node, s) {
+		if b.mayHaveRunIsolated(node, s) {
 			b.add("guest", s, "%s on %s was off or unreachable", name, node)
 		} else {
 			b.add("guest", s, "%s did not run", name)
 		}
-		b.lastEvent().alone = true
+		b.lastEvent().independent = true
 	}
 	return nil
 }
@@ -344,8 +344,8 @@ func (b *builder) nodeOfOffGuest(s span) (string, error) {
 	return string(found[0].Metric["node"]), nil
 }
 
-// halted reports VMs that QEMU did not run, although they had a process.
-func (b *builder) halted() error {
+// addHaltedVMs reports VMs that QEMU did not run, although they had a process.
+func (b *builder) addHaltedVMs() error {
 	halted, err := b.readFault(fault{selector: metricname.QEMUVMHalted + `{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"})
 	if err != nil {
 		return err
@@ -356,7 +356,7 @@ func (b *builder) halted() error {
 			return err
 		}
 		b.add("guest", s, "QEMU had stopped %s with the status %s", name, s.label("status"))
-		b.lastEvent().alone = true
+		b.lastEvent().independent = true
 	}
 
 	paused, err := b.read(`group by (cluster, vmid) (ALERTS{alertname="VMPausedAfterMigration"})`)
@@ -369,13 +369,13 @@ func (b *builder) halted() error {
 			return err
 		}
 		b.add("guest", s, "%s stayed paused after its migration", name)
-		b.lastEvent().alone = true
+		b.lastEvent().independent = true
 	}
 	return nil
 }
 
-// lost reports the guests that went down with their node.
-func (b *builder) lost(node span, guests []absence) {
+// addLostGuests reports the guests that went down with their node.
+func (b *builder) addLostGuests(node span, guests []absence) {
 	var (
 		restarted   = map[string][]absence{} // under HA, and running again on the node that is the key
 		haFailed    []absence                // under HA and moved, but not running in time
@@ -384,11 +384,11 @@ func (b *builder) lost(node span, guests []absence) {
 		othersNotHA []absence
 	)
 	for _, a := range guests {
-		startedInTime := a.ranAgain && !a.lasts && a.to.Sub(a.moved) <= together
+		startedInTime := a.ranAgain && !a.lasts && a.to.Sub(a.movedAt) <= detectionDelay
 		switch {
 		case a.ha && startedInTime:
-			restarted[a.after] = append(restarted[a.after], a)
-		case a.ha && !a.moved.IsZero():
+			restarted[a.toNode] = append(restarted[a.toNode], a)
+		case a.ha && !a.movedAt.IsZero():
 			haFailed = append(haFailed, a)
 		case a.ha:
 			haNotMoved = append(haNotMoved, a)
@@ -428,10 +428,10 @@ func (b *builder) lost(node span, guests []absence) {
 	}
 }
 
-// moves adds events for migrations. A change of node during an absence of the guest is not one: it is a failover or an offline move.
-func (b *builder) moves(stays map[string]stay, names map[string]string, absences []absence) {
+// addMigrations adds events for migrations. A change of node during an absence of the guest is not one: it is a failover or an offline move.
+func (b *builder) addMigrations(stays map[string]placementList, names map[string]string, absences []absence) {
 	type route struct{ from, to string }
-	arrivals := map[route][]place{}
+	arrivals := map[route][]placement{}
 	for _, id := range slices.Sorted(maps.Keys(stays)) {
 		places := stays[id]
 		slices.SortFunc(places, compareStarts)
@@ -452,7 +452,7 @@ func (b *builder) moves(stays map[string]stay, names map[string]string, absences
 	}
 }
 
-func compareStarts(a, b place) int { return a.from.Compare(b.from) }
+func compareStarts(a, b placement) int { return a.from.Compare(b.from) }
 
 // wasAbsentAt reports whether one of the absences is of the guest id and includes the time t.
 func wasAbsentAt(absences []absence, id string, t time.Time) bool {
@@ -460,10 +460,10 @@ func wasAbsentAt(absences []absence, id string, t time.Time) bool {
 }
 
 // splitIntoBatches sorts the arrivals of guests on a node by time, and splits them at each pause of 3 minutes or more.
-func splitIntoBatches(arrivals []place) (batches [][]place) {
+func splitIntoBatches(arrivals []placement) (batches [][]placement) {
 	slices.SortStableFunc(arrivals, compareStarts)
 	for i, p := range arrivals {
-		if i == 0 || p.from.Sub(arrivals[i-1].from) >= 2*together {
+		if i == 0 || p.from.Sub(arrivals[i-1].from) >= 2*detectionDelay {
 			batches = append(batches, nil)
 		}
 		last := len(batches) - 1
@@ -473,7 +473,7 @@ func splitIntoBatches(arrivals []place) (batches [][]place) {
 }
 
 // addMigrationBatch adds one event for guests that migrated one after the other between the same two nodes.
-func (b *builder) addMigrationBatch(arrivals []place, source, target string, names map[string]string) {
+func (b *builder) addMigrationBatch(arrivals []placement, source, target string, names map[string]string) {
 	var guests []string
 	for _, p := range arrivals {
 		if name := names[p.label("id")]; !slices.Contains(guests, name) {

@@ -35,13 +35,13 @@ const hadQuorum = ` unless on (cluster, instance) max_over_time(pve_up{id=~"clus
 
 // guestFacts are what Prometheus knows about the guests that stopped, moved or lost their node.
 type guestFacts struct {
-	stays map[string]stay        // by ID
-	names map[string]string      // by ID
-	off   []span                 // times in which Proxmox VE reported a guest as stopped
-	on    []span                 // and as running
-	locks map[string][]span      // by ID: locks near the start of a time in off
-	stops map[string][]time.Time // by ID: tasks that stopped it near the start of such a time
-	lost  [][]lostGuest          // for each outage of a node
+	placements map[string]placementList // by ID
+	names      map[string]string        // by ID
+	off        []span                   // times in which Proxmox VE reported a guest as stopped
+	on         []span                   // and as running
+	locks      map[string][]span        // by ID: locks near the start of a time in off
+	stops      map[string][]time.Time   // by ID: tasks that stopped it near the start of such a time
+	lost       [][]lostGuest            // for each outage of a node
 
 	listed map[int64]bool // the results of hasStatusAt, by Unix time
 }
@@ -69,7 +69,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 
 	// First pass: the states of all guests in each block.
 	f := guestFacts{listed: map[int64]bool{}}
-	steady, err := r.readSteady(ctx, "guests", leastOfGuests)
+	steady, err := r.readSteady(ctx, "guests", minSteadyOfGuests)
 	if err != nil {
 		return f, err
 	}
@@ -87,12 +87,12 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 	// Only guests that have started, stopped, moved or lost their node need a second pass.
 	var ids []string
 	for id, states := range runningBlocks {
-		if differ(states, "state") {
+		if hasSeveralValues(states, "state") {
 			ids = append(ids, id)
 		}
 	}
 	for id, states := range placedBlocks {
-		if differ(states, "node") {
+		if hasSeveralValues(states, "node") {
 			ids = append(ids, id)
 		}
 	}
@@ -111,13 +111,13 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 	ids = slices.Compact(ids)
 
 	// Second pass: the exact times of the states of these guests.
-	places, err := ofStates.refine(ctx, placed, placedBlocks, ids)
+	places, err := ofStates.readExactSpans(ctx, placed, placedBlocks, ids)
 	if err != nil {
 		return f, err
 	}
 	f.setPlaces(places)
 
-	runs, err := ofStates.refine(ctx, running, runningBlocks, ids)
+	runs, err := ofStates.readExactSpans(ctx, running, runningBlocks, ids)
 	if err != nil {
 		return f, err
 	}
@@ -176,8 +176,8 @@ func (f *guestFacts) nextStatus(id string, t time.Time) (next time.Time, found b
 	return next, found
 }
 
-// longestUnknown is the time for which the status of a guest can be old or missing after its node is back.
-const longestUnknown = 5 * time.Minute
+// maxStatusDelay is the time for which the status of a guest can be old or missing after its node is back.
+const maxStatusDelay = 5 * time.Minute
 
 // continues reports whether a time in which a guest was off belongs to an absence before it.
 func (f *guestFacts) continues(a absence, off span) bool {
@@ -185,26 +185,26 @@ func (f *guestFacts) continues(a absence, off span) bool {
 		return false
 	}
 	if f.lastRun(a.id, off.from).After(a.to) {
-		return off.from.Sub(a.to) <= together
+		return off.from.Sub(a.to) <= detectionDelay
 	}
-	return off.from.Sub(a.to) <= longestUnknown
+	return off.from.Sub(a.to) <= maxStatusDelay
 }
 
 // ranAfter reports whether a guest was seen running soon after a time.
 func (f *guestFacts) ranAfter(id string, t time.Time, step time.Duration) bool {
 	return slices.ContainsFunc(f.on, func(s span) bool {
-		beganInTime := s.from.Before(t.Add(together))
+		beganInTime := s.from.Before(t.Add(detectionDelay))
 		outlastsStep := s.lasts || s.to.After(t.Add(step))
 		return s.label("id") == id && beganInTime && outlastsStep
 	})
 }
 
 func (f *guestFacts) setPlaces(places []span) {
-	f.stays = map[string]stay{}
+	f.placements = map[string]placementList{}
 	f.names = map[string]string{}
 	for _, s := range places {
 		id := s.label("id")
-		f.stays[id] = append(f.stays[id], place{s, s.label("node")})
+		f.placements[id] = append(f.placements[id], placement{s, s.label("node")})
 		if s.label("name") != "" || f.names[id] == "" { // a lost node has guests without names
 			f.names[id] = guestOf(s).Named(s.label("name"))
 		}
@@ -215,7 +215,7 @@ func (f *guestFacts) setPlaces(places []span) {
 func (b *builder) readLost(node span) ([]lostGuest, error) {
 	crash, crashed := b.crashOf(node)
 	switch {
-	case node.before, crash.neverJoined:
+	case node.startedBefore, crash.neverJoined:
 		return nil, nil
 	case crashed:
 		return b.readLastRunning(b.ctx, node, crash.lastStatus)
@@ -224,7 +224,7 @@ func (b *builder) readLost(node span) ([]lostGuest, error) {
 	// After a minute, each exporter has been scraped, and HA has not moved a guest yet.
 	recorded := fmt.Sprintf(`quorate:guest_of_absent_node{cluster=%q, node=%q}`, b.cluster, node.label("node"))
 	lastStep := node.to.Add(-b.step)
-	found, err := b.vector(b.ctx, current(recorded), earlier(node.from.Add(time.Minute), lastStep))
+	found, err := b.vector(b.ctx, freshOnly(recorded), earlier(node.from.Add(time.Minute), lastStep))
 	if err != nil {
 		return nil, err
 	}
@@ -262,10 +262,10 @@ func (r reader) readLastRunning(ctx context.Context, node span, at time.Time) ([
 func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 	guests := map[int][]string{}
 	for _, s := range f.off {
-		if s.before {
+		if s.startedBefore {
 			continue
 		}
-		for _, at := range []time.Time{s.from, s.from.Add(together)} {
+		for _, at := range []time.Time{s.from, s.from.Add(detectionDelay)} {
 			block := max(r.blockOf(at), 0)
 			guests[block] = append(guests[block], s.label("id"))
 		}

@@ -14,9 +14,9 @@ const restartsQuery = `max by (cluster, node, id) (
 	quorate_guest_restart_timestamp_seconds * on (cluster, instance) group_left (node) group by (cluster, instance, node) (quorate:instance_node)
 )`
 
-// restarts reports the guests that HA has started again on the same node. That takes seconds, so often no scrape shows them as off.
-func (b *builder) restarts() error {
-	starts, err := b.moments(restartsQuery)
+// addHARestarts reports the guests that HA has started again on the same node. That takes seconds, so often no scrape shows them as off.
+func (b *builder) addHARestarts() error {
+	starts, err := b.readTimestamps(restartsQuery)
 	if err != nil {
 		return err
 	}
@@ -25,7 +25,7 @@ func (b *builder) restarts() error {
 		starts[i].to = starts[i].from
 	}
 
-	for _, s := range bridged(starts, func(pause span) bool { return pause.length() <= restartLoopPause }) {
+	for _, s := range bridgePauses(starts, func(pause span) bool { return pause.length() <= restartLoopPause }) {
 		underHA, err := b.wasUnderHA(s)
 		if err != nil {
 			return err
@@ -43,7 +43,7 @@ func (b *builder) restarts() error {
 			text = "HA restarted %s on %s several times after it had ended without a task"
 		}
 		b.add("ha", s, text, name, s.label("node"))
-		b.lastEvent().alone = true
+		b.lastEvent().independent = true
 	}
 	return nil
 }

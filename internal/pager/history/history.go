@@ -34,18 +34,18 @@ type Event struct {
 
 	Severity string `json:"-"` // of an alert: critical or warning
 
-	node  string // that it is about, "" for the whole cluster
-	alone bool   // the loss of a node does not explain it
-	alert string // its name, if the event is an alert
-	late  bool   // it may have happened before its start
-	sent  bool   // a message about the alert was sent
+	node         string // that it is about, "" for the whole cluster
+	independent  bool   // the loss of a node does not explain it
+	alert        string // its name, if the event is an alert
+	maybeEarlier bool   // it may have happened before its start
+	sent         bool   // a message about the alert was sent
 }
 
 // errNoRules means that Prometheus lacks the recording rules.
 var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wait two minutes if it has just started, else install the rules: with `quorate pager install`, or with `quorate bundle write` for your own Prometheus")
 
-// together is the time in which Prometheus sees the effects of one fault: corosync, two scrapes and two evaluations.
-const together = 90 * time.Second
+// detectionDelay is the time in which Prometheus sees the effects of one fault: corosync, two scrapes and two evaluations.
+const detectionDelay = 90 * time.Second
 
 // Read returns the events that one Prometheus has of a period, in the order of their start.
 func Read(ctx context.Context, p client.Pager, from, to time.Time) ([]Event, error) {
@@ -66,7 +66,7 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 			slices.Sort(unread)
 			return Report{Events: events, Unread: unread}, nil
 		}
-		failed := slices.IndexFunc(apis, func(m *member) bool { return m.failed })
+		failed := slices.IndexFunc(apis, func(m *pagerAPI) bool { return m.failed })
 		if failed < 0 || len(apis) == 1 || ctx.Err() != nil {
 			return Report{Events: events, Unread: unread}, err
 		}
@@ -75,7 +75,7 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 	}
 }
 
-func readEvents(ctx context.Context, apis []*member, from, to time.Time) ([]Event, error) {
+func readEvents(ctx context.Context, apis []*pagerAPI, from, to time.Time) ([]Event, error) {
 	b, err := newBuilder(ctx, apis, from, to)
 	if err != nil {
 		return nil, err
@@ -83,31 +83,31 @@ func readEvents(ctx context.Context, apis []*member, from, to time.Time) ([]Even
 
 	// After an error, the status page shows the events that were read until then.
 	err = b.addEvents()
-	b.markLate()
+	b.markUncertainTimes()
 	return ordered(b.withoutShutdownEffects()), err
 }
 
 // addEvents adds the events of each kind, and stops at the first error. The order matters: a step uses what earlier steps have read.
 func (b *builder) addEvents() error {
 	steps := []func() error{
-		b.gaps,
+		b.addDataGaps,
 		b.checkRules,
-		b.silentClusters,
-		b.quorum,
-		b.shutdowns,
-		b.boots,
-		b.nodes,
-		b.fences,
-		b.incidents,
-		b.maintenance,
-		b.guests,
-		b.restarts,
-		b.halted,
-		b.links,
-		b.networks,
-		b.ceph,
-		b.tasks,
-		b.alerts,
+		b.addSilentClusters,
+		b.addQuorumLosses,
+		b.addShutdowns,
+		b.addBoots,
+		b.addNodeOutages,
+		b.addFences,
+		b.addIncidents,
+		b.addMaintenance,
+		b.addGuestEvents,
+		b.addHARestarts,
+		b.addHaltedVMs,
+		b.addLinkFaults,
+		b.addNetworkFaults,
+		b.addCephFaults,
+		b.addFailedTasks,
+		b.addAlerts,
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -126,7 +126,7 @@ func ordered(events []Event) []Event {
 	entries := make([]entry, len(events))
 	for i, e := range events {
 		entries[i] = entry{Event: e, sortTime: e.Start}
-		if loss, ok := lossBehind(e, events); ok {
+		if loss, ok := causingNodeLoss(e, events); ok {
 			entries[i].sortTime = loss.Start
 			entries[i].Effect = true
 			entries[i].node = loss.node
@@ -138,7 +138,7 @@ func ordered(events []Event) []Event {
 			x.sortTime.Compare(y.sortTime),
 			// The reset of a node can have the same time as the boot that follows it. The boot must come last.
 			falseFirst(x.Kind == "boot", y.Kind == "boot"),
-			cmp.Compare(x.story(), y.story()),
+			cmp.Compare(x.nodeLossKey(), y.nodeLossKey()),
 			falseFirst(x.Effect, y.Effect),
 			x.Start.Compare(y.Start),
 		)
@@ -151,8 +151,8 @@ func ordered(events []Event) []Event {
 	return all
 }
 
-// story is the same for the loss of a node and its effects.
-func (e Event) story() string {
+// nodeLossKey is the same for the loss of a node and its effects.
+func (e Event) nodeLossKey() string {
 	if e.Effect || e.Kind == "node" {
 		return e.Cluster + "/" + e.node
 	}
@@ -169,10 +169,10 @@ func falseFirst(a, b bool) int {
 	return -1
 }
 
-// lossBehind returns the loss of a node from which an event follows. An event of a node follows only from the loss of that node, and
+// causingNodeLoss returns the loss of a node from which an event follows. An event of a node follows only from the loss of that node, and
 // one of the whole cluster only if a single node was lost at that time.
-func lossBehind(e Event, events []Event) (Event, bool) {
-	if slices.Contains(independent, e.Kind) || e.Before || e.alone {
+func causingNodeLoss(e Event, events []Event) (Event, bool) {
+	if slices.Contains(independentKinds, e.Kind) || e.Before || e.independent {
 		return Event{}, false
 	}
 
@@ -208,33 +208,33 @@ func mayBeEffectOf(e, loss Event) bool {
 	delay := e.Start.Sub(loss.Start)
 	if delay < 0 {
 		// Prometheus can see an effect shortly before it sees the loss. An alert that fired before the loss has another cause.
-		return e.Kind != "alert" && delay > -together
+		return e.Kind != "alert" && delay > -detectionDelay
 	}
-	return delay < 2*together
+	return delay < 2*detectionDelay
 }
 
-// independent are the kinds of events that are not effects of a lost node.
-var independent = []string{"data", "quorum", "shutdown", "node", "maintenance", "migration", "task"}
+// independentKinds are the kinds of events that are not effects of a lost node.
+var independentKinds = []string{"data", "quorum", "shutdown", "node", "maintenance", "migration", "task"}
 
 // A builder collects events.
 type builder struct {
 	reader
-	ctx           context.Context
-	events        []Event
-	online        []span // in which a node was in the cluster
-	outages       []span // of nodes
-	missed        []span // the parts of them that nodes with quorum have seen
-	withoutQuorum []span
-	quorumLosses  []span // the same from their exact starts
-	withQuorum    []span // only if there was a time without
-	answered      []span // in which any pager has read a node; only if there was a time without quorum
-	switchedOff   []span // by `quorate shutdown`
-	unseen        []span // in which Prometheus did not run
-	steadyNodes   []period
-	pagers        []reader // each for the whole period, with its own steadyNodes
-	bootIDs       []span   // of each pager; the value is the boot ID of a node
-	bootTimes     map[bootKey]time.Time
-	crashOutages  []crashOutage // those of outages that began with a crash
+	ctx             context.Context
+	events          []Event
+	online          []span // in which a node was in the cluster
+	outages         []span // of nodes
+	missedByCluster []span // the parts of them that nodes with quorum have seen
+	withoutQuorum   []span
+	quorumLosses    []span // the same from their exact starts
+	withQuorum      []span // only if there was a time without
+	answered        []span // in which any pager has read a node; only if there was a time without quorum
+	switchedOff     []span // by `quorate shutdown`
+	dataGaps        []span // in which Prometheus did not run
+	steadyNodes     []period
+	pagers          []reader // each for the whole period, with its own steadyNodes
+	bootIDs         []span   // of each pager; the value is the boot ID of a node
+	bootTimes       map[bootKey]time.Time
+	crashOutages    []crashOutage // those of outages that began with a crash
 }
 
 // query returns the runs of an expression in the whole period.
@@ -275,7 +275,7 @@ func (b *builder) lastEvent() *Event { return &b.events[len(b.events)-1] }
 
 // newEvent returns an event that lasted as long as s.
 func newEvent(kind string, s span, text string) Event {
-	e := Event{Start: s.from, Lasts: s.lasts, Before: s.before, Kind: kind, Cluster: s.label("cluster"), Text: text}
+	e := Event{Start: s.from, Lasts: s.lasts, Before: s.startedBefore, Kind: kind, Cluster: s.label("cluster"), Text: text}
 	e.node = s.label("node")
 	if !s.lasts {
 		e.End = &s.to
@@ -283,7 +283,7 @@ func newEvent(kind string, s span, text string) Event {
 	return e
 }
 
-func (b *builder) gaps() error {
+func (b *builder) addDataGaps() error {
 	// Without a new value, Prometheus would repeat the last one for 5 minutes.
 	scraped, err := b.readNodes(fmt.Sprintf(`group(present_over_time(up{job="proxmox"}[%ds]))`, int((2 * b.step).Seconds())))
 	if err != nil {
@@ -293,13 +293,13 @@ func (b *builder) gaps() error {
 	gapStart := b.from
 	for _, s := range scraped {
 		gap := span{from: gapStart, to: s.from}
-		b.unseen = append(b.unseen, gap)
-		if gap.length() > together {
+		b.dataGaps = append(b.dataGaps, gap)
+		if gap.length() > detectionDelay {
 			b.add("data", gap, "%s", b.gapText(gap))
 		}
 		gapStart = s.to
 	}
-	if b.to.Sub(gapStart) > together {
+	if b.to.Sub(gapStart) > detectionDelay {
 		b.add("data", span{from: gapStart, lasts: true}, "no data: Prometheus does not run, or has no targets")
 	}
 	return nil
@@ -330,16 +330,16 @@ func (b *builder) checkRules() error {
 	return nil
 }
 
-// unseenBetween reports whether Prometheus did not run for about the whole time between two moments.
-func (b *builder) unseenBetween(from, to time.Time) bool {
-	return slices.ContainsFunc(b.unseen, func(gap span) bool {
-		return from.After(gap.from.Add(-together)) && from.Before(to) && to.Before(gap.to.Add(together))
+// isDataGap reports whether Prometheus did not run for about the whole time between two moments.
+func (b *builder) isDataGap(from, to time.Time) bool {
+	return slices.ContainsFunc(b.dataGaps, func(gap span) bool {
+		return from.After(gap.from.Add(-detectionDelay)) && from.Before(to) && to.Before(gap.to.Add(detectionDelay))
 	})
 }
 
-// seenFrom returns t or, if Prometheus did not run then, the time at which it had scraped each node again.
-func (b *builder) seenFrom(t time.Time) time.Time {
-	for _, gap := range b.unseen {
+// firstScrapedAfter returns t or, if Prometheus did not run then, the time at which it had scraped each node again.
+func (b *builder) firstScrapedAfter(t time.Time) time.Time {
+	for _, gap := range b.dataGaps {
 		if t.After(gap.from.Add(-2*b.step)) && t.Before(gap.to) {
 			return gap.to.Add(2 * b.step)
 		}
@@ -347,8 +347,8 @@ func (b *builder) seenFrom(t time.Time) time.Time {
 	return t
 }
 
-// silentClusters reports the times in which no exporter of a cluster answered.
-func (b *builder) silentClusters() error {
+// addSilentClusters reports the times in which no exporter of a cluster answered.
+func (b *builder) addSilentClusters() error {
 	silent, err := b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`)
 	if err != nil {
 		return err
@@ -360,7 +360,7 @@ func (b *builder) silentClusters() error {
 				continue
 			}
 
-			twice, err := b.failedTwice(s)
+			twice, err := b.hasMissedTwoScrapes(s)
 			if err != nil {
 				return err
 			}
@@ -376,12 +376,12 @@ func (b *builder) silentClusters() error {
 // isAtPrometheusStart reports whether a span began and ended right around the time at which Prometheus started after a gap in its data.
 // Prometheus has not scraped each node yet at that time.
 func (b *builder) isAtPrometheusStart(s span) bool {
-	return slices.ContainsFunc(b.unseen, func(gap span) bool {
-		return gap.length() > together && s.around(gap.to, together) && s.to.Sub(gap.to).Abs() < together
+	return slices.ContainsFunc(b.dataGaps, func(gap span) bool {
+		return gap.length() > detectionDelay && s.startsNear(gap.to, detectionDelay) && s.to.Sub(gap.to).Abs() < detectionDelay
 	})
 }
 
-func (b *builder) quorum() error {
+func (b *builder) addQuorumLosses() error {
 	var err error
 	b.withoutQuorum, err = b.readNodes("quorate:cluster_quorate == 0")
 	if err != nil {
@@ -409,7 +409,7 @@ func (b *builder) quorum() error {
 	if err != nil {
 		return err
 	}
-	losses, err := b.withExactStarts(b.withoutQuorum, quorumLoss, b.withQuorum)
+	losses, err := b.withExactStarts(b.withoutQuorum, quorumLossStartQuery, b.withQuorum)
 	if err != nil {
 		return err
 	}
@@ -418,12 +418,12 @@ func (b *builder) quorum() error {
 		b.quorumLosses = append(b.quorumLosses, l.span)
 		text := "no node that answered had quorum"
 		if some := overlapping(lacked, b.middle(l.seen)); some != nil {
-			text += ": " + names(some, "node")
+			text += ": " + labelList(some, "node")
 		}
 		if overlapping(mostAnswered, b.middle(l.seen)) != nil {
 			text = "no node had quorum"
 		}
-		if !b.follows(l, b.withQuorum) {
+		if !b.hasKnownStart(l, b.withQuorum) {
 			text += " (it may have begun earlier)"
 		}
 		b.add("quorum", l.span, "%s", text)
@@ -431,8 +431,8 @@ func (b *builder) quorum() error {
 	return nil
 }
 
-// failedTwice reports whether each target has missed two scrapes at the end of a span. One is missed at each restart of an exporter.
-func (b *builder) failedTwice(s span) (bool, error) {
+// hasMissedTwoScrapes reports whether each target has missed two scrapes at the end of a span. One is missed at each restart of an exporter.
+func (b *builder) hasMissedTwoScrapes(s span) (bool, error) {
 	once, err := b.vector(b.ctx, fmt.Sprintf(`idelta(up{job="proxmox", cluster=%q}[135s]) < 0`, s.label("cluster")), s.to.Add(-b.step))
 	if err != nil {
 		return false, err
@@ -458,9 +458,9 @@ func (b *builder) middle(s span) span {
 	return s
 }
 
-// shutdowns reports `quorate shutdown`. The value of the metric is the start, which is the same before and after the time without
+// addShutdowns reports `quorate shutdown`. The value of the metric is the start, which is the same before and after the time without
 // data.
-func (b *builder) shutdowns() error {
+func (b *builder) addShutdowns() error {
 	parts, err := b.read(`max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})`)
 	if err != nil {
 		return err
@@ -494,8 +494,8 @@ func (b *builder) shutdowns() error {
 // cephUnreadQuery has a value while no exporter can read Ceph.
 const cephUnreadQuery = `max by (cluster) (` + metricname.SourceUp + `{source="ceph"}) == 0`
 
-// cephUnread reports why no exporter could read Ceph.
-func (b *builder) cephUnread() error {
+// addCephUnread reports why no exporter could read Ceph.
+func (b *builder) addCephUnread() error {
 	report := func(expr, text string) error {
 		spans, err := b.readNodes(expr)
 		if err != nil {
@@ -515,27 +515,27 @@ func (b *builder) cephUnread() error {
 	return report(cephUnreadQuery+" and quorate:ceph_no_login", "the exporters could not log in to Ceph")
 }
 
-func (b *builder) ceph() error {
+func (b *builder) addCephFaults() error {
 	silent, err := b.readNodes(cephUnreadQuery)
 	if err != nil {
 		return err
 	}
 	if len(silent) > 0 {
-		if err := b.cephUnread(); err != nil {
+		if err := b.addCephUnread(); err != nil {
 			return err
 		}
 	}
 
-	if err := b.cephMonitors(silent); err != nil {
+	if err := b.addMonitorFaults(silent); err != nil {
 		return err
 	}
-	if err := b.cephOSDs(silent); err != nil {
+	if err := b.addOSDFaults(silent); err != nil {
 		return err
 	}
-	if err := b.cephPGs("cluster:ceph_pg_inactive:sum", "Ceph: guests could not use a part of the data", silent); err != nil {
+	if err := b.addPGFaults("cluster:ceph_pg_inactive:sum", "Ceph: guests could not use a part of the data", silent); err != nil {
 		return err
 	}
-	return b.cephPGs("cluster:ceph_pg_degraded:sum", "Ceph: a part of the data had too few copies", silent)
+	return b.addPGFaults("cluster:ceph_pg_degraded:sum", "Ceph: a part of the data had too few copies", silent)
 }
 
 // readDaemonsDown returns the times in which a rule with one series for each Ceph daemon was 0. silent are the times in which no exporter
@@ -554,50 +554,50 @@ func (b *builder) readDaemonsDown(rule string, silent []span) ([]span, error) {
 	}
 	faults = slices.DeleteFunc(faults, isOldValue)
 
-	gaps, err := b.withoutData(rule, faults, b.readNodes)
+	gaps, err := b.readRuleGaps(rule, faults, b.readNodes)
 	if err != nil {
 		return nil, err
 	}
-	return b.untilSeenOver(faults, slices.Concat(silent, gaps)), nil
+	return b.extendOverUnknown(faults, slices.Concat(silent, gaps)), nil
 }
 
-// cephMonitors reports monitors that were not in quorum. silent are the times in which no exporter could read Ceph.
-func (b *builder) cephMonitors(silent []span) error {
+// addMonitorFaults reports monitors that were not in quorum. silent are the times in which no exporter could read Ceph.
+func (b *builder) addMonitorFaults(silent []span) error {
 	down, err := b.readDaemonsDown("ceph_daemon:ceph_mon_quorum_status:max", silent)
 	if err != nil {
 		return err
 	}
 
-	for _, group := range groups(down, "cluster") {
-		b.add("ceph", whole(group), "Ceph: %s not in quorum", names(group, "ceph_daemon"))
+	for _, group := range groupSpans(down, "cluster") {
+		b.add("ceph", mergeSpans(group), "Ceph: %s not in quorum", labelList(group, "ceph_daemon"))
 		// Proxmox VE names a monitor after its node.
-		b.lastEvent().node = strings.TrimPrefix(names(group, "ceph_daemon"), "mon.")
+		b.lastEvent().node = strings.TrimPrefix(labelList(group, "ceph_daemon"), "mon.")
 	}
 	return nil
 }
 
-// cephOSDs reports OSDs that were down. silent are the times in which no exporter could read Ceph.
-func (b *builder) cephOSDs(silent []span) error {
+// addOSDFaults reports OSDs that were down. silent are the times in which no exporter could read Ceph.
+func (b *builder) addOSDFaults(silent []span) error {
 	down, err := b.readDaemonsDown("ceph_daemon:ceph_osd_up:max", silent)
 	if err != nil {
 		return err
 	}
 
-	for _, group := range groups(down, "node") {
-		switch s := whole(group); {
+	for _, group := range groupSpans(down, "node") {
+		switch s := mergeSpans(group); {
 		case s.label("node") != "":
-			b.add("ceph", s, "Ceph: %s on %s down", names(group, "ceph_daemon"), s.label("node"))
+			b.add("ceph", s, "Ceph: %s on %s down", labelList(group, "ceph_daemon"), s.label("node"))
 		case s.lasts: // a new OSD has no node until it starts
-			b.add("ceph", s, "Ceph: %s not started yet", names(group, "ceph_daemon"))
-			b.lastEvent().alone = true
+			b.add("ceph", s, "Ceph: %s not started yet", labelList(group, "ceph_daemon"))
+			b.lastEvent().independent = true
 		}
 	}
 	return nil
 }
 
-// cephPGs adds an event with text for each time in which a rule that counts placement groups was above 0. silent are the times in which
+// addPGFaults adds an event with text for each time in which a rule that counts placement groups was above 0. silent are the times in which
 // no exporter could read Ceph.
-func (b *builder) cephPGs(rule, text string, silent []span) error {
+func (b *builder) addPGFaults(rule, text string, silent []span) error {
 	faults, err := b.read(rule + " > 0")
 	if err != nil {
 		return err
@@ -605,17 +605,17 @@ func (b *builder) cephPGs(rule, text string, silent []span) error {
 	// Placement groups are inactive for a moment after each change.
 	faults = slices.DeleteFunc(faults, func(s span) bool { return s.length() <= 2*b.step })
 
-	gaps, err := b.withoutData(rule, faults, b.read)
+	gaps, err := b.readRuleGaps(rule, faults, b.read)
 	if err != nil {
 		return err
 	}
-	for _, s := range b.untilSeenOver(faults, slices.Concat(silent, gaps)) {
+	for _, s := range b.extendOverUnknown(faults, slices.Concat(silent, gaps)) {
 		b.add("ceph", s, "%s", text)
 	}
 	return nil
 }
 
-func (b *builder) tasks() error {
+func (b *builder) addFailedTasks() error {
 	counters, err := b.queryNodes(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
 		or label_replace(max by (cluster, node) (pve_vm_migrate_failed_total), "type", "migrate", "", "")`)
 	if err != nil {
@@ -626,7 +626,7 @@ func (b *builder) tasks() error {
 		return err
 	}
 
-	for _, failure := range rises(counters) {
+	for _, failure := range counterIncreases(counters) {
 		if pve.TaskType(failure.labels["type"]) == pve.TaskHAMigrate {
 			continue // this task of HA only starts the migration task, whose failure is counted too
 		}
@@ -635,19 +635,19 @@ func (b *builder) tasks() error {
 			return err
 		}
 		cluster := string(failure.labels["cluster"])
-		b.events = append(b.events, Event{Start: failure.at, Kind: "task", Cluster: cluster, Text: text, late: failure.late})
+		b.events = append(b.events, Event{Start: failure.at, Kind: "task", Cluster: cluster, Text: text, maybeEarlier: failure.maybeEarlier})
 	}
 	return nil
 }
 
 // failedTaskText returns the text of the event for a failed task. migrations are the times in which a VM was being migrated.
-func (b *builder) failedTaskText(failure rise, migrations []span) (string, error) {
+func (b *builder) failedTaskText(failure occurrence, migrations []span) (string, error) {
 	node := string(failure.labels["node"])
 	kind := string(failure.labels["type"])
 
 	switch pve.TaskType(kind) {
 	case pve.TaskStartVM, pve.TaskStartContainer:
-		guests, err := b.notStarted(failure)
+		guests, err := b.readFailedStarts(failure)
 		if err != nil {
 			return "", err
 		}
@@ -666,11 +666,11 @@ func (b *builder) failedTaskText(failure rise, migrations []span) (string, error
 
 // failedMigrationText returns the text of the event for a failed migration. The counter of failures does not name the guest, so the text
 // names the last VM that was migrating from the same node shortly before the failure, if there is one.
-func (b *builder) failedMigrationText(failure rise, migrations []span) (string, error) {
+func (b *builder) failedMigrationText(failure occurrence, migrations []span) (string, error) {
 	node := string(failure.labels["node"])
 	text := "a migration from " + node + " failed or was cancelled"
 	for _, s := range migrations {
-		ranShortlyBefore := s.from.Before(failure.at) && failure.at.Sub(s.to) < together
+		ranShortlyBefore := s.from.Before(failure.at) && failure.at.Sub(s.to) < detectionDelay
 		if s.label("node") != node || !ranShortlyBefore {
 			continue
 		}
@@ -683,12 +683,12 @@ func (b *builder) failedMigrationText(failure rise, migrations []span) (string, 
 	return text, nil
 }
 
-// notStarted returns the guests whose start has failed on a node right before its counter rose.
-func (b *builder) notStarted(failure rise) ([]string, error) {
+// readFailedStarts returns the guests whose start has failed on a node right before its counter rose.
+func (b *builder) readFailedStarts(failure occurrence) ([]string, error) {
 	failed := fmt.Sprintf("%s{cluster=%q, node=%q}", metricname.GuestStartFailedTimestamp, failure.labels["cluster"], failure.labels["node"])
 	// After a boot, the series of an old failure is new too.
 	expr := fmt.Sprintf(`group by (cluster, id) (%[1]s > time() - %[2]d unless %[1]s == %[1]s offset %[3]ds)`,
-		failed, (together+b.step)/time.Second, 2*b.step/time.Second)
+		failed, (detectionDelay+b.step)/time.Second, 2*b.step/time.Second)
 	found, err := b.vector(b.ctx, expr, failure.at)
 	if err != nil {
 		return nil, err
@@ -698,31 +698,31 @@ func (b *builder) notStarted(failure rise) ([]string, error) {
 	for _, g := range found {
 		guests = append(guests, span{labels: g.Metric, from: failure.at})
 	}
-	return b.guestsOf(guests)
+	return b.guestNames(guests)
 }
 
-// alerts reports the alerts. If the relay of the pager reports its messages, alerts without one are left out: they are only
+// addAlerts reports the alerts. If the relay of the pager reports its messages, alerts without one are left out: they are only
 // effects of another.
-func (b *builder) alerts() error {
+func (b *builder) addAlerts() error {
 	timestamps, err := b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")")
 	if err != nil {
 		return err
 	}
-	sent := b.times(timestamps)
-	firing, err := b.firing()
+	sent := b.timestampsInPeriod(timestamps)
+	firing, err := b.readFiring()
 	if err != nil {
 		return err
 	}
 
-	for _, group := range groups(firing, "alertname") {
-		s := whole(group)
+	for _, group := range groupSpans(firing, "alertname") {
+		s := mergeSpans(group)
 		name := s.label("alertname")
 		services := servicesThatSent(s, sent)
 		if services == nil && len(sent) > 0 {
 			continue
 		}
 
-		guests, err := b.guestsOf(group)
+		guests, err := b.guestNames(group)
 		if err != nil {
 			return err
 		}
@@ -735,7 +735,7 @@ func (b *builder) alerts() error {
 		}
 		e := newEvent("alert", s, text)
 		e.Severity = severityOf(group)
-		e.alone = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
+		e.independent = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
 		e.alert = name
 		e.sent = services != nil
 		b.events = append(b.events, e)
@@ -744,9 +744,9 @@ func (b *builder) alerts() error {
 }
 
 // servicesThatSent returns the sorted kinds of services, such as ntfy, through which the relay sent a message about an alert.
-func servicesThatSent(alert span, messages []rise) (services []string) {
+func servicesThatSent(alert span, messages []occurrence) (services []string) {
 	for _, m := range messages {
-		afterStart := m.at.After(alert.from.Add(-together))
+		afterStart := m.at.After(alert.from.Add(-detectionDelay))
 		beforeEnd := alert.lasts || m.at.Before(alert.to)
 		if string(m.labels["alertname"]) == alert.label("alertname") && afterStart && beforeEnd {
 			services = append(services, string(m.labels["kind"]))
@@ -764,14 +764,14 @@ func severityOf(alerts []span) string {
 	return "warning"
 }
 
-// firing returns the times in which alerts fired. After a restart of Prometheus an alert is pending again, which is no end.
-func (b *builder) firing() ([]span, error) {
+// readFiring returns the times in which alerts fired. After a restart of Prometheus an alert is pending again, which is no end.
+func (b *builder) readFiring() ([]span, error) {
 	// A loss of quorum resets the pagers, so its alert often has no end mark.
 	const alerts = `(ALERTS{severity=~"critical|warning", alertname!="PagerTest"}
 		unless (ALERTS{alertname="ClusterQuorumLost"} and on (cluster) quorate:cluster_quorate == 1))`
 	// Prometheus repeats an alert for 5 minutes if it has ended during a restart. Quorate's alerts, which have a subject, are
 	// stored at least once a minute.
-	old := fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (together-time.Second)/time.Second)
+	old := fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (detectionDelay-time.Second)/time.Second)
 	read := func(expr string) ([]span, error) { return b.read("max without (alertstate) (" + expr + ")") }
 	repeats, err := read(old)
 	if err != nil {
@@ -789,7 +789,7 @@ func (b *builder) firing() ([]span, error) {
 	if err != nil {
 		return nil, err
 	}
-	active = bridged(active, func(pause span) bool { return isBrief(pause) && !b.sawEnd(pause, repeats) })
+	active = bridgePauses(active, func(pause span) bool { return isBrief(pause) && !b.isRealEnd(pause, repeats) })
 	firing, err := read(alerts + ` and ALERTS{alertstate="firing"} unless (` + old + ")")
 	if err != nil {
 		return nil, err
@@ -806,7 +806,7 @@ func mergeWhileActive(firing, active []span) (merged []span) {
 	for _, s := range firing {
 		within := slices.IndexFunc(active, func(a span) bool { return a.overlaps(s) && a.labels.Equal(s.labels) })
 		if i, known := indexOf[within]; known && within >= 0 {
-			merged[i] = whole([]span{merged[i], s})
+			merged[i] = mergeSpans([]span{merged[i], s})
 			continue
 		}
 		indexOf[within] = len(merged)
@@ -818,7 +818,7 @@ func mergeWhileActive(firing, active []span) (merged []span) {
 // correctStaleEnds shortens each alert that is directly followed by a time in stale, in which Prometheus only repeated its last sample.
 // A sample counts as stale only after 90 s, but the alert has ended one step after the sample.
 func (b *builder) correctStaleEnds(alerts, stale []span) {
-	excess := max(together-b.step, 0)
+	excess := max(detectionDelay-b.step, 0)
 	for _, repeated := range stale {
 		end := repeated.from.Add(-excess)
 		for i, s := range alerts {
@@ -829,9 +829,9 @@ func (b *builder) correctStaleEnds(alerts, stale []span) {
 	}
 }
 
-// sawEnd reports whether a pause of an alert is a real end. It is not if Prometheus has only stopped to write the alert, or if the data
+// isRealEnd reports whether a pause of an alert is a real end. It is not if Prometheus has only stopped to write the alert, or if the data
 // goes on with another pager.
-func (b *builder) sawEnd(pause span, repeats []span) bool {
+func (b *builder) isRealEnd(pause span, repeats []span) bool {
 	if pause.label("alertname") == "ClusterQuorumLost" {
 		return overlapping(b.withQuorum, pause) != nil
 	}
@@ -839,12 +839,12 @@ func (b *builder) sawEnd(pause span, repeats []span) bool {
 	_, segmentEnd := b.segmentAt(pause.from.Add(-b.step))
 	pagerChanged := segmentEnd.Before(pause.from)
 	isStale := slices.ContainsFunc(repeats, func(s span) bool { return s.labels.Equal(pause.labels) && s.overlaps(pause) })
-	isInDataGap := slices.ContainsFunc(b.unseen, func(gap span) bool { return !isBrief(gap) && gap.overlaps(pause) })
+	isInDataGap := slices.ContainsFunc(b.dataGaps, func(gap span) bool { return !isBrief(gap) && gap.overlaps(pause) })
 	return !pagerChanged && !isStale && !isInDataGap
 }
 
-// guestsOf returns the names of the guests that alerts are about.
-func (b *builder) guestsOf(alerts []span) (names []string, err error) {
+// guestNames returns the names of the guests that alerts are about.
+func (b *builder) guestNames(alerts []span) (names []string, err error) {
 	const lookedUp = 5 // human.ShortList shows no more
 	for _, s := range alerts {
 		switch id := guestOf(s); {
@@ -862,15 +862,15 @@ func (b *builder) guestsOf(alerts []span) (names []string, err error) {
 	return names, nil
 }
 
-func isBrief(s span) bool { return s.length() <= together }
+func isBrief(s span) bool { return s.length() <= detectionDelay }
 
-// bridged joins the spans of a series if it goes on in the pause between them. The spans are in the order of their start.
-func bridged(spans []span, goesOn func(pause span) bool) (all []span) {
+// bridgePauses joins the spans of a series if it goes on in the pause between them. The spans are in the order of their start.
+func bridgePauses(spans []span, goesOn func(pause span) bool) (all []span) {
 	last := map[model.Fingerprint]int{} // index in all
 	for _, s := range spans {
 		key := s.labels.Fingerprint()
 		if i, known := last[key]; known && goesOn(span{labels: s.labels, from: all[i].to, to: s.from}) {
-			all[i] = whole([]span{all[i], s})
+			all[i] = mergeSpans([]span{all[i], s})
 			continue
 		}
 		last[key] = len(all)
@@ -879,18 +879,18 @@ func bridged(spans []span, goesOn func(pause span) bool) (all []span) {
 	return all
 }
 
-// during reports whether one of some spans of the same cluster includes the start of s, or begins or ends at most slack from it.
-func during(spans []span, s span, slack time.Duration) bool {
+// startsDuring reports whether one of some spans of the same cluster includes the start of s, or begins or ends at most slack from it.
+func startsDuring(spans []span, s span, slack time.Duration) bool {
 	return slices.ContainsFunc(spans, func(o span) bool {
 		return o.label("cluster") == s.label("cluster") && !s.from.Before(o.from.Add(-slack)) && s.from.Before(o.to.Add(slack))
 	})
 }
 
-// groups returns the spans with the same cluster and label that start at about the same time.
-func groups(spans []span, label string) (all [][]span) {
+// groupSpans returns the spans with the same cluster and label that start at about the same time.
+func groupSpans(spans []span, label string) (all [][]span) {
 	for _, s := range spans {
 		i := slices.IndexFunc(all, func(g []span) bool {
-			return g[0].label(label) == s.label(label) && g[0].label("cluster") == s.label("cluster") && g[0].around(s.from, together)
+			return g[0].label(label) == s.label(label) && g[0].label("cluster") == s.label("cluster") && g[0].startsNear(s.from, detectionDelay)
 		})
 		if i < 0 {
 			all = append(all, []span{s})
@@ -901,7 +901,7 @@ func groups(spans []span, label string) (all [][]span) {
 	return all
 }
 
-func whole(group []span) span {
+func mergeSpans(group []span) span {
 	s := group[0]
 	for _, o := range group {
 		s.lasts = s.lasts || o.lasts
@@ -912,7 +912,7 @@ func whole(group []span) span {
 	return s
 }
 
-func names(group []span, label string) string {
+func labelList(group []span, label string) string {
 	var all []string
 	for _, s := range group {
 		all = append(all, s.label(label))

@@ -35,7 +35,7 @@ func (r reader) runsInLastScrape(ctx context.Context, selector, mayBeOld string,
 			return nil, err
 		}
 		exact := r.between(doubt.from, doubt.to)
-		exact.part = blockSteps
+		exact.stepsPerQuery = blockSteps
 		if err := read(exact, inLastScrape(selector)); err != nil {
 			return nil, err
 		}
@@ -48,7 +48,7 @@ func (r reader) runsInLastScrape(ctx context.Context, selector, mayBeOld string,
 // timesOf returns the times in which an expression has any result. They include pauses that are not worth a further query.
 func (r reader) timesOf(ctx context.Context, expr string) ([]span, error) {
 	runs, err := r.runs(ctx, "group("+expr+")")
-	return bridged(runs, func(pause span) bool { return pause.length() < blockSteps*r.step }), err
+	return bridgePauses(runs, func(pause span) bool { return pause.length() < blockSteps*r.step }), err
 }
 
 // between returns a reader for the steps from one step until right before another.

@@ -8,9 +8,9 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// untilSeenOver extends faults over the times in which their state was unknown, and joins the parts of one fault. A time with the
+// extendOverUnknown extends faults over the times in which their state was unknown, and joins the parts of one fault. A time with the
 // label node applies only to that node. A subject that is absent at any other time was removed, which ends its fault.
-func (b *builder) untilSeenOver(faults, unknown []span) []span {
+func (b *builder) extendOverUnknown(faults, unknown []span) []span {
 	unknown = slices.SortedFunc(slices.Values(unknown), func(x, y span) int { return x.from.Compare(y.from) })
 
 	extended := slices.Clone(faults)
@@ -27,8 +27,8 @@ func (b *builder) untilSeenOver(faults, unknown []span) []span {
 	return b.join(extended)
 }
 
-// withoutData returns the times in which the cluster of a fault had no series of a rule. read is b.read or b.readNodes.
-func (b *builder) withoutData(rule string, faults []span, read func(expr string) ([]span, error)) ([]span, error) {
+// readRuleGaps returns the times in which the cluster of a fault had no series of a rule. read is b.read or b.readNodes.
+func (b *builder) readRuleGaps(rule string, faults []span, read func(expr string) ([]span, error)) ([]span, error) {
 	// A gap matters only for a cluster with a fault that has ended. next has the start of the next possible gap of each such cluster.
 	next := map[string]time.Time{}
 	for _, s := range faults {
@@ -70,7 +70,7 @@ func (b *builder) untilQuorum(outage span) span {
 			losses[i].from = losses[i].from.Add(-2 * b.step)
 		}
 	}
-	return b.untilSeenOver([]span{outage}, losses)[0]
+	return b.extendOverUnknown([]span{outage}, losses)[0]
 }
 
 // untilNextStatus extends a time in which a guest did not run, if no node with quorum has answered at its end. It then lasts until the

@@ -6,22 +6,22 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// networks reports networks without a working port, nodes that were cut off from a network of Ceph in another way, and the ports
+// addNetworkFaults reports networks without a working port, nodes that were cut off from a network of Ceph in another way, and the ports
 // that bonds lost. Only a node that runs reports these, so the loss of a node explains none of them.
-func (b *builder) networks() error {
+func (b *builder) addNetworkFaults() error {
 	add := func(s span, format string, args ...any) {
 		b.add("network", s, format, args...)
-		b.lastEvent().alone = true
+		b.lastEvent().independent = true
 	}
 
 	down, err := b.readFault(fault{selector: metricname.NetworkFaultInfo, value: 1, by: "cluster, node, network, text"})
 	if err != nil {
 		return err
 	}
-	for _, group := range groups(down, "network") {
-		s := whole(group)
-		nodes := names(group, "node")
-		why := names(group, "text")
+	for _, group := range groupSpans(down, "network") {
+		s := mergeSpans(group)
+		nodes := labelList(group, "node")
+		why := labelList(group, "text")
 		if hasSeveralNodes(group) {
 			why += "; probably a switch had failed"
 		}
@@ -32,13 +32,13 @@ func (b *builder) networks() error {
 	if err != nil {
 		return err
 	}
-	for _, group := range groups(silent, "network") {
-		switch s := whole(group); {
+	for _, group := range groupSpans(silent, "network") {
+		switch s := mergeSpans(group); {
 		case s.length() <= 2*b.step:
 			// No event: when a node is lost, the network probes fail shortly before its scrape does.
 		case hasSeveralNodes(group):
 			// The text blames no node, because one of them can be healthy.
-			add(s, "%s did not reach each other on the network %s, although no port was known to be down", names(group, "node"), s.label("network"))
+			add(s, "%s did not reach each other on the network %s, although no port was known to be down", labelList(group, "node"), s.label("network"))
 		default:
 			add(s, "%s was cut off from the network %s, although no port was known to be down", s.label("node"), s.label("network"))
 		}

@@ -18,18 +18,18 @@ func sameNode(a, b span) bool {
 	return a.label("cluster") == b.label("cluster") && a.label("node") == b.label("node")
 }
 
-// current returns a query for a recorded series, without the 5 minutes for which it stays if it ends during a restart of Prometheus.
-func current(series string) string {
+// freshOnly returns a query for a recorded series, without the 5 minutes for which it stays if it ends during a restart of Prometheus.
+func freshOnly(series string) string {
 	return fmt.Sprintf("%s and present_over_time(%[1]s[20s])", series)
 }
 
-func (b *builder) nodes() error {
+func (b *builder) addNodeOutages() error {
 	var err error
 	b.online, err = b.readHealthy("quorate:node_up")
 	if err != nil {
 		return err
 	}
-	b.missed, err = b.readNodes("quorate:node_up == 0")
+	b.missedByCluster, err = b.readNodes("quorate:node_up == 0")
 	if err != nil {
 		return err
 	}
@@ -42,16 +42,16 @@ func (b *builder) nodes() error {
 	if err != nil {
 		return err
 	}
-	losses, err := b.withExactStarts(outages, seenLoss, b.online)
+	losses, err := b.withExactStarts(outages, nodeLossStartQuery, b.online)
 	if err != nil {
 		return err
 	}
 
-	crashes := b.crashes()
+	crashes := b.findCrashes()
 	for _, l := range losses {
-		if reset, found := b.resetBehind(l, crashes); found {
+		if reset, found := b.resetAtStartOf(l, crashes); found {
 			l.from = l.seen.from
-			l.before = false
+			l.startedBefore = false
 			b.addCrash(reset, l.span)
 			continue
 		}
@@ -64,7 +64,7 @@ func (b *builder) nodes() error {
 		b.add("node", l.span, b.outageFormat(l, reasons), node)
 		b.outages = append(b.outages, l.span)
 	}
-	b.unseenCrashes(crashes)
+	b.addUnseenCrashes(crashes)
 	return nil
 }
 
@@ -76,15 +76,15 @@ type outageReasons struct {
 }
 
 func (b *builder) readOutageReasons() (reasons outageReasons, err error) {
-	reasons.maintenance, err = b.read(current("quorate:node_maintenance"))
+	reasons.maintenance, err = b.read(freshOnly("quorate:node_maintenance"))
 	if err != nil {
 		return reasons, err
 	}
-	reasons.corosyncDown, err = b.read(current("quorate:node_corosync_down"))
+	reasons.corosyncDown, err = b.read(freshOnly("quorate:node_corosync_down"))
 	if err != nil {
 		return reasons, err
 	}
-	reasons.left, err = b.read(current("quorate:node_left"))
+	reasons.left, err = b.read(freshOnly("quorate:node_left"))
 	return reasons, err
 }
 
@@ -97,11 +97,11 @@ func (b *builder) outageFormat(l loss, reasons outageReasons) string {
 	has := func(reason []span) bool {
 		return slices.ContainsFunc(reason, func(s span) bool { return sameNode(s, settled) && s.overlaps(settled) })
 	}
-	seenWithoutQuorum := during(b.withoutQuorum, l.seen, 0)
-	seenAtOnce := l.seen.around(l.from, together)
+	seenWithoutQuorum := startsDuring(b.withoutQuorum, l.seen, 0)
+	seenAtOnce := l.seen.startsNear(l.from, detectionDelay)
 
 	switch {
-	case during(b.switchedOff, l.seen, 0):
+	case startsDuring(b.switchedOff, l.seen, 0):
 		return "%s was off after `quorate shutdown`"
 	case has(reasons.maintenance) && has(reasons.left):
 		return "%s was off for maintenance"
@@ -111,21 +111,21 @@ func (b *builder) outageFormat(l loss, reasons outageReasons) string {
 		return "corosync did not run on %s"
 	case has(reasons.left):
 		return "%s was shut down or rebooted"
-	case seenWithoutQuorum && seenAtOnce && b.answeredAnyPager(l.seen):
+	case seenWithoutQuorum && seenAtOnce && b.hasAnsweredAnyPager(l.seen):
 		return "%s ran, but not all nodes reached it"
 	case seenWithoutQuorum && seenAtOnce:
 		return "%s did not answer"
-	case seenWithoutQuorum && during(b.quorumLosses, l.span, scrapeInterval):
+	case seenWithoutQuorum && startsDuring(b.quorumLosses, l.span, scrapeInterval):
 		// Without quorum, it is unknown whether this node left the others or they left it.
 		return "%s lost contact with other nodes, and later did not answer"
-	case !b.follows(l, b.online):
+	case !b.hasKnownStart(l, b.online):
 		return "%s was not in the cluster (it may have left earlier)"
 	}
 	return "%s lost contact with the cluster"
 }
 
-// fences reports the times in which the HA state of a node was "fence".
-func (b *builder) fences() error {
+// addFences reports the times in which the HA state of a node was "fence".
+func (b *builder) addFences() error {
 	fences, err := b.read(`cluster_node_state:pve_ha_state:max{state="fence"} == 1`)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (b *builder) fences() error {
 		switch {
 		case s.lasts:
 			text = "HA waits until %s is fenced"
-		case during(b.withoutQuorum, end, 2*b.step):
+		case startsDuring(b.withoutQuorum, end, 2*b.step):
 			text = "HA waited to fence %s until quorum was lost"
 		}
 		b.add("ha", s, text, s.label("node"))
@@ -145,14 +145,14 @@ func (b *builder) fences() error {
 	return nil
 }
 
-// clusterMissed reports whether nodes with quorum have seen a part of an outage.
-func (b *builder) clusterMissed(outage span) bool {
-	return slices.ContainsFunc(b.missed, func(s span) bool { return sameNode(s, outage) && s.overlaps(outage) })
+// wasMissedByCluster reports whether nodes with quorum have seen a part of an outage.
+func (b *builder) wasMissedByCluster(outage span) bool {
+	return slices.ContainsFunc(b.missedByCluster, func(s span) bool { return sameNode(s, outage) && s.overlaps(outage) })
 }
 
-// answeredAnyPager reports whether a pager has read a node during its whole outage. In a split, each side misses the other one.
-func (b *builder) answeredAnyPager(outage span) bool {
-	if outage.to.Sub(outage.from) < together { // it can have been between two scrapes of that pager
+// hasAnsweredAnyPager reports whether a pager has read a node during its whole outage. In a split, each side misses the other one.
+func (b *builder) hasAnsweredAnyPager(outage span) bool {
+	if outage.to.Sub(outage.from) < detectionDelay { // it can have been between two scrapes of that pager
 		return false
 	}
 	return slices.ContainsFunc(b.answered, func(s span) bool {
@@ -163,28 +163,28 @@ func (b *builder) answeredAnyPager(outage span) bool {
 // isJoining reports whether a node appeared in a running cluster, without having been online before.
 func (b *builder) isJoining(outage span) bool {
 	justBefore := span{labels: outage.labels, from: outage.from.Add(-2 * b.step)}
-	clusterWasRunning := during(b.online, justBefore, 0)
+	clusterWasRunning := startsDuring(b.online, justBefore, 0)
 	wasOnline := slices.ContainsFunc(b.online, func(o span) bool { return sameNode(o, outage) && o.from.Before(outage.from) })
 	hadOutage := slices.ContainsFunc(b.outages, func(o span) bool { return sameNode(o, outage) })
 	return clusterWasRunning && !wasOnline && !hadOutage
 }
 
-// maintenance reports the times in maintenance mode. At a shutdown, HA can set this mode by itself.
-func (b *builder) maintenance() error {
+// addMaintenance reports the times in maintenance mode. At a shutdown, HA can set this mode by itself.
+func (b *builder) addMaintenance() error {
 	spans, err := b.read(`cluster_node_state:pve_ha_state:max{state="maintenance"} == 1`)
 	if err != nil {
 		return err
 	}
 
 	for _, s := range spans {
-		if !during(b.switchedOff, s, together) {
+		if !startsDuring(b.switchedOff, s, detectionDelay) {
 			b.add("maintenance", s, "%s was in maintenance mode", s.label("node"))
 		}
 	}
 	return nil
 }
 
-func (b *builder) links() error {
+func (b *builder) addLinkFaults() error {
 	down, err := b.readNodes("quorate:link_down:share > 0.5")
 	if err != nil {
 		return err
@@ -194,19 +194,19 @@ func (b *builder) links() error {
 	})
 
 	// The links of a node are known only while it is in the cluster. Their rule can see its loss first.
-	unknown, err := b.withoutData("quorate:link_down:share", down, b.readNodes)
+	unknown, err := b.readRuleGaps("quorate:link_down:share", down, b.readNodes)
 	if err != nil {
 		return err
 	}
-	for _, s := range b.missed {
+	for _, s := range b.missedByCluster {
 		s.from = s.from.Add(-2 * b.step)
 		unknown = append(unknown, s)
 	}
 
-	faults := bridged(b.untilSeenOver(down, unknown), isBrief) // a link that flaps is one fault
-	for _, group := range groups(faults, "link") {
-		s := whole(group)
-		n, err := b.timesDown(s)
+	faults := bridgePauses(b.extendOverUnknown(down, unknown), isBrief) // a link that flaps is one fault
+	for _, group := range groupSpans(faults, "link") {
+		s := mergeSpans(group)
+		n, err := b.readLinkDownCount(s)
 		if err != nil {
 			return err
 		}
@@ -214,7 +214,7 @@ func (b *builder) links() error {
 		if n > 1 {
 			what = fmt.Sprintf("went down %d times", n)
 		}
-		b.add("link", s, "corosync link %s of %s %s", s.label("link"), names(group, "node"), what)
+		b.add("link", s, "corosync link %s of %s %s", s.label("link"), labelList(group, "node"), what)
 	}
 	return nil
 }
@@ -222,12 +222,12 @@ func (b *builder) links() error {
 // explainsLinkFault reports whether a short fault of a corosync link is only a side effect of the start or the end of a node's outage.
 func (b *builder) explainsLinkFault(outage, link span) bool {
 	// Right after the node is back, the last scrapes of some exporters still show its links as down.
-	if sameNode(outage, link) && link.length() <= 2*b.step && link.around(outage.to, 2*b.step) {
+	if sameNode(outage, link) && link.length() <= 2*b.step && link.startsNear(outage.to, 2*b.step) {
 		return true
 	}
 
 	// Corosync reports the links of a node as down before it reports the loss of the node.
-	isAtStart := link.length() < together && link.around(outage.from, together)
+	isAtStart := link.length() < detectionDelay && link.startsNear(outage.from, detectionDelay)
 	if sameNode(outage, link) {
 		return isAtStart
 	}
@@ -239,10 +239,10 @@ func (b *builder) explainsLinkFault(outage, link span) bool {
 	return isAtStart && isTransient && outage.label("cluster") == link.label("cluster")
 }
 
-// timesDown returns how often the other nodes saw a link go down around a span. That can be more often than there are scrapes.
-func (b *builder) timesDown(s span) (int, error) {
-	from := s.from.Add(-together)
-	to := s.to.Add(min(together, b.to.Sub(s.to)))
+// readLinkDownCount returns how often the other nodes saw a link go down around a span. That can be more often than there are scrapes.
+func (b *builder) readLinkDownCount(s span) (int, error) {
+	from := s.from.Add(-detectionDelay)
+	to := s.to.Add(min(detectionDelay, b.to.Sub(s.to)))
 	counter := fmt.Sprintf("%s{cluster=%q, peer=%q, link=%q}",
 		metricname.CorosyncLinkDownTotal, s.label("cluster"), s.label("node"), s.label("link"))
 	counts, err := b.vector(b.ctx, fmt.Sprintf("min(%s - %[1]s offset %ds >= 0)", counter, to.Sub(from)/time.Second), to)

@@ -64,7 +64,7 @@ func (b *builder) powerDuring(outage span) power {
 	old := boots[next-1]
 
 	// Check for a new boot ID first: after a restart of Prometheus, the old ID can be a repeated value.
-	hasRebooted := next < len(boots) && boots[next].first.Sub(outage.to) <= together+b.step
+	hasRebooted := next < len(boots) && boots[next].first.Sub(outage.to) <= detectionDelay+b.step
 	if hasRebooted {
 		return b.powerBetween(old, boots[next], outage)
 	}
@@ -82,7 +82,7 @@ func (b *builder) powerBetween(old, next seenBoot, outage span) power {
 		return sameNode(o, outage) && o.from.After(outage.from) && o.from.Before(next.first)
 	})
 	switch {
-	case next.first.Before(outage.from), outage.from.Sub(old.last) > together+b.step, lostAgain:
+	case next.first.Before(outage.from), outage.from.Sub(old.last) > detectionDelay+b.step, lostAgain:
 		return powerUnknown // it can have booted outside of this outage
 	case next.reason == bootreason.Watchdog, b.ranAfterLoss(outage):
 		return powerUnknown // it was off only for a part of the time
@@ -107,10 +107,10 @@ func (b *builder) ranAfterLoss(outage span) bool {
 	})
 }
 
-// mayHaveRunApart reports whether a node was out of the cluster at the start of a span, and is not known to have been off.
+// mayHaveRunIsolated reports whether a node was out of the cluster at the start of a span, and is not known to have been off.
 // Proxmox VE has no status of the guests of such a node.
-func (b *builder) mayHaveRunApart(node string, s span) bool {
+func (b *builder) mayHaveRunIsolated(node string, s span) bool {
 	return slices.ContainsFunc(b.outages, func(o span) bool {
-		return o.label("node") == node && during([]span{o}, s, 0) && b.powerDuring(o) != wasOff
+		return o.label("node") == node && startsDuring([]span{o}, s, 0) && b.powerDuring(o) != wasOff
 	})
 }

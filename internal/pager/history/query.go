@@ -16,18 +16,18 @@ const (
 	scrapeInterval = 15 * time.Second
 	// maxSteps is the number of steps in a period. It covers eight days with the shortest step.
 	maxSteps = 50000
-	// partSteps is the number of steps in one query. Prometheus holds all steps of all series of a query in memory.
-	partSteps = 2000
+	// maxStepsPerQuery is the number of steps in one query. Prometheus holds all steps of all series of a query in memory.
+	maxStepsPerQuery = 2000
 )
 
 // A reader reads a period from Prometheus.
 type reader struct {
-	segments []segment // oldest first
-	from, to time.Time
-	step     time.Duration
-	cluster  string   // whose guests it reads
-	part     int      // steps in one query
-	steady   []period // in which the series that it reads did not change, oldest first
+	segments      []segment // oldest first
+	from, to      time.Time
+	step          time.Duration
+	cluster       string   // whose guests it reads
+	stepsPerQuery int      // steps in one query
+	steady        []period // in which the series that it reads did not change, oldest first
 }
 
 func newReader(prometheus v1.API, from, to time.Time) reader {
@@ -35,30 +35,30 @@ func newReader(prometheus v1.API, from, to time.Time) reader {
 	for to.Sub(from)/step > maxSteps {
 		step += scrapeInterval
 	}
-	return reader{segments: []segment{{api: prometheus}}, from: from.Truncate(step), to: to.Truncate(step), step: step, part: partSteps}
+	return reader{segments: []segment{{api: prometheus}}, from: from.Truncate(step), to: to.Truncate(step), step: step, stepsPerQuery: maxStepsPerQuery}
 }
 
 // A span is a time without interruption in which an expression had a value.
 type span struct {
-	labels   model.Metric
-	from, to time.Time
-	value    float64 // the first one
-	before   bool    // it began before the period
-	lasts    bool
-	pager    int // whose data it is, only from queryEach
+	labels        model.Metric
+	from, to      time.Time
+	value         float64 // the first one
+	startedBefore bool    // it began before the period
+	lasts         bool
+	pager         int // whose data it is, only from queryEach
 }
 
 func (s span) label(name string) string { return string(s.labels[model.LabelName(name)]) }
 
 func (s span) length() time.Duration { return s.to.Sub(s.from) }
 
-// around returns whether s began at most d before or after t.
-func (s span) around(t time.Time, d time.Duration) bool { return s.from.Sub(t).Abs() <= d }
+// startsNear returns whether s began at most d before or after t.
+func (s span) startsNear(t time.Time, d time.Duration) bool { return s.from.Sub(t).Abs() <= d }
 
 func (s span) overlaps(t span) bool { return s.from.Before(t.to) && t.from.Before(s.to) }
 
-// answer returns an answer of Prometheus as its type.
-func answer[T model.Value](value model.Value, err error) (T, error) {
+// typedResult returns an answer of Prometheus as its type.
+func typedResult[T model.Value](value model.Value, err error) (T, error) {
 	v, ok := value.(T)
 	if err == nil && !ok {
 		err = fmt.Errorf("the answer is a %T", value)
@@ -69,21 +69,21 @@ func answer[T model.Value](value model.Value, err error) (T, error) {
 	return v, err
 }
 
-// each reads the period in parts, oldest first, and calls f for each series of each part. If Prometheus refuses a part as too
+// eachSeries reads the period in parts, oldest first, and calls f for each series of each part. If Prometheus refuses a part as too
 // large, the parts become shorter.
-func (r reader) each(ctx context.Context, expr string, f func(*model.SampleStream)) error {
+func (r reader) eachSeries(ctx context.Context, expr string, f func(*model.SampleStream)) error {
 	for from := r.from; !from.After(r.to); {
 		// One query has at most r.part steps, all in the same segment.
 		api, segmentEnd := r.segmentAt(from)
-		furtherSteps := min(r.part-1, int(segmentEnd.Sub(from)/r.step))
+		furtherSteps := min(r.stepsPerQuery-1, int(segmentEnd.Sub(from)/r.step))
 		to := from.Add(time.Duration(furtherSteps) * r.step)
 		value, _, _, err := api.QueryRange(ctx, expr, v1.Range{Start: from, End: to, Step: r.step})
-		if tooLarge(err) && to.After(from) {
-			r.part = max(furtherSteps/2, 1)
+		if isTooLarge(err) && to.After(from) {
+			r.stepsPerQuery = max(furtherSteps/2, 1)
 			continue
 		}
 
-		part, err := answer[model.Matrix](value, err)
+		part, err := typedResult[model.Matrix](value, err)
 		if err != nil {
 			return err
 		}
@@ -95,8 +95,8 @@ func (r reader) each(ctx context.Context, expr string, f func(*model.SampleStrea
 	return nil
 }
 
-// tooLarge reports whether Prometheus has ended a query at one of its limits.
-func tooLarge(err error) bool {
+// isTooLarge reports whether Prometheus has ended a query at one of its limits.
+func isTooLarge(err error) bool {
 	if err == nil {
 		return false
 	}
@@ -127,7 +127,7 @@ func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 	for _, same := range r.sameSteps() {
 		before := rest
 		before.to = same.from
-		if err := before.each(ctx, expr, add); err != nil {
+		if err := before.eachSeries(ctx, expr, add); err != nil {
 			return all, err
 		}
 		for _, i := range last {
@@ -137,7 +137,7 @@ func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 		}
 		rest.from = same.to.Add(r.step)
 	}
-	err := rest.each(ctx, expr, add)
+	err := rest.eachSeries(ctx, expr, add)
 	return all, err
 }
 
@@ -150,7 +150,7 @@ func (r reader) join(parts []span) []span {
 		key := p.labels.Fingerprint()
 		i, known := last[key]
 		if !known || p.from.After(all[i].to) {
-			p.before = !p.from.After(r.from)
+			p.startedBefore = !p.from.After(r.from)
 			all = append(all, p)
 			i = len(all) - 1
 			last[key] = i
@@ -163,31 +163,31 @@ func (r reader) join(parts []span) []span {
 	return all
 }
 
-// A rise is an increase of a counter.
-type rise struct {
-	labels model.Metric
-	at     time.Time
-	late   bool // the counter was not read for some time before
+// A occurrence is an increase of a counter.
+type occurrence struct {
+	labels       model.Metric
+	at           time.Time
+	maybeEarlier bool // the counter was not read for some time before
 }
 
-// rises returns the increases in the runs of counters, without those of a restart.
-func rises(runs []span) (all []rise) {
+// counterIncreases returns the increases in the runs of counters, without those of a restart.
+func counterIncreases(runs []span) (all []occurrence) {
 	last := map[model.Fingerprint]span{}
 	for _, run := range runs {
 		key := run.labels.Fingerprint()
 		if before, known := last[key]; known && run.value > before.value {
-			all = append(all, rise{labels: run.labels, at: run.from, late: run.from.Sub(before.to) > time.Minute})
+			all = append(all, occurrence{labels: run.labels, at: run.from, maybeEarlier: run.from.Sub(before.to) > time.Minute})
 		}
 		last[key] = run
 	}
 	return all
 }
 
-// times returns the values in the runs of timestamps, as far as they are in the period.
-func (r reader) times(runs []span) (all []rise) {
+// timestampsInPeriod returns the values in the runs of timestamps, as far as they are in the period.
+func (r reader) timestampsInPeriod(runs []span) (all []occurrence) {
 	for _, run := range runs {
 		if at := time.Unix(int64(run.value), 0); !at.Before(r.from) {
-			all = append(all, rise{labels: run.labels, at: at})
+			all = append(all, occurrence{labels: run.labels, at: at})
 		}
 	}
 	return all
@@ -197,5 +197,5 @@ func (r reader) times(runs []span) (all []rise) {
 func (r reader) vector(ctx context.Context, expr string, at time.Time) (model.Vector, error) {
 	api, _ := r.segmentAt(at)
 	value, _, _, err := api.Query(ctx, expr, at)
-	return answer[model.Vector](value, err)
+	return typedResult[model.Vector](value, err)
 }

@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	// recentFor is the period of Recent, and recentEvery the time between two reads.
-	recentFor   = 24 * time.Hour
-	recentEvery = time.Minute
-	recentLimit = 5 * time.Second
-	aloneLimit  = 3 * time.Second  // after the other pagers have failed; a page has 10 s
-	retryEvery  = 10 * time.Second // while Prometheus starts; other errors can mean that it is overloaded
+	// recentPeriod is the period of Recent, and refreshInterval the time between two reads.
+	recentPeriod     = 24 * time.Hour
+	refreshInterval  = time.Minute
+	readTimeout      = 5 * time.Second
+	localReadTimeout = 3 * time.Second  // after the other pagers have failed; a page has 10 s
+	retryInterval    = 10 * time.Second // while Prometheus starts; other errors can mean that it is overloaded
 )
 
 // ErrNoPrometheus means that no Prometheus runs at the address.
@@ -31,10 +31,10 @@ type Recent struct {
 	// Cluster returns all nodes as sources for the events, or none if Pager is the only one. It may be nil.
 	Cluster func(context.Context) ([]Source, error)
 
-	mu  sync.Mutex
-	at  time.Time
-	day Day
-	err error
+	mu     sync.Mutex
+	readAt time.Time
+	day    Day
+	err    error
 }
 
 // A Day is what Prometheus knows about the last 24 hours.
@@ -51,23 +51,23 @@ func (r *Recent) Read(ctx context.Context) (Day, error) {
 	defer r.mu.Unlock()
 
 	now := time.Now()
-	isExpired := now.Sub(r.at) > recentEvery
-	isRetryDue := r.starting() && now.Sub(r.at) > retryEvery
+	isExpired := now.Sub(r.readAt) > refreshInterval
+	isRetryDue := r.isPrometheusStarting() && now.Sub(r.readAt) > retryInterval
 	if isExpired || isRetryDue {
 		// The result is for all readers of the page, so it must not end with the request of the first one.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recentLimit)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout)
 		defer cancel()
 		r.day, r.err = r.read(ctx, now)
 		if errors.Is(r.err, syscall.ECONNREFUSED) {
 			r.err = ErrNoPrometheus
 		}
-		r.at = now
+		r.readAt = now
 	}
 	return r.day, r.err
 }
 
-// starting reports whether the last read failed because Prometheus did not run, or had only just started.
-func (r *Recent) starting() bool {
+// isPrometheusStarting reports whether the last read failed because Prometheus did not run, or had only just started.
+func (r *Recent) isPrometheusStarting() bool {
 	return errors.Is(r.err, ErrNoPrometheus) || errors.Is(r.err, errNoRules)
 }
 
@@ -89,7 +89,7 @@ func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 
 // readEvents reads the events from all pagers, or else from that of this node. The note says why some can be missing.
 func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event, note string, err error) {
-	from := now.Add(-recentFor)
+	from := now.Add(-recentPeriod)
 	report, err := r.readCluster(ctx, from, now)
 	if report != nil {
 		return report.Events, report.Note(), nil
@@ -99,9 +99,9 @@ func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event,
 	}
 
 	// The failed attempt can have used up the time, so the local pager gets some more.
-	if deadline, _ := ctx.Deadline(); err != nil && time.Until(deadline) < aloneLimit {
+	if deadline, _ := ctx.Deadline(); err != nil && time.Until(deadline) < localReadTimeout {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), aloneLimit)
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), localReadTimeout)
 		defer cancel()
 	}
 	events, err = Read(ctx, r.Pager, from, now)
@@ -130,7 +130,7 @@ func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
 	if err != nil {
 		return Day{}, err
 	}
-	prometheus := newReader(api, now.Add(-recentFor), now)
+	prometheus := newReader(api, now.Add(-recentPeriod), now)
 	latest, latestErr := prometheus.latest(ctx)
 	charts, chartsErr := prometheus.charts(ctx)
 	return Day{Latest: latest, Charts: charts}, cmp.Or(latestErr, chartsErr)

@@ -110,7 +110,7 @@ func choosePagers(scores [][]int) []int {
 
 	// If no pager has data, or the only pager with quorum just restarts, stay with the previous pager: it has the newest values.
 	for step := 1; step < len(best); step++ {
-		if best[step] == 0 || onlyRestarts(scores, chosen[step-1], step) {
+		if best[step] == 0 || isOnlyRestarting(scores, chosen[step-1], step) {
 			chosen[step] = chosen[step-1]
 		}
 	}
@@ -146,9 +146,9 @@ func rankPager(own, best []int) []int {
 	return ranks
 }
 
-// onlyRestarts reports whether the only pager that reads a node with quorum has a short gap at a step. The others are cut off, and
+// isOnlyRestarting reports whether the only pager that reads a node with quorum has a short gap at a step. The others are cut off, and
 // their data would show an outage.
-func onlyRestarts(scores [][]int, pager, step int) bool {
+func isOnlyRestarting(scores [][]int, pager, step int) bool {
 	const maxGapSteps = 5 // a longer gap is reported as a time without data
 	own := scores[pager]
 	if own[step] > 0 {

@@ -34,7 +34,7 @@ func (b *builder) isWithinShutdown(e Event, shutdown span) bool {
 	case e.Lasts:
 		return shutdown.to.After(b.to) // the shutdown is not over either
 	case e.End != nil:
-		return !e.End.After(shutdown.to.Add(together))
+		return !e.End.After(shutdown.to.Add(detectionDelay))
 	}
 	return true // the event has no duration
 }

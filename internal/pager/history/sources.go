@@ -36,14 +36,14 @@ func (r Report) Note() string {
 }
 
 // connect returns the pagers that answer in the order of their nodes, and the other nodes. It fails if none answers.
-func connect(ctx context.Context, sources []Source) (apis []*member, unread []string, err error) {
+func connect(ctx context.Context, sources []Source) (apis []*pagerAPI, unread []string, err error) {
 	if len(sources) == 1 && sources[0].Err == nil {
 		api, err := sources[0].Pager.Unlimited()
-		return []*member{{API: api}}, nil, err
+		return []*pagerAPI{{API: api}}, nil, err
 	}
 
 	sources = slices.SortedFunc(slices.Values(sources), func(a, b Source) int { return strings.Compare(a.Node, b.Node) })
-	found, err := parallel.Map(sources, func(s Source) (*member, error) {
+	found, err := parallel.Map(sources, func(s Source) (*pagerAPI, error) {
 		api, err := s.probe(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", s.Node, err)
@@ -67,7 +67,7 @@ func connect(ctx context.Context, sources []Source) (apis []*member, unread []st
 	return apis, unread, nil
 }
 
-func (s Source) probe(ctx context.Context) (*member, error) {
+func (s Source) probe(ctx context.Context) (*pagerAPI, error) {
 	if s.Err != nil {
 		return nil, s.Err
 	}
@@ -75,12 +75,12 @@ func (s Source) probe(ctx context.Context) (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &member{API: api, node: s.Node, timeout: cmp.Or(s.Pager.Timeout, 5*time.Second)}
+	m := &pagerAPI{API: api, node: s.Node, timeout: cmp.Or(s.Pager.Timeout, 5*time.Second)}
 	return m, m.probe(ctx)
 }
 
 // newBuilder returns a builder that reads each step from the pager with the best view.
-func newBuilder(ctx context.Context, apis []*member, from, to time.Time) (*builder, error) {
+func newBuilder(ctx context.Context, apis []*pagerAPI, from, to time.Time) (*builder, error) {
 	oldest := to
 	for _, api := range apis {
 		if first := skipEmpty(ctx, api, from, to); first.Before(oldest) {
@@ -88,9 +88,9 @@ func newBuilder(ctx context.Context, apis []*member, from, to time.Time) (*build
 		}
 	}
 
-	pagers, err := parallel.Map(apis, func(api *member) (r reader, err error) {
+	pagers, err := parallel.Map(apis, func(api *pagerAPI) (r reader, err error) {
 		r = newReader(api, oldest, to)
-		r.steady, err = r.readSteady(ctx, "nodes", leastOfNodes)
+		r.steady, err = r.readSteady(ctx, "nodes", minSteadyOfNodes)
 		return r, err
 	})
 	if err != nil {
@@ -104,6 +104,6 @@ func newBuilder(ctx context.Context, apis []*member, from, to time.Time) (*build
 	if b.segments, err = readSegments(ctx, pagers); err != nil {
 		return nil, err
 	}
-	b.steadyNodes, err = b.readSteady(ctx, "nodes", leastOfNodes)
+	b.steadyNodes, err = b.readSteady(ctx, "nodes", minSteadyOfNodes)
 	return b, err
 }

@@ -11,12 +11,12 @@ type loss struct {
 	seen span // the first part that Prometheus has seen
 }
 
-// seenLoss is the start of the loss of a node, if an exporter has seen it.
+// nodeLossStartQuery is the start of the loss of a node, if an exporter has seen it.
 // The rule lags behind the exporters, so a short loss can be over for them.
-const seenLoss = `max by (cluster, node) (last_over_time(quorate_node_absent_timestamp_seconds[45s])) and quorate:node_offline:since`
+const nodeLossStartQuery = `max by (cluster, node) (last_over_time(quorate_node_absent_timestamp_seconds[45s])) and quorate:node_offline:since`
 
-// quorumLoss is the start of a loss of quorum as the messages have it, or else an estimate.
-const quorumLoss = `max by (cluster) (quorate:quorum_lost:start and quorate:quorum_lost:since or quorate:quorum_lost:since)`
+// quorumLossStartQuery is the start of a loss of quorum as the messages have it, or else an estimate.
+const quorumLossStartQuery = `max by (cluster) (quorate:quorum_lost:start and quorate:quorum_lost:since or quorate:quorum_lost:since)`
 
 // withExactStarts gives spans the start from the values of a rule with the same labels. Parts of one loss on both sides of a time
 // without data become one. healthy are the times in which the subject was known to work.
@@ -32,12 +32,12 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]
 	var all []loss
 	for _, s := range spans {
 		l := loss{span: s, seen: s}
-		if !s.before {
+		if !s.startedBefore {
 			l.from = exactStart(s, values, healthy, all)
 		}
 		if l.from.Before(b.from) {
 			l.from = b.from
-			l.before = true
+			l.startedBefore = true
 		}
 
 		// With its exact start, the loss can overlap an earlier one of the same node.
@@ -45,18 +45,18 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]
 		switch {
 		case i < 0:
 			all = append(all, l)
-		case recovered(healthy, all[i].seen, s): // Prometheus saw the end of that loss only after this one had begun
+		case hasRecoveredBetween(healthy, all[i].seen, s): // Prometheus saw the end of that loss only after this one had begun
 			all[i].to = l.from
 			all = append(all, l)
 		default:
-			all[i].span = whole([]span{all[i].span, s})
+			all[i].span = mergeSpans([]span{all[i].span, s})
 		}
 	}
 	return all, nil
 }
 
-// recovered reports whether the subject of two spans began to work between them.
-func recovered(healthy []span, first, second span) bool {
+// hasRecoveredBetween reports whether the subject of two spans began to work between them.
+func hasRecoveredBetween(healthy []span, first, second span) bool {
 	return slices.ContainsFunc(healthy, func(h span) bool {
 		return sameNode(h, second) && h.from.After(first.from) && h.from.Before(second.from)
 	})
@@ -79,11 +79,11 @@ func exactStart(s span, values, healthy []span, before []loss) time.Time {
 
 		// The value is the start of an earlier loss if the node or the quorum has worked since, or if an earlier loss has this start.
 		hasWorkedSince := slices.ContainsFunc(healthy, func(h span) bool {
-			isClearlyLater := h.from.Sub(at) > together || h.to.Sub(at) > 2*together
+			isClearlyLater := h.from.Sub(at) > detectionDelay || h.to.Sub(at) > 2*detectionDelay
 			return sameNode(h, s) && h.from.Before(s.from) && isClearlyLater
 		})
 		isTaken := slices.ContainsFunc(before, func(l loss) bool {
-			return sameNode(l.span, s) && !at.After(l.seen.from) && recovered(healthy, l.seen, s)
+			return sameNode(l.span, s) && !at.After(l.seen.from) && hasRecoveredBetween(healthy, l.seen, s)
 		})
 		if !hasWorkedSince && !isTaken && v.length() > longest {
 			start = at
@@ -93,9 +93,9 @@ func exactStart(s span, values, healthy []span, before []loss) time.Time {
 	return start
 }
 
-// follows reports whether Prometheus has seen the subject of a loss work until shortly before its start.
-func (b *builder) follows(l loss, healthy []span) bool {
-	return l.before || slices.ContainsFunc(healthy, func(h span) bool {
+// hasKnownStart reports whether Prometheus has seen the subject of a loss work until shortly before its start.
+func (b *builder) hasKnownStart(l loss, healthy []span) bool {
+	return l.startedBefore || slices.ContainsFunc(healthy, func(h span) bool {
 		return sameNode(h, l.span) && h.from.Before(l.seen.from) && l.from.Sub(h.to) <= b.step
 	})
 }
@@ -109,21 +109,23 @@ func (b *builder) readHealthy(rule string) ([]span, error) {
 	}
 
 	isFromBeforeRestart := func(h span) bool {
-		return slices.ContainsFunc(b.unseen, func(gap span) bool {
+		return slices.ContainsFunc(b.dataGaps, func(gap span) bool {
 			return gap.from.After(b.from) && !h.from.Before(gap.from) && h.to.Sub(gap.to) <= skewSteps*scrapeInterval
 		})
 	}
 	return slices.DeleteFunc(healthy, isFromBeforeRestart), nil
 }
 
-// markLate marks the moves and failed tasks that were first seen after a time without data or quorum. They can be from any moment of it.
-func (b *builder) markLate() {
-	blind := slices.Concat(b.unseen, b.withoutQuorum)
+// markUncertainTimes marks the moves and failed tasks that were first seen after a time without data or quorum. They can be from any moment of it.
+func (b *builder) markUncertainTimes() {
+	blind := slices.Concat(b.dataGaps, b.withoutQuorum)
 	for i, e := range b.events {
-		isAfter := func(s span) bool { return s.to.Sub(s.from) > together && e.Start.Sub(s.to).Abs() <= skewSteps*b.step }
+		isAfter := func(s span) bool {
+			return s.to.Sub(s.from) > detectionDelay && e.Start.Sub(s.to).Abs() <= skewSteps*b.step
+		}
 		isMigrationOrTask := e.Kind == "migration" || e.Kind == "task"
 		followsGap := isMigrationOrTask && slices.ContainsFunc(blind, isAfter)
-		if e.late || followsGap {
+		if e.maybeEarlier || followsGap {
 			b.events[i].Text += " (it may have happened earlier)"
 		}
 	}

@@ -13,15 +13,15 @@ type period struct{ from, to time.Time }
 // 5 minutes older, and a scrape is stored up to 10 s after its time. So such a sample proves the period between these two times
 // before it.
 const (
-	steadyFrom = 9*time.Minute + 30*time.Second
-	steadyTo   = 5*time.Minute + 30*time.Second
-	steadyStep = steadyFrom - steadyTo
+	steadyStartAge = 9*time.Minute + 30*time.Second
+	steadyEndAge   = 5*time.Minute + 30*time.Second
+	steadyStep     = steadyStartAge - steadyEndAge
 )
 
 // The shortest periods that are worth a further query. Guests have many more series.
 const (
-	leastOfNodes  = time.Hour
-	leastOfGuests = 10 * time.Minute
+	minSteadyOfNodes  = time.Hour
+	minSteadyOfGuests = 10 * time.Minute
 )
 
 // readSteady returns the periods in which a part (guests or nodes) did not change in any cluster. Where the rule has no data,
@@ -30,7 +30,7 @@ func (r reader) readSteady(ctx context.Context, part string, least time.Duration
 	for i, s := range r.segments {
 		one := r
 		if i > 0 {
-			one.from = s.from.Add(steadyFrom) // a mark proves nothing about the data of another pager
+			one.from = s.from.Add(steadyStartAge) // a mark proves nothing about the data of another pager
 		}
 		_, one.to = r.segmentAt(s.from)
 		found, err := one.readSteadyOfSegment(ctx, part, least)
@@ -55,7 +55,7 @@ func (r reader) readSteadyOfSegment(ctx context.Context, part string, least time
 	for _, m := range marks {
 		if m.to.Sub(m.from) >= least {
 			lastMark := m.to.Add(-steadyStep)
-			all = append(all, period{from: m.from.Add(-steadyFrom), to: lastMark.Add(-steadyTo)})
+			all = append(all, period{from: m.from.Add(-steadyStartAge), to: lastMark.Add(-steadyEndAge)})
 		}
 	}
 	return all, err

@@ -118,7 +118,7 @@ func (n *night) record(t *testing.T, url, group string, length time.Duration) {
 			t.Fatal(err)
 		}
 		for _, rule := range g.Rules {
-			err := r.each(t.Context(), rule.Expr, func(series *model.SampleStream) {
+			err := r.eachSeries(t.Context(), rule.Expr, func(series *model.SampleStream) {
 				for _, v := range series.Values {
 					fmt.Fprintf(&n.text, "%s%s 1 %d\n", rule.Record, series.Metric, v.Timestamp.Unix())
 				}

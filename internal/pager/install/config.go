@@ -154,8 +154,8 @@ func (c Config) Files(self Node) ([]File, error) {
 // OptionalFiles are those that a pager has only with some settings. Without the setting, they must not stay.
 func OptionalFiles() []string { return []string{passwordFile, CAFile, remotePasswordFile} }
 
-// example reads a configuration of the bundle, so that intervals, routes and inhibition rules are the same everywhere.
-func example(name string, into any) error {
+// readExample reads a configuration of the bundle, so that intervals, routes and inhibition rules are the same everywhere.
+func readExample(name string, into any) error {
 	text, err := fs.ReadFile(packaging.Examples(), name)
 	if err == nil {
 		err = yaml.Unmarshal(text, into)

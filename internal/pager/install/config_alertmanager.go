@@ -14,7 +14,7 @@ func (c Config) alertmanager() ([]byte, error) {
 		Inhibit   []object `yaml:"inhibit_rules"`
 		Receivers []object `yaml:"receivers"`
 	}
-	if err := example(packaging.Alertmanager, &doc); err != nil {
+	if err := readExample(packaging.Alertmanager, &doc); err != nil {
 		return nil, err
 	}
 

@@ -14,21 +14,21 @@ import (
 )
 
 var (
-	// noMetrics matches the parts of an expression whose words are no metrics: strings, comments, labels and ranges.
-	noMetrics = []*regexp.Regexp{
+	// nonMetricParts matches the parts of an expression whose words are no metrics: strings, comments, labels and ranges.
+	nonMetricParts = []*regexp.Regexp{
 		regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`|#.*"),
 		regexp.MustCompile(`\{[^}]*\}|\[[^\]]*\]|(?i)\b(?:by|without|on|ignoring|group_left|group_right)\b(?:\s*\([^)]*\))?`),
 	}
 	wordOrCall = regexp.MustCompile(`\b[A-Za-z_][\w:]*(?:\s*\()?`)
 	keyword    = regexp.MustCompile(`^(?i:and|or|unless|bool|offset|atan2|inf|nan)$`)
-	// unlisted matches the metrics of libraries and of Prometheus, which have no list.
-	unlisted = regexp.MustCompile(`^(?:go_|process_|scrape_|prometheus_|quorate_build_info$|ALERTS$|ALERTS_FOR_STATE$)`)
+	// unlistedMetric matches the metrics of libraries and of Prometheus, which have no list.
+	unlistedMetric = regexp.MustCompile(`^(?:go_|process_|scrape_|prometheus_|quorate_build_info$|ALERTS$|ALERTS_FOR_STATE$)`)
 )
 
 // MetricsIn returns the metrics that an expression names. It does not use the parser of Prometheus, which would add much of
 // Prometheus to the program.
 func MetricsIn(expr string) (names []string) {
-	for _, part := range noMetrics {
+	for _, part := range nonMetricParts {
 		expr = part.ReplaceAllString(expr, " ")
 	}
 	for _, name := range wordOrCall.FindAllString(expr, -1) {
@@ -69,7 +69,7 @@ func (c Config) ListUnknownMetrics() (unknown []UnknownMetric, err error) {
 
 	for _, r := range own {
 		for _, name := range MetricsIn(r.Expr) {
-			if !slices.Contains(known, name) && !unlisted.MatchString(name) {
+			if !slices.Contains(known, name) && !unlistedMetric.MatchString(name) {
 				unknown = append(unknown, UnknownMetric{Name: name, Line: r.Line, Suggestion: similarMetric(name, known)})
 			}
 		}

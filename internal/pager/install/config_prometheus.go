@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/packaging"
 )
 
-// copies is the number of nodes from which a pager stores what all nodes have in common, beside its own node.
-const copies = 3
+// sharedMetricCopies is the number of nodes from which a pager stores what all nodes have in common, beside its own node.
+const sharedMetricCopies = 3
 
 type scrapeConfig struct {
 	Job     string              `yaml:"job_name"`
@@ -84,8 +84,10 @@ type prometheusConfig struct {
 	RemoteWrite []remoteWriteConfig `yaml:"remote_write,omitempty"`
 }
 
-// credential returns the path at which Prometheus finds a credential of its unit.
-func credential(name string) string { return "/run/credentials/" + pager.PrometheusUnit + "/" + name }
+// credentialPath returns the path at which Prometheus finds a credential of its unit.
+func credentialPath(name string) string {
+	return "/run/credentials/" + pager.PrometheusUnit + "/" + name
+}
 
 // prometheus returns prometheus.yml. rules are the rule files, whose metrics it keeps.
 func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([]byte, error) {
@@ -93,7 +95,7 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 		Global  map[string]string `yaml:"global"`
 		Scrapes []scrapeConfig    `yaml:"scrape_configs"`
 	}
-	if err := example(packaging.Prometheus, &shipped); err != nil {
+	if err := readExample(packaging.Prometheus, &shipped); err != nil {
 		return nil, err
 	}
 
@@ -121,9 +123,9 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 	const prometheusMetrics = "go_memstats_next_gc_bytes|prometheus_tsdb_head_series|prometheus_rule_evaluation_failures_total|" +
 		"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"
 	doc.Scrapes = append(doc.Scrapes,
-		c.ownJob(self, pager.RelayJob, pager.RelayPort, ""),
-		c.ownJob(self, pager.PrometheusJob, pager.PrometheusPort, prometheusMetrics),
-		c.ownJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, "alertmanager_cluster_members"),
+		c.pagerServiceJob(self, pager.RelayJob, pager.RelayPort, ""),
+		c.pagerServiceJob(self, pager.PrometheusJob, pager.PrometheusPort, prometheusMetrics),
+		c.pagerServiceJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, "alertmanager_cluster_members"),
 	)
 
 	if c.Settings.RemoteWrite != "" {
@@ -154,7 +156,7 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 			Replacement: value,
 		}
 	}
-	job.Params["copies"] = []string{strconv.Itoa(copies)}
+	job.Params["copies"] = []string{strconv.Itoa(sharedMetricCopies)}
 	job.Targets = []relabelConfig{ofOwnNode("copies", "all")}
 	if lean {
 		job.Params["states"] = []string{"seen"}
@@ -170,13 +172,13 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 		job.TLS = &tlsConfig{Unverified: true}
 	}
 	if c.Password != "" {
-		job.Login = &basicAuth{User: secure.PagerUser, PasswordFile: credential(ExportersCredential)}
+		job.Login = &basicAuth{User: secure.PagerUser, PasswordFile: credentialPath(ExportersCredential)}
 	}
 	return job
 }
 
-// ownJob scrapes a service of the pager. metrics is a regular expression for the names to keep, or "" for all.
-func (c Config) ownJob(self Node, name string, port int, metrics string) scrapeConfig {
+// pagerServiceJob scrapes a service of the pager. metrics is a regular expression for the names to keep, or "" for all.
+func (c Config) pagerServiceJob(self Node, name string, port int, metrics string) scrapeConfig {
 	labels := map[string]string{"cluster": c.Cluster, "instance": self.Name}
 	job := scrapeConfig{Job: name, Static: []staticConfig{{Targets: []string{pager.Local(port)}, Labels: labels}}}
 	if metrics != "" {
@@ -193,7 +195,7 @@ func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 		return r, fmt.Errorf("%s has no valid URL: run `quorate pager install --remote-write URL`", SettingsFile)
 	}
 	if u.User != nil {
-		r.Login = &basicAuth{User: u.User.Username(), PasswordFile: credential("remote-write")}
+		r.Login = &basicAuth{User: u.User.Username(), PasswordFile: credentialPath("remote-write")}
 		u.User = nil
 	}
 	r.URL = u.String()

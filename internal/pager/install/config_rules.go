@@ -9,22 +9,22 @@ import (
 )
 
 //go:embed rules.yaml
-var ownRules []byte
+var pagerRules []byte
 
 // PagerRules returns the rule file that only a pager has. The caller must not change it.
-func PagerRules() []byte { return ownRules }
+func PagerRules() []byte { return pagerRules }
 
 // ruleFiles returns the rules of a pager by the name of their file, with the changes of the user.
 func (c Config) ruleFiles(limits Limits) (map[string][]byte, error) {
-	facts, err := c.facts(limits)
+	facts, err := c.factRules(limits)
 	if err != nil {
 		return nil, err
 	}
-	return c.Alerts.Apply(rulegen.DefaultNames(), map[string][]byte{"pager.yaml": ownRules, "pager-facts.yaml": facts})
+	return c.Alerts.Apply(rulegen.DefaultNames(), map[string][]byte{"pager.yaml": pagerRules, "pager-facts.yaml": facts})
 }
 
-// facts returns recording rules with what the installation knows, for the alerts about the pager.
-func (c Config) facts(limits Limits) ([]byte, error) {
+// factRules returns recording rules with what the installation knows, for the alerts about the pager.
+func (c Config) factRules(limits Limits) ([]byte, error) {
 	group := alerts.Group{Name: "quorate-pager-facts", Interval: "15s", Rules: []alerts.Rule{{
 		Record: "quorate:pager_memory_limit:bytes", Expr: fmt.Sprintf("vector(%d)", limits.Memory), Labels: map[string]string{"cluster": c.Cluster},
 	}}}

@@ -26,8 +26,8 @@ func (per seriesPer) of(nodes, guests int) int {
 }
 
 const (
-	// leanAbove is the number of series above which a pager stores only what is read.
-	leanAbove = 30000
+	// leanSeriesThreshold is the number of series above which a pager stores only what is read.
+	leanSeriesThreshold = 30000
 
 	defaultRetention = model.Duration(30 * 24 * time.Hour)
 	// A series has 5,760 samples a day. In a block, with its part of the index, a sample takes about 1 byte.
@@ -66,7 +66,7 @@ func (c Config) Limits(disk Disk) Limits {
 		Disk:      c.Settings.DiskLimit,
 		Memory:    c.Settings.MemoryLimit,
 	}
-	if l.Series > leanAbove && !c.Settings.KeepAllSeries {
+	if l.Series > leanSeriesThreshold && !c.Settings.KeepAllSeries {
 		l.Lean = true
 		l.Series = leanSeries().of(len(c.Nodes), c.Guests)
 	}
@@ -99,7 +99,7 @@ func (d Disk) limitFor(needed int64) int64 {
 
 	quarter := (d.Free + d.Used) / 4
 	limit = min(limit, powerOfTwoAbove(quarter)/2)
-	limit = max(limit, leastDisk)
+	limit = max(limit, minDiskLimit)
 	if d.Limit > limit && d.Fits(d.Limit) {
 		return d.Limit
 	}

@@ -71,9 +71,9 @@ const (
 	mebibyte = 1 << 20
 	gibibyte = 1 << 30
 
-	leastRetention = 24 * time.Hour
-	leastDisk      = 256 * mebibyte
-	leastMemory    = 256 * mebibyte
+	minRetention   = 24 * time.Hour
+	minDiskLimit   = 256 * mebibyte
+	minMemoryLimit = 256 * mebibyte
 )
 
 // With returns the settings after some flags. read reads a file on the machine of the user.
@@ -83,15 +83,15 @@ func (s Settings) With(f SettingFlags, read func(path string) ([]byte, error)) (
 	case "auto":
 		s.Retention = 0
 	default:
-		if s.Retention, err = model.ParseDuration(f.Retention); err != nil || time.Duration(s.Retention) < leastRetention {
+		if s.Retention, err = model.ParseDuration(f.Retention); err != nil || time.Duration(s.Retention) < minRetention {
 			return s, fmt.Errorf("--retention: expected auto, or a time of at least one day such as 90d or 1y, got %q", f.Retention)
 		}
 	}
 
-	if s.DiskLimit, err = parseLimit("--disk-limit", f.DiskLimit, s.DiskLimit, leastDisk); err != nil {
+	if s.DiskLimit, err = parseLimit("--disk-limit", f.DiskLimit, s.DiskLimit, minDiskLimit); err != nil {
 		return s, err
 	}
-	if s.MemoryLimit, err = parseLimit("--memory-limit", f.MemoryLimit, s.MemoryLimit, leastMemory); err != nil {
+	if s.MemoryLimit, err = parseLimit("--memory-limit", f.MemoryLimit, s.MemoryLimit, minMemoryLimit); err != nil {
 		return s, err
 	}
 	if f.KeepAllSeries != nil {

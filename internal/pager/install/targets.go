@@ -56,7 +56,7 @@ func (c Config) targets(self Node) []byte {
 		all = append(all, c.newTarget(n))
 	}
 	// A cluster file need not list all nodes. The service would add the others again.
-	return all.withNew(self.Name, c.Members).text()
+	return all.withNewMembers(self.Name, c.Members).text()
 }
 
 func (all targets) text() []byte {
@@ -74,9 +74,9 @@ func (all targets) find(node string) (target, bool) {
 	return target{}, false
 }
 
-// withNew adds the members that have no target, with the port and the scheme of the pager's own node. A node has no address before
+// withNewMembers adds the members that have no target, with the port and the scheme of the pager's own node. A node has no address before
 // it has been online.
-func (all targets) withNew(self string, m pve.Members) targets {
+func (all targets) withNewMembers(self string, m pve.Members) targets {
 	own, ok := all.find(self)
 	if !ok {
 		return all
@@ -110,7 +110,7 @@ func (all targets) follow(m pve.Members) targets {
 			kept = append(kept, t)
 		}
 	}
-	return kept.withNew(m.Node, m)
+	return kept.withNewMembers(m.Node, m)
 }
 
 // A Follower keeps a file of targets equal to the members of the cluster.
@@ -120,15 +120,15 @@ type Follower struct {
 	Log     *slog.Logger
 }
 
-const followEvery = 10 * time.Second
+const followInterval = 10 * time.Second
 
 // Run updates the file until ctx ends. While the members cannot be read, the file stays as it is.
 func (f Follower) Run(ctx context.Context) {
 	// A read of /etc/pve can hang. The Flight then starts no second read beside it.
 	reading := source.NewFlight[pve.Members](source.NewStats("pmxcfs", nil), 0)
 	problems := source.NewChangeLog(f.Log, "cannot update the list of nodes", "the list of nodes is updated again")
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, followEvery) {
-		limited, cancel := context.WithTimeout(ctx, followEvery)
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, followInterval) {
+		limited, cancel := context.WithTimeout(ctx, followInterval)
 		m, err := reading.Do(limited, f.Members)
 		cancel()
 		if err == nil {

@@ -191,8 +191,8 @@ func Faults() []Fault {
 		{
 			Name: "the history says that HA restarted guests on the lost node",
 			File: "internal/pager/history/guests.go",
-			Old:  `restarted[a.after] = append(restarted[a.after], a)`,
-			New:  `restarted[a.before] = append(restarted[a.before], a)`,
+			Old:  `restarted[a.toNode] = append(restarted[a.toNode], a)`,
+			New:  `restarted[a.fromNode] = append(restarted[a.fromNode], a)`,
 		},
 		{
 			Name: "the history swaps the nodes of a migration",

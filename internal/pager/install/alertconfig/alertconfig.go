@@ -38,12 +38,12 @@ type OwnRule struct {
 
 // A change is about all rules of one alert.
 type change struct {
-	alert     string
-	line      int
-	off       bool
-	threshold *float64
-	hold      string            // the new "for"
-	labels    map[string]string // also a new severity
+	alert       string
+	line        int
+	off         bool
+	threshold   *float64
+	forDuration string            // the new "for"
+	labels      map[string]string // also a new severity
 }
 
 func errorAt(line int, format string, args ...any) error {
@@ -139,7 +139,7 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 			if _, err := model.ParseDuration(value.Value); err != nil {
 				return errorAt(value.Line, "for: expected a duration such as 30m, 12h or 2d")
 			}
-			one.hold = value.Value
+			one.forDuration = value.Value
 		case "severity":
 			if err := CheckSeverity(value.Value); err != nil {
 				return errorAt(value.Line, "%v; to send no message, use enabled: false", err)
@@ -193,7 +193,7 @@ func (c *Config) readGroups(groups *yaml.Node) error {
 // readRule records one of the user's rules. An alert must have a known severity, because Alertmanager chooses the receiver by that label.
 // Prometheus does not check that.
 func (c *Config) readRule(node yaml.Node) error {
-	if slip := slipInRule(node); slip != nil {
+	if slip := missingSpaceInRule(node); slip != nil {
 		return errorAt(slip.Line, "%s", slip.Text)
 	}
 
@@ -214,8 +214,8 @@ func (c *Config) readRule(node yaml.Node) error {
 	return nil
 }
 
-// slipInRule finds KEY:VALUE as the only label or annotation, which is valid YAML.
-func slipInRule(rule yaml.Node) *yamlfile.Error {
+// missingSpaceInRule finds KEY:VALUE as the only label or annotation, which is valid YAML.
+func missingSpaceInRule(rule yaml.Node) *yamlfile.Error {
 	var parts struct{ Labels, Annotations yaml.Node }
 	if rule.Decode(&parts) != nil {
 		return yamlfile.MissingSpace(&rule)
@@ -238,7 +238,7 @@ func (c Config) Summary() string {
 	for _, one := range c.changes {
 		if one.off {
 			off = append(off, one.alert)
-		} else if one.threshold != nil || one.hold != "" || len(one.labels) > 0 {
+		} else if one.threshold != nil || one.forDuration != "" || len(one.labels) > 0 {
 			changed = append(changed, one.alert)
 		}
 	}

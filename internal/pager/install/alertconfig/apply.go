@@ -37,7 +37,7 @@ func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[st
 	maps.Copy(files, pagerFiles)
 
 	if len(c.changes) > 0 {
-		if err := c.change(files, names, pagerFiles); err != nil {
+		if err := c.applyChanges(files, names, pagerFiles); err != nil {
 			return nil, err
 		}
 	}
@@ -56,8 +56,8 @@ func shippedFiles(names rulegen.Names) (map[string][]byte, error) {
 	return rulegen.Generate(rulegen.Settings{Names: names})
 }
 
-// change replaces the files to which a change applies.
-func (c Config) change(files map[string][]byte, names rulegen.Names, pagerFiles map[string][]byte) error {
+// applyChanges replaces the files to which a change applies.
+func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pagerFiles map[string][]byte) error {
 	parsed := map[string]ruleFile{}
 	for name, text := range files {
 		var f ruleFile
@@ -76,7 +76,7 @@ func (c Config) change(files map[string][]byte, names rulegen.Names, pagerFiles 
 	// The shipped rules are generated again with the changes.
 	changes := map[string]rulegen.Change{}
 	for _, one := range c.changes {
-		changes[one.alert] = rulegen.Change{Off: one.off, For: one.hold, Threshold: one.threshold}
+		changes[one.alert] = rulegen.Change{Off: one.off, For: one.forDuration, Threshold: one.threshold}
 	}
 	generated, err := rulegen.Generate(rulegen.Settings{Names: names, Changes: changes})
 	if err != nil {

@@ -15,7 +15,7 @@ func withFirstSteps(file []byte) []byte {
 	for line := range strings.Lines(string(file)) {
 		out = append(out, line...)
 		if alert, ok := strings.CutPrefix(strings.TrimSpace(line), "- alert: "); ok {
-			step = withOwnValues(alert, runbooks.FirstStep(alert))
+			step = withLabelTemplates(alert, runbooks.FirstStep(alert))
 		}
 		if indent, ok := strings.CutSuffix(line, " annotations:\n"); ok && step != "" {
 			out = fmt.Appendf(out, "%s   first_step: %q\n", indent, step)
@@ -24,9 +24,9 @@ func withFirstSteps(file []byte) []byte {
 	return out
 }
 
-// withOwnValues replaces the placeholders in the commands of a first step by templates, as far as the labels of its alert have them.
+// withLabelTemplates replaces the placeholders in the commands of a first step by templates, as far as the labels of its alert have them.
 // The same placeholder can be about another subject, such as the node in maintenance mode for a guest that HA cannot move.
-func withOwnValues(alert, step string) string {
+func withLabelTemplates(alert, step string) string {
 	const (
 		vmid     = `{{ or $labels.vmid $labels.id "VMID" | reReplaceAll ".*/" "" }}`
 		daemonID = `{{ $labels.ceph_daemon | reReplaceAll "^[a-z]+[.]" "" }}`

@@ -28,7 +28,7 @@ func TestEveryAlertHasTheWholeFirstStep(t *testing.T) {
 				step := r.Annotations["first_step"]
 				isSent := r.Labels["subject"] != "" && r.Labels["severity"] != "info"
 				switch {
-				case step != withOwnValues(r.Alert, runbooks.FirstStep(r.Alert)):
+				case step != withLabelTemplates(r.Alert, runbooks.FirstStep(r.Alert)):
 					t.Errorf("%s: %q is not the step of the runbook", r.Alert, step)
 				case strings.Contains(runbooks.FirstStep(r.Alert), "{{"):
 					t.Errorf("%s: Prometheus would run %q as a template", r.Alert, step)
@@ -62,7 +62,7 @@ func TestAFirstStepHasTheSubjectOfItsAlert(t *testing.T) {
 		{"ZFSPoolDegraded", labels{"pool": "tank"}, "`zpool status -v tank`"},
 		{"ThinPoolMetadataFull", labels{"pool": "pve/data"}, "+1G pve/data`"},
 	} {
-		text := "{{ $labels := .Labels }}" + withOwnValues(tt.alert, runbooks.FirstStep(tt.alert))
+		text := "{{ $labels := .Labels }}" + withLabelTemplates(tt.alert, runbooks.FirstStep(tt.alert))
 		data := template.AlertTemplateData(tt.labels, nil, "", promql.Sample{})
 		got, err := template.NewTemplateExpander(t.Context(), text, tt.alert, data, 0, nil, &url.URL{}, nil).Expand()
 		if err != nil || !strings.Contains(got, tt.want) {

@@ -22,9 +22,9 @@ var (
 	word     = lazyregexp.New(`\w+`)
 )
 
-// ownLabelsRemoved begins the list in a rule that makes the labels of an alert from the series ALERTS. The list must have each label
+// droppedLabelsPrefix begins the list in a rule that makes the labels of an alert from the series ALERTS. The list must have each label
 // that the rule of the alert adds. Otherwise that rule gets its subject twice, and fails.
-const ownLabelsRemoved = "without (alertstate"
+const droppedLabelsPrefix = "without (alertstate"
 
 // CheckSeverity refuses a severity that a user cannot give to an alert. An alert with the severity info would still suppress others, and
 // the dashboards and `quorate status` would not show one with an unknown severity.
@@ -108,10 +108,10 @@ func EditAlerts(files map[string][]byte, edit func(*alerts.Rule)) error {
 	}
 
 	// The rules that read the series ALERTS must drop the added labels too.
-	list := strings.Join(append([]string{ownLabelsRemoved}, slices.Sorted(maps.Keys(added))...), ", ")
+	list := strings.Join(append([]string{droppedLabelsPrefix}, slices.Sorted(maps.Keys(added))...), ", ")
 	for name, text := range files {
 		if name != OwnFile {
-			files[name] = bytes.ReplaceAll(text, []byte(ownLabelsRemoved), []byte(list))
+			files[name] = bytes.ReplaceAll(text, []byte(droppedLabelsPrefix), []byte(list))
 		}
 	}
 	return nil
