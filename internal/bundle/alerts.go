@@ -23,7 +23,8 @@ func (c Cluster) validateLabels() error {
 	return alertconfig.CheckSeverity(c.Severity)
 }
 
-// completeAlert gives an alert what the user's routes and receivers need. Their templates print only the summary and the description.
+// completeAlert prepares an alert for the user's own Alertmanager. It sets the labels and the severity of each cluster, for the user's
+// routes. It also appends the first step to the description, because usual message templates print only the summary and the description.
 func (s Settings) completeAlert(r *alerts.Rule) {
 	if step := r.Annotations["first_step"]; step != "" {
 		r.Annotations["description"] = strings.TrimSpace(r.Annotations["description"]) + " First step: " + step
@@ -34,15 +35,16 @@ func (s Settings) completeAlert(r *alerts.Rule) {
 	}
 	for _, c := range s.Clusters {
 		for name := range c.Labels {
-			if r.Labels[name] == "" { // a label of the alert wins
+			if r.Labels[name] == "" { // a label that the alert already has is not replaced
 				r.Labels[name] = s.byCluster("", func(c Cluster) string { return c.Labels[name] })
 			}
 		}
 	}
 }
 
-// byCluster returns the value of an alert's label. It is a template if the clusters differ. A label on the targets would not reach the
-// alerts, because the rules aggregate.
+// byCluster returns the value for a label of an alert: valueOf the alert's cluster, or usual if that is "". If the clusters differ, the
+// result is a template that chooses by the label cluster. To put the label on the scrape targets would not work, because the rules
+// aggregate it away.
 func (s Settings) byCluster(usual string, valueOf func(Cluster) string) string {
 	var values []string
 	template := "" // one open "if ... else" for each cluster with a value of its own

@@ -24,9 +24,9 @@ type Content struct {
 	Rules      map[string][]byte // by file name, such as quorum.yaml
 	Dashboards map[string][]byte // by file name
 	Jobs       []Job
-	MountedAt  string   // the path of the bundle for the programs that read it, or ""
-	Changes    string   // what Settings.AlertsFile changes, or ""
-	Warnings   []string // about the rules in that file
+	MountedAt  string   // the path at which containers mount the bundle, or ""
+	Changes    string   // a summary of what Settings.AlertsFile changes, or ""
+	Warnings   []string // about the user's own rules in Settings.AlertsFile
 }
 
 // Render returns the content for s. It reads s.AlertsFile.
@@ -67,7 +67,8 @@ func Render(s Settings) (c Content, err error) {
 	return c, err
 }
 
-// useNames changes the dashboards, and adds the rule from which the commands get the names.
+// useNames puts job and metric names that are not the defaults into the dashboards. It also adds a rule file that records these names, from
+// which Quorate's commands learn them.
 func (c *Content) useNames(names rulegen.Names) (err error) {
 	if names.IsDefault() {
 		return nil
@@ -88,7 +89,8 @@ func (c *Content) splitGroups() error {
 	return err
 }
 
-// changeAlerts applies the text of the user's file. That file can also name the alerts that only a pager has.
+// changeAlerts sets c.Rules to the shipped rules with the changes in text, which is the content of s.AlertsFile. The file may also name
+// alerts that only a pager has, so that one file serves both.
 func (c *Content) changeAlerts(text []byte, s Settings) error {
 	config, err := alertconfig.Parse(text)
 	if err != nil {
@@ -127,7 +129,8 @@ func (c *Content) changeAlerts(text []byte, s Settings) error {
 	return err
 }
 
-// ownRuleWarnings names the unknown metrics that look like ours. The user's Prometheus can have any other from another exporter.
+// ownRuleWarnings returns a warning for each unknown metric in the user's rules that begins with quorate: or quorate_. Any other metric can
+// come from another exporter in the user's Prometheus.
 func ownRuleWarnings(config alertconfig.Config, s Settings) (warnings []string, err error) {
 	unknown, err := install.Config{Alerts: config}.ListUnknownMetrics()
 	for _, m := range unknown {

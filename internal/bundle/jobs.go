@@ -13,11 +13,12 @@ const (
 
 	cephPath = "/ceph"
 
-	// maxFullCopies is the largest cluster in which each node exports the metrics of the whole cluster.
+	// maxFullCopies is the number of nodes up to which Prometheus scrapes the cluster-wide metrics from each node. In a larger cluster,
+	// only three nodes export them.
 	maxFullCopies = 5
 )
 
-// A Job is an entry of scrape_configs. It sets its own times, so the global ones do not matter.
+// A Job is an entry of scrape_configs. It sets its own interval and timeout, so the user's global ones do not matter.
 type Job struct {
 	Name     string              `yaml:"job_name"`
 	Interval string              `yaml:"scrape_interval"`
@@ -57,7 +58,7 @@ type TargetGroup struct {
 	Labels  map[string]string `yaml:"labels,flow"`
 }
 
-// Jobs returns two jobs for each cluster.
+// Jobs returns two scrape jobs for each cluster: one for the metrics of Ceph, and one for all others.
 func (s Settings) Jobs() (all []Job) {
 	for _, c := range s.Clusters {
 		nodes := c.job(c.Name, s.Names().NodeJob, "/metrics")
@@ -74,6 +75,7 @@ func (s Settings) Jobs() (all []Job) {
 	return all
 }
 
+// job returns a job that scrapes path on each node of the cluster. label is the value of the label job.
 func (c Cluster) job(name, label, path string) Job {
 	job := Job{
 		Name:     JobPrefix + name,

@@ -7,14 +7,14 @@ import (
 	"github.com/quorate/quorate/internal/manual"
 )
 
-// runningExporterQuery finds one exporter of a cluster that answers. The scrape of a lost node can fail after the alert has begun, so it
-// prefers the members of the quorate partition, and then the newest answer.
+// runningExporterQuery finds one exporter of a cluster that answers, for the link to a runbook. When an alert begins, the last scrape of a
+// lost node can still be a successful one. So the query prefers members of the quorate partition, and then the most recent scrape.
 const runningExporterQuery = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}` +
 	` and on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 1)` +
 	` or timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}) > 0`
 
-// linkBases returns the start of the links to runbooks. The one for rules can be a template, which is valid in a YAML scalar without
-// quotes. The one for dashboards is "" if the settings have no address.
+// linkBases returns the base URLs of the runbook links in rules and in dashboards. The one for rules can be a Prometheus template, and is
+// valid in a YAML scalar without quotes. The one for dashboards is "" if the settings have neither a RunbookURL nor a cluster.
 func (s Settings) linkBases() (rules, dashboards string, err error) {
 	if s.RunbookURL != "" {
 		base, err := manual.ParseBase(s.RunbookURL)
@@ -34,17 +34,20 @@ func (s Settings) linkBases() (rules, dashboards string, err error) {
 	return "http" + rules, first.scheme() + "://" + first.Targets()[0], nil
 }
 
-// runningNode returns a template for what follows "http" in the address of a node that runs, or else of the first node.
+// runningNode returns a template for the URL of an exporter that answers, or else of the cluster's first node. The result lacks the leading
+// "http", so it begins with "://" or "s://".
 func (c Cluster) runningNode(query string) string {
 	query = "`" + fmt.Sprintf(query, c.Name) + "`"
 	return strings.TrimPrefix(c.scheme(), "http") + "://" + instanceOf(query, c.Targets()[0])
 }
 
-// instanceOf returns a template for the instance that a query finds. The query is an expression of the template.
+// instanceOf returns a template that prints the label instance of a query's first result, or fallback if there is none. query is template
+// code, such as a quoted string.
 func instanceOf(query, fallback string) string {
 	return fmt.Sprintf("{{ with query %s }}{{ . | first | label `instance` }}{{ else }}%s{{ end }}", query, fallback)
 }
 
+// rebase points the links to the manual in all files to base. It does nothing if base is "".
 func rebase(files map[string][]byte, base string) {
 	if base == "" {
 		return

@@ -10,16 +10,17 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// The names of a bundle beside other exporters.
+// The job label and the metric prefix that a bundle uses in a Prometheus that also scrapes other exporters.
 const (
 	separateJob    = "quorate"
 	separatePrefix = "quorate_compat_"
 )
 
-// defaultCephJob is not "ceph", which is often the user's job for Ceph's own module.
+// defaultCephJob is the job label of the scrapes for Ceph. It is not "ceph", because users often have that job for Ceph's own manager
+// module.
 const defaultCephJob = "quorate-ceph"
 
-// Names returns the names that the rules and dashboards read.
+// Names returns the job labels and the metric prefix that the rules and dashboards use.
 func (s Settings) Names() rulegen.Names {
 	names := rulegen.DefaultNames()
 	names.Prefix = s.MetricPrefix
@@ -43,7 +44,8 @@ func (s Settings) cephJob() string {
 	return s.JobLabels[1]
 }
 
-// BesideOthers returns the settings for a Prometheus that has other exporters. Names that are already chosen stay.
+// BesideOthers returns the settings with a job label and a metric prefix that do not collide with those of other exporters. It changes
+// nothing if the names are already chosen.
 func (s Settings) BesideOthers() Settings {
 	if !s.ChooseNames {
 		return s
@@ -56,7 +58,7 @@ func (s Settings) BesideOthers() Settings {
 	return s
 }
 
-// withJob returns settings whose rules also read a job.
+// withJob returns the settings with job added to the job labels that the rules read.
 func (s Settings) withJob(job string) Settings {
 	read := s.Names().Jobs()
 	if slices.Contains(read, job) {
@@ -93,7 +95,7 @@ func (s Settings) validateNames() error {
 // dashboardQuery matches a key of a dashboard that has a query, and the JSON string of that query.
 var dashboardQuery = lazyregexp.New(`("(?:expr|query|definition)": )("(?:[^"\\]|\\.)*")`)
 
-// renameInDashboard gives the queries of a shipped dashboard other names.
+// renameInDashboard puts the job labels and the metric prefix of names into the queries of a shipped dashboard.
 func renameInDashboard(text []byte, names rulegen.Names) []byte {
 	return []byte(dashboardQuery.ReplaceAllStringFunc(string(text), func(entry string) string {
 		parts := dashboardQuery.FindStringSubmatch(entry)
@@ -101,7 +103,7 @@ func renameInDashboard(text []byte, names rulegen.Names) []byte {
 		if json.Unmarshal([]byte(parts[2]), &query) != nil {
 			return entry
 		}
-		renamed, _ := json.Marshal(names.Query(query)) // a string is always valid
+		renamed, _ := json.Marshal(names.Query(query)) // cannot fail for a string
 		return parts[1] + string(renamed)
 	}))
 }

@@ -18,8 +18,8 @@ import (
 // A PrometheusFile is the user's prometheus.yml.
 type PrometheusFile struct {
 	Text      []byte
-	Dir       string // absolute; the paths in Text are relative to it
-	BundleDir string // absolute
+	Dir       string // the absolute path of its directory, to which the paths in Text are relative
+	BundleDir string // the absolute path of the bundle
 
 	mountedAt string // Settings.MountedAt
 }
@@ -27,7 +27,7 @@ type PrometheusFile struct {
 // A MergedPrometheus is the user's prometheus.yml with our entries.
 type MergedPrometheus struct {
 	Text     []byte
-	Settings Settings // that the bundle needs for this text
+	Settings Settings // the settings with which the bundle must be written to match Text
 	Notes    []string
 }
 
@@ -91,7 +91,8 @@ func RemoveFromPrometheus(text, original []byte) ([]byte, error) {
 	return yamledit.Remove(text, original, "scrape_configs", []string{"rule_files"})
 }
 
-// readTheirJobs parses a file without our blocks.
+// readTheirJobs parses a prometheus.yml without the blocks that Quorate has added, and returns the user's scrape jobs. It refuses a file
+// that is evidently of another kind.
 func readTheirJobs(text []byte) (root *yaml.Node, jobs []Job, err error) {
 	if root, err = yamledit.Theirs(text); err != nil {
 		return nil, nil, err
@@ -111,8 +112,8 @@ func readTheirJobs(text []byte) (root *yaml.Node, jobs []Job, err error) {
 	return root, jobs, nil
 }
 
-// hasOtherJobs reports whether Prometheus scrapes more than itself and our exporters. A configuration does not show which metrics a job
-// has, so each can have our names.
+// hasOtherJobs reports whether Prometheus scrapes anything but itself and Quorate's exporters. The configuration does not show which
+// metrics a job yields, so any other job may use the same metric names as Quorate.
 func (f PrometheusFile) hasOtherJobs(root *yaml.Node, theirs []Job) bool {
 	if slices.ContainsFunc(theirs, func(j Job) bool { return j.Name != "prometheus" }) {
 		return true
@@ -121,7 +122,8 @@ func (f PrometheusFile) hasOtherJobs(root *yaml.Node, theirs []Job) bool {
 	return slices.ContainsFunc(f.patterns(root, "scrape_config_files"), func(pattern string) bool { return !slices.Contains(ours, pattern) })
 }
 
-// chooseNames gives a new bundle its names. If the file has jobs of an earlier bundle, their names stay, and so does the history.
+// chooseNames chooses the job labels and the metric prefix of a new bundle. If the file has jobs of an earlier bundle, it keeps their
+// names, so that the stored series continue.
 func (f PrometheusFile) chooseNames(s Settings, besideOthers bool) Settings {
 	if !s.ChooseNames {
 		return s
@@ -153,8 +155,8 @@ func (f PrometheusFile) chooseNames(s Settings, besideOthers bool) Settings {
 	return s
 }
 
-// keepCephLabels returns jobs in which those for Ceph have the label job of the entry that they replace. The user's rules can select
-// that label, and would never fire again with another one. If the settings list the jobs, only these labels are kept.
+// keepCephLabels gives each of our Ceph jobs the label job of the entry in the user's file that it replaces. The user's own rules may
+// select that label, and would never fire again if it changed. If s.JobLabels is set, an old label is kept only if it is listed there.
 func (f PrometheusFile) keepCephLabels(jobs []Job, s Settings) []Job {
 	var file struct {
 		Jobs []yaml.Node `yaml:"scrape_configs"`
@@ -186,10 +188,10 @@ func (f PrometheusFile) keepCephLabels(jobs []Job, s Settings) []Job {
 	return jobs
 }
 
-// blocks returns the entries that the user's file does not include already.
+// blocks returns the entries to add to rule_files and scrape_configs. It leaves out what a pattern in the user's file already includes.
 func (f PrometheusFile) blocks(root *yaml.Node, jobs []Job) (all []yamledit.Block, err error) {
 	if !f.includes(root, "rule_files", "rules/*.yaml") {
-		// A relative path is also valid in a container that has the directory at another place.
+		// Prefer a path that is relative to prometheus.yml: it stays valid if a container mounts the directory somewhere else.
 		pattern := strings.TrimPrefix(filepath.Join(f.BundleDir, "rules/*.yaml"), f.Dir+"/")
 		if f.mountedAt != "" {
 			pattern = filepath.Join(f.mountedAt, "rules/*.yaml")
@@ -203,7 +205,7 @@ func (f PrometheusFile) blocks(root *yaml.Node, jobs []Job) (all []yamledit.Bloc
 	return append(all, yamledit.Block{Path: []string{"scrape_configs"}, Items: string(items)}), err
 }
 
-// includes reports whether a pattern below key matches a name in the bundle.
+// includes reports whether one of the file patterns below key, such as rule_files, matches the file name of the bundle.
 func (f PrometheusFile) includes(root *yaml.Node, key, name string) bool {
 	for _, pattern := range f.patterns(root, key) {
 		for _, file := range f.pathsOf(name) {
@@ -215,7 +217,7 @@ func (f PrometheusFile) includes(root *yaml.Node, key, name string) bool {
 	return false
 }
 
-// pathsOf returns the paths of a name in the bundle, here and in a container.
+// pathsOf returns the paths of a file of the bundle: on this machine and, if the bundle is mounted, in the container.
 func (f PrometheusFile) pathsOf(name string) []string {
 	all := []string{filepath.Join(f.BundleDir, name)}
 	if f.mountedAt != "" {
@@ -236,7 +238,8 @@ func (f PrometheusFile) patterns(root *yaml.Node, key string) (all []string) {
 	return all
 }
 
-// isCopy reports whether a job of the user differs from one of ours only in its name and times, so that ours can replace it.
+// isCopy reports whether a job of the user scrapes the same as one of ours, so that ours can replace it. Its name, interval and timeout may
+// differ.
 func isCopy(n *yaml.Node, jobs []Job) bool {
 	text, err := yamledit.Encode(n)
 	if err != nil {
@@ -256,7 +259,8 @@ func isCopy(n *yaml.Node, jobs []Job) bool {
 	return slices.ContainsFunc(jobs, func(ours Job) bool { return reflect.DeepEqual(ours.essentials(), theirs.essentials()) })
 }
 
-// essentials returns what a job with one group of targets reads, and for which cluster.
+// essentials returns only the fields that decide what a job scrapes, and for which cluster, so that two jobs can be compared. The job must
+// have one group of targets.
 func (j Job) essentials() Job {
 	return Job{
 		Scheme: cmp.Or(j.Scheme, "http"),

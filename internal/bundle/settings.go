@@ -39,21 +39,22 @@ var (
 // Settings are the choices of the user. The zero value gives the shipped rules and no scrape job.
 type Settings struct {
 	Clusters   []Cluster `yaml:"clusters,omitempty"`
-	RunbookURL string    `yaml:"runbook_url,omitempty"` // "": a node that runs
+	RunbookURL string    `yaml:"runbook_url,omitempty"` // "": link to the exporter of a node that runs
 	AlertsFile string    `yaml:"alerts_file,omitempty"` // in the format of package alertconfig
-	Mimir      bool      `yaml:"mimir,omitempty"`       // large rule groups are split
-	MountedAt  string    `yaml:"mounted_at,omitempty"`  // the path of the bundle in containers; "": the same as here
+	Mimir      bool      `yaml:"mimir,omitempty"`       // split the rule groups that are too large for Mimir
+	MountedAt  string    `yaml:"mounted_at,omitempty"`  // the path of the bundle in containers; "": the same as on this machine
 
-	// JobLabels are the label job for the nodes, that for Ceph, and further ones that the rules read. Empty: those of the shipped rules.
+	// JobLabels are the values of the label job that the rules read: first that for the nodes, then that for Ceph, then any further ones.
+	// If it is empty, the defaults apply.
 	JobLabels    []string `yaml:"jobs,flow,omitempty"`
-	MetricPrefix string   `yaml:"metric_prefix,omitempty"` // for the metrics that other exporters have too
-	// ChooseNames is set in a new bundle, until the user or the first merge has chosen the two settings above.
+	MetricPrefix string   `yaml:"metric_prefix,omitempty"` // put before the metric names that other exporters use too
+	// ChooseNames is set in a new bundle, until the user or the first merge into a prometheus.yml has chosen JobLabels and MetricPrefix.
 	ChooseNames bool `yaml:"choose_names,omitempty"`
 
-	Stored bool `yaml:"-"` // they are from a SettingsFile
+	Stored bool `yaml:"-"` // the settings were read from a SettingsFile
 }
 
-// A Cluster is a set of exporters with one label cluster and one login.
+// A Cluster is a set of exporters that share the value of the label cluster, and one login.
 type Cluster struct {
 	Name         string   `yaml:"name"`
 	Nodes        []string `yaml:"nodes"`             // HOST or HOST:PORT
@@ -62,8 +63,8 @@ type Cluster struct {
 	User         string   `yaml:"user,omitempty"`
 	PasswordFile string   `yaml:"password_file,omitempty"` // "": no login
 
-	Labels   map[string]string `yaml:"labels,omitempty"`   // for its alerts
-	Severity string            `yaml:"severity,omitempty"` // of all its alerts that are sent; "": each has its own
+	Labels   map[string]string `yaml:"labels,omitempty"`   // added to the cluster's alerts
+	Severity string            `yaml:"severity,omitempty"` // replaces critical and warning in the cluster's alerts, unless ""
 }
 
 // Targets returns HOST:PORT of each node.
@@ -84,7 +85,7 @@ func (c Cluster) scheme() string {
 	return "http"
 }
 
-// Validate returns the first mistake.
+// Validate returns an error for the first invalid setting.
 func (s Settings) Validate() error {
 	if s.RunbookURL != "" {
 		if _, err := manual.ParseBase(s.RunbookURL); err != nil {
@@ -141,7 +142,7 @@ func (c Cluster) validate() error {
 	}
 	for i, target := range c.Targets() {
 		if !validTarget(target) {
-			// The text can be a URL with a password.
+			// The error does not quote the node, because the user may have written a URL with a password.
 			return fmt.Errorf("node %d of cluster %s is not valid: write it as HOST or HOST:PORT", i+1, c.Name)
 		}
 	}
@@ -196,7 +197,7 @@ func ReadSettings(dir string) (Settings, error) {
 	return stored.Settings, nil
 }
 
-// Write stores the settings in dir. A file that has them already stays as it is, with the user's comments.
+// Write stores the settings in dir. If the file already has the same settings, it is not rewritten, so the user's comments stay.
 func (s Settings) Write(dir string) error {
 	if old, err := ReadSettings(dir); err == nil && old.Stored && reflect.DeepEqual(old, s) {
 		return nil
@@ -208,7 +209,8 @@ func (s Settings) Write(dir string) error {
 	return packaging.ReplaceFile(filepath.Join(dir, SettingsFile), text, 0o644)
 }
 
-// IsNew reports whether dir has no bundle yet. The bundles of the first versions have only their checksums.
+// IsNew reports whether dir has no bundle yet. A bundle of an early release has no SettingsFile, and is recognised by its file of
+// checksums.
 func IsNew(dir string) bool {
 	for _, name := range []string{SettingsFile, packaging.Sums} {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {

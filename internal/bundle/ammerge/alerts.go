@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// An alert has the labels of one of our alerts that are known in advance. Only its name and subject together distinguish it from the user's alerts.
+// An alert has those labels of one of Quorate's alerts that its rule fixes: alertname, subject and severity. The user can have an alert of
+// the same name, so only name and subject together identify one of ours.
 type alert = amroute.Labels
 
 func ourAlerts() ([]alert, error) {
@@ -47,7 +48,7 @@ func values(all []alert, label string) (found []string) {
 	return slices.Compact(found)
 }
 
-// oneOf returns a matcher for the values that a label has in some alerts.
+// oneOf returns an Alertmanager matcher that accepts each value that a label has in the given alerts.
 func oneOf(label string, all []alert) string {
 	v := values(all, label)
 	if len(v) == 1 {
@@ -70,10 +71,10 @@ func withSeverity(all []alert, severity string) []alert {
 	return filter(all, func(a alert) bool { return a["severity"] == severity })
 }
 
-// withoutInfo returns the alerts that cause messages.
+// withoutInfo returns the alerts that cause messages: those whose severity is not info.
 func withoutInfo(all []alert) []alert {
 	return filter(all, func(a alert) bool { return a["severity"] != "info" })
 }
 
-// shortNameList names alerts in a warning.
+// shortNameList returns the names of the first few alerts, for a warning.
 func shortNameList(all []alert) string { return human.ShortList(values(all, "alertname")) }

@@ -10,9 +10,12 @@ import (
 
 // A Choice is what the user has set with flags. A comment in the merged file keeps it for later runs.
 type Choice struct {
-	Critical []string `json:"critical,omitempty"` // names of receivers; if empty, the user's routes decide; "" clears the stored names
+	// Critical and Warning are the names of the receivers for alerts of that severity. If there is none, the user's routes decide. The
+	// single name "" clears the names that an earlier run has stored.
+	Critical []string `json:"critical,omitempty"`
 	Warning  []string `json:"warning,omitempty"`
-	Bundle   string   `json:"bundle,omitempty"` // the directory; if empty, `quorate` beside the file
+	// Bundle is the directory of the bundle. If it is empty, that is the directory `quorate` beside the file.
+	Bundle string `json:"bundle,omitempty"`
 }
 
 const choiceNotePrefix = "quorate flags: "
@@ -31,7 +34,7 @@ func (c Choice) note() (string, error) {
 	return choiceNotePrefix + string(text), err
 }
 
-// CompleteFrom fills the empty fields from the comment of an earlier run.
+// CompleteFrom fills the empty fields from the comment that an earlier run has left in text, the user's alertmanager.yml.
 func (c *Choice) CompleteFrom(text []byte) error {
 	for i, line := range strings.Split(string(text), "\n") {
 		note, found := strings.CutPrefix(strings.TrimSpace(line), "# "+choiceNotePrefix)
@@ -53,7 +56,7 @@ func (c *Choice) CompleteFrom(text []byte) error {
 	return nil
 }
 
-// distinctNames returns the distinct names of receivers.
+// distinctNames returns the names sorted, without duplicates and without the empty name.
 func distinctNames(names []string) []string {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })

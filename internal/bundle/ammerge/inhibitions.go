@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// ourInhibitions returns the example's rules, each in one line, with both sides limited to our alerts.
+// ourInhibitions returns the inhibition rules of the example configuration, each formatted as one line. Source and target of each rule are
+// limited to Quorate's alerts, so that the rules never affect an alert of the user.
 func ourInhibitions(example *yaml.Node, all []alert) (rules []*yaml.Node, err error) {
 	for _, rule := range yamledit.Items(example, "inhibit_rules") {
 		limited := yamledit.Clone(rule)
@@ -24,7 +25,8 @@ func ourInhibitions(example *yaml.Node, all []alert) (rules []*yaml.Node, err er
 	return rules, nil
 }
 
-// limitSide replaces the conditions on the name and the subject by lists of those that one side of a rule selects.
+// limitSide limits one side of an inhibition rule ("source_" or "target_") to Quorate's alerts. It replaces the matchers on alertname and
+// subject by explicit lists of the values that this side selects among all.
 func limitSide(rule *yaml.Node, side string, all []alert) error {
 	conditions, err := amroute.ReadMatchers(rule, side)
 	if err != nil {
@@ -33,7 +35,7 @@ func limitSide(rule *yaml.Node, side string, all []alert) error {
 
 	selected := filter(all, conditions.MayMatch)
 	matchers := []string{oneOf("subject", selected)}
-	for i, item := range yamledit.Items(rule, side+"matchers") { // the example has one matcher in each entry
+	for i, item := range yamledit.Items(rule, side+"matchers") { // one matcher in each entry, so i also indexes conditions
 		if label := conditions[i].Label; label != "subject" && label != "alertname" {
 			matchers = append(matchers, item.Value)
 		}
@@ -43,7 +45,8 @@ func limitSide(rule *yaml.Node, side string, all []alert) error {
 	return nil
 }
 
-// inhibitionWarnings names the user's rules that can match our alerts. It counts them, because the merge changes line numbers.
+// inhibitionWarnings returns a warning for each side of the user's inhibition rules that can match Quorate's alerts. It identifies a rule
+// by its position in the list, because the merge changes the line numbers.
 func inhibitionWarnings(theirs *yaml.Node, all []alert) (warnings []string, err error) {
 	for i, rule := range yamledit.Items(theirs, "inhibit_rules") {
 		source, sourceErr := amroute.ReadMatchers(rule, "source_")
@@ -52,7 +55,7 @@ func inhibitionWarnings(theirs *yaml.Node, all []alert) (warnings []string, err 
 			return nil, err
 		}
 		if slices.ContainsFunc(yamledit.Items(rule, "equal"), func(n *yaml.Node) bool { return n.Value == "alertname" }) {
-			continue // the usual rule between two severities of one alert
+			continue // such a rule only lets an alert suppress another severity of itself, which is harmless
 		}
 
 		if found := describeMatches(target, withoutInfo(all)); found != "" {

@@ -26,7 +26,7 @@ type Result struct {
 	Warnings []string
 }
 
-// A config is a parsed alertmanager.yml, without our blocks.
+// A config is a parsed alertmanager.yml. readConfig leaves out the blocks that Quorate has added.
 type config struct {
 	root  *yaml.Node
 	route *amroute.Route
@@ -109,6 +109,7 @@ func (c config) neededTemplates(dir string) (files []string) {
 	return files
 }
 
+// ourBlocks returns the blocks to add to the user's file: template files, routes, inhibition rules, and the receiver that discards alerts.
 func ourBlocks(example config, all []alert, choice Choice, templates []string) (blocks []yamledit.Block, err error) {
 	inhibitions, inhibitionsErr := ourInhibitions(example.root, all)
 	note, noteErr := choice.note()
@@ -122,7 +123,7 @@ func ourBlocks(example config, all []alert, choice Choice, templates []string) (
 		block yamledit.Block
 		items []*yaml.Node
 	}{
-		// A later file replaces a template, so the user's own default for Slack stays.
+		// Our template files come first: a later definition wins, so the user's own default text for Slack stays in effect.
 		{yamledit.Block{Path: []string{"templates"}, First: true}, flowList(templates...).Content},
 		{yamledit.Block{Path: []string{"route", "routes"}, First: true, Note: note}, ourRoutes(all, choice)},
 		{yamledit.Block{Path: []string{"inhibit_rules"}}, inhibitions},
@@ -139,7 +140,7 @@ func ourBlocks(example config, all []alert, choice Choice, templates []string) (
 	return blocks, nil
 }
 
-// describe adds what the user's routes and inhibition rules do with our alerts.
+// describe adds notes and warnings about what the user's routes and inhibition rules do with Quorate's alerts.
 func (r *Result) describe(theirs, example config, all []alert) error {
 	root, err := yamledit.Parse(r.Text)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// releasedFingerprints has the fingerprint of each inhibition rule of the releases whose manual told users to copy them.
+// releasedFingerprints has the fingerprint of each inhibition rule that users were told to copy by the manual of an earlier release.
 //
 //go:embed released.txt
 var releasedFingerprints string
@@ -21,7 +21,8 @@ func fingerprint(rule *yaml.Node) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(yamledit.Canonical(rule))))
 }
 
-// commentOutPasted disables unchanged copies of our inhibition rules. Old ones suppress alerts that must now be sent.
+// commentOutPasted comments out the inhibition rules that the user has copied unchanged from any release of Quorate, and returns their
+// number. The rules of an earlier release can suppress alerts that this release must send.
 func commentOutPasted(text []byte, example *yaml.Node) ([]byte, int, error) {
 	known := strings.Fields(releasedFingerprints)
 	for _, rule := range yamledit.Items(example, "inhibit_rules") {

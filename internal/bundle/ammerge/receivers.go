@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// discardReceiver is our only receiver. It has no address.
+// discardReceiver is the only receiver that Quorate adds. It has no address, so alerts that are routed to it are not sent.
 const discardReceiver = "quorate-nobody"
 
-// IsCopy reports whether a receiver is a copy of one of the user's, which older versions have made.
+// IsCopy reports whether a receiver has a name under which earlier releases of Quorate copied one of the user's receivers.
 func IsCopy(receiver string) bool { return receiver == "quorate-page" || receiver == "quorate-day" }
 
-// placeholder matches the addresses in Debian's default file and in our example.
+// placeholder matches the dummy addresses of Debian's default alertmanager.yml and of our example, in the canonical form of a receiver.
 var placeholder = regexp.MustCompile(`"to":"[^"]*@example\.org"|"http://127\.0\.0\.1:9095/(page|day)"`)
 
 func quoted(names []string) string {
@@ -41,6 +41,7 @@ func (c config) receiver(name string) *yaml.Node {
 	return nil
 }
 
+// hasAddress reports whether a receiver exists and sends anywhere: it has a list with entries, such as email_configs.
 func (c config) hasAddress(name string) bool {
 	r := c.receiver(name)
 	return r != nil && slices.ContainsFunc(r.Content, func(value *yaml.Node) bool { return len(yamledit.Items(value)) > 0 })
@@ -65,7 +66,8 @@ func (c config) checkChosen(names []string) error {
 	return nil
 }
 
-// checkRoutedReceivers refuses a route of the user to a receiver that will not exist. ours are the receivers in our block.
+// checkRoutedReceivers returns an error if one of the user's routes names a receiver that the resulting file will not have. ours are the
+// receivers that Quorate's block will add.
 func (c config) checkRoutedReceivers(ours ...string) error {
 	for _, r := range c.route.All() {
 		name := yamledit.Text(r.Node, "receiver")
@@ -98,7 +100,8 @@ var templateCall = regexp.MustCompile(`template +\\"quorate\.`)
 // callsOurTemplates reports whether the user has put our templates into a receiver.
 func (c config) callsOurTemplates() bool { return templateCall.MatchString(yamledit.Canonical(c.root)) }
 
-// listsOurTemplates reports whether the user's own list names the file with our templates. A pattern does not show which files it finds.
+// listsOurTemplates reports whether the user's own entries below `templates` name the file with our templates. A wildcard does not count,
+// because it is unknown which files it matches.
 func (c config) listsOurTemplates() bool {
 	return slices.ContainsFunc(yamledit.Items(c.root, "templates"), func(file *yaml.Node) bool {
 		return path.Base(file.Value) == path.Base(amtemplate.Path)

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
-// minGroupWait is one evaluation of the rules. The alert of a cause can come that much later than the alerts that it suppresses.
+// minGroupWait is the evaluation interval of the rules. The alert for a cause can fire that much later than the alerts that it inhibits, so
+// a route must wait at least this long.
 const minGroupWait = 15 * time.Second
 
 // ourRoutes returns the route that drops our info alerts, and those to the receivers that the user has chosen.
@@ -24,8 +25,10 @@ func ourRoutes(all []alert, choice Choice) []*yaml.Node {
 	return append(routes, routesTo(choice.Warning, "warning", all)...)
 }
 
+// routesTo returns one route for each receiver, so that all of them get Quorate's alerts of a severity.
 func routesTo(receivers []string, severity string, all []alert) (routes []*yaml.Node) {
-	// The user can change the severity of each alert. The test alert of `quorate check` must take the same route.
+	// The routes list all alerts, whatever their shipped severity, because the user can change it. They also list the test alert of
+	// `quorate check`, which must take the same route.
 	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}}))
 	for i, receiver := range receivers {
 		route := newRoute(receiver, "severity = "+severity, oneOf("subject", all), names)
@@ -56,7 +59,8 @@ func (c config) possibleRoutes(all []alert) (routes []*amroute.Route) {
 	return routes
 }
 
-// describeRoutes says where the alerts of one severity go in the merged file.
+// describeRoutes adds a note that says which receivers get the alerts of one severity in the merged file, and a warning if they may reach
+// nobody.
 func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 	all = withSeverity(all, severity)
 
@@ -90,7 +94,8 @@ func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 	}
 }
 
-// selectsOnlyOtherSeverities reports whether the routes use other values for urgent alerts, such as "page".
+// selectsOnlyOtherSeverities reports whether the routes select a severity that Quorate does not use, such as "page", and none selects
+// "critical". Quorate's critical alerts then probably miss the user's route for urgent alerts.
 func (c config) selectsOnlyOtherSeverities() bool {
 	other := false
 	for _, r := range c.route.All() {
@@ -108,8 +113,8 @@ func (c config) selectsOnlyOtherSeverities() bool {
 	return other
 }
 
-// groupWaitWarnings names the receivers whose routes can send an alert before its cause suppresses it. The example shows which alerts
-// need less time.
+// groupWaitWarnings warns about routes whose group_wait is so short that they can send an alert before the alert for its cause inhibits it.
+// If the example configuration has a shorter group_wait than minGroupWait for an alert, that time is enough.
 func groupWaitWarnings(merged, example config, all []alert) []string {
 	var receivers []string
 	shortest := minGroupWait

@@ -23,7 +23,7 @@ type Matcher struct {
 
 func (m Matcher) matches(value string) bool { return m.value.MatchString(value) != m.negated }
 
-// String is the same for each way to write the condition.
+// String returns a canonical form of the matcher, whether it was written with match, match_re or matchers.
 func (m Matcher) String() string {
 	if m.negated {
 		return m.Label + "!~" + m.value.String()
@@ -34,7 +34,7 @@ func (m Matcher) String() string {
 // Matchers are conditions that must all be true.
 type Matchers []Matcher
 
-// Match treats the labels that are not known in advance as missing.
+// Match reports whether all matchers match an alert that has exactly the labels a.
 func (all Matchers) Match(a Labels) bool {
 	for _, m := range all {
 		if !m.matches(a[m.Label]) {
@@ -44,7 +44,8 @@ func (all Matchers) Match(a Labels) bool {
 	return true
 }
 
-// MayMatch assumes that the labels that are not known in advance match.
+// MayMatch reports whether all matchers can match an alert of which only the labels a are known. A matcher on any other label is assumed to
+// match.
 func (all Matchers) MayMatch(a Labels) bool {
 	for _, m := range all {
 		if value := a[m.Label]; value != "" && !m.matches(value) {
@@ -54,9 +55,11 @@ func (all Matchers) MayMatch(a Labels) bool {
 	return true
 }
 
+// firstMatcher matches the first matcher of a list. Its groups are the label, the operator, a value in quotes, and a value without them.
 var firstMatcher = regexp.MustCompile(`^\s*("[^"]+"|[^\s"=!~,]+)\s*(=~|!~|!=|=)\s*(?:"((?s:\\.|[^"\\])*)"|([^,]*?))\s*(?:,\s*|$)`)
 
-// ReadMatchers reads the keys match, match_re and matchers, each after a prefix.
+// ReadMatchers reads the keys match, match_re and matchers of a route or an inhibition rule. prefix is put before each key: "" for a route,
+// and "source_" or "target_" for an inhibition rule.
 func ReadMatchers(n *yaml.Node, prefix string) (Matchers, error) {
 	invalid := fmt.Errorf("line %d: cannot read a matcher: check the file with `amtool check-config`", n.Line)
 	type condition struct{ label, operator, value string }

@@ -44,7 +44,7 @@ func readRoute(n *yaml.Node, parent *Route) (*Route, error) {
 	return r, nil
 }
 
-// Setting returns the route's own value, or the inherited one.
+// Setting returns the route's value for a key such as group_wait, or else the value that it inherits. It is nil if there is none.
 func (r *Route) Setting(key string) *yaml.Node {
 	if r == nil {
 		return nil
@@ -60,7 +60,7 @@ func (r *Route) Setting(key string) *yaml.Node {
 // Receiver returns the name of the route's receiver.
 func (r *Route) Receiver() string { return yamledit.Text(r.Setting("receiver")) }
 
-// Find returns the routes that send an alert which has reached r.
+// Find returns the routes that send an alert with exactly the labels a, once the alert has reached r.
 func (r *Route) Find(a Labels) (found []*Route) {
 	for _, child := range r.Children {
 		if child.Matchers.Match(a) {
@@ -85,7 +85,8 @@ func (r *Route) Receivers(a Labels) (names []string) {
 	return slices.Compact(names)
 }
 
-// MayFind returns the routes that can send an alert which has reached r, whatever its other labels are.
+// MayFind is like Find for an alert of which only the labels a are known. It returns each route that sends it for some values of the other
+// labels.
 func (r *Route) MayFind(a Labels) (found []*Route) {
 	someChildMatches := false // for certain; otherwise r itself can send the alert
 	for _, child := range r.Children {

@@ -1,7 +1,7 @@
-// Package amtemplate makes the message templates for an Alertmanager without the relay, and the settings that use them.
+// Package amtemplate makes the message templates for a user's own Alertmanager, which sends its messages without Quorate's relay.
 //
-// A template of Alertmanager 0.25 takes one argument and returns no value. So format.tmpl is repeated for each format, with the
-// escapes and the limit of that format.
+// A template of Alertmanager 0.25 takes one argument and returns no value, so escapes and limits cannot be passed to a shared template.
+// Instead, format.tmpl is repeated for each message format, with the escapes and the length limit of that format filled in.
 package amtemplate
 
 import (
@@ -16,7 +16,7 @@ const Path = "templates/quorate.tmpl"
 //go:embed format.tmpl
 var formatTemplates string
 
-// All names begin with "quorate.", so the file changes no other message.
+// header is the start of the template file. The names of all templates begin with "quorate.", so the file changes no message of the user.
 const header = `{{/* Message templates for Alertmanager. Written by "quorate bundle write". */}}
 
 {{/* An end is grey, because it does not prove a repair. */}}
@@ -38,23 +38,24 @@ const mainAlert = `{{- $main := index (or .Alerts.Firing .Alerts) 0 }}
     {{- else if $critical }}{{ $main = . }}{{ end }}
   {{- end }}`
 
-// Parts of pipelines.
+// Stages of template pipelines, which escape or format a text.
 const (
 	oneLine  = `reReplaceAll "[\\pC\\pZ]+" " " | reReplaceAll "^ | $" ""`
 	entities = ` | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;"`
-	// A mention has no escape, so it gets an invisible character.
+	// Markdown has no escape for a mention such as @all, so an invisible character is put after the @.
 	markdown   = ` | reReplaceAll "[\\\\*_~\x60|\\[\\]<>#]" "\\$0" | reReplaceAll "(?i)@(all|channel|here|everyone)\\b" "@\u2060$1"`
 	paragraphs = ` | reReplaceAll "\n+" "\n\n"`
 	htmlLines  = ` | reReplaceAll "(?m)^Runbook: (https?://[^\"\\s]+)$" "Runbook: <a href=\"$1\">$1</a>" | reReplaceAll "\n" "<br>\n" | safeHtml`
 )
 
-// A format is a markup and a length.
+// A format has the escapes and the length limit of one kind of message, such as HTML mail or Telegram.
 type format struct {
 	name      string
-	escape    string // for each text from an alert
+	escape    string // pipeline stages for each text that comes from an alert
 	escapeURL string
-	finish    string // for the summary in the title, and for the whole text
-	// limit is the number of bytes at which the lists end. It leaves space for their last lines, and for a title.
+	finish    string // last pipeline stages for the summary in the title, and for the whole text
+	// limit is the size in bytes above which a message lists no further alerts. It is below the limit of the service, to leave room for the
+	// title and the last lines.
 	limit int
 }
 
@@ -63,13 +64,13 @@ func File() []byte {
 	text := header
 	for _, f := range []format{
 		{name: "quorate", limit: 3500},
-		{name: "quorate.short", limit: 930}, // Pushover allows 1,024
+		{name: "quorate.short", limit: 930}, // Pushover allows 1,024 characters
 		{name: "quorate.long", limit: 60_000},
 		{name: "quorate.html", limit: 60_000, escape: entities, escapeURL: entities, finish: htmlLines},
-		// Telegram allows 4,096 characters, and Alertmanager counts the entities too.
+		// Telegram allows 4,096 characters. Alertmanager counts each character of an HTML entity towards that limit.
 		{name: "quorate.telegram", limit: 3500, escape: entities, escapeURL: entities, finish: " | safeHtml"},
 		{name: "quorate.slack", limit: 3500, escape: entities, escapeURL: entities},
-		{name: "quorate.markdown", limit: 3500, escape: markdown, finish: paragraphs}, // Discord allows 4,096
+		{name: "quorate.markdown", limit: 3500, escape: markdown, finish: paragraphs}, // Discord allows 4,096 characters
 	} {
 		text += "\n" + strings.NewReplacer(
 			"@NAME@", f.name,

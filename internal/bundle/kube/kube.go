@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/internal/bundle"
 )
 
-// ownerLabel has the value "quorate" on all objects. `kubectl apply --prune` finds those of an older bundle by it.
+// ownerLabel has the value "quorate" on all objects. `kubectl apply --prune` uses it to find the objects of an older bundle.
 const ownerLabel = "app.kubernetes.io/managed-by"
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
@@ -96,7 +96,8 @@ func newMetadata(name string, labels map[string]string) metadata {
 	return m
 }
 
-// objectName returns a name that Kubernetes accepts. A changed name gets a hash, so that Lab_1 and lab-1 stay different.
+// objectName returns a name that Kubernetes accepts. If characters had to be replaced, it appends a hash of the original name, so that
+// Lab_1 and lab-1 get different names.
 func objectName(name string) string {
 	name = "quorate-" + name
 	valid := strings.TrimRight(notInName.ReplaceAllString(strings.ToLower(name), "-"), "-")

@@ -28,8 +28,8 @@ type rule struct {
 	KeepFiringFor string `yaml:"keep_firing_for,omitempty"`
 }
 
-// prometheusRule decodes the file instead of copying its text: Prometheus reads the label values off and 1 as strings, but Kubernetes
-// needs them in quotes.
+// prometheusRule returns the PrometheusRule for a rule file. It decodes the file instead of copying its text, so that label values such as
+// off or 1 get quotes: Prometheus reads them as strings, but Kubernetes would read a boolean and a number.
 func prometheusRule(file string, text []byte, labels map[string]string) (object[ruleSpec], error) {
 	o := object[ruleSpec]{
 		APIVersion: "monitoring.coreos.com/v1",

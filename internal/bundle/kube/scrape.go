@@ -14,7 +14,8 @@ const (
 	passwordKey = "password"
 )
 
-// scrapeSpec needs no jobName, which older operators do not have: the targets have the label job.
+// scrapeSpec is the spec of a ScrapeConfig. It has no jobName, because older operators lack that field. The targets carry the label job
+// instead.
 type scrapeSpec struct {
 	Interval string               `yaml:"scrapeInterval"`
 	Timeout  string               `yaml:"scrapeTimeout"`
@@ -86,7 +87,8 @@ func clusterOf(job bundle.Job) string { return job.Static[0].Labels["cluster"] }
 
 func secretName(job bundle.Job) string { return objectName("login-" + clusterOf(job)) }
 
-// Secrets returns the keys of each Secret that the ScrapeConfigs of jobs need. The user creates them, so a manifest has no password.
+// Secrets returns the Secrets that the ScrapeConfigs of jobs need: their keys by the name of the Secret. The user creates the Secrets, so
+// that the manifest contains no password.
 func Secrets(jobs []bundle.Job) map[string][]string {
 	all := map[string][]string{}
 	for _, job := range jobs {

@@ -1,9 +1,11 @@
 package mimir
 
-// parts returns the parts by the name of their group. Recording rules that another rule compares should stay together, so that their values
-// are from the same time. TestOnlyKnownValuesAreOld lists each value that is read across a cut.
+// parts returns how each large group is split, by the name of the group. Recording rules that another rule compares with each other should
+// be in one group, so that their values are from the same evaluation. TestOnlyKnownValuesAreOld lists each value that the split makes a
+// rule read from another group.
 func parts() map[string][]part {
-	// With old values of these, the ports of a node that has just failed would count as removed, and their alerts would end.
+	// Parts that read these rules need their own copies. With values from an earlier evaluation, the ports of a node that has just failed
+	// would count as removed, and their alerts would end.
 	reports := []string{"quorate:network_reports", "quorate:network_known", "quorate:network_up"}
 
 	return map[string][]part{
@@ -15,7 +17,7 @@ func parts() map[string][]part {
 		"ceph-pg": {{name: "copies", rules: []string{
 			"quorate:ceph_no_spare_copy*", "quorate:ceph_undersized*", "quorate:ceph_copies_return", "quorate:ceph_degraded*", "quorate:ceph_stuck*",
 		}}},
-		// The health checks and the states of monitors, OSDs and PGs stay.
+		// The health checks and the states of monitors, OSDs and PGs stay in the original group.
 		"ceph-recording": {{name: "other", copies: []string{"ceph_daemon:ceph_osd_metadata:info"}, rules: []string{
 			"cluster_name:ceph_health_detail:unmuted", "cluster_name:ceph_health_detail:key_types",
 			"cluster:ceph_osd_flag:max", "cluster:ceph_noout:max", "cluster:ceph_maintenance:bool",
@@ -27,7 +29,7 @@ func parts() map[string][]part {
 			"quorate:ha_guest_condition:seconds", "quorate:ha_recovery_stuck", "quorate:ha_service_frozen", "quorate:ha_failover*", "HAFailoverFailed",
 		}}},
 		"quorate-disks": {{name: "wear", rules: []string{"quorate:disk_wear:*"}}},
-		// The rules that start CephNetworkOutage and CephNetworkDown stay.
+		// The rules that lead to CephNetworkOutage and CephNetworkDown stay in the original group.
 		"quorate-network": {
 			{name: "paths", rules: []string{
 				"quorate:ceph_network_first", "quorate:ceph_network_failed_first", "quorate:ceph_network_lost",
@@ -40,7 +42,8 @@ func parts() map[string][]part {
 			}},
 			{name: "other", copies: reports, rules: []string{"quorate:port_missing*", "quorate:ceph_network_loss*", "quorate:link_shares_fault"}},
 		},
-		// The rules from the loss of a node with guests to NodeDown stay, and so does NodeAway, which must fire before other alerts.
+		// The chain of rules from the loss of a node with guests to NodeDown stays in the original group. So does NodeAway, which must fire
+		// before the other alerts.
 		"quorate-quorum": {
 			{name: "votes", rules: []string{
 				"quorate:instance_node*", "quorate:standalone*", "quorate:votes_read", "quorate:quorum_at_risk", "quorate:quorate_partitions", "quorate:split_partitions*",

@@ -1,7 +1,7 @@
 // Package mimir splits the rule groups that are larger than Mimir's default limit.
 //
-// Other engines get the whole groups. A rule that reads another group sees values that are up to one interval old, and an alert that moves to
-// another group starts again at a reload of Prometheus.
+// The groups are split only for Mimir, because splitting has a cost. A rule that reads another group sees values that are up to one
+// interval old, and an alert that moves to another group starts again when Prometheus reloads its rules.
 package mimir
 
 import (
@@ -21,10 +21,11 @@ import (
 // recordName matches the name of a recording rule in an expression.
 var recordName = regexp.MustCompile(`\w+(:\w+)+`)
 
-// maxRules is the default of Mimir's limit for a group.
+// maxRules is Mimir's default limit for the number of rules in a group.
 const maxRules = 20
 
-// lastKnownFile gets the rules that keep last known values. With such a group in each file, there would be too many groups for Mimir.
+// lastKnownFile collects the rules that record last known values from all files. If each file kept its own group for them, there would be
+// more groups than Mimir allows.
 const lastKnownFile = "last-known.yaml"
 
 // Split returns the same rules in smaller groups. A group that is split keeps its name, and is followed by its parts.
@@ -41,14 +42,14 @@ func Split(groups []alerts.Group) []alerts.Group {
 		}
 	}
 
-	// These rules do not read each other.
+	// The rules for last known values do not read each other, so they can be split anywhere.
 	for i, rules := range slices.Collect(slices.Chunk(memory.Rules, maxRules)) {
 		memory.Name = fmt.Sprintf("quorate%s-%d", rulegen.MemoryGroupSuffix, i+1)
 		memory.Rules = rules
 		all = append(all, memory)
 	}
 
-	// Mimir refuses a group without rules, which is left if the user switches off all its alerts.
+	// Mimir refuses a group without rules. A group becomes empty if the user switches off all its alerts.
 	return slices.DeleteFunc(all, func(g alerts.Group) bool { return len(g.Rules) == 0 })
 }
 
@@ -88,6 +89,7 @@ func SplitFiles(texts map[string][]byte) (map[string][]byte, error) {
 	return split, nil
 }
 
+// splitGroup returns what remains of a group, followed by one group for each of its parts.
 func splitGroup(whole alerts.Group, parts []part) []alerts.Group {
 	rest := whole
 	rest.Rules = slices.Clone(whole.Rules)
@@ -101,13 +103,16 @@ func splitGroup(whole alerts.Group, parts []part) []alerts.Group {
 
 // A part is a set of rules that move into a group of their own.
 type part struct {
-	name string // is appended to the names of the group and of the copies
-	// rules are the names of the rules. A final * matches any text. An alert also moves with the first recording rule in its expression.
+	name string // the suffix for the name of the new group, and for the names of its copies
+	// rules are the names of the rules that move. A final * matches any text. An alert also moves if the first recording rule in its
+	// expression is listed.
 	rules []string
-	// copies are recording rules that stay, but whose old values would be harmful. The part evaluates them again under other names.
+	// copies are recording rules that stay in the original group, but that the part must not read with a delay. The part evaluates them a
+	// second time, under other names.
 	copies []string
 }
 
+// has reports whether a rule moves into the part.
 func (p part) has(r alerts.Rule) bool {
 	if r.Record != "" {
 		return p.lists(r.Record)

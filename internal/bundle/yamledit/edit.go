@@ -17,15 +17,18 @@ const (
 	replacedMarker = "# replaced by quorate: "
 )
 
-// A Block is our entries of one list.
+// A Block is the entries that Quorate adds to one list of the file, between a begin and an end marker.
 type Block struct {
 	Path  []string // the keys that lead to the list; missing ones are added
 	Items string   // a YAML list in block style, not indented
-	First bool     // before the user's entries, unless an earlier block is behind some; always so in a list in flow style
-	Note  string   // a comment
+	Note  string   // a comment to write below the begin marker, or ""
+
+	// First puts the block before the user's entries instead of after them. If the user has put entries above the block of an earlier
+	// run, they stay above it. In a list in flow style, the block is always first.
+	First bool
 }
 
-// Theirs is Parse without our blocks. The nodes have the line numbers of text.
+// Theirs parses only the user's part of a file: like Parse, but without Quorate's blocks. The nodes keep the line numbers of text.
 func Theirs(text []byte) (*yaml.Node, error) {
 	blanked, err := replaceBlocks(text, "#\n")
 	if err != nil {
@@ -37,7 +40,7 @@ func Theirs(text []byte) (*yaml.Node, error) {
 // Strip removes our blocks. A key that Merge has added stays, because the user can have entries below it.
 func Strip(text []byte) ([]byte, error) { return replaceBlocks(text, "") }
 
-// replaceBlocks replaces each line of our blocks.
+// replaceBlocks replaces each line of Quorate's blocks, including the markers, by with. It fails if a marker lacks its partner.
 func replaceBlocks(text []byte, with string) ([]byte, error) {
 	s := newSource(text)
 	begun := 0 // the line number of the open block's begin marker; 0 outside of a block
@@ -67,7 +70,7 @@ func replaceBlocks(text []byte, with string) ([]byte, error) {
 	return s.bytes(), nil
 }
 
-// Merge replaces all our blocks in text with these. Each list takes one block.
+// Merge removes all of Quorate's blocks from text, and adds the given ones. There may be only one block for each list.
 func Merge(text []byte, blocks ...Block) ([]byte, error) {
 	want, err := Theirs(text)
 	if err != nil {
@@ -84,7 +87,7 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 		positions = append(positions, entriesBeforeBlock(text, want, b.Path))
 	}
 
-	// All keys and line breaks come first, so that the blocks go into the same text as in the next run.
+	// Add all missing keys and line breaks before the first block. The next run finds them already there, and must give the same result.
 	for _, b := range blocks {
 		if !s.addKeys(b.Path, want) || !s.breakAfterBracket(b.Path) || !s.parsesTo(want) {
 			return nil, cannotEditError(b.Path)
@@ -128,7 +131,8 @@ func (s *source) parsesTo(want *yaml.Node) bool {
 	return err == nil && Canonical(got) == Canonical(want)
 }
 
-// addKeys adds the missing keys of a path to the text and to want. It reports whether the text can be edited there.
+// addKeys adds the missing keys of a path to the text, and also to want, the content that the text must parse to afterwards. It returns
+// false if the text cannot be edited at that path.
 func (s *source) addKeys(path []string, want *yaml.Node) bool {
 	for i, name := range path {
 		root, err := parseAsWritten(s.bytes())
@@ -183,7 +187,8 @@ func (s *source) addKeys(path []string, want *yaml.Node) bool {
 	return true
 }
 
-// addBlock adds the entries of a block to the text and to want. If b.First is set, it goes behind the first at entries.
+// addBlock adds the entries of a block to the text, and also to want, the content that the text must parse to afterwards. If b.First is
+// set, at is the number of the user's entries that stay above the block.
 func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	parsed, err := Parse([]byte("items:\n" + b.Items))
 	if err != nil {
@@ -236,7 +241,8 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	return nil
 }
 
-// breakAfterBracket moves what follows the opening bracket of a list to the next line. It reports whether the list exists.
+// breakAfterBracket makes room for a block in a list in flow style: it moves what follows the opening bracket to a new line. It returns
+// false if the path does not exist.
 func (s *source) breakAfterBracket(path []string) bool {
 	root, err := parseAsWritten(s.bytes())
 	list := Get(root, path...)
@@ -270,7 +276,8 @@ func flowEntries(items []*yaml.Node) (string, error) {
 	return out.String(), nil
 }
 
-// CommentOut turns the user's entries of a list into comments if they are obsolete, and returns their number. Line numbers stay.
+// CommentOut comments out each of the user's entries of a list for which isObsolete is true, and returns the number of these entries. It
+// adds and removes no lines.
 func CommentOut(text []byte, path []string, isObsolete func(*yaml.Node) bool) ([]byte, int, error) {
 	want, err := Theirs(text)
 	if err != nil {

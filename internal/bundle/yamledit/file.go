@@ -14,7 +14,7 @@ import (
 
 const maxFileSize = 16 << 20
 
-// ReadFile reads a file to merge into. It fails if the output of the command is redirected to that file.
+// ReadFile reads a file that is to be edited. It fails if output, the standard output of the command, is redirected to the same file.
 func ReadFile(path string, output io.Writer) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -57,7 +57,8 @@ func WriteFile(path string, text []byte) (backup string, err error) {
 	return backup, overwrite(path, text, old, backup)
 }
 
-// overwrite keeps the inode, because a container that has mounted only this file would not see a new one.
+// overwrite replaces the content old of a file by text, in place. The inode must stay, because a container that has mounted only this file
+// would not see a new one. backup is the path of a copy of old.
 func overwrite(path string, text, old []byte, backup string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -91,7 +92,7 @@ func backupName(path string, number int) string {
 	return fmt.Sprintf("%s.before-quorate.%d", path, number)
 }
 
-// backupCount returns the number of backups without a gap.
+// backupCount returns the number of consecutive backups of a file, counted from the first one.
 func backupCount(path string) (n int) {
 	for {
 		if _, err := os.Lstat(backupName(path, n+1)); err != nil {
@@ -101,7 +102,8 @@ func backupCount(path string) (n int) {
 	}
 }
 
-// ReadOriginal returns the newest backup of a file that has none of our blocks, or nil if none can be read.
+// ReadOriginal returns the file as it was before Quorate edited it: the newest of its backups without Quorate's blocks. It returns nil if
+// no such backup can be read.
 func ReadOriginal(path string) []byte {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {

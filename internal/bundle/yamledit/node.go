@@ -29,8 +29,9 @@ func Parse(text []byte) (*yaml.Node, error) {
 	return Clone(flat), nil
 }
 
+// parseAsWritten returns the top mapping of a file without resolving aliases, so each node has its own position in the text.
 func parseAsWritten(text []byte) (*yaml.Node, error) {
-	// The parser counts these characters as line ends, too.
+	// Refuse NUL, and the characters other than LF and CRLF that the parser counts as line ends: its line numbers would differ from ours.
 	if !utf8.Valid(text) || strings.ContainsAny(strings.ReplaceAll(string(text), "\r\n", ""), "\x00\r\u0085\u2028\u2029") {
 		return nil, errors.New("unsupported encoding or line ends: save the file as UTF-8, with LF or CRLF")
 	}
@@ -64,7 +65,7 @@ func parseAsWritten(text []byte) (*yaml.Node, error) {
 
 var lineNumber = regexp.MustCompile(`line \d+: `)
 
-// Redact keeps only the line and the kind of an error of the YAML library, which quotes values. A value can be a password.
+// Redact reduces an error of the YAML library to its line and its kind. The library's errors quote values, and a value can be a password.
 func Redact(err error) error {
 	problem := "invalid YAML: check the indentation, quotes and aliases"
 	switch {
@@ -80,10 +81,10 @@ func Redact(err error) error {
 func Clone(n *yaml.Node) *yaml.Node {
 	c := &yaml.Node{Kind: n.Kind, Style: n.Style, Tag: n.Tag, Value: n.Value, Line: n.Line, Column: n.Column}
 	if n.Tag == nullTag {
-		c.Value = "null" // in flow style, the library writes an empty value as a string
+		c.Value = "null" // in flow style, the library would write an empty null as an empty string
 	}
 	if strings.Contains(n.Value, "\n") {
-		c.Style = yaml.DoubleQuotedStyle // valid at any indentation
+		c.Style = yaml.DoubleQuotedStyle // unlike a block scalar, this stays valid at any indentation
 	}
 	for _, child := range n.Content {
 		c.Content = append(c.Content, Clone(child))
@@ -144,7 +145,8 @@ func Sequence(items ...*yaml.Node) *yaml.Node {
 	return &yaml.Node{Kind: yaml.SequenceNode, Content: items}
 }
 
-// Canonical returns the same text for resolved nodes with the same content. An empty list equals an empty value.
+// Canonical returns a text that is equal for two nodes exactly if they have the same content, whatever their style and order of keys. The
+// nodes must have no aliases. An empty list counts as equal to null.
 func Canonical(n *yaml.Node) string {
 	var parts []string
 	switch {

@@ -10,15 +10,16 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// HasBlocks reports whether a text has a part of a merge.
+// HasBlocks reports whether a text has a block from Merge, or a line that CommentOut has changed.
 func HasBlocks(text []byte) bool {
 	return bytes.Contains(text, []byte(beginMarker)) || bytes.Contains(text, []byte(replacedMarker))
 }
 
-// Remove undoes CommentOut for the list at the key commented, and Merge for that list and the others. original is the file before the first merge, or nil.
+// Remove undoes Merge and CommentOut. commented is the key of the list to which both were applied, and others are the paths of the other
+// lists that Merge has edited. original is the file before the first merge, or nil.
 //
-// Merge also adds keys and line breaks. If the user has changed nothing since, the result is original. Otherwise, original shows which
-// empty keys and line breaks are the user's.
+// Merge also adds keys and line breaks outside of its blocks. If the user has changed nothing since then, the result is original. Otherwise
+// original shows which empty keys and line breaks are the user's own, and must stay.
 func Remove(text, original []byte, commented string, others ...[]string) ([]byte, error) {
 	if _, err := Theirs(text); err != nil || !HasBlocks(text) {
 		return text, err
@@ -32,8 +33,9 @@ func Remove(text, original []byte, commented string, others ...[]string) ([]byte
 	}
 
 	s = newSource(stripped)
-	before, _ := Parse(original)  // nil without a valid original
-	for _, path := range others { // first, because a new key can stand above the comments
+	before, _ := Parse(original) // nil without a valid original
+	// Remove the added keys before the comments are restored: such a key can stand between a list and its commented-out entries.
+	for _, path := range others {
 		if Get(before, path...) == nil {
 			s.removeEmptyKey(path)
 		}
@@ -80,12 +82,13 @@ func (s *source) restoreComments(key string) error {
 	return fmt.Errorf("the lines that begin with %q are no longer in the list `%s`: move them there, or delete them", replacedMarker, key)
 }
 
-// layout matches all that Merge changes outside of its blocks, apart from new keys.
+// layout matches everything that Merge can change outside of its blocks, apart from new keys: white space, brackets and the words for null.
 var layout = regexp.MustCompile(`[\s~\[\]{}]|\b(?:null|Null|NULL)\b`)
 
 func withoutLayout(text []byte) []byte { return layout.ReplaceAll(text, nil) }
 
-// joinBrackets undoes breakAfterBracket, unless the original has that line break. It removes the block between the two lines.
+// joinBrackets undoes breakAfterBracket: it joins a line that ends with "[" to the line after Quorate's block, and drops the block. A line
+// break that the original file already had stays.
 func (s *source) joinBrackets(original []string) {
 	for i := 0; i+1 < len(s.lines); i++ {
 		opening := strings.TrimRight(s.lines[i], "\r\n")
@@ -101,7 +104,7 @@ func (s *source) joinBrackets(original []string) {
 		}
 		rest := strings.TrimPrefix(s.lines[next], strings.Repeat(" ", indentation(opening)+2))
 		s.lines = slices.Replace(s.lines, i, next+1, opening+rest)
-		i-- // the joined line can end with a further bracket
+		i-- // check the joined line again: it can end with the bracket of another list
 	}
 }
 
@@ -122,7 +125,7 @@ func (s *source) removeEmptyKey(path []string) {
 	}
 }
 
-// removeLastLineEnd undoes the line end that Merge has added to the last line of the original.
+// removeLastLineEnd removes the final line break if Merge has added it, because the original file had none.
 func (s *source) removeLastLineEnd(original []string) {
 	if len(s.lines) == 0 || len(original) == 0 {
 		return

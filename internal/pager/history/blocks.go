@@ -9,25 +9,25 @@ import (
 	"time"
 )
 
-// Guests have many series, which seldom change. To read each step of all of them would take gigabytes in Prometheus. So they
-// are read twice: first the states of each guest in each block of steps, and then the steps of the blocks with a change.
+// Guests have many series, which seldom change. A query for each step of all of them would take gigabytes of memory in Prometheus. So
+// guests are read in two passes: first their states in each block of blockSteps steps, then the single steps of the blocks with a change.
 const (
 	blockSteps     = 120
 	blocksPerQuery = 48
 	guestsPerQuery = 200
 )
 
-// guestStates is a question about guests. Each series of an answer is about the guest in its label id.
+// guestStates has the queries for one property of guests, such as their node. In each result, the label id names the guest.
 type guestStates struct {
-	inBlock string // expression for the states in a block; BLOCK stands for its duration
-	metric  string
-	atStep  string // expression for the state at one step; %s stands for the current series of the metric
+	inBlock string // query for all states within a block; BLOCK stands for the duration of a block
+	metric  string // the metric that atStep reads
+	atStep  string // query for the state at one step; %s stands for the series of metric
 
-	// statesOf turns the runs of both expressions into spans whose labels are one state.
+	// statesOf converts the runs of inBlock or atStep into spans whose labels describe exactly one state.
 	statesOf func(runs []span) []span
 }
 
-// runs returns the runs of the states of the guests that a matcher selects.
+// runs returns the runs of atStep for the guests that a label matcher selects. It ignores nodes without quorum, and outdated samples.
 func (q guestStates) runs(ctx context.Context, r reader, matcher string) ([]span, error) {
 	selector := q.metric + "{" + matcher + "}"
 	mayBeOld := fmt.Sprintf("%s unless present_over_time(%[1]s[%dms])", selector, scrapeInterval.Milliseconds()-1)
@@ -52,13 +52,13 @@ func (r reader) block(block int) reader {
 	return part
 }
 
-// A blockSpan is a state that a guest had in each block from oldest to newest.
+// A blockSpan is a state that a guest had in each of the blocks from oldest to newest. An older block has a higher number.
 type blockSpan struct {
 	state          span
 	oldest, newest int
 }
 
-// readBlocks returns the states of each guest in whole blocks.
+// readBlocks is the first pass. It returns the states of each guest by its ID, with the resolution of a block.
 func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blockSpan, error) {
 	coarse := r
 	coarse.step = blockSteps * r.step
@@ -70,7 +70,8 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 		return nil, err
 	}
 
-	// A block in which a segment ends also has the states of that pager.
+	// The query above reads a block from the pager that is chosen at the block's end. If the pager changes within a block, add the states
+	// that the earlier pager has for this block.
 	for i, next := range r.segments[1:] {
 		one := coarse
 		one.segments = r.segments[i : i+1]
@@ -97,7 +98,8 @@ func hasSeveralValues(states []blockSpan, label string) bool {
 	return slices.ContainsFunc(states, func(s blockSpan) bool { return s.state.label(label) != states[0].state.label(label) })
 }
 
-// readExactSpans returns the exact spans of the states of some guests.
+// readExactSpans is the second pass. It returns the states of the guests in ids with the resolution of a step. It reads only the blocks in
+// which a state changes, and takes the rest from the result of the first pass.
 func (r reader) readExactSpans(ctx context.Context, q guestStates, blocks map[string][]blockSpan, ids []string) ([]span, error) {
 	var parts []span
 	changed := map[int][]string{} // guests by block
@@ -117,7 +119,8 @@ func (r reader) readExactSpans(ctx context.Context, q guestStates, blocks map[st
 	return r.join(append(parts, q.statesOf(read)...)), nil
 }
 
-// changingBlocks returns the blocks in which a state of a guest begins or ends, or in which it has several.
+// changingBlocks returns the blocks in which a state of a guest may begin or end, or in which the guest has several states. oldest is the
+// first block of the period.
 func changingBlocks(states []blockSpan, oldest int) map[int]bool {
 	changing := map[int]bool{}
 	seen := map[int]bool{}
@@ -136,7 +139,7 @@ func changingBlocks(states []blockSpan, oldest int) map[int]bool {
 	return changing
 }
 
-// steadyParts returns the times of a state that are not in the blocks of except.
+// steadyParts returns the spans of a state that remain if the blocks in except are cut out.
 func (r reader) steadyParts(s blockSpan, except map[int]bool) []span {
 	var parts []span
 	for block := s.oldest; block >= s.newest; block-- {
@@ -152,14 +155,16 @@ func (r reader) steadyParts(s blockSpan, except map[int]bool) []span {
 	return parts
 }
 
-// readSteps returns the runs of an expression for some guests in some blocks. GUESTS stands for their matcher.
+// readSteps returns the runs of an expression in some blocks. guests has the IDs to read by block, and GUESTS in expr stands for the label
+// matcher that selects them.
 func (r reader) readSteps(ctx context.Context, expr string, guests map[int][]string) ([]span, error) {
 	return r.eachBlock(guests, func(block reader, matcher string) ([]span, error) {
 		return block.runs(ctx, strings.ReplaceAll(expr, "GUESTS", matcher))
 	})
 }
 
-// eachBlock calls read for the guests of each block, and returns all runs.
+// eachBlock calls read for each block, with a label matcher for at most guestsPerQuery of the block's guests at a time. It returns all
+// runs.
 func (r reader) eachBlock(guests map[int][]string, read func(block reader, matcher string) ([]span, error)) ([]span, error) {
 	var all []span
 	for _, block := range slices.Sorted(maps.Keys(guests)) {

@@ -11,10 +11,10 @@ import (
 // A bootKey identifies a boot.
 type bootKey struct {
 	cluster, node string
-	number        float64
+	number        float64 // the boot ID
 }
 
-// addBoots reports each boot with its reason, also that of a node that was back before the cluster missed it.
+// addBoots adds an event for each boot of a node, with its reason. That includes boots so fast that the cluster did not miss the node.
 func (b *builder) addBoots() error {
 	read := func(metric string) ([]span, error) {
 		return b.queryEach(b.whileRunning("max by (cluster, node, reason, before, journal) (" + metric + " unless on (cluster, job, instance) (up == 0))"))
@@ -74,7 +74,7 @@ func bootTime(bootID span, times []span) (at time.Time) {
 	return at
 }
 
-// addIncidents reports near resets by the watchdog, and guests that the kernel has killed.
+// addIncidents adds events for HA watchdogs that nearly expired, and for guests that the kernel killed for lack of memory.
 func (b *builder) addIncidents() error {
 	nearMisses, err := b.readTimestamps("max by (cluster, node) (" + metricname.WatchdogNearMissTimestamp + ")")
 	if err != nil {
@@ -98,7 +98,8 @@ func (b *builder) addIncidents() error {
 	return nil
 }
 
-// readTimestamps returns the values of timestamps in the period, each once. They can differ by a second if the clock is adjusted.
+// readTimestamps reads a timestamp metric from all pagers, and returns a span that starts at each distinct value in the period. Values up
+// to 2 s apart count as one, because an adjustment of the node's clock shifts them.
 func (b *builder) readTimestamps(expr string) ([]span, error) {
 	runs, err := b.queryEach(expr)
 	if err != nil {
@@ -116,6 +117,7 @@ func (b *builder) readTimestamps(expr string) ([]span, error) {
 	return all, nil
 }
 
+// addInstant adds an event without duration at the start of s. It is never shown as an effect of a lost node.
 func (b *builder) addInstant(kind string, s span, text string) {
 	b.events = append(b.events, Event{Start: s.from, Kind: kind, Cluster: s.label("cluster"), Text: text, node: s.label("node"), independent: true})
 }

@@ -17,8 +17,8 @@ import (
 // A Chart is a line of values over the last 24 hours.
 type Chart struct {
 	Title  string
-	Now    string   // the last value, "" if it is not current
-	Lines  []string // points of SVG polylines, 240 wide and 40 high; a time without data is between two of them
+	Now    string   // the last value; "" if it is 15 minutes old or older
+	Lines  []string // the points of each SVG polyline, in an area of 240 by 40; a gap in the data starts a new polyline
 	Values []Tick   // of the vertical axis, from the top
 	Times  []Tick   // of the horizontal axis, from the left
 }
@@ -39,7 +39,7 @@ const (
 type chartQuery struct {
 	title, expr string
 	text        func(float64) string
-	top         float64 // least upper end of the axis; it is doubled until all values fit
+	top         float64 // the smallest maximum of the vertical axis; it is doubled until all values fit
 }
 
 func percent(v float64) string { return fmt.Sprintf("%.0f %%", 100*v) }
@@ -72,7 +72,7 @@ func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
 	return all, failed
 }
 
-// draw makes the chart of values that are oldest first.
+// draw returns the chart for the period between from and to. The values must be sorted, oldest first.
 func (q chartQuery) draw(values []model.SamplePair, from, to time.Time) Chart {
 	top := q.top
 	for _, v := range values {
@@ -90,7 +90,7 @@ func (q chartQuery) draw(values []model.SamplePair, from, to time.Time) Chart {
 		x := chartWidth * v.Timestamp.Time().Sub(from).Seconds() / to.Sub(from).Seconds()
 		point := fmt.Sprintf("%.1f,%.1f", x, chartHeight*(1-float64(v.Value)/top))
 		if i == 0 || v.Timestamp.Sub(values[i-1].Timestamp) > chartStep {
-			c.Lines = append(c.Lines, point) // twice, because a line of one point is not drawn
+			c.Lines = append(c.Lines, point) // the first point is added twice, because SVG does not draw a line of one point
 		}
 		c.Lines[len(c.Lines)-1] += " " + point
 	}
@@ -101,7 +101,7 @@ func (q chartQuery) draw(values []model.SamplePair, from, to time.Time) Chart {
 	return c
 }
 
-// timeTicks returns 00:00, 06:00, 12:00 and 18:00 in the time zone of from.
+// timeTicks returns a tick for each 00:00, 06:00, 12:00 and 18:00 between from and to, in the time zone of from.
 func timeTicks(from, to time.Time) (ticks []Tick) {
 	year, month, day := from.Date()
 	for hour := 0; ; hour += hoursPerTick {

@@ -9,15 +9,16 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
-// A crash is the end of a boot without a known shutdown. Its span lasts from the last answer of that boot until the first one of the next.
+// A crash is a reboot of a node for which no orderly shutdown is known. Its span lasts from the last scrape with the old boot ID until the
+// first scrape with the new one.
 type crash struct {
 	span
-	began      time.Time // the first answer of the boot that has ended
-	booted     time.Time // the start of the next boot
+	began      time.Time // the first scrape with the old boot ID
+	booted     time.Time // the time of the boot after the crash
 	byWatchdog bool
 }
 
-// findCrashes returns the crashes of all nodes, for which Prometheus has seen both boots.
+// findCrashes returns the crashes of all nodes. It finds a crash only if Prometheus has the boot IDs from before and after it.
 func (b *builder) findCrashes() (all []crash) {
 	var nodes []span
 	for _, s := range b.bootIDs {
@@ -46,8 +47,8 @@ func (b *builder) findCrashes() (all []crash) {
 	return all
 }
 
-// lastAnswer returns the end of the last time before a limit in which a node reported a boot ID. After its own restart, Prometheus
-// repeats an old ID.
+// lastAnswer returns the time until which a node reported the boot ID id, but at most limit. The limit is needed because Prometheus can
+// repeat an old ID after its own restart.
 func (b *builder) lastAnswer(node span, id float64, limit time.Time) (last time.Time) {
 	for _, s := range b.bootIDs {
 		if sameNode(s, node) && s.value == id && s.from.Before(limit) && s.to.After(last) {
@@ -57,7 +58,8 @@ func (b *builder) lastAnswer(node span, id float64, limit time.Time) (last time.
 	return earlier(last, limit)
 }
 
-// resetAtStartOf returns the reset with which an outage began, if its node had answered without quorum until then.
+// resetAtStartOf returns the watchdog reset at which Prometheus first saw an outage. That is the case if the node lost quorum, and kept
+// answering until the reset.
 func (b *builder) resetAtStartOf(l loss, crashes []crash) (crash, bool) {
 	for _, c := range crashes {
 		if !sameNode(c.span, l.span) || !l.seen.startsNear(c.from, skewSteps*b.step) {
@@ -70,8 +72,8 @@ func (b *builder) resetAtStartOf(l loss, crashes []crash) (crash, bool) {
 	return crash{}, false
 }
 
-// quorumLossBeforeReset returns the loss of quorum after which a node answered until its watchdog was due. Its last answer then has the time
-// of the reset. A node that fell silent with the loss can have run for another minute.
+// quorumLossBeforeReset returns the loss of quorum that led to a watchdog reset, provided that the node answered until its watchdog was
+// due. Only then is the last scrape the time of the reset: a node that stopped answering at the loss can have run for another minute.
 func (b *builder) quorumLossBeforeReset(c crash) (span, bool) {
 	const earliest, latest = 45 * time.Second, 2 * time.Minute // the watchdog expires after 60 s
 	for _, q := range b.quorumLosses {
@@ -83,7 +85,8 @@ func (b *builder) quorumLossBeforeReset(c crash) (span, bool) {
 	return span{}, false
 }
 
-// addUnseenCrashes reports the crashes that are part of no outage: the node was back at once, or the last pager was off with it.
+// addUnseenCrashes adds events for the crashes that belong to no known outage. Such a node was back before the cluster missed it, or no
+// pager ran while it was off.
 func (b *builder) addUnseenCrashes(crashes []crash) {
 	for _, c := range crashes {
 		around := span{from: c.from.Add(-b.step), to: c.to.Add(b.step)}
@@ -92,7 +95,8 @@ func (b *builder) addUnseenCrashes(crashes []crash) {
 			continue
 		}
 
-		// The node can have run for any part of a long time without data.
+		// If there is no data for a long time before the boot, the time of the crash is unknown. The event then starts at the boot, and
+		// says that it may have happened earlier.
 		_, wasDue := b.quorumLossBeforeReset(c)
 		isLate := !wasDue && c.booted.Sub(c.from) > detectionDelay
 		off := c.span
@@ -104,7 +108,7 @@ func (b *builder) addUnseenCrashes(crashes []crash) {
 	}
 }
 
-// addCrash reports the time in which a node was off after a crash.
+// addCrash adds the event and the outage for the time off, in which a node was down after a crash.
 func (b *builder) addCrash(c crash, off span) {
 	text := "%s was off until its next boot"
 	if c.byWatchdog {
@@ -113,7 +117,8 @@ func (b *builder) addCrash(c crash, off span) {
 	b.add("node", off, text, off.label("node"))
 	b.outages = append(b.outages, off)
 
-	// Without quorum, the exporters do not report which guests are under HA.
+	// Take the status of the guests from the last time at which the node was in the cluster. Without quorum, the exporters do not report
+	// which guests are under HA.
 	o := crashOutage{span: off, lastStatus: c.from.Add(-b.step)}
 	if online := b.lastOnline(c.span); !online.IsZero() {
 		o.lastStatus = online
@@ -125,8 +130,8 @@ func (b *builder) addCrash(c crash, off span) {
 // A crashOutage is an outage that began with a crash, so its node was off from its start.
 type crashOutage struct {
 	span
-	lastStatus  time.Time // of the guests of the node
-	neverJoined bool      // the boot that has ended had no quorum, so it ran no guests
+	lastStatus  time.Time // the time at which to read which guests ran on the node
+	neverJoined bool      // the node never had quorum between its boot and the crash, so it ran no guests
 }
 
 // crashOf returns the crash with which an outage began.

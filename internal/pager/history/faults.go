@@ -9,14 +9,15 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 )
 
-// A fault is a state that a node reports about itself.
+// A fault describes the query for a faulty state that a node reports about itself, such as a port that is down.
 type fault struct {
 	selector string
-	value    int    // of the selector during the fault
-	by       string // the labels of the result
+	value    int    // the value that the selector has during the fault
+	by       string // the labels to keep in the result, separated by commas
 }
 
-// readFault returns the times in which any pager had a fault in the last scrape of a target that answered.
+// readFault returns the times in which a fault was present according to any pager. A fault counts only while its exporter answers, and
+// reported it in the latest scrape.
 func (b *builder) readFault(f fault) ([]span, error) {
 	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) {
 		r.steady = nil
@@ -31,7 +32,8 @@ func (b *builder) readFault(f fault) ([]span, error) {
 // faultRuns returns the runs of a fault on one pager.
 func (r reader) faultRuns(ctx context.Context, f fault, onlyWhileRunning bool) ([]span, error) {
 	exprOf := func(series string) string {
-		// Right after a restart, the last scrape is one from before it.
+		// Ignore targets without a successful scrape in the last 75 s. Right after Prometheus starts, their samples are from before it
+		// stopped.
 		expr := fmt.Sprintf(`group by (%s) ((%s) == %d unless on (cluster, job, instance) (up unless last_over_time(up[75s]) == 1))`, f.by, series, f.value)
 		if onlyWhileRunning {
 			return r.whileRunning(expr)
@@ -39,7 +41,7 @@ func (r reader) faultRuns(ctx context.Context, f fault, onlyWhileRunning bool) (
 		return expr
 	}
 
-	// Only a series with fewer samples than its target has scrapes can have an old value.
+	// A series can have an outdated value only if it was missing from a scrape, that is, if it has fewer samples than its target's up.
 	mayBeOld := fmt.Sprintf(`%s == %d unless count_over_time(%[1]s[5m])
 		>= on (cluster, job, instance) group_left () sum by (cluster, job, instance) (count_over_time(up[5m]))`, f.selector, f.value)
 	faulty, err := r.timesOf(ctx, fmt.Sprintf(`%s == %d`, f.selector, f.value))

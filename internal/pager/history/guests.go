@@ -12,19 +12,19 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// minFailoverTime is the least time from the loss of a node, as Prometheus sees it, until HA gives its guests another node.
+// minFailoverTime is the shortest time from the loss of a node, as Prometheus sees it, until HA moves its guests to another node.
 const minFailoverTime = 45 * time.Second
 
-// A placement is the node of a guest during a span.
+// A placement is a span in which a guest was on one node.
 type placement struct {
 	span
 	node string
 }
 
-// A placementList has the places of a guest, in order.
+// A placementList has the placements of one guest, sorted by their start.
 type placementList []placement
 
-// at returns the node of the guest at a time, or the last one before it.
+// at returns the node on which the guest last arrived at or before t. If t is before all placements, it returns the first node.
 func (s placementList) at(t time.Time) string {
 	node := ""
 	for _, p := range s {
@@ -35,8 +35,8 @@ func (s placementList) at(t time.Time) string {
 	return node
 }
 
-// movedAway reports whether the guest was on another node before HA could have moved it in an outage, or already when
-// Prometheus first saw the outage.
+// movedAway reports whether the guest was on another node too early for a failover: either less than minFailoverTime after the outage
+// began, or before the time seen, at which Prometheus first scraped the nodes again.
 func (s placementList) movedAway(outage span, seen time.Time) bool {
 	var last placement
 	for _, p := range s {
@@ -48,8 +48,8 @@ func (s placementList) movedAway(outage span, seen time.Time) bool {
 	return last.node != "" && last.node != outage.label("node")
 }
 
-// leftBefore reports whether the guest was already on another node when an outage began. An exporter can still list it on its old
-// node for one scrape, whereas a guest that was lost stays there until HA moves it.
+// leftBefore reports whether the guest had already migrated to another node when an outage began. After a migration, an exporter can list
+// the guest on its old node for one more scrape. A guest that is lost with its node stays listed there until HA moves it.
 func (s placementList) leftBefore(outage span) bool {
 	node := outage.label("node")
 	has := func(p placement, t time.Time) bool {
@@ -68,8 +68,8 @@ type absence struct {
 	fromNode string    // the node of the guest when the absence began
 	toNode   string    // the node of the guest when the absence ended
 	ha       bool      // the guest is under HA
-	movedAt  time.Time // when it got another node, zero if it did not
-	ranAgain bool      // on that node
+	movedAt  time.Time // when the guest got another node; zero if it did not
+	ranAgain bool      // the guest was seen running on its new node
 }
 
 func compareVMIDs(a, b absence) int {
@@ -78,7 +78,7 @@ func compareVMIDs(a, b absence) int {
 	return cmp.Compare(first.VMID, second.VMID)
 }
 
-// addGuestEvents reports the guests of each cluster by itself, because clusters can have the same VMIDs and names of nodes.
+// addGuestEvents adds the events about guests, one cluster at a time, because two clusters can have the same VMIDs and node names.
 func (b *builder) addGuestEvents() error {
 	scraped, err := b.readNodes(`group by (cluster) (up{job="proxmox"})`)
 	if err != nil {
@@ -98,7 +98,8 @@ func (b *builder) addGuestEvents() error {
 	return nil
 }
 
-// addGuestsOfCluster reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
+// addGuestsOfCluster adds the events about the guests of b.cluster: those lost with their node, those that were off for another reason, and
+// those that migrated.
 func (b *builder) addGuestsOfCluster() error {
 	outages := b.outagesThatAffectGuests()
 	facts, err := b.readGuests(b.ctx, outages, b.readLost)
@@ -243,14 +244,14 @@ func (b *builder) addStoppedGuests(off []span, facts *guestFacts) (all, reported
 	return all, reported, nil
 }
 
-// stayedOff reports whether only the status of a guest was missing between two times in which it was off. After a longer pause, it is a
-// new guest with the same ID.
+// stayedOff reports whether a guest was also off in the pause between two spans in which it was off, and only its status was missing. After
+// a pause longer than maxStatusDelay, the ID is taken to belong to a new guest.
 func (f *guestFacts) stayedOff(pause span) bool {
 	return pause.length() <= maxStatusDelay && !f.lastRun(pause.label("id"), pause.to).After(pause.from)
 }
 
-// addStoppedGuest reports a guest that did not run while its node did, unless that was on purpose. silent are the times in which the
-// exporter of a node did not answer, so that its tasks are unknown.
+// addStoppedGuest adds an event for a guest that was off outside of an outage of its node, unless it was stopped on purpose. silent are the
+// times in which the exporter of a node did not answer, so that the node's tasks are unknown.
 func (b *builder) addStoppedGuest(a absence, facts *guestFacts, silent []span) (reported bool) {
 	lastRun := facts.lastRun(a.id, a.from)
 	isShort := !a.lasts && a.length() < detectionDelay
@@ -297,8 +298,8 @@ func (b *builder) wasStoppedByTask(a absence, lastRun time.Time, stops []time.Ti
 	})
 }
 
-// addOtherAbsences reports the guests that were off for the rules, and that have no event yet: those that did not start after a stop
-// on purpose, or that lost their node while they moved.
+// addOtherAbsences adds events for the guests that the rule quorate:guest_off lists, and that have no event among the absences in told.
+// Such a guest did not start again after a planned stop, or lost its node during a migration.
 func (b *builder) addOtherAbsences(told []absence) error {
 	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
 	off, err := b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`)
@@ -344,7 +345,7 @@ func (b *builder) nodeOfOffGuest(s span) (string, error) {
 	return string(found[0].Metric["node"]), nil
 }
 
-// addHaltedVMs reports VMs that QEMU did not run, although they had a process.
+// addHaltedVMs adds events for VMs that had a QEMU process but did not run, for example after an I/O error.
 func (b *builder) addHaltedVMs() error {
 	halted, err := b.readFault(fault{selector: metricname.QEMUVMHalted + `{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"})
 	if err != nil {
@@ -374,7 +375,7 @@ func (b *builder) addHaltedVMs() error {
 	return nil
 }
 
-// addLostGuests reports the guests that went down with their node.
+// addLostGuests adds the events for the guests that ran on a node when its outage began, grouped by what happened to them.
 func (b *builder) addLostGuests(node span, guests []absence) {
 	var (
 		restarted   = map[string][]absence{} // under HA, and running again on the node that is the key
@@ -428,7 +429,8 @@ func (b *builder) addLostGuests(node span, guests []absence) {
 	}
 }
 
-// addMigrations adds events for migrations. A change of node during an absence of the guest is not one: it is a failover or an offline move.
+// addMigrations adds events for migrations. A change of node during an absence of the guest is left out: it is a failover or an offline
+// move.
 func (b *builder) addMigrations(stays map[string]placementList, names map[string]string, absences []absence) {
 	type route struct{ from, to string }
 	arrivals := map[route][]placement{}

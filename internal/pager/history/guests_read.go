@@ -17,8 +17,10 @@ func (r reader) allGuests() string {
 	return fmt.Sprintf(`{cluster=%q, id=~"(qemu|lxc)/.+"}`, r.cluster)
 }
 
-// fromQuorum leaves out the values of a node without quorum, and those of a minority that has forced its quorum beside other nodes.
-// The source pve is also down if only the requests of another collector fail.
+// fromQuorum limits a query to the exporters whose view of the guests can be trusted. It leaves out an exporter that does not answer, whose
+// node has no quorum, that cannot read the API, or whose node is in a minority that has forced its quorum beside a larger partition.
+//
+// quorate_source_up{source="pve"} is also 0 if only the API requests of another collector fail, so the collector pve must have failed too.
 func fromQuorum(series string) string {
 	return series + ` unless on (cluster, instance) (
 		up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0
@@ -30,20 +32,20 @@ func fromQuorum(series string) string {
 	)`
 }
 
-// hadQuorum leaves out the values of a node that had no quorum in a whole block.
+// hadQuorum is the end of a query for a block. It leaves out the values of a node that had no quorum during the whole block.
 const hadQuorum = ` unless on (cluster, instance) max_over_time(pve_up{id=~"cluster/.+"}[BLOCK]) == 0`
 
 // guestFacts are what Prometheus knows about the guests that stopped, moved or lost their node.
 type guestFacts struct {
 	placements map[string]placementList // by ID
 	names      map[string]string        // by ID
-	off        []span                   // times in which Proxmox VE reported a guest as stopped
-	on         []span                   // and as running
-	locks      map[string][]span        // by ID: locks near the start of a time in off
-	stops      map[string][]time.Time   // by ID: tasks that stopped it near the start of such a time
-	lost       [][]lostGuest            // for each outage of a node
+	off        []span                   // the times in which Proxmox VE reported a guest as stopped
+	on         []span                   // the times in which Proxmox VE reported a guest as running
+	locks      map[string][]span        // by ID: the guest's locks around the times at which it stopped
+	stops      map[string][]time.Time   // by ID: the times of the tasks that stopped the guest
+	lost       [][]lostGuest            // the guests of each node outage, in the order of the outages
 
-	listed map[int64]bool // the results of hasStatusAt, by Unix time
+	listed map[int64]bool // cache of hasStatusAt, by Unix time
 }
 
 // A lostGuest ran on a node when the cluster lost it.
@@ -52,7 +54,8 @@ type lostGuest struct {
 	ha bool
 }
 
-// readGuests reads the facts about guests. outages are those of nodes, and lostIn returns the guests of one.
+// readGuests reads the facts about the guests of r.cluster. outages are the outages of its nodes, and lostIn returns the guests that ran on
+// the node when one of them began.
 func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outage span) ([]lostGuest, error)) (guestFacts, error) {
 	running := guestStates{
 		inBlock:  `avg by (cluster, id) (avg_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
@@ -73,7 +76,7 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 	if err != nil {
 		return f, err
 	}
-	ofStates := r // reads only the metrics of that rule
+	ofStates := r // skips steady periods, so it may read only what quorate:history_steady:guests watches
 	ofStates.steady = steady
 	runningBlocks, err := ofStates.readBlocks(ctx, running)
 	if err != nil {
@@ -131,7 +134,8 @@ func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outa
 	return f, r.readReasons(ctx, &f)
 }
 
-// onAndOff gives the label state to runs of pve_up. An average between 0 and 1 has both states.
+// onAndOff adds the label state="on" or state="off" to the runs of pve_up. The average of a block can be between 0 and 1; such a run is
+// returned twice, once with each state.
 func onAndOff(runs []span) (states []span) {
 	add := func(run span, state model.LabelValue) {
 		run.labels = run.labels.Clone()
@@ -149,7 +153,7 @@ func onAndOff(runs []span) (states []span) {
 	return states
 }
 
-// lastRun returns the end of the last time before t in which a guest ran. It is zero if the guest was never seen running.
+// lastRun returns the end of the last span that began before t and in which a guest ran. It is zero if the guest was not seen running.
 func (f *guestFacts) lastRun(id string, t time.Time) (end time.Time) {
 	for _, s := range f.on {
 		if s.from.Before(t) && s.to.After(end) && s.label("id") == id {
@@ -176,10 +180,11 @@ func (f *guestFacts) nextStatus(id string, t time.Time) (next time.Time, found b
 	return next, found
 }
 
-// maxStatusDelay is the time for which the status of a guest can be old or missing after its node is back.
+// maxStatusDelay is the time for which the status of a guest can be outdated or missing after its node is back.
 const maxStatusDelay = 5 * time.Minute
 
-// continues reports whether a time in which a guest was off belongs to an absence before it.
+// continues reports whether the span off, in which Proxmox VE reported a guest as stopped, continues the absence a of the same guest. If
+// the guest was reported as running after the absence, the span must follow sooner.
 func (f *guestFacts) continues(a absence, off span) bool {
 	if off.label("id") != a.id || off.from.Before(a.from) {
 		return false
@@ -199,13 +204,14 @@ func (f *guestFacts) ranAfter(id string, t time.Time, step time.Duration) bool {
 	})
 }
 
+// setPlaces fills f.placements and f.names from the spans of pve_guest_info.
 func (f *guestFacts) setPlaces(places []span) {
 	f.placements = map[string]placementList{}
 	f.names = map[string]string{}
 	for _, s := range places {
 		id := s.label("id")
 		f.placements[id] = append(f.placements[id], placement{s, s.label("node")})
-		if s.label("name") != "" || f.names[id] == "" { // a lost node has guests without names
+		if s.label("name") != "" || f.names[id] == "" { // Proxmox VE lists the guests of a lost node without their names
 			f.names[id] = guestOf(s).Named(s.label("name"))
 		}
 	}
@@ -221,7 +227,7 @@ func (b *builder) readLost(node span) ([]lostGuest, error) {
 		return b.readLastRunning(b.ctx, node, crash.lastStatus)
 	}
 
-	// After a minute, each exporter has been scraped, and HA has not moved a guest yet.
+	// Read one minute into the outage, or at its last step: by then each exporter has been scraped, and HA has not moved a guest yet.
 	recorded := fmt.Sprintf(`quorate:guest_of_absent_node{cluster=%q, node=%q}`, b.cluster, node.label("node"))
 	lastStep := node.to.Add(-b.step)
 	found, err := b.vector(b.ctx, freshOnly(recorded), earlier(node.from.Add(time.Minute), lastStep))
@@ -242,11 +248,12 @@ func (b *builder) readLost(node span) ([]lostGuest, error) {
 	return lost, nil
 }
 
-// readLastRunning is readLost from the status in Proxmox VE at a time, for an outage of which the exporters have reported no lost guests.
+// readLastRunning returns the guests that Proxmox VE reported as running on a node at a time. It is used for a crash, and for an outage for
+// which the exporters have recorded no lost guests.
 func (r reader) readLastRunning(ctx context.Context, node span, at time.Time) ([]lostGuest, error) {
 	there := fmt.Sprintf(`pve_guest_info{cluster=%q, node=%q, template!="1"}`, r.cluster, node.label("node"))
 	ran := fmt.Sprintf(`max by (cluster, id) (%s) and on (cluster, id) max by (cluster, id) (pve_up%s) == 1`, inLastScrape(there), r.allGuests())
-	// The value is 2 for a guest under HA. Without a manager, it has only its requested state.
+	// The value is 2 for a guest under HA, and 1 for any other. While no HA manager runs, a guest under HA has only its requested state.
 	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (cluster, id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), at)
 	if err != nil {
 		return nil, err
@@ -258,7 +265,7 @@ func (r reader) readLastRunning(ctx context.Context, node span, at time.Time) ([
 	return lost, nil
 }
 
-// readReasons reads the tasks that have stopped guests, and their locks, near the starts of the times in which they were off.
+// readReasons fills f.stops and f.locks, which can explain why a guest stopped. It reads only the blocks in which a span of f.off begins.
 func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 	guests := map[int][]string{}
 	for _, s := range f.off {
@@ -288,7 +295,7 @@ func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 	return err
 }
 
-// guestOf returns the guest that a span is about. It has no kind if there is none.
+// guestOf returns the guest that a span is about, from its label vmid or id. If there is no such guest, the Kind of the result is "".
 func guestOf(s span) pve.GuestID {
 	if vmid := s.label("vmid"); vmid != "" {
 		return pve.GuestIDOfKind(pve.KindVM, vmid)
@@ -297,7 +304,7 @@ func guestOf(s span) pve.GuestID {
 	return id
 }
 
-// nameOf returns a guest for people, with its name at the start of a span.
+// nameOf returns the text for a guest, such as "vm:100 (web)", with the name that the guest had at the start of a span.
 func (b *builder) nameOf(id pve.GuestID, s span) (string, error) {
 	expr := fmt.Sprintf(`group by (name) (last_over_time(pve_guest_info{cluster=%q, id=%q, name!=""}[1h]))`, s.label("cluster"), id.Label())
 	found, err := b.vector(b.ctx, expr, s.from)

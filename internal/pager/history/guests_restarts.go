@@ -6,15 +6,17 @@ import (
 	"time"
 )
 
-// restartLoopPause is the longest time between two restarts of a guest that are one event.
+// restartLoopPause is the longest pause between two restarts of a guest that are shown as one event.
 const restartLoopPause = 10 * time.Minute
 
-// restartsQuery has the last start of each guest that had ended without a task. The exporters take it from the task log.
+// restartsQuery returns the time of a guest's last start, if the guest had ended before without a task that stopped it, as after a crash.
+// The exporters take this from the task log.
 const restartsQuery = `max by (cluster, node, id) (
 	quorate_guest_restart_timestamp_seconds * on (cluster, instance) group_left (node) group by (cluster, instance, node) (quorate:instance_node)
 )`
 
-// addHARestarts reports the guests that HA has started again on the same node. That takes seconds, so often no scrape shows them as off.
+// addHARestarts adds events for guests that HA started again on the same node. Such a restart takes seconds, so often no scrape shows the
+// guest as off.
 func (b *builder) addHARestarts() error {
 	starts, err := b.readTimestamps(restartsQuery)
 	if err != nil {
@@ -48,7 +50,7 @@ func (b *builder) addHARestarts() error {
 	return nil
 }
 
-// wasUnderHA reports whether HA had to keep the guest of a span running at its start.
+// wasUnderHA reports whether the guest of a span had the requested HA state "started" around the start of the span.
 func (b *builder) wasUnderHA(s span) (bool, error) {
 	expr := fmt.Sprintf(`max_over_time(pve_ha_requested_state{cluster=%q, id=%q, state="started"}[5m]) == 1`, s.label("cluster"), s.label("id"))
 	found, err := b.vector(b.ctx, expr, earlier(s.from.Add(time.Minute), b.to))

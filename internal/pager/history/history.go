@@ -22,29 +22,32 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
+// An Event is something that happened in a cluster, at one moment or during a time.
 type Event struct {
-	Start   time.Time  `json:"start"`
-	End     *time.Time `json:"end,omitempty"` // missing if it lasts, or if it has no duration
-	Lasts   bool       `json:"lasts"`
-	Before  bool       `json:"startedBefore,omitempty"` // it started before the period
-	Kind    string     `json:"kind"`                    // data, quorum, shutdown, node, boot, maintenance, guest, link, network, ceph, ha, migration, task, alert
-	Cluster string     `json:"cluster,omitempty"`
-	Text    string     `json:"text"`
-	Effect  bool       `json:"effect,omitempty"` // of the event before it
+	Start  time.Time  `json:"start"`
+	End    *time.Time `json:"end,omitempty"`           // nil if the event is not over, or has no duration
+	Lasts  bool       `json:"lasts"`                   // the event is not over at the end of the period
+	Before bool       `json:"startedBefore,omitempty"` // the event started before the period
+	// Kind is data, quorum, shutdown, node, boot, maintenance, guest, link, network, ceph, ha, migration, task or alert.
+	Kind    string `json:"kind"`
+	Cluster string `json:"cluster,omitempty"`
+	Text    string `json:"text"`
+	Effect  bool   `json:"effect,omitempty"` // an effect of the node loss that precedes it in the list
 
 	Severity string `json:"-"` // of an alert: critical or warning
 
-	node         string // that it is about, "" for the whole cluster
-	independent  bool   // the loss of a node does not explain it
-	alert        string // its name, if the event is an alert
-	maybeEarlier bool   // it may have happened before its start
+	node         string // the node that the event is about; "" for the whole cluster
+	independent  bool   // the event is never an effect of the loss of a node
+	alert        string // the name of the alert, if the event is one
+	maybeEarlier bool   // Start is only the time at which Prometheus first saw the event
 	sent         bool   // a message about the alert was sent
 }
 
 // errNoRules means that Prometheus lacks the recording rules.
 var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wait two minutes if it has just started, else install the rules: with `quorate pager install`, or with `quorate bundle write` for your own Prometheus")
 
-// detectionDelay is the time in which Prometheus sees the effects of one fault: corosync, two scrapes and two evaluations.
+// detectionDelay is the longest time until Prometheus shows all effects of one fault: the timeout of corosync, two scrapes and two rule
+// evaluations. Changes that are closer to each other than this can have happened at the same time.
 const detectionDelay = 90 * time.Second
 
 // Read returns the events that one Prometheus has of a period, in the order of their start.
@@ -75,6 +78,7 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 	}
 }
 
+// readEvents makes one attempt to read the events of a period from the given pagers.
 func readEvents(ctx context.Context, apis []*pagerAPI, from, to time.Time) ([]Event, error) {
 	b, err := newBuilder(ctx, apis, from, to)
 	if err != nil {
@@ -117,7 +121,8 @@ func (b *builder) addEvents() error {
 	return nil
 }
 
-// ordered returns the events in the order of their start. The effects of a lost node follow it, also if Prometheus saw them first.
+// ordered sorts the events by their start, and marks the effects of a lost node. The effects come right after the loss of their node, even
+// if Prometheus saw them first.
 func ordered(events []Event) []Event {
 	type entry struct {
 		Event
@@ -151,7 +156,7 @@ func ordered(events []Event) []Event {
 	return all
 }
 
-// nodeLossKey is the same for the loss of a node and its effects.
+// nodeLossKey returns a sort key that the loss of a node shares with its effects. It is "" for all other events.
 func (e Event) nodeLossKey() string {
 	if e.Effect || e.Kind == "node" {
 		return e.Cluster + "/" + e.node
@@ -159,6 +164,7 @@ func (e Event) nodeLossKey() string {
 	return ""
 }
 
+// falseFirst compares two booleans for sorting, with false before true.
 func falseFirst(a, b bool) int {
 	switch {
 	case a == b:
@@ -169,8 +175,8 @@ func falseFirst(a, b bool) int {
 	return -1
 }
 
-// causingNodeLoss returns the loss of a node from which an event follows. An event of a node follows only from the loss of that node, and
-// one of the whole cluster only if a single node was lost at that time.
+// causingNodeLoss returns the loss of a node that has caused event e. An event about one node can only be caused by the loss of that node.
+// An event about the whole cluster gets a cause only if exactly one node was lost at that time.
 func causingNodeLoss(e Event, events []Event) (Event, bool) {
 	if slices.Contains(independentKinds, e.Kind) || e.Before || e.independent {
 		return Event{}, false
@@ -213,28 +219,32 @@ func mayBeEffectOf(e, loss Event) bool {
 	return delay < 2*detectionDelay
 }
 
-// independentKinds are the kinds of events that are not effects of a lost node.
+// independentKinds are the kinds of events that are never shown as effects of a lost node.
 var independentKinds = []string{"data", "quorum", "shutdown", "node", "maintenance", "migration", "task"}
 
-// A builder collects events.
+// A builder collects the events of one period. Its add methods also store facts in the fields below, which later methods use.
 type builder struct {
 	reader
-	ctx             context.Context
-	events          []Event
-	online          []span // in which a node was in the cluster
-	outages         []span // of nodes
-	missedByCluster []span // the parts of them that nodes with quorum have seen
-	withoutQuorum   []span
-	quorumLosses    []span // the same from their exact starts
-	withQuorum      []span // only if there was a time without
-	answered        []span // in which any pager has read a node; only if there was a time without quorum
-	switchedOff     []span // by `quorate shutdown`
-	dataGaps        []span // in which Prometheus did not run
-	steadyNodes     []period
-	pagers          []reader // each for the whole period, with its own steadyNodes
-	bootIDs         []span   // of each pager; the value is the boot ID of a node
-	bootTimes       map[bootKey]time.Time
-	crashOutages    []crashOutage // those of outages that began with a crash
+	ctx    context.Context
+	events []Event
+
+	pagers      []reader // one for each pager, each for the whole period and with that pager's steady periods for the nodes
+	steadyNodes []period // the periods in which the metrics about nodes did not change
+	dataGaps    []span   // the times in which Prometheus did not run, or had no targets
+	switchedOff []span   // the times in which a cluster was switched off by `quorate shutdown`
+
+	withoutQuorum []span // the times in which Prometheus saw no node with quorum
+	quorumLosses  []span // withoutQuorum, but with the starts that the exporters have recorded
+	withQuorum    []span // the times with quorum; read only if withoutQuorum is not empty
+	answered      []span // the times in which any pager could scrape a node; read only if withoutQuorum is not empty
+
+	online          []span        // the times in which a node was in the cluster
+	outages         []span        // the times in which a node was not in the cluster, or was off after a crash
+	missedByCluster []span        // the times in which nodes with quorum reported a node as offline
+	crashOutages    []crashOutage // the outages that began with a crash
+
+	bootIDs   []span // the runs of the boot ID of each node, from each pager
+	bootTimes map[bootKey]time.Time
 }
 
 // query returns the runs of an expression in the whole period.
@@ -242,13 +252,15 @@ func (b *builder) query(expr string) ([]span, error) {
 	return b.runs(b.ctx, expr)
 }
 
-// queryNodes is query for an expression that reads only the metrics of the rule quorate:history_steady:nodes. It is much faster.
+// queryNodes is like query, but much faster, because it skips the periods in which nothing changed on the nodes. The expression may only
+// read the metrics that the rule quorate:history_steady:nodes watches.
 func (b *builder) queryNodes(expr string) ([]span, error) {
 	r := b.reader
 	r.steady = b.steadyNodes
 	return r.runs(b.ctx, expr)
 }
 
+// readNodes is like read, with the speed and the restriction of queryNodes.
 func (b *builder) readNodes(expr string) ([]span, error) {
 	runs, err := b.queryNodes(expr)
 	if err != nil {
@@ -257,6 +269,7 @@ func (b *builder) readNodes(expr string) ([]span, error) {
 	return b.join(runs), nil
 }
 
+// read returns the spans in which an expression had any value, for each of its series.
 func (b *builder) read(expr string) ([]span, error) {
 	runs, err := b.query(expr)
 	if err != nil {
@@ -283,8 +296,9 @@ func newEvent(kind string, s span, text string) Event {
 	return e
 }
 
+// addDataGaps finds the times in which Prometheus scraped nothing, and adds events for the long ones.
 func (b *builder) addDataGaps() error {
-	// Without a new value, Prometheus would repeat the last one for 5 minutes.
+	// A plain selector would hide the first 5 minutes of a gap, because Prometheus repeats the last value for that long.
 	scraped, err := b.readNodes(fmt.Sprintf(`group(present_over_time(up{job="proxmox"}[%ds]))`, int((2 * b.step).Seconds())))
 	if err != nil {
 		return err
@@ -330,14 +344,15 @@ func (b *builder) checkRules() error {
 	return nil
 }
 
-// isDataGap reports whether Prometheus did not run for about the whole time between two moments.
+// isDataGap reports whether the time between from and to lies within one gap of the data, with detectionDelay as tolerance at both ends.
 func (b *builder) isDataGap(from, to time.Time) bool {
 	return slices.ContainsFunc(b.dataGaps, func(gap span) bool {
 		return from.After(gap.from.Add(-detectionDelay)) && from.Before(to) && to.Before(gap.to.Add(detectionDelay))
 	})
 }
 
-// firstScrapedAfter returns t or, if Prometheus did not run then, the time at which it had scraped each node again.
+// firstScrapedAfter returns t, unless t is in a gap of the data or shortly before one. It then returns the time after the gap by which
+// Prometheus has scraped each node again.
 func (b *builder) firstScrapedAfter(t time.Time) time.Time {
 	for _, gap := range b.dataGaps {
 		if t.After(gap.from.Add(-2*b.step)) && t.Before(gap.to) {
@@ -347,7 +362,7 @@ func (b *builder) firstScrapedAfter(t time.Time) time.Time {
 	return t
 }
 
-// addSilentClusters reports the times in which no exporter of a cluster answered.
+// addSilentClusters adds events for the times in which no exporter of a cluster answered.
 func (b *builder) addSilentClusters() error {
 	silent, err := b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`)
 	if err != nil {
@@ -381,6 +396,7 @@ func (b *builder) isAtPrometheusStart(s span) bool {
 	})
 }
 
+// addQuorumLosses adds events for the times in which no node that answered had quorum.
 func (b *builder) addQuorumLosses() error {
 	var err error
 	b.withoutQuorum, err = b.readNodes("quorate:cluster_quorate == 0")
@@ -395,7 +411,7 @@ func (b *builder) addQuorumLosses() error {
 		return err
 	}
 
-	// If most nodes do not answer, they can have quorum among themselves.
+	// "No node had quorum" is certain only if most nodes answered. Otherwise the silent nodes can have had quorum among themselves.
 	mostAnswered, err := b.readNodes(`avg by (cluster) (up{job="proxmox"}) > 0.5 unless on (cluster) (pve_cluster_quorum == 1 unless up == 0)`)
 	if err != nil {
 		return err
@@ -431,7 +447,8 @@ func (b *builder) addQuorumLosses() error {
 	return nil
 }
 
-// hasMissedTwoScrapes reports whether each target has missed two scrapes at the end of a span. One is missed at each restart of an exporter.
+// hasMissedTwoScrapes reports whether each exporter of a cluster had missed at least two scrapes in a row at the end of a span. A single
+// missed scrape is no outage: it happens at each restart of an exporter.
 func (b *builder) hasMissedTwoScrapes(s span) (bool, error) {
 	once, err := b.vector(b.ctx, fmt.Sprintf(`idelta(up{job="proxmox", cluster=%q}[135s]) < 0`, s.label("cluster")), s.to.Add(-b.step))
 	if err != nil {
@@ -450,7 +467,7 @@ func overlapping(spans []span, s span) (all []span) {
 	return all
 }
 
-// middle returns a span without its first and last steps, in which the scrapes of the nodes disagree.
+// middle returns a span without up to two steps at each end. Near the ends, some nodes are already scraped in the new state and others not.
 func (b *builder) middle(s span) span {
 	margin := min(2*b.step, (s.to.Sub(s.from)-b.step)/2)
 	s.from = s.from.Add(margin)
@@ -458,8 +475,7 @@ func (b *builder) middle(s span) span {
 	return s
 }
 
-// addShutdowns reports `quorate shutdown`. The value of the metric is the start, which is the same before and after the time without
-// data.
+// addShutdowns adds one event for each `quorate shutdown`, from its start until all guests ran again.
 func (b *builder) addShutdowns() error {
 	parts, err := b.read(`max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})`)
 	if err != nil {
@@ -494,7 +510,7 @@ func (b *builder) addShutdowns() error {
 // cephUnreadQuery has a value while no exporter can read Ceph.
 const cephUnreadQuery = `max by (cluster) (` + metricname.SourceUp + `{source="ceph"}) == 0`
 
-// addCephUnread reports why no exporter could read Ceph.
+// addCephUnread adds events for the times in which no exporter could read Ceph. Each event names the reason.
 func (b *builder) addCephUnread() error {
 	report := func(expr, text string) error {
 		spans, err := b.readNodes(expr)
@@ -502,7 +518,7 @@ func (b *builder) addCephUnread() error {
 			return err
 		}
 		for _, s := range spans {
-			if s.to.Sub(s.from) > 2*b.step { // the monitors do not answer during an election
+			if s.to.Sub(s.from) > 2*b.step { // a shorter time is normal: the monitors do not answer during an election
 				b.add("ceph", s, "%s", text)
 			}
 		}
@@ -515,6 +531,7 @@ func (b *builder) addCephUnread() error {
 	return report(cephUnreadQuery+" and quorate:ceph_no_login", "the exporters could not log in to Ceph")
 }
 
+// addCephFaults adds events for the times in which Ceph could not be read, and for faults of its monitors, OSDs and placement groups.
 func (b *builder) addCephFaults() error {
 	silent, err := b.readNodes(cephUnreadQuery)
 	if err != nil {
@@ -561,7 +578,7 @@ func (b *builder) readDaemonsDown(rule string, silent []span) ([]span, error) {
 	return b.extendOverUnknown(faults, slices.Concat(silent, gaps)), nil
 }
 
-// addMonitorFaults reports monitors that were not in quorum. silent are the times in which no exporter could read Ceph.
+// addMonitorFaults adds events for Ceph monitors that were not in quorum. silent are the times in which no exporter could read Ceph.
 func (b *builder) addMonitorFaults(silent []span) error {
 	down, err := b.readDaemonsDown("ceph_daemon:ceph_mon_quorum_status:max", silent)
 	if err != nil {
@@ -576,7 +593,7 @@ func (b *builder) addMonitorFaults(silent []span) error {
 	return nil
 }
 
-// addOSDFaults reports OSDs that were down. silent are the times in which no exporter could read Ceph.
+// addOSDFaults adds events for OSDs that were down. silent are the times in which no exporter could read Ceph.
 func (b *builder) addOSDFaults(silent []span) error {
 	down, err := b.readDaemonsDown("ceph_daemon:ceph_osd_up:max", silent)
 	if err != nil {
@@ -587,7 +604,7 @@ func (b *builder) addOSDFaults(silent []span) error {
 		switch s := mergeSpans(group); {
 		case s.label("node") != "":
 			b.add("ceph", s, "Ceph: %s on %s down", labelList(group, "ceph_daemon"), s.label("node"))
-		case s.lasts: // a new OSD has no node until it starts
+		case s.lasts: // a new OSD has no node until its first start; once it has started, it needs no event
 			b.add("ceph", s, "Ceph: %s not started yet", labelList(group, "ceph_daemon"))
 			b.lastEvent().independent = true
 		}
@@ -602,7 +619,7 @@ func (b *builder) addPGFaults(rule, text string, silent []span) error {
 	if err != nil {
 		return err
 	}
-	// Placement groups are inactive for a moment after each change.
+	// Ignore faults of up to two steps: placement groups are inactive for a moment after each change of the OSDs.
 	faults = slices.DeleteFunc(faults, func(s span) bool { return s.length() <= 2*b.step })
 
 	gaps, err := b.readRuleGaps(rule, faults, b.read)
@@ -615,6 +632,7 @@ func (b *builder) addPGFaults(rule, text string, silent []span) error {
 	return nil
 }
 
+// addFailedTasks adds an event for each increase of the counters of failed Proxmox VE tasks and migrations.
 func (b *builder) addFailedTasks() error {
 	counters, err := b.queryNodes(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
 		or label_replace(max by (cluster, node) (pve_vm_migrate_failed_total), "type", "migrate", "", "")`)
@@ -683,10 +701,11 @@ func (b *builder) failedMigrationText(failure occurrence, migrations []span) (st
 	return text, nil
 }
 
-// readFailedStarts returns the guests whose start has failed on a node right before its counter rose.
+// readFailedStarts returns the names of the guests whose start failed on a node right before its counter of failed tasks rose.
 func (b *builder) readFailedStarts(failure occurrence) ([]string, error) {
 	failed := fmt.Sprintf("%s{cluster=%q, node=%q}", metricname.GuestStartFailedTimestamp, failure.labels["cluster"], failure.labels["node"])
-	// After a boot, the series of an old failure is new too.
+	// The timestamp of the failure must be recent, and must have changed. A change alone is not enough: after a boot of the node, the
+	// series of an old failure appears as new.
 	expr := fmt.Sprintf(`group by (cluster, id) (%[1]s > time() - %[2]d unless %[1]s == %[1]s offset %[3]ds)`,
 		failed, (detectionDelay+b.step)/time.Second, 2*b.step/time.Second)
 	found, err := b.vector(b.ctx, expr, failure.at)
@@ -701,8 +720,8 @@ func (b *builder) readFailedStarts(failure occurrence) ([]string, error) {
 	return b.guestNames(guests)
 }
 
-// addAlerts reports the alerts. If the relay of the pager reports its messages, alerts without one are left out: they are only
-// effects of another.
+// addAlerts adds events for the alerts that fired. If the relay has sent any message in the period, alerts without a message are left out,
+// because they are only effects of another alert.
 func (b *builder) addAlerts() error {
 	timestamps, err := b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")")
 	if err != nil {
@@ -764,20 +783,21 @@ func severityOf(alerts []span) string {
 	return "warning"
 }
 
-// readFiring returns the times in which alerts fired. After a restart of Prometheus an alert is pending again, which is no end.
+// readFiring returns the times in which critical and warning alerts fired. A restart of Prometheus makes an alert pending again, which does
+// not count as its end.
 func (b *builder) readFiring() ([]span, error) {
-	// A loss of quorum resets the pagers, so its alert often has no end mark.
+	// ClusterQuorumLost ends when quorum is back. Its series often has no staleness marker, because the watchdog resets the pagers' nodes.
 	const alerts = `(ALERTS{severity=~"critical|warning", alertname!="PagerTest"}
 		unless (ALERTS{alertname="ClusterQuorumLost"} and on (cluster) quorate:cluster_quorate == 1))`
-	// Prometheus repeats an alert for 5 minutes if it has ended during a restart. Quorate's alerts, which have a subject, are
-	// stored at least once a minute.
+	// If an alert ends while Prometheus restarts, queries repeat its last sample for 5 minutes. Quorate's alerts (those with the label
+	// subject) get a sample at least once a minute, so an alert without a recent sample is such a repetition.
 	old := fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (detectionDelay-time.Second)/time.Second)
 	read := func(expr string) ([]span, error) { return b.read("max without (alertstate) (" + expr + ")") }
 	repeats, err := read(old)
 	if err != nil {
 		return nil, err
 	}
-	if len(repeats) > 0 { // whileRunning reads each step of each node
+	if len(repeats) > 0 { // only then, because the condition of whileRunning is slow: it reads each step of each node
 		old = b.whileRunning(old)
 		repeats, err = read(old)
 		if err != nil {
@@ -829,8 +849,8 @@ func (b *builder) correctStaleEnds(alerts, stale []span) {
 	}
 }
 
-// isRealEnd reports whether a pause of an alert is a real end. It is not if Prometheus has only stopped to write the alert, or if the data
-// goes on with another pager.
+// isRealEnd reports whether an alert really ended at a pause in its series. It did not if Prometheus only failed to record it, or if the
+// history changes to another pager there. repeats are the times in which Prometheus only repeated the last sample of an alert.
 func (b *builder) isRealEnd(pause span, repeats []span) bool {
 	if pause.label("alertname") == "ClusterQuorumLost" {
 		return overlapping(b.withQuorum, pause) != nil
@@ -845,7 +865,7 @@ func (b *builder) isRealEnd(pause span, repeats []span) bool {
 
 // guestNames returns the names of the guests that alerts are about.
 func (b *builder) guestNames(alerts []span) (names []string, err error) {
-	const lookedUp = 5 // human.ShortList shows no more
+	const lookedUp = 5 // human.ShortList prints at most 5 names, so further ones need no query
 	for _, s := range alerts {
 		switch id := guestOf(s); {
 		case id.Kind == "":
@@ -864,7 +884,8 @@ func (b *builder) guestNames(alerts []span) (names []string, err error) {
 
 func isBrief(s span) bool { return s.length() <= detectionDelay }
 
-// bridgePauses joins the spans of a series if it goes on in the pause between them. The spans are in the order of their start.
+// bridgePauses merges two consecutive spans of a series if goesOn returns true for the pause between them. The spans must be sorted by
+// their start.
 func bridgePauses(spans []span, goesOn func(pause span) bool) (all []span) {
 	last := map[model.Fingerprint]int{} // index in all
 	for _, s := range spans {
@@ -879,14 +900,14 @@ func bridgePauses(spans []span, goesOn func(pause span) bool) (all []span) {
 	return all
 }
 
-// startsDuring reports whether one of some spans of the same cluster includes the start of s, or begins or ends at most slack from it.
+// startsDuring reports whether s starts within one of the spans of the same cluster. Each of the spans is widened by slack at both ends.
 func startsDuring(spans []span, s span, slack time.Duration) bool {
 	return slices.ContainsFunc(spans, func(o span) bool {
 		return o.label("cluster") == s.label("cluster") && !s.from.Before(o.from.Add(-slack)) && s.from.Before(o.to.Add(slack))
 	})
 }
 
-// groupSpans returns the spans with the same cluster and label that start at about the same time.
+// groupSpans groups the spans that have the same cluster and the same value of a label, and that start at about the same time.
 func groupSpans(spans []span, label string) (all [][]span) {
 	for _, s := range spans {
 		i := slices.IndexFunc(all, func(g []span) bool {
@@ -901,6 +922,7 @@ func groupSpans(spans []span, label string) (all [][]span) {
 	return all
 }
 
+// mergeSpans returns the first span of a group, extended to the latest end in the group.
 func mergeSpans(group []span) span {
 	s := group[0]
 	for _, o := range group {
@@ -912,6 +934,7 @@ func mergeSpans(group []span) span {
 	return s
 }
 
+// labelList returns the distinct values of a label in a group of spans, sorted and separated by commas.
 func labelList(group []span, label string) string {
 	var all []string
 	for _, s := range group {

@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// inLastScrape leaves out the values of a selector that were not in the last scrape of their target. Prometheus repeats a series for
-// 5 minutes if it has ended during a restart of Prometheus.
+// inLastScrape returns a query for those series of a selector that were part of the latest scrape of their target. A plain selector repeats
+// a series for 5 minutes if the series ended while Prometheus restarted.
 //
-// It is for queries of at most blockSteps steps: for timestamp(), Prometheus 2.42 reads each series from its start again at each step.
+// Use it only in queries of at most blockSteps steps. It calls timestamp(), for which Prometheus 2.42 reads each series from its start
+// again at each step.
 func inLastScrape(selector string) string {
 	return fmt.Sprintf(`%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))`, selector)
 }
 
-// runsInLastScrape returns the runs of exprOf(inLastScrape(selector)). It uses that slow form only at the steps at which the
-// expression mayBeOld has a result.
+// runsInLastScrape returns the runs of exprOf(inLastScrape(selector)). Because inLastScrape is slow, it is used only where the query
+// mayBeOld has a result. All other steps are read with exprOf(selector).
 func (r reader) runsInLastScrape(ctx context.Context, selector, mayBeOld string, exprOf func(series string) string) ([]span, error) {
 	doubts, err := r.timesOf(ctx, mayBeOld)
 	if err != nil {
@@ -45,13 +46,13 @@ func (r reader) runsInLastScrape(ctx context.Context, selector, mayBeOld string,
 	return all, err
 }
 
-// timesOf returns the times in which an expression has any result. They include pauses that are not worth a further query.
+// timesOf returns the times in which an expression has any result. Times that are less than a block apart are merged, to save queries.
 func (r reader) timesOf(ctx context.Context, expr string) ([]span, error) {
 	runs, err := r.runs(ctx, "group("+expr+")")
 	return bridgePauses(runs, func(pause span) bool { return pause.length() < blockSteps*r.step }), err
 }
 
-// between returns a reader for the steps from one step until right before another.
+// between returns a reader for the steps that begin at from and end one step before to.
 func (r reader) between(from, to time.Time) reader {
 	r.from = from
 	r.to = to.Add(-r.step)

@@ -8,15 +8,15 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// A pagerAPI is one of the pagers of a read. It takes one query at a time.
+// A pagerAPI is the Prometheus API of one pager. It records whether its last query failed, so it is not safe for concurrent queries.
 type pagerAPI struct {
 	v1.API
 	node    string
-	timeout time.Duration // of a probe, and between two; 0 for no probes
-	failed  bool          // in its last query
+	timeout time.Duration // both the timeout and the interval of the probes during a query; 0 for no probes
+	failed  bool          // the last query returned an error
 }
 
-// Query is that of the API, and records a failure.
+// Query runs an instant query, and records whether it failed.
 func (m *pagerAPI) Query(ctx context.Context, expr string, at time.Time, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
 	ctx, stop := m.cancelIfSilent(ctx)
 	defer stop()
@@ -25,7 +25,7 @@ func (m *pagerAPI) Query(ctx context.Context, expr string, at time.Time, options
 	return value, warnings, infos, err
 }
 
-// QueryRange is that of the API, and records a failure.
+// QueryRange runs a range query, and records whether it failed.
 func (m *pagerAPI) QueryRange(ctx context.Context, expr string, steps v1.Range, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
 	ctx, stop := m.cancelIfSilent(ctx)
 	defer stop()
@@ -42,7 +42,8 @@ func (m *pagerAPI) probe(ctx context.Context) error {
 	return err
 }
 
-// cancelIfSilent returns a context that ends when a probe fails. A query may take long, and a node without power closes no connection.
+// cancelIfSilent probes the pager in the background until stop is called, and cancels the returned context if a probe fails. A timeout for
+// the query would not do: a good query may take long, and a node that loses power does not close its connections.
 func (m *pagerAPI) cancelIfSilent(ctx context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {

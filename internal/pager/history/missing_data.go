@@ -8,8 +8,10 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// extendOverUnknown extends faults over the times in which their state was unknown, and joins the parts of one fault. A time with the
-// label node applies only to that node. A subject that is absent at any other time was removed, which ends its fault.
+// extendOverUnknown extends each fault over the spans of unknown that follow it directly, because missing data is not the end of a fault.
+// It then joins the parts of one fault. A span of unknown with the label node applies only to that node.
+//
+// If a series ends at any other time, its subject (such as an OSD) was removed, and that ends the fault.
 func (b *builder) extendOverUnknown(faults, unknown []span) []span {
 	unknown = slices.SortedFunc(slices.Values(unknown), func(x, y span) int { return x.from.Compare(y.from) })
 
@@ -27,7 +29,8 @@ func (b *builder) extendOverUnknown(faults, unknown []span) []span {
 	return b.join(extended)
 }
 
-// readRuleGaps returns the times in which the cluster of a fault had no series of a rule. read is b.read or b.readNodes.
+// readRuleGaps returns the times in which a recording rule had no series at all for a cluster that has one of the faults. read is b.read or
+// b.readNodes.
 func (b *builder) readRuleGaps(rule string, faults []span, read func(expr string) ([]span, error)) ([]span, error) {
 	// A gap matters only for a cluster with a fault that has ended. next has the start of the next possible gap of each such cluster.
 	next := map[string]time.Time{}
@@ -62,10 +65,11 @@ func (b *builder) readRuleGaps(rule string, faults []span, read func(expr string
 	return gaps, nil
 }
 
-// untilQuorum extends the outage of a node until the cluster has quorum, because no guest starts before that.
+// untilQuorum extends the outage of a node until the cluster has quorum again, because the node's guests cannot start before that.
 func (b *builder) untilQuorum(outage span) span {
 	losses := slices.Clone(b.quorumLosses)
-	if _, crashed := b.crashOf(outage); crashed { // it can end with the first scrape, which the rules have not read yet
+	// The outage after a crash ends at the node's first scrape. The rules can take two more steps to report that quorum is missing.
+	if _, crashed := b.crashOf(outage); crashed {
 		for i := range losses {
 			losses[i].from = losses[i].from.Add(-2 * b.step)
 		}
@@ -73,8 +77,8 @@ func (b *builder) untilQuorum(outage span) span {
 	return b.extendOverUnknown([]span{outage}, losses)[0]
 }
 
-// untilNextStatus extends a time in which a guest did not run, if no node with quorum has answered at its end. It then lasts until the
-// next status of the guest.
+// untilNextStatus extends the span s, in which a guest was off, until the guest's next known status. It does so only if s ended because no
+// node with quorum answered.
 func (b *builder) untilNextStatus(s span, facts *guestFacts) (span, error) {
 	if s.lasts {
 		return s, nil
@@ -100,7 +104,7 @@ func (b *builder) untilNextStatus(s span, facts *guestFacts) (span, error) {
 	if err != nil {
 		return span{}, err
 	}
-	if !listedNow { // else the guest was removed
+	if !listedNow { // if a node lists the guests and this one is not among them, it was removed
 		s.to = b.to.Add(b.step)
 		s.lasts = true
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// addNetworkFaults reports networks without a working port, nodes that were cut off from a network of Ceph in another way, and the ports
-// that bonds lost. Only a node that runs reports these, so the loss of a node explains none of them.
+// addNetworkFaults adds events for networks without a working port, for nodes that were cut off from a Ceph network although no port was
+// down, and for ports that a bond lost. Only a running node reports these faults, so they are never effects of a lost node.
 func (b *builder) addNetworkFaults() error {
 	add := func(s span, format string, args ...any) {
 		b.add("network", s, format, args...)

@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// outagesQuery has the nodes that the cluster has lost. Without quorum, these are the nodes that do not answer.
+// outagesQuery selects the nodes that are not in the cluster. While no node has quorum, it selects the nodes whose exporter does not
+// answer.
 const outagesQuery = `group by (cluster, node) (
 	quorate:node_up == 0
 	or (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0) and on (cluster) (quorate:cluster_quorate == 0))
@@ -18,11 +19,13 @@ func sameNode(a, b span) bool {
 	return a.label("cluster") == b.label("cluster") && a.label("node") == b.label("node")
 }
 
-// freshOnly returns a query for a recorded series, without the 5 minutes for which it stays if it ends during a restart of Prometheus.
+// freshOnly returns a query for a recorded series that ignores samples older than 20 s. A plain selector repeats a series for 5 minutes if
+// the series ended while Prometheus restarted.
 func freshOnly(series string) string {
 	return fmt.Sprintf("%s and present_over_time(%[1]s[20s])", series)
 }
 
+// addNodeOutages adds an event for each time in which a node was not in the cluster, with the reason, and fills b.outages.
 func (b *builder) addNodeOutages() error {
 	var err error
 	b.online, err = b.readHealthy("quorate:node_up")
@@ -124,7 +127,7 @@ func (b *builder) outageFormat(l loss, reasons outageReasons) string {
 	return "%s lost contact with the cluster"
 }
 
-// addFences reports the times in which the HA state of a node was "fence".
+// addFences adds events for the times in which the HA state of a node was "fence".
 func (b *builder) addFences() error {
 	fences, err := b.read(`cluster_node_state:pve_ha_state:max{state="fence"} == 1`)
 	if err != nil {
@@ -145,14 +148,15 @@ func (b *builder) addFences() error {
 	return nil
 }
 
-// wasMissedByCluster reports whether nodes with quorum have seen a part of an outage.
+// wasMissedByCluster reports whether nodes with quorum reported the node as offline during any part of its outage.
 func (b *builder) wasMissedByCluster(outage span) bool {
 	return slices.ContainsFunc(b.missedByCluster, func(s span) bool { return sameNode(s, outage) && s.overlaps(outage) })
 }
 
-// hasAnsweredAnyPager reports whether a pager has read a node during its whole outage. In a split, each side misses the other one.
+// hasAnsweredAnyPager reports whether the node answered some pager during its whole outage. That happens if the network is split: each side
+// misses the nodes of the other side, although they run.
 func (b *builder) hasAnsweredAnyPager(outage span) bool {
-	if outage.to.Sub(outage.from) < detectionDelay { // it can have been between two scrapes of that pager
+	if outage.to.Sub(outage.from) < detectionDelay { // a short outage can fall between two scrapes of the other pager
 		return false
 	}
 	return slices.ContainsFunc(b.answered, func(s span) bool {
@@ -169,7 +173,8 @@ func (b *builder) isJoining(outage span) bool {
 	return clusterWasRunning && !wasOnline && !hadOutage
 }
 
-// addMaintenance reports the times in maintenance mode. At a shutdown, HA can set this mode by itself.
+// addMaintenance adds events for the times in which a node was in HA maintenance mode. It ignores the mode during `quorate shutdown`,
+// because HA can set it by itself when a node shuts down.
 func (b *builder) addMaintenance() error {
 	spans, err := b.read(`cluster_node_state:pve_ha_state:max{state="maintenance"} == 1`)
 	if err != nil {
@@ -184,6 +189,7 @@ func (b *builder) addMaintenance() error {
 	return nil
 }
 
+// addLinkFaults adds events for the corosync links of a node that most other nodes saw as down.
 func (b *builder) addLinkFaults() error {
 	down, err := b.readNodes("quorate:link_down:share > 0.5")
 	if err != nil {
@@ -193,7 +199,8 @@ func (b *builder) addLinkFaults() error {
 		return slices.ContainsFunc(b.outages, func(outage span) bool { return b.explainsLinkFault(outage, link) })
 	})
 
-	// The links of a node are known only while it is in the cluster. Their rule can see its loss first.
+	// The state of a node's links is unknown while the node is not in the cluster. That time is taken to begin two steps early, because the
+	// rule for the links can notice the loss before the rule for the nodes.
 	unknown, err := b.readRuleGaps("quorate:link_down:share", down, b.readNodes)
 	if err != nil {
 		return err
@@ -239,7 +246,8 @@ func (b *builder) explainsLinkFault(outage, link span) bool {
 	return isAtStart && isTransient && outage.label("cluster") == link.label("cluster")
 }
 
-// readLinkDownCount returns how often the other nodes saw a link go down around a span. That can be more often than there are scrapes.
+// readLinkDownCount returns how often a link went down around a span, according to the counters of the other nodes. The counters also
+// include drops between two scrapes.
 func (b *builder) readLinkDownCount(s span) (int, error) {
 	from := s.from.Add(-detectionDelay)
 	to := s.to.Add(min(detectionDelay, b.to.Sub(s.to)))

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
-// A power is what happened to a node during its outage.
+// A power says whether a node was off during its outage, or kept running outside of the cluster.
 type power int
 
 const (
@@ -37,15 +37,15 @@ func (b *builder) bootsOf(node span) (all []seenBoot) {
 		if s.to.After(all[i].last) {
 			all[i].last = s.to
 		}
-		if reason := bootreason.Code(s.label("reason")); reason != bootreason.Unknown { // the journal can be unreadable at first
+		if reason := bootreason.Code(s.label("reason")); reason != bootreason.Unknown { // the reason is unknown until the exporter can read the journal
 			all[i].reason = reason
 		}
 	}
 	return all
 }
 
-// powerDuring compares the boot ID with which a node was last in the cluster with that at the end of its outage. The time of a boot
-// proves nothing, because it is from another clock.
+// powerDuring returns whether a node was off during an outage. It compares the boot ID that the node had when it was last in the cluster
+// with its boot ID at the end of the outage. It does not use the boot time, because the node's clock can differ from that of Prometheus.
 func (b *builder) powerDuring(outage span) power {
 	if _, crashed := b.crashOf(outage); crashed {
 		return wasOff
@@ -76,16 +76,17 @@ func (b *builder) powerDuring(outage span) power {
 	return powerUnknown
 }
 
-// powerBetween is powerDuring for a node that has booted since it was last in the cluster.
+// powerBetween returns whether a node was off during an outage, given that it has rebooted: old is the boot with which it was last in the
+// cluster, and next is the following one.
 func (b *builder) powerBetween(old, next seenBoot, outage span) power {
 	lostAgain := slices.ContainsFunc(b.outages, func(o span) bool {
 		return sameNode(o, outage) && o.from.After(outage.from) && o.from.Before(next.first)
 	})
 	switch {
 	case next.first.Before(outage.from), outage.from.Sub(old.last) > detectionDelay+b.step, lostAgain:
-		return powerUnknown // it can have booted outside of this outage
+		return powerUnknown // the reboot can have been before or after this outage
 	case next.reason == bootreason.Watchdog, b.ranAfterLoss(outage):
-		return powerUnknown // it was off only for a part of the time
+		return powerUnknown // the node kept running for a part of the outage
 	}
 	return wasOff
 }
@@ -107,8 +108,8 @@ func (b *builder) ranAfterLoss(outage span) bool {
 	})
 }
 
-// mayHaveRunIsolated reports whether a node was out of the cluster at the start of a span, and is not known to have been off.
-// Proxmox VE has no status of the guests of such a node.
+// mayHaveRunIsolated reports whether a node was out of the cluster at the start of a span, and is not known to have been off. Its guests
+// may then have kept running, although Proxmox VE had no status for them.
 func (b *builder) mayHaveRunIsolated(node string, s span) bool {
 	return slices.ContainsFunc(b.outages, func(o span) bool {
 		return o.label("node") == node && startsDuring([]span{o}, s, 0) && b.powerDuring(o) != wasOff

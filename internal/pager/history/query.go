@@ -12,22 +12,22 @@ import (
 )
 
 const (
-	// scrapeInterval is that of the configurations that Quorate ships. A step below it finds nothing more.
+	// scrapeInterval is the scrape interval in the configurations that Quorate ships. A shorter step would show no more detail.
 	scrapeInterval = 15 * time.Second
-	// maxSteps is the number of steps in a period. It covers eight days with the shortest step.
+	// maxSteps limits the number of steps in a period. It covers eight days at scrapeInterval; a longer period gets a longer step.
 	maxSteps = 50000
-	// maxStepsPerQuery is the number of steps in one query. Prometheus holds all steps of all series of a query in memory.
+	// maxStepsPerQuery limits one range query, because Prometheus holds all steps of all series of a query in memory.
 	maxStepsPerQuery = 2000
 )
 
-// A reader reads a period from Prometheus.
+// A reader runs range queries over one period. Each segment of the period can be read from another pager.
 type reader struct {
 	segments      []segment // oldest first
 	from, to      time.Time
 	step          time.Duration
-	cluster       string   // whose guests it reads
-	stepsPerQuery int      // steps in one query
-	steady        []period // in which the series that it reads did not change, oldest first
+	cluster       string // the cluster whose guests are read
+	stepsPerQuery int
+	steady        []period // periods in which the queried series did not change, oldest first
 }
 
 func newReader(prometheus v1.API, from, to time.Time) reader {
@@ -38,14 +38,14 @@ func newReader(prometheus v1.API, from, to time.Time) reader {
 	return reader{segments: []segment{{api: prometheus}}, from: from.Truncate(step), to: to.Truncate(step), step: step, stepsPerQuery: maxStepsPerQuery}
 }
 
-// A span is a time without interruption in which an expression had a value.
+// A span is an uninterrupted time in which one series of an expression had a value. It includes from, and excludes to.
 type span struct {
 	labels        model.Metric
 	from, to      time.Time
-	value         float64 // the first one
-	startedBefore bool    // it began before the period
-	lasts         bool
-	pager         int // whose data it is, only from queryEach
+	value         float64 // the value at the start
+	startedBefore bool    // the span includes the first step of the period
+	lasts         bool    // the span includes the last step of the period
+	pager         int     // index of the pager that has the data; only queryEach sets it
 }
 
 func (s span) label(name string) string { return string(s.labels[model.LabelName(name)]) }
@@ -57,7 +57,7 @@ func (s span) startsNear(t time.Time, d time.Duration) bool { return s.from.Sub(
 
 func (s span) overlaps(t span) bool { return s.from.Before(t.to) && t.from.Before(s.to) }
 
-// typedResult returns an answer of Prometheus as its type.
+// typedResult converts the result of a query to the expected type, and adds context to its error.
 func typedResult[T model.Value](value model.Value, err error) (T, error) {
 	v, ok := value.(T)
 	if err == nil && !ok {
@@ -69,8 +69,8 @@ func typedResult[T model.Value](value model.Value, err error) (T, error) {
 	return v, err
 }
 
-// eachSeries reads the period in parts, oldest first, and calls f for each series of each part. If Prometheus refuses a part as too
-// large, the parts become shorter.
+// eachSeries runs an expression over the period in several range queries, oldest first, and calls f for each series of each result. If
+// Prometheus refuses a query as too large, the number of steps in a query is halved.
 func (r reader) eachSeries(ctx context.Context, expr string, f func(*model.SampleStream)) error {
 	for from := r.from; !from.After(r.to); {
 		// One query has at most r.part steps, all in the same segment.
@@ -95,7 +95,7 @@ func (r reader) eachSeries(ctx context.Context, expr string, f func(*model.Sampl
 	return nil
 }
 
-// isTooLarge reports whether Prometheus has ended a query at one of its limits.
+// isTooLarge reports whether Prometheus has aborted a query because of its limit for samples or for time.
 func isTooLarge(err error) bool {
 	if err == nil {
 		return false
@@ -103,7 +103,8 @@ func isTooLarge(err error) bool {
 	return strings.Contains(err.Error(), "too many samples") || strings.Contains(err.Error(), "query timed out in expression")
 }
 
-// runs returns the spans in which the value of a series did not change. Those of one series are in the order of their start.
+// runs returns the runs of an expression: the spans in which a series had one constant value. The runs of each series are sorted by their
+// start.
 func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 	var all []span
 	last := map[model.Fingerprint]int{} // index in all
@@ -141,7 +142,8 @@ func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 	return all, err
 }
 
-// join returns the spans without interruption that parts of series form, ordered by their start.
+// join merges the spans of each series that touch or overlap, whatever their values, and sorts the result by start. It also sets the fields
+// startedBefore and lasts.
 func (r reader) join(parts []span) []span {
 	slices.SortStableFunc(parts, func(a, b span) int { return a.from.Compare(b.from) })
 	var all []span
@@ -163,14 +165,14 @@ func (r reader) join(parts []span) []span {
 	return all
 }
 
-// A occurrence is an increase of a counter.
+// An occurrence is a moment at which a counter rose, or the time in a timestamp metric.
 type occurrence struct {
 	labels       model.Metric
 	at           time.Time
-	maybeEarlier bool // the counter was not read for some time before
+	maybeEarlier bool // the counter had no value for over a minute before, so it can have risen earlier
 }
 
-// counterIncreases returns the increases in the runs of counters, without those of a restart.
+// counterIncreases returns the moments at which counters rose, from the runs of these counters. The reset of a counter is ignored.
 func counterIncreases(runs []span) (all []occurrence) {
 	last := map[model.Fingerprint]span{}
 	for _, run := range runs {
@@ -183,7 +185,7 @@ func counterIncreases(runs []span) (all []occurrence) {
 	return all
 }
 
-// timestampsInPeriod returns the values in the runs of timestamps, as far as they are in the period.
+// timestampsInPeriod takes the runs of a timestamp metric, and returns those of its values that are not before the period.
 func (r reader) timestampsInPeriod(runs []span) (all []occurrence) {
 	for _, run := range runs {
 		if at := time.Unix(int64(run.value), 0); !at.Before(r.from) {

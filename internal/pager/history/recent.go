@@ -14,12 +14,18 @@ import (
 )
 
 const (
-	// recentPeriod is the period of Recent, and refreshInterval the time between two reads.
-	recentPeriod     = 24 * time.Hour
-	refreshInterval  = time.Minute
-	readTimeout      = 5 * time.Second
-	localReadTimeout = 3 * time.Second  // after the other pagers have failed; a page has 10 s
-	retryInterval    = 10 * time.Second // while Prometheus starts; other errors can mean that it is overloaded
+	// recentPeriod is how far back a Recent reads.
+	recentPeriod = 24 * time.Hour
+	// refreshInterval is the time for which a Recent keeps its result.
+	refreshInterval = time.Minute
+	// retryInterval replaces refreshInterval while Prometheus starts. Other errors are not retried sooner, because they can mean that
+	// Prometheus is overloaded.
+	retryInterval = 10 * time.Second
+	// readTimeout limits one read.
+	readTimeout = 5 * time.Second
+	// localReadTimeout is the time that the local pager gets if the read from all pagers has failed. Together with readTimeout, it stays
+	// below the 10 s that the status page may take.
+	localReadTimeout = 3 * time.Second
 )
 
 // ErrNoPrometheus means that no Prometheus runs at the address.
@@ -28,7 +34,7 @@ var ErrNoPrometheus = errors.New("no Prometheus runs on this node")
 // A Recent reads the last 24 hours for the status page. It is safe for concurrent use.
 type Recent struct {
 	Pager client.Pager
-	// Cluster returns all nodes as sources for the events, or none if Pager is the only one. It may be nil.
+	// Cluster returns the pagers of all nodes, from which the events are read. If it is nil or returns none, only Pager is read.
 	Cluster func(context.Context) ([]Source, error)
 
 	mu     sync.Mutex
@@ -45,7 +51,7 @@ type Day struct {
 	Latest Latest
 }
 
-// Read reads from Prometheus at most once a minute.
+// Read returns the last 24 hours. It keeps the result for a minute, or for 10 s while Prometheus starts.
 func (r *Recent) Read(ctx context.Context) (Day, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -54,7 +60,7 @@ func (r *Recent) Read(ctx context.Context) (Day, error) {
 	isExpired := now.Sub(r.readAt) > refreshInterval
 	isRetryDue := r.isPrometheusStarting() && now.Sub(r.readAt) > retryInterval
 	if isExpired || isRetryDue {
-		// The result is for all readers of the page, so it must not end with the request of the first one.
+		// All visitors of the page share the result, so the read must go on if the first visitor cancels the request.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout)
 		defer cancel()
 		r.day, r.err = r.read(ctx, now)
@@ -87,7 +93,8 @@ func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 	return d, err
 }
 
-// readEvents reads the events from all pagers, or else from that of this node. The note says why some can be missing.
+// readEvents reads the events from all pagers. If that fails or there are no others, it reads only the local pager. The note tells the user
+// why events can be missing.
 func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event, note string, err error) {
 	from := now.Add(-recentPeriod)
 	report, err := r.readCluster(ctx, from, now)
@@ -124,7 +131,8 @@ func (r *Recent) readCluster(ctx context.Context, from, to time.Time) (*Report, 
 	return &report, nil
 }
 
-// readValues reads all but the events, from the pager of this node. A failed query costs only its own values; the error is the first one.
+// readValues reads the charts and the latest values from the local pager. If a query fails, it still returns the results of the others,
+// together with the first error.
 func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
 	api, err := r.Pager.Unlimited()
 	if err != nil {
@@ -136,18 +144,19 @@ func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
 	return Day{Latest: latest, Charts: charts}, cmp.Or(latestErr, chartsErr)
 }
 
-// Latest has the last values that the exporter of a single node does not know, by the label that names the subject.
-// A map is nil if it was not read.
+// Latest has current values that the exporter of a single node does not know, and that the status page therefore takes from Prometheus. A
+// map is nil if its query failed.
 type Latest struct {
-	Temperature map[string]float64 // of the hottest sensor of a node, in °C
+	Temperature map[string]float64 // °C of the hottest sensor, by node
 	Updates     map[string]float64 // packages with an update, by node
-	Backup      map[string]float64 // end of the last backup task that saved a guest, by the ID of the guest
-	Full        map[string]float64 // seconds until a storage is full, by node/storage; a shared one has no node
+	Backup      map[string]float64 // Unix time at which the last backup of a guest ended, by guest ID
+	Full        map[string]float64 // seconds until a storage is full, by NODE/STORAGE; /STORAGE for a shared one
 
-	BackupFailed map[string]float64     // 1 for each guest that a failed task has left without a backup, by its ID
+	BackupFailed map[string]float64     // 1 if a failed task has left a guest without a backup, by guest ID
 	Replication  map[string]Replication // by the ID of the job
 }
 
+// latest reads the values of Latest at the end of the period. After a failed query it goes on, and returns the first error.
 func (r reader) latest(ctx context.Context) (l Latest, failed error) {
 	const byNode = ` * on (cluster, instance) group_left (node) quorate:instance_node)`
 	const backup = `max by (id) (` + metricname.GuestBackupTimestamp + `)`

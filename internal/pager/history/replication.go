@@ -9,9 +9,9 @@ import (
 
 // A Replication is a storage replication job.
 type Replication struct {
-	Target   string  // node
-	Synced   float64 // time of the last successful run, 0 if it had none
-	Failures int     // since then
+	Target   string  // the node to which the job replicates
+	Synced   float64 // Unix time of the last successful run; 0 if there was none
+	Failures int     // failed runs since the last successful one
 }
 
 // replications returns the jobs of the nodes whose exporters answer, by their ID, such as 100-0.

@@ -37,26 +37,29 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// whileRunning limits an expression to the times in which Prometheus ran. It repeats each last value for 5 minutes after it stops.
+// whileRunning limits an expression to the times in which Prometheus ran. Without it, a query repeats the last values for the first 5
+// minutes in which Prometheus was off.
 func (r reader) whileRunning(expr string) string {
 	return ifEvaluatedWithin(2*r.step, expr)
 }
 
-// ifEvaluatedWithin limits an expression to the times at which the last evaluation of the rules is at most this old.
+// ifEvaluatedWithin limits an expression to the times at which Prometheus had evaluated its rules no longer than age ago.
 func ifEvaluatedWithin(age time.Duration, expr string) string {
 	return fmt.Sprintf("(%s) and on () present_over_time(quorate:instance_node[%ds])", expr, age/time.Second)
 }
 
-// viewScore is higher for a pager that reads a node with quorum, and then for one that reads more exporters.
+// viewScore is the query that rates how much of the cluster a pager sees: one point for running, one for each exporter that answers, and
+// quorumScore points if a node that answers has quorum.
 const (
 	viewScore   = `1 + sum(up{job="proxmox"}) + %d * (sum(quorate:cluster_quorate) or vector(0))`
 	quorumScore = 1000
 )
 
-// skewSteps is the number of steps by which two pagers can differ about a change, because they scrape and evaluate at other times.
+// skewSteps is the number of steps by which two pagers can see the same change apart, because they scrape and evaluate at different times.
 const skewSteps = 3
 
-// readSegments divides the period among the pagers. The result depends only on their data, so it is the same on each node.
+// readSegments divides the period into segments, and chooses a pager for each. The result depends only on the pagers' data, so each node
+// gets the same one.
 func readSegments(ctx context.Context, pagers []reader) ([]segment, error) {
 	scores, err := parallel.Map(pagers, func(r reader) ([]int, error) { return r.readScores(ctx) })
 	if err != nil {
@@ -72,8 +75,8 @@ func readSegments(ctx context.Context, pagers []reader) ([]segment, error) {
 	return all, nil
 }
 
-// readScores returns the viewScore at each step. It is 0 if the pager has missed even one evaluation: a fast reboot of its
-// node leaves no other sign, and only the other pagers have recorded that outage.
+// readScores returns the pager's viewScore at each step. The score is 0 where the pager has missed even one rule evaluation: that can be
+// the only sign of a fast reboot of its node, and only the other pagers have recorded that outage.
 func (r reader) readScores(ctx context.Context) ([]int, error) {
 	runs, err := r.runs(ctx, ifEvaluatedWithin(r.step, fmt.Sprintf(viewScore, quorumScore)))
 	scores := make([]int, r.to.Sub(r.from)/r.step+1)
@@ -87,8 +90,10 @@ func (r reader) readScores(ctx context.Context) ([]int, error) {
 	return scores, err
 }
 
-// choosePagers returns a pager for each step, from the scores of each pager at each step. It is the one that has had the best view
-// for the longest time, because rules and queries look back. A pager that is about to lose its view already has old values.
+// choosePagers returns the index of the pager to read at each step. scores has the viewScore by pager and step.
+//
+// It prefers the pager that has had the best view for the longest time, because rules and queries also read earlier samples. It avoids a
+// pager that is about to lose its view, because the values of such a pager are already outdated.
 func choosePagers(scores [][]int) []int {
 	best := make([]int, len(scores[0]))
 	for _, own := range scores {
@@ -146,8 +151,8 @@ func rankPager(own, best []int) []int {
 	return ranks
 }
 
-// isOnlyRestarting reports whether the only pager that reads a node with quorum has a short gap at a step. The others are cut off, and
-// their data would show an outage.
+// isOnlyRestarting reports whether a pager has a short gap in its data at a step, and is the only pager that reads a node with quorum. The
+// other pagers are then cut off from the cluster. To fill the gap with their data would show a false outage.
 func isOnlyRestarting(scores [][]int, pager, step int) bool {
 	const maxGapSteps = 5 // a longer gap is reported as a time without data
 	own := scores[pager]
@@ -176,7 +181,8 @@ func isOnlyRestarting(scores [][]int, pager, step int) bool {
 	return true
 }
 
-// hasBestView returns for each step whether a pager has the best score, or differs from it for at most skewSteps.
+// hasBestView returns for each step whether a pager has data and the best score of all pagers. A lower score for at most skewSteps steps in
+// a row still counts as the best.
 func hasBestView(own, best []int) []bool {
 	isBest := make([]bool, len(own))
 	for step := 0; step < len(own); {
@@ -199,8 +205,8 @@ func hasBestView(own, best []int) []bool {
 	return isBest
 }
 
-// queryEach is queryNodes on each pager. It is for facts that have their own time: only the pager on a node that is cut off has those
-// of this node.
+// queryEach is like queryNodes, but returns the runs of all pagers instead of the chosen one. It is for facts that carry their own time,
+// such as a boot: if a node is cut off, only the pager on that node has them.
 func (b *builder) queryEach(expr string) ([]span, error) {
 	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) { return r.runs(b.ctx, expr) })
 	if err != nil {
@@ -218,7 +224,7 @@ func (b *builder) queryEach(expr string) ([]span, error) {
 	return runs, nil
 }
 
-// readEach returns the spans in which an expression had a value on any pager. The expression has the limits of queryNodes.
+// readEach returns the spans in which an expression had a value on any pager. The restriction of queryNodes applies to the expression.
 func (b *builder) readEach(expr string) ([]span, error) {
 	runs, err := b.queryEach(expr)
 	if err != nil {

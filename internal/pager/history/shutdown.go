@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
-// withoutShutdownEffects returns the events without those that are part of a `quorate shutdown`: they began and ended with it. What
-// is still missing after the start stays, and so do failed tasks and other alerts.
+// withoutShutdownEffects returns the events without those that began and ended within a `quorate shutdown`, and without the alerts that
+// announce the shutdown. Faults that outlast the shutdown stay, and so do failed tasks, migrations and alerts that were sent.
 func (b *builder) withoutShutdownEffects() []Event {
 	return slices.DeleteFunc(b.events, func(e Event) bool {
 		if e.alert == pager.ShutdownAlert || e.alert == pager.StartedAlert {

@@ -17,14 +17,14 @@ import (
 // A Source is a node that may have a pager.
 type Source struct {
 	Node  string
-	Pager client.Pager // its Timeout limits only the requests that show whether it answers
-	Err   error        // why it cannot be read, if that is already known
+	Pager client.Pager // its Timeout applies only to the probes that check whether it answers, not to queries
+	Err   error        // why the pager cannot be read, if the caller already knows that
 }
 
 // A Report has the events of a period in the order of their start.
 type Report struct {
 	Events []Event
-	Unread []string // nodes that may have a pager with further data
+	Unread []string // nodes that could not be read, and that may have a pager with further data
 }
 
 // Note returns a sentence about the nodes that were not read, or "".
@@ -35,7 +35,8 @@ func (r Report) Note() string {
 	return fmt.Sprintf("No pager could be read on %s, so events can be missing.", human.ShortList(r.Unread))
 }
 
-// connect returns the pagers that answer in the order of their nodes, and the other nodes. It fails if none answers.
+// connect returns the pagers that answer, sorted by node, and the names of the other nodes that may have a pager. It fails if no pager
+// answers. A single source is not probed.
 func connect(ctx context.Context, sources []Source) (apis []*pagerAPI, unread []string, err error) {
 	if len(sources) == 1 && sources[0].Err == nil {
 		api, err := sources[0].Pager.Unlimited()
@@ -61,12 +62,13 @@ func connect(ctx context.Context, sources []Source) (apis []*pagerAPI, unread []
 	switch {
 	case len(apis) == 0:
 		return nil, nil, fmt.Errorf("no pager answers: %w", cmp.Or(client.OneLine(err), ErrNoPrometheus))
-	case len(apis) >= pager.Wanted: // the other nodes have none
+	case len(apis) >= pager.Wanted: // a cluster has no more pagers than that, so none is missing
 		return apis, nil, nil
 	}
 	return apis, unread, nil
 }
 
+// probe returns the API of the source's pager, and an error if the pager does not answer.
 func (s Source) probe(ctx context.Context) (*pagerAPI, error) {
 	if s.Err != nil {
 		return nil, s.Err

@@ -5,21 +5,22 @@ import (
 	"time"
 )
 
-// A loss is a time without quorum, or without a node.
+// A loss is a time in which a cluster had no quorum, or in which a node was not in the cluster.
 type loss struct {
-	span      // from the time that the exporters have recorded, if there is one
-	seen span // the first part that Prometheus has seen
+	span      // starts at the time that the exporters have recorded, if they have one
+	seen span // the loss as Prometheus saw it; if gaps in the data divide it, the first part
 }
 
-// nodeLossStartQuery is the start of the loss of a node, if an exporter has seen it.
-// The rule lags behind the exporters, so a short loss can be over for them.
+// nodeLossStartQuery returns the time at which a node was lost, if an exporter saw the loss. It looks back 45 s, because the recording rule
+// lags behind the exporters: for them, a short loss can already be over.
 const nodeLossStartQuery = `max by (cluster, node) (last_over_time(quorate_node_absent_timestamp_seconds[45s])) and quorate:node_offline:since`
 
-// quorumLossStartQuery is the start of a loss of quorum as the messages have it, or else an estimate.
+// quorumLossStartQuery returns the time at which quorum was lost. It prefers the time that the alert messages state, and otherwise gives an
+// estimate.
 const quorumLossStartQuery = `max by (cluster) (quorate:quorum_lost:start and quorate:quorum_lost:since or quorate:quorum_lost:since)`
 
-// withExactStarts gives spans the start from the values of a rule with the same labels. Parts of one loss on both sides of a time
-// without data become one. healthy are the times in which the subject was known to work.
+// withExactStarts turns spans into losses. The start of each comes from the query rule, whose values are Unix times. If a gap in the data
+// divides a loss, its parts become one again. healthy are the times in which the node or the quorum was known to be fine.
 func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]loss, error) {
 	if len(spans) == 0 {
 		return nil, nil
@@ -45,7 +46,8 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]
 		switch {
 		case i < 0:
 			all = append(all, l)
-		case hasRecoveredBetween(healthy, all[i].seen, s): // Prometheus saw the end of that loss only after this one had begun
+		// These are two losses, but Prometheus saw the end of the first only after the second had begun.
+		case hasRecoveredBetween(healthy, all[i].seen, s):
 			all[i].to = l.from
 			all = append(all, l)
 		default:
@@ -55,15 +57,16 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]
 	return all, nil
 }
 
-// hasRecoveredBetween reports whether the subject of two spans began to work between them.
+// hasRecoveredBetween reports whether the node or the quorum came back between the starts of two losses.
 func hasRecoveredBetween(healthy []span, first, second span) bool {
 	return slices.ContainsFunc(healthy, func(h span) bool {
 		return sameNode(h, second) && h.from.After(first.from) && h.from.Before(second.from)
 	})
 }
 
-// exactStart returns the value that a rule had for the longest time during a span: its first one can lack some exporters. Values of an
-// earlier or a later loss do not count.
+// exactStart returns the start of the loss s, from the runs in values, which are Unix times. It takes the value that lasted longest,
+// because the first value can be from before all exporters were scraped. If no value belongs to this loss, it returns s.from. before are
+// the earlier losses.
 func exactStart(s span, values, healthy []span, before []loss) time.Time {
 	start := s.from
 	var longest time.Duration
@@ -93,15 +96,16 @@ func exactStart(s span, values, healthy []span, before []loss) time.Time {
 	return start
 }
 
-// hasKnownStart reports whether Prometheus has seen the subject of a loss work until shortly before its start.
+// hasKnownStart reports whether the start of a loss is certain: Prometheus saw the node or the quorum healthy until at most one step before
+// it. A loss that began before the period counts too, because its event shows no start.
 func (b *builder) hasKnownStart(l loss, healthy []span) bool {
 	return l.startedBefore || slices.ContainsFunc(healthy, func(h span) bool {
 		return sameNode(h, l.span) && h.from.Before(l.seen.from) && l.from.Sub(h.to) <= b.step
 	})
 }
 
-// readHealthy returns the times in which a rule has recorded a 1. Right after a restart of Prometheus, rules read the values
-// from before it, so a 1 that ends at once does not count.
+// readHealthy returns the times in which a rule has recorded a 1. It ignores a 1 that lasts only for the first steps after a restart of
+// Prometheus, because the rules then still read samples from before the restart.
 func (b *builder) readHealthy(rule string) ([]span, error) {
 	healthy, err := b.readNodes(rule + " == 1 and present_over_time(" + rule + "[30s])")
 	if err != nil {
@@ -116,7 +120,8 @@ func (b *builder) readHealthy(rule string) ([]span, error) {
 	return slices.DeleteFunc(healthy, isFromBeforeRestart), nil
 }
 
-// markUncertainTimes marks the moves and failed tasks that were first seen after a time without data or quorum. They can be from any moment of it.
+// markUncertainTimes adds a note to the events whose time is uncertain. These include migrations and failed tasks that were first seen
+// right after a time without data or quorum: they can have happened at any moment of that time.
 func (b *builder) markUncertainTimes() {
 	blind := slices.Concat(b.dataGaps, b.withoutQuorum)
 	for i, e := range b.events {

@@ -6,31 +6,32 @@ import (
 	"time"
 )
 
-// A period has its first and its last moment.
+// A period is a range of time that includes both from and to.
 type period struct{ from, to time.Time }
 
-// The rules quorate:history_steady:* exist if nothing has changed for 10 minutes. A sample that Prometheus returns for a time can be
-// 5 minutes older, and a scrape is stored up to 10 s after its time. So such a sample proves the period between these two times
-// before it.
+// The rules quorate:history_steady:* record a sample (a mark) if nothing has changed for 10 minutes. A query for the time t can return a
+// mark that is up to 5 minutes old, and a scrape is stored up to 10 s after its timestamp. So a mark at t proves only that nothing changed
+// from t-steadyStartAge until t-steadyEndAge. Marks that are read every steadyStep cover the time without gaps.
 const (
 	steadyStartAge = 9*time.Minute + 30*time.Second
 	steadyEndAge   = 5*time.Minute + 30*time.Second
 	steadyStep     = steadyStartAge - steadyEndAge
 )
 
-// The shortest periods that are worth a further query. Guests have many more series.
+// Skipping a steady period costs a further query, so shorter periods than these are read in full. Guests have many more series than nodes,
+// so skipping pays off sooner for them.
 const (
 	minSteadyOfNodes  = time.Hour
 	minSteadyOfGuests = 10 * time.Minute
 )
 
-// readSteady returns the periods in which a part (guests or nodes) did not change in any cluster. Where the rule has no data,
-// there is no such period.
+// readSteady returns the periods in which the metrics of a part ("guests" or "nodes") did not change in any cluster. It leaves out periods
+// shorter than least, and times for which the rule quorate:history_steady:PART has no data.
 func (r reader) readSteady(ctx context.Context, part string, least time.Duration) (all []period, err error) {
 	for i, s := range r.segments {
 		one := r
 		if i > 0 {
-			one.from = s.from.Add(steadyStartAge) // a mark proves nothing about the data of another pager
+			one.from = s.from.Add(steadyStartAge) // an earlier mark would cover a time that is read from another pager
 		}
 		_, one.to = r.segmentAt(s.from)
 		found, err := one.readSteadyOfSegment(ctx, part, least)
@@ -61,10 +62,11 @@ func (r reader) readSteadyOfSegment(ctx context.Context, part string, least time
 	return all, err
 }
 
-// sameSteps returns runs of steps at which an expression has the same result. An expression may look back for two steps.
+// sameSteps converts r.steady into ranges of steps within which an expression has the same result at each step. That holds for expressions
+// that look back at most two steps.
 func (r reader) sameSteps() (all []period) {
 	stepAtOrBefore := func(t time.Time) time.Time { return r.from.Add(t.Sub(r.from) / r.step * r.step) }
-	next := r.from // the first step that is in no run yet
+	next := r.from // the first step that is in no range yet
 	for _, p := range r.steady {
 		if p.to.Before(r.from) {
 			continue

@@ -44,6 +44,7 @@ func Write(w io.Writer, events []Event, from, to time.Time) error {
 	return err
 }
 
+// Time returns the local time at which the event started, or an ellipsis if it started before the period.
 func (e Event) Time() string {
 	if e.Before {
 		return "  …  "
@@ -51,7 +52,7 @@ func (e Event) Time() string {
 	return e.Start.Local().Format("15:04")
 }
 
-// When is Time, with the weekday if that is another day.
+// When is like Time, but adds the weekday if the event started on another day than now.
 func (e Event) When(now time.Time) string {
 	if !e.Before && e.Start.Local().Format(time.DateOnly) != now.Local().Format(time.DateOnly) {
 		return e.Start.Local().Format("Mon 15:04")

@@ -21,22 +21,23 @@ import (
 const (
 	// ExportersCredential is the name under which systemd gives passwordFile to Prometheus and the relay.
 	ExportersCredential = "exporters"
-	// passwordFile has Config.Password.
+	// passwordFile contains Config.Password, with which the pager logs in to the exporters.
 	passwordFile = pager.Dir + "/exporters"
-	// CAFile has Config.CA. Prometheus reads it again for each scrape.
+	// CAFile contains Config.CA, the CA certificate of the exporters. Prometheus reads the file again for each scrape.
 	CAFile = pager.Dir + "/exporters-ca.pem"
-	// remotePasswordFile has the password of the remote store.
+	// remotePasswordFile contains the password for Prometheus' remote write.
 	remotePasswordFile = pager.Dir + "/remote-write"
 	// OwnRulesFile has the rules that the user has added.
 	OwnRulesFile = pager.Dir + "/rules/" + alertconfig.OwnFile
 	// DataDir has the data of Prometheus.
 	DataDir = "/var/lib/private/quorate-prometheus"
-	// PrometheusUnitFile has the limits of a pager.
+	// PrometheusUnitFile is the systemd unit of Prometheus. It contains the pager's limits for memory, disk and retention.
 	PrometheusUnitFile = pager.UnitDir + pager.PrometheusUnit
-	// TargetsUnitFile is the service that updates TargetsFile. It starts and stops with Prometheus.
+	// TargetsUnitFile is the systemd unit of the service that updates TargetsFile. The service starts and stops with Prometheus.
 	TargetsUnitFile = pager.UnitDir + pager.TargetsUnit
 )
 
+// Dirs returns the directories with the configuration and the data of a pager.
 func Dirs() []string {
 	return []string{
 		pager.Dir, "/var/lib/quorate-prometheus", "/var/lib/quorate-alertmanager", "/var/lib/quorate-relay",
@@ -44,34 +45,37 @@ func Dirs() []string {
 	}
 }
 
+// A Node is a node of the cluster, with or without a pager.
 type Node struct {
 	Name string
-	Addr netip.Addr // of its exporter and its Alertmanager
-	Port int        // of its exporter; 0: Config.Exporter
+	Addr netip.Addr // the address of its exporter and its Alertmanager
+	Port int        // the port of its exporter; 0 means Config.Exporter
 	TLS  bool       // its exporter answers only HTTPS requests
-	Disk Disk       // of a node with a pager
+	Disk Disk       // only for a node with a pager
 }
 
+// A Config has everything from which the files of a cluster's pagers are made.
 type Config struct {
 	Cluster  string
-	Nodes    []Node // all of the cluster
-	Pagers   []Node // those with a pager
+	Nodes    []Node // the nodes to scrape
+	Pagers   []Node // the nodes that have a pager
 	Exporter int    // port of the exporters
 	Program  string // path of quorate on the nodes
 	Notify   []relay.Address
-	Password string // with which Prometheus logs in to the exporters; "" if none requires a login
-	CA       string // that has signed the certificates of the exporters, as PEM; "" if they cannot be verified
+	Password string // for the login to the exporters; "" if no exporter requires one
+	CA       string // the CA certificate of the exporters, as PEM; "" if their certificates cannot be verified
 
-	Members  pve.Members // as the cluster lists them now; those that are not in Nodes are scraped too
-	Guests   int         // their number
+	Members  pve.Members // the current members of the cluster; those that Nodes lacks are scraped too
+	Guests   int         // the number of guests in the cluster
 	Settings Settings
 	Alerts   alertconfig.Config
 }
 
+// A File is a file to install on a node.
 type File struct {
 	Path, Mode string
 	Data       []byte
-	Unit       string // to restart after a change
+	Unit       string // the systemd unit to restart after the file has changed; "" for none
 }
 
 // Units returns all units that must restart after a change of the file.
@@ -82,7 +86,7 @@ func (f File) Units() []string {
 	return []string{f.Unit}
 }
 
-// readFiles returns files of this program by name.
+// readFiles returns the content of each file at the top of an embedded file system, by name.
 func readFiles(from fs.FS) (map[string][]byte, error) {
 	names, err := fs.Glob(from, "*")
 	if err != nil {
@@ -97,7 +101,7 @@ func readFiles(from fs.FS) (map[string][]byte, error) {
 	return all, nil
 }
 
-// inDir returns texts as files in dir, below Dir.
+// inDir returns a File for each text, sorted by name. dir is relative to pager.Dir, and begins and ends with a slash.
 func inDir(texts map[string][]byte, dir, unit string) (all []File) {
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		all = append(all, File{pager.Dir + dir + name, "0644", texts[name], unit})
@@ -108,6 +112,7 @@ func inDir(texts map[string][]byte, dir, unit string) (all []File) {
 // Units are the services of a pager, in the order in which they are started.
 func Units() []string { return []string{pager.RelayUnit, pager.AlertmanagerUnit, pager.PrometheusUnit} }
 
+// Packages returns the Debian packages that a pager needs.
 func Packages() []string { return []string{"prometheus", "prometheus-alertmanager"} }
 
 // Files returns the files of one pager. The same configuration gives the same bytes.
@@ -132,7 +137,7 @@ func (c Config) Files(self Node) ([]File, error) {
 		{pager.NotifyFile, "0600", relay.NotifyText(c.Notify), pager.RelayUnit},
 		{pager.Dir + "/alertmanager.yml", "0644", alertmanager, pager.AlertmanagerUnit},
 		{pager.Dir + "/prometheus.yml", "0644", prometheus, pager.PrometheusUnit},
-		{TargetsFile, "0644", c.targets(self), ""}, // Prometheus looks for changes itself
+		{TargetsFile, "0644", c.targets(self), ""}, // no restart: Prometheus watches this file
 		{TargetsUnitFile, "0644", c.targetsService(), pager.PrometheusUnit},
 		{pager.UnitDir + pager.RelayUnit, "0644", c.relayService(), pager.RelayUnit},
 		{pager.UnitDir + pager.AlertmanagerUnit, "0644", c.alertmanagerService(self), pager.AlertmanagerUnit},
@@ -151,10 +156,12 @@ func (c Config) Files(self Node) ([]File, error) {
 	return append(out, inDir(rules, "/rules/", pager.PrometheusUnit)...), nil
 }
 
-// OptionalFiles are those that a pager has only with some settings. Without the setting, they must not stay.
+// OptionalFiles returns the paths of the files that a pager has only with certain settings. The caller must remove those that Files does
+// not return.
 func OptionalFiles() []string { return []string{passwordFile, CAFile, remotePasswordFile} }
 
-// readExample reads a configuration of the bundle, so that intervals, routes and inhibition rules are the same everywhere.
+// readExample decodes one of the shipped example configurations. A pager starts from these, so that it has the same intervals, routes and
+// inhibition rules as a user's own Prometheus and Alertmanager.
 func readExample(name string, into any) error {
 	text, err := fs.ReadFile(packaging.Examples(), name)
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/packaging"
 )
 
+// alertmanager returns alertmanager.yml: the example configuration, with the relay as its receivers and with the pager's own routes.
 func (c Config) alertmanager() ([]byte, error) {
 	var doc struct {
 		Route     object   `yaml:"route"`
@@ -97,9 +98,9 @@ func pagerRoutes() []any {
 		"group_by": []string{"cluster", "alertname"},
 	}
 
-	// The relay can hold back the message about an event, such as a boot, until an outage is over or an older pager has sent it. A short
-	// group_interval makes Alertmanager retry soon. An event that the user has made critical takes the route for critical alerts,
-	// which has a short interval too.
+	// The relay can hold back the message about an event, such as a boot: during an outage, or while it leaves warnings to a pager that has
+	// run longer. A short group_interval makes Alertmanager retry soon. An event that the user has made critical takes the route for
+	// critical alerts, which has a short interval too.
 	events := object{
 		"matchers":       []string{"subject = " + relay.EventSubject, "severity != critical"},
 		"group_interval": "1m",

@@ -45,10 +45,10 @@ func (c Config) Grafana(node string) ([]File, error) {
 
 	pages, err := readFiles(dashboardjson.Files())
 	c.linkRunbooks(pages, node)
-	// Provisioned dashboards cannot be saved, so they must open with the right data source.
+	// A user cannot save changes to a provisioned dashboard, so the pager's data source must be preselected.
 	source := strings.NewReplacer(`"text": "default"`, `"text": "Quorate Prometheus"`, `"value": "default"`, `"value": "quorate-pager-prometheus"`)
 	for name, text := range pages {
 		pages[name] = []byte(source.Replace(string(text)))
 	}
-	return append(out, inDir(pages, "/dashboards/", "")...), err // Grafana looks for changes itself
+	return append(out, inDir(pages, "/dashboards/", "")...), err // no restart: Grafana watches the dashboards
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// readByCommands are the metrics that `quorate history`, the relay, the status page and the runbooks read, but no rule and no dashboard.
+// readByCommands returns the metrics that no rule and no dashboard reads, but that `quorate history`, the relay, the status page or a
+// runbook needs.
 func readByCommands() []string {
 	return []string{
 		metricname.PagerSentTimestamp,
@@ -29,13 +30,13 @@ func readByCommands() []string {
 	}
 }
 
-// finerBuckets are the limits of the round-trip times that a large cluster does without. It has 760 such histograms with 20 nodes.
-// Those from 0.5 to 50 ms stay, because Prometheus estimates the time in an alert from them.
+// finerBuckets matches the buckets of the round-trip time histograms that are dropped in a large cluster, where 20 nodes have 760 such
+// histograms. The buckets from 0.5 to 50 ms stay, because an alert estimates the round-trip time from them.
 const finerBuckets = `5e-05|0\.0001|0\.0002|0\.1|1|1\.0`
 
 var word = regexp.MustCompile(`[A-Za-z_:][A-Za-z0-9_:]*`)
 
-// dropUnread returns the rules of Prometheus that keep only the metrics that a rule file, a dashboard or a command names.
+// dropUnread returns metric_relabel_configs that keep only the metrics that a rule file, a dashboard or a command reads.
 func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 	dashboards, err := readFiles(dashboardjson.Files())
 	if err != nil {
@@ -50,7 +51,7 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 			keep = append(keep, name)
 		}
 	}
-	for name := range named { // of the libraries, which have no list
+	for name := range named { // ExportedNames lacks the metrics that the Prometheus client library exports
 		if strings.HasPrefix(name, "go_") || strings.HasPrefix(name, "process_") || name == "quorate_build_info" {
 			keep = append(keep, name)
 		}
@@ -61,7 +62,8 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 		{Source: []string{"__name__"}, Regex: strings.Join(slices.Compact(keep), "|"), Action: "keep"},
 		{Source: []string{"__name__", "le"}, Regex: metricname.CorosyncLinkProbeRTTSeconds + "_bucket;(?:" + finerBuckets + ")", Action: "drop"},
 	}
-	// The shipped rules and dashboards read these two only of nodes and storages.
+	// The shipped rules and dashboards read disk usage and size only for nodes and storages. Drop them for guests, unless a rule of the
+	// user may read them.
 	if !bytes.Contains(rules[alertconfig.OwnFile], []byte("pve_disk_")) {
 		all = append(all, relabelConfig{Source: []string{"__name__", "id"}, Regex: "pve_disk_(?:usage|size)_bytes;(?:qemu|lxc)/.+", Action: "drop"})
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 )
 
-// linkRunbooks makes rules or dashboards link to the exporter of the node that has them: that node runs whenever they are in use.
-// The links have its address, because a phone may not resolve its name.
+// linkRunbooks points the runbook links in rules or dashboards to the exporter of the node on which these files are installed, because that
+// node runs whenever they are in use. The links contain the node's IP address, because a phone may not resolve its name.
 func (c Config) linkRunbooks(files map[string][]byte, node string) {
 	all := slices.Concat(c.Nodes, c.Pagers)
 	i := slices.IndexFunc(all, func(n Node) bool { return n.Name == node })

@@ -14,19 +14,19 @@ import (
 )
 
 var (
-	// nonMetricParts matches the parts of an expression whose words are no metrics: strings, comments, labels and ranges.
+	// nonMetricParts match the parts of a PromQL expression that contain no metric names: strings, comments, labels and ranges.
 	nonMetricParts = []*regexp.Regexp{
 		regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`|#.*"),
 		regexp.MustCompile(`\{[^}]*\}|\[[^\]]*\]|(?i)\b(?:by|without|on|ignoring|group_left|group_right)\b(?:\s*\([^)]*\))?`),
 	}
 	wordOrCall = regexp.MustCompile(`\b[A-Za-z_][\w:]*(?:\s*\()?`)
 	keyword    = regexp.MustCompile(`^(?i:and|or|unless|bool|offset|atan2|inf|nan)$`)
-	// unlistedMetric matches the metrics of libraries and of Prometheus, which have no list.
+	// unlistedMetric matches the metrics of the client library and of Prometheus itself. They exist, although ExportedNames lacks them.
 	unlistedMetric = regexp.MustCompile(`^(?:go_|process_|scrape_|prometheus_|quorate_build_info$|ALERTS$|ALERTS_FOR_STATE$)`)
 )
 
-// MetricsIn returns the metrics that an expression names. It does not use the parser of Prometheus, which would add much of
-// Prometheus to the program.
+// MetricsIn returns the metric names in a PromQL expression. It uses regular expressions, because importing the PromQL parser would link
+// much of Prometheus into the program.
 func MetricsIn(expr string) (names []string) {
 	for _, part := range nonMetricParts {
 		expr = part.ReplaceAllString(expr, " ")
@@ -48,14 +48,14 @@ func (c Config) UnknownMetrics() (warnings []string, err error) {
 	return warnings, err
 }
 
-// An UnknownMetric is one that a rule of the user reads, and that neither the exporter nor a rule makes.
+// An UnknownMetric is a metric that a rule of the user reads, and that neither the exporter exports nor a rule records.
 type UnknownMetric struct {
 	Name       string
-	Line       int    // of the rule
-	Suggestion string // a space and a similar name in brackets, or ""
+	Line       int    // the line of the rule's expression in the user's file
+	Suggestion string // " (did you mean NAME?)", or ""
 }
 
-// ListUnknownMetrics returns them in the order of the user's rules.
+// ListUnknownMetrics returns the unknown metrics in the user's rules, in the order of these rules.
 func (c Config) ListUnknownMetrics() (unknown []UnknownMetric, err error) {
 	own := c.Alerts.OwnRules()
 	if len(own) == 0 {
@@ -105,7 +105,7 @@ func (c Config) knownMetrics(own []alertconfig.OwnRule) ([]string, error) {
 	return slices.Compact(known), nil
 }
 
-// similarMetric returns a suggestion in brackets, or "".
+// similarMetric returns " (did you mean NAME?)" with the known metric that is closest to name, or "" if none is close.
 func similarMetric(name string, known []string) (suggestion string) {
 	const maxDistance = 3
 	least := maxDistance + 1

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/packaging"
 )
 
-// sharedMetricCopies is the number of nodes from which a pager stores what all nodes have in common, beside its own node.
+// sharedMetricCopies is the number of nodes from which a pager scrapes the cluster-wide metrics, which are the same on all nodes. The pager
+// also scrapes them from its own node.
 const sharedMetricCopies = 3
 
 type scrapeConfig struct {
@@ -89,7 +90,7 @@ func credentialPath(name string) string {
 	return "/run/credentials/" + pager.PrometheusUnit + "/" + name
 }
 
-// prometheus returns prometheus.yml. rules are the rule files, whose metrics it keeps.
+// prometheus returns prometheus.yml. rules are the pager's rule files: if limits.Lean is set, the metrics that they read are not dropped.
 func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([]byte, error) {
 	var shipped struct {
 		Global  map[string]string `yaml:"global"`
@@ -138,8 +139,8 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 	return marshal(doc)
 }
 
-// exporterJob returns a job of the shipped configuration for this cluster. The exporter beside Prometheus sends all its copies: it
-// answers also if the network does not work.
+// exporterJob adapts a scrape job of the example configuration to this cluster. The exporter on the pager's own node always sends the
+// cluster-wide metrics, because it also answers when the network is down.
 func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig {
 	job.Static = nil
 	job.Files = []fileConfig{{Files: []string{TargetsFile}}}
@@ -168,7 +169,8 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 	case c.CA != "":
 		job.TLS = &tlsConfig{CA: CAFile, ServerName: secure.ServerName}
 	case slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.TLS }):
-		// The user's own certificate is for the name of a node, and often from a CA that only the user knows.
+		// The exporters have the user's own certificates, which cannot be verified: they are for node names while the targets are
+		// addresses, and they are often from a private CA.
 		job.TLS = &tlsConfig{Unverified: true}
 	}
 	if c.Password != "" {
@@ -177,7 +179,8 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 	return job
 }
 
-// pagerServiceJob scrapes a service of the pager. metrics is a regular expression for the names to keep, or "" for all.
+// pagerServiceJob returns the scrape job for one of the pager's own services. metrics is a regular expression for the metric names to keep,
+// or "" for all.
 func (c Config) pagerServiceJob(self Node, name string, port int, metrics string) scrapeConfig {
 	labels := map[string]string{"cluster": c.Cluster, "instance": self.Name}
 	job := scrapeConfig{Job: name, Static: []staticConfig{{Targets: []string{pager.Local(port)}, Labels: labels}}}
@@ -187,7 +190,8 @@ func (c Config) pagerServiceJob(self Node, name string, port int, metrics string
 	return job
 }
 
-// remoteWrite uses no external labels: they would be on the alerts too, and Alertmanager would send those of each pager.
+// remoteWrite returns the remote_write entry. It adds the labels for the cluster and the replica by relabeling. As external labels they
+// would be on the alerts too, and Alertmanager would send an alert once for each pager.
 func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 	var r remoteWriteConfig
 	u, err := url.Parse(c.Settings.RemoteWrite)
@@ -206,7 +210,7 @@ func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 		r.Labels = append(r.Labels, relabelConfig{Target: c.Settings.ReplicaLabel, Replacement: literal.Replace(self.Name)})
 	}
 
-	// While the store is down, Prometheus would start up to 200 queues, and take the memory of the alerts.
+	// While the remote store is down, Prometheus would start up to 200 shards by default, and use up the memory that the alerts need.
 	r.Queue.MaxShards = 4
 	r.Queue.Batch = 2000
 	r.Queue.Capacity = 4000

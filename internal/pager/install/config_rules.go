@@ -23,7 +23,7 @@ func (c Config) ruleFiles(limits Limits) (map[string][]byte, error) {
 	return c.Alerts.Apply(rulegen.DefaultNames(), map[string][]byte{"pager.yaml": pagerRules, "pager-facts.yaml": facts})
 }
 
-// factRules returns recording rules with what the installation knows, for the alerts about the pager.
+// factRules returns recording rules with constants that the alerts about the pager need: its memory limit, and the nodes that have a pager.
 func (c Config) factRules(limits Limits) ([]byte, error) {
 	group := alerts.Group{Name: "quorate-pager-facts", Interval: "15s", Rules: []alerts.Rule{{
 		Record: "quorate:pager_memory_limit:bytes", Expr: fmt.Sprintf("vector(%d)", limits.Memory), Labels: map[string]string{"cluster": c.Cluster},

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/internal/pager/relay"
 )
 
-// service returns a unit that can write only to its own directory, and that systemd always restarts. It does not start without the
-// program: a pager that cannot send must not count as one.
+// service returns a systemd unit that can write only to its own directories, and that is always restarted. more are further lines of its
+// [Service] section. The unit does not start if the quorate program is missing, because a pager that cannot send must not count as running.
 func (c Config) service(about string, memory string, more ...string) []byte {
 	return []byte(pager.FileHeader + `[Unit]
 Description=Quorate pager: ` + about + `
@@ -42,8 +42,9 @@ WantedBy=multi-user.target
 `)
 }
 
-// A query that is too large must fail, and not end the Prometheus that evaluates the alerts. The default limits are 50 million
-// samples in each of 20 queries. The rules wait in the same queue as all other queries, so these must also end soon.
+// queryLimits, together with --query.max-samples, make a query fail before it uses up the memory of the Prometheus that evaluates the
+// alerts. The defaults allow 20 concurrent queries of 50 million samples each. The timeout is short because rule evaluations wait in the
+// same queue as all other queries.
 const queryLimits = " --query.max-concurrency=8 --query.timeout=15s"
 
 func (c Config) prometheusService(limits Limits) []byte {
@@ -59,9 +60,9 @@ func (c Config) prometheusService(limits Limits) []byte {
 		"ExecStart=/usr/bin/prometheus --config.file="+pager.Dir+"/prometheus.yml --web.listen-address="+pager.Local(pager.PrometheusPort)+
 			" --storage.tsdb.path=/var/lib/quorate-prometheus"+
 			fmt.Sprintf(" --storage.tsdb.retention.time=%s --storage.tsdb.retention.size=%dMB", limits.Retention, limits.Disk/mebibyte)+
-			// By default, an alert with a "for" below 10 minutes begins again after a restart, and Alertmanager reports its end.
+			// By default, a restart makes each alert with a "for" below 10 minutes pending again, and Alertmanager reports it as resolved.
 			" --rules.alert.for-grace-period=0s"+
-			// A remote store that is down must not delay a restart, in which no alert is evaluated.
+			// No alert is evaluated during a restart, so Prometheus must not wait long for a remote store that is down.
 			" --storage.remote.flush-deadline=5s"+
 			fmt.Sprintf(" --query.max-samples=%d", memory*samplesPerGibibyte/1024)+queryLimits,
 		"ExecReload=/bin/kill -HUP $MAINPID")
@@ -71,7 +72,8 @@ func (c Config) prometheusService(limits Limits) []byte {
 	return bytes.Replace(unit, []byte("\nWants="), []byte("\nWants="+pager.TargetsUnit+" "), 1)
 }
 
-// targetsService runs as root, because only root and the web server may read /etc/pve.
+// targetsService returns the unit that keeps TargetsFile up to date. It runs as root, because only root and the group www-data may read
+// /etc/pve.
 func (c Config) targetsService() []byte {
 	return []byte(pager.FileHeader + `[Unit]
 Description=Quorate pager: list of the nodes for Prometheus
@@ -99,13 +101,14 @@ ExecStart=` + c.Program + ` pager targets
 }
 
 func (c Config) alertmanagerService(self Node) []byte {
-	gossip := " --cluster.listen-address=" // alone
+	gossip := " --cluster.listen-address=" // an empty address switches clustering off, for a single pager
 	if len(c.Pagers) > 1 {
 		gossip += netip.AddrPortFrom(self.Addr, pager.GossipPort).String()
-		// A busy node may answer late. The others would take it for dead, and send the same message.
+		// A busy node may answer a probe late. With the default timeout, the other Alertmanagers would take it for dead, and send its
+		// messages too.
 		gossip += " --cluster.probe-timeout=2s --cluster.probe-interval=3s"
-		// After a message, Alertmanager sends a note to the others by UDP. If there are many at once, 1 % of the notes do
-		// not arrive, and another pager would send the message again. So they also compare all notes by TCP.
+		// After it has sent a message, Alertmanager gossips the entry of its notification log by UDP. In a burst, 1 % of these entries do
+		// not arrive, and another pager would send the message again. So the Alertmanagers also exchange the whole log by TCP every 5 s.
 		gossip += " --cluster.pushpull-interval=5s"
 		for _, p := range c.Pagers {
 			if p.Name != self.Name {
@@ -143,7 +146,7 @@ func (c Config) relayService() []byte {
 	return c.service("relay that sends the messages of Alertmanager", "128M", settings...)
 }
 
-// exportersCredential returns the setting of a unit that logs in to the exporters, if they need that.
+// exportersCredential returns the line of a unit that loads the password for the exporters, or nil if they need no login.
 func (c Config) exportersCredential() []string {
 	if c.Password == "" {
 		return nil

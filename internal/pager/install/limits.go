@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// The series that a pager stores, for each part of a cluster. A node counts with ten disks and OSDs. `make bench` shows the real
-// number.
+// seriesPer is the estimated number of series that a pager stores for each node, corosync link and guest. A node is assumed to have ten
+// disks and OSDs. `make bench` measures the real numbers.
 type seriesPer struct{ node, link, guest int }
 
 func allSeries() seriesPer  { return seriesPer{node: 1900, link: 32, guest: 105} }
@@ -26,33 +26,35 @@ func (per seriesPer) of(nodes, guests int) int {
 }
 
 const (
-	// leanSeriesThreshold is the number of series above which a pager stores only what is read.
+	// leanSeriesThreshold is the number of series above which a pager stores only the series that rules, dashboards and commands read.
 	leanSeriesThreshold = 30000
 
 	defaultRetention = model.Duration(30 * 24 * time.Hour)
-	// A series has 5,760 samples a day. In a block, with its part of the index, a sample takes about 1 byte.
+	// A series has 5,760 samples a day. In a TSDB block, a sample takes about 1 byte, including its share of the index.
 	bytesPerSeriesAndDay = 5760
-	// The write-ahead log has the last 3 hours with 5 bytes a sample, and counts towards the limit.
+	// The write-ahead log holds the last 3 hours (720 samples of 5 bytes for each series), and counts towards the disk limit.
 	logBytesPerSeries = 720 * 5
 
-	// The memory limit is more than twice of what Prometheus needs without queries, so the cluster can grow.
+	// The memory limit is baseMemory plus memoryPerSeries for each series. That is more than twice what Prometheus needs without queries,
+	// so the cluster can grow.
 	baseMemory      = 256 * mebibyte
 	memoryPerSeries = 10 << 10
-	// samplesPerGibibyte limits a query. Eight queries of this size take a third of the memory.
+	// samplesPerGibibyte is the number of samples that one query may load, for each GiB of the memory limit. Eight concurrent queries of
+	// this size take a third of the memory.
 	samplesPerGibibyte = 2_500_000
 )
 
 // A Disk is the file system of a node that has the data of Prometheus. All numbers are bytes. The zero value is an unknown disk.
 type Disk struct {
 	Free  int64
-	Used  int64 // by Prometheus
-	Limit int64 // in the installed unit of Prometheus
+	Used  int64 // by the data of Prometheus
+	Limit int64 // the disk limit in the installed unit of Prometheus; 0 if there is none
 }
 
-// Limits are those of the Prometheus on one node.
+// Limits are the resource limits of the Prometheus on one node.
 type Limits struct {
-	Lean      bool // only series that are read
-	Series    int  // estimated
+	Lean      bool // store only the series that rules, dashboards and commands read
+	Series    int  // the estimated number of series
 	Retention model.Duration
 	Disk      int64 // bytes
 	Memory    int64 // bytes
@@ -85,12 +87,14 @@ func (c Config) Limits(disk Disk) Limits {
 	return l
 }
 
+// bytesFor returns the estimated disk space that the data of a duration takes.
 func (l Limits) bytesFor(d time.Duration) int64 {
 	return int64(float64(l.Series) * (logBytesPerSeries + bytesPerSeriesAndDay*d.Hours()/24))
 }
 
-// limitFor returns a limit for some data, of at most a quarter of the room. It is a power of two, so that each run of setup does not
-// find another one. It is not below the installed limit while that is safe, because Prometheus would delete data.
+// limitFor returns a disk limit for needed bytes of data, but at most a quarter of the space that is available to Prometheus. The limit is
+// a power of two, so that small changes of the free space do not change it at each run of setup. A higher limit that is already installed
+// stays as long as it fits, because lowering it would delete data.
 func (d Disk) limitFor(needed int64) int64 {
 	limit := max(gibibyte, powerOfTwoAbove(needed))
 	if d == (Disk{}) {
@@ -109,10 +113,10 @@ func (d Disk) limitFor(needed int64) int64 {
 // powerOfTwoAbove returns the smallest power of two that is greater than n.
 func powerOfTwoAbove(n int64) int64 { return 1 << bits.Len64(uint64(n)) }
 
-// Fits reports whether data up to a limit leaves half of the free space.
+// Fits reports whether at least half of the free space remains if the data grows to limit. It is true for an unknown disk.
 func (d Disk) Fits(limit int64) bool { return d == (Disk{}) || limit-d.Used <= d.Free/2 }
 
-// Kept returns the estimated time for which the pager has data.
+// Kept returns for how long the pager is expected to keep data: the retention, or less if the disk limit is reached first.
 func (l Limits) Kept() time.Duration {
 	diskPerSeries := float64(l.Disk) / float64(max(l.Series, 1))
 	days := (diskPerSeries - logBytesPerSeries) / bytesPerSeriesAndDay
@@ -131,13 +135,13 @@ func (l Limits) String() string {
 
 var diskFlag = regexp.MustCompile(`--storage\.tsdb\.retention\.size=(\d+)([MG])B`)
 
-// InstalledDiskLimit returns the limit in a unit of Prometheus, or 0.
+// InstalledDiskLimit returns the disk limit in bytes from the text of a Prometheus unit, or 0 if it has none.
 func InstalledDiskLimit(unit string) int64 {
 	found := diskFlag.FindStringSubmatch(unit)
 	if found == nil {
 		return 0
 	}
-	n, _ := strconv.ParseInt(found[1], 10, 32) // the largest value if there are too many digits
+	n, _ := strconv.ParseInt(found[1], 10, 32) // on overflow, ParseInt returns the largest value
 	if found[2] == "G" {
 		return n * gibibyte
 	}
@@ -150,7 +154,7 @@ type HistoryNeed struct {
 	Needs time.Duration
 }
 
-// HistoryNeeds returns the alerts that compare with earlier days, the longest first. The others fire with 25 hours of history.
+// HistoryNeeds returns the alerts that compare with earlier days, longest need first. For all other alerts, 25 hours of data are enough.
 func HistoryNeeds() []HistoryNeed {
 	const day = 24 * time.Hour
 	return []HistoryNeed{
@@ -159,7 +163,7 @@ func HistoryNeeds() []HistoryNeed {
 	}
 }
 
-// Lacking returns the alerts that need more history than some time.
+// Lacking returns the alerts that cannot work if Prometheus has data only for the duration history.
 func Lacking(history time.Duration) (alerts []string) {
 	for _, n := range HistoryNeeds() {
 		if n.Needs > history {

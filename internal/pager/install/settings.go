@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// SettingsFile has the Settings of a cluster. It is in /etc/pve, so a new pager gets them also if all old ones are lost.
+// SettingsFile stores the Settings of a cluster. It is in /etc/pve, so the settings survive the loss of all nodes with a pager.
 const SettingsFile = "/etc/pve/priv/quorate-pager.json"
 
 // Settings are what the user has chosen with flags of `quorate pager install`. A zero value leaves the choice to Quorate.
@@ -22,7 +22,7 @@ type Settings struct {
 	MemoryLimit   int64          `json:"memoryLimit,omitempty"` // bytes
 	KeepAllSeries bool           `json:"keepAllSeries,omitempty"`
 	RemoteWrite   string         `json:"remoteWrite,omitempty"`  // URL, which can have a user and a password
-	ReplicaLabel  string         `json:"replicaLabel,omitempty"` // gets the name of the pager's node in the remote store
+	ReplicaLabel  string         `json:"replicaLabel,omitempty"` // for remote write: the label whose value is the pager's node
 }
 
 const settingsVersion = 1
@@ -46,11 +46,11 @@ func ParseSettings(text string) (Settings, error) {
 
 // Text returns the content of SettingsFile.
 func (s Settings) Text() []byte {
-	text, _ := json.MarshalIndent(storedSettings{settingsVersion, s}, "", "  ") // all types have a JSON form
+	text, _ := json.MarshalIndent(storedSettings{settingsVersion, s}, "", "  ") // cannot fail for these types
 	return append(text, '\n')
 }
 
-// Secrets returns what no output may show.
+// Secrets returns the parts of the settings that must not appear in any output: the password for remote write, alone and with its user.
 func (s Settings) Secrets() []string {
 	u, err := url.Parse(s.RemoteWrite)
 	if err != nil || u.User == nil {
@@ -76,7 +76,7 @@ const (
 	minMemoryLimit = 256 * mebibyte
 )
 
-// With returns the settings after some flags. read reads a file on the machine of the user.
+// With returns the settings with the flags applied. read reads a file on the user's machine; --remote-write can name such a file.
 func (s Settings) With(f SettingFlags, read func(path string) ([]byte, error)) (_ Settings, err error) {
 	switch f.Retention {
 	case "":
@@ -123,7 +123,8 @@ func (s Settings) With(f SettingFlags, read func(path string) ([]byte, error)) (
 	return s, nil
 }
 
-// parseLimit reads a size such as 2G, 2GB or 1.5GiB. All mean powers of 1024, as for systemd and Prometheus.
+// parseLimit returns the bytes of a size such as 2G, 2GB or 1.5GiB. All units are powers of 1024, as in systemd and Prometheus. An empty
+// text gives stored, and "auto" gives 0.
 func parseLimit(flag, text string, stored, least int64) (int64, error) {
 	switch text {
 	case "":

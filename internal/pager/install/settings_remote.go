@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// parseRemoteWrite returns a URL that is given, or is in a file. Errors do not quote it.
+// parseRemoteWrite returns the URL for remote write. given is either the URL itself, or the name of a file that contains it. Errors do not
+// quote the URL, because it can contain a password.
 func parseRemoteWrite(given string, read func(string) ([]byte, error)) (string, error) {
 	if strings.Contains(given, "://") {
 		u, err := parseStoreURL(given)
@@ -50,7 +51,8 @@ var (
 	textAndURL   = regexp.MustCompile(`^[^/]+https?://`)
 )
 
-// readStoreLine returns the URL after one more line of the file. address is the result of the lines before.
+// readStoreLine reads one line of the file with the URL for remote write. address is the URL from the earlier lines, or "". The result is
+// the URL including this line, which can be the URL itself, a password for it, or empty.
 func readStoreLine(address, line string) (string, error) {
 	if found := passwordLine.FindStringSubmatch(line); found != nil {
 		return withPassword(address, found[1])
@@ -89,6 +91,7 @@ func withPassword(address, password string) (string, error) {
 	return u.String(), nil
 }
 
+// parseStoreURL parses the URL of the remote store, and explains the usual mistakes without quoting the URL.
 func parseStoreURL(address string) (*url.URL, error) {
 	const ownLine = ", or write `password: PASSWORD` in the next line of the file"
 	if cause := textfile.Cause(address); cause != "" {

@@ -29,11 +29,12 @@ const (
 
 // A target is an entry of TargetsFile.
 type target struct {
-	Addresses []string          `json:"targets"` // one
+	Addresses []string          `json:"targets"` // always exactly one
 	Labels    map[string]string `json:"labels"`
 }
 
-// newTarget uses the address, as names may not resolve when it matters. The rules take the name of the node from instance.
+// newTarget returns the target of a node. It uses the IP address, because DNS may be down in an outage. The name of the node goes into the
+// label instance, where the rules expect it.
 func (c Config) newTarget(n Node) target {
 	port := cmp.Or(n.Port, c.Exporter)
 	labels := map[string]string{"cluster": c.Cluster, "instance": net.JoinHostPort(n.Name, strconv.Itoa(port))}
@@ -50,18 +51,20 @@ func (t target) node() (name, port string) {
 
 type targets []target
 
+// targets returns the content of TargetsFile for the pager on the node self.
 func (c Config) targets(self Node) []byte {
 	var all targets
 	for _, n := range c.Nodes {
 		all = append(all, c.newTarget(n))
 	}
-	// A cluster file need not list all nodes. The service would add the others again.
+	// The user's cluster file need not list all nodes. Add the other members here, as the Follower would; otherwise each run of setup would
+	// remove them from the file again.
 	return all.withNewMembers(self.Name, c.Members).text()
 }
 
 func (all targets) text() []byte {
 	sorted := slices.SortedFunc(slices.Values(all), func(a, b target) int { return cmp.Compare(a.Labels["instance"], b.Labels["instance"]) })
-	text, _ := json.MarshalIndent(sorted, "", "  ") // there are only texts
+	text, _ := json.MarshalIndent(sorted, "", "  ") // cannot fail for strings
 	return append(text, '\n')
 }
 
@@ -74,8 +77,8 @@ func (all targets) find(node string) (target, bool) {
 	return target{}, false
 }
 
-// withNewMembers adds the members that have no target, with the port and the scheme of the pager's own node. A node has no address before
-// it has been online.
+// withNewMembers adds a target for each member that has none, with the port and the scheme of the pager's own node self. It skips a member
+// without an IP address; Proxmox VE lists none for a node that has not been online yet.
 func (all targets) withNewMembers(self string, m pve.Members) targets {
 	own, ok := all.find(self)
 	if !ok {
@@ -94,8 +97,8 @@ func (all targets) withNewMembers(self string, m pve.Members) targets {
 	return all
 }
 
-// follow returns the targets for the members of the cluster. Only a node with quorum knows them. A node that has left the cluster
-// keeps its targets, because a pager without any would end all alerts.
+// follow returns the targets for the current members of the cluster. It changes nothing unless the pager's node is a member with quorum:
+// only then is the list of members reliable. So a node that has left the cluster keeps its targets; without any, all its alerts would end.
 func (all targets) follow(m pve.Members) targets {
 	_, hasOwnTarget := all.find(m.Node)
 	selfIsMember, _ := m.Has(m.Node)
@@ -140,6 +143,7 @@ func (f Follower) Run(ctx context.Context) {
 	}
 }
 
+// update rewrites the file if its targets do not match the members m.
 func (f Follower) update(m pve.Members) error {
 	text, err := os.ReadFile(f.File)
 	if err != nil {

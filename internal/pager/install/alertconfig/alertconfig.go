@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
-// Path is the file of a cluster. It is in /etc/pve, so each node has it, and no upgrade changes it.
+// Path is the file with the user's changes for a cluster. It is in /etc/pve, so each node has it, and no upgrade changes it.
 const Path = "/etc/pve/quorate-alerts.yaml"
 
 // MaxSize is the limit of pmxcfs for a file, in bytes.
@@ -25,7 +25,7 @@ const MaxSize = 1 << 20
 // A Config is the content of the file. The zero value changes nothing.
 type Config struct {
 	changes []change
-	groups  *yaml.Node // of the user's own rules; nil if there are none
+	groups  *yaml.Node // the groups with the user's own rules; nil if there are none
 	own     []OwnRule
 }
 
@@ -33,24 +33,25 @@ type Config struct {
 type OwnRule struct {
 	Record string // "" for an alert
 	Expr   string
-	Line   int // of Expr
+	Line   int // the line of Expr in the file
 }
 
-// A change is about all rules of one alert.
+// A change has the user's settings for one alert. It applies to all rules with the name of that alert.
 type change struct {
 	alert       string
 	line        int
 	off         bool
 	threshold   *float64
-	forDuration string            // the new "for"
-	labels      map[string]string // also a new severity
+	forDuration string            // the new value of "for"; "" keeps it
+	labels      map[string]string // the labels to set, including severity
 }
 
 func errorAt(line int, format string, args ...any) error {
 	return fmt.Errorf("%s, line %d: %s", Path, line, fmt.Sprintf(format, args...))
 }
 
-// Parse reads the file. Apply checks the names of the alerts, and only Prometheus can check the user's expressions.
+// Parse reads the file. It does not check the names of the alerts, which Apply does, or the user's expressions, which only Prometheus can
+// check.
 func Parse(data []byte) (c Config, err error) {
 	if len(data) > MaxSize {
 		return c, fmt.Errorf("%s is larger than 1 MiB", Path)
@@ -82,7 +83,8 @@ func Parse(data []byte) (c Config, err error) {
 	return c, err
 }
 
-// eachKey calls read for each entry of a mapping that has a value.
+// eachKey calls read for each entry of a mapping, and refuses repeated keys. It skips the sections alerts: and groups: if they are empty.
+// expected describes the mapping for the error if the node is not one.
 func eachKey(mapping *yaml.Node, expected string, read func(key, value *yaml.Node) error) error {
 	if slip := yamlfile.MissingSpace(mapping); slip != nil {
 		return errorAt(slip.Line, "%s", slip.Text)
@@ -118,6 +120,7 @@ func unknownKey(key *yaml.Node, known string) error {
 	return errorAt(key.Line, "unknown key %.40q: check its indentation, or use one of %s", key.Value, known)
 }
 
+// readChange reads the settings of one alert in the section alerts:.
 func (c *Config) readChange(name, settings *yaml.Node) error {
 	one := change{alert: name.Value, line: name.Line, labels: map[string]string{}}
 	const keys = "enabled, threshold, for, severity, labels"
@@ -169,7 +172,7 @@ func (c *change) readLabel(name, value *yaml.Node) error {
 	return nil
 }
 
-// readGroups checks what Prometheus does not: Alertmanager chooses the receiver by the label severity.
+// readGroups reads the section groups:, which has the user's own rules in the format of a Prometheus rule file.
 func (c *Config) readGroups(groups *yaml.Node) error {
 	if groups.Kind != yaml.SequenceNode {
 		return errorAt(groups.Line, "groups: expected a list of rule groups, as in a rule file of Prometheus")
@@ -214,7 +217,8 @@ func (c *Config) readRule(node yaml.Node) error {
 	return nil
 }
 
-// missingSpaceInRule finds KEY:VALUE as the only label or annotation, which is valid YAML.
+// missingSpaceInRule finds a missing space after a colon in a rule, its labels or its annotations. The YAML parser reports no error if
+// KEY:VALUE is the only entry: it reads that as a string.
 func missingSpaceInRule(rule yaml.Node) *yamlfile.Error {
 	var parts struct{ Labels, Annotations yaml.Node }
 	if rule.Decode(&parts) != nil {

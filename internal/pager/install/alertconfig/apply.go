@@ -25,10 +25,10 @@ type ruleFile struct {
 	Groups []alerts.Group `yaml:"groups"`
 }
 
-// Apply returns the rule files by name: the shipped ones for these names, the pager's own files, and OwnFile. They have the changes
-// and the first steps.
+// Apply returns all rule files by file name, with the user's changes and with the annotation first_step. These are the shipped rules for
+// the job and metric names in names, the files in pagerFiles, and OwnFile.
 //
-// An alert that is switched off is removed, so Alertmanager no longer suppresses other alerts for it.
+// An alert that is switched off is removed, so it cannot inhibit other alerts in Alertmanager.
 func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[string][]byte, error) {
 	files, err := shippedFiles(names)
 	if err != nil {
@@ -56,7 +56,7 @@ func shippedFiles(names rulegen.Names) (map[string][]byte, error) {
 	return rulegen.Generate(rulegen.Settings{Names: names})
 }
 
-// applyChanges replaces the files to which a change applies.
+// applyChanges checks the user's changes, and replaces each entry of files that they affect.
 func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pagerFiles map[string][]byte) error {
 	parsed := map[string]ruleFile{}
 	for name, text := range files {
@@ -100,10 +100,12 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 	return c.changeLabels(files)
 }
 
-// Causes are the alerts whose faults the other rules leave out, whether or not the alert exists.
+// Causes returns the alerts that must not be switched off. The other rules do not fire for the faults that these alerts report, so without
+// them such a fault would cause no message at all.
 func Causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachable", "NodeDown"} }
 
-// checkNames refuses alerts that do not exist. Those without the label subject make the pager work, and cannot be changed.
+// checkNames refuses changes to alerts that do not exist, and changes that would break the alerting. Alerts without the label subject are
+// part of the pager's own machinery, and cannot be changed at all.
 func (c Config) checkNames(files map[string]ruleFile) error {
 	subjects := map[string]string{}
 	for _, f := range files {
@@ -142,7 +144,7 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 	return nil
 }
 
-// edit changes the alerts of a file that is not generated.
+// edit applies the changes to a hand-written rule file: it removes the alerts that are switched off, and sets "for".
 func (f ruleFile) edit(changes map[string]rulegen.Change) (changed bool) {
 	for i, g := range f.Groups {
 		var kept []alerts.Rule
@@ -174,7 +176,7 @@ func marshal[T any](file T) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// RenameInOwnRules returns the config with the result of rename in place of each expression of the user.
+// RenameInOwnRules returns a copy of the config in which rename is applied to the expression of each of the user's own rules.
 func (c Config) RenameInOwnRules(rename func(expr string) string) Config {
 	if c.groups != nil {
 		c.groups = withExpressions(c.groups, rename)
@@ -182,7 +184,7 @@ func (c Config) RenameInOwnRules(rename func(expr string) string) Config {
 	return c
 }
 
-// withExpressions returns a copy of a node, in which each value of a key expr is renamed.
+// withExpressions returns a deep copy of a YAML node, with rename applied to the value of each key expr.
 func withExpressions(n *yaml.Node, rename func(string) string) *yaml.Node {
 	changed := *n
 	changed.Content = nil

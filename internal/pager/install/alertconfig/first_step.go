@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/docs/runbooks"
 )
 
-// withFirstSteps returns a shipped rule file in which each alert with a runbook has the annotation first_step. It edits the text,
-// which is quicker than to parse it.
+// withFirstSteps adds the annotation first_step, which is the first step of the runbook, to each alert of a shipped rule file that has a
+// runbook. It edits the text line by line, which is faster than parsing the YAML.
 func withFirstSteps(file []byte) []byte {
 	var out []byte
 	step := ""
@@ -24,8 +24,9 @@ func withFirstSteps(file []byte) []byte {
 	return out
 }
 
-// withLabelTemplates replaces the placeholders in the commands of a first step by templates, as far as the labels of its alert have them.
-// The same placeholder can be about another subject, such as the node in maintenance mode for a guest that HA cannot move.
+// withLabelTemplates replaces placeholders such as VMID or NODE in the first step of an alert by templates that print the alert's labels.
+// It lists the alerts by name, because a placeholder does not always mean the alert's own subject. For a guest that HA cannot move, for
+// example, NODE is the node in maintenance mode.
 func withLabelTemplates(alert, step string) string {
 	const (
 		vmid     = `{{ or $labels.vmid $labels.id "VMID" | reReplaceAll ".*/" "" }}`

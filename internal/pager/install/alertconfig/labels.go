@@ -17,17 +17,18 @@ import (
 var (
 	labelName  = lazyregexp.New(`^[a-zA-Z][a-zA-Z0-9_]{0,62}$`)
 	labelValue = lazyregexp.New(`^[^\pC{}]{1,200}$`)
-	// labelUse matches where a rule file names labels: in a list, a matcher, a template or label_replace, or as a key.
+	// labelUse matches the places where a rule file names labels: a list such as by (...), a matcher, a template, an argument of
+	// label_replace, or a YAML key.
 	labelUse = lazyregexp.New(`\b(?:by|on|without|ignoring|group_left|group_right) ?\(([\w, ]+)\)|(\w+)(?:=|=~|!=|!~)["%]|[lL]abels\.(\w+)|"(\w+)", "|(?m)^ {10}(\w+): `)
 	word     = lazyregexp.New(`\w+`)
 )
 
-// droppedLabelsPrefix begins the list in a rule that makes the labels of an alert from the series ALERTS. The list must have each label
-// that the rule of the alert adds. Otherwise that rule gets its subject twice, and fails.
+// droppedLabelsPrefix is the start of the "without" list in a recording rule that reads the series ALERTS and feeds an alert again. The
+// list must have each label that the alert's rule adds. Otherwise the alert's rule gets two series for one subject, and fails.
 const droppedLabelsPrefix = "without (alertstate"
 
-// CheckSeverity refuses a severity that a user cannot give to an alert. An alert with the severity info would still suppress others, and
-// the dashboards and `quorate status` would not show one with an unknown severity.
+// CheckSeverity accepts only critical and warning as the severity that a user gives to an alert. An alert with the severity info would send
+// nothing but still inhibit others, and the dashboards and `quorate status` would not show an alert with an unknown severity.
 func CheckSeverity(severity string) error {
 	if severity != "critical" && severity != "warning" {
 		return fmt.Errorf("severity %.20q: expected critical or warning", severity)
@@ -53,7 +54,8 @@ func CheckLabel(name, value string) error {
 	return err
 }
 
-// rulesUseLabel applies labelUse only to the lines that have the name, because it is slow on the whole text.
+// rulesUseLabel reports whether the shipped rules use a label. It applies labelUse only to the lines that contain the name, because that
+// regular expression is slow on the whole text.
 func rulesUseLabel(name string) (bool, error) {
 	files, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
 	for _, text := range files {
@@ -85,7 +87,8 @@ func (c Config) changeLabels(files map[string][]byte) error {
 	return EditAlerts(files, func(r *alerts.Rule) { maps.Copy(r.Labels, labels[r.Alert]) })
 }
 
-// EditAlerts changes the labels or annotations of each alert in rule files, except in OwnFile.
+// EditAlerts calls edit for each alert in the rule files, except in OwnFile, and stores the result in files. edit may change labels and
+// annotations.
 func EditAlerts(files map[string][]byte, edit func(*alerts.Rule)) error {
 	added := map[string]bool{}
 	for name, text := range files {
