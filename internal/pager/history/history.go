@@ -1,8 +1,3 @@
-// Package history finds out from Prometheus what has happened in a cluster: outages of nodes, links, Ceph and guests, failovers,
-// migrations, failed tasks, and the alerts with their messages. It needs the recording rules of package alerts.
-//
-// A pager has no data while its node is off, and only a part while it is cut off. So the period is divided into segments, each of
-// which is read from the pager with the best view. The events are made from the joined series.
 package history
 
 import (

@@ -1,5 +1,3 @@
-// Package install makes the files of a pager: the configuration of Prometheus and Alertmanager, the rules and the units, from the
-// settings and the size of the cluster. Its Follower keeps the list of targets equal to the nodes of the cluster.
 package install
 
 import (

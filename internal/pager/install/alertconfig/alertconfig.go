@@ -1,5 +1,3 @@
-// Package alertconfig reads the file in which users switch alerts off, change their limits and labels, and add rules, and applies it to the
-// shipped rules.
 package alertconfig
 
 import (

@@ -1,0 +1,27 @@
+// Package history finds out from Prometheus what has happened in a cluster: outages of nodes, links, Ceph and guests, failovers,
+// migrations, failed tasks, and the alerts with their messages. It needs the recording rules of package alerts.
+//
+// The input is a period, and one or more pagers. A pager is the Prometheus, Alertmanager and relay that Quorate installs on a node; the
+// user's own Prometheus can take its place. The output is a sorted list of [Event]. [Read] and [ReadAll] serve `quorate history`.
+// [Recent] serves the status page: it caches the last 24 hours, and adds charts and current values.
+//
+// A pager has no data while its node is off, and only a part while it is cut off. So the period is divided into segments, each of
+// which is read from the pager that saw most of the cluster. The events are made from the joined series.
+//
+// The caller owns the goroutine of a read. A read queries the pagers in parallel, and probes a pager in the background while a query to
+// it runs. These goroutines end with the query.
+//
+// The package uses these words:
+//   - step: the resolution of the range queries. It is 15 s, or more for a period of over eight days.
+//   - span: an uninterrupted time in which one series had a value.
+//   - run: a span in which that value was constant.
+//   - segment: a part of the period that is read from one pager.
+//   - view: how much of the cluster a pager sees. Quorum counts most, then the number of exporters that answer.
+//   - block: 120 steps. Guests are first read by block, and by step only where something has changed.
+//   - steady period: a time in which a recording rule saw no change, so that only its first step is read.
+//   - gap: a time without data.
+//   - outage: a time in which a node was not in the cluster. The node need not have been off.
+//   - loss: an outage or a time without quorum, with the start that the exporters have recorded.
+//   - absence: a time in which a guest did not run.
+//   - effect: an event that the loss of a node explains. It is listed below that loss.
+package history
