@@ -37,7 +37,8 @@ func (b *builder) bootsOf(node span) (all []seenBoot) {
 		if s.to.After(all[i].last) {
 			all[i].last = s.to
 		}
-		if reason := bootreason.Code(s.label("reason")); reason != bootreason.Unknown { // the reason is unknown until the exporter can read the journal
+		// The reason is unknown until the exporter can read the journal.
+		if reason := bootreason.Code(s.label("reason")); reason != bootreason.Unknown {
 			all[i].reason = reason
 		}
 	}

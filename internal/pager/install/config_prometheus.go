@@ -204,8 +204,10 @@ func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 	}
 	r.URL = u.String()
 
-	literal := strings.NewReplacer("$", "$$")                                                // in a replacement, a single $ refers to a group of the regex
-	r.Labels = []relabelConfig{{Target: "cluster", Replacement: literal.Replace(c.Cluster)}} // some recorded series have no cluster
+	// In a replacement, a single $ refers to a group of the regex.
+	literal := strings.NewReplacer("$", "$$")
+	// Set the label cluster, because some recorded series lack it.
+	r.Labels = []relabelConfig{{Target: "cluster", Replacement: literal.Replace(c.Cluster)}}
 	if c.Settings.ReplicaLabel != "" {
 		r.Labels = append(r.Labels, relabelConfig{Target: c.Settings.ReplicaLabel, Replacement: literal.Replace(self.Name)})
 	}
