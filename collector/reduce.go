@@ -16,6 +16,9 @@ import (
 
 // A Reduction leaves series out of a scrape, to save space in a Prometheus that scrapes all nodes of the cluster. The zero value leaves out
 // nothing.
+//
+// Prometheus could drop these series itself, but it would still parse each one and keep it in a cache. The exporters also know the
+// members of the cluster, so another node replaces a lost one without a change in the configuration of Prometheus.
 type Reduction struct {
 	// Copies is the number of nodes that export the cluster-wide metrics, which are the same on each node. 0 means all nodes.
 	Copies int

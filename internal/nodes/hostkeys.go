@@ -84,6 +84,10 @@ type knownKeys struct {
 
 // readKnownKeys returns the keys that the files have for a host. alias is the option HostKeyAlias, or "". Like ssh(1), it ignores files
 // that do not exist and lines that it cannot parse.
+//
+// It does not use knownhosts.New of x/crypto. That function opens only local files, while the keys of a cluster are also read over SSH.
+// It also differs from ssh(1): it does not match "host*" with "host", or "*" with a port other than 22, and it accepts the key of a CA as
+// a host key.
 func readKnownKeys(files []string, h Host, alias string) *knownKeys {
 	k := &knownKeys{host: h, name: cmp.Or(alias, knownhosts.Normalize(h.SSH))}
 	address, _, _ := net.SplitHostPort(h.SSH)

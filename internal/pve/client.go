@@ -20,6 +20,11 @@ import (
 //
 // The library go-proxmox builds the requests and unpacks the replies. Its log is switched off, because it would contain passwords. The
 // library sends through our transport, which logs in, checks certificates, repeats reads and limits the size of replies.
+//
+// Most typed calls of go-proxmox do not fit. Its types for guests, HA, users and the cluster status lack fields, or fail if a number is
+// missing or has another form. Its types for configuration objects lose the properties that they do not know. Its method Version writes
+// to the client, so it is not safe for concurrent use. Its Task.Wait cannot use the clock of the tests. And provisioning and operations
+// must also work over SSH, with pvesh.
 type Client struct {
 	transport *transport
 	library   *proxmox.Client

@@ -3,6 +3,10 @@ package mimir
 // parts returns how each large group is split, by the name of the group. Recording rules that another rule compares with each other should
 // be in one group, so that their values are from the same evaluation. TestOnlyKnownValuesAreOld lists each value that the split makes a
 // rule read from another group.
+//
+// The split delays some alerts. CephNetworkDown ends 15 s later. NodeCorosyncDown, NodeNotBack, CephNetworkPartial, CephNetworkMTUWrong
+// and the NodeDown that waits 2 minutes begin and end 15 s later. DiskWearOut is a minute later. ClusterQuorumLost, and NodeDown for a
+// node whose guests are off, are not delayed.
 func parts() map[string][]part {
 	// Parts that read these rules need their own copies. With values from an earlier evaluation, the ports of a node that has just failed
 	// would count as removed, and their alerts would end.

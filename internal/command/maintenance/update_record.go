@@ -16,6 +16,8 @@ const UpdateFile = "/etc/pve/priv/quorate-rolling-update.json"
 // releaseFromRollingUpdate notes in UpdateFile that a person has begun or ended the maintenance of a node. An interrupted rolling update then no
 // longer treats the maintenance of that node as its own, and does not end it. An error is only a warning, so that a damaged file
 // prevents no maintenance.
+//
+// If a person ends the maintenance and begins it again with ha-manager, nothing is noted, and the update still treats it as its own.
 func releaseFromRollingUpdate(ctx context.Context, c *operation.Cluster, s cluster.State, node string) {
 	if err := editUpdateRecord(ctx, c, s, node); err != nil && ctx.Err() == nil {
 		c.Log("maintenance").Warning(node, "", "cannot check whether a rolling update has left this node unfinished: "+err.Error(), nil)

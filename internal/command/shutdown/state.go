@@ -136,6 +136,10 @@ func (s *savedState) addHA(h pve.HA) {
 
 // mayHaveRequested reports whether the current requested state of an HA resource may have been set by the shutdown or the start. If
 // not, a person has set it.
+//
+// The shutdown itself causes the states stopped and ignored. So if a person sets one of them before the start has restored the HA states,
+// the guest is started all the same. The state disabled is kept, unless the start is resetting that resource, or the fallback script
+// starts the guests.
 func (s savedState) mayHaveRequested(v pve.HAService) bool {
 	switch v.Requested {
 	case pve.HARequestDisabled:

@@ -1,5 +1,8 @@
 // Package relay turns the alerts of a pager into messages, and delivers them by mail, chat services and webhooks.
 //
+// Alertmanager's own receivers cannot replace the relay: they know neither when a fault began nor the first step of its runbook, and
+// Debian's version of Alertmanager does not support all of these services.
+//
 // # Input and output
 //
 // Alertmanager posts a webhook for each receiver. The relay compares it with what that receiver has got from all pagers, and sends

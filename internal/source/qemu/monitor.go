@@ -13,6 +13,8 @@ import (
 )
 
 // A monitor is one connection to a QEMU monitor.
+//
+// It replaces SocketMonitor of go-qemu, which has no time limits, and would accept the reply to an earlier client that has left.
 type monitor struct {
 	conn     *net.UnixConn
 	answers  *json.Decoder

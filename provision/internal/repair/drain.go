@@ -14,7 +14,8 @@ import (
 
 // A drain marks OSDs out, and ends when Ceph has moved all the data that it can. With hosts of unequal size, CRUSH may find no new OSD for
 // some placement groups, and `ceph osd safe-to-destroy` then never agrees. Setting the CRUSH weight to 0 would only make that rarer, so a
-// drain does not change the weights.
+// drain does not change the weights. For example, with three nodes that each have disks of 4 TB and 1 TB, about 3 % of the placement groups
+// find no new OSD when a larger disk is out.
 
 // minRestDuration is how long Ceph must have moved no data before a wait concludes that it has finished. A single read is not enough,
 // because the states of the placement groups lag some seconds behind the OSD map.

@@ -43,6 +43,9 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, samples []a
 
 // sendTestAlert sends one test alert, and waits until Alertmanager's counters show that each of its integrations has sent a message, or
 // that one has failed.
+//
+// The test has two limits. The alert goes directly to Alertmanager, so the alert_relabel_configs of Prometheus are not applied. And the
+// counters name no alert, so another message at the same time can count for the test alert.
 func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amroute.Labels, show func(string)) check.Item {
 	receivers := list(c.route.Receivers(labels))
 	kinds, due := c.integrationsOf(labels)
