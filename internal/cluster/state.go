@@ -59,7 +59,7 @@ type State struct {
 	// Only `quorate status` fills the next fields.
 	Undelivered []Undelivered
 	Growth      Growth
-	Unchecked   []string // the disks, local pools and growth that could not be read, so that their risks are unknown
+	Unchecked   []string // the disks, local pools, growth and receivers that could not be read, so that their risks are unknown
 	Blind       []BlindExporter
 
 	trustsOfflineOSDs bool

@@ -80,7 +80,7 @@ func (c *Cluster) OKToStop(ctx context.Context, node string, ids []int) (needed,
 }
 
 // RBDStorage returns the first storage by name that holds VM images in the cluster's own Ceph. place is the prefix of its images in an
-// rbd command: POOL or POOL/NAMESPACE. reader is the node whose API is asked.
+// rbd command: POOL or POOL/NAMESPACE. reader is the node whose API is asked. id is "" if there is no such storage.
 func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, place string, err error) {
 	all, err := pve.Storages().List(ctx, c.Nodes.API(reader))
 	if err != nil {
@@ -94,9 +94,6 @@ func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, place stri
 			id = s.ID
 			place = path.Join(cmp.Or(s.Pool, "rbd"), s.Namespace)
 		}
-	}
-	if id == "" {
-		return "", "", errors.New("the test VM needs a storage of type rbd on the Ceph of this cluster, and there is none; create one first")
 	}
 	return id, place, nil
 }

@@ -51,6 +51,10 @@ func createTestVM(
 	if err != nil {
 		return nil, err
 	}
+	if storage == "" {
+		return nil, errors.New("the test VM needs a storage of type rbd on the Ceph of this cluster, and there is none; create one first")
+	}
+
 	id, err := pve.Read[pve.Int](ctx, api, "/cluster/nextid")
 	if err != nil {
 		return nil, err

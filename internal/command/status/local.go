@@ -162,8 +162,12 @@ func (n LocalNode) readFiles(ctx context.Context, r *Report) {
 	ctx, cancel := context.WithTimeout(ctx, localFileTimeout)
 	defer cancel()
 
+	undelivered, err := readUndelivered(ctx, n.Shell, n.Members.Node)
+	if err != nil {
+		r.NotRead = append(r.NotRead, err.Error())
+	}
 	var warnings []string
-	for _, u := range readUndelivered(ctx, n.Shell, n.Members.Node) {
+	for _, u := range undelivered {
 		warnings = append(warnings, u.Risk().Sentence())
 	}
 	r.Next = append(warnings, r.Next...)

@@ -161,19 +161,24 @@ func (n *nodeReport) readPager(ctx context.Context, c *operation.Cluster, node s
 	} else {
 		n.pager.Node = node
 	}
-	n.undelivered = readUndelivered(ctx, shell, node)
+	if n.undelivered, err = readUndelivered(ctx, shell, node); err != nil {
+		n.skip(err.Error())
+	}
 	return true
 }
 
 // readUndelivered reads the receivers to which the pager of a node cannot send.
-func readUndelivered(ctx context.Context, shell nodes.Shell, node string) (all []cluster.Undelivered) {
+func readUndelivered(ctx context.Context, shell nodes.Shell, node string) (all []cluster.Undelivered, err error) {
 	text, err := nodes.Read(ctx, shell, pager.UndeliveredFile)
-	if err != nil { // the relay does not run
-		return nil
+	if errors.Is(err, fs.ErrNotExist) { // the relay does not run
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("whether %s can send alerts: %w", node, err)
 	}
 
 	for line := range strings.Lines(text) {
 		all = append(all, cluster.Undelivered{Node: node, To: strings.TrimSpace(line)})
 	}
-	return all
+	return all, nil
 }

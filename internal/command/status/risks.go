@@ -47,8 +47,17 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 	if !s.Ceph.Runs() {
 		return nil
 	}
+	unread := func(what string, err error) []string {
+		text := fmt.Sprintf("%s: %v", what, err)
+		s.Unchecked = append(s.Unchecked, text)
+		return []string{"cannot read " + text}
+	}
+
 	storage, _, err := c.RBDStorage(ctx, s.Reader)
 	if err != nil {
+		return unread("the storages on Ceph", err)
+	}
+	if storage == "" {
 		return nil // Proxmox VE stores nothing on Ceph
 	}
 
@@ -58,9 +67,7 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 		Total measured.Number `json:"total"`
 	}](ctx, c.Nodes.API(s.Reader), "/nodes/"+s.Reader+"/storage/"+storage+"/rrddata?timeframe=month&cf=AVERAGE")
 	if err != nil {
-		text := fmt.Sprintf("the usage history of storage %s: %v", storage, err)
-		s.Unchecked = append(s.Unchecked, text)
-		return []string{"cannot read " + text}
+		return unread("the usage history of storage "+storage, err)
 	}
 
 	g := cluster.Growth{Storage: storage}
