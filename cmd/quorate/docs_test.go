@@ -78,16 +78,12 @@ func TestLinksOfTheManualLeadToAFileAndAHeading(t *testing.T) {
 			}
 			if _, err := os.Stat("../../" + target); err != nil {
 				t.Errorf("%s: %v", name, err)
-			} else if hasMoved(pages[target]) {
-				t.Errorf("%s: %s has moved", name, target)
 			} else if anchor != "" && !slices.Contains(anchors(pages[target]), anchor) {
 				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
 			}
 		}
 	}
 }
-
-func hasMoved(page string) bool { return strings.HasPrefix(page, "# This page has moved\n") }
 
 func TestMessagesAndRulesNamePagesAndHeadingsThatExist(t *testing.T) {
 	pages := manualPages(t)
@@ -100,8 +96,8 @@ func TestMessagesAndRulesNamePagesAndHeadingsThatExist(t *testing.T) {
 			title, target, anchor := match[1], match[2], match[3]
 			switch page := pages[target]; {
 			case path.Base(target) == "NAME.md": // a placeholder
-			case page == "", hasMoved(page):
-				t.Errorf("%s: %s is missing or has moved", name, target)
+			case page == "":
+				t.Errorf("%s: %s is missing", name, target)
 			case title != "" && !strings.Contains(page, "# "+title+"\n"):
 				t.Errorf("%s: %s has no heading %q", name, target, title)
 			case anchor != "" && !slices.Contains(anchors(page), anchor):

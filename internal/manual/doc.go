@@ -7,4 +7,6 @@
 //	docs/03-alerts.md          docs/03-alerts.md      /docs/03-alerts
 //
 // Rules and dashboards in the source link to SourceURL. Rebase points these links to an exporter.
+//
+// A page that has moved leaves no file behind. Find knows its old path, so an exporter redirects that path, and `quorate runbook` accepts it.
 package manual

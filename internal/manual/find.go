@@ -3,7 +3,6 @@ package manual
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,14 +16,6 @@ const Index = "runbooks/README.md"
 
 // Contents is the page that lists the chapters.
 const Contents = "docs/README.md"
-
-// unnumberedPage matches the pages beside the chapters. It matches no chapter, because the name of a chapter begins with a number.
-var unnumberedPage = regexp.MustCompile(`^docs/[a-z-]+\.md$`)
-
-// hasMoved reports whether a file is one of the stub pages that keep the links of earlier releases working.
-func hasMoved(file string) bool {
-	return unnumberedPage.MatchString(file) && file != "docs/upgrade.md"
-}
 
 // A Topic is a page, or a section of a page.
 type Topic struct {
@@ -63,11 +54,11 @@ func wholePage(file string) Topic {
 	return Topic{Name: strings.TrimSuffix(path.Base(file), ".md"), File: file}
 }
 
-// Topics returns all alerts and pages, sorted by name. It omits the old names of pages that have moved.
+// Topics returns all alerts and pages, sorted by name.
 func Topics() []Topic {
 	all := pagerAlerts()
 	for _, file := range Names() {
-		if path.Ext(file) == ".md" && !hasMoved(file) {
+		if path.Ext(file) == ".md" {
 			all = append(all, wholePage(file))
 		}
 	}
@@ -84,23 +75,25 @@ func lookupKey(name string) string {
 	return strings.Join(words, "")
 }
 
-// Find returns the topic for a name as people write it: in any case, or as a path or a link.
+// Find returns the topic for a name as people write it: in any case, or as a path or a link. For a page that has moved, it returns the
+// topic that replaces the page.
 func Find(name string) (Topic, bool) {
 	want := lookupKey(name)
 	if want == lookupKey(Contents) && path.Base(path.Dir(name)) == "docs" { // Index is named README.md too
 		return wholePage(Contents), true
 	}
+
+	// An old path comes before the current names: /docs/pager means chapter 3, although the reference has a page of that name.
+	if t, ok := findByOldPath(name); ok {
+		return t, true
+	}
+
 	for _, t := range Topics() {
 		if lookupKey(t.Name) == want {
 			return t, true
 		}
 	}
-	for _, file := range Names() {
-		if hasMoved(file) && lookupKey(file) == want {
-			return wholePage(file), true
-		}
-	}
-	return Topic{}, false
+	return findByOldName(name)
 }
 
 // Similar returns a few topics whose names contain name or differ from it by a typing error. The most similar one is first.
