@@ -38,7 +38,7 @@ spec:
     - name: pve1
       management: 10.0.10.11
       nics: {mgmt: {address: 10.0.10.11, port: eno1}, storage: {address: 10.0.100.11, port: eno2}}
-      osds: &disks [{dev: /dev/sdb}, {dev: /dev/sdc}, {dev: /dev/sdd}]
+      osds: &disks [{match: {type: ssd, count: 3}}] # three empty SSDs; to choose a disk, write {byId: NAME}
     - name: pve2
       management: 10.0.10.12
       nics: {mgmt: {address: 10.0.10.12, port: eno1}, storage: {address: 10.0.100.12, port: eno2}}

@@ -24,7 +24,7 @@ func TestPreflightFromTheCommandLine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(file, []byte(strings.Replace(string(text), "{dev: /dev/sdb}", "{dev: /dev/sda}", 1)), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(strings.Replace(string(text), "{match: {type: ssd, count: 3}}", "{dev: /dev/sda}", 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	code, out, errs = quorateProvision("preflight", "-f", file)

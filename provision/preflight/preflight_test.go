@@ -44,7 +44,7 @@ func parse(t testing.TB, text string) *spec.Cluster {
 func good(t testing.TB) (*spec.Cluster, *machines) {
 	text := example(t)
 	for _, r := range [][2]string{
-		{"{dev: /dev/sdb}, {dev: /dev/sdc}, {dev: /dev/sdd}", "{byId: nvme-b}, {byId: nvme-c}, {byId: nvme-d}"},
+		{"{match: {type: ssd, count: 3}}", "{byId: nvme-b}, {byId: nvme-c}, {byId: nvme-d}"},
 		{"watchdog: softdog", "watchdog: iTCO_wdt"},
 		{"      - {name: critical_services, nodes: {pve1: 2, pve2: 1, pve3: 1}}", "      []"},
 		{"group: critical_services, ", ""},

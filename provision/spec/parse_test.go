@@ -36,7 +36,7 @@ func TestParseExample(t *testing.T) {
 		}
 	}
 	pve2, _ := c.Node("pve2")
-	check("aliased disks", pve2.OSDs, []OSD{{Dev: "/dev/sdb"}, {Dev: "/dev/sdc"}, {Dev: "/dev/sdd"}})
+	check("aliased disks", pve2.OSDs, []OSD{{Match: &Match{Type: "ssd", Count: 3}}})
 	check("NIC", pve2.NICs["storage"], NIC{Address: netip.MustParseAddr("10.0.100.12"), Port: "eno2"})
 	check("config", c.Spec.Ceph.Config, map[string]map[string]Value{
 		"client": {"rbd_cache": "true", "rbd_cache_size": "67108864"}, "osd": {"osd_scrub_begin_hour": "2", "osd_scrub_end_hour": "6"},
@@ -99,7 +99,7 @@ func TestErrorsHaveLineAndPath(t *testing.T) {
 		{"twice the same key", "  ha:\n", "  pve: {}\n  ha:\n", "homelab.yaml:72:3: spec.pve: the key is already in line 13"},
 		{"second document", "apiVersion: quorate/v1", "a: b\n---\napiVersion: quorate/v1", "a second YAML document begins here"},
 		{"version", "quorate/v1", "quorate/v2", `apiVersion: must be quorate/v1, not "quorate/v2"`},
-		{"OSD by two names", "{dev: /dev/sdb}", "{dev: /dev/sdb, byId: x}", "an OSD needs exactly one of dev:, byId: and match:"},
+		{"OSD by two names", "{match: {type: ssd, count: 3}}", "{dev: /dev/sdb, byId: x}", "an OSD needs exactly one of dev:, byId: and match:"},
 		{"all and some", "all: true", "all: true\n        vmids: [100]", "a backup job needs either all: true or vmids:"},
 	}
 	for _, test := range tests {

@@ -70,7 +70,7 @@ func TestAMistakeOfABeginnerIsToldBeforeAnythingIsChanged(t *testing.T) {
 		{"backup content on RBD", "pool: backup-storage, content: [images]", "pool: backup-storage, content: [backup]", nil, "RBDNoBackupContent"},
 		{"two nodes without qdevice", "", "", twoNodes, "Nodes3Plus"},
 		{"min_size 1", "vm-storage, size: 3, minSize: 2", "vm-storage, size: 3, minSize: 1", nil, "PoolMinSize"},
-		{"the disk of the system as OSD", "{dev: /dev/sdb}", "{dev: /dev/sda}", nil, "OSDisk"},
+		{"the disk of the system as OSD", "{match: {type: ssd, count: 3}}", "{dev: /dev/sda}", nil, "OSDisk"},
 		{"EOL Ceph release", "release: tentacle", "release: quincy", nil, "CephVersion"},
 		{"cluster name of 16 characters", "name: homelab-cluster", "name: homelab-clusters", nil, "ClusterName"},
 		{"k+m larger than hosts", "- {name: backup-storage, size: 3, minSize: 2, pgNum: 128}", "- {name: backup-storage, pgNum: 32, erasure: {k: 4, m: 2}}", nil, "ECFits"},
@@ -165,6 +165,7 @@ func TestMachinesThatDoNotFitStopARunBeforeAnythingIsChanged(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			nameDisks(c)
 			var more []func(*pvesim.Options)
 			if tt.more != nil {
 				more = append(more, tt.more)

@@ -77,6 +77,7 @@ func TestARunEndsWithTheDocumentedExitCode(t *testing.T) {
 			return s.Plan(t.Context(), "", false)
 		}, engine.ExitUnreachable, "authentication failure"},
 		{"a preflight check fails", func(t *testing.T, w *World, s *provision.Session) (int, error) {
+			nameDisks(w.Spec)
 			if err := w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdb", Used: "ext4"}); err != nil {
 				t.Fatal(err)
 			}
@@ -88,6 +89,7 @@ func TestARunEndsWithTheDocumentedExitCode(t *testing.T) {
 			return s.Apply(t.Context(), nil)
 		}, engine.ExitError, "nothing was changed"},
 		{"a disk that is in use", func(t *testing.T, w *World, s *provision.Session) (int, error) {
+			nameDisks(w.Spec)
 			if err := w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdb", Used: "ext4"}); err != nil {
 				t.Fatal(err)
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 func newWorld(t *testing.T, v pvesim.Version, more ...func(*pvesim.Options)) *World {
@@ -26,6 +27,13 @@ func newWorld(t *testing.T, v pvesim.Version, more ...func(*pvesim.Options)) *Wo
 	}
 	t.Cleanup(w.Fake.Close)
 	return w
+}
+
+// nameDisks makes a file select the three empty disks of each node by their names. A match would skip a disk that is in use.
+func nameDisks(c *spec.Cluster) {
+	for i := range c.Spec.Nodes {
+		c.Spec.Nodes[i].OSDs = []spec.OSD{{Dev: "/dev/sdb"}, {Dev: "/dev/sdc"}, {Dev: "/dev/sdd"}}
+	}
 }
 
 var versions = []pvesim.Version{pvesim.V84, pvesim.V92}
