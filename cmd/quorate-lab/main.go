@@ -74,9 +74,15 @@ func main() {
 // verbatim inserts "--" after exec and ceph, so that flags after these belong to the command that they run.
 func verbatim(args []string) []string {
 	i := slices.IndexFunc(args, func(arg string) bool { return arg == "exec" || arg == "ceph" })
-	if i < 0 || slices.Contains(args[:i], "--") || len(args) > i+1 && (args[i+1] == "--help" || args[i+1] == "-h") {
+	if i < 0 || slices.Contains(args[:i], "--") {
 		return args
 	}
+
+	asksForHelp := len(args) > i+1 && slices.Contains([]string{"--help", "-h"}, args[i+1])
+	if asksForHelp {
+		return args
+	}
+
 	// In "--dir exec" it is a directory, and in "fault … exec" an argument.
 	for j, arg := range args[:i] {
 		if !strings.HasPrefix(arg, "-") && (j == 0 || args[j-1] != "--dir") {
