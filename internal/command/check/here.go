@@ -86,7 +86,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	defer served.Wait()
 	defer client.Close()
 
-	// The collectors "faults" and "certificate" only report the state of the exporter itself.
+	// The collectors "faults" and "certificate" read no source, so they have nothing to check.
 	isSkipped := func(c collector.Spec) bool { return !p.On(c.Name) || c.Name == "faults" || c.Name == "certificate" }
 	m := Machine{
 		Specs:   slices.DeleteFunc(collector.Specs(), isSkipped),
