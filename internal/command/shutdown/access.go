@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// findReader selects the reader, the node whose API is asked about the whole cluster. It prefers a node with quorum. With a time
-// limit, each node first gets a short timeout, and the normal one only if no node has answered.
+// findReader selects the reader, the node whose API is asked about the whole cluster. It prefers a node with quorum. In a shutdown
+// with a time limit, it first asks the nodes with a short timeout. If none answers, it asks them again with the normal timeout.
 func (s *session) findReader(ctx context.Context) {
 	limit := s.firstTryTimeout()
 	best := s.bestView(ctx, limit)
@@ -28,8 +28,8 @@ func (s *session) findReader(ctx context.Context) {
 	s.members = best
 }
 
-// bestView asks nodes for the members of the cluster, and returns the answer of a node with quorum, or else that of any node. It
-// returns the zero value if no node answers. limit is the timeout for each node.
+// bestView asks the nodes for the members of the cluster. It returns the answer of a node with quorum, or else the answer of any node.
+// It returns the zero value if no node answers. limit is the timeout for each node.
 func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members {
 	read := func(node string) (pve.Members, error) {
 		limited, cancel := context.WithTimeout(ctx, limit)
@@ -73,7 +73,7 @@ func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members
 	return best
 }
 
-// view returns the members of the cluster as the reader has reported them. It is zero if no node's API answers.
+// view returns the members of the cluster, as the last call of findReader has read them. It is zero if no node's API answers.
 func (s *session) view() pve.Members {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +92,8 @@ func (s *session) online(node string) bool {
 	return m.Quorate && online
 }
 
-// A route says which way to the API of a node is tried first, after the direct way has failed.
+// A route is a detour to the API of a node. After a call to the node's own HTTPS API has failed, later calls try the way with this
+// index first. See wayDirect for the indexes.
 type route struct {
 	index int
 	until time.Time // after this time, the direct way is tried first again
@@ -108,8 +109,8 @@ const (
 // routeLifetime is how long a route is used.
 const routeLifetime = time.Minute
 
-// avoidAPI is for a node whose API has timed out. The next calls try the other ways to that node first, so that they do not wait for
-// its API again.
+// avoidAPI notes that the HTTPS API of a node has timed out. For routeLifetime, calls to that node try SSH or the API of another node
+// first, so that they do not wait for the same timeout again.
 func (s *session) avoidAPI(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,7 +141,8 @@ type nodeAPI struct {
 
 func (s *session) api(node string) pve.API { return nodeAPI{s, node} }
 
-// Do implements pve.API. If the reply to a write is lost, the write is sent again in another way, so it can be carried out twice.
+// Do implements pve.API. If the reply to a write is lost, Do sends the write again through the next fallback. So a write can be
+// carried out twice.
 func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out any) error {
 	do := func(ctx context.Context, way pve.API) error { return way.Do(ctx, method, path, p, out) }
 	// A write gets a long timeout, because with --transport ssh the call returns only when its task has ended.
@@ -152,8 +154,8 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 		return errHasLeft
 	}
 
-	// With a time limit, an API that hangs must not use up the time that the guests need. So the direct way first gets a short
-	// timeout. If the API is only slow, it gets the normal timeout after the other ways have failed.
+	// With a time limit, an API that hangs must not use up the time that the guests need. So the node's own API first gets a short
+	// timeout. In case it is only slow, tryWays asks it again with the normal timeout, after the fallbacks have failed.
 	if limit := a.s.firstTryTimeout(); limit < answerTimeout && a.s.firstWay(a.node) == wayDirect {
 		timedOut, err := tryWithin(ctx, limit, a.s.Nodes.API(a.node), do)
 		answered := !timedOut && !isUnanswered(err)
@@ -168,13 +170,14 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 
 var errHasLeft = errors.New("it has left the cluster, and does not answer over SSH")
 
-// hasLeft reports whether a node has left the cluster and does not answer over SSH, so that calls to it are pointless. It is true
-// only in a shutdown with a time limit. The next round drops such a node anyway, and until then each call to it would cost seconds
+// hasLeft reports whether a node has left the cluster and does not answer over SSH, so that calls to it are pointless. It is true only
+// in a shutdown with a time limit. The next call of findNodes drops such a node anyway. Until then, each call to it would cost seconds
 // that the guests of the other nodes need.
 func (s *session) hasLeft(ctx context.Context, node string) bool {
 	if !s.isUrgent() || s.peer(node).answers || s.reader() == node {
 		return false
 	}
+	// The list of members may be from before the node left, so read it again.
 	if s.online(node) {
 		s.findReader(ctx)
 	}
@@ -182,7 +185,8 @@ func (s *session) hasLeft(ctx context.Context, node string) bool {
 	return s.reader() != "" && s.reader() != node && !s.online(node)
 }
 
-// firstWay returns the index of the way to a node that is tried first.
+// firstWay returns how a call first tries to reach the API of a node: the index in the node's route, or wayDirect if it has no current
+// route.
 func (s *session) firstWay(node string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -193,7 +197,8 @@ func (s *session) firstWay(node string) int {
 	return wayDirect
 }
 
-// tryWithin calls do with one way to a node, and the timeout limit. timedOut is true if the call has failed after its context ended.
+// tryWithin calls do with the API way and the timeout limit. timedOut is true if the call has failed, and limit has passed or ctx has
+// ended.
 func tryWithin(ctx context.Context, limit time.Duration, way pve.API, do func(context.Context, pve.API) error) (timedOut bool, err error) {
 	err = operation.Within(ctx, limit, func(ctx context.Context) error {
 		defer func() { timedOut = ctx.Err() != nil }()
@@ -203,8 +208,9 @@ func tryWithin(ctx context.Context, limit time.Duration, way pve.API, do func(co
 	return timedOut && err != nil, err
 }
 
-// tryWays calls do with each way to the node in turn, until Proxmox VE answers, be it with an error. If no way gets an answer, it
-// returns the error of the first one.
+// tryWays tries to reach a node through its own API, through pvesh over SSH, and through the API of the reader, beginning with
+// firstWay. It calls do with each in turn until Proxmox VE answers. An error from Proxmox VE is an answer too. If no try gets an
+// answer, tryWays returns the error of the first try.
 func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(context.Context, pve.API) error) error {
 	s := a.s
 	ways := []pve.API{s.Nodes.API(a.node), nodes.DetachedAPI(s.Nodes.Shell(a.node))}
@@ -285,7 +291,7 @@ func (n nodeState) task(vmid int, types ...pve.TaskType) (pve.Task, bool) {
 	return n.findTask(vmid, func(t pve.TaskType) bool { return slices.Contains(types, t) })
 }
 
-// findTask returns a running task that belongs to the guest, and whose type selects accepts. vmid can be anyGuest.
+// findTask returns a running task of the guest. selects decides which types of task count. vmid can be anyGuest.
 func (n nodeState) findTask(vmid int, selects func(pve.TaskType) bool) (pve.Task, bool) {
 	for _, t := range n.tasks {
 		matchesGuest := vmid == anyGuest || string(t.ID) == strconv.Itoa(vmid)

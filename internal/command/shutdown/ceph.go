@@ -13,8 +13,10 @@ import (
 // noout is the only OSD flag that a shutdown sets. It keeps Ceph from copying the data of nodes that are off.
 const noout = cephhealth.NoOut
 
-// flagsToSet returns noout, unless Ceph does not run or somebody else has set the flag. A state that an earlier release has saved
-// can list more flags. The start removes those, but no shutdown sets them again.
+// flagsToSet returns the OSD flags that this shutdown sets: noout, or none. It is noout if Ceph runs without that flag, or if the
+// saved state lists the flag already. A noout that somebody else has set is left out, so that the start does not remove it.
+//
+// A state from an earlier release can list further flags. The start removes those, but no shutdown sets them again.
 func (v *shutdownRun) flagsToSet() []string {
 	isUnset := v.seen.Ceph.Runs() && !slices.Contains(v.seen.Ceph.Flags, noout)
 	if isUnset || slices.Contains(v.state.Flags, noout) {
@@ -30,8 +32,8 @@ func (v *shutdownRun) setNoout(ctx context.Context) error {
 		return nil
 	}
 
-	// The flag is added to the state only at this late step. If a shutdown is interrupted earlier and a person then sets noout, the
-	// start must not remove it.
+	// Save the flag only here, just before it is set. Otherwise a shutdown that was interrupted earlier would have it in its state,
+	// and the start would remove a noout that a person has set meanwhile.
 	v.state.Flags = union(v.state.Flags, flags)
 	if err := v.save(ctx); err != nil {
 		return err

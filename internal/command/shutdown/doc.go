@@ -53,9 +53,10 @@
 //	starting              late      the worker, in the last step of a start         markLate
 //	late                  on        the worker, when no node is left                removeState
 //
-// If a shutdown has saved nothing yet, Start leads back to the state before that shutdown. Two changes happen without any of these
-// functions. When all nodes that had the request have booted, the request is gone, and the state is starting. If quorate fails
-// during the start, the script of a node leads from starting to on.
+// If a shutdown has saved nothing yet, Start leads back to the state before that shutdown.
+//
+// Two changes happen without any of these functions. The request is gone once each node that had it has booted, so the state is then
+// starting. And if quorate fails during the start, the script of a node changes the state from starting to on.
 //
 // # Goroutines
 //

@@ -51,8 +51,8 @@ func (v *shutdownRun) readGuests(ctx context.Context) error {
 // maxParallelReads is the number of guests whose configurations are read at the same time.
 const maxParallelReads = 8
 
-// listRunningGuests reads the tasks and guests of all nodes that are up into v.nodes, and returns the guests that run. For a node
-// that does not answer, it uses the guests of the last read, or else those that the plan has seen.
+// listRunningGuests reads the tasks and guests of all nodes that are up into v.nodes, and returns the guests that run. If a node does
+// not answer, its guests from the previous call are used, or in the first call its guests in v.seen.
 func (v *shutdownRun) listRunningGuests(ctx context.Context) (running []pve.Guest, err error) {
 	before := v.nodes
 	v.nodes = v.readNodes(ctx, v.up)
@@ -99,6 +99,7 @@ func (v *shutdownRun) readRunningGuest(ctx context.Context, g pve.Guest) (runnin
 	}
 
 	backupOnly, err := v.startedByBackup(ctx, g)
+	// A VM that ran only for a backup at the last read keeps that status while it is still locked, or while its status cannot be read.
 	unreadOrLocked := err != nil || g.Lock.IsSet()
 	mayStillBeBackupOnly := v.backupOnly[g.VMID] && unreadOrLocked
 	if backupOnly || mayStillBeBackupOnly {
@@ -109,8 +110,8 @@ func (v *shutdownRun) readRunningGuest(ctx context.Context, g pve.Guest) (runnin
 	return runningGuest{Guest: guest, orderUnread: err != nil}, err
 }
 
-// addMovingHAGuests adds the HA guests to the state that are off at this moment only because HA is moving or starting them. They
-// have to run after the start too.
+// addMovingHAGuests adds to the state the HA guests that HA is moving or starting. Such a guest can be off at this moment, so
+// readGuests misses it, but it has to run after the start.
 func (v *shutdownRun) addMovingHAGuests(ctx context.Context) {
 	if v.seen.HA == nil || v.state.Disarm != "" {
 		return

@@ -43,9 +43,9 @@ func (s *savedState) keepBoots(from savedState, names ...string) {
 	}
 }
 
-// noticeBoots asks each node that is not in the saved state yet whether it is still booting, and sets its bootState if it is or does
-// not answer. It returns the nodes that did not answer. A node that is in the state need not be asked, because its guests are in the
-// state too.
+// noticeBoots asks the nodes whether they are still booting. A node that has not finished starting its guests gets the state
+// bootInterrupted. A node that does not answer gets bootUnknown, and is returned. Nodes in the saved state are not asked, because
+// their guests are saved already.
 func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
 	names := exclude(v.up, v.state.Nodes)
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
@@ -114,7 +114,8 @@ func (v *shutdownRun) bootedAt(ctx context.Context, node string) (at time.Time, 
 	return v.Clock.Now().Add(-uptime), err == nil && status.Uptime.Known
 }
 
-// interruptedBoots returns the nodes with the state bootInterrupted whose list of guests is in read.
+// interruptedBoots returns the nodes that have the state bootInterrupted. read has the guests by node, and a node whose guests could
+// not be read is left out.
 func (s *session) interruptedBoots(state savedState, read map[string]nodeState) []string {
 	return slices.DeleteFunc(slices.Clone(s.Names), func(node string) bool {
 		n, isRead := read[node]
@@ -122,8 +123,8 @@ func (s *session) interruptedBoots(state savedState, read map[string]nodeState) 
 	})
 }
 
-// tryBootGuests adds the guests with "Start at boot" of nodes whose boot was interrupted to the state, during a shutdown. Time is
-// short then, so each node gets only one short try.
+// tryBootGuests calls addBootGuests during a shutdown, for the nodes whose boot the shutdown has interrupted. Time is short in a
+// shutdown, so each node gets only one short try.
 func (v *shutdownRun) tryBootGuests(ctx context.Context) {
 	if v.seen.HA == nil || v.timeLeft() == 0 {
 		return
@@ -136,8 +137,8 @@ func (v *shutdownRun) tryBootGuests(ctx context.Context) {
 	v.addBootGuests(ctx, &v.state, *v.seen.HA, names, v.nodes)
 }
 
-// readBootGuests adds the guests with "Start at boot" of nodes whose boot was interrupted to the state, during a start. A node that
-// cannot be read is tried again in the next round.
+// readBootGuests calls addBootGuests during a start, for the nodes with the state bootInterrupted. A node that cannot be read is tried
+// again in the next round.
 func (v *startRun) readBootGuests(ctx context.Context, read map[string]nodeState) {
 	v.noticeUnpreparedBoots(ctx)
 	names := v.interruptedBoots(v.state, read)
@@ -150,8 +151,8 @@ func (v *startRun) readBootGuests(ctx context.Context, read map[string]nodeState
 }
 
 // noticeUnpreparedBoots finds the nodes that were off during the shutdown, and have finished a boot since. Such a node has no
-// drop-in, so Proxmox VE has tried once to start its guests, which fails if the shared storage did not work yet. The node gets the
-// state bootInterrupted, so that the start tries these guests again.
+// startDropIn, so Proxmox VE has tried once to start its guests. That try has failed if the shared storage did not work yet. The node
+// gets the state bootInterrupted, so that the start tries these guests again.
 func (v *startRun) noticeUnpreparedBoots(ctx context.Context) {
 	if v.state.Began.IsZero() || v.state.OnlyLateNodesLeft {
 		return
@@ -168,12 +169,13 @@ func (v *startRun) noticeUnpreparedBoots(ctx context.Context) {
 	}
 }
 
-// awaitUnpreparedBoots waits, before HA is armed, for nodes that have missed the shutdown and whose boot is starting their guests
-// now. While HA is disarmed, the task startall of such a boot also includes HA guests with "Start at boot". If HA were armed before
-// the task reached such a guest, the task would change its requested state to started.
+// awaitUnpreparedBoots waits for booting nodes that were off during the shutdown, until they have started their guests. HA must not be
+// armed earlier. While HA is disarmed, the task startall of a boot also selects the HA guests with "Start at boot". If HA were armed
+// before the task reached such a guest, the task would change the guest's requested state to started.
 func (v *startRun) awaitUnpreparedBoots(ctx context.Context) error {
 	booting := func(ctx context.Context) (names []string) {
 		for _, n := range v.answering() {
+			// Only an online node that the shutdown has missed counts. No node counts without HA guests, or after `--skip-missing`.
 			if len(v.state.HA) == 0 || v.skipsMissing() || slices.Contains(v.state.Nodes, n) || !v.online(n) {
 				continue
 			}
@@ -222,8 +224,8 @@ func (s *session) addBootGuests(ctx context.Context, state *savedState, ha pve.H
 	}
 }
 
-// bootGuests returns the guests that the boot of a node would have started, and that are not in the state yet. HA guests are left
-// out whatever their HA state is, as in Proxmox VE.
+// bootGuests returns the guests that the boot of a node would have started, and that are not in the state yet. Like the task startall
+// of Proxmox VE, it leaves out all HA guests, whatever their HA state is.
 func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, node string, n nodeState) ([]Guest, error) {
 	var guests []Guest
 	for _, g := range n.guests {
@@ -259,7 +261,8 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 	return guests, nil
 }
 
-// staysOffAfterBoot reports whether a guest with "Start at boot" must not be started, on a node that has missed the shutdown.
+// staysOffAfterBoot reports whether a guest has to stay off although it has "Start at boot". node must be a node that the shutdown has
+// missed.
 func (s *session) staysOffAfterBoot(ctx context.Context, state savedState, node string, g pve.Guest) (bool, error) {
 	last, _, err := pve.ReadFailedStart(ctx, s.api(node), g) // the last task that started or stopped the guest
 	if err != nil {
@@ -270,8 +273,8 @@ func (s *session) staysOffAfterBoot(ctx context.Context, state savedState, node 
 	// The shutdown has not reached this node, so a stop since its beginning came from somebody else.
 	stoppedOnPurpose := sinceShutdown && last.OfGuest().Stops()
 
-	// During a start, only guests that the boot has tried to start are tried again. The boot may have left a guest off on purpose,
-	// after another shutdown that this state does not know of.
+	// During a start, a guest that is off is started only if the boot of its node has tried to start it. A boot that made no such try
+	// may have left the guest off on purpose, because of another shutdown that is not in this state.
 	notTriedByBoot := !s.wanted().Off && !sinceShutdown && !g.IsOn()
 
 	return stoppedOnPurpose || notTriedByBoot, nil

@@ -32,9 +32,9 @@ func (s *session) startedByBackup(ctx context.Context, g pve.Guest) (bool, error
 // resumeTries is how often a paused VM is asked to continue before it is stopped.
 const resumeTries = 3
 
-// resumeFirst resumes a VM that is paused or sleeps, and reports whether the shutdown request has to wait for the next round.
-// Proxmox VE would not ask such a VM to shut down, but stop it at once (PVE::API2::Qemu, vm_shutdown). If the VM cannot or must not
-// be resumed, resumeFirst sets stop.isPaused.
+// resumeFirst resumes a VM that is paused or sleeps. Otherwise Proxmox VE would stop the VM at once, instead of asking it to shut down
+// (PVE::API2::Qemu, vm_shutdown). waits is true if resumeFirst has sent the request to resume; the caller then asks the VM to shut
+// down in its next round. If the VM cannot or must not be resumed, resumeFirst sets stop.isPaused.
 func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestStop) (waits bool) {
 	if g.Kind != pve.KindVM {
 		return false
@@ -44,7 +44,7 @@ func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestS
 		g, err = v.readQEMUStatus(ctx, g)
 		return err
 	})
-	// A failed read must not delay the shutdown of a running VM, so use the status that plan has read.
+	// A failed read must not delay the shutdown of a running VM, so use the status from the beginning of the shutdown.
 	if err != nil {
 		listed, _ := v.seen.Guest(g.VMID)
 		g.Status = listed.Status

@@ -26,7 +26,8 @@ const (
 )
 
 // stopAllTime returns the length of the last phase for the guests, in a shutdown with the time limit within. In that phase, the
-// startup order no longer applies, and all remaining guests shut down together. At its end, they are stopped by force.
+// startup order no longer applies, and all remaining guests shut down together. At its end, they are stopped by force. The phase takes
+// two thirds of the time that the guests have, and at most maxStopAllTime.
 func stopAllTime(within time.Duration) time.Duration {
 	return min(maxStopAllTime, max(within-powerOffReserve(within)-forceStopTime, 0)*2/3)
 }
@@ -60,6 +61,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 		}
 
 		now := v.Clock.Now()
+		// A silent node is on, but its guests cannot be read. It gets as long to answer as a guest gets by default to shut down.
 		silent := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return v.nodes[n].err == nil })
 		timeForSilent := min(guestTimeout-now.Sub(began), v.timeLeft())
 		booting := v.mayBeBooting()
@@ -111,8 +113,9 @@ func (v *shutdownRun) readRemainingGuests(ctx context.Context) ([]Guest, error) 
 	}), nil
 }
 
-// stopDuringDisarm does one round of stopping guests while HA is not disarmed yet. haRestarts says that HA would restart a guest
-// that goes off. In that case no HA guest begins its shutdown, nor does any guest that has to stop after one.
+// stopDuringDisarm does one round of stopping guests while HA is not disarmed yet. haRestarts says that HA would restart a guest that
+// goes off. In that case the HA guests have to wait, and so do the guests that stop after them in the startup order. A shutdown that
+// has already begun continues.
 func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) error {
 	left, err := v.readRemainingGuests(ctx)
 	if err != nil {
@@ -138,11 +141,12 @@ func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) err
 // bootWaitTimeout is how long a shutdown waits for nodes that may be booting.
 const bootWaitTimeout = time.Minute
 
-// mayBeBooting is for a shutdown that has interrupted the start after an earlier shutdown. It returns the nodes of the earlier one
-// that are not back yet, until bootWaitTimeout is over. They may be booting, and a node that missed the new request would start its
-// guests.
+// mayBeBooting returns the nodes that an earlier shutdown has switched off and that are not back yet. They matter if this shutdown has
+// interrupted the start after that earlier one: they may be booting, and would start their guests if they missed the new request. The
+// result is empty once bootWaitTimeout is over.
 func (v *shutdownRun) mayBeBooting() []string {
 	since := v.wanted().Since
+	// The saved state is from an earlier shutdown only if it is older than the request.
 	if !v.state.Began.Before(since) || v.Clock.Now().Sub(since) >= bootWaitTimeout {
 		return nil
 	}
@@ -166,8 +170,8 @@ func (v *shutdownRun) reportRunning(silent []string) (err error) {
 	return err
 }
 
-// dueGuests returns the guests of left that have to shut down now: the first group of the startup order, or all near the time limit.
-// It includes each guest whose shutdown has begun.
+// dueGuests selects the guests that have to shut down now. left has the remaining guests, in the order in which they stop. The first
+// group of the startup order is due, and so is each guest whose shutdown has begun. Near the time limit, all guests are due.
 func (v *shutdownRun) dueGuests(left []Guest) (due []Guest) {
 	n := firstGroupSize(left)
 	if v.isTimeToStopAll() {
@@ -317,8 +321,8 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 	return func() error { return v.requestShutdown(ctx, g, s, now) }
 }
 
-// requestShutdown asks a guest that has no shutdown task to shut down. It moves s.asked back if the next request has to come
-// earlier than usual.
+// requestShutdown asks a guest that has no shutdown task to shut down. The next request normally follows askInterval after s.asked. If
+// it has to come sooner, requestShutdown sets s.asked to an earlier time.
 func (v *shutdownRun) requestShutdown(ctx context.Context, g Guest, s *guestStop, now time.Time) error {
 	current := v.nodes[g.Node].guest(g.VMID)
 	if v.resumeFirst(ctx, current, s) {
@@ -341,8 +345,9 @@ func (v *shutdownRun) requestShutdown(ctx context.Context, g Guest, s *guestStop
 	return err
 }
 
-// askGuest asks a guest to shut down. Proxmox VE stops the guest by force after timeout. That timeout is not shortened to fit the
-// time limit, because the power may return, and the guest then needs no forced stop. advanceStop enforces the time limit.
+// askGuest asks a guest to shut down. Proxmox VE stops the guest by force after timeout. The caller does not shorten timeout to fit
+// the time limit of the shutdown: if the power returns and the shutdown is undone, the guest needs no forced stop. Instead,
+// advanceStop stops the guest by force when the time limit is reached.
 func (v *shutdownRun) askGuest(ctx context.Context, g Guest, timeout time.Duration) error {
 	current := v.nodes[g.Node].guest(g.VMID)
 	if current.Kind == pve.KindContainer && current.Lock.IsSet() { // Proxmox VE refuses to shut down a locked container
@@ -371,8 +376,8 @@ func (s *session) pressPowerButton(ctx context.Context, g Guest) {
 }
 
 // pressVMPowerButton presses the ACPI power button of a VM through the QEMU monitor. It does nothing for a container, and always
-// returns nil. It is used to repeat a request: a VM that was still booting has missed the first one, and a second shutdown task
-// would only wait for the first task.
+// returns nil. It repeats a request to shut down, because a VM that was still booting has missed the first one. A second shutdown task
+// would not help, because it would only wait for the first task.
 func (s *session) pressVMPowerButton(ctx context.Context, g Guest) error {
 	if g.Kind == "qemu" {
 		_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // the call fails if the VM has just stopped

@@ -20,7 +20,8 @@ import (
 // usesHA reports whether the cluster has HA resources. It is also true if HA could not be read.
 func (v *shutdownRun) usesHA() bool { return v.seen.HA == nil || len(v.seen.HA.Services) > 0 }
 
-// disarmMode reads the resource mode in which HA is disarmed: "freeze" or "ignore". It returns "" if HA is armed, or if there is no reader.
+// disarmMode reads the resource mode in which HA is disarmed: "freeze" or "ignore". It returns "" if HA is armed, or if findReader has
+// found no node whose API answers.
 func (s *session) disarmMode(ctx context.Context) (string, error) {
 	if s.reader() == "" {
 		return "", nil
@@ -38,7 +39,7 @@ func (s *session) disarmMode(ctx context.Context) (string, error) {
 	return "", err
 }
 
-// readHA reads the state of HA from the reader.
+// readHA reads the state of HA from the node that findReader has selected.
 func (s *session) readHA(ctx context.Context) (pve.HA, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -56,17 +57,18 @@ func (s *session) commandHA(ctx context.Context, mode string) error {
 	})
 }
 
-// disarm makes HA release its watchdogs and stop managing the guests. With a time limit, the guests begin to shut down meanwhile,
-// and disarm gives up after half of the time that was left, so that HA guests get the other half.
+// disarm makes HA release its watchdogs and stop managing the guests. With a time limit, the guests begin to shut down meanwhile.
+// disarm then gives up after half of the remaining time, so that the HA guests have the other half to shut down.
 func (v *shutdownRun) disarm(ctx context.Context) error {
 	began := v.Clock.Now()
+	// Half of the time is over when more of it has passed than is left.
 	halfIsOver := func() bool { return v.Clock.Now().Sub(began) > v.timeLeft() }
 	return v.disarmUntil(ctx, v.timeLeft()/2, halfIsOver)
 }
 
 // finishDisarm tries again to disarm HA, if disarm has run out of time. It uses the time that is left after the guests have stopped,
-// and then stops any guest that has started meanwhile. If an active LRM would keep its node from going off, it also uses the time
-// that is reserved for the power-off, up to lastNodeAt.
+// and then stops any guest that has started meanwhile. With some HA shutdown policies, a node cannot go off until HA is disarmed (see
+// powerOffNeedsDisarm). In that case, finishDisarm also uses the time that is reserved for the power-off, up to lastNodeAt.
 func (v *shutdownRun) finishDisarm(ctx context.Context) error {
 	if v.disarmed || !v.usesHA() || !v.quorate() {
 		return nil
@@ -156,11 +158,13 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	return nil
 }
 
-// mayRestartGuests reports whether HA would restart a guest that shuts down now, while HA is not disarmed yet. It would not in two cases:
+// mayRestartGuests reports whether HA would restart a guest that shuts down now, while HA is not disarmed yet. HA restarts no guest in
+// two cases:
 //
 // If there is no master, an LRM gets no new command (PVE::HA::LRM), and the next master first reads the command to disarm.
 //
-// If the master is disarming, it only finishes migrations and recoveries. The shutdown waits for these until it is time to stop all guests.
+// If the master is disarming, it only finishes migrations and recoveries. These can still start a guest, so the result stays true
+// until it is time to stop all guests.
 func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
 	hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
 	willNotRestart := h.Arming == pve.HADisarming && v.isTimeToStopAll()
@@ -168,9 +172,11 @@ func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
 	return hasMaster && !willNotRestart
 }
 
-// readDisarm reads the state of HA. busy says why HA is not disarmed yet, and is "" if it is. For legacy, see askToDisarm.
+// readDisarm reads the state of HA. busy says why HA is not disarmed yet, and is "" if it is. legacy is true if Proxmox VE has no
+// command disarm-ha.
 func (v *shutdownRun) readDisarm(ctx context.Context, legacy bool) (h pve.HA, busy string, err error) {
 	h, err = v.readHA(ctx)
+	// If HA was disarmed in the mode freeze before the shutdown, "disarmed" is not enough: the mode must have changed to ignore.
 	if err == nil && v.state.Disarm == "freeze" {
 		if mode, err := v.disarmMode(ctx); mode != "ignore" {
 			return h, "its guests are frozen", err
@@ -190,8 +196,8 @@ func stopHAServices() nodes.Command {
 	return nodes.Change("systemctl", "stop", "--no-block", "pve-ha-lrm", "pve-ha-crm")
 }
 
-// rememberHA reads and saves the requested states of the HA resources, if plan could not read them. Shutting down an HA guest can
-// change its requested state to stopped, and the start can restore only a state that was saved.
+// rememberHA reads and saves the requested states of the HA resources, if the first read of the cluster has not got them. Shutting
+// down an HA guest can change its requested state to stopped, and the start can restore only a state that was saved.
 func (v *shutdownRun) rememberHA(ctx context.Context) error {
 	if v.seen.HA != nil {
 		return nil
@@ -227,9 +233,9 @@ func (v *shutdownRun) askToDisarm(ctx context.Context) (legacy bool, err error) 
 	return true, v.setHAStates(ctx, ignored)
 }
 
-// releaseMaintenanceLRMs sets the resources that run on a node whose LRM is in the state "maintenance" to "ignored". As long as such
-// an LRM has a running resource, it stays in that state even after the maintenance, and keeps its watchdog even while HA is disarmed
-// (PVE::HA::LRM). The watchdog would reset the node when the others go off.
+// releaseMaintenanceLRMs finds the nodes whose LRM is in the state "maintenance", and sets their running resources to "ignored". As
+// long as such an LRM has a running resource, it stays in that state, even after the maintenance. It also keeps its watchdog while HA
+// is disarmed (PVE::HA::LRM), and the watchdog would reset the node when the others go off.
 //
 // This must happen before the disarm, because a disarmed manager no longer notices the change.
 func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
@@ -250,7 +256,8 @@ func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
 	return v.setHAStates(ctx, ignored)
 }
 
-// stillManaged returns why HA could still restart a guest or reset a node. It returns "" if HA can do neither. For legacy, see askToDisarm.
+// stillManaged returns why HA could still restart a guest or reset a node. It returns "" if HA can do neither. legacy is true if
+// Proxmox VE has no command disarm-ha, so that the resources were set to "ignored" instead.
 func (v *shutdownRun) stillManaged(h pve.HA, legacy bool) string {
 	for _, s := range h.Services {
 		// Only saved resources count. One that was in the state "error" is not saved: it cannot be changed, and HA does not start it.
@@ -273,9 +280,9 @@ func (v *shutdownRun) stillManaged(h pve.HA, legacy bool) string {
 	return "" // no LRM has a watchdog; the master would report "disarmed" only in its next round
 }
 
-// endIdleLRMs kills the LRMs that have released their watchdogs, before the nodes go off. If systemd stopped such an LRM normally,
-// it would take its watchdog again. With the shutdown policy freeze, it would then wait for the disarmed manager for ever. With the
-// policy migrate, its node would count as in maintenance if it stayed off.
+// endIdleLRMs kills the LRMs that have released their watchdogs, before the nodes go off. A normal stop by systemd would make such an
+// LRM take its watchdog again. With the shutdown policy freeze, the LRM would then wait for ever for the disarmed manager. With the
+// policy migrate, HA would treat a node that stays off as a node in maintenance.
 func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 	if !v.usesHA() || v.reader() == "" {
 		return
@@ -299,9 +306,9 @@ func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 	}))
 }
 
-// unfreeze lets HA recover the guests of nodes that have stayed off after the shutdown. An LRM that was stopped before its node went
-// off has left the mode "restart" in its status file, and in that mode the manager freezes the guests until the node is back.
-// unfreeze changes the mode to "shutdown".
+// unfreeze lets HA recover the guests of nodes that have stayed off after the shutdown. If an LRM was stopped before its node went
+// off, its status file has the mode "restart". In that mode, the manager freezes the node's guests until the node is back. unfreeze
+// changes the mode to "shutdown".
 func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 	for _, l := range h.LRMs {
 		if l.Mode != pve.LRMModeRestart || v.online(l.Node) || !slices.Contains(v.state.Nodes, l.Node) {
@@ -334,9 +341,9 @@ func (s *session) setHAStates(ctx context.Context, want map[string]pve.HARequest
 	return err
 }
 
-// clearHAErrors resets the HA guests that have to run, but are in the state "error" because HA has failed to stop or start them
-// since the shutdown began. A reset disables the resource, and then requests it as started. HA must be armed. If clearHAErrors
-// fails, a resource can be left disabled, and the next call continues its reset.
+// clearHAErrors resets the HA guests that have to run but are in the state "error". It resets only errors that are new since the
+// shutdown began (see hasNewHAError). A reset disables the resource, and then requests it as started. HA must be armed. If
+// clearHAErrors fails, a resource can be left disabled, and the next call continues its reset.
 func (v *startRun) clearHAErrors(ctx context.Context) error {
 	if len(v.state.HA) == 0 || v.state.Disarm != "" {
 		return nil
@@ -414,8 +421,8 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 }
 
 // armHA makes the HA manager manage its guests again. The guests normally run by now, so HA does not have to start them. armHA waits
-// until HA is armed: a shutdown that followed at once would otherwise conclude that a person has disarmed HA, and its start would
-// leave HA disarmed.
+// until HA is armed. Otherwise a new shutdown right after this start would find HA disarmed and assume that a person has done that,
+// and the next start would leave HA disarmed.
 func (v *startRun) armHA(ctx context.Context) error {
 	if v.state.HARestored {
 		return nil

@@ -19,8 +19,8 @@ type localSet struct {
 // Shell implements nodes.Set.
 func (s localSet) Shell(string) nodes.Shell { return s.shell }
 
-// prepareHere prepares the node of this process for its next boot without SSH. It is for a node whose SSH does not answer, which no
-// worker can prepare. If no saved state lists the node, its guests are unknown, and the node is not changed.
+// prepareHere prepares the node of this process for its next boot without SSH. That is needed if the node does not answer over SSH,
+// because no worker can prepare it then. If no saved state lists the node, its guests are unknown, and the node is not changed.
 func (v *shutdownRun) prepareHere(ctx context.Context) {
 	if v.local == nil || v.here == "" || v.peer(v.here).answers {
 		return
@@ -36,6 +36,7 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 
 	state := v.state
 	text, err := json.Marshal(state)
+	// v.saved is what stateFile has. If the state differs from it, the write has failed, so the node has to keep its own part.
 	storeOnNode := string(text) != v.saved
 	if state.Began.IsZero() { // another process was the worker, so read the state that it has saved
 		storeOnNode = false

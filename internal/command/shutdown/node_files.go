@@ -28,8 +28,8 @@ const (
 const writtenBy = "# Written by `quorate shutdown`, and removed when the guests of this node run again.\n"
 
 // dropInText is a drop-in for pve-guests.service. It keeps Proxmox VE from starting the guests at boot, before their storage works,
-// and pulls in the unit that starts them instead. The service still runs, with /bin/true, because it stops the guests at the next
-// shutdown of the node only if it is active.
+// and pulls in the unit that starts them instead. The service runs /bin/true instead of being disabled: it has to be active, or it
+// would not stop the guests at the next shutdown of the node.
 const dropInText = writtenBy + `[Unit]
 Wants=` + unitName + `
 
@@ -38,9 +38,9 @@ ExecStart=
 ExecStart=/bin/true
 `
 
-// unitText is the unit that runs the script of a node. Its ExecStartPost delays pvescheduler until the guests of the node have
-// started, for at most 5 minutes, much as pve-guests.service does. Otherwise the scheduler could catch up on a missed backup, which
-// would lock a guest before its start.
+// unitText is the unit that runs the script of a node. Its ExecStartPost waits up to 5 minutes for the removal of the drop-in, which
+// shows that the guests of the node have started. That delays pvescheduler, as pve-guests.service does at a normal boot. Otherwise the
+// scheduler could catch up on a missed backup, which would lock a guest before its start.
 const unitText = writtenBy + `[Unit]
 Description=Quorate: shutdown of the cluster, and the start after it
 ConditionPathExists=` + scriptFile + `
@@ -137,8 +137,8 @@ func stateMetric(state, missing string, at time.Time) []byte {
 		state, labelValue(missing), at.Unix())
 }
 
-// IsUnfinished reports whether MetricsFile of a node shows a shutdown whose start has not reported a result yet. Unlike Began, it
-// needs neither root nor the cluster file system.
+// IsUnfinished reports whether MetricsFile of a node shows a shutdown whose start has not reported a result yet. Unlike the function
+// Began, it needs neither root nor the cluster file system.
 func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {
 	text, err := nodes.Read(ctx, shell, MetricsFile)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -97,8 +97,9 @@ func readLimit(r request) time.Duration {
 	return min(max(r.Within/20, 5*time.Second), answerTimeout)
 }
 
-// warnOfDropped warns of guests that were in the state old of an earlier shutdown, and that the next start leaves off. Such a guest
-// has run again and is off now, and it is unknown whether a person or a reboot of its node has stopped it.
+// warnOfDropped warns of guests that the next start leaves off, although an earlier shutdown has saved them. old is the state of that
+// shutdown. Such a guest has run again since, and is off now. It is not started, because it is unknown whether a person or a reboot of
+// its node has stopped it.
 func (v *shutdownRun) warnOfDropped(old savedState) {
 	for _, g := range old.Guests {
 		isDropped := slices.Contains(old.Nodes, g.Node) && !v.state.hasGuest(g.VMID)
@@ -182,8 +183,9 @@ func (s *session) ranSinceBoot(state savedState, g Guest) bool {
 	return state.Started[g.VMID] == s.bootOf(g.Node) && !s.ranAtUnknownBoot(state, g)
 }
 
-// ranAtUnknownBoot reports whether a guest has run again after the shutdown, and it is unknown whether its node has booted since
-// then, because a boot ID is missing. If such a guest is off, a person may have stopped it, so it is not started a second time.
+// ranAtUnknownBoot reports whether a guest has run again after the shutdown, but a boot ID of its node is missing. It is then unknown
+// whether the node has booted since the guest ran. If such a guest is off, a person may have stopped it, so it is not started a second
+// time.
 func (s *session) ranAtUnknownBoot(state savedState, g Guest) bool {
 	boot, ran := state.Started[g.VMID]
 	if !ran {

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// lastNode returns the node that goes off last: the node of this process, or the reader if the process runs outside the cluster.
+// lastNode returns the node that goes off last: the node of this process, or, if the process runs outside the cluster, the node that
+// findReader has selected.
 func (v *shutdownRun) lastNode() string { return cmp.Or(v.here, v.reader()) }
 
 // offOrder returns the nodes in the order in which they go off: first those without a Ceph monitor, then those with one, then
@@ -47,6 +48,7 @@ func (v *shutdownRun) flushMounts(ctx context.Context) {
 // power-off would wait for servers that are off already. A node that stays on keeps its mounts.
 func (v *shutdownRun) releaseMounts(ctx context.Context) {
 	force := len(v.report.Unstopped) == 0 // no guest can still use a mount
+	// This command succeeds on a node as soon as its request asks for the cluster to be on, as after `quorate shutdown --undo`.
 	isUndone := nodes.Query("grep", "-qs", `"off":false`, requestFile)
 	unmount := nodes.UnmountAtPowerOff(force, isUndone)
 	err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, unmount, nodes.FlushNetworkMounts()) })
@@ -92,8 +94,8 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 }
 
 // switchOff runs `systemctl poweroff` on a node. If SSH does not answer, it uses the API instead, but only for the node of this
-// process. Any other node is left to its own unit. If that node has no unit, it was not prepared for its next boot, and so it stays
-// on.
+// process. Any other node without SSH is switched off by its own systemd unit. A node without that unit stays on, because it was not
+// prepared for its next boot.
 func (s *session) switchOff(ctx context.Context, node string) error {
 	answered := s.peer(node).answers
 	err := s.run(ctx, node, nodes.Change("systemctl", "poweroff"))
@@ -123,6 +125,7 @@ func (r request) lastNodeAt() time.Time { return r.End.Add(-powerOffReserve(r.Wi
 // is only a warning.
 func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	w := progress.Wait{For: "the other nodes to go off", Until: v.Clock.Now().Add(powerOffTimeout * 2 / 3), End: "it cannot be ended"}
+	// The first two thirds of the time for the power-off are for these nodes, and the last third is for the last node.
 	if r := v.asked.combinedWith(v.wanted()); !r.End.IsZero() {
 		w.Until = r.lastNodeAt()
 	}

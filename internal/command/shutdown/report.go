@@ -22,8 +22,8 @@ type ShutdownReport struct {
 	Nodes   []string           `json:"nodes"` // in the order in which they go off
 	AtMost  *operation.Seconds `json:"atMostSeconds"`
 	Within  *operation.Seconds `json:"withinSeconds,omitempty"`
-	// Share is the time that the time limit leaves for the guests, divided by the time that they need if each one uses its whole
-	// timeout. It is at most 1.
+	// Share says how much of their timeouts the guests get within the time limit, from 0 to 1. It is the time available for the
+	// guests, divided by the time that they need if each one uses its whole timeout.
 	Share     float64            `json:"guestTimeShare"`
 	AtOnce    bool               `json:"allAtOnce,omitempty"` // there is no time for the startup order
 	Cancelled []string           `json:"cancelledTasks,omitempty"`

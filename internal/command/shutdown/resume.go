@@ -15,14 +15,14 @@ import (
 
 // Times of the unit on each node.
 const (
-	// stayOnTime is how long a node that has booted after a shutdown delays the start while another node has not gone off yet. That
-	// other node may be about to tell the UPS to cut the power.
+	// stayOnTime is for a node that boots while another node has not finished going off. The booted node delays the start for this
+	// long, because the other node may be about to tell the UPS to cut the power.
 	stayOnTime = 3 * time.Minute
-	// powerCutTime is how long the UPS can still cut the power after the node that tells it to do so has gone off.
+	// powerCutTime is how long a power cut is still expected after the last node has gone off. That node tells the UPS to cut the power.
 	powerCutTime       = 90 * time.Second
-	commandGracePeriod = 5 * time.Second  // for the command that has made a request to become the worker, before a unit does
-	retryPause         = 30 * time.Second // after a start that was not complete, until the unit tries again
-	unreadStateTimeout = 10 * time.Minute // without a readable state, until Resume fails and leaves the start to the script
+	commandGracePeriod = 5 * time.Second  // how long a unit lets the command that made a request become the worker
+	retryPause         = 30 * time.Second // how long the unit waits before it repeats an incomplete start
+	unreadStateTimeout = 10 * time.Minute // how long Resume tries to read the state, before it leaves the start to the script
 )
 
 // maxStartFailures is the number of failed starts after which Resume returns the error.
@@ -93,7 +93,7 @@ type offView struct {
 	worker         worker
 	hasOtherWorker bool
 	booted         bool // this node has booted since the request to go off, see seesBoot
-	hasRequest     bool // this node has the request to go off
+	hasRequest     bool // this node still has the request to go off in /run
 }
 
 // next decides what the unit does.
@@ -169,9 +169,8 @@ func (u *unit) workOnShutdown(ctx context.Context) (over bool, err error) {
 	return false, ctx.Err()
 }
 
-// seesBoot reports whether this node has booted since the request to go off. A boot shows in that the node no longer has the
-// request, which is in /run. If the SSH of this node does not answer, its request cannot be read, so the boot of any other node
-// counts.
+// seesBoot reports whether this node has booted since the request to go off. The request is in /run, so a node that no longer has it
+// has booted. If this node does not answer over SSH, its request cannot be read. The boot of any other node then counts instead.
 func (u *unit) seesBoot() bool {
 	booted := func(n string) bool { return u.peer(n).boot != "" && !u.peer(n).hasOffRequest }
 	if booted(u.here) {
@@ -246,8 +245,8 @@ func (v onView) next() onAction {
 	return onWork
 }
 
-// justEndedShutdown reports whether w has just given up a shutdown, as it does after `quorate shutdown --undo`. A unit then waits,
-// so that this command becomes the worker of the start. silent is the age of the record w.
+// justEndedShutdown reports whether the worker w has just given up a shutdown, which happens after `quorate shutdown --undo`. A unit
+// then waits, so that the process of `--undo` can become the worker of the start. silent is how long the record w has not changed.
 func (w worker) justEndedShutdown(silent time.Duration) bool {
 	return w.Ended && w.Off && !w.PoweringOff && silent < commandGracePeriod
 }
@@ -330,8 +329,8 @@ func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
 	return false, nil
 }
 
-// startAsUsual is for a node that still has the drop-in of a shutdown, but is in no saved state. It runs the task startall, as
-// Proxmox VE does at a normal boot, and removes the files of the shutdown.
+// startAsUsual starts the guests of a node that still has startDropIn from a shutdown, but is in no saved state. It runs the task
+// startall, as Proxmox VE does at a normal boot, and removes the files of the shutdown.
 //
 // While a task startall is already running, it does nothing. A second task would skip the guests that run, and with them their
 // startup delays, so later guests would start too early.

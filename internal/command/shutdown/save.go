@@ -37,7 +37,7 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	switch {
 	case err == nil:
 		v.saved = string(text)
-	// Without a time limit, a failed write ends the shutdown, unless nodes are prepared already.
+	// A failed write ends the shutdown only if the cluster has quorum, there is no time limit, and no node is prepared yet.
 	case len(v.prepared) == 0 && v.quorate() && !v.hasTimeLimit():
 		return err
 	case v.quorate():
@@ -57,9 +57,11 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	return nil
 }
 
-// addNodeStates merges the states that nodes have kept from an earlier shutdown, for nodes that were not read yet, such as one that
-// has just booted. It returns the nodes that may be prepared. A node whose state could not be reached is left out, because preparing
-// it would overwrite that state.
+// addNodeStates merges the states that nodes have kept from an earlier shutdown into v.state. It reads each node once, so later calls
+// read only new nodes, such as one that has just booted.
+//
+// It returns the nodes that save can prepare for their next boot. A node that could not be reached for the read is left out, because
+// preparing it would overwrite its state.
 func (v *shutdownRun) addNodeStates(ctx context.Context) []string {
 	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return !v.peer(n).answers })
 	unmerged := exclude(names, v.merged)
@@ -69,8 +71,9 @@ func (v *shutdownRun) addNodeStates(ctx context.Context) []string {
 	return names
 }
 
-// addClusterState reads stateFile again, and merges it with the state of this run. It is for a shutdown that began without quorum or
-// while pmxcfs restarted, and so may have missed the state of an earlier shutdown. After an error, the next save tries again.
+// addClusterState reads stateFile again, and merges it with the state of this run. That is needed if the shutdown began without quorum
+// or while pmxcfs restarted, because its first read may then have missed the state of an earlier shutdown. After an error, the next
+// save tries again.
 func (v *shutdownRun) addClusterState(ctx context.Context) {
 	var saved savedState
 	saved, v.stateErr = v.clusterState(ctx)
@@ -85,6 +88,7 @@ func (v *shutdownRun) addClusterState(ctx context.Context) {
 	for _, n := range v.up {
 		saved.merge(n, v.state)
 	}
+	// The start after the earlier shutdown has not reached its end, or merge has begun a new state. Continue with the merged state.
 	if !saved.OnlyLateNodesLeft {
 		v.state = saved
 		v.renewState(ctx)

@@ -60,7 +60,7 @@ type session struct {
 	workerSeen time.Time // when this process last saw the worker's record change
 	exchanged  time.Time
 	peers      map[string]peer
-	members    pve.Members // the members of the cluster, as the reader reports them
+	members    pve.Members // the members of the cluster, from the node that findReader has selected
 	routes     map[string]route
 }
 
@@ -191,8 +191,8 @@ func (s *session) work(ctx context.Context, off bool, do func(context.Context) e
 	return err
 }
 
-// keepAlive calls confirmWorker in the background while the worker is blocked in a long call, and calls stop if the worker has to
-// end. It sleeps in real time, because the simulated Clock of a test does not advance during a call.
+// keepAlive calls confirmWorker in the background while the worker is blocked in a long call, and calls stop if the worker has to end.
+// It sleeps in real time, because the simulated Clock of a test does not advance during a call.
 func (s *session) keepAlive(ctx context.Context, stop func(error)) {
 	for wait.Sleep(ctx, pollInterval) == nil {
 		s.mu.Lock()
@@ -275,8 +275,8 @@ func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.C
 	})
 }
 
-// waitFor publishes what this process waits for, and logs it if it is new or was not logged for a while. The zero value means that
-// the process no longer waits.
+// waitFor announces what this process waits for; it does not wait itself. It publishes w, and logs it if it is new or was not logged
+// for a while. The zero value means that the process no longer waits.
 func (s *session) waitFor(w progress.Wait) {
 	due := w != s.waiting || s.Clock.Now().Sub(s.shown) >= wait.ShowAgain
 	s.publishWait(w)
@@ -337,8 +337,8 @@ func (s *session) followWorker(ctx context.Context) error {
 	return s.whileWaiting(ctx, ctx.Err())
 }
 
-// noticeLostWorker gives up on a worker that has missed a heartbeat and whose node has left the cluster, so that another process can
-// take over before workerTimeout. It does so only in a shutdown with a time limit, where these seconds count.
+// noticeLostWorker treats the worker as timed out if it has missed a heartbeat and its node has left the cluster. Another process can
+// then take over before workerTimeout has passed. It does so only in a shutdown with a time limit, where these seconds count.
 func (s *session) noticeLostWorker(ctx context.Context) {
 	w, silent := s.worker()
 	_, works := s.otherWorker()
@@ -363,9 +363,9 @@ func (s *session) giveUpWorker(id string) {
 	}
 }
 
-// takeLock takes the cluster lock, even from another operation that holds it (see nodes.LockRequest.TakeOver). If that fails, the
-// work continues without the lock. A shutdown or start cannot depend on it, because the lock needs quorum, and after a power failure
-// it would belong to a process that is gone.
+// takeLock takes the cluster lock, even from another operation that holds it (see nodes.LockRequest.TakeOver). If that fails, the work
+// continues without the lock. A shutdown or start cannot depend on the lock: taking it needs quorum, and after a power failure it can
+// still belong to a process that is gone.
 func (s *session) takeLock(ctx context.Context, command string) {
 	if s.unlock == nil && s.quorate() {
 		limited, cancel := context.WithTimeout(ctx, s.firstTryTimeout())

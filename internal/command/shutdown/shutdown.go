@@ -44,12 +44,12 @@ const undoHint = "`quorate shutdown --undo` starts everything again; `quorate sh
 type shutdownRun struct {
 	*session
 	asked request // the request that this process has made; zero if the process is the unit of a node
-	// seen is the cluster as plan has read it, at the beginning of the run.
+	// seen is the cluster as the method plan has read it, at the beginning of the run.
 	seen   cluster.State
 	state  savedState
 	report *ShutdownReport
 
-	stateErr      error    // why stateFile could not be read; unless it is damaged, it must not be replaced then
+	stateErr      error    // why stateFile could not be read; save then replaces the file only if it is damaged
 	stateMayBeOld bool     // stateFile was read without quorum or while pmxcfs restarted, so an earlier shutdown may be missing
 	merged        []string // nodes whose nodeStateFile was merged into state
 
@@ -110,6 +110,7 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 	s.local = d.Local
 	defer s.close()
 
+	// Find a node whose API answers only if it is needed here: for the cluster lock, or as the node that stays on.
 	readerStaysOn := d.StayOn && s.here == ""
 	needsReader := d.Within == 0 || readerStaysOn
 	if needsReader {
@@ -167,9 +168,10 @@ func unfinishedShutdown(err error, wanted request) error {
 		"nothing, or run `quorate shutdown --undo` on a node to start everything again")
 }
 
-// recentReport returns the report of a shutdown that has just finished and has left this node on, if asked also leaves a node on.
-// Otherwise it returns nil. NUT (the UPS software) runs a second shutdown right after the first one, which should not use up the
-// battery by repeating the work. If the other nodes are still going off, recentReport waits for them.
+// recentReport recognizes a repeated shutdown. NUT (the UPS software) runs a second shutdown right after the first one, and repeating
+// the work would use up the battery. So if a shutdown has just finished and has left this node on, and the request asked also leaves a
+// node on, recentReport returns the report of the finished shutdown. Otherwise it returns nil. If the other nodes are still going off,
+// recentReport waits for them.
 func (s *session) recentReport(ctx context.Context, asked request) *ShutdownReport {
 	if s.here == "" || len(asked.Stay) == 0 {
 		return nil
@@ -184,8 +186,8 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 		return nil
 	}
 
-	// The worker still waits for the other nodes to go off. Wait too, but make no new request: that could be undone, and the UPS
-	// would then not cut the power, which restarts the nodes that are off.
+	// The worker still waits for the other nodes to go off. Wait too, but make no new request. If a new request were undone, the UPS
+	// would not cut the power, and the nodes that are off need that power cut to boot again.
 	if !w.Ended {
 		v := s.newShutdownRun(asked)
 		report := *w.Stop
@@ -198,7 +200,7 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 	return w.Stop
 }
 
-// waitForOthers takes the cluster lock as any other operation does, so that the shutdown does not interrupt one. It does nothing
+// waitForOthers waits for the cluster lock and takes it, so that the shutdown does not interrupt another operation. It does nothing
 // without quorum, or if a shutdown or start is in progress, which can hold the lock itself.
 func (s *session) waitForOthers(ctx context.Context) error {
 	if !s.quorate() {
@@ -227,7 +229,7 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 		r := s.wanted()
 		w, works := s.otherWorker()
 
-		// The nodes can still have the last record of the worker of an earlier shutdown.
+		// The nodes can still have the last record of the worker of an earlier shutdown. Its power-off must not count for this shutdown.
 		ofEarlierShutdown := firstWorker.PoweringOff && w.Since.Equal(firstWorker.Since)
 		nodesGoOff := w.PoweringOff && w.Stop != nil && !ofEarlierShutdown
 		switch {

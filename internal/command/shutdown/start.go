@@ -61,7 +61,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 	wake := s.waker()
 	for {
 		w, works := s.otherWorker()
-		// The nodes can still have the last record of the worker of an earlier start.
+		// The nodes can still have the last record of the worker of an earlier start. Its report must not count for this start.
 		ofEarlierStart := firstWorker.Ended && w.Since.Equal(firstWorker.Since)
 		switch {
 		case s.wanted().Off:
@@ -133,13 +133,13 @@ func (s *session) wakeForQuorum(ctx context.Context, wake func(context.Context, 
 	}
 }
 
-// waker returns a function that sends Wake-on-LAN packets to nodes. The function does nothing until wakeInterval has passed since
-// its first call, since its last packets, and since the newest request.
+// waker returns a function that sends Wake-on-LAN packets to nodes. The function sends nothing until wakeInterval has passed since
+// each of these: its first call, its last packets, and the newest request.
 func (s *session) waker() func(context.Context, []string) {
 	var last time.Time
 	return func(ctx context.Context, names []string) {
 		now := s.Clock.Now()
-		// Count from the first call, and not from the call of waker: a unit calls waker as early as the beginning of the shutdown.
+		// Count from the first call of this function, and not from its creation: a unit creates it at the beginning of the shutdown.
 		if last.IsZero() {
 			last = now
 		}
@@ -205,7 +205,8 @@ func (v *startRun) runSteps(ctx context.Context) (err error) {
 	}
 	if !v.state.OnlyLateNodesLeft {
 		v.takeLock(ctx, "shutdown --undo")
-		// Try this early, before a new HA master carries out the queued commands. armHA repeats the call, and reports an error.
+		// Cancel the queued HA commands to stop guests early, before a new HA master carries them out. The error is ignored here,
+		// because armHA repeats the call.
 		_, _ = v.cancelHAStops(ctx)
 	}
 
@@ -223,8 +224,8 @@ func (v *startRun) runSteps(ctx context.Context) (err error) {
 	return nil
 }
 
-// moveNodeStates finishes the move of the states that the named nodes have saved without quorum. These are merged into v.state
-// already, so it saves v.state, and then removes nodeStateFile from the nodes.
+// moveNodeStates saves v.state, and then removes nodeStateFile from the named nodes. The nodes have saved these files without quorum,
+// and the caller has merged them into v.state.
 func (v *startRun) moveNodeStates(ctx context.Context, names []string) error {
 	if len(names) == 0 {
 		return nil

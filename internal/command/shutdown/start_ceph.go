@@ -63,7 +63,8 @@ func (v *startRun) watchCeph(ctx context.Context) {
 		return
 	}
 
-	// Ceph cannot show a report from before the shutdown if an earlier start has already restored it, or if its monitors were never off.
+	// The report of the placement groups is current if an earlier start has already restored Ceph, or if the monitors were never off.
+	// Setting sawInactive makes pgWatch trust the report without waiting.
 	restored := v.state.OnlyLateNodesLeft && len(v.state.Flags) == 0
 	if restored || v.keptRunning(c.ceph.MonNodes) {
 		c.pgs.sawInactive = true
@@ -74,10 +75,10 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	c.waitReason = c.pgs.waitReason(c.ceph, online, now)
 }
 
-// markLostOSDs marks the OSDs of nodes that are still off as down. They can still count as up from before the shutdown, Ceph can
-// need minutes to notice that, and until then their placement groups do not become active.
+// markLostOSDs marks the OSDs of nodes that are still off as down. Ceph can still list them as up from before the shutdown, and can
+// need minutes to notice that they are gone. Until then, their placement groups do not become active.
 //
-// Each OSD is marked only once. One that does run marks itself up again, but exits if it is marked down too often.
+// Each OSD is marked only once. An OSD that is in fact running marks itself up again, but it exits if it is marked down too often.
 func (v *startRun) markLostOSDs(ctx context.Context) {
 	var ids, names []string
 	for _, o := range v.ceph.ceph.OSDs {

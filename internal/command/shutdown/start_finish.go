@@ -19,7 +19,7 @@ import (
 var errPending = errors.New("the start is not complete")
 
 // restoreHA arms HA, and clears the HA errors that the shutdown has caused. It leaves HA disarmed and returns errPending while an HA
-// guest waits for Ceph or for a backup: HA would try to start that guest, fail, and then give up on it for good.
+// guest waits for Ceph or for a backup: if it were armed, HA would try to start that guest, fail, and then give up on it for good.
 func (v *startRun) restoreHA(ctx context.Context) error {
 	if v.state.OnlyLateNodesLeft {
 		return nil
@@ -28,6 +28,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
 	for _, g := range v.state.Guests {
 		s := v.guests[g.VMID]
+		// Only an HA guest that this start has to start itself can keep HA disarmed.
 		if v.state.HA[g.sid()] == "" || s.byHA || v.state.HARestored || v.skipsMissing() {
 			continue
 		}
@@ -52,6 +53,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 		problem = "HA may not start all of its guests"
 		err = v.clearHAErrors(ctx)
 	}
+	// A guest is still blocked, so the start is not over. Note that HA is restored, so that later changes by a person are kept.
 	if _, blocked := v.firstGuestIn(guestBlocked); err == nil && blocked != nil && !v.skipsMissing() {
 		v.state.HARestored = true
 	}
@@ -62,9 +64,9 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	return v.reportPending(ctx, fmt.Errorf("%s: %w", problem, err))
 }
 
-// leavingNodesNeededForQuorum returns the online nodes that are still shutting down, if the other online nodes alone are no
-// majority. Such a node may hang because it waits for HA, and then goes off as soon as HA is armed. The others would lose quorum,
-// and their watchdogs would reset them.
+// leavingNodesNeededForQuorum returns the online nodes that are still shutting down. It returns nil if the other online nodes are a
+// majority without them. Such a node may hang because it waits for HA, and then goes off as soon as HA is armed. The others would lose
+// quorum, and their watchdogs would reset them.
 func (v *startRun) leavingNodesNeededForQuorum(ctx context.Context) []string {
 	if len(v.state.HA) == 0 || v.state.HARestored || v.skipsMissing() {
 		return nil
@@ -96,7 +98,7 @@ func (v *startRun) reportPending(ctx context.Context, why error) error {
 	return errors.Join(fmt.Errorf("%w: %w", errPending, why), v.save(ctx))
 }
 
-// awaitRemaining gives slow OSDs and the guests that HA starts some more time, and removes the flag noout.
+// awaitRemaining waits up to osdStartTimeout for slow OSDs, and for the guests that HA has to start. It then removes the flag noout.
 func (v *startRun) awaitRemaining(ctx context.Context) error {
 	ready := v.readyNodes()
 	w := progress.Wait{For: "the remaining OSDs and HA guests", Until: v.Clock.Now().Add(osdStartTimeout), End: skipHint}
@@ -175,7 +177,7 @@ func (v *startRun) fillReport(more ...string) {
 	v.report.Notes = nil
 	for _, sid := range v.state.Disabled {
 		text := fmt.Sprintf("%s was not started, because it was disabled in HA: if it should run, use `ha-manager set %s --state started`", sid, sid)
-		if v.state.ListsHAResets { // HAResets is complete, so it was a person and not the start that disabled it
+		if v.state.ListsHAResets { // the start lists each resource that it disables, so a person has disabled this one
 			v.report.Notes = append(v.report.Notes, text)
 		} else {
 			missing = append(missing, text)
@@ -283,8 +285,8 @@ func (v *startRun) finish(ctx context.Context) error {
 	return v.removeState(ctx)
 }
 
-// cleanUpIfSafe calls cleanUp, unless the node still boots and needs its files. Without them, the boot could start guests that
-// were off, or would not start the unit that has to start the waiting guests. That unit cleans up later.
+// cleanUpIfSafe calls cleanUp, unless the node still boots and needs its files. Without startDropIn, the boot could start guests that were
+// off before the shutdown. It would also not start the unit of the node, which has to start the waiting guests. That unit cleans up later.
 func (v *startRun) cleanUpIfSafe(ctx context.Context, node string) (cleaned bool, err error) {
 	unit, _ := v.guestsUnitState(ctx, node)
 	bootsWithWaitingGuests := unit != "" && v.hasWaitingGuests(node)
@@ -322,8 +324,8 @@ func (s *session) guestsUnitState(ctx context.Context, node string) (unit string
 }
 
 // cleanUp starts the services that the shutdown has stopped on a node, and removes the files of the shutdown. It does not reload
-// systemd: without the drop-in, a node that is still booting would start all guests with "Start at boot", even those that were off
-// before the shutdown.
+// systemd, so the removed drop-in stays in effect. After a reload, a node that is still booting would start all guests with "Start at
+// boot", even those that were off before the shutdown.
 func (s *session) cleanUp(ctx context.Context, node string) error {
 	err := s.run(ctx, node, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd", "pvescheduler"))
 	if _, ran := errors.AsType[*nodes.CommandError](err); ran { // systemctl fails if one service is masked, but starts the others

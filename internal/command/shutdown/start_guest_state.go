@@ -38,7 +38,7 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 		s.state = guestStarting
 	default:
 		s.state = guestDone
-		// If HA manages the guest but does not request it as started, HA may still stop it, so it does not count as started yet.
+		// Record that the guest has run again. The exception is an HA guest that is not requested as started, because HA may still stop it.
 		requested, managed := now.managed[g.sid()]
 		if !managed || v.state.OnlyLateNodesLeft || requested == pve.HARequestStarted {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
@@ -46,8 +46,8 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 	}
 }
 
-// stateBeforeStatus returns the state of a guest in the cases in which it does not matter whether the guest runs. In all other
-// cases, decided is false.
+// stateBeforeStatus handles the cases in which the state of a guest does not depend on whether it runs now, for example because its
+// node is not back. In all other cases, decided is false.
 func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterSnapshot) (state guestState, decided bool) {
 	node := now.nodes[g.Node]
 	_, ran := v.state.Started[g.VMID]
@@ -58,8 +58,10 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterSnapshot)
 	requestedStart := s.state == guestStarting && s.tries > 0 && v.Clock.Now().Sub(s.tried) < guestStartTimeout
 
 	switch {
+	// The cluster runs again, the guest has run, and the start has finished with its node.
 	case v.state.OnlyLateNodesLeft && ran && !listed:
 		return guestDone, true
+	// The cluster runs again, and HA has another requested state than started for the guest.
 	case v.state.OnlyLateNodesLeft && managed && requested != pve.HARequestStarted:
 		return guestDone, true
 	case v.ready[g.Node] == "" && managed:
@@ -88,14 +90,15 @@ func (v *startRun) stateOfStopped(g Guest, s guestStart, now clusterSnapshot) (s
 		return guestFailed, ""
 	case s.locked:
 		return guestBlocked, backupWaitReason
+	// An earlier start has finished with this node, so the guest gets no further try.
 	case v.state.OnlyLateNodesLeft && !slices.Contains(v.state.Nodes, g.Node):
 		return guestFailed, ""
 	}
 	return s.stateAfterTries(v.Clock.Now().Sub(s.tried))
 }
 
-// stateAfterTries returns the state of a guest that is off and that nothing keeps from starting. The state depends on the earlier
-// tries, and on the time since the last one.
+// stateAfterTries returns the state of a guest that is off and could be started. The state depends on the earlier tries, and on the
+// time since the last one.
 func (g guestStart) stateAfterTries(since time.Duration) (state guestState, why string) {
 	failedTries := g.tries - g.refused
 	pause := time.Duration(min(g.tries, startTries-1)) * startPause // 0 before the first try

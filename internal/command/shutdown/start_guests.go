@@ -21,7 +21,7 @@ import (
 const (
 	guestStartTimeout = 30 * time.Minute // for one task startall, including the startup delays of its guests
 	startTries        = 4
-	startPause        = 20 * time.Second // before the second try; twice as long before the third, and so on
+	startPause        = 20 * time.Second // before the second try; twice that before the third, three times before later ones
 	guestListTimeout  = 5 * time.Minute  // how long the start continues while the cluster has quorum but cannot be read
 )
 
@@ -141,9 +141,10 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	return v.save(ctx)
 }
 
-// finishStops presses the power button again for each VM whose shutdown task is still running, as after `--undo`. If the VM has
-// missed the first request, that task would stop it by force at its timeout. The task is not cancelled instead, because a guest that
-// has begun to shut down would then go off later, and the start would not notice.
+// finishStops presses the power button again for each VM whose shutdown task is still running, which happens after `--undo`. If the VM
+// has missed the first request, the task would otherwise stop it by force at its timeout.
+//
+// Cancelling the task would not help. A guest that has begun to shut down would still go off later, and the start would not notice.
 func (v *startRun) finishStops(ctx context.Context) {
 	var due []Guest
 	for _, g := range v.state.Guests {
@@ -183,7 +184,8 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterSnapshot, err er
 				v.uptime[r.Node] = time.Duration(r.Uptime.V) * time.Second
 			}
 		}
-		// The list is incomplete, for example while pmxcfs restarts. Its missing guests would wrongly count as removed.
+		// The list of resources can be incomplete, for example while pmxcfs restarts. Reject such a list, because the guests that it
+		// lacks would count as removed.
 		if len(v.uptime) < len(v.view().Nodes) {
 			return fmt.Errorf("the API of %s does not list all nodes", v.reader())
 		}
@@ -210,7 +212,7 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterSnapshot, err er
 }
 
 // readManaged reads HA, and returns the requested state of each guest that HA manages now, and the state of HA. Both are empty while
-// HA is disarmed in the mode ignore. It also takes over into v.state the requested states that a person has changed.
+// HA is disarmed in the mode ignore. If a person has changed a requested state, readManaged also copies that change into v.state.
 func (v *startRun) readManaged(ctx context.Context) (map[string]pve.HARequest, pve.HA, error) {
 	mode, err := v.disarmMode(ctx)
 	if err != nil {
@@ -380,6 +382,7 @@ func (v *startRun) delaysLaterGuests(s *guestStart) bool {
 	case guestAway:
 		return !v.state.OnlyLateNodesLeft && !v.hasWaited(orderTimeout)
 	}
+	// A guest that waits for Ceph delays the others only until the first read of Ceph, which may show that the guest can start.
 	cephUnread := v.ceph.ceph == nil && v.ceph.waitReason == ""
 	return s.needsCeph() && cephUnread
 }
@@ -473,7 +476,8 @@ func (v *startRun) nextWait() progress.Wait {
 	lastTry := blocked != nil && blocked.needsCeph() && v.mayUseCeph(blocked)
 	awaitsStorage := blocked != nil && !v.hasWaited(storageTimeout)
 
-	// Once the cluster runs again, a start waits only for its own node, and for Ceph only if OSD flags are left to remove.
+	// Once the cluster runs again, missing nodes are awaited only if the node of this process is one of them. Ceph is then awaited
+	// only if OSD flags are left to remove.
 	needsAwayNodes := !v.state.OnlyLateNodesLeft || slices.Contains(away, v.here)
 	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
 	needsCeph := !v.state.OnlyLateNodesLeft || len(v.state.Flags) > 0

@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// shouldRunInHA reports whether, when the shutdown began, HA was armed and the resource was requested as started. It is always false
-// after markLate, which drops the saved HA states.
+// shouldRunInHA reports whether HA had to keep a resource running when the shutdown began: HA was armed, and the resource was
+// requested as started. It is always false after markLate, which drops the saved HA states.
 func (s savedState) shouldRunInHA(sid string) bool {
 	return s.HA[sid] == pve.HARequestStarted && s.Disarm == ""
 }
 
-// addHAGuests adds HA guests to the state that have to run, but that the shutdown has not seen running, for example because their
-// node had crashed.
+// addHAGuests adds the missing HA guests that have to run to the state. A guest is missing if the shutdown has not seen it running,
+// for example because its node had crashed.
 func (v *startRun) addHAGuests(now clusterSnapshot) {
 	for _, vmid := range slices.Sorted(maps.Keys(now.guests)) {
 		g := now.guests[vmid]
@@ -43,8 +43,8 @@ func (v *startRun) waitsForHA(sid string) bool {
 // before the node is fenced, and the expiry of that node's lock.
 const failoverTimeout = 5 * time.Minute
 
-// awaitsFence reports whether an HA guest has to run, its node is offline, and HA is still going to recover it. That is not so in
-// the state "error", or in the state "recovery", in which a guest stays only if no other node can take it.
+// awaitsFence reports whether an HA guest has to run, its node is offline, and HA is still going to recover it. HA does not recover a guest
+// in the state "error". The state "recovery" does not count either, because a guest stays in it only if no other node can take it.
 func (v *startRun) awaitsFence(g Guest, now clusterSnapshot) bool {
 	s, _ := now.ha.Service(g.sid())
 	isStuck := s.State == pve.HAServiceRecovery || s.State == pve.HAServiceError
@@ -81,9 +81,9 @@ func (v *startRun) awaitFailover(ctx context.Context) error {
 	return err
 }
 
-// retryHAGuests repeats the steps of the start once, if HA had to start a guest while its storage did not work, and a guest is still
-// off. HA may have used up its tries in that time. If Ceph still does not work, it returns errPending, so that the units of the
-// nodes continue the start later.
+// retryHAGuests repeats the steps of the start once. It does so if a guest is still off, and a storage did not work while HA had to
+// start a guest, because HA may then have used up its tries. If Ceph still does not work, it returns errPending, so that the units of
+// the nodes continue the start later.
 func (v *startRun) retryHAGuests(ctx context.Context) error {
 	if _, off := v.firstGuestIn(guestOfHA, guestBlocked); off == nil || !v.haLackedStorage || v.skipsMissing() {
 		return nil

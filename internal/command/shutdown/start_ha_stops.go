@@ -54,8 +54,8 @@ func (s *session) readHAStops(ctx context.Context) (sids []string, err error) {
 // armed, HA may still have that command. Such a guest gets the requested state "ignored", so that the master drops the command
 // (PVE::HA::Manager), and armHA restores the state later. left are the guests for which the command still exists.
 func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error) {
-	// There is nothing to cancel without HA guests or after HA is restored. If HA was disarmed in the mode ignore before the
-	// shutdown, it has got no command to stop a guest.
+	// There is nothing to cancel without HA guests, or after HA is restored. Nor has HA got a command to stop a guest if it was
+	// already disarmed in the mode ignore before the shutdown.
 	if len(v.state.HA) == 0 || v.state.HARestored || v.state.Disarm == "ignore" {
 		return nil, nil
 	}

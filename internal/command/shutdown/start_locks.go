@@ -11,8 +11,8 @@ import (
 )
 
 // removeBackupLocks unlocks the guests that have the lock "backup" although no backup runs on their node. A backup leaves its lock
-// behind if it is cancelled while /etc/pve is read-only. The task startall removes such locks too (PVE::API2::Nodes), but it does
-// not run on a node that has no guest to start.
+// behind if it is cancelled while /etc/pve is read-only. The task startall removes such locks too (PVE::API2::Nodes), but the start
+// sends that task only to nodes with guests to start.
 //
 // The lock "migrate" is not removed, because such a guest may be running in another cluster.
 func (v *startRun) removeBackupLocks(ctx context.Context, now clusterSnapshot) {

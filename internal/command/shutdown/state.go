@@ -81,7 +81,7 @@ const (
 	nodeStateFile = "/var/lib/quorate/shutdown.json"
 	oldUndoFile   = "/etc/pve/priv/quorate-shutdown-stop" // written by an earlier release; the start only removes it
 	// restoredFile is written by the fallback script when it has restored HA and the OSD flags while a node was offline. It has the
-	// time of that shutdown, so that the script of the late node does not restore them again.
+	// time of that shutdown. When the offline node comes back, its script finds that time, and does not restore them again.
 	restoredFile = "/etc/pve/priv/quorate-shutdown-restored"
 )
 
@@ -137,9 +137,9 @@ func (s *savedState) addHA(h pve.HA) {
 // mayHaveRequested reports whether the current requested state of an HA resource may have been set by the shutdown or the start. If
 // not, a person has set it.
 //
-// The shutdown itself causes the states stopped and ignored. So if a person sets one of them before the start has restored the HA states,
-// the guest is started all the same. The state disabled is kept, unless the start is resetting that resource, or the fallback script
-// starts the guests.
+// The shutdown itself causes the states stopped and ignored. So if a person sets one of them before the start has restored the HA
+// states, the guest is started all the same. The state disabled counts as a person's choice, unless the start is resetting that
+// resource. The fallback script does not make this distinction, and restores all saved states.
 func (s savedState) mayHaveRequested(v pve.HAService) bool {
 	switch v.Requested {
 	case pve.HARequestDisabled:
@@ -213,11 +213,11 @@ func (s savedState) guestsOn(node string) []Guest {
 	return slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.Node != node })
 }
 
-// merge adds the state that a node has saved without quorum. Guests that are in s but not in other stay: the node may not have been
-// able to read the state of the cluster, and they may still have to start.
+// merge adds other, the state that node has saved without quorum, to s. It removes no guest from s: the node may have been unable to
+// read the state of the cluster, so a guest that other lacks may still have to start.
 func (s *savedState) merge(node string, other savedState) {
-	// If only late nodes are left in s, other belongs to a new shutdown if it began after the start reported its result. If it began
-	// earlier, that start has come after both shutdowns, and its result still counts.
+	// If the start for s has reported its result, the times show where other belongs. If other began after that report, it is a new
+	// shutdown. If it began between s and the report, the start came after both shutdowns, so its result still counts.
 	beganLater := s.OnlyLateNodesLeft && other.Began.After(s.Began)
 	isNewShutdown := beganLater && other.Began.After(s.Reported)
 	if s.Began.IsZero() || isNewShutdown {
@@ -246,8 +246,8 @@ func (s *savedState) merge(node string, other savedState) {
 	}
 }
 
-// resetFor makes s the state of the shutdown that has saved next. Of its old content, s keeps only what the last start has not
-// finished: the late nodes, their guests that have not run again, and the OSD flags.
+// resetFor begins a new state in s, for the later shutdown whose state is next. Of its old content, s keeps only what the last start
+// has not finished: the late nodes, their guests that have not run again, and the OSD flags.
 func (s *savedState) resetFor(next savedState) {
 	old := *s
 	*s = savedState{
@@ -266,8 +266,9 @@ func (s *savedState) resetFor(next savedState) {
 	}
 }
 
-// fileNode returns the node through whose SSH the cluster file system is read and written. That is the reader if its SSH answers, or
-// else another node that answers. If the cluster has quorum, the node must be part of it. It returns "" if there is no such node.
+// fileNode returns the node through whose SSH the cluster file system is read and written. That is the node that findReader has
+// selected if its SSH answers, or else another node that answers. If the cluster has quorum, the node must be part of it. It returns
+// "" if there is no such node.
 func (s *session) fileNode() string {
 	if reader := s.reader(); s.peer(reader).answers {
 		return reader
@@ -306,8 +307,8 @@ func (s *session) onCluster(ctx context.Context, commands ...nodes.Command) erro
 // loadState reads the state in the cluster file system, and merges the states that nodes have saved without quorum. withState are
 // the nodes that have saved one.
 //
-// If the state of another node cannot be read, it is skipped. For the node of this process that is an error, because the node would
-// seem to have no guests to start, and its files would be removed.
+// Another node whose state cannot be read is skipped. If the state of this process's node cannot be read, loadState returns an error.
+// Otherwise that node would seem to have no guests to start, and its files would be removed.
 func (s *session) loadState(ctx context.Context) (state savedState, withState []string, err error) {
 	state, err = s.clusterState(ctx)
 	withState, unread := s.mergeNodeStates(ctx, &state, s.answering())

@@ -37,7 +37,7 @@ func (v *shutdownRun) taskTime(left time.Duration) time.Duration {
 // scheduler, which would start new ones.
 func (v *shutdownRun) endTasks(ctx context.Context) error {
 	for _, t := range v.busyTasks() {
-		if t.Type == pve.TaskStartAll { // startall would go on starting guests, as after a start that this shutdown has ended
+		if t.Type == pve.TaskStartAll { // cancel it at once, because it would go on starting guests during the shutdown
 			v.warn(v.cancel(ctx, t))
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// publishRequest makes r the newest request, and writes it to all nodes. If the opposite was requested after r.At, that request stays.
+// publishRequest makes r the newest request, and writes it to all nodes. The exception is a request for the opposite state that was
+// made after r.At: it stays the newest, and r is dropped.
 func (s *session) publishRequest(ctx context.Context, r request) error {
 	s.exchangeWithAll(ctx)
 	if len(s.answering()) == 0 {
@@ -37,8 +38,8 @@ func (r request) overrules(o request, now time.Time) bool {
 	return r.Off != o.Off && r.At.After(o.At) && !r.At.After(now)
 }
 
-// following returns r, adjusted to replace the request last. If both ask for a shutdown and that of last is running, its time limit
-// and its nodes that stay on also apply to r, unless that limit has passed. The result is always newer than last.
+// following returns r, adjusted to replace the request last. If last is a running shutdown and r asks for a shutdown too, r takes over the
+// time limit of last and its nodes that stay on. It takes over neither if that time limit has passed. The result is always newer than last.
 func (r request) following(last request, now time.Time) request {
 	switch {
 	case r.Off && !last.Off:
@@ -53,8 +54,8 @@ func (r request) following(last request, now time.Time) request {
 	return r
 }
 
-// updateRequest changes the newest request and writes it to the nodes, if applies returns true for it. The time of the request grows
-// by only one nanosecond: the change replaces the old copies, but not a request that a person has made meanwhile.
+// updateRequest changes the newest request and writes it to the nodes, if applies returns true for it. The time of the request grows by
+// only one nanosecond. That is enough to replace the old copies on the nodes, but a request that a person has made meanwhile stays newer.
 func (s *session) updateRequest(ctx context.Context, applies func(request) bool, change func(request) request) {
 	s.mu.Lock()
 	last := s.known.Request
@@ -68,7 +69,7 @@ func (s *session) updateRequest(ctx context.Context, applies func(request) bool,
 	s.exchange(ctx, s.answering(), announceDone)
 }
 
-// setPhase sets the phase of the newest request, if that asks for a shutdown, has no phase yet, and applies returns true for it.
+// setPhase sets the phase of the newest request. It does so only if that request is a running shutdown, and applies returns true for it.
 func (s *session) setPhase(ctx context.Context, to phase, applies func(request) bool) {
 	canChange := func(r request) bool { return r.isStopping() && applies(r) }
 	s.updateRequest(ctx, canChange, func(r request) request {
@@ -90,7 +91,7 @@ func (s *session) mergeOwnRequest(ctx context.Context, asked request) {
 
 // holdAfterInterrupt puts the shutdown on hold after a signal such as Ctrl-C, so that the units of the nodes do not continue it. It
 // does so only if the newest request has this ID. It does nothing if the node of this process is shutting down or does not answer,
-// because the signal may then not come from a person.
+// because the signal may then come from systemd and not from a person.
 func (s *session) holdAfterInterrupt(ctx context.Context, id string) {
 	ctx, cancel := operation.AfterEnd(ctx)
 	defer cancel()

@@ -139,8 +139,9 @@ func (s *session) writeCopy(ctx context.Context, node, file string, c nodeCopy) 
 	}
 }
 
-// A doneRule says whether an exchange writes a request in the phase done to nodes that do not have that request. Only the process
-// that changes the request does so. Later, a node without the request has booted since, and must not go off again.
+// A doneRule says whether an exchange writes a request in the phase done to nodes that lack this request. Only the process that
+// changes the request does so, with announceDone. All other exchanges use withholdDone: by then, a node that lacks the request has
+// booted, and must not go off again.
 type doneRule bool
 
 const (
@@ -236,8 +237,9 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 			s.known.Worker = c.Worker
 			s.workerSeen = now
 
-			// The silence of a worker normally counts from now, because the clocks of the nodes can differ. It counts from the time
-			// in the record if the worker's node is already gone at the first read, or if clocks cannot explain the age of the record.
+			// The timeout of a worker normally counts from now, because the clocks of the nodes can differ. In two cases it counts
+			// from the time in the record: the worker's node is already gone at the first read, or the record is too old for a
+			// difference of clocks to explain it.
 			workerNode := slices.Index(names, c.Worker.Node)
 			nodeIsGone := workerNode >= 0 && copies[workerNode] == nil
 			goneAtFirstRead := isFirstRead && nodeIsGone && c.Worker.Alive.Before(now)
@@ -248,8 +250,8 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	}
 }
 
-// exchangeWithAll calls exchange for all nodes. It skips for a while a node that has failed to answer, because each failed attempt
-// takes seconds. The node of this process is never skipped, and an online node only in a shutdown with a time limit.
+// exchangeWithAll calls exchange for all nodes. It skips for a while a node that has failed to answer, because each failed attempt takes
+// seconds. The node of this process is never skipped. A node that is online in the cluster is skipped only in a shutdown with a time limit.
 func (s *session) exchangeWithAll(ctx context.Context) {
 	urgent := s.isUrgent()
 	s.mu.Lock()
