@@ -2,9 +2,44 @@ package history
 
 import (
 	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pager"
 )
+
+// addShutdowns adds one event for each `quorate shutdown`, from its start until all guests ran again.
+func (b *builder) addShutdowns() error {
+	parts, err := b.read(`max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})`)
+	if err != nil {
+		return err
+	}
+
+	// The metric is interrupted while the pagers are off. Its value is the start of the shutdown, so it identifies the parts of one.
+	var shutdowns []span
+	for _, part := range parts {
+		i := slices.IndexFunc(shutdowns, func(s span) bool { return s.value == part.value })
+		if i < 0 {
+			part.from = time.Unix(int64(part.value), 0)
+			shutdowns = append(shutdowns, part)
+			continue
+		}
+		shutdowns[i].to = part.to
+		shutdowns[i].lasts = part.lasts
+	}
+
+	for _, s := range shutdowns {
+		b.add("shutdown", s, "the cluster was switched off by `quorate shutdown`, until all guests ran again")
+
+		off := span{labels: model.Metric{"cluster": s.labels["cluster"]}, from: s.from, to: s.to}
+		if s.lasts {
+			off.to = b.to.Add(b.step)
+		}
+		b.switchedOff = append(b.switchedOff, off)
+	}
+	return nil
+}
 
 // withoutShutdownEffects returns the events without those that began and ended within a `quorate shutdown`, and without the alerts that
 // announce the shutdown. Faults that outlast the shutdown stay, and so do failed tasks, migrations and alerts that were sent.

@@ -1,0 +1,173 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// addAlerts adds events for the alerts that fired. If the relay has sent any message in the period, alerts without a message are left out,
+// because they are only effects of another alert.
+func (b *builder) addAlerts() error {
+	timestamps, err := b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")")
+	if err != nil {
+		return err
+	}
+	sent := b.timestampsInPeriod(timestamps)
+	firing, err := b.readFiring()
+	if err != nil {
+		return err
+	}
+
+	for _, group := range groupSpans(firing, "alertname") {
+		s := mergeSpans(group)
+		name := s.label("alertname")
+		services := servicesThatSent(s, sent)
+		if services == nil && len(sent) > 0 {
+			continue
+		}
+
+		guests, err := b.guestNames(group)
+		if err != nil {
+			return err
+		}
+		text := "alert " + name
+		if guests != nil {
+			text += " for " + human.ShortList(guests)
+		}
+		if services != nil {
+			text += ", sent by " + strings.Join(services, ", ")
+		}
+		e := newEvent("alert", s, text)
+		e.Severity = severityOf(group)
+		e.independent = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
+		e.alert = name
+		e.sent = services != nil
+		b.events = append(b.events, e)
+	}
+	return nil
+}
+
+// servicesThatSent returns the sorted kinds of services, such as ntfy, through which the relay sent a message about an alert.
+func servicesThatSent(alert span, messages []occurrence) (services []string) {
+	for _, m := range messages {
+		afterStart := m.at.After(alert.from.Add(-detectionDelay))
+		beforeEnd := alert.lasts || m.at.Before(alert.to)
+		if string(m.labels["alertname"]) == alert.label("alertname") && afterStart && beforeEnd {
+			services = append(services, string(m.labels["kind"]))
+		}
+	}
+	slices.Sort(services)
+	return slices.Compact(services)
+}
+
+// severityOf returns the highest severity of some alerts.
+func severityOf(alerts []span) string {
+	if slices.ContainsFunc(alerts, func(s span) bool { return s.label("severity") == "critical" }) {
+		return "critical"
+	}
+	return "warning"
+}
+
+// readFiring returns the times in which critical and warning alerts fired. A restart of Prometheus makes an alert pending again, which does
+// not count as its end.
+func (b *builder) readFiring() ([]span, error) {
+	// ClusterQuorumLost ends when quorum is back. Its series often has no staleness marker, because the watchdog resets the pagers' nodes.
+	const alerts = `(ALERTS{severity=~"critical|warning", alertname!="PagerTest"}
+		unless (ALERTS{alertname="ClusterQuorumLost"} and on (cluster) quorate:cluster_quorate == 1))`
+	// If an alert ends while Prometheus restarts, queries repeat its last sample for 5 minutes. Quorate's alerts (those with the label
+	// subject) get a sample at least once a minute, so an alert without a recent sample is such a repetition.
+	old := fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (detectionDelay-time.Second)/time.Second)
+	read := func(expr string) ([]span, error) { return b.read("max without (alertstate) (" + expr + ")") }
+	repeats, err := read(old)
+	if err != nil {
+		return nil, err
+	}
+	if len(repeats) > 0 { // only then, because the condition of whileRunning is slow: it reads each step of each node
+		old = b.whileRunning(old)
+		repeats, err = read(old)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	active, err := read(alerts + " unless (" + old + ")")
+	if err != nil {
+		return nil, err
+	}
+	active = bridgePauses(active, func(pause span) bool { return isBrief(pause) && !b.isRealEnd(pause, repeats) })
+	firing, err := read(alerts + ` and ALERTS{alertstate="firing"} unless (` + old + ")")
+	if err != nil {
+		return nil, err
+	}
+
+	all := mergeWhileActive(firing, active)
+	b.correctStaleEnds(all, repeats)
+	return all, nil
+}
+
+// mergeWhileActive merges the firing spans of an alert that lie in the same span of active, in which the alert was pending or firing.
+func mergeWhileActive(firing, active []span) (merged []span) {
+	indexOf := map[int]int{} // from the index in active to the index in merged
+	for _, s := range firing {
+		within := slices.IndexFunc(active, func(a span) bool { return a.overlaps(s) && a.labels.Equal(s.labels) })
+		if i, known := indexOf[within]; known && within >= 0 {
+			merged[i] = mergeSpans([]span{merged[i], s})
+			continue
+		}
+		indexOf[within] = len(merged)
+		merged = append(merged, s)
+	}
+	return merged
+}
+
+// correctStaleEnds shortens each alert that is directly followed by a time in stale, in which Prometheus only repeated its last sample.
+// A sample counts as stale only after 90 s, but the alert has ended one step after the sample.
+func (b *builder) correctStaleEnds(alerts, stale []span) {
+	excess := max(detectionDelay-b.step, 0)
+	for _, repeated := range stale {
+		end := repeated.from.Add(-excess)
+		for i, s := range alerts {
+			if s.to.Equal(repeated.from) && s.labels.Equal(repeated.labels) && end.After(s.from) {
+				alerts[i].to = end
+			}
+		}
+	}
+}
+
+// isRealEnd reports whether an alert really ended at a pause in its series. It did not if Prometheus only failed to record it, or if the
+// history changes to another pager there. repeats are the times in which Prometheus only repeated the last sample of an alert.
+func (b *builder) isRealEnd(pause span, repeats []span) bool {
+	if pause.label("alertname") == "ClusterQuorumLost" {
+		return overlapping(b.withQuorum, pause) != nil
+	}
+
+	_, segmentEnd := b.segmentAt(pause.from.Add(-b.step))
+	pagerChanged := segmentEnd.Before(pause.from)
+	isStale := slices.ContainsFunc(repeats, func(s span) bool { return s.labels.Equal(pause.labels) && s.overlaps(pause) })
+	isInDataGap := slices.ContainsFunc(b.dataGaps, func(gap span) bool { return !isBrief(gap) && gap.overlaps(pause) })
+	return !pagerChanged && !isStale && !isInDataGap
+}
+
+// guestNames returns the names of the guests that alerts are about.
+func (b *builder) guestNames(alerts []span) (names []string, err error) {
+	const lookedUp = 5 // human.ShortList prints at most 5 names, so further ones need no query
+	for _, s := range alerts {
+		switch id := guestOf(s); {
+		case id.Kind == "":
+		case len(names) < lookedUp:
+			name, err := b.nameOf(id, s)
+			if err != nil {
+				return nil, err
+			}
+			names = append(names, name)
+		default:
+			names = append(names, id.String())
+		}
+	}
+	return names, nil
+}
