@@ -150,18 +150,11 @@ func (c codeText) split(text string) (all []codeText) {
 	return all
 }
 
-// textsOf returns the strings below a node, except those for logs and errors, and the advice in the field Fix, which only operations print.
+// textsOf returns the strings below a node, except those for logs and errors.
 func textsOf(root ast.Node) (all []string) {
 	ast.Inspect(root, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.KeyValueExpr:
-			return types.ExprString(n.Key) != "Fix"
-		case *ast.AssignStmt:
-			return !strings.HasSuffix(types.ExprString(n.Lhs[0]), ".Fix")
-		case *ast.CallExpr:
-			if notShown.MatchString(types.ExprString(n.Fun)) {
-				return false
-			}
+		if call, isCall := n.(*ast.CallExpr); isCall && notShown.MatchString(types.ExprString(call.Fun)) {
+			return false
 		}
 
 		texts, values := evaluate(n)
