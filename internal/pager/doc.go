@@ -1,8 +1,8 @@
 // Package pager has the ports, paths and names that the parts of the pager share.
 //
-// A pager is Prometheus, Alertmanager and a relay on one node. Up to three nodes of a cluster have one. It needs no quorum, Ceph or
-// HA. The Alertmanagers synchronize, so that an alert is sent once although all of them have it. Only a loss of quorum is sent by
-// each pager.
+// A pager is Prometheus, Alertmanager and a relay on one node. Up to three nodes of a cluster have one. It needs no quorum, Ceph or HA. The
+// Alertmanagers synchronize, so that an alert is sent once although all of them have it. The exception is a loss of quorum, which each
+// pager sends.
 //
 //	exporters -> Prometheus -> Alertmanager -> relay -> mail, chat services, webhooks
 //	                 ^              ^

@@ -62,7 +62,7 @@ const (
 	PageReceiver      = "page"      // critical alerts, which should wake somebody
 	DayReceiver       = "day"       // warnings, which can wait until the morning
 	HeartbeatReceiver = "heartbeat" // an external service that raises an alarm when the heartbeat stops
-	EveryReceiver     = "all"       // each address except that of the heartbeat
+	EveryReceiver     = "all"       // sends to each address except that of the heartbeat
 )
 
 // Wanted is the number of pagers in a cluster with three or more nodes. With three pagers, a message is sent even if two nodes fail.

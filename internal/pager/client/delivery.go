@@ -17,7 +17,8 @@ func NotAnswering(program string, err error) error {
 }
 
 // ClusterLabel returns the value of the label "cluster" under which Prometheus has a cluster. That is normally the name of the cluster. If
-// Prometheus monitors only one cluster, any value is accepted, and the result is "" if the label is missing.
+// the label has only one value in Prometheus, that value is returned even if it differs from the name. If no series has the label, the
+// result is "".
 func (p Pager) ClusterLabel(ctx context.Context, cluster string) (string, error) {
 	names, err := p.LabelValues(ctx, "cluster")
 	switch {
@@ -55,15 +56,15 @@ func (p Pager) RuleDelay(ctx context.Context, name string) (time.Duration, error
 	return time.Duration(r.Duration * float64(time.Second)), err
 }
 
-// hasFired returns whether an alert with this name has fired within the period last, counted back from now.
+// hasFired returns whether an alert with this name has fired recently. The parameter last says how far back to look.
 func (p Pager) hasFired(ctx context.Context, name string, last time.Duration) bool {
 	expr := fmt.Sprintf(`count_over_time(ALERTS{alertname=%q, alertstate="firing"}[%ds])`, name, int(last.Seconds()))
 	found, err := p.Query(ctx, expr, time.Time{})
 	return err == nil && len(found) > 0
 }
 
-// WhyNotReceived returns an error that explains why Alertmanager has not received an alert. The alert was expected to fire within the
-// period last, counted back from now.
+// WhyNotReceived returns an error that explains why Alertmanager has not received an alert. The parameter last says how far back to look
+// for the alert in Prometheus.
 func (p Pager) WhyNotReceived(ctx context.Context, name string, last time.Duration) error {
 	r, err := p.Rule(ctx, name)
 	switch {

@@ -1,7 +1,7 @@
 // Package client is the only client of Prometheus and Alertmanager. It also reads the state of the relay.
 //
-// A [Pager] has the addresses of these programs, and returns their answers as Go types: query results, rules, alerts, silences, and
-// with [Pager.Problems] all that `quorate status` and the status page need. Most requests to Prometheus use client_golang.
+// A [Pager] has the addresses of these programs, and returns their answers as Go types: query results, rules, alerts and silences.
+// [Pager.Problems] returns all that `quorate status` and the status page need. Most requests to Prometheus use client_golang.
 //
 // The programs of a pager listen only on the loopback address of their node. A command on another machine reaches them through SSH,
 // with package remote. The exporter of a node without a pager uses a [Finder], which asks the exporters of the other nodes.

@@ -37,7 +37,8 @@ const (
 // other nodes. It is safe for concurrent use.
 type Finder struct {
 	Local Pager
-	// Expected reports whether Local is supposed to exist. If it is not, a refused connection only means that this node has no pager.
+	// Expected reports whether this node is supposed to have the pager Local. If so, a refused connection is an error. Otherwise it just
+	// means that this node has no pager.
 	Expected func() bool
 	// Members returns the nodes of the cluster. It is nil if this machine is not a node.
 	Members func(context.Context) (pve.Members, error)
@@ -141,8 +142,8 @@ func (f *Finder) Read(ctx context.Context) (*cluster.Pager, error) {
 	})
 }
 
-// Best returns the most reliable of the pagers, or nil. It prefers one that works. Next is one that has just started, which can still lack
-// alerts. Last is one whose Alertmanager does not answer.
+// Best returns the most reliable of the pagers, or nil. The first choice is a pager that works. The second is one that has just started,
+// because it can still lack alerts. The last is one whose Alertmanager does not answer.
 func Best(all []*cluster.Pager) *cluster.Pager {
 	var starting, broken *cluster.Pager
 	for _, p := range all {
@@ -167,8 +168,8 @@ func OneLine(err error) error {
 	return errors.New(strings.ReplaceAll(err.Error(), "\n", "; "))
 }
 
-// readPeers asks the exporters of the other nodes for their pagers. It returns errors only for nodes that are known to have a pager,
-// because the other nodes need not run an exporter.
+// readPeers asks the exporters of the other nodes for their pagers. It returns an error only for a node that is known to have a pager. A
+// node without a pager need not run an exporter, so its failure is ignored.
 func (f *Finder) readPeers(ctx context.Context) ([]*cluster.Pager, error) {
 	if f.Get == nil {
 		return nil, nil

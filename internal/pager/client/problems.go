@@ -150,7 +150,8 @@ func addNetworkStates(out *cluster.Pager, rows model.Vector) {
 // says which subquery it is from.
 //
 // The parts "port fault", "small only" (a wrong MTU) and "bad path" are possible causes of a network fault. Their value is a rank, and the
-// highest wins. A port fault has its timestamp as the value, so it ranks above the other two.
+// cause with the highest rank is shown. "* 0 + 2" and "* 0 + 1" set the ranks of the last two. A port fault has a timestamp as its value,
+// so it ranks above both.
 func problemsQuery(clusterName string) string {
 	expr := `label_replace(quorate:problem, "part", "problem", "", "")
 		or label_replace(ALERTS{alertstate="firing", severity=~"critical|warning"}, "part", "firing", "", "")
@@ -173,7 +174,8 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`
 
 	expr += sightQuery
-	// Drop the results of each other cluster that this Prometheus monitors.
+	// Drop the results of each other cluster that this Prometheus monitors. The inner "unless" selects the clusters with another name, so a
+	// result that belongs to no known cluster is kept.
 	if clusterName != "" {
 		id := strconv.Quote("cluster/" + clusterName)
 		expr = fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)
@@ -249,9 +251,9 @@ func alertKeyOf(labels model.Metric) alertKey {
 	return i
 }
 
-// mergeAlerts returns the alerts that Alertmanager has (managed), and the problems that only Prometheus has, sorted by their start. The
-// start of an alert is the first of these that is known: when an exporter saw the fault begin, when the problem was first seen, when the
-// alert became pending, and when it fired.
+// mergeAlerts returns the alerts that Alertmanager has (managed), and the problems that only Prometheus has, sorted by their start. For the
+// start, it takes the first known time in this order: an exporter saw the fault begin, the problem was first seen, the alert became
+// pending, the alert fired.
 func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 	seen := map[alertKey]time.Time{}
 	for _, row := range rows.problems {

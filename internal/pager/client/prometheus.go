@@ -33,8 +33,8 @@ func (p Pager) Unlimited() (v1.API, error) {
 	return p.renaming(v1.NewAPI(explainingClient{prometheus})), nil
 }
 
-// An explainingClient returns a descriptive error if something other than the API of Prometheus answers, such as a proxy. The error of
-// client_golang would have only the status code.
+// An explainingClient returns a descriptive error if something other than the API of Prometheus answers, such as a proxy. Without it, the
+// error would be that of client_golang, which has only the status code.
 type explainingClient struct{ program }
 
 func (e explainingClient) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
@@ -55,8 +55,8 @@ func (e explainingClient) Do(ctx context.Context, request *http.Request) (*http.
 	return answer, nil, newStatusError(answer, text)
 }
 
-// A getOnlyClient turns each POST into a GET with the form in the URL. client_golang sends a query as the body of a POST, and a redirect
-// would drop that body.
+// A getOnlyClient turns each POST into a GET with the form in the URL. client_golang sends a query as the body of a POST, and that body is
+// lost if the server answers with a redirect.
 type getOnlyClient struct{ api.Client }
 
 func (c getOnlyClient) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {

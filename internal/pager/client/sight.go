@@ -9,8 +9,9 @@ import (
 // sightQuery is the part of problemsQuery that shows whether the pager's alerts can be out of date: which exporters it could read recently,
 // whether it has just started, and which alerts are stale.
 //
-// An alert is stale if Prometheus has not written it for 90 s, although each alert rule runs at least once a minute. That happens if the
-// alert has ended during a restart: queries then return its last sample for 5 minutes, and Alertmanager keeps it for 4.
+// Each alert rule is evaluated at least once a minute, so an alert is stale if Prometheus has written no sample for it in 90 s. That
+// happens if the alert has ended during a restart of Prometheus. Queries then return its last sample for 5 minutes, and Alertmanager keeps
+// the alert for 4.
 const sightQuery = `
 	or label_replace(quorate:instance_node and on (cluster, instance) last_over_time(up{job="proxmox"}[75s]) == 1, "part", "answering", "", "")
 	or label_replace(quorate:instance_node unless on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 1, "part", "missed node", "", "")

@@ -99,7 +99,8 @@ type NewSilence struct {
 	By, Comment  string
 }
 
-// AddSilence adds a silence, which is active at once. If the second of a guest's two silences fails, it tries to remove the first.
+// AddSilence adds a silence, which is active at once. A silence for a guest needs two silences in Alertmanager. If the second of them
+// cannot be added, AddSilence tries to remove the first.
 func (p Pager) AddSilence(ctx context.Context, n NewSilence) (Silence, error) {
 	alternatives := n.matchers()
 	if len(alternatives[0]) == 0 {

@@ -47,8 +47,8 @@ func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 		return Stored{}, fmt.Errorf("its retention: %w", err)
 	}
 
-	// The counter of deletions for size restarts at 0 with Prometheus, so the used space is checked too. A full database can be well below
-	// its limit, because Prometheus deletes whole blocks, each of up to a tenth of the retention.
+	// Prometheus counts the deletions that its size limit causes, but a restart resets that counter. So the used space is checked too. 80 %
+	// of the limit counts as full, because Prometheus deletes whole blocks, and one block holds up to a tenth of the retention.
 	limit := number("retention_limit_bytes")
 	used := number("storage_blocks_bytes") + number("wal_storage_size_bytes") + number("head_chunks_storage_size_bytes")
 	hasDeletedForSize := number("size_retentions_total") > 0

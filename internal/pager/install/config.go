@@ -158,8 +158,8 @@ func (c Config) Files(self Node) ([]File, error) {
 // not return.
 func OptionalFiles() []string { return []string{passwordFile, CAFile, remotePasswordFile} }
 
-// readExample decodes one of the shipped example configurations. A pager starts from these, so that it has the same intervals, routes and
-// inhibition rules as a user's own Prometheus and Alertmanager.
+// readExample decodes one of the shipped example configurations. The configuration of a pager is derived from these, so that it has the
+// same intervals, routes and inhibition rules as a user's own Prometheus and Alertmanager.
 func readExample(name string, into any) error {
 	text, err := fs.ReadFile(packaging.Examples(), name)
 	if err == nil {

@@ -28,7 +28,7 @@ func (c Config) alertmanager() ([]byte, error) {
 		}
 	}
 
-	// Alertmanager retries a message that failed at the next group_interval.
+	// Alertmanager retries a failed message at the next group_interval, so set that to the relay's retry interval for critical alerts.
 	routes, _ := doc.Route["routes"].([]any)
 	for _, r := range routes {
 		if route, ok := r.(object); ok && route["receiver"] == pager.PageReceiver {
@@ -63,7 +63,8 @@ func (c Config) relayWebhooks() map[string][]object {
 
 // pagerRoutes returns the routes that a pager has in front of those of the example configuration.
 func pagerRoutes() []any {
-	// Alertmanager repeats a message at the first group_interval after repeat_interval. So the heartbeat is sent once a minute.
+	// The heartbeat is sent once a minute. Alertmanager repeats a message at the first group_interval after repeat_interval has passed, so
+	// repeat_interval is a little shorter than that.
 	heartbeat := object{
 		"matchers":        []string{"alertname = " + pager.HeartbeatAlert},
 		"receiver":        pager.HeartbeatReceiver,
@@ -82,7 +83,7 @@ func pagerRoutes() []any {
 		"repeat_interval": "1d",
 	}
 
-	// Each node has its own test alert. In a common group, each new test alert would send the others again.
+	// Each node has its own test alert, and each gets its own group. If they shared a group, a new test would send the others again.
 	test := object{
 		"matchers":        []string{"alertname = " + pager.TestAlert},
 		"receiver":        pager.PageReceiver,
@@ -92,14 +93,15 @@ func pagerRoutes() []any {
 		"repeat_interval": "1d",
 	}
 
-	// Two pagers can have different alerts about the pagers. In a common group, each pager would send its own list again and again.
+	// Two pagers can have different alerts about the pagers, so each alert name gets its own group. If these alerts shared a group, its
+	// content would differ between the pagers, and each pager would send its own list again and again.
 	aboutPagers := object{
 		"matchers": []string{"subject = pager"},
 		"group_by": []string{"cluster", "alertname"},
 	}
 
-	// The relay can hold back the message about an event, such as a boot: during an outage, or while it leaves warnings to a pager that has
-	// run longer. A short group_interval makes Alertmanager retry soon. An event that the user has made critical takes the route for
+	// The relay can hold back the message about an event, such as a boot. It does so during an outage, and while it leaves warnings to an
+	// older pager. A short group_interval makes Alertmanager retry soon. If the user has made an event critical, it takes the route for
 	// critical alerts, which has a short interval too.
 	events := object{
 		"matchers":       []string{"subject = " + relay.EventSubject, "severity != critical"},

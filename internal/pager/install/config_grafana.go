@@ -27,7 +27,8 @@ func (c Config) Grafana(node string) ([]File, error) {
 		"localhost:9090", pager.Local(pager.PrometheusPort),
 		"localhost:9093", pager.Local(pager.AlertmanagerPort),
 		"/etc/prometheus/quorate", pager.Dir,
-		// The user's data sources must survive: Grafana replaces one with the same name, and does not start with two default ones.
+		// Avoid conflicts with the user's data sources. Grafana replaces a data source of the same name, and does not start if two are the
+		// default.
 		"name: Prometheus", "name: Quorate Prometheus",
 		"name: Alertmanager", "name: Quorate Alertmanager",
 		"uid: quorate-", "uid: quorate-pager-",

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// readByCommands returns the metrics that no rule and no dashboard reads, but that `quorate history`, the relay, the status page or a
-// runbook needs.
+// readByCommands returns the metrics that `quorate history`, the relay, the status page or a runbook needs. They must be listed here,
+// because no rule or dashboard names them, and dropUnread would otherwise drop them.
 func readByCommands() []string {
 	return []string{
 		metricname.PagerSentTimestamp,
@@ -30,8 +30,8 @@ func readByCommands() []string {
 	}
 }
 
-// finerBuckets matches the buckets of the round-trip time histograms that are dropped in a large cluster, where 20 nodes have 760 such
-// histograms. The buckets from 0.5 to 50 ms stay, because an alert estimates the round-trip time from them.
+// finerBuckets matches the buckets that a large cluster drops from the histograms of the round-trip time. That saves many series: 20 nodes
+// have 760 such histograms. The buckets from 0.5 to 50 ms stay, because an alert estimates the round-trip time from them.
 const finerBuckets = `5e-05|0\.0001|0\.0002|0\.1|1|1\.0`
 
 var word = regexp.MustCompile(`[A-Za-z_:][A-Za-z0-9_:]*`)
@@ -70,7 +70,7 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 	return all, nil
 }
 
-// wordsIn returns the set of all words in some files that can be the name of a metric.
+// wordsIn returns the set of words in the files. A word is any text that has the form of a metric name.
 func wordsIn(files map[string][]byte) map[string]bool {
 	words := map[string]bool{}
 	for _, text := range files {

@@ -139,8 +139,8 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 	return marshal(doc)
 }
 
-// exporterJob adapts a scrape job of the example configuration to this cluster. The exporter on the pager's own node always sends the
-// cluster-wide metrics, because it also answers when the network is down.
+// exporterJob adapts a scrape job of the example configuration to this cluster. The job always asks the exporter on the pager's own node
+// for the cluster-wide metrics, because that exporter answers even when the network is down.
 func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig {
 	job.Static = nil
 	job.Files = []fileConfig{{Files: []string{TargetsFile}}}
@@ -148,7 +148,7 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 		job.Params = map[string][]string{}
 	}
 
-	// ofOwnNode sets a URL parameter only for the exporter on the pager's own node.
+	// ofOwnNode returns a relabeling rule that overrides a URL parameter for the exporter on the pager's own node.
 	ofOwnNode := func(parameter, value string) relabelConfig {
 		return relabelConfig{
 			Source:      []string{"instance"},
@@ -190,8 +190,8 @@ func (c Config) pagerServiceJob(self Node, name string, port int, metrics string
 	return job
 }
 
-// remoteWrite returns the remote_write entry. It adds the labels for the cluster and the replica by relabeling. As external labels they
-// would be on the alerts too, and Alertmanager would send an alert once for each pager.
+// remoteWrite returns the remote_write entry. It adds the labels for the cluster and the replica by relabeling, and not as external labels.
+// External labels are also added to alerts. The alerts of the pagers would then differ, and Alertmanager would send each of them.
 func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 	var r remoteWriteConfig
 	u, err := url.Parse(c.Settings.RemoteWrite)
@@ -204,7 +204,7 @@ func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 	}
 	r.URL = u.String()
 
-	// In a replacement, a single $ refers to a group of the regex.
+	// Escape each $ in the names, because in a replacement it refers to a group of the regex.
 	literal := strings.NewReplacer("$", "$$")
 	// Set the label cluster, because some recorded series lack it.
 	r.Labels = []relabelConfig{{Target: "cluster", Replacement: literal.Replace(c.Cluster)}}

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/internal/pager/relay"
 )
 
-// service returns a systemd unit that can write only to its own directories, and that is always restarted. more are further lines of its
-// [Service] section. The unit does not start if the quorate program is missing, because a pager that cannot send must not count as running.
+// service returns a systemd unit that can write only to its own directories, and that is always restarted. The lines in more are added to
+// its [Service] section. The unit does not start if the quorate program is missing: without it the pager cannot send, and must not look as
+// if it were running.
 func (c Config) service(about string, memory string, more ...string) []byte {
 	return []byte(pager.FileHeader + `[Unit]
 Description=Quorate pager: ` + about + `
@@ -60,14 +61,15 @@ func (c Config) prometheusService(limits Limits) []byte {
 		"ExecStart=/usr/bin/prometheus --config.file="+pager.Dir+"/prometheus.yml --web.listen-address="+pager.Local(pager.PrometheusPort)+
 			" --storage.tsdb.path=/var/lib/quorate-prometheus"+
 			fmt.Sprintf(" --storage.tsdb.retention.time=%s --storage.tsdb.retention.size=%dMB", limits.Retention, limits.Disk/mebibyte)+
-			// By default, a restart makes each alert with a "for" below 10 minutes pending again, and Alertmanager reports it as resolved.
+			// Without the next flag, a restart makes each alert with a "for" below 10 minutes pending again, and Alertmanager reports that
+			// alert as resolved.
 			" --rules.alert.for-grace-period=0s"+
 			// No alert is evaluated during a restart, so Prometheus must not wait long for a remote store that is down.
 			" --storage.remote.flush-deadline=5s"+
 			fmt.Sprintf(" --query.max-samples=%d", memory*samplesPerGibibyte/1024)+queryLimits,
 		"ExecReload=/bin/kill -HUP $MAINPID")
 
-	// Prometheus also starts the service that updates its targets.
+	// Add the service that updates the targets to the line Wants=, so that it starts with Prometheus.
 	unit := c.service("Prometheus", fmt.Sprint(memory, "M"), settings...)
 	return bytes.Replace(unit, []byte("\nWants="), []byte("\nWants="+pager.TargetsUnit+" "), 1)
 }

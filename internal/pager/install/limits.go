@@ -39,8 +39,8 @@ const (
 	// so the cluster can grow.
 	baseMemory      = 256 * mebibyte
 	memoryPerSeries = 10 << 10
-	// samplesPerGibibyte is the number of samples that one query may load, for each GiB of the memory limit. Eight concurrent queries of
-	// this size take a third of the memory.
+	// samplesPerGibibyte is the number of samples that one query may load, for each GiB of the memory limit. Prometheus runs at most eight
+	// queries at once, and eight of this size take a third of the memory.
 	samplesPerGibibyte = 2_500_000
 )
 
@@ -92,9 +92,9 @@ func (l Limits) bytesFor(d time.Duration) int64 {
 	return int64(float64(l.Series) * (logBytesPerSeries + bytesPerSeriesAndDay*d.Hours()/24))
 }
 
-// limitFor returns a disk limit for needed bytes of data, but at most a quarter of the space that is available to Prometheus. The limit is
-// a power of two, so that small changes of the free space do not change it at each run of setup. A higher limit that is already installed
-// stays as long as it fits, because lowering it would delete data.
+// limitFor returns a disk limit for the number of bytes in needed, but at most a quarter of the space that is available to Prometheus. The
+// limit is a power of two, so that it stays the same between runs of setup if the free space changes a little. If a higher limit is
+// installed and still fits, it stays, because lowering it would delete data.
 func (d Disk) limitFor(needed int64) int64 {
 	limit := max(gibibyte, powerOfTwoAbove(needed))
 	if d == (Disk{}) {

@@ -51,8 +51,8 @@ var (
 	textAndURL   = regexp.MustCompile(`^[^/]+https?://`)
 )
 
-// readStoreLine reads one line of the file with the URL for remote write. address is the URL from the earlier lines, or "". The result is
-// the URL including this line, which can be the URL itself, a password for it, or empty.
+// readStoreLine reads one line of the file with the URL for remote write. The line can have the URL, a password for it, or nothing. address
+// is the URL from the earlier lines, or "". The result is the URL as it is known after this line.
 func readStoreLine(address, line string) (string, error) {
 	if found := passwordLine.FindStringSubmatch(line); found != nil {
 		return withPassword(address, found[1])

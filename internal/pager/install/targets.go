@@ -57,8 +57,8 @@ func (c Config) targets(self Node) []byte {
 	for _, n := range c.Nodes {
 		all = append(all, c.newTarget(n))
 	}
-	// The user's cluster file need not list all nodes. Add the other members here, as the Follower would; otherwise each run of setup would
-	// remove them from the file again.
+	// The user's cluster file need not list all nodes, and the Follower adds the other members to TargetsFile. Add them here too, or each
+	// run of setup would remove them again.
 	return all.withNewMembers(self.Name, c.Members).text()
 }
 
@@ -97,8 +97,9 @@ func (all targets) withNewMembers(self string, m pve.Members) targets {
 	return all
 }
 
-// follow returns the targets for the current members of the cluster. It changes nothing unless the pager's node is a member with quorum:
-// only then is the list of members reliable. So a node that has left the cluster keeps its targets; without any, all its alerts would end.
+// follow returns the targets for the current members of the cluster. It changes the targets only if the pager's node is a member with
+// quorum, because otherwise the list of members is not reliable. So a node that has left the cluster keeps its targets. If it lost them,
+// all its alerts would end.
 func (all targets) follow(m pve.Members) targets {
 	_, hasOwnTarget := all.find(m.Node)
 	selfIsMember, _ := m.Has(m.Node)

@@ -21,7 +21,8 @@ type Address struct {
 	For string // which messages it gets: page, day or heartbeat; "" means both page and day
 	URL string // can contain a password, so it is never shown
 
-	// problem says why a line of an installed notify file cannot be used, or is "". With a problem, URL can be any text of that line.
+	// problem says why a line of an installed notify file cannot be used. It is "" for a valid line. If problem is set, URL is not
+	// validated, and can hold any part of that line.
 	problem string
 }
 
@@ -161,7 +162,8 @@ func (a Address) check() error {
 	return nil
 }
 
-// plainURLError says what to write in place of an http:// or https:// URL. Such a URL does not show which protocol the service speaks.
+// plainURLError returns the error for an address that is a plain http:// or https:// URL. The relay cannot use such a URL, because it does
+// not show which protocol the service speaks. The error says what to write instead.
 func plainURLError(address string) error {
 	_, rest, _ := strings.Cut(address, "://")
 	host, _, _ := strings.Cut(rest, "/")
@@ -241,7 +243,7 @@ func (a Address) redact(err error) string {
 		return "not a valid URL"
 	}
 
-	// Replace the longest first, so that no part remains of a secret that contains a shorter one.
+	// Replace the longest secret first. If one secret contains a shorter one, the other order would leave the rest of it visible.
 	const minSecretLength = 6
 	secrets := a.possibleSecrets(u)
 	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) })

@@ -12,14 +12,15 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// aftermathTimeout limits the queries for the nodes and guests that a fault has affected. After it, the end is sent without these lists.
+// aftermathTimeout limits the queries for the nodes and guests that a fault has affected. If they take longer, the message about the end of
+// the fault is sent without these lists.
 const aftermathTimeout = 2 * time.Second
 
 // Queries for the guests that a fault has affected. %[1]q is the cluster, %[2]d the start of the fault in Unix seconds, and %[3]d the
 // number of seconds since then.
 const (
-	// guestsThatWereOff counts a guest only if its node has booted since the fault began. A node that was merely unreachable may have kept
-	// its guests running.
+	// guestsThatWereOff selects the guests that were off or were reset during the fault. A guest counts only if its node has booted since
+	// the fault began, because a node that was merely unreachable may have kept its guests running.
 	guestsThatWereOff = `group by (id, name) (
 		(
 			max_over_time(quorate:guest_off{cluster=%[1]q}[%[3]ds])
@@ -27,8 +28,8 @@ const (
 		)
 		and on (node) quorate_boot_timestamp_seconds{cluster=%[1]q} > %[2]d
 	)`
-	// guestsNotBack counts a guest as back only if its uptime shows a start since the fault began. Its status is no proof: Proxmox VE
-	// repeats the last status of a guest until the node reports again.
+	// guestsNotBack selects the guests that are off now, and those of guestsThatWereOff whose uptime shows no start since the fault began.
+	// It uses the uptime because Proxmox VE repeats the last status of a guest until the node reports again.
 	guestsNotBack = `group by (id, name) (
 		quorate:guest_off{cluster=%[1]q}
 		or on (id) (` + guestsThatWereOff + ` unless on (id) (0 < pve_uptime_seconds{cluster=%[1]q} < %[3]d))
@@ -41,7 +42,8 @@ const (
 	)`
 )
 
-// readAftermath returns the lines that name the affected nodes and guests, if the title of a message is the end of a critical alert.
+// readAftermath returns the lines that name the nodes and guests that a fault has affected. It returns nil unless the title of the message
+// is about the end of a critical alert.
 func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	ended := m.titleEnds()
 	if ended == nil {
@@ -54,8 +56,9 @@ func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	return newEvidence(r).aftermath(ctx, first, first.earliestFaultStart())
 }
 
-// earliestFaultStart returns the start of a fault if an exporter has seen it begin. Otherwise the start is an estimate, and a reset of the
-// pager moves that estimate to a later time. So the start in the first message about the alert counts if it is earlier.
+// earliestFaultStart returns when the fault of an alert began. If an exporter has seen it begin, that time is used. Otherwise the time is
+// an estimate, which becomes later with each reset of the pager. In that case, the start in the first message about the alert is used if it
+// is earlier.
 func (a Alert) earliestFaultStart() time.Time {
 	isWitnessed := a.faultTime.Kind == collector.FaultStart
 	if !isWitnessed && !a.firstStart.IsZero() && a.firstStart.Before(a.faultStart()) {
@@ -64,8 +67,8 @@ func (a Alert) earliestFaultStart() time.Time {
 	return a.faultStart()
 }
 
-// aftermath returns lines that name the guests that a fault has affected since began, and the nodes and guests that are not back. The end
-// of an outage must name the missing nodes itself, because NodeDown gives them some minutes to boot before it fires.
+// aftermath returns lines that name the guests that a fault has affected since the time began, and the nodes and guests that are not back.
+// After an outage, it lists the missing nodes too, because the alert NodeDown gives them some minutes to boot before it fires.
 func (e *evidence) aftermath(ctx context.Context, a Alert, began time.Time) (lines []string) {
 	if a.Labels["severity"] != "critical" || !a.isAboutCluster() {
 		return nil

@@ -12,9 +12,9 @@ import (
 // service that accepts only 1,024 characters.
 const maxBootsInEnd = 3
 
-// endIncludesBoot returns whether the message about the end of a should include the warning boot. That is so if a is about an outage or
-// about the loss of the booted node, and the warning began after that fault. If the user has made the alert about boots critical, it is not
-// included: it must be sent with high priority, which an end does not have.
+// endIncludesBoot returns whether the message about the end of the alert a should include boot, an alert about a node's boot. That is so if
+// a is about an outage or about the loss of that node, and boot fired after the fault began. boot must be a warning. If the user has made
+// it critical, it needs a message with high priority, and the message about an end has low priority.
 func (a Alert) endIncludesBoot(boot Alert) bool {
 	isBoot := boot.Labels["subject"] == EventSubject && boot.Labels["boot"] != "" && boot.Labels["severity"] == "warning"
 	isLossOfBootedNode := a.isAboutLostNode() && a.Labels["node"] == boot.Labels["node"]
@@ -23,9 +23,11 @@ func (a Alert) endIncludesBoot(boot Alert) bool {
 	return isBoot && affectsBootedNode && isSameCluster && boot.StartsAt.After(a.earliestFaultStart())
 }
 
-// bootsForEnd returns the warnings about boots to include in a message whose title is an end. Those that do not fit get their own message.
-// A boot that the receiver has already got is left out. It can be older than the fault, because a restart of the pager gives its alert a
-// new start.
+// bootsForEnd returns the warnings about boots that a message about an end should include, at most maxBootsInEnd. Further boots get their
+// own message.
+//
+// A boot is left out if the receiver has already got it. Such a boot can be older than the fault and still look newer, because a restart of
+// the pager gives its alert a new StartsAt.
 func (r *Relay) bootsForEnd(t receiver, m Message) (boots []Alert) {
 	ended := m.titleEnds()
 	firing, _ := r.firing.current(r.Now())
@@ -41,8 +43,8 @@ func (r *Relay) bootsForEnd(t receiver, m Message) (boots []Alert) {
 	return boots
 }
 
-// bootWaitsForEnd returns whether a new warning about a boot is held back, because the receiver still awaits the end of an outage or of a
-// lost node, which will include that boot. The warning is held back for at most allPagersTimeout.
+// bootWaitsForEnd returns whether a new warning about a boot is held back. That is so while the receiver awaits the end of an outage or of
+// the loss of that node, because the message about that end will include the boot. The wait lasts at most allPagersTimeout.
 func (r *Relay) bootWaitsForEnd(t receiver, boot Alert) bool {
 	if boot.Labels["subject"] != EventSubject || r.Now().Sub(boot.StartsAt) >= allPagersTimeout {
 		return false

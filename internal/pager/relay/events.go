@@ -27,8 +27,8 @@ func (a Alert) needsEndMessage() bool {
 }
 
 // isOldEvent returns whether an alert is about an event, such as a boot, and needs no message: it is resolved, or the receiver has got it.
-// Alertmanager posts an event again after its own restart, and after Prometheus was off for some minutes. If Prometheus does not answer,
-// the messages of other pagers are unknown, and the event can be sent twice.
+// The check is needed because Alertmanager posts an event again after its own restart, and after Prometheus was off for some minutes. If
+// Prometheus does not answer, the messages of other pagers are unknown, and the event can be sent twice.
 func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState) bool {
 	switch {
 	case a.Labels["subject"] != EventSubject:
@@ -42,8 +42,8 @@ func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState)
 	return a.Labels["boot"] != "" && !state.start.IsZero()
 }
 
-// lastNearMissIsBefore returns whether the watchdog of the alert's node last nearly expired before the message at sentAt. Only the time
-// distinguishes two such events, because their alerts have equal labels.
+// lastNearMissIsBefore returns whether the last near miss on the alert's node happened before sentAt, the time of the last message. In a
+// near miss, the watchdog almost expires. The alerts about two near misses have equal labels, so only the time distinguishes them.
 func (e *evidence) lastNearMissIsBefore(ctx context.Context, a Alert, sentAt time.Time) bool {
 	const before = `max(last_over_time(` + metricname.WatchdogNearMissTimestamp + `{cluster=%q, node=%q}[1h])) < %d`
 	misses, err := e.query(ctx, fmt.Sprintf(before, a.Labels["cluster"], a.Labels["node"], sentAt.Unix()), e.now)

@@ -93,8 +93,8 @@ func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 	return over && err == nil
 }
 
-// hasSlowRule returns whether the rule of an alert is evaluated at most once a minute. Its series ALERTS is then often older than 45 s in
-// normal operation, so the age of that series does not show whether the alert has ended.
+// hasSlowRule returns whether the rule of an alert has an evaluation interval of a minute or more. The last sample of its series ALERTS is
+// then often older than 45 s while the alert still fires. So the age of that sample does not show whether the alert has ended.
 func (a Alert) hasSlowRule() bool { return a.timing().interval >= time.Minute }
 
 // evaluationRange returns the time of n evaluations of the alert's rule plus extra, as a duration for PromQL.
@@ -105,14 +105,14 @@ func (a Alert) evaluationRange(n int, extra time.Duration) string {
 	return fmt.Sprintf("%.0fs", total.Seconds())
 }
 
-// isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager gets no end then, and keeps the alert
-// for some minutes. If the alert was inhibited and the inhibition ends in that time, Alertmanager posts it as new.
+// isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager is not told of such an end, and keeps
+// the alert for some minutes. If an inhibition of the alert ends in that time, Alertmanager posts the outdated alert as new.
 func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
 	if a.hasSlowRule() {
 		return false
 	}
 
-	// An instant query still returns the series, but the last three evaluations have not written it.
+	// Find the alerts that an instant query still returns, although the last three evaluations of the rule have written no sample.
 	recently := `present_over_time(ALERTS{alertname=%[1]q}[` + a.evaluationRange(3, 0) + `])`
 	leftOver := `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) ` + recently
 	isLeftOver, err := e.hasSeries(ctx, a, leftOver, e.now)
@@ -123,6 +123,7 @@ func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
 // start, that takes one scrape and three evaluations of the rule.
 func (e *evidence) hasFinishedStartup(ctx context.Context, a Alert) bool {
 	const firstScrape = 25 * time.Second
+	// A sample of the metric up from that long ago shows that Prometheus was already scraping at that time.
 	ran, err := e.query(ctx, `group(present_over_time(up[20s] offset `+a.evaluationRange(3, firstScrape)+`))`, e.now)
 	return len(ran) > 0 && err == nil
 }
@@ -151,8 +152,8 @@ func (a Alert) isAboutOutage() bool {
 	return slices.Contains([]string{pager.QuorumAlert, "ClusterUnreachable"}, a.Labels["alertname"])
 }
 
-// endOf returns why an alert has ended. The text of some ends claims a repair, such as that a guest runs again, and comes with a query that
-// proves it. Such an end is endSolved only if that query has a result.
+// endOf returns why an alert has ended. For some alerts, the text of the end claims a repair, such as "the guest runs again". Such a text
+// has a query that proves the repair, and the result is endSolved only if that query returns a series.
 func (e *evidence) endOf(ctx context.Context, a Alert) endReason {
 	if e.relay.Prometheus == "" {
 		return endSolved
@@ -187,8 +188,8 @@ func (e *evidence) endOfRule(ctx context.Context, a Alert) endReason {
 		return endSolved
 	}
 
-	// If the rule has ended the alert, the series ALERTS has ended too. If that series still exists, Prometheus has stopped and the alert
-	// has only expired in Alertmanager: queries return the last sample for 5 minutes, but Alertmanager keeps an alert for only 4.
+	// When a rule ends an alert, the series ALERTS ends at once. When Prometheus stops, queries still return the last sample for 5 minutes,
+	// but Alertmanager expires the alert after 4. So if the series still exists after the end, the alert has merely expired.
 	expired, err := e.hasSeries(ctx, a, `ALERTS{alertname=%q}`, afterEnd)
 	switch {
 	case err != nil:
@@ -206,8 +207,8 @@ func (e *evidence) endOfRule(ctx context.Context, a Alert) endReason {
 	return endSolved
 }
 
-// endOfExpired judges an alert that has expired in Alertmanager because Prometheus had stopped. The alert counts as solved only if
-// Prometheus has run long enough since then to fire it again, and has not.
+// endOfExpired returns the endReason of an alert that has expired in Alertmanager because Prometheus had stopped. The alert counts as
+// solved only if Prometheus has since run long enough to fire it again, and the alert is neither pending nor firing.
 func (e *evidence) endOfExpired(ctx context.Context, a Alert) endReason {
 	recently := `present_over_time(ALERTS{alertname=%q}[` + a.evaluationRange(2, 0) + `])`
 	if isActive, err := e.hasSeries(ctx, a, recently, e.now); isActive && err == nil {
@@ -219,8 +220,8 @@ func (e *evidence) endOfExpired(ctx context.Context, a Alert) endReason {
 	return endSolved
 }
 
-// endOfNode returns why the alert about a lost node has ended at a time. It also checks the present state: the node can be lost again, or a
-// removed node can have been reinstalled and have joined again.
+// endOfNode returns why the alert about a lost node has ended. It checks the state of the node both at the given time and now. In between,
+// the node can have been lost again, or a removed node can have been reinstalled and have joined again.
 func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) endReason {
 	if e.endFromNodeState(ctx, a, at) == endNodeUnknown {
 		return endNodeUnknown

@@ -42,8 +42,8 @@ func (l exporterLogin) RoundTrip(request *http.Request) (*http.Response, error) 
 	return transport.RoundTrip(request)
 }
 
-// trust returns the TLS settings for the exporters. If there is no CA file, certificates are not verified: the exporters may then have the
-// user's own certificates, which are for a host name instead of the IP address, and often from a CA that the pager does not have.
+// trust returns the TLS settings for the exporters. If there is no CA file, certificates are not verified. The exporters may then have the
+// user's own certificates. These would fail verification: they name a host instead of the IP address, and often have an unknown CA.
 func (l exporterLogin) trust() (*tls.Config, error) {
 	ca, err := os.ReadFile(l.caFile)
 	switch {

@@ -57,9 +57,10 @@ func (e *evidence) statusFaultTime(ctx context.Context, a Alert) collector.Fault
 	return collector.FaultTime{At: cmp.Or(seen, a.faultStart()), Kind: collector.FaultSeen}
 }
 
-// recordedTime returns the time that a recording rule has for the node, guest or daemon of an alert. It returns zero if there is none, or
-// if that time is after the start of the alert and so belongs to a later fault.
+// recordedTime returns the start of a fault from the series of a recording rule, for the node, guest or daemon of an alert. It returns zero
+// if there is no such series. It also returns zero for a time after the start of the alert, because that belongs to a later fault.
 func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) time.Time {
+	// For a firing alert, evaluate the rule's own expression if startRules has it. For an ended alert, read the last sample before the end.
 	query := cmp.Or(startRules()[series], series)
 	at := e.now
 	if a.Status != "firing" {
@@ -77,7 +78,7 @@ func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) tim
 }
 
 // startRules returns the expressions of the recording rules for the start of a fault, by the name of the rule. The relay runs such an
-// expression itself, because it can send a loss of quorum before Prometheus has evaluated the rule.
+// expression itself, because it may have to report a loss of quorum before Prometheus has evaluated the rule.
 var startRules = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
 	groups, _ := alerts.Load(alerts.Rules()) // cannot fail: the rules are embedded, and tests load them
@@ -92,8 +93,8 @@ var startRules = sync.OnceValue(func() map[string]string {
 	return all
 })
 
-// sentFaultTime returns the time of the fault that any pager gave in its message about the start of an alert. It returns zero if no such
-// message is known, or if the end was sent since.
+// sentFaultTime returns the time of the fault as it stood in the message about the start of an alert, whichever pager sent that message. It
+// returns zero if no such message is known, or if the end was sent since.
 func (e *evidence) sentFaultTime(ctx context.Context, t receiver, a Alert) collector.FaultTime {
 	own := e.relay.sentLog.last(t, a).Named
 	isOpenInOwnLog := !a.firstStart.IsZero()
@@ -119,8 +120,8 @@ func (e *evidence) sentFaultTime(ctx context.Context, t receiver, a Alert) colle
 	return collector.FaultTime{}
 }
 
-// withSentFaultTimes adds to each exported start the time of the fault that this relay gave in its message. Other pagers repeat that time
-// in their reminders and ends.
+// withSentFaultTimes sets the field Since in the exported messages about starts. The value is the time of the fault that this relay's
+// message has named. Other pagers read it, so that their reminders and ends name the same time.
 func withSentFaultTimes(all []collector.PagerMessage, records []sentRecord) []collector.PagerMessage {
 	named := map[collector.PagerAlert]collector.FaultTime{}
 	for _, r := range records {

@@ -22,7 +22,7 @@ const (
 	prometheusStartupTime = 45 * time.Second
 	// lateQuorumDelay is how long a late message about quorum waits for quorum to return, or for the alert to fire again.
 	lateQuorumDelay = 2 * time.Minute
-	// lateAlertDelay is how long a late message about any alert but a loss of quorum waits to see whether the alert fires again.
+	// lateAlertDelay is how long a late message waits to see whether its alert fires again. A loss of quorum has lateQuorumDelay instead.
 	lateAlertDelay = 5 * time.Minute
 	// lateCheckInterval is how often the relay checks whether a late message is due.
 	lateCheckInterval = 5 * time.Second
@@ -56,8 +56,8 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 	return nil
 }
 
-// lateMessage returns the next late message that is due, and the entries that it reports. If none is due, it returns no entries. It also
-// marks the entries as done that another pager has reported. A loss of quorum gets a message of its own; all other alerts share one.
+// lateMessage returns the next late message that is due, and the entries that it reports. If none is due, it returns no entries. If another
+// pager has reported an entry, it marks that entry as done. A loss of quorum gets a message of its own; all other alerts share one.
 func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, notification) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -75,6 +75,7 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 			r.outbox.markDone(t.path, entry.Alert)
 		case entry.Alert.isQuorumLoss():
 			quorumIsBack := e.hasQuorum(ctx, entry.Alert) && !e.mayBeForced(ctx)
+			// If quorum is back, the pagers can see each other's messages and take turns. Otherwise, give quorum some time to return.
 			delay := lateQuorumDelay
 			if quorumIsBack {
 				delay = prometheusStartupTime + r.peerDelay(ctx)
@@ -90,6 +91,7 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 		}
 	}
 
+	// The shared message also waits for this pager's turn, so that an older pager can send it first.
 	if others == nil || e.now.Sub(others[0].goneAt) < lateAlertDelay+r.peerDelay(ctx) {
 		return nil, notification{}
 	}
@@ -117,8 +119,8 @@ func (r *Relay) peerPosition(ctx context.Context) (before int) {
 	return before
 }
 
-// wasReported returns whether another pager has made the late message about an entry unnecessary. That is so if it has sent the same alert,
-// or has reported a lost node while its own node kept running. If Prometheus does not answer, the result is false.
+// wasReported returns whether another pager has made the late message about an entry unnecessary. That is so if the other pager has sent
+// the same alert, or if it stayed up and has reported a lost node. If Prometheus does not answer, the result is false.
 func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
 	return e.logsShowAlertSent(ctx, t, entry) || e.otherPagerSentAlertName(ctx, t, entry) || e.otherPagerSentNodeLoss(ctx, t, entry)
 }
@@ -130,6 +132,8 @@ func (e *evidence) logsShowAlertSent(ctx context.Context, t receiver, entry outb
 		return false
 	}
 
+	// The alert is covered if the receiver still awaits its end, if it got the end after the alert had disappeared here, or if it got a
+	// start after the entry began. For a loss of quorum, an awaited end is not enough, because each loss needs its own message.
 	isStillOpen := state.isOpen() && !entry.Alert.isQuorumLoss()
 	wasOpenThroughout := state.isEnded() && !state.start.IsZero() && state.end.After(entry.goneAt.Add(-maxEvaluationSkew))
 	wasSentSinceStart := state.start.After(entry.Since.Add(-maxEvaluationSkew))
@@ -139,8 +143,8 @@ func (e *evidence) logsShowAlertSent(ctx context.Context, t receiver, entry outb
 // otherPagerSentAlertName returns whether, since the start of an entry, another pager has sent an alert of the same name through the
 // receiver's kind of service.
 func (e *evidence) otherPagerSentAlertName(ctx context.Context, t receiver, entry outboxEntry) bool {
-	// For a loss of quorum, only what running relays export counts. An older sample can be from this relay before its reset, about
-	// a message to another receiver of the same kind.
+	// For a loss of quorum, read only the last 30 s, which is what the running relays export. An older sample can be this relay's own, from
+	// before its reset. It can be about another receiver of the same kind, and would be mistaken for another pager's message.
 	window := recordRetention
 	if entry.Alert.isQuorumLoss() {
 		window = 30 * time.Second
@@ -190,6 +194,8 @@ func (e *evidence) hasQuorum(ctx context.Context, a Alert) bool {
 // mayBeForced returns whether a node may have quorum only because somebody has lowered the expected votes with `pvecm expected`. If
 // Prometheus does not answer, the result is true.
 func (e *evidence) mayBeForced(ctx context.Context) bool {
+	// Select the nodes whose expected votes are below the sum of the nodes' votes, and below the votes in the configuration. Skip a node
+	// whose exporter is down, and a node with last_man_standing, where corosync lowers the expected votes by itself.
 	const lowered = `corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
 		unless corosync_expected_votes >= corosync_configured_votes
 		unless on (cluster, job, instance) (up == 0 or corosync_last_man_standing == 1)`

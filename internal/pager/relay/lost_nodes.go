@@ -18,9 +18,9 @@ func (a Alert) isLossWithGuests() bool {
 	return a.Labels["alertname"] == "NodeDown" && a.Labels["guests"] != ""
 }
 
-// A secondLossSender tells one receiver at once if a node with guests is lost again, only minutes after it came back. Alertmanager still
-// has the group of the first loss then, and would wait for the next group_interval. Only the oldest pager sends this message. If that
-// fails, the usual webhooks follow.
+// A secondLossSender sends one receiver a message at once if a node with guests is lost again, only minutes after it came back. The webhook
+// would come late, because Alertmanager still has the group of the first loss and waits for its next group_interval. Only the oldest pager
+// sends this message. If the delivery fails, the usual webhooks follow.
 type secondLossSender struct {
 	relay *Relay
 	to    receiver

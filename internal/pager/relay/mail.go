@@ -165,7 +165,7 @@ func submitMail(client *smtp.Client, c *library.Config, n notification) error {
 
 // mailLogin chooses an authentication method that the server offers. Microsoft 365 and Exchange offer LOGIN, but not PLAIN.
 func mailLogin(c *library.Config, offered []string) smtp.Auth {
-	const withoutTLS = false // go-mail then sends the password only over TLS, or to localhost
+	const withoutTLS = false // with false, go-mail sends the password only over TLS, or to localhost
 	switch {
 	case c.Auth == library.AuthTypes.CRAMMD5:
 		return smtp.CRAMMD5Auth(c.Username, c.Password)

@@ -29,7 +29,7 @@ const (
 	maxPagerDuty   = 1024   // characters of the summary, counted here as bytes
 	maxOtherBody   = 4000   // bytes, for the other services, to which shoutrrr sends
 	maxUnlimited   = 60_000 // bytes for mail, Gotify and webhooks
-	minCutLine     = 100    // characters that fit leaves of a line when it cuts the longest lines
+	minCutLine     = 100    // characters: the function fit does not cut a single line to less than this
 	wordJoiner     = "\u2060"
 	markdownSyntax = "\\*_~`|[]<>#"
 )
@@ -87,7 +87,8 @@ func isAdvice(line string) bool {
 	return strings.HasPrefix(line, "First step: ") || strings.HasPrefix(line, "Runbook: ")
 }
 
-// fitEscaped shortens and escapes a text, so that the result has at most limit UTF-16 units. It never cuts through an escape sequence.
+// fitEscaped shortens and escapes a text, so that the result has at most limit UTF-16 units. It shortens first, so that it never cuts
+// through an escape sequence.
 func fitEscaped(text string, limit int, escape func(string) string) string {
 	return escape(fit(text, limit, func(text string) int { return utf16Length(escape(text)) }))
 }
@@ -147,6 +148,7 @@ var mentionPattern = regexp.MustCompile(`(?i)(@)((?:all|channel|here|everyone)\b
 
 // withoutMentions disables mentions by inserting an invisible character. It is for services that have no way to escape them.
 func withoutMentions(text string) string {
+	// Only one alternative of the pattern matches, and the groups of the other are empty. So wordJoiner lands after the "@" or the "<".
 	return mentionPattern.ReplaceAllString(text, "${1}${3}"+wordJoiner+"${2}${4}")
 }
 

@@ -43,8 +43,8 @@ type Alert struct {
 	suppressed  bool      // Alertmanager lists the alert as silenced or inhibited
 	alreadySent bool      // the alert fires, and the receiver has got its start
 	end         endReason // for a resolved alert: why it has ended
-	// firstStart is the start of this alert in an earlier message whose end was not sent, or zero. It differs from StartsAt after a restart
-	// of Prometheus.
+	// firstStart is the start that an earlier message gave for this alert, if the receiver has got no end since. Otherwise it is zero. It
+	// differs from StartsAt after a restart of Prometheus.
 	firstStart time.Time
 	earlierEnd time.Time           // see sentRecord.EarlierEnd
 	faultTime  collector.FaultTime // when the fault began or was first seen; zero until withFaultTimes sets it
@@ -60,8 +60,8 @@ func (m Message) hasOnly(name string) bool {
 	return len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, hasOtherName)
 }
 
-// isHighPriority returns whether the message should make a phone ring, even at night: it has a firing critical alert, and is not just about
-// the end of another alert.
+// isHighPriority returns whether the message should make a phone ring, even at night. That is so if it has a firing critical alert, unless
+// the only news in the message is the end of another alert.
 func (m Message) isHighPriority() bool {
 	critical := func(a Alert) bool { return a.Status == "firing" && a.Labels["severity"] == "critical" }
 	return !m.onlyEndsAreNew() && slices.ContainsFunc(m.Alerts, critical)
@@ -243,11 +243,11 @@ func (b *bodyBuilder) story(heading string, story cluster.Story) {
 	b.line("")
 }
 
-// needsDescription returns whether the body needs the description of the alert a, in addition to the exporter's list of problems (the
-// story). It does not if that list explains the alert.
+// needsDescription returns whether the body must include the description of the alert a. The description is left out if the exporter's list
+// of problems (the story) already explains the alert.
 //
-// A repeated message about a loss of quorum also omits the description if there is a list. Such a message usually follows a reset of the
-// node, and the description, made from samples before the reset, would announce that reset again.
+// It is also left out of a repeated message about a loss of quorum, if that message has a list of problems. Such a message usually follows
+// a reset of the node. The description is made from samples before the reset, so it would announce a reset that is already over.
 func (m Message) needsDescription(a Alert) bool {
 	repeatsQuorumLoss := a.isQuorumLoss() && !a.firstStart.IsZero()
 	if repeatsQuorumLoss && len(m.story.Lines) > 0 {

@@ -14,8 +14,8 @@ import (
 // Alertmanager posts no webhook for an alert that ends while it is suppressed, or while Alertmanager is off. The relay sends these missing
 // ends itself, once it is sure that no webhook will come.
 const (
-	// criticalEndTimeout and warningEndTimeout are how long the relay waits for the webhook with an end. They are longer than Alertmanager
-	// needs: one group_interval, and the wait for two peers.
+	// criticalEndTimeout and warningEndTimeout are how long the relay waits for the webhook with an end. Each is longer than the longest
+	// delay of that webhook, which is one group_interval plus Alertmanager's wait for two peers.
 	criticalEndTimeout = RetryInterval + 3*PeerTimeout
 	warningEndTimeout  = 5*time.Minute + 3*PeerTimeout
 	// endPeerDelay is how long a pager waits for each older pager before it sends a missing end. It is more than PeerTimeout, because the
@@ -60,7 +60,7 @@ func (f *firingAlerts) hasLater(a Alert, now time.Time) bool {
 type missingEndSender struct {
 	relay  *Relay
 	to     receiver
-	goneAt map[string]time.Time // by Alert.key: since when no pager has an alert whose end is still to be sent
+	goneAt map[string]time.Time // by Alert.key, for each alert whose end is still to be sent: since when no pager has it
 	next   time.Time
 }
 
@@ -91,8 +91,8 @@ func (k *missingEndSender) sendNext(ctx context.Context) {
 	}
 }
 
-// adoptStarts copies into this relay's log the firing alerts whose start another pager has sent, so that this relay can send the end if
-// that pager dies. A loss of quorum is left out, because each relay sends its start itself.
+// adoptStarts finds the firing alerts whose start another pager has sent, and copies them into this relay's log. This relay can then send
+// the end if that pager dies. A loss of quorum is left out, because each relay sends its start itself.
 func (k *missingEndSender) adoptStarts() {
 	firing, _ := k.relay.firing.current(k.relay.Now())
 	for _, a := range firing {
@@ -102,7 +102,8 @@ func (k *missingEndSender) adoptStarts() {
 	}
 }
 
-// missingEnds returns the ends that this relay must send now. If another pager has sent an end, it records that in the log instead.
+// missingEnds returns the ends that this relay must send now. If another pager has already sent an end, missingEnds records that end in
+// this relay's log, and does not return it.
 func (k *missingEndSender) missingEnds(ctx context.Context) (ends []Alert) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -110,7 +111,7 @@ func (k *missingEndSender) missingEnds(ctx context.Context) (ends []Alert) {
 	// Several pagers can miss the same end. So they take turns, as Alertmanagers do: each waits for the older ones.
 	peerDelay := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.peerPosition(ctx)) * endPeerDelay })
 
-	// The map is rebuilt in each check, so the wait for an alert begins again if a pager has that alert again.
+	// k.goneAt is rebuilt in each check. So if an alert returns on some pager, its entry is dropped, and the wait begins anew.
 	previous := k.goneAt
 	k.goneAt = map[string]time.Time{}
 	for _, record := range k.openButNotFiring() {
@@ -132,7 +133,7 @@ func (k *missingEndSender) missingEnds(ctx context.Context) (ends []Alert) {
 		k.goneAt[a.key()] = goneAt
 
 		goneFor := e.now.Sub(goneAt)
-		// The first comparison only saves the request to Alertmanager that peerDelay makes.
+		// The second comparison implies the first. The first avoids the call of peerDelay, which sends a request to Alertmanager.
 		isOverdue := goneFor >= record.endTimeout() && goneFor >= record.endTimeout()+peerDelay()
 		hasNoOtherSender := goneFor >= prometheusStartupTime && e.isOnlySenderAndRestarted(ctx, record)
 		if isOverdue || hasNoOtherSender {
@@ -146,8 +147,8 @@ func (k *missingEndSender) missingEnds(ctx context.Context) (ends []Alert) {
 	return ends
 }
 
-// openButNotFiring returns the records of the alerts whose end the receiver still needs, and that this pager's Alertmanager no longer has.
-// It returns none if Alertmanager does not answer.
+// openButNotFiring returns the records of the open alerts that this pager's Alertmanager no longer has. An alert is open if the receiver
+// has got its start but not its end. The result is empty if Alertmanager does not answer.
 func (k *missingEndSender) openButNotFiring() (all []sentRecord) {
 	firing, known := k.relay.firing.current(k.relay.Now())
 	if !known {
@@ -174,20 +175,20 @@ func (r sentRecord) endTimeout() time.Duration {
 	return wait
 }
 
-// isOnlySenderAndRestarted returns whether a record is about a loss of quorum that only this pager has sent, before it restarted. Neither a
-// webhook nor another pager will then bring the end, so the relay need not wait for them.
+// isOnlySenderAndRestarted returns whether a record is about a loss of quorum, no other pager has sent its start, and this relay has
+// restarted since. In that case neither a webhook nor another pager will bring the end, so the relay need not wait for them.
 func (e *evidence) isOnlySenderAndRestarted(ctx context.Context, record sentRecord) bool {
 	if !record.Alert.isQuorumLoss() || !record.At.Before(e.relay.startedAt) {
 		return false
 	}
-	// A pager exports this series only for the alerts whose start it has sent itself, and whose end is still to be sent.
+	// Count the pagers that have sent the start. A pager exports this series from the time it sends a start itself until the end is sent.
 	const count = `count by (fingerprint) (` + metricname.PagerAlertSinceTimestamp + `{alertname=%q, to=%q})`
 	senders, err := e.byFingerprint(ctx, fmt.Sprintf(count, record.Alert.Labels["alertname"], record.To), e.now)
 	return err == nil && senders[record.Alert.fingerprint()] == 1
 }
 
-// isGone returns whether an alert is certainly over: no pager has it, it is not pending, and the cluster has quorum. An alert about a lost
-// node also needs that node to be back or removed. An alert about an outage needs a quorum that is not forced.
+// isGone returns whether an alert is certainly over: no pager has it, it is not pending, and the cluster has quorum. If the alert is about
+// a lost node, that node must also be back or removed. If it is about an outage, the quorum must not come from `pvecm expected`.
 func (e *evidence) isGone(ctx context.Context, a Alert) bool {
 	if since, err := e.firesSince(ctx, a); err != nil || !since.IsZero() {
 		return false

@@ -20,7 +20,7 @@ const (
 	// warningReminderInterval is the shortest time between two messages about one firing warning, whose repeat_interval is a day.
 	warningReminderInterval = 12 * time.Hour
 	// unverifiedReminderInterval is the shortest time between two messages about one firing alert while the log of another pager may be
-	// unreadable. That pager may have sent an end, and the receiver would then believe that the fault is over.
+	// unreadable. It is short because that pager may have sent an end, after which the receiver believes that the fault is over.
 	unverifiedReminderInterval = 15 * time.Minute
 	// endPropagationTime is how long an alert that has ended on one pager can still fire on the others.
 	endPropagationTime = time.Minute
@@ -61,12 +61,13 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	hasDeferred := byRelevance[alertDeferred] != nil
 	hasOutdated := byRelevance[alertOutdated] != nil
 
-	// A message includes the undecided alerts, because Alertmanager does not post an end again once its webhook has succeeded.
+	// If a message is sent, it must list the undecided alerts too. The webhook then succeeds, so Alertmanager will not post their ends
+	// again.
 	listed := slices.Concat(byRelevance[alertNew], byRelevance[alertKnown], byRelevance[alertUndecided])
 	switch {
 	case m.Truncated > 0 && listed == nil:
-		// Alertmanager has cut the list, and a new alert can be in the missing part. So a message is needed, and it takes the alerts of
-		// the webhook as they are. Their ends are not verified, so they must not be called solved.
+		// Alertmanager has cut the list, and a new alert can be in the missing part, so a message is needed. There is nothing else to list,
+		// so the message gets all alerts of the webhook. Their ends are not verified, so they must not be called solved.
 		for _, a := range m.Alerts {
 			a.end = endUnknown
 			listed = append(listed, a)
@@ -88,9 +89,11 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	return m, nil
 }
 
-// deferFirstRepeat is called for a webhook that only repeats known alerts. It returns true for the first such webhook, so that Alertmanager
-// posts it again, and false for the second. The reason: Alertmanager also repeats an alert if another pager has just sent its end too
-// early. This relay sees that end only after the next scrape, and must then send the start again.
+// deferFirstRepeat returns whether a webhook that only repeats known alerts should fail, so that Alertmanager posts it again. It returns
+// true for the first such webhook, and false for the second.
+//
+// One cause of a repetition is that another pager has just sent the end of the alert too early. The start must then be sent again. But this
+// relay sees that end only after the next scrape, so it needs the second webhook to decide.
 //
 // A loss of quorum is never deferred: its webhook always repeats what the outboxSender has sent.
 func (r *Relay) deferFirstRepeat(t receiver, a Alert) bool {
@@ -100,7 +103,7 @@ func (r *Relay) deferFirstRepeat(t receiver, a Alert) bool {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// Forget the first webhooks whose second is overdue.
+	// Forget each deferred webhook that Alertmanager has not posted again in time.
 	maps.DeleteFunc(r.firstRepeats, func(_ recordKey, at time.Time) bool { return r.Now().Sub(at) > warningEndTimeout })
 
 	key := recordKey{t.path, a.key()}
@@ -119,7 +122,8 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 		return a, alertOutdated
 	}
 
-	// If this relay's log has a start that no pager has ended, the alert continues that fault.
+	// If this relay's log has the start of the alert, and no pager has sent an end since, the fault is still the same. Keep its first
+	// start.
 	if own := e.relay.sentLog.last(t, a); own.isOpen() && own.At.After(state.end) {
 		a.firstStart = own.Since
 	}
@@ -160,8 +164,8 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 	return a, alertNew
 }
 
-// receiverAwaitsEnd returns whether a receiver has got, or may have got, the start of a resolved alert but not yet its end.
-// Alertmanager also posts the end of an alert that was suppressed, and whose start was therefore never sent.
+// receiverAwaitsEnd returns whether a receiver has got, or may have got, the start of a resolved alert but not yet its end. The check is
+// needed because Alertmanager also posts the end of a suppressed alert, whose start was never sent.
 func (e *evidence) receiverAwaitsEnd(ctx context.Context, t receiver, a Alert, state receiverState) bool {
 	switch {
 	case state.isOpen():
@@ -190,6 +194,8 @@ func (e *evidence) firesOnOtherPager(ctx context.Context, a Alert) bool {
 
 // classifyStart classifies a firing alert. state has the last messages of all pagers about that alert.
 func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state receiverState) relevance {
+	// wasReported: the receiver awaits the end of the alert, or has got a start or an end since about the time at which the alert fired.
+	// hasJustEnded: a pager sent the end only moments ago, and the alert here dates from before that end.
 	wasReported := state.isOpen() || state.start.After(a.StartsAt.Add(-maxEvaluationSkew)) || state.end.After(a.StartsAt)
 	hasJustEnded := state.isEnded() && a.StartsAt.Before(state.end) && e.now.Sub(state.end) < endPropagationTime
 
@@ -212,11 +218,12 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 	return alertNew
 }
 
-// classifyPastStart classifies an alert that a webhook lists as firing, although it has ended while Alertmanager waited for its peers. The
-// start is not sent. The question is only whether the webhook succeeds, because after a success, the Alertmanagers post the end.
+// classifyPastStart classifies an alert that a webhook lists as firing, although it has ended while Alertmanager waited for its peers. Its
+// start is never sent. The result only decides whether the webhook succeeds (alertOutdated) or fails (alertDeferred). That matters because
+// the Alertmanagers post the end of an alert only after a webhook with its start has succeeded.
 //
-// A start that the relay has sent without a webhook needs that success, or no webhook would bring its end. Any other start has had its own
-// webhook, so a success could make the Alertmanagers post the end a second time.
+// The relay can send a loss of quorum or of a node without a webhook. For these, the webhook must succeed, or the end would never come. For
+// any other alert, an earlier webhook has succeeded, and a second success could make the Alertmanagers post the end twice.
 func classifyPastStart(a Alert) relevance {
 	isSentNodeLoss := a.isLossWithGuests() && !a.firstStart.IsZero()
 	if a.isQuorumLoss() || isSentNodeLoss {
@@ -257,8 +264,9 @@ func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time
 	return alertUndecided
 }
 
-// startWasSent returns whether the last message about an alert was about the present fault. That is certain only if the alert has been
-// active on some pager ever since that message. In doubt the result is false, because a duplicate message is better than none.
+// startWasSent returns whether the last message about an alert was about the present fault, and not about an earlier one. That is certain
+// only if the alert has been active on some pager ever since that message. In doubt the result is false, because a duplicate message is
+// better than none.
 func (e *evidence) startWasSent(ctx context.Context, a Alert, state receiverState) bool {
 	if a.isQuorumLoss() { // a pager that is cut off has this alert all the time, so its duration proves nothing
 		return false

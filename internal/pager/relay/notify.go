@@ -24,8 +24,8 @@ func ParseNotify(text string) ([]Address, error) {
 			continue
 		}
 		a, err := parseLine(line)
-		// Only new addresses get this check. It is not in parseLine, because an installed address can work with a password that is not
-		// UTF-8, and must keep working.
+		// Reject a user or password that would be misread, for example because of an unescaped character. This check is not in parseLine,
+		// because ParseInstalled must not apply it: an installed address can work with a password that is not UTF-8, and must keep working.
 		if cause := textfile.LoginCause(a.URL); cause != "" && textfile.Cause(a.withoutFreeText()) == "" {
 			err = errors.New("the user or password " + cause)
 		}

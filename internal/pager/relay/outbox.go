@@ -47,7 +47,8 @@ type outbox struct {
 // key identifies an alert by its labels. Unlike id, it is the same for each occurrence of the alert.
 func (a Alert) key() string { return fmt.Sprint(a.Labels) }
 
-// load reads the entries that the previous relay process has saved. receivers are the paths that are configured now; others are dropped.
+// load reads the entries that the previous relay process has saved. receivers are the paths of the receivers that are configured now. Any
+// other receiver is removed from the entries.
 func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 	data, err := from.Load(outboxName)
 	if err != nil || data == nil {
@@ -173,7 +174,8 @@ func (o *outbox) updateActive(a Alert, l alertListing) {
 		e.Owed = l.unsentTo(a)
 	}
 
-	// Each pager has had its turn to send the alert. So a receiver has got it from another pager, unless deliveries to it fail here.
+	// After allPagersTimeout, each pager has had its turn to send the alert. So assume that the receivers have got it from another pager,
+	// and keep only those whose deliveries fail here. A loss of quorum is exempt, because each relay sends it itself.
 	if !a.isQuorumLoss() && l.at.Sub(a.StartsAt) > allPagersTimeout {
 		e.Owed = intersect(e.Owed, l.failing)
 		if len(e.Owed) == 0 {

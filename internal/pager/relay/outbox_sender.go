@@ -78,8 +78,9 @@ func (c *outboxSender) sendQuorumLoss(ctx context.Context, a Alert) {
 	r.logFailure(c.to, err)
 	c.attempts++
 	c.nextAttempt = r.Now().Add(fastRetryInterval)
-	// Retry slowly after many attempts, or if this node seems to have no network. A node without network has the alert even if the other
-	// nodes have quorum. When the network returns, the alert lasts some more seconds, and fast retries would always send that false alarm.
+	// Retry slowly after many attempts, or if this node seems to have no network. In the second case the alert can be a false alarm,
+	// because the other nodes can still have quorum. The alert lasts for some seconds after the network returns, so fast retries would
+	// always deliver it.
 	if c.attempts >= maxFastAttempts || ctx.Err() != nil || isCutOff(err) {
 		c.nextAttempt = r.Now().Add(slowRetryInterval)
 	}
@@ -107,8 +108,8 @@ func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) erro
 	return r.sendIfNew(ctx, t, Message{Status: "firing", Alerts: []Alert{a}})
 }
 
-// sendWebhook sends the message of a webhook. The relay can also send a loss of quorum or of a node without a webhook, so for these alerts
-// it holds the lock that sendBeforeWebhook takes.
+// sendWebhook sends the message of a webhook. For a loss of quorum or of a node, it holds the same lock as sendBeforeWebhook, because that
+// function can be sending the same alert at this moment.
 func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 	if m.hasOnly(pager.QuorumAlert) || m.hasOnly("NodeDown") {
 		lock := r.sendLocks.of(t, m.Alerts[0])

@@ -45,8 +45,8 @@ func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
 }
 
-// singleAlerts returns an item for each start and end that any pager has sent, and one without a receiver for each alert that this pager's
-// Alertmanager has now.
+// singleAlerts returns what the relay exports about individual alerts. There is one item for each start and each end that any pager has
+// sent. There is also one item, without a receiver, for each alert that this pager's Alertmanager has now.
 func (r *Relay) singleAlerts(records []sentRecord) []collector.PagerMessage {
 	all := r.sharedLog.listWith(records)
 	firing, _ := r.firing.current(r.Now())
@@ -61,7 +61,7 @@ func (r *Relay) singleAlerts(records []sentRecord) []collector.PagerMessage {
 // A receiverState has the times of the last messages of all pagers about one alert to one receiver. A time is zero if there was none.
 type receiverState struct {
 	start, end time.Time
-	earlierEnd time.Time // the time of an end that a wrong clock has put after later starts; stateOf ignores that end
+	earlierEnd time.Time // the time of an end whose sender's clock was ahead; stateOf ignores that end
 }
 
 // isOpen returns whether the last message about the alert was its start.
@@ -101,8 +101,9 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (receiverSt
 	}
 	shared := e.relay.sharedLog.state(t, a).mergedWith(receiverState{start: start, end: end})
 
-	// An end with a time in the future comes from a wrong clock. Remember it, and ignore it once that time has passed: it would
-	// look newer than a start that was really sent after it. The comparison allows for the rounding of exported times to milliseconds.
+	// An end with a time in the future comes from a clock that was ahead. Once that time has passed, the end would look newer than a start
+	// that was really sent after it. So remember its time in earlierEnd, and from then on ignore each end that is not later than that. The
+	// comparison allows one millisecond, because the exported times are rounded.
 	if e.isInFuture(shared.end) {
 		own.earlierEnd = shared.end
 	} else if shared.end.Sub(own.earlierEnd) < time.Millisecond {
@@ -131,8 +132,9 @@ var errClock = errors.New("a message has a time in the future, so the order of t
 // message can be sent while the queries run.
 func (e *evidence) isInFuture(t time.Time) bool { return t.Sub(e.now) > checkTimeout }
 
-// mayHaveUnreadPager returns whether the exporter of an online node has not answered for a minute. That node can have a pager whose
-// messages this relay does not see. The minute excludes a node that has just lost power, which still counts as online for some seconds.
+// mayHaveUnreadPager returns whether the exporter of an online node has failed each scrape of the last minute. That node can have a pager
+// whose messages this relay does not see. A whole minute is required because a node that has just lost power still counts as online for
+// some seconds.
 func (e *evidence) mayHaveUnreadPager(ctx context.Context) bool {
 	const unread = `quorate:instance_node and on (cluster, instance) (max_over_time(up{job="proxmox"}[1m]) == 0)
 		and on (cluster, node) (quorate:node_up == 1)`
@@ -170,8 +172,8 @@ func timeOfSeconds(seconds float64) time.Time {
 }
 
 // earlierVersionMayHaveSent returns whether a relay of an earlier version may have sent an alert in the last day. Such a relay exports only
-// the name of a sent alert. So the sign is a message with that name that is newer than each start in the logs of single alerts. If
-// Prometheus does not answer, the result is true.
+// a time for each alert name, while this version also exports a time for each individual alert. So if the time for the name is later than
+// all times of individual starts, an earlier version has sent that message. If Prometheus does not answer, the result is true.
 func (e *evidence) earlierVersionMayHaveSent(ctx context.Context, a Alert) bool {
 	const afterEachLog = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%[1]q}[%[2]ds])
 		> scalar(max(max_over_time(quorate_pager_alert_sent_timestamp_seconds{status="firing", alertname=%[1]q}[%[2]ds])) or vector(0))`

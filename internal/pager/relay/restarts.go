@@ -10,7 +10,8 @@ import (
 // refireWindow is how long after a restart of the pager an alert can take to fire again. It is longer than the "for" of most rules.
 const refireWindow = 20 * time.Minute
 
-// hasJustStarted returns whether this pager has started so recently that alerts from before its restart may still be firing anew.
+// hasJustStarted returns whether this pager has started less than refireWindow ago. In that time, an alert that fires can be an old one
+// from before the restart.
 func (e *evidence) hasJustStarted() bool { return e.now.Sub(e.relay.startedAt) < refireWindow }
 
 // isLeftToOlderPager returns whether this pager holds back a warning, because it has just started and is connected to an older pager. A new
@@ -23,7 +24,8 @@ func (e *evidence) isLeftToOlderPager(ctx context.Context, a Alert) bool {
 	return a.Labels["severity"] == "warning" && a.isAboutCluster() && e.hasJustStarted() && e.relay.peerPosition(ctx) > 0
 }
 
-// wasOffAt returns whether this pager's Prometheus was off at about a time: it has no scrape in the minute before, or in the minute after.
+// wasOffAt returns whether this pager's Prometheus was off around a time. That is so if the minute before that time, or the minute after
+// it, has no scrape at all.
 func (e *evidence) wasOffAt(ctx context.Context, at time.Time) bool {
 	lacksMinuteUntil := func(end time.Time) bool {
 		ran, err := e.query(ctx, `group(present_over_time(up[1m]))`, end)
@@ -37,9 +39,9 @@ func (e *evidence) wasOffAt(ctx context.Context, at time.Time) bool {
 	return minuteLater.Before(e.now) && lacksMinuteUntil(minuteLater)
 }
 
-// isFromOldData returns whether a firing alert may rest only on samples from before this pager was off. That is so if another pager has
-// sent the end in the meantime, and nothing confirms that the fault has returned. Such an alert fires because a rule keeps the last known
-// state until it reads a new one.
+// isFromOldData returns whether a firing alert may be based only on samples from before this pager was off. Such an alert can fire although
+// its fault is over, because a rule keeps the last known state until it reads a new one. The result is true if another pager has sent the
+// end while this one was off, and nothing confirms that the fault has returned.
 func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverState) bool {
 	if a.isQuorumLoss() || !state.isEnded() || !e.hasJustStarted() || !e.wasOffAt(ctx, state.end) {
 		return false
@@ -59,8 +61,8 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 		return false // wait no longer for the other pagers: one of them can lack the alert just because its Prometheus is off
 	}
 
-	// The alert is in doubt if a pager that knows of its end does not have it now. The ranges of 65 s require recent samples: if a series
-	// has ended while Prometheus was off, queries still return its last sample for 5 minutes.
+	// The alert is in doubt if some pager exports that its end was sent, and does not have the alert now. The ranges of 65 s ensure that
+	// the samples are recent. Without them, a series that ended while Prometheus was off would still be returned for 5 minutes.
 	const onlySomePagers = `present_over_time(quorate_pager_alert_sent_timestamp_seconds{status="resolved", alertname=%[1]q}[65s])
 		and on (fingerprint) quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}
 		unless on (instance, fingerprint) present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}[65s])`

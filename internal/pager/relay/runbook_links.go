@@ -44,11 +44,12 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 
 	all = slices.Clone(all)
 	for i, a := range all {
-		// The rules of an earlier release link to the source repository, and not to an exporter.
+		// The rules of an earlier release link to the source repository. Rebase turns such a link into one to the chosen exporter.
 		link := manual.Rebase(a.Annotations[runbookAnnotation], base)
 		if link == "" {
 			continue
 		}
+		// If the link points to the manual on any exporter, point it to the chosen exporter.
 		for _, e := range exporters {
 			if path, ok := strings.CutPrefix(link, e.base); ok && manual.IsPath(path) {
 				link = base + path

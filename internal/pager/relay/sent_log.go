@@ -46,8 +46,8 @@ type sentRecord struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// Named is the time that the message gave for the start of the fault. It is zero if another pager has sent the message.
 	Named collector.FaultTime `json:"named,omitzero"`
-	// EarlierEnd is the time of an end that was sent before this message, by a clock that was ahead. It can be later than At, so the relay
-	// remembers it in order not to take that end for the newer message.
+	// EarlierEnd is the time of an end that was sent before this message, by a pager whose clock was ahead. That time can be later than At.
+	// The relay remembers it, so that it does not mistake that end for the latest message.
 	EarlierEnd time.Time `json:"earlier_end,omitzero"`
 }
 
@@ -178,7 +178,8 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 
 	for _, r := range file.Records {
 		if r.Adopted && now.Sub(r.At) > recordRetention {
-			// Another pager may have sent the end so long ago that no record shows it. If the alert still fires, it is adopted again.
+			// Drop an old adopted record, because another pager may have sent the end so long ago that no log shows it any more. If the
+			// alert still fires, it is adopted again.
 			continue
 		}
 		if address, exists := addresses[r.To]; exists && address.Checksum == r.Address {

@@ -45,7 +45,8 @@ func (l *sharedLog) unreadRange(now time.Time) model.Duration {
 	return model.Duration(sinceLastRead.Truncate(time.Second) + sharedLogInterval)
 }
 
-// merge adds times that were read from Prometheus, and removes the expired ones. The log takes over the map times.
+// merge adds times that were read from Prometheus, and removes the expired ones. It changes and keeps the given map, so the caller must not
+// use that map afterwards.
 func (l *sharedLog) merge(times map[sharedKey]time.Time, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -118,8 +118,8 @@ func (r *Relay) listFiles() []collector.PagerFile {
 	return all
 }
 
-// fileMetrics returns the state of each file as metrics. The exporter of this node exports that state too, for the other pagers: if the
-// disk is full, this pager's Prometheus cannot store it.
+// fileMetrics returns the state of each file as metrics. The exporter of this node exports that state too, so that the other pagers see it.
+// They must, because with a full disk this pager's Prometheus cannot store the metrics.
 func (r *Relay) fileMetrics() string {
 	var unsaved, lost strings.Builder
 	for _, f := range r.listFiles() {

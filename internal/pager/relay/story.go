@@ -17,8 +17,7 @@ import (
 // description of its alert.
 const storyTimeout = 2 * time.Second
 
-// withStory adds the current problems of the cluster (the story) to a message. If no exporter answers in time, it only notes that in the
-// message.
+// withStory adds the current problems of the cluster (the story) to a message. If no exporter answers in time, it sets lacksStory instead.
 func (r *Relay) withStory(ctx context.Context, m Message) Message {
 	var err error
 	if m.story, err = r.readStory(ctx, m); err != nil {
@@ -58,8 +57,8 @@ func (a Alert) isAboutCluster() bool {
 	return !slices.Contains(notices, a.Labels["alertname"])
 }
 
-// completeViewQuery selects the exporters whose node has quorum, and that can read the Proxmox VE API. Only the API has the names of the
-// guests on other nodes.
+// completeViewQuery selects the exporters that have quorum on their node and can read the Proxmox VE API. The API matters because it is the
+// only source for the names of the guests on other nodes.
 const completeViewQuery = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0`
 
 // askBestExporter reads the list of problems from one exporter. It prefers an exporter with quorum and a working API, and among equals the

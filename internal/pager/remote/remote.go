@@ -88,11 +88,11 @@ func HistorySources(ctx context.Context, shells Shells, names ...string) []histo
 	return slices.DeleteFunc(all, func(s history.Source) bool { return s.Node == "" })
 }
 
-// ReadOnly returns a client for the pager of a node that runs curl on that node for each request. It supports only GET, and is slow. But it
-// needs no tunnel, so it works even if sshd forbids forwarding.
+// ReadOnly returns a client for the pager of a node. For each request, the client runs curl on that node. It supports only GET, and is
+// slow. But it needs no tunnel, so it works even if sshd forbids forwarding.
 func ReadOnly(node nodes.Shell) client.Pager {
 	p := client.Local(curlTransport{node})
-	p.Timeout = 10 * time.Second // longer than curl's own time limit, because curl's error names the cause
+	p.Timeout = 10 * time.Second // curl's own time limit must expire first, because its error names the cause
 	return p
 }
 

@@ -24,8 +24,8 @@ func installedPeers() (peers []string) {
 	return peers
 }
 
-// ReportNeighbors warns of the exporters and Alertmanagers on other nodes that this node cannot reach. These are only warnings, because
-// messages still arrive. But some of them can be false alarms or duplicates.
+// ReportNeighbors warns of the exporters and Alertmanagers on other nodes that this node cannot reach. It returns no error, because
+// messages still arrive. However, some of these messages can be false alarms or duplicates.
 func (c Chain) ReportNeighbors(ctx context.Context) {
 	c.reportUnreadExporters(ctx)
 	c.reportAlertmanagerPeers(ctx)
@@ -45,7 +45,7 @@ func (c Chain) reportUnreadExporters(ctx context.Context) {
 		if t.Health != "down" || slices.Contains(pagerJobs, string(t.Labels["job"])) {
 			continue
 		}
-		// The last part of the error, such as "connection refused", has no address, so nodes can share it.
+		// Group the nodes by the last part of the error, such as "connection refused". The whole error differs, because it has the address.
 		reason := strings.TrimSpace(t.LastError[strings.LastIndex(t.LastError, ":")+1:])
 		_, rest, _ := strings.Cut(t.ScrapeURL, "://")
 		addressByReason[reason], _, _ = strings.Cut(rest, "/")

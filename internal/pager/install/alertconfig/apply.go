@@ -25,8 +25,8 @@ type ruleFile struct {
 	Groups []alerts.Group `yaml:"groups"`
 }
 
-// Apply returns all rule files by file name, with the user's changes and with the annotation first_step. These are the shipped rules for
-// the job and metric names in names, the files in pagerFiles, and OwnFile.
+// Apply returns all rule files by file name, with the user's changes and with the annotation first_step. The result has the shipped rules,
+// the files in pagerFiles, and OwnFile. The shipped rules use the job and metric names in names.
 //
 // An alert that is switched off is removed, so it cannot inhibit other alerts in Alertmanager.
 func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[string][]byte, error) {
@@ -100,12 +100,12 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 	return c.changeLabels(files)
 }
 
-// Causes returns the alerts that must not be switched off. The other rules do not fire for the faults that these alerts report, so without
-// them such a fault would cause no message at all.
+// Causes returns the alerts that must not be switched off. For the faults that these alerts report, the other rules do not fire. So if one
+// of these alerts were off, its fault would cause no message at all.
 func Causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachable", "NodeDown"} }
 
-// checkNames refuses changes to alerts that do not exist, and changes that would break the alerting. Alerts without the label subject are
-// part of the pager's own machinery, and cannot be changed at all.
+// checkNames refuses changes to alerts that do not exist, and changes that would break the alerting. An alert without the label "subject",
+// such as the heartbeat, is needed by the pager itself, and cannot be changed at all.
 func (c Config) checkNames(files map[string]ruleFile) error {
 	subjects := map[string]string{}
 	for _, f := range files {

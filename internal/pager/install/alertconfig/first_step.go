@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/docs/runbooks"
 )
 
-// withFirstSteps adds the annotation first_step, which is the first step of the runbook, to each alert of a shipped rule file that has a
-// runbook. It edits the text line by line, which is faster than parsing the YAML.
+// withFirstSteps adds the annotation first_step to the alerts of a shipped rule file. Its value is the first step of the alert's runbook,
+// so an alert without a runbook gets none. The function edits the text line by line, because that is faster than parsing the YAML.
 func withFirstSteps(file []byte) []byte {
 	var out []byte
 	step := ""

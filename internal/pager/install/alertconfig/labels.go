@@ -23,12 +23,13 @@ var (
 	word     = lazyregexp.New(`\w+`)
 )
 
-// droppedLabelsPrefix is the start of the "without" list in a recording rule that reads the series ALERTS and feeds an alert again. The
-// list must have each label that the alert's rule adds. Otherwise the alert's rule gets two series for one subject, and fails.
+// droppedLabelsPrefix is how a certain "without" list begins in the rules. Some recording rules read the series ALERTS, and the rule of an
+// alert reads their result again. This list must drop each label that the alert's rule adds. Otherwise that rule gets two series for one
+// subject, and fails.
 const droppedLabelsPrefix = "without (alertstate"
 
-// CheckSeverity accepts only critical and warning as the severity that a user gives to an alert. An alert with the severity info would send
-// nothing but still inhibit others, and the dashboards and `quorate status` would not show an alert with an unknown severity.
+// CheckSeverity checks the severity that a user gives to an alert, and accepts only critical and warning. With info, the alert would send
+// no message but still inhibit others. With any other value, the dashboards and `quorate status` would not show it.
 func CheckSeverity(severity string) error {
 	if severity != "critical" && severity != "warning" {
 		return fmt.Errorf("severity %.20q: expected critical or warning", severity)
