@@ -178,8 +178,8 @@ func directories(files []debFile) (dirs []debFile) {
 	return dirs
 }
 
-// debFileName returns the file name of the package, without the revision and with a dot for each ~. GitHub makes the same replacement in
-// the files of a release, so a name with ~ in SHA256SUMS would not match the download.
+// debFileName returns the file name of the package. The name has no revision, and each ~ of the version becomes a dot. GitHub makes that
+// replacement in the file names of a release anyway, so a name with ~ in SHA256SUMS would not match the download.
 func debFileName(version, arch string) string {
 	return fmt.Sprintf("quorate_%s_%s.deb", strings.ReplaceAll(DebVersion(version), "~", "."), arch)
 }
@@ -211,8 +211,8 @@ func DebVersion(version string) string {
 	return v
 }
 
-// debArch returns Debian's name for the processor of a program, or an error if the program cannot read corosync and
-// Ceph.
+// debArch returns Debian's name for the architecture of a program. It returns an error if the program was built without cgo, because it
+// then cannot read corosync and Ceph.
 func debArch(program []byte) (string, error) {
 	file, err := elf.NewFile(bytes.NewReader(program))
 	if err != nil {

@@ -23,8 +23,9 @@ func (c Cluster) validateLabels() error {
 	return alertconfig.CheckSeverity(c.Severity)
 }
 
-// completeAlert prepares an alert for the user's own Alertmanager. It sets the labels and the severity of each cluster, for the user's
-// routes. It also appends the first step to the description, because usual message templates print only the summary and the description.
+// completeAlert prepares an alert for the user's own Alertmanager. It sets the labels and the severity that the user has chosen for each
+// cluster, so that the user's routes can match them. It also appends the first step to the description, because usual message templates
+// print only the summary and the description.
 func (s Settings) completeAlert(r *alerts.Rule) {
 	if step := r.Annotations["first_step"]; step != "" {
 		r.Annotations["description"] = strings.TrimSpace(r.Annotations["description"]) + " First step: " + step
@@ -42,9 +43,9 @@ func (s Settings) completeAlert(r *alerts.Rule) {
 	}
 }
 
-// byCluster returns the value for a label of an alert: valueOf the alert's cluster, or usual if that is "". If the clusters differ, the
-// result is a template that chooses by the label cluster. To put the label on the scrape targets would not work, because the rules
-// aggregate it away.
+// byCluster returns the value for a label of an alert. For a cluster c, that value is valueOf(c), or usual if valueOf(c) is "". If the
+// clusters have different values, the result is a template that chooses the value by the alert's label "cluster". The label cannot be set
+// on the scrape targets instead, because the rules aggregate it away.
 func (s Settings) byCluster(usual string, valueOf func(Cluster) string) string {
 	var values []string
 	template := "" // one open "if ... else" for each cluster with a value of its own

@@ -48,7 +48,7 @@ func Render(s Settings) (c Content, err error) {
 		}
 	}
 	if err := c.changeAlerts(changes, s); err != nil {
-		// The error names the file of a pager. Name the user's file instead.
+		// The error has the path that this file has on a pager. Replace it by the path of the user's file.
 		return c, errors.New(strings.Replace(err.Error(), alertconfig.Path, s.AlertsFile, 1))
 	}
 	if err := c.useNames(s.Names()); err != nil {
@@ -67,8 +67,8 @@ func Render(s Settings) (c Content, err error) {
 	return c, err
 }
 
-// useNames puts job and metric names that are not the defaults into the dashboards. It also adds a rule file that records these names, from
-// which Quorate's commands learn them.
+// useNames puts the job and metric names into the dashboards, unless they are the defaults. It also adds a rule file that records these
+// names, so that Quorate's commands can read them from Prometheus.
 func (c *Content) useNames(names rulegen.Names) (err error) {
 	if names.IsDefault() {
 		return nil
@@ -129,8 +129,8 @@ func (c *Content) changeAlerts(text []byte, s Settings) error {
 	return err
 }
 
-// ownRuleWarnings returns a warning for each unknown metric in the user's rules that begins with quorate: or quorate_. Any other metric can
-// come from another exporter in the user's Prometheus.
+// ownRuleWarnings returns a warning for each unknown metric that the user's rules read, if its name begins with quorate: or quorate_. Other
+// unknown names get no warning, because they can come from another exporter in the user's Prometheus.
 func ownRuleWarnings(config alertconfig.Config, s Settings) (warnings []string, err error) {
 	unknown, err := install.Config{Alerts: config}.ListUnknownMetrics()
 	for _, m := range unknown {

@@ -30,8 +30,8 @@ alerting:
 // defaultMountPath is the path of the bundle in the shipped files. compose.yaml mounts it there.
 const defaultMountPath = "/etc/prometheus/quorate"
 
-// UseContainerPaths changes the paths of the jobs' CA and password files that are in dir to the paths that they have in the containers. It
-// returns the files outside of dir, which need mounts of their own.
+// UseContainerPaths adapts the paths of the jobs' CA and password files to the containers. A file in dir, the directory of the bundle, gets
+// the path at which the containers see it. The files outside of dir are returned, because they need mounts of their own.
 func (c *Content) UseContainerPaths(dir string) (outside []string, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, err
@@ -61,7 +61,8 @@ func useContainerPaths(jobs []Job, dir, mountedAt string) (outside []string) {
 	return outside
 }
 
-// Files returns the files of the bundle by their slash-separated paths, except those that the user may edit. compose adds compose.yaml.
+// Files returns the files of the bundle by their slash-separated paths, except those that the user may edit. If compose is set, the result
+// includes compose.yaml.
 func (c Content) Files(compose bool) (map[string][]byte, error) {
 	parts := []packaging.Part{
 		{Dir: "provisioning/dashboards", Files: provisioning.Files(), Pattern: "dashboards/*.yaml"},

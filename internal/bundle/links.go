@@ -9,12 +9,15 @@ import (
 
 // runningExporterQuery finds one exporter of a cluster that answers, for the link to a runbook. When an alert begins, the last scrape of a
 // lost node can still be a successful one. So the query prefers members of the quorate partition, and then the most recent scrape.
+//
+// It gives each exporter a score and takes the highest. The score is the time of the last scrape, doubled for a member. The factor "up"
+// makes it 0 if that scrape has failed, and "> 0" drops such a result.
 const runningExporterQuery = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}` +
 	` and on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 1)` +
 	` or timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}) > 0`
 
-// linkBases returns the base URLs of the runbook links in rules and in dashboards. The one for rules can be a Prometheus template, and is
-// valid in a YAML scalar without quotes. The one for dashboards is "" if the settings have neither a RunbookURL nor a cluster.
+// linkBases returns the base URLs for the runbook links. The result rules is for the rule files. It can be a Prometheus template, and is
+// valid in a YAML scalar without quotes. The result dashboards is "" if the settings have neither a RunbookURL nor a cluster.
 func (s Settings) linkBases() (rules, dashboards string, err error) {
 	if s.RunbookURL != "" {
 		base, err := manual.ParseBase(s.RunbookURL)
@@ -34,8 +37,8 @@ func (s Settings) linkBases() (rules, dashboards string, err error) {
 	return "http" + rules, first.scheme() + "://" + first.Targets()[0], nil
 }
 
-// runningNode returns a template for the URL of an exporter that answers, or else of the cluster's first node. The result lacks the leading
-// "http", so it begins with "://" or "s://".
+// runningNode returns a template for the URL of an exporter that answers, or else of the cluster's first node. The result begins with "://"
+// or "s://". The caller puts "http" before the whole template, because a YAML scalar without quotes cannot begin with "{{".
 func (c Cluster) runningNode(query string) string {
 	query = "`" + fmt.Sprintf(query, c.Name) + "`"
 	return strings.TrimPrefix(c.scheme(), "http") + "://" + instanceOf(query, c.Targets()[0])

@@ -155,8 +155,9 @@ func (f PrometheusFile) chooseNames(s Settings, besideOthers bool) Settings {
 	return s
 }
 
-// keepCephLabels gives each of our Ceph jobs the label job of the entry in the user's file that it replaces. The user's own rules may
-// select that label, and would never fire again if it changed. If s.JobLabels is set, an old label is kept only if it is listed there.
+// keepCephLabels keeps the label "job" stable if one of our Ceph jobs replaces an entry in the user's file: our job gets the label of that
+// entry. The user's own rules may select that label, and would never fire again if it changed. If s.JobLabels is set, an old label is kept
+// only if it is listed there.
 func (f PrometheusFile) keepCephLabels(jobs []Job, s Settings) []Job {
 	var file struct {
 		Jobs []yaml.Node `yaml:"scrape_configs"`
@@ -205,7 +206,8 @@ func (f PrometheusFile) blocks(root *yaml.Node, jobs []Job) (all []yamledit.Bloc
 	return append(all, yamledit.Block{Path: []string{"scrape_configs"}, Items: string(items)}), err
 }
 
-// includes reports whether one of the file patterns below key, such as rule_files, matches the file name of the bundle.
+// includes reports whether the user's configuration already loads a file of the bundle. name is the path of that file within the bundle.
+// key is the setting whose file patterns are checked, such as rule_files.
 func (f PrometheusFile) includes(root *yaml.Node, key, name string) bool {
 	for _, pattern := range f.patterns(root, key) {
 		for _, file := range f.pathsOf(name) {

@@ -13,8 +13,8 @@ import (
 type End struct {
 	// Title is the sentence after "Solved:". It is not capitalized, and does not have the name of the cluster.
 	Title string
-	// If is a query that has a result only if Title is true. It is "" if the end of the alert is proof enough. For example, deleting a
-	// guest ends its alert, but "runs again" would be false.
+	// If is a query that proves Title: it has a result only if Title is true. For example, deleting a guest ends its alert too, and the
+	// title "runs again" would then be false. If is "" where the end of the alert is proof enough.
 	If string
 }
 

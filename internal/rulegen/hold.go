@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// whileMonitored is the default for the key "while": an alert without data keeps firing only while Prometheus has a target in its
-// cluster. So removing the targets ends the alerts.
+// whileMonitored is the default for the key "while" of a rule. With it, an alert without data keeps firing only as long as Prometheus has a
+// target in the alert's cluster. So the alerts of a cluster end if the user removes its targets.
 const whileMonitored = `on (cluster) up{job="proxmox"}`
 
 var (
@@ -29,11 +29,11 @@ type hold struct {
 	firing  string // a query for the subjects for which the alert fires
 }
 
-// holdOf returns the rules for an alert with a fault. wait is its "for".
+// holdOf returns the hold for an alert that has the key "fault". wait is the "for" of that alert.
 //
-// An alert cannot simply keep the last value of its fault. Most faults also occur briefly in normal operation. If the data ended at
-// such a moment, Prometheus would count "for" on the old value and fire. So a series NAME:lasting records the fault only after it
-// has lasted for the whole wait, and records 0 when it is over. Without data, the alert reads the last value of that series.
+// An alert cannot simply keep the last value of its fault, because most faults also occur briefly in normal operation. If the data ended at
+// such a moment, the old value would last for the whole wait, and the alert would fire. So a series NAME:lasting records the fault only
+// after it has lasted for the whole wait, and records 0 when it is over. Without data, the alert reads the last value of that series.
 func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 	var h hold
 	fault := strings.TrimSpace(rule.Fault)
@@ -46,6 +46,7 @@ func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 	}
 	while := cmp.Or(rule.While, whileMonitored)
 
+	// A steady fault does not occur briefly, so the alert can keep its last value, and needs no series NAME:lasting.
 	if rule.Steady {
 		h.held = fmt.Sprintf("($last_known(%s, %s) > 0)", fault, rule.Hold)
 		h.firing = fmt.Sprintf("$held() and %s", while)
@@ -63,13 +64,15 @@ func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 	var expr string
 	switch {
 	case rule.Healthy == "":
-		// The fault is 0 for health. Record 0 if it was 0 at any time of the wait, else its value if it existed before the wait too.
+		// The series of the fault is 0 for health. Record 0 if it was 0 at any time during the wait. Otherwise record its value, provided
+		// that it was already above 0 at the start of the wait.
 		expr = fmt.Sprintf("min_over_time(%[1]s[%[2]s]) == 0\nor %[1]s and %[1]s offset %[2]s > 0", fault, inSeconds(wait))
 	case rule.ZeroWithoutFault:
-		// A 0 of the fault does not prove health. Record the fault if it was above 0 for the whole wait, and 0 by rule.Healthy.
+		// Here the value 0 does not prove health. Record the fault if it was above 0 for the whole wait. Record 0 if rule.Healthy matches.
 		expr = fmt.Sprintf("%[1]s and %[1]s offset %[2]s > 0 and min_over_time(%[1]s[%[2]s]) > 0\n%[3]s", fault, inSeconds(wait), orEnd(rule))
 	default:
-		// The fault exists only while it lasts. Record it if it exists at the start, the middle and the end of the wait.
+		// The series exists only while the fault lasts. Record the fault if the series exists at the start, the middle and the end of the
+		// wait. Record 0 if rule.Healthy matches and the series is absent.
 		seen = fault
 		expr = fmt.Sprintf("%[1]s and %[2]s offset %[3]s and %[2]s offset %[4]s\n%[5]s unless %[2]s",
 			positive(fault, rule.KeepsValue), fault, inSeconds(wait/2), inSeconds(wait), orEnd(rule))
@@ -92,13 +95,14 @@ func checkHold(rule sourceRule, fault string) error {
 	return errors.New("the fault is an expression, so it needs recorded_as: a name with a colon")
 }
 
-// orEnd returns the part of a NAME:lasting rule that records 0 when the fault is over. rule.Healthy reads $held(), which reads
-// NAME:lasting. So the rule records 0 only until it reads that 0 back, and a healthy cluster has no such series.
+// orEnd returns the part of a NAME:lasting rule that records 0 when the fault is over. rule.Healthy uses $held(), which has a result only
+// while the last value of NAME:lasting is above 0. So the rule stops recording once it reads its own 0, and a healthy cluster has no such
+// series.
 func orEnd(rule sourceRule) string {
 	return "or 0 * (\n  " + strings.ReplaceAll(strings.TrimSpace(rule.Healthy), "\n", "\n  ") + "\n)"
 }
 
-// positive returns a query for the series of a fault with the value 1, or with their own value if keepsValue is set.
+// positive returns a query that gives each series of a fault the value 1. If keepsValue is set, the series keep their own values.
 func positive(fault string, keepsValue bool) string {
 	if keepsValue {
 		return fault

@@ -12,8 +12,9 @@ var (
 	prefixedMetric  = lazyregexp.New(`(?:^|[^\w:])(\w*)pve_guest_info\{`)
 )
 
-// NamesIn infers from the expressions of installed rules the Names that they were generated for. A name that cannot be inferred has its
-// value from DefaultNames. readsAllJobs is true if the rules do not restrict their metrics to our jobs, as in older releases.
+// NamesIn takes the expressions of installed rules, and infers the Names for which these rules were generated. A name that cannot be
+// inferred has its value from DefaultNames. readsAllJobs is true if the rules read their metrics from any job, as those of older releases
+// do.
 func NamesIn(expressions []string) (n Names, readsAllJobs bool) {
 	n = DefaultNames()
 	text := strings.Join(expressions, "\n")
@@ -35,8 +36,8 @@ func NamesIn(expressions []string) (n Names, readsAllJobs bool) {
 	return n, false
 }
 
-// mostFrequent returns the text that the first capture group has most often. So one rule that a user has edited does not change the
-// result.
+// mostFrequent returns the most frequent text of the first capture group. It takes the majority so that a single rule that the user has
+// edited does not change the result.
 func mostFrequent(matches [][]string) (value string) {
 	counts := map[string]int{}
 	for _, m := range matches {

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// recentRange is how far back an ordinary rule looks for the last value of a series. Long ranges are expensive, because Prometheus
-	// decodes each sample. So only a group with a long interval reads further back, and records what it finds. If Prometheus was off for
-	// longer than recentRange, older values are unknown until that group has run.
+	// recentRange is how far back an ordinary rule looks for the last value of a series. Longer ranges are expensive, because Prometheus
+	// decodes each sample. So they are read only in a group that is evaluated rarely, and that records what it finds. If Prometheus was off
+	// for longer than recentRange, older values are unknown until that group has been evaluated.
 	recentRange = 2 * time.Hour
 	// memoryInterval is the interval of the groups that read further back than recentRange.
 	memoryInterval = "4m"
@@ -72,6 +72,7 @@ func (m *memory) copyOf(name, holdText string, hold time.Duration) string {
 		}
 	}
 
+	// The query of $last_known looks back recentRange on this copy, so the copy itself covers only the rest of the time.
 	expr := fmt.Sprintf("last_over_time(%s[%s])", name, model.Duration(hold-recentRange))
 	m.copies = append(m.copies, slowCopy{Rule: alerts.Rule{Record: record, Expr: expr}, metric: name, firstCallerFile: m.file})
 	return record

@@ -81,8 +81,8 @@ var (
 // names any other job keeps it.
 func (n Names) Query(query string) string { return n.query(query, `"`) }
 
-// WithoutOtherExporters returns a query that reads the CompatibleMetrics only from the jobs of the DefaultNames. Unlike Query, it does
-// not restrict the other metrics, because the Prometheus of a pager also scrapes some of them under another job.
+// WithoutOtherExporters restricts the CompatibleMetrics in a query to the jobs of the DefaultNames, so that the query reads no series of
+// other exporters. Unlike Query, it leaves all other metrics unrestricted, because a pager also scrapes some of them under another job.
 func WithoutOtherExporters(query string) string {
 	return queryToken.ReplaceAllStringFunc(query, func(token string) string {
 		if name, _, _ := strings.Cut(token, "{"); !compatibleMetric.MatchString(name) {
@@ -92,8 +92,8 @@ func WithoutOtherExporters(query string) string {
 	})
 }
 
-// Template applies Query to each string literal in an alert template. A literal of one word is taken to be a label value and is not
-// changed, unless its {{ … }} contains a query.
+// Template applies Query to each string literal in an alert template. A literal of one word is probably a label value, so it is not
+// changed. The exception is a literal in a {{ … }} that has the word "query": there, the word can be a metric name.
 func (n Names) Template(text string) string {
 	return templateAction.ReplaceAllStringFunc(text, func(action string) string {
 		return templateString.ReplaceAllStringFunc(action, func(literal string) string {

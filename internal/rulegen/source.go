@@ -20,8 +20,8 @@ type sourceFile struct {
 	OtherAlerts []sourceRule `yaml:"other_alerts"`
 }
 
-// A state is a recording rule that is written in the file of its subject, but is evaluated at the start of a group in another file. The
-// rules of that group then read a current value; a series from another group can be up to one interval old.
+// A state is a recording rule that is written in the file of its subject, but is evaluated at the start of a group in another file. It is
+// moved there so that the rules of that group read a current value. A series from another group can be up to one interval old.
 type state struct {
 	Group  string
 	Record string

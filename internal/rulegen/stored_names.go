@@ -37,8 +37,8 @@ func NamesOfRecord(series model.Metric) (Names, error) {
 // looseToken is queryToken for a query that can have spaces between a name and its matchers.
 var looseToken = lazyregexp.New(quoted + `|#.*|[\w:]+(?:\s*` + matcherList + `)?|` + matcherList)
 
-// OwnQuery is Query for a rule of the user, which can also read other exporters. It changes only the metrics for which isOurs is true,
-// and "up" of the default NodeJob. A selector that names another job stays as it is.
+// OwnQuery is like Query, but for a rule of the user. Such a rule can also read other exporters, so OwnQuery changes only the metrics for
+// which isOurs is true, and "up" of the default NodeJob. A selector that names another job stays as it is.
 func (n Names) OwnQuery(query string, isOurs func(metric string) bool) string {
 	return looseToken.ReplaceAllStringFunc(query, func(token string) string {
 		name, matchers, hasMatchers := strings.Cut(token, "{")

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// newCA returns a CA that can sign only for the names and the addresses of some nodes, and only for TLS servers. The limits matter
-// because people import the CA into their browsers, while its key is on each node and in the backups.
+// newCA returns a CA that can sign only for the names and the addresses of the given nodes, and only for TLS servers. People import the CA
+// into their browsers, and its key is on each node and in the backups. Without these limits, a stolen key could impersonate any site.
 func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err error) {
 	// With the time in the name, people can distinguish an old CA from the new one in their browser's list.
 	name := "Quorate CA of " + cluster + " " + now.UTC().Format(time.DateTime)
@@ -42,7 +42,7 @@ func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err e
 	for _, name := range ca.PermittedDNSDomains {
 		ca.ExcludedDNSDomains = append(ca.ExcludedDNSDomains, "."+name)
 	}
-	// An empty list of permitted addresses permits all addresses. So exclude them all.
+	// If no node has an address, the list of permitted addresses is empty, and an empty list permits all addresses. So exclude them all.
 	if len(ca.PermittedIPRanges) == 0 {
 		ca.ExcludedIPRanges = []*net.IPNet{
 			{IP: net.IPv4zero.To4(), Mask: net.CIDRMask(0, 8*net.IPv4len)},

@@ -84,8 +84,8 @@ func sign(template, ca *x509.Certificate, caKey crypto.PrivateKey) (cert, key []
 	return cert, key, nil
 }
 
-// isValidFor reports whether a certificate with its key is from a trusted CA, has the name and the address of a node, and has at least a
-// third of its lifetime left.
+// isValidFor reports whether the certificate in keyPair can stay on the node n. It must be from a trusted CA, have the name and the address
+// of the node, and have at least a third of its lifetime left.
 func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	pair, err := tls.X509KeyPair(keyPair, keyPair)
 	if err != nil {

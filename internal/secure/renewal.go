@@ -25,9 +25,10 @@ const (
 
 // A Renewer chooses the certificate that an exporter presents. It is not safe for concurrent use.
 //
-// Safari refuses the stored certificate in KeyPairFile, because it is valid for too long. So the exporter signs a yearly certificate
-// with the same key, names and CA, and a client that trusts one trusts the other. The yearly certificate is only in memory, so it
-// cannot expire while a node is off. If the renewal fails, the exporter presents the stored one, so the monitoring continues.
+// Safari refuses the stored certificate in KeyPairFile, because it is valid for too long. So the exporter signs a yearly certificate. That
+// has the same key, names and CA, so a client that trusts one certificate trusts the other. The yearly certificate is only in memory and is
+// made again at each start, so it cannot expire while a node is off. If the renewal fails, the exporter presents the stored certificate,
+// and the monitoring continues.
 type Renewer struct {
 	stored []byte    // the content of KeyPairFile from which yearly was made
 	start  time.Time // the beginning of the year that yearly is for
@@ -58,6 +59,7 @@ func (r *Renewer) renew(stored []byte, now time.Time, secrets func() (Secrets, e
 	if age < 0 {
 		return errors.New("the certificate in " + KeyPairFile + " is not valid yet: check the clock of this node")
 	}
+	// The years are counted from the start of the stored certificate. Nothing is due if the yearly one is for the current year and file.
 	start := pair.Leaf.NotBefore.Add(age.Truncate(year))
 	if start.Equal(r.start) && bytes.Equal(stored, r.stored) {
 		return nil
@@ -75,8 +77,8 @@ func (r *Renewer) renew(stored []byte, now time.Time, secrets func() (Secrets, e
 	return nil
 }
 
-// signYear returns the key pair for the year that begins at start. The same input gives the same certificate, also after a restart,
-// because a browser remembers an accepted warning only for the exact certificate.
+// signYear returns the key pair for the year that begins at start. The same input gives the same certificate, even after a restart. That
+// matters because a browser remembers an accepted warning only for the exact certificate.
 func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, error) {
 	ca, caKey, err := s.authority()
 	if err != nil {

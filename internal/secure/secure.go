@@ -90,7 +90,7 @@ const (
 )
 
 // ParsePassword reads the content of PasswordFile. It refuses a password with invisible or damaged characters, unless a node already uses
-// that password. installed has the content of WebConfig on each node.
+// that password. To check that, it needs installed, which has the content of WebConfig on each node.
 func ParsePassword(data []byte, installed ...string) (string, error) {
 	text, rest, _ := strings.Cut(textfile.Decode(data), "\n")
 	if len(text) < shortestPassword || len(text) > longestPassword || strings.TrimSpace(rest) != "" {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// An alert has those labels of one of Quorate's alerts that its rule fixes: alertname, subject and severity. The user can have an alert of
-// the same name, so only name and subject together identify one of ours.
+// An alert describes one of Quorate's alerts by the labels that are known in advance: alertname, subject and severity. The user can have an
+// alert of the same name, so only name and subject together identify one of ours.
 type alert = amroute.Labels
 
 func ourAlerts() ([]alert, error) {

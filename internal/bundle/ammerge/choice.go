@@ -10,8 +10,8 @@ import (
 
 // A Choice is what the user has set with flags. A comment in the merged file keeps it for later runs.
 type Choice struct {
-	// Critical and Warning are the names of the receivers for alerts of that severity. If there is none, the user's routes decide. The
-	// single name "" clears the names that an earlier run has stored.
+	// Critical and Warning are the names of the receivers for alerts of that severity. Without a name, the user's routes decide. A list
+	// with only the empty name "" clears the names that an earlier run has stored.
 	Critical []string `json:"critical,omitempty"`
 	Warning  []string `json:"warning,omitempty"`
 	// Bundle is the directory of the bundle. If it is empty, that is the directory `quorate` beside the file.

@@ -25,8 +25,8 @@ func ourInhibitions(example *yaml.Node, all []alert) (rules []*yaml.Node, err er
 	return rules, nil
 }
 
-// limitSide limits one side of an inhibition rule ("source_" or "target_") to Quorate's alerts. It replaces the matchers on alertname and
-// subject by explicit lists of the values that this side selects among all.
+// limitSide limits one side of an inhibition rule ("source_" or "target_") to Quorate's alerts. all are these alerts. It finds those that
+// the side can match, and replaces the matchers on alertname and subject by explicit lists of their names and subjects.
 func limitSide(rule *yaml.Node, side string, all []alert) error {
 	conditions, err := amroute.ReadMatchers(rule, side)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// releasedFingerprints has the fingerprint of each inhibition rule that users were told to copy by the manual of an earlier release.
+// releasedFingerprints has the fingerprints of the inhibition rules of earlier releases. Their manuals told users to copy these rules.
 //
 //go:embed released.txt
 var releasedFingerprints string
@@ -22,7 +22,7 @@ func fingerprint(rule *yaml.Node) string {
 }
 
 // commentOutPasted comments out the inhibition rules that the user has copied unchanged from any release of Quorate, and returns their
-// number. The rules of an earlier release can suppress alerts that this release must send.
+// number. They must not stay, because the rules of an earlier release can suppress alerts that this release must send.
 func commentOutPasted(text []byte, example *yaml.Node) ([]byte, int, error) {
 	known := strings.Fields(releasedFingerprints)
 	for _, rule := range yamledit.Items(example, "inhibit_rules") {

@@ -17,7 +17,8 @@ import (
 // discardReceiver is the only receiver that Quorate adds. It has no address, so alerts that are routed to it are not sent.
 const discardReceiver = "quorate-nobody"
 
-// IsCopy reports whether a receiver has a name under which earlier releases of Quorate copied one of the user's receivers.
+// IsCopy reports whether a receiver is a copy that an earlier release of Quorate has made of one of the user's receivers. Such copies have
+// fixed names.
 func IsCopy(receiver string) bool { return receiver == "quorate-page" || receiver == "quorate-day" }
 
 // placeholder matches the dummy addresses of Debian's default alertmanager.yml and of our example, in the canonical form of a receiver.

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
-// minGroupWait is the evaluation interval of the rules. The alert for a cause can fire that much later than the alerts that it inhibits, so
-// a route must wait at least this long.
+// minGroupWait is the shortest group_wait with which the inhibitions work. It equals the evaluation interval of the rules, because the
+// alert for a cause can fire one interval later than the alerts that it inhibits.
 const minGroupWait = 15 * time.Second
 
 // ourRoutes returns the route that drops our info alerts, and those to the receivers that the user has chosen.
@@ -27,8 +27,8 @@ func ourRoutes(all []alert, choice Choice) []*yaml.Node {
 
 // routesTo returns one route for each receiver, so that all of them get Quorate's alerts of a severity.
 func routesTo(receivers []string, severity string, all []alert) (routes []*yaml.Node) {
-	// The routes list all alerts, whatever their shipped severity, because the user can change it. They also list the test alert of
-	// `quorate check`, which must take the same route.
+	// The routes list all alerts, not only those that are shipped with this severity, because the user can change an alert's severity. They
+	// also list the test alert of `quorate check`, which must take the same route.
 	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}}))
 	for i, receiver := range receivers {
 		route := newRoute(receiver, "severity = "+severity, oneOf("subject", all), names)
@@ -94,8 +94,8 @@ func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 	}
 }
 
-// selectsOnlyOtherSeverities reports whether the routes select a severity that Quorate does not use, such as "page", and none selects
-// "critical". Quorate's critical alerts then probably miss the user's route for urgent alerts.
+// selectsOnlyOtherSeverities reports whether the routes select a severity that Quorate does not use, such as "page", while no route selects
+// "critical". In that case, Quorate's critical alerts probably miss the user's route for urgent alerts.
 func (c config) selectsOnlyOtherSeverities() bool {
 	other := false
 	for _, r := range c.route.All() {
@@ -113,8 +113,8 @@ func (c config) selectsOnlyOtherSeverities() bool {
 	return other
 }
 
-// groupWaitWarnings warns about routes whose group_wait is so short that they can send an alert before the alert for its cause inhibits it.
-// If the example configuration has a shorter group_wait than minGroupWait for an alert, that time is enough.
+// groupWaitWarnings warns about routes whose group_wait is too short. Such a route can send an alert before the alert for its cause has
+// fired and inhibits it. A route needs minGroupWait, or the group_wait that the example configuration has for that alert if it is shorter.
 func groupWaitWarnings(merged, example config, all []alert) []string {
 	var receivers []string
 	shortest := minGroupWait

@@ -60,7 +60,7 @@ func (r *Route) Setting(key string) *yaml.Node {
 // Receiver returns the name of the route's receiver.
 func (r *Route) Receiver() string { return yamledit.Text(r.Setting("receiver")) }
 
-// Find returns the routes that send an alert with exactly the labels a, once the alert has reached r.
+// Find returns the routes that send an alert, starting the search at r. It assumes that the alert has exactly the labels a.
 func (r *Route) Find(a Labels) (found []*Route) {
 	for _, child := range r.Children {
 		if child.Matchers.Match(a) {
@@ -85,10 +85,10 @@ func (r *Route) Receivers(a Labels) (names []string) {
 	return slices.Compact(names)
 }
 
-// MayFind is like Find for an alert of which only the labels a are known. It returns each route that sends it for some values of the other
-// labels.
+// MayFind is like Find, but the alert can have further, unknown labels besides a. It returns each route that could send the alert,
+// depending on the values of those labels.
 func (r *Route) MayFind(a Labels) (found []*Route) {
-	someChildMatches := false // for certain; otherwise r itself can send the alert
+	someChildMatches := false // a child matches whatever the unknown labels are; if none does, r itself can send the alert
 	for _, child := range r.Children {
 		if !child.Matchers.MayMatch(a) {
 			continue

@@ -28,8 +28,8 @@ const header = `{{/* Message templates for Alertmanager. Written by "quorate bun
 {{- end }}
 `
 
-// mainAlert sets $main to the alert that the message is about. That is the newest of the most severe alerts that fire, or else the
-// first one that has ended.
+// mainAlert is template code that sets $main to the alert that the message is about. That is the newest firing critical alert, or else the
+// newest firing alert. If no alert fires, it is the first one that has ended.
 const mainAlert = `{{- $main := index (or .Alerts.Firing .Alerts) 0 }}
   {{- range .Alerts.Firing }}
     {{- $critical := eq .Labels.severity "critical" }}

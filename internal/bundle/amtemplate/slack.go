@@ -6,8 +6,8 @@ const SlackPath = "templates/slack.tmpl"
 // SlackDefault is what a Slack receiver without the setting "text" sends. Alertmanager defines it as empty.
 const SlackDefault = `{{ template "slack.default.text" . }}`
 
-// SlackFile redefines the template slack.default.text, so that Quorate's alerts have a text in Slack. No receiver has to name a template of
-// this file, so messages are still sent if the file is missing.
+// SlackFile redefines the template slack.default.text, so that Quorate's alerts have a text in Slack. Alertmanager has its own definition
+// of that template, so messages are still sent if the file is missing.
 const SlackFile = `{{/* Gives the alerts of Quorate a text in Slack. Other alerts keep the empty default. Written by "quorate bundle write". */}}
 {{ define "slack.default.text" }}
   {{- range .Alerts }}

@@ -1,15 +1,15 @@
 package mimir
 
-// parts returns how each large group is split, by the name of the group. Recording rules that another rule compares with each other should
-// be in one group, so that their values are from the same evaluation. TestOnlyKnownValuesAreOld lists each value that the split makes a
-// rule read from another group.
+// parts returns how each large group is split, by the name of the group. If a rule compares two recording rules, these two should be in one
+// group, so that their values are from the same evaluation. After the split, some rules read a value from another group, which can be one
+// interval old. TestOnlyKnownValuesAreOld lists these values.
 //
 // The split delays some alerts. CephNetworkDown ends 15 s later. NodeCorosyncDown, NodeNotBack, CephNetworkPartial, CephNetworkMTUWrong
 // and the NodeDown that waits 2 minutes begin and end 15 s later. DiskWearOut is a minute later. ClusterQuorumLost, and NodeDown for a
 // node whose guests are off, are not delayed.
 func parts() map[string][]part {
-	// Parts that read these rules need their own copies. With values from an earlier evaluation, the ports of a node that has just failed
-	// would count as removed, and their alerts would end.
+	// A part that reads these three rules needs its own copies of them. If it read values from an earlier evaluation, the ports of a node
+	// that has just failed would count as removed, and their alerts would end.
 	reports := []string{"quorate:network_reports", "quorate:network_known", "quorate:network_up"}
 
 	return map[string][]part{

@@ -107,8 +107,8 @@ type part struct {
 	// rules are the names of the rules that move. A final * matches any text. An alert also moves if the first recording rule in its
 	// expression is listed.
 	rules []string
-	// copies are recording rules that stay in the original group, but that the part must not read with a delay. The part evaluates them a
-	// second time, under other names.
+	// copies are recording rules whose current values the part needs. They stay in the original group, from which the part would read them
+	// with a delay. So the part evaluates them a second time, under other names.
 	copies []string
 }
 

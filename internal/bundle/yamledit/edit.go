@@ -87,7 +87,8 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 		positions = append(positions, entriesBeforeBlock(text, want, b.Path))
 	}
 
-	// Add all missing keys and line breaks before the first block. The next run finds them already there, and must give the same result.
+	// Add all missing keys and line breaks first, and only then the blocks. A later run finds the keys and line breaks already there, so
+	// this order makes both runs give the same result.
 	for _, b := range blocks {
 		if !s.addKeys(b.Path, want) || !s.breakAfterBracket(b.Path) || !s.parsesTo(want) {
 			return nil, cannotEditError(b.Path)

@@ -57,8 +57,8 @@ func WriteFile(path string, text []byte) (backup string, err error) {
 	return backup, overwrite(path, text, old, backup)
 }
 
-// overwrite replaces the content old of a file by text, in place. The inode must stay, because a container that has mounted only this file
-// would not see a new one. backup is the path of a copy of old.
+// overwrite writes text into a file in place. old is the current content, and backup is the path of a copy of it. The file is not replaced
+// by a new one, because a container that has mounted only this file would keep seeing the old inode.
 func overwrite(path string, text, old []byte, backup string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -76,7 +76,7 @@ func overwrite(path string, text, old []byte, backup string) error {
 		return f.Close()
 	}
 
-	// The file can be written in part. Try to restore the old content.
+	// The failed write may have changed a part of the file. Try to restore the old content.
 	if fill(old) == nil {
 		err = fmt.Errorf("%s is unchanged: %w", path, err)
 	} else {

@@ -31,7 +31,8 @@ func Parse(text []byte) (*yaml.Node, error) {
 
 // parseAsWritten returns the top mapping of a file without resolving aliases, so each node has its own position in the text.
 func parseAsWritten(text []byte) (*yaml.Node, error) {
-	// Refuse NUL, and the characters other than LF and CRLF that the parser counts as line ends: its line numbers would differ from ours.
+	// Refuse NUL, and line ends other than LF and CRLF. The parser counts those as line ends too, so its line numbers would differ from
+	// ours.
 	if !utf8.Valid(text) || strings.ContainsAny(strings.ReplaceAll(string(text), "\r\n", ""), "\x00\r\u0085\u2028\u2029") {
 		return nil, errors.New("unsupported encoding or line ends: save the file as UTF-8, with LF or CRLF")
 	}

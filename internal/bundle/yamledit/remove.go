@@ -15,11 +15,11 @@ func HasBlocks(text []byte) bool {
 	return bytes.Contains(text, []byte(beginMarker)) || bytes.Contains(text, []byte(replacedMarker))
 }
 
-// Remove undoes Merge and CommentOut. commented is the key of the list to which both were applied, and others are the paths of the other
-// lists that Merge has edited. original is the file before the first merge, or nil.
+// Remove undoes Merge and CommentOut. commented is the key of the list that both CommentOut and Merge have edited. others are the paths of
+// the lists that only Merge has edited. original is the file before the first merge, or nil.
 //
-// Merge also adds keys and line breaks outside of its blocks. If the user has changed nothing since then, the result is original. Otherwise
-// original shows which empty keys and line breaks are the user's own, and must stay.
+// Merge also adds keys and line breaks outside of its blocks. If the user has changed nothing since the merge, Remove returns original.
+// Otherwise it uses original to see which empty keys and line breaks are the user's own, and keeps these.
 func Remove(text, original []byte, commented string, others ...[]string) ([]byte, error) {
 	if _, err := Theirs(text); err != nil || !HasBlocks(text) {
 		return text, err
