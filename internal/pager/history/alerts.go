@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// addAlerts adds events for the alerts that fired. If the relay has sent any message in the period, alerts without a message are left out,
-// because they are only effects of another alert.
+// addAlerts adds events for the alerts that fired. An alert without a message is taken to be an effect of another alert, and is left out.
+// But if the relay has sent no message at all in the period, all alerts are listed.
 func (b *builder) addAlerts() error {
 	timestamps, err := b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")")
 	if err != nil {
@@ -76,18 +76,20 @@ func severityOf(alerts []span) string {
 // readFiring returns the times in which critical and warning alerts fired. A restart of Prometheus makes an alert pending again, which does
 // not count as its end.
 func (b *builder) readFiring() ([]span, error) {
-	// ClusterQuorumLost ends when quorum is back. Its series often has no staleness marker, because the watchdog resets the pagers' nodes.
+	// Treat ClusterQuorumLost as ended as soon as quorum is back. Its series often does not show the end: the watchdog resets the pagers'
+	// nodes, so Prometheus writes no staleness marker.
 	const alerts = `(ALERTS{severity=~"critical|warning", alertname!="PagerTest"}
 		unless (ALERTS{alertname="ClusterQuorumLost"} and on (cluster) quorate:cluster_quorate == 1))`
-	// If an alert ends while Prometheus restarts, queries repeat its last sample for 5 minutes. Quorate's alerts (those with the label
-	// subject) get a sample at least once a minute, so an alert without a recent sample is such a repetition.
+	// If an alert ends while Prometheus restarts, queries repeat its last sample for 5 minutes. The query old finds these repetitions: it
+	// selects the alerts without a recent sample. That works for Quorate's alerts (those with the label subject), because they get a sample
+	// at least once a minute.
 	old := fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (detectionDelay-time.Second)/time.Second)
 	read := func(expr string) ([]span, error) { return b.read("max without (alertstate) (" + expr + ")") }
 	repeats, err := read(old)
 	if err != nil {
 		return nil, err
 	}
-	if len(repeats) > 0 { // only then, because the condition of whileRunning is slow: it reads each step of each node
+	if len(repeats) > 0 { // add whileRunning only if it can matter, because it is slow: it reads each step of each node
 		old = b.whileRunning(old)
 		repeats, err = read(old)
 		if err != nil {
@@ -110,7 +112,8 @@ func (b *builder) readFiring() ([]span, error) {
 	return all, nil
 }
 
-// mergeWhileActive merges the firing spans of an alert that lie in the same span of active, in which the alert was pending or firing.
+// mergeWhileActive merges the firing spans of an alert if the alert was still pending between them. active has the spans in which each
+// alert was pending or firing, so firing spans within the same span of active become one.
 func mergeWhileActive(firing, active []span) (merged []span) {
 	indexOf := map[int]int{} // from the index in active to the index in merged
 	for _, s := range firing {
@@ -125,8 +128,9 @@ func mergeWhileActive(firing, active []span) (merged []span) {
 	return merged
 }
 
-// correctStaleEnds shortens each alert that is directly followed by a time in stale, in which Prometheus only repeated its last sample.
-// A sample counts as stale only after 90 s, but the alert has ended one step after the sample.
+// correctStaleEnds moves the end of some alerts to an earlier time. stale has the times in which Prometheus only repeated the last sample
+// of an alert. Such a time begins 90 s after that sample, but the alert has really ended one step after it. So an alert that ends where a
+// stale time begins is shortened by the difference.
 func (b *builder) correctStaleEnds(alerts, stale []span) {
 	excess := max(detectionDelay-b.step, 0)
 	for _, repeated := range stale {
@@ -139,8 +143,9 @@ func (b *builder) correctStaleEnds(alerts, stale []span) {
 	}
 }
 
-// isRealEnd reports whether an alert really ended at a pause in its series. It did not if Prometheus only failed to record it, or if the
-// history changes to another pager there. repeats are the times in which Prometheus only repeated the last sample of an alert.
+// isRealEnd reports whether an alert really ended at a pause in its series. A pause is no real end if Prometheus merely failed to record
+// the alert, or if the next segment of the period, from another pager, begins there. repeats are the times in which Prometheus only
+// repeated the last sample of an alert.
 func (b *builder) isRealEnd(pause span, repeats []span) bool {
 	if pause.label("alertname") == "ClusterQuorumLost" {
 		return overlapping(b.withQuorum, pause) != nil

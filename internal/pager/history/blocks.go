@@ -27,9 +27,11 @@ type guestStates struct {
 	statesOf func(runs []span) []span
 }
 
-// runs returns the runs of atStep for the guests that a label matcher selects. It ignores nodes without quorum, and outdated samples.
+// runs queries atStep for the guests that a label matcher selects, and returns the spans with a constant value. It ignores nodes without
+// quorum, and outdated samples.
 func (q guestStates) runs(ctx context.Context, r reader, matcher string) ([]span, error) {
 	selector := q.metric + "{" + matcher + "}"
+	// A series can be outdated only at a step at which it has no sample of the last scrape interval.
 	mayBeOld := fmt.Sprintf("%s unless present_over_time(%[1]s[%dms])", selector, scrapeInterval.Milliseconds()-1)
 	return r.runsInLastScrape(ctx, selector, mayBeOld, func(series string) string { return fmt.Sprintf(q.atStep, fromQuorum(series)) })
 }
@@ -70,8 +72,8 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 		return nil, err
 	}
 
-	// The query above reads a block from the pager that is chosen at the block's end. If the pager changes within a block, add the states
-	// that the earlier pager has for this block.
+	// The query of all blocks has read each block from the pager that is chosen at the block's end. If the chosen pager changes within a
+	// block, add the states that the earlier pager has for this block.
 	for i, next := range r.segments[1:] {
 		one := coarse
 		one.segments = r.segments[i : i+1]
@@ -155,8 +157,8 @@ func (r reader) steadyParts(s blockSpan, except map[int]bool) []span {
 	return parts
 }
 
-// readSteps returns the runs of an expression in some blocks. guests has the IDs to read by block, and GUESTS in expr stands for the label
-// matcher that selects them.
+// readSteps queries an expression at each step of some blocks, and returns the spans with a constant value. guests has the IDs of the
+// guests to read in each block. In expr, GUESTS stands for the label matcher that selects these guests.
 func (r reader) readSteps(ctx context.Context, expr string, guests map[int][]string) ([]span, error) {
 	return r.eachBlock(guests, func(block reader, matcher string) ([]span, error) {
 		return block.runs(ctx, strings.ReplaceAll(expr, "GUESTS", matcher))

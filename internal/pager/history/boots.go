@@ -46,7 +46,7 @@ func (b *builder) addBoots() error {
 			independent: true,
 		}
 
-		// A boot has several runs: one on each pager, and a new one when its reason changes.
+		// One boot appears several times in b.bootIDs: once for each pager, and again if its reason changes. It gets only one event.
 		key := bootKey{e.Cluster, e.node, s.value}
 		i, known := reported[key]
 		switch {
@@ -55,7 +55,7 @@ func (b *builder) addBoots() error {
 			reported[key] = i
 			b.events = append(b.events, e)
 		case why.Journal == bootreason.JournalRead:
-			// The earlier run can be from a time at which the exporter could not read the journal yet.
+			// Replace the event, because the exporter may have reported the first reason before it could read the journal.
 			b.events[i] = e
 		}
 		b.bootTimes[key] = b.events[i].Start
@@ -63,8 +63,8 @@ func (b *builder) addBoots() error {
 	return nil
 }
 
-// bootTime returns the boot time that a node reported together with a boot ID, or the zero time. The reported time changes when the
-// clock of the node is set, so the last value counts.
+// bootTime returns the boot time that a node reported together with a boot ID, or the zero time. It takes the last value, because the
+// reported time changes when the clock of the node is set.
 func bootTime(bootID span, times []span) (at time.Time) {
 	for _, t := range times {
 		if t.pager == bootID.pager && t.labels.Equal(bootID.labels) && t.overlaps(bootID) {

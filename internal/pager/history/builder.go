@@ -31,7 +31,7 @@ type builder struct {
 	bootTimes map[bootKey]time.Time
 }
 
-// query returns the runs of an expression in the whole period.
+// query evaluates an expression over the whole period. It returns the runs: the spans in which a series had one constant value.
 func (b *builder) query(expr string) ([]span, error) {
 	return b.runs(b.ctx, expr)
 }
@@ -44,7 +44,8 @@ func (b *builder) queryNodes(expr string) ([]span, error) {
 	return r.runs(b.ctx, expr)
 }
 
-// readNodes is like read, with the speed and the restriction of queryNodes.
+// readNodes is like read, but skips the periods in which nothing changed on the nodes. As for queryNodes, the expression may only read the
+// metrics that the rule quorate:history_steady:nodes watches.
 func (b *builder) readNodes(expr string) ([]span, error) {
 	runs, err := b.queryNodes(expr)
 	if err != nil {

@@ -62,8 +62,8 @@ func (b *builder) readDaemonsDown(rule string, silent []span) ([]span, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A fault that exists only while no exporter can read Ceph is an old value from before a restart of Prometheus. It may end one
-	// step later, because the rules lag behind the scrapes.
+	// Drop a fault that lies within a time in which no exporter could read Ceph: it is an old value from before a restart of Prometheus.
+	// Such a fault may end one step after that time, because the rules lag behind the scrapes.
 	isOldValue := func(fault span) bool {
 		return slices.ContainsFunc(overlapping(silent, fault), func(unread span) bool {
 			return !fault.from.Before(unread.from) && fault.to.Sub(unread.to) <= b.step

@@ -31,7 +31,7 @@ func (b *builder) findCrashes() (all []crash) {
 		boots := b.bootsOf(node)
 		for i := 1; i < len(boots); i++ {
 			old, next := boots[i-1], boots[i]
-			// The boot time comes from the clock of the node, which can be wrong. It cannot be later than the first scrape.
+			// The boot time comes from the clock of the node, which can be wrong. So limit it to the first scrape with the new boot ID.
 			key := bootKey{node.label("cluster"), node.label("node"), next.id}
 			booted := earlier(b.bootTimes[key], next.first)
 			if next.reason == bootreason.Orderly || !booted.After(old.first) {
@@ -58,8 +58,8 @@ func (b *builder) lastAnswer(node span, id float64, limit time.Time) (last time.
 	return earlier(last, limit)
 }
 
-// resetAtStartOf returns the watchdog reset at which Prometheus first saw an outage. That is the case if the node lost quorum, and kept
-// answering until the reset.
+// resetAtStartOf returns the crash with which an outage began, if that crash was a watchdog reset after a loss of quorum. Such a node keeps
+// answering until the reset, so Prometheus first sees its outage at the reset.
 func (b *builder) resetAtStartOf(l loss, crashes []crash) (crash, bool) {
 	for _, c := range crashes {
 		if !sameNode(c.span, l.span) || !l.seen.startsNear(c.from, skewSteps*b.step) {
@@ -72,8 +72,9 @@ func (b *builder) resetAtStartOf(l loss, crashes []crash) (crash, bool) {
 	return crash{}, false
 }
 
-// quorumLossBeforeReset returns the loss of quorum that led to a watchdog reset, provided that the node answered until its watchdog was
-// due. Only then is the last scrape the time of the reset: a node that stopped answering at the loss can have run for another minute.
+// quorumLossBeforeReset returns the loss of quorum that led to a watchdog reset. It finds one only if the node answered until its watchdog
+// was due, because only then is the node's last scrape the time of the reset. A node that stopped answering at the loss can have run for
+// another minute.
 func (b *builder) quorumLossBeforeReset(c crash) (span, bool) {
 	const earliest, latest = 45 * time.Second, 2 * time.Minute // the watchdog expires after 60 s
 	for _, q := range b.quorumLosses {
@@ -85,8 +86,8 @@ func (b *builder) quorumLossBeforeReset(c crash) (span, bool) {
 	return span{}, false
 }
 
-// addUnseenCrashes adds events for the crashes that belong to no known outage. Such a node was back before the cluster missed it, or no
-// pager ran while it was off.
+// addUnseenCrashes adds events for the crashes that belong to no known outage. That happens if the node was back before the cluster missed
+// it, or if no pager ran while it was off.
 func (b *builder) addUnseenCrashes(crashes []crash) {
 	for _, c := range crashes {
 		around := span{from: c.from.Add(-b.step), to: c.to.Add(b.step)}
@@ -117,8 +118,8 @@ func (b *builder) addCrash(c crash, off span) {
 	b.add("node", off, text, off.label("node"))
 	b.outages = append(b.outages, off)
 
-	// Take the status of the guests from the last time at which the node was in the cluster. Without quorum, the exporters do not report
-	// which guests are under HA.
+	// Choose the time at which to read the status of the guests later: the last one at which the node was in the cluster. A later time
+	// would not do, because without quorum the exporters do not report which guests are under HA.
 	o := crashOutage{span: off, lastStatus: c.from.Add(-b.step)}
 	if online := b.lastOnline(c.span); !online.IsZero() {
 		o.lastStatus = online

@@ -61,8 +61,8 @@ func (b *builder) isDataGap(from, to time.Time) bool {
 	})
 }
 
-// firstScrapedAfter returns t, unless t is in a gap of the data or shortly before one. It then returns the time after the gap by which
-// Prometheus has scraped each node again.
+// firstScrapedAfter returns the first time from t on for which Prometheus has fresh data of all nodes. That is usually t. If t is in a gap
+// of the data or shortly before one, it is two steps after that gap.
 func (b *builder) firstScrapedAfter(t time.Time) time.Time {
 	for _, gap := range b.dataGaps {
 		if t.After(gap.from.Add(-2*b.step)) && t.Before(gap.to) {

@@ -32,8 +32,8 @@ func (b *builder) readFault(f fault) ([]span, error) {
 // faultRuns returns the runs of a fault on one pager.
 func (r reader) faultRuns(ctx context.Context, f fault, onlyWhileRunning bool) ([]span, error) {
 	exprOf := func(series string) string {
-		// Ignore targets without a successful scrape in the last 75 s. Right after Prometheus starts, their samples are from before it
-		// stopped.
+		// Ignore a target unless it was scraped in the last 75 s, with success. Otherwise, right after Prometheus starts, the query would
+		// read the target's samples from before Prometheus stopped.
 		expr := fmt.Sprintf(`group by (%s) ((%s) == %d unless on (cluster, job, instance) (up unless last_over_time(up[75s]) == 1))`, f.by, series, f.value)
 		if onlyWhileRunning {
 			return r.whileRunning(expr)
@@ -41,7 +41,8 @@ func (r reader) faultRuns(ctx context.Context, f fault, onlyWhileRunning bool) (
 		return expr
 	}
 
-	// A series can have an outdated value only if it was missing from a scrape, that is, if it has fewer samples than its target's up.
+	// mayBeOld selects the series that can have an outdated value. Those were missing from a scrape, so in the last 5 minutes they have
+	// fewer samples than the metric up of their target.
 	mayBeOld := fmt.Sprintf(`%s == %d unless count_over_time(%[1]s[5m])
 		>= on (cluster, job, instance) group_left () sum by (cluster, job, instance) (count_over_time(up[5m]))`, f.selector, f.value)
 	faulty, err := r.timesOf(ctx, fmt.Sprintf(`%s == %d`, f.selector, f.value))

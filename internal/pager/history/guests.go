@@ -35,8 +35,9 @@ func (s placementList) at(t time.Time) string {
 	return node
 }
 
-// movedAway reports whether the guest was on another node too early for a failover: either less than minFailoverTime after the outage
-// began, or before the time seen, at which Prometheus first scraped the nodes again.
+// movedAway reports whether the guest reached another node by a migration, and not by a failover. That is assumed if it arrived there less
+// than minFailoverTime after the outage began, which is too early for HA, or before the time seen. seen is when Prometheus first scraped
+// the nodes again after a gap in its data.
 func (s placementList) movedAway(outage span, seen time.Time) bool {
 	var last placement
 	for _, p := range s {
@@ -49,7 +50,8 @@ func (s placementList) movedAway(outage span, seen time.Time) bool {
 }
 
 // leftBefore reports whether the guest had already migrated to another node when an outage began. After a migration, an exporter can list
-// the guest on its old node for one more scrape. A guest that is lost with its node stays listed there until HA moves it.
+// the guest on its old node for one more scrape, whereas a lost guest stays listed there until HA moves it. So the guest must be on another
+// node one scrape into the outage, and must be gone from the old node before a failover is possible.
 func (s placementList) leftBefore(outage span) bool {
 	node := outage.label("node")
 	has := func(p placement, t time.Time) bool {
@@ -123,8 +125,8 @@ func (b *builder) addGuestsOfCluster() error {
 	return nil
 }
 
-// outagesThatAffectGuests returns the node outages of b.cluster, without those that may be false. If no node with quorum saw a node
-// leave, and the node did not reboot, it can have been in the cluster all the time.
+// outagesThatAffectGuests returns the node outages of b.cluster, except those that may be false. An outage may be false if no node with
+// quorum reported the node as offline, and the node did not reboot: it can have been in the cluster all the time.
 func (b *builder) outagesThatAffectGuests() (outages []span) {
 	for _, outage := range b.outages {
 		mayBeFalse := !b.wasMissedByCluster(outage) && b.powerDuring(outage) == keptRunning
@@ -196,8 +198,9 @@ func absenceIn(outage span, guest lostGuest, facts *guestFacts) absence {
 	return a
 }
 
-// extendAbsence extends the absence of a lost guest by the spans of off that continue it, and returns the other spans. The spans can begin
-// later than the absence, because Proxmox VE reports the guests of a lost node as running for some minutes.
+// extendAbsence extends the absence of a lost guest. off has the times in which Proxmox VE reported a guest as stopped. Those that continue
+// the absence are added to it, and the others are returned. Such a time can begin later than the absence, because Proxmox VE reports the
+// guests of a lost node as running for some minutes.
 func (b *builder) extendAbsence(a *absence, off []span, nodeMayBeOff bool, facts *guestFacts) (others []span, err error) {
 	for _, s := range off {
 		if !facts.continues(*a, s) {
@@ -219,8 +222,8 @@ func (b *builder) extendAbsence(a *absence, off []span, nodeMayBeOff bool, facts
 	return others, nil
 }
 
-// addStoppedGuests adds events for the times in which a guest was off, and that belong to no outage of its node. It returns all these
-// times as absences, and those that got an event. A stop on purpose gets none.
+// addStoppedGuests adds events for guests that were off although their node had no outage. off has these times. The result all has each of
+// them as an absence. The result reported has only those that got an event, which a stop on purpose does not.
 func (b *builder) addStoppedGuests(off []span, facts *guestFacts) (all, reported []absence, err error) {
 	for i, s := range off {
 		off[i], err = b.untilNextStatus(s, facts)
@@ -244,8 +247,8 @@ func (b *builder) addStoppedGuests(off []span, facts *guestFacts) (all, reported
 	return all, reported, nil
 }
 
-// stayedOff reports whether a guest was also off in the pause between two spans in which it was off, and only its status was missing. After
-// a pause longer than maxStatusDelay, the ID is taken to belong to a new guest.
+// stayedOff is called for the pause between two spans in which a guest was off. It reports whether the guest was off during the pause too,
+// and only its status was missing. If the pause is longer than maxStatusDelay, the ID is taken to belong to a new guest.
 func (f *guestFacts) stayedOff(pause span) bool {
 	return pause.length() <= maxStatusDelay && !f.lastRun(pause.label("id"), pause.to).After(pause.from)
 }
@@ -266,8 +269,8 @@ func (b *builder) addStoppedGuest(a absence, facts *guestFacts, silent []span) (
 		return false
 	}
 
-	// The text says that no task had stopped the guest only if that is certain. A short absence can be a reboot, whose task does not
-	// count as a stop. And if the node went off or its status was missing, Prometheus may not have scraped the task.
+	// Say "no task had stopped it" only if that is certain. It is not certain for a short absence, which can be a reboot, whose task does
+	// not count as a stop. Nor is it if the node went off or the status was missing, because Prometheus may not have scraped the task.
 	nodeWentOff := slices.ContainsFunc(slices.Concat(b.outages, silent), func(o span) bool {
 		return o.label("node") == a.fromNode && startsDuring([]span{o}, a.span, 2*detectionDelay)
 	})
@@ -292,15 +295,16 @@ func (b *builder) wasStoppedByTask(a absence, lastRun time.Time, stops []time.Ti
 	const shortRestart = 30 * time.Second // a restart of Prometheus can make lastRun this much too late
 	return slices.ContainsFunc(stops, func(stop time.Time) bool {
 		isNear := stop.After(lastRun.Add(-detectionDelay-shortRestart)) && stop.Before(a.from.Add(detectionDelay))
-		// For a gap in its data, Prometheus repeats the last status. So the guest seems to run on after a task in that gap.
+		// A task in a gap of the data counts too. Prometheus repeats the last status during the gap, so the guest seems to stop later.
 		isInDataGap := b.isDataGap(stop, a.from) || b.isDataGap(stop, lastRun)
 		return isNear || isInDataGap
 	})
 }
 
-// addOtherAbsences adds events for the guests that the rule quorate:guest_off lists, and that have no event among the absences in told.
-// Such a guest did not start again after a planned stop, or lost its node during a migration.
+// addOtherAbsences adds events for the guests that the rule quorate:guest_off lists. It skips the absences in told, which already have an
+// event. Each remaining guest either did not start again after a planned stop, or lost its node during a migration.
 func (b *builder) addOtherAbsences(told []absence) error {
+	// Leave out the halted VMs, for which addHaltedVMs adds events. label_replace gives their alerts the label id, such as qemu/100.
 	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
 	off, err := b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`)
 	if err != nil {

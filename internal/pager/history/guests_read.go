@@ -17,10 +17,11 @@ func (r reader) allGuests() string {
 	return fmt.Sprintf(`{cluster=%q, id=~"(qemu|lxc)/.+"}`, r.cluster)
 }
 
-// fromQuorum limits a query to the exporters whose view of the guests can be trusted. It leaves out an exporter that does not answer, whose
-// node has no quorum, that cannot read the API, or whose node is in a minority that has forced its quorum beside a larger partition.
+// fromQuorum limits a query to the exporters whose view of the guests can be trusted. It leaves out an exporter in four cases: it does not
+// answer, its node has no quorum, it cannot read the API, or its node is in a minority with a forced quorum beside a larger partition.
 //
-// quorate_source_up{source="pve"} is also 0 if only the API requests of another collector fail, so the collector pve must have failed too.
+// For the API, quorate_source_up{source="pve"} == 0 is not enough, because it is also 0 if only the requests of another collector fail. So
+// the query also requires that the collector pve has not succeeded.
 func fromQuorum(series string) string {
 	return series + ` unless on (cluster, instance) (
 		up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0
@@ -32,7 +33,7 @@ func fromQuorum(series string) string {
 	)`
 }
 
-// hadQuorum is the end of a query for a block. It leaves out the values of a node that had no quorum during the whole block.
+// hadQuorum is appended to a query for a block. It leaves out the values of a node that never had quorum in that block.
 const hadQuorum = ` unless on (cluster, instance) max_over_time(pve_up{id=~"cluster/.+"}[BLOCK]) == 0`
 
 // guestFacts are what Prometheus knows about the guests that stopped, moved or lost their node.
@@ -183,8 +184,9 @@ func (f *guestFacts) nextStatus(id string, t time.Time) (next time.Time, found b
 // maxStatusDelay is the time for which the status of a guest can be outdated or missing after its node is back.
 const maxStatusDelay = 5 * time.Minute
 
-// continues reports whether the span off, in which Proxmox VE reported a guest as stopped, continues the absence a of the same guest. If
-// the guest was reported as running after the absence, the span must follow sooner.
+// continues reports whether the span off, in which Proxmox VE reported a guest as stopped, continues the absence a of the same guest. The
+// span must begin at most maxStatusDelay after the end of the absence. If the guest was reported as running in between, the limit is the
+// shorter detectionDelay.
 func (f *guestFacts) continues(a absence, off span) bool {
 	if off.label("id") != a.id || off.from.Before(a.from) {
 		return false
@@ -253,7 +255,8 @@ func (b *builder) readLost(node span) ([]lostGuest, error) {
 func (r reader) readLastRunning(ctx context.Context, node span, at time.Time) ([]lostGuest, error) {
 	there := fmt.Sprintf(`pve_guest_info{cluster=%q, node=%q, template!="1"}`, r.cluster, node.label("node"))
 	ran := fmt.Sprintf(`max by (cluster, id) (%s) and on (cluster, id) max by (cluster, id) (pve_up%s) == 1`, inLastScrape(there), r.allGuests())
-	// The value is 2 for a guest under HA, and 1 for any other. While no HA manager runs, a guest under HA has only its requested state.
+	// The query gives a guest under HA the value 2, and any other guest the value 1. It also checks the requested HA state, because a guest
+	// has no other HA state while no HA manager runs.
 	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (cluster, id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), at)
 	if err != nil {
 		return nil, err

@@ -9,8 +9,8 @@ import (
 // restartLoopPause is the longest pause between two restarts of a guest that are shown as one event.
 const restartLoopPause = 10 * time.Minute
 
-// restartsQuery returns the time of a guest's last start, if the guest had ended before without a task that stopped it, as after a crash.
-// The exporters take this from the task log.
+// restartsQuery returns when a guest was last restarted after it had ended by itself, as in a crash. "By itself" means that no task had
+// stopped it. The exporters take this from the task log.
 const restartsQuery = `max by (cluster, node, id) (
 	quorate_guest_restart_timestamp_seconds * on (cluster, instance) group_left (node) group by (cluster, instance, node) (quorate:instance_node)
 )`

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// inLastScrape returns a query for those series of a selector that were part of the latest scrape of their target. A plain selector repeats
-// a series for 5 minutes if the series ended while Prometheus restarted.
+// inLastScrape returns a query for those series of a selector that were part of the latest scrape of their target. It drops a series whose
+// sample is older than that of the metric up. A plain selector would not do, because it repeats a series for 5 minutes if the series ended
+// while Prometheus restarted.
 //
 // Use it only in queries of at most blockSteps steps. It calls timestamp(), for which Prometheus 2.42 reads each series from its start
 // again at each step.
@@ -15,8 +16,9 @@ func inLastScrape(selector string) string {
 	return fmt.Sprintf(`%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))`, selector)
 }
 
-// runsInLastScrape returns the runs of exprOf(inLastScrape(selector)). Because inLastScrape is slow, it is used only where the query
-// mayBeOld has a result. All other steps are read with exprOf(selector).
+// runsInLastScrape gives the same result as a query of exprOf(inLastScrape(selector)), but is faster. It first runs the query mayBeOld,
+// which finds the times at which a series can be outdated. It uses the slow inLastScrape only for these times, and reads all other steps
+// with exprOf(selector).
 func (r reader) runsInLastScrape(ctx context.Context, selector, mayBeOld string, exprOf func(series string) string) ([]span, error) {
 	doubts, err := r.timesOf(ctx, mayBeOld)
 	if err != nil {

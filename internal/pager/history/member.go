@@ -42,8 +42,9 @@ func (m *pagerAPI) probe(ctx context.Context) error {
 	return err
 }
 
-// cancelIfSilent probes the pager in the background until stop is called, and cancels the returned context if a probe fails. A timeout for
-// the query would not do: a good query may take long, and a node that loses power does not close its connections.
+// cancelIfSilent probes the pager in the background until stop is called, and cancels the returned context if a probe fails. Without that,
+// a query would hang if the pager's node loses power, because such a node does not close its connections. A timeout for the query would not
+// do, because a good query may take long.
 func (m *pagerAPI) cancelIfSilent(ctx context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {

@@ -8,10 +8,12 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// extendOverUnknown extends each fault over the spans of unknown that follow it directly, because missing data is not the end of a fault.
-// It then joins the parts of one fault. A span of unknown with the label node applies only to that node.
+// extendOverUnknown extends faults over times without data, because missing data is not the end of a fault. unknown has these times. A
+// fault is extended if it ends within one of them, or where one begins. The parts of one fault are then joined. If a span of unknown has
+// the label node, it applies only to that node.
 //
-// If a series ends at any other time, its subject (such as an OSD) was removed, and that ends the fault.
+// If the series of a fault ends outside of these times, the fault is really over: it was repaired, or its subject (such as an OSD) was
+// removed.
 func (b *builder) extendOverUnknown(faults, unknown []span) []span {
 	unknown = slices.SortedFunc(slices.Values(unknown), func(x, y span) int { return x.from.Compare(y.from) })
 
@@ -29,10 +31,11 @@ func (b *builder) extendOverUnknown(faults, unknown []span) []span {
 	return b.join(extended)
 }
 
-// readRuleGaps returns the times in which a recording rule had no series at all for a cluster that has one of the faults. read is b.read or
-// b.readNodes.
+// readRuleGaps returns the times in which a recording rule had no series at all for a cluster. It looks only at the clusters in which one
+// of the faults has ended. read runs the query, and is b.read or b.readNodes.
 func (b *builder) readRuleGaps(rule string, faults []span, read func(expr string) ([]span, error)) ([]span, error) {
-	// A gap matters only for a cluster with a fault that has ended. next has the start of the next possible gap of each such cluster.
+	// next has an entry for each cluster with an ended fault. Its value is where the next gap can begin: at first the start of the period,
+	// and later the end of the last span with data.
 	next := map[string]time.Time{}
 	for _, s := range faults {
 		if !s.lasts {
@@ -68,7 +71,8 @@ func (b *builder) readRuleGaps(rule string, faults []span, read func(expr string
 // untilQuorum extends the outage of a node until the cluster has quorum again, because the node's guests cannot start before that.
 func (b *builder) untilQuorum(outage span) span {
 	losses := slices.Clone(b.quorumLosses)
-	// The outage after a crash ends at the node's first scrape. The rules can take two more steps to report that quorum is missing.
+	// The outage after a crash ends at the node's first scrape, but the rules can take two more steps to report that quorum is missing. So
+	// let the losses of quorum begin two steps earlier, so that they touch the outage.
 	if _, crashed := b.crashOf(outage); crashed {
 		for i := range losses {
 			losses[i].from = losses[i].from.Add(-2 * b.step)
@@ -77,8 +81,8 @@ func (b *builder) untilQuorum(outage span) span {
 	return b.extendOverUnknown([]span{outage}, losses)[0]
 }
 
-// untilNextStatus extends the span s, in which a guest was off, until the guest's next known status. It does so only if s ended because no
-// node with quorum answered.
+// untilNextStatus takes a span s in which a guest was off. If s ends only because no node with quorum answered any more, it is extended
+// until the guest's next known status. Otherwise it is returned unchanged.
 func (b *builder) untilNextStatus(s span, facts *guestFacts) (span, error) {
 	if s.lasts {
 		return s, nil
@@ -104,7 +108,7 @@ func (b *builder) untilNextStatus(s span, facts *guestFacts) (span, error) {
 	if err != nil {
 		return span{}, err
 	}
-	if !listedNow { // if a node lists the guests and this one is not among them, it was removed
+	if !listedNow { // still no data, so the guest counts as off; with data, its missing status would mean that it was removed
 		s.to = b.to.Add(b.step)
 		s.lasts = true
 	}

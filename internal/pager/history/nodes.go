@@ -19,8 +19,8 @@ func sameNode(a, b span) bool {
 	return a.label("cluster") == b.label("cluster") && a.label("node") == b.label("node")
 }
 
-// freshOnly returns a query for a recorded series that ignores samples older than 20 s. A plain selector repeats a series for 5 minutes if
-// the series ended while Prometheus restarted.
+// freshOnly returns a query for a recorded series that ignores samples older than 20 s. A plain selector would not do, because it repeats a
+// series for 5 minutes if the series ended while Prometheus restarted.
 func freshOnly(series string) string {
 	return fmt.Sprintf("%s and present_over_time(%[1]s[20s])", series)
 }
@@ -93,8 +93,8 @@ func (b *builder) readOutageReasons() (reasons outageReasons, err error) {
 
 // outageFormat returns the text of the event for the outage of a node, with %s in place of the node's name.
 func (b *builder) outageFormat(l loss, reasons outageReasons) string {
-	// Reasons count only from the third step of the outage, or from its last one if it is shorter. At first, the rules can lack the
-	// reason or have a wrong one.
+	// In the first two steps of an outage, the rules can lack the reason or have a wrong one. So look for reasons only from the third step
+	// on, or at the last step of a shorter outage.
 	settled := l.seen
 	settled.from = l.seen.from.Add(min(2*b.step, l.seen.length()-b.step))
 	has := func(reason []span) bool {
@@ -164,7 +164,8 @@ func (b *builder) hasAnsweredAnyPager(outage span) bool {
 	})
 }
 
-// isJoining reports whether a node appeared in a running cluster, without having been online before.
+// isJoining reports whether an outage is only the time in which a new node joins. That is so if the cluster was running just before, and
+// the node has neither been online nor had an outage earlier in the period.
 func (b *builder) isJoining(outage span) bool {
 	justBefore := span{labels: outage.labels, from: outage.from.Add(-2 * b.step)}
 	clusterWasRunning := startsDuring(b.online, justBefore, 0)
@@ -199,8 +200,9 @@ func (b *builder) addLinkFaults() error {
 		return slices.ContainsFunc(b.outages, func(outage span) bool { return b.explainsLinkFault(outage, link) })
 	})
 
-	// The state of a node's links is unknown while the node is not in the cluster. That time is taken to begin two steps early, because the
-	// rule for the links can notice the loss before the rule for the nodes.
+	// Collect the times in which the state of a link is unknown: the gaps of the rule, and the times in which its node was not in the
+	// cluster. The latter are taken to begin two steps early, because the rule for the links can notice a loss before the rule for the
+	// nodes.
 	unknown, err := b.readRuleGaps("quorate:link_down:share", down, b.readNodes)
 	if err != nil {
 		return err
@@ -253,6 +255,7 @@ func (b *builder) readLinkDownCount(s span) (int, error) {
 	to := s.to.Add(min(detectionDelay, b.to.Sub(s.to)))
 	counter := fmt.Sprintf("%s{cluster=%q, peer=%q, link=%q}",
 		metricname.CorosyncLinkDownTotal, s.label("cluster"), s.label("node"), s.label("link"))
+	// Take the smallest increase among the counters. ">= 0" drops a counter that has become smaller through a reset.
 	counts, err := b.vector(b.ctx, fmt.Sprintf("min(%s - %[1]s offset %ds >= 0)", counter, to.Sub(from)/time.Second), to)
 	if err != nil {
 		return 0, err

@@ -77,7 +77,7 @@ func (b *builder) powerDuring(outage span) power {
 	return powerUnknown
 }
 
-// powerBetween returns whether a node was off during an outage, given that it has rebooted: old is the boot with which it was last in the
+// powerBetween returns whether a node that has rebooted was off during an outage. old is the boot with which the node was last in the
 // cluster, and next is the following one.
 func (b *builder) powerBetween(old, next seenBoot, outage span) power {
 	lostAgain := slices.ContainsFunc(b.outages, func(o span) bool {

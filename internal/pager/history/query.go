@@ -73,7 +73,7 @@ func typedResult[T model.Value](value model.Value, err error) (T, error) {
 // Prometheus refuses a query as too large, the number of steps in a query is halved.
 func (r reader) eachSeries(ctx context.Context, expr string, f func(*model.SampleStream)) error {
 	for from := r.from; !from.After(r.to); {
-		// One query has at most r.part steps, all in the same segment.
+		// One query has at most r.stepsPerQuery steps, all in the same segment.
 		api, segmentEnd := r.segmentAt(from)
 		furtherSteps := min(r.stepsPerQuery-1, int(segmentEnd.Sub(from)/r.step))
 		to := from.Add(time.Duration(furtherSteps) * r.step)
@@ -123,7 +123,8 @@ func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 		}
 	}
 
-	// Of each steady period, read only the first step. The runs that include this step last until the end of the period.
+	// Nothing changes within a steady period, so read only its first step. Then extend the runs that include this step to the end of the
+	// steady period.
 	rest := r
 	for _, same := range r.sameSteps() {
 		before := rest
@@ -185,7 +186,7 @@ func counterIncreases(runs []span) (all []occurrence) {
 	return all
 }
 
-// timestampsInPeriod takes the runs of a timestamp metric, and returns those of its values that are not before the period.
+// timestampsInPeriod takes the spans of a metric whose values are Unix times. It returns these times, except those before the period.
 func (r reader) timestampsInPeriod(runs []span) (all []occurrence) {
 	for _, run := range runs {
 		if at := time.Unix(int64(run.value), 0); !at.Before(r.from) {

@@ -31,8 +31,8 @@ func (b *builder) addSilentClusters() error {
 	return nil
 }
 
-// isAtPrometheusStart reports whether a span began and ended right around the time at which Prometheus started after a gap in its data.
-// Prometheus has not scraped each node yet at that time.
+// isAtPrometheusStart reports whether a span lies right around a start of Prometheus after a gap in its data. Such a span is no evidence of
+// an outage, because Prometheus has not scraped each node yet at that time.
 func (b *builder) isAtPrometheusStart(s span) bool {
 	return slices.ContainsFunc(b.dataGaps, func(gap span) bool {
 		return gap.length() > detectionDelay && s.startsNear(gap.to, detectionDelay) && s.to.Sub(gap.to).Abs() < detectionDelay
@@ -93,6 +93,7 @@ func (b *builder) addQuorumLosses() error {
 // hasMissedTwoScrapes reports whether each exporter of a cluster had missed at least two scrapes in a row at the end of a span. A single
 // missed scrape is no outage: it happens at each restart of an exporter.
 func (b *builder) hasMissedTwoScrapes(s span) (bool, error) {
+	// idelta is the difference of the last two samples. It is negative if up went from 1 to 0, so that only the last scrape has failed.
 	once, err := b.vector(b.ctx, fmt.Sprintf(`idelta(up{job="proxmox", cluster=%q}[135s]) < 0`, s.label("cluster")), s.to.Add(-b.step))
 	if err != nil {
 		return false, err

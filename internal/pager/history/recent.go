@@ -166,6 +166,7 @@ func (r reader) latest(ctx context.Context) (l Latest, failed error) {
 	}{
 		{&l.Temperature, `max by (node) (` + metricname.NodeHwmonTempCelsius + byNode},
 		{&l.Updates, `max by (node) (` + metricname.UpdatesPending + byNode},
+		// Leave out a backup that is older than its guest: it belongs to an earlier guest with the same ID.
 		{&l.Backup, backup + ` unless (` + backup + ` < max by (id) (quorate:guest_created_timestamp_seconds:max))`},
 		{&l.BackupFailed, `max by (id) (` + metricname.GuestBackupFailed + `)`},
 		{&l.Full, `min by (node, storage) (quorate:storage_full:seconds) < 365 * 86400`},

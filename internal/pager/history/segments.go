@@ -55,7 +55,8 @@ const (
 	quorumScore = 1000
 )
 
-// skewSteps is the number of steps by which two pagers can see the same change apart, because they scrape and evaluate at different times.
+// skewSteps is the largest number of steps between the times at which two pagers see the same change. The times differ because the pagers
+// scrape and evaluate at different moments.
 const skewSteps = 3
 
 // readSegments divides the period into segments, and chooses a pager for each. The result depends only on the pagers' data, so each node
@@ -75,8 +76,9 @@ func readSegments(ctx context.Context, pagers []reader) ([]segment, error) {
 	return all, nil
 }
 
-// readScores returns the pager's viewScore at each step. The score is 0 where the pager has missed even one rule evaluation: that can be
-// the only sign of a fast reboot of its node, and only the other pagers have recorded that outage.
+// readScores returns the pager's viewScore at each step. The score is 0 where the pager has missed even one rule evaluation, so that
+// another pager is chosen there. The missed evaluation can be the only sign that the pager's node has rebooted quickly, and only the other
+// pagers have recorded that outage.
 func (r reader) readScores(ctx context.Context) ([]int, error) {
 	runs, err := r.runs(ctx, ifEvaluatedWithin(r.step, fmt.Sprintf(viewScore, quorumScore)))
 	scores := make([]int, r.to.Sub(r.from)/r.step+1)
@@ -113,7 +115,8 @@ func choosePagers(scores [][]int) []int {
 		}
 	}
 
-	// If no pager has data, or the only pager with quorum just restarts, stay with the previous pager: it has the newest values.
+	// Stay with the previous pager if no pager has data, or if it is just restarting and is the only one that sees a node with quorum. In
+	// both cases, it has the newest values.
 	for step := 1; step < len(best); step++ {
 		if best[step] == 0 || isOnlyRestarting(scores, chosen[step-1], step) {
 			chosen[step] = chosen[step-1]
@@ -137,7 +140,8 @@ func rankPager(own, best []int) []int {
 		}
 		stepsAsBest++
 
-		// If only another pager reads a node with quorum, this one is cut off. Even for a moment, its data would show a false outage.
+		// If another pager sees a node with quorum and this one does not, this one is cut off. Skip it even if that lasts only a moment,
+		// because its data would show a false outage.
 		if own[step] < quorumScore && best[step] >= quorumScore {
 			continue
 		}
@@ -151,8 +155,8 @@ func rankPager(own, best []int) []int {
 	return ranks
 }
 
-// isOnlyRestarting reports whether a pager has a short gap in its data at a step, and is the only pager that reads a node with quorum. The
-// other pagers are then cut off from the cluster. To fill the gap with their data would show a false outage.
+// isOnlyRestarting reports whether a pager has a short gap in its data at a step, and is the only pager that sees a node with quorum. The
+// other pagers are then cut off from the cluster. Their data must not fill the gap, because it would show a false outage.
 func isOnlyRestarting(scores [][]int, pager, step int) bool {
 	const maxGapSteps = 5 // a longer gap is reported as a time without data
 	own := scores[pager]
@@ -181,8 +185,8 @@ func isOnlyRestarting(scores [][]int, pager, step int) bool {
 	return true
 }
 
-// hasBestView returns for each step whether a pager has data and the best score of all pagers. A lower score for at most skewSteps steps in
-// a row still counts as the best.
+// hasBestView returns for each step whether a pager has data and the best score of all pagers. If its score is lower for at most skewSteps
+// steps in a row, it still counts as the best, because the pagers see the same change at slightly different times.
 func hasBestView(own, best []int) []bool {
 	isBest := make([]bool, len(own))
 	for step := 0; step < len(own); {
@@ -205,8 +209,8 @@ func hasBestView(own, best []int) []bool {
 	return isBest
 }
 
-// queryEach is like queryNodes, but returns the runs of all pagers instead of the chosen one. It is for facts that carry their own time,
-// such as a boot: if a node is cut off, only the pager on that node has them.
+// queryEach is like queryNodes, but returns the results of all pagers, and not only those of the chosen one. It is for metrics whose value
+// is a time, such as that of a boot. If a node is cut off, only the pager on that node has these values.
 func (b *builder) queryEach(expr string) ([]span, error) {
 	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) { return r.runs(b.ctx, expr) })
 	if err != nil {

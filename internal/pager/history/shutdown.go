@@ -16,7 +16,8 @@ func (b *builder) addShutdowns() error {
 		return err
 	}
 
-	// The metric is interrupted while the pagers are off. Its value is the start of the shutdown, so it identifies the parts of one.
+	// The metric has no data while the pagers are off, so one shutdown has several parts. Join the parts with the same value, which is the
+	// start of the shutdown.
 	var shutdowns []span
 	for _, part := range parts {
 		i := slices.IndexFunc(shutdowns, func(s span) bool { return s.value == part.value })

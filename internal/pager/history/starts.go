@@ -19,8 +19,9 @@ const nodeLossStartQuery = `max by (cluster, node) (last_over_time(quorate_node_
 // estimate.
 const quorumLossStartQuery = `max by (cluster) (quorate:quorum_lost:start and quorate:quorum_lost:since or quorate:quorum_lost:since)`
 
-// withExactStarts turns spans into losses. The start of each comes from the query rule, whose values are Unix times. If a gap in the data
-// divides a loss, its parts become one again. healthy are the times in which the node or the quorum was known to be fine.
+// withExactStarts turns spans into losses that have the start that the exporters have recorded. rule is the query for these starts, as Unix
+// times. healthy are the times in which the node or the quorum was known to be fine. If a gap in the data divides a loss into several
+// spans, they become one loss again.
 func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]loss, error) {
 	if len(spans) == 0 {
 		return nil, nil
@@ -46,7 +47,7 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) ([]
 		switch {
 		case i < 0:
 			all = append(all, l)
-		// These are two losses, but Prometheus saw the end of the first only after the second had begun.
+		// If there was a recovery in between, these are two losses. They overlap only because Prometheus saw the end of the first too late.
 		case hasRecoveredBetween(healthy, all[i].seen, s):
 			all[i].to = l.from
 			all = append(all, l)
@@ -64,9 +65,9 @@ func hasRecoveredBetween(healthy []span, first, second span) bool {
 	})
 }
 
-// exactStart returns the start of the loss s, from the runs in values, which are Unix times. It takes the value that lasted longest,
-// because the first value can be from before all exporters were scraped. If no value belongs to this loss, it returns s.from. before are
-// the earlier losses.
+// exactStart returns the start of the loss s. values are the recorded starts, as Unix times, and before are the earlier losses. If several
+// starts were recorded during the loss, it takes the one that was recorded for the longest time, because the first can be from before all
+// exporters were scraped. If none belongs to this loss, it returns s.from.
 func exactStart(s span, values, healthy []span, before []loss) time.Time {
 	start := s.from
 	var longest time.Duration
@@ -104,8 +105,8 @@ func (b *builder) hasKnownStart(l loss, healthy []span) bool {
 	})
 }
 
-// readHealthy returns the times in which a rule has recorded a 1. It ignores a 1 that lasts only for the first steps after a restart of
-// Prometheus, because the rules then still read samples from before the restart.
+// readHealthy returns the times in which a rule has recorded the value 1. It leaves out such a time if it covers only the first steps after
+// a restart of Prometheus, because the rules then still read samples from before the restart.
 func (b *builder) readHealthy(rule string) ([]span, error) {
 	healthy, err := b.readNodes(rule + " == 1 and present_over_time(" + rule + "[30s])")
 	if err != nil {

@@ -10,16 +10,17 @@ import (
 type period struct{ from, to time.Time }
 
 // The rules quorate:history_steady:* record a sample (a mark) if nothing has changed for 10 minutes. A query for the time t can return a
-// mark that is up to 5 minutes old, and a scrape is stored up to 10 s after its timestamp. So a mark at t proves only that nothing changed
-// from t-steadyStartAge until t-steadyEndAge. Marks that are read every steadyStep cover the time without gaps.
+// mark that is up to 5 minutes old, and a scrape is stored up to 10 s after its timestamp. So a mark that is returned for t proves only
+// that nothing changed from t-steadyStartAge until t-steadyEndAge. steadyStep is the length of that range, so the ranges of marks that are
+// read every steadyStep leave no gaps.
 const (
 	steadyStartAge = 9*time.Minute + 30*time.Second
 	steadyEndAge   = 5*time.Minute + 30*time.Second
 	steadyStep     = steadyStartAge - steadyEndAge
 )
 
-// Skipping a steady period costs a further query, so shorter periods than these are read in full. Guests have many more series than nodes,
-// so skipping pays off sooner for them.
+// These are the shortest steady periods that are skipped. A shorter one is read in full, because skipping costs a further query. Guests
+// have many more series than nodes, so skipping pays off sooner for them.
 const (
 	minSteadyOfNodes  = time.Hour
 	minSteadyOfGuests = 10 * time.Minute
@@ -49,7 +50,7 @@ func (r reader) readSteadyOfSegment(ctx context.Context, part string, least time
 	}
 	r.step = steadyStep
 
-	// The query has a result if the rule has marked each cluster that is scraped.
+	// The query has a result only while all scraped clusters have a mark. The inner "unless" selects the clusters without one.
 	marks, err := r.runs(ctx, fmt.Sprintf(`group(%[1]s)
 		unless on () (group by (cluster) (present_over_time(up{job="proxmox"}[15m])) unless on (cluster) %[1]s)`, "quorate:history_steady:"+part))
 	var all []period
@@ -62,8 +63,8 @@ func (r reader) readSteadyOfSegment(ctx context.Context, part string, least time
 	return all, err
 }
 
-// sameSteps converts r.steady into ranges of steps within which an expression has the same result at each step. That holds for expressions
-// that look back at most two steps.
+// sameSteps converts r.steady into ranges of steps. Within such a range, an expression has the same result at each step, provided that it
+// looks back at most two steps.
 func (r reader) sameSteps() (all []period) {
 	stepAtOrBefore := func(t time.Time) time.Time { return r.from.Add(t.Sub(r.from) / r.step * r.step) }
 	next := r.from // the first step that is in no range yet
