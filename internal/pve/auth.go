@@ -40,8 +40,8 @@ func (c credential) apply(r *http.Request) {
 	}
 }
 
-// auth provides the credential of each request. Requests that need a ticket at the same time share one login. The login of go-proxmox is
-// not used, because with it 15 of 16 concurrent requests fail.
+// auth provides the credential of each request. Requests that need a ticket at the same time share one login. The login that go-proxmox
+// provides is not used, because it makes concurrent requests fail (15 of 16).
 type auth struct {
 	Auth
 	now     func() time.Time
@@ -78,7 +78,8 @@ func (a *auth) credential(ctx context.Context) (credential, error) {
 	}
 
 	login := a.logins.DoChan("", func() (any, error) {
-		ctx, cancel := context.WithTimeout(a.base, a.timeout) // not the context of this request: others share the login
+		// Other requests share this login, so it must not end when the context of this request does.
+		ctx, cancel := context.WithTimeout(a.base, a.timeout)
 		defer cancel()
 		return a.logIn(ctx)
 	})

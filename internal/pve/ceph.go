@@ -35,7 +35,8 @@ func CephSilent(err error) bool {
 	return !CephAbsent(err) && Says(err, "got timeout", "rados_connect failed", "Connection timed out")
 }
 
-// Says returns whether err is an error reply of the API that contains one of the texts. Proxmox VE has no error codes, only sentences.
+// Says returns whether err is an error reply of the API that contains one of the texts. Errors have to be recognized by their text, because
+// Proxmox VE has no error codes.
 func Says(err error, texts ...string) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Status != 0 && slices.ContainsFunc(texts, func(t string) bool { return strings.Contains(e.Text, t) })
@@ -109,7 +110,8 @@ var cleanPGStates = []string{
 	"active+clean", "active+clean+scrubbing", "active+clean+scrubbing+deep", "active+clean+snaptrim", "active+clean+snaptrim_wait",
 }
 
-// Dirty returns the number of placement groups that are not active and clean, and their count for each state, such as "3 active+degraded".
+// Dirty returns the number of placement groups (PGs) that are not both active and clean. states has one text for each state of these PGs,
+// such as "3 active+degraded". PGs for which Ceph reports no state count as "unknown".
 func (s CephStatus) Dirty() (n int, states []string) {
 	sum := 0
 	for _, g := range s.PGMap.States {
@@ -126,7 +128,8 @@ func (s CephStatus) Dirty() (n int, states []string) {
 	return n, states
 }
 
-// DataMoves returns whether all placement groups in a result of Dirty are active, and are only recovering or backfilling.
+// DataMoves returns whether the PGs that are not clean are all active, and have no other problem than a recovery or a backfill. states is
+// the second result of CephStatus.Dirty.
 func DataMoves(states []string) bool {
 	for _, counted := range states {
 		_, state, _ := strings.Cut(counted, " ") // without the number
@@ -182,7 +185,8 @@ func (d CephDaemon) Address() netip.Addr {
 func ReadCephDaemons(ctx context.Context, api API, node, kind string) ([]CephDaemon, error) {
 	all, err := ReadCeph[[]CephDaemon](ctx, api, node, kind)
 	for i, d := range all {
-		all[i].Host = cmp.Or(d.Host, d.Name) // a daemon that is down has no host, but pveceph names a daemon after its node
+		// The API gives no host for a daemon that is down. Use its name then, because pveceph names each daemon after its node.
+		all[i].Host = cmp.Or(d.Host, d.Name)
 	}
 	return all, err
 }
@@ -217,7 +221,7 @@ func (n crushNode) appendOSDs(all []OSD) []OSD {
 	return all
 }
 
-// addRacks notes in byHost the rack of each host at or below n. rack is the rack that contains n, or "".
+// addRacks walks the CRUSH tree from n down, and stores the rack of each host in byHost. rack is the rack that contains n, or "".
 func (n crushNode) addRacks(rack string, byHost map[string]string) {
 	if n.Type == "rack" {
 		rack = n.Name

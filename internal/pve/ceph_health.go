@@ -12,7 +12,7 @@ import (
 // IsError reports whether the severity of the check is more than a warning.
 func (c CephCheck) IsError() bool { return c.Severity != "HEALTH_WARN" }
 
-// Codes returns the sorted codes of the health checks that are not muted and that forbid operations on the cluster.
+// Codes returns the sorted codes of the health checks that block operations on the cluster. It leaves out muted checks.
 func (s CephStatus) Codes() (codes []string) {
 	for _, code := range slices.Sorted(maps.Keys(s.Health.Checks)) {
 		if check := s.Health.Checks[code]; !check.Muted.V && cephhealth.CheckNamed(code).Blocks(check.IsError()) {
@@ -22,7 +22,8 @@ func (s CephStatus) Codes() (codes []string) {
 	return codes
 }
 
-// BlockingStatus returns the health status, such as HEALTH_WARN, that Ceph would have if only the checks that Codes returns were raised.
+// BlockingStatus returns the health status, such as HEALTH_WARN, counting only the checks that block operations (see Codes). So it can be
+// HEALTH_OK while Ceph itself reports a warning.
 func (s CephStatus) BlockingStatus() string {
 	codes := s.Codes()
 	switch {

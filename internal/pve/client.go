@@ -21,10 +21,12 @@ import (
 // The library go-proxmox builds the requests and unpacks the replies. Its log is switched off, because it would contain passwords. The
 // library sends through our transport, which logs in, checks certificates, repeats reads and limits the size of replies.
 //
-// Most typed calls of go-proxmox do not fit. Its types for guests, HA, users and the cluster status lack fields, or fail if a number is
-// missing or has another form. Its types for configuration objects lose the properties that they do not know. Its method Version writes
-// to the client, so it is not safe for concurrent use. Its Task.Wait cannot use the clock of the tests. And provisioning and operations
-// must also work over SSH, with pvesh.
+// Most typed calls of go-proxmox are not used, for these reasons:
+//   - Its types for guests, HA, users and the cluster status lack fields, or fail if a number is missing or has another form.
+//   - Its types for configuration objects lose the properties that they do not know.
+//   - Its method Version writes to the client, so it is not safe for concurrent use.
+//   - Its Task.Wait cannot use the clock of the tests.
+//   - Provisioning and operations must also work over SSH, with pvesh.
 type Client struct {
 	transport *transport
 	library   *proxmox.Client
@@ -71,7 +73,8 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// failureExpiry is how long a failed request counts for Status if its path is not requested again.
+// failureExpiry is how long Status reports the API as down after a request got no answer. An answer to a later request for the same path
+// ends that earlier.
 const failureExpiry = 5 * time.Minute
 
 // Status returns the state of the API as a source of the exporter. The API is up if it answered the last request to each path. An error
@@ -91,7 +94,8 @@ func (c *Client) Status() source.Status {
 	return s
 }
 
-// minTimeToAnswer is the least time that the API must have had for a request before a timeout counts as a failure of the API.
+// minTimeToAnswer is the time that the API must get to answer a request. If a request times out sooner, its caller was short of time, so
+// the timeout does not count as a failure of the API.
 const minTimeToAnswer = time.Second
 
 // sendAndCount calls send, which makes a request to path, and records the result for Status. It converts an error to an *Error.
@@ -150,9 +154,11 @@ func (c *Client) Do(ctx context.Context, method, path string, params Params, out
 // request that hangs is not sent a second time. They also share the rows, and must not change them.
 func readSharedList[T any](ctx context.Context, c *Client, path string, complete func(*T) bool) (all []T, err error) {
 	err = c.sendAndCount(ctx, http.MethodGet, path, func(ctx context.Context) error {
+		// The shared request gets the time that the first caller has left. It gets at least minTimeToAnswer, because callers that join it
+		// later may have more time.
 		limit := c.transport.timeout
 		if end, ok := ctx.Deadline(); ok {
-			limit = max(time.Until(end), minTimeToAnswer) // callers that join later may have more time than this one
+			limit = max(time.Until(end), minTimeToAnswer)
 		}
 		shared := c.lists.DoChan(path, func() (any, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), limit)

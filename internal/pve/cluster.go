@@ -127,7 +127,8 @@ func (t *Task) UnmarshalJSON(text []byte) error {
 		return nil
 	}
 
-	// Only a running task may have the status null, so the status is read again without the tag that allows null.
+	// The field Task.Status allows null, but only a running task may have that status. This task has ended, so decode its status again into
+	// a field that rejects null.
 	var ended struct {
 		Status Text `json:"status"`
 	}
@@ -167,8 +168,8 @@ type UncoveredGuest struct {
 // UnmarshalJSON refuses wrong values.
 func (g *UncoveredGuest) UnmarshalJSON(text []byte) error { return UnmarshalStrict(text, g) }
 
-// NotBackedUp returns the guests that no enabled backup job includes. The list of Proxmox VE counts a disabled job as a backup, so
-// NotBackedUp adds the guests whose jobs are all disabled. It needs Sys.Audit on /.
+// NotBackedUp returns the guests that no enabled backup job includes. Proxmox VE has such a list, but it treats a guest as covered even if
+// its job is disabled. So NotBackedUp adds the guests whose jobs are all disabled. It needs Sys.Audit on /.
 func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 	guests, err := readSharedList(ctx, c, "/cluster/backup-info/not-backed-up", func(g *UncoveredGuest) bool { return g.VMID.Known })
 	if err != nil {
@@ -177,7 +178,8 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 
 	jobs, err := BackupJobs().List(ctx, c)
 	if IsKind(err, NotImplemented) {
-		err = nil // a proxy in front of the API may allow only what prometheus-pve-exporter reads
+		// A proxy in front of the API may allow only the paths that prometheus-pve-exporter reads. Continue without the jobs then.
+		err = nil
 	}
 	disabled := func(j BackupJob) bool { return j.Enabled.Known && !j.Enabled.V }
 	if err != nil || !slices.ContainsFunc(jobs, disabled) {

@@ -41,8 +41,8 @@ type Config struct {
 type Auth struct {
 	TokenID     string // USER@REALM!NAME
 	TokenSecret Secret
-	// ReadToken is called for each request, and returns the token as ID=SECRET. It replaces TokenID and TokenSecret if only another process
-	// can read the token.
+	// ReadToken is called for each request, and returns the token as ID=SECRET. Set it instead of TokenID and TokenSecret if this process
+	// has to get the token from another one.
 	ReadToken func(context.Context) (string, error)
 
 	User     string // USER@REALM

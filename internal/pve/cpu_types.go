@@ -14,8 +14,8 @@ var cpuTypesText string
 // A CPUType has the CPU features that a VM of this type needs on its node. QEMU refuses to start the VM if one is missing.
 type CPUType struct {
 	Features []string // sorted; named as in /proc/cpuinfo, unless that file does not show the feature
-	Known    bool     // false if the type is not in our list, so that it may need more than Features
-	Lenient  bool     // the type is based on the type host, with which a VM starts even if features are missing
+	Known    bool     // false if the type is not in our list; it may then need more than Features
+	Lenient  bool     // a VM starts even if features are missing; true for the type "host" and the types based on it
 }
 
 // With returns the type as changed by CPU flags such as +aes and -pcid.
@@ -55,7 +55,8 @@ func CPUTypeNames() []string { return slices.Sorted(maps.Keys(parseCPUTypes(""))
 func parseCPUTypes(custom string) map[string]CPUType {
 	all := map[string]CPUType{"host": {Known: true, Lenient: true}}
 
-	// A line has the names of a type, a colon, the type on which it is based, and its flags.
+	// Each line of cpuTypesText has the form "NAME...: BASE FLAG...": the names of a type, the type on which it is based, and the flags
+	// that it adds or removes.
 	for line := range strings.Lines(cpuTypesText) {
 		if strings.HasPrefix(line, "#") {
 			continue

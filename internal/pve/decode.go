@@ -49,18 +49,21 @@ func decodeRows[T any](body []byte, complete func(*T) bool) (all []T, err error)
 	return all, wrong
 }
 
-// readRows reads the list at which d stands, and returns its complete rows. wrong describes the first row that was left out, and err means
-// that the list as a whole cannot be read. body is the text that d reads.
+// readRows reads the JSON list that comes next in d, and returns the rows for which complete is true. wrong describes the first row that
+// was left out, and err means that the list as a whole cannot be read. body is the text that d reads.
 func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all []T, wrong, err error) {
 	if err := readDelim(d, '['); err != nil {
 		return nil, nil, err
 	}
 
+	// The text "},{" separates two rows, so its count gives the size to allocate.
 	estimatedRows := bytes.Count(body, []byte("},{")) + 1
 	all = make([]T, 0, min(estimatedRows, maxRows/2))
-	var row T // Decode moves it to the heap, so one variable for all rows saves an allocation for each
+	// Decode moves this variable to the heap. Reusing it for all rows saves one allocation for each row.
+	var row T
 	for i := 0; d.More(); i++ {
-		if i == maxRows { // the size limit of a reply is not enough: a row such as null grows a hundredfold in memory
+		// The size limit of a reply does not limit the memory enough: a tiny row such as null takes a hundred times its size as a struct.
+		if i == maxRows {
 			return nil, nil, &Error{Kind: TooLarge, Text: fmt.Sprintf("the reply has more than %d rows", maxRows)}
 		}
 

@@ -37,6 +37,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 		DialTLSContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 			defer cancel()
+			// Also cancel the attempt when base ends. The deferred call removes that link again.
 			defer context.AfterFunc(base, cancel)()
 
 			host, _, err := net.SplitHostPort(addr)
@@ -68,7 +69,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 		MaxIdleConnsPerHost:    connsPerEndpoint,
 		IdleConnTimeout:        idleTimeout,
 		MaxResponseHeaderBytes: 64 << 10,
-		DisableCompression:     true, // it would cost pveproxy more than the network
+		DisableCompression:     true, // compressing would cost pveproxy more than it saves on the network
 	}
 }
 

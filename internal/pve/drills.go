@@ -43,7 +43,8 @@ type DrillRecord struct {
 	Passed *DrillRun `json:"lastPassed,omitempty"`
 }
 
-// isValid reports whether the record has a name and its times, and whether Passed fits the last run.
+// isValid reports whether the record has a name and its times, and is consistent: Passed must be set if the last run has passed, and must
+// itself be a run that has passed.
 func (r DrillRecord) isValid() bool {
 	switch {
 	case r.Drill == "", r.Last.At.IsZero():

@@ -111,7 +111,8 @@ func (e *Error) isFromWorkingAPI() bool {
 }
 
 // isTransient returns whether the same request may succeed a moment later. While its workers restart, pveproxy drops connections, or
-// answers 502 to 504 or "500 partial read". The status 596 does not count: all workers are busy then, and a repetition adds to their load.
+// answers 502 to 504 or "500 partial read". The status 596 is not transient: it means that all workers are busy, and a repeated request
+// would add to their load.
 func (e *Error) isTransient() bool {
 	isPartialRead := e.Status == 500 && strings.Contains(e.Text, "partial read")
 	closedBeforeReply := e.Kind == Truncated && e.Status == 0
@@ -235,7 +236,7 @@ func requestError(method, path string, err error) error {
 	return made
 }
 
-// refusal returns the Error of a reply that is not a success.
+// refusal converts a reply with an HTTP status of 300 or more to an Error.
 func (t *transport) refusal(r request, endpoint *url.URL, res *http.Response) *Error {
 	body, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // if the body cannot be read, the status line is enough
 	text := refusalText(res.Status, body)

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 )
 
-// A Failover has what decides whether HA guests can start on other nodes: the configuration, and what the nodes provide. It does not have
-// the current state of the cluster. Several readers share a Failover, so it must not be changed.
+// A Failover has the facts that decide whether HA guests can start on other nodes: the configuration, and what the nodes provide. It does
+// not have the current state of the cluster. Several goroutines share a Failover, so it must not be changed.
 type Failover struct {
 	FailoverConfig
 	Offers
@@ -26,7 +26,8 @@ type FailoverConfig struct {
 	Storages  map[string]Storage    // by ID
 	// Guests has the HA guests, and other guests that use a PCI device or ballooning, by VMID. A guest is missing if it was not read.
 	Guests map[int]GuestNeeds
-	// DisksOn has, for each guest that was read, the storages that hold its disks. ReadFailoverConfig reads only the HA guests.
+	// DisksOn has, for each guest that was read, the storages that hold its disks. In a result of ReadFailoverConfig, only the HA guests
+	// were read.
 	DisksOn map[GuestID][]string
 	// Mappings has the devices of the resource mappings, by the name of the mapping as in Need.Name (pci/gpu), and then by node.
 	Mappings map[string]map[string][]MappedDevice
@@ -58,8 +59,8 @@ func (s Storage) InOwnCeph() bool {
 	return isCeph && s.Rest["monhost"] == "" // only a storage in an external Ceph names the monitors
 }
 
-// StorageOf returns the storage of a need for a volume or a file. For a path, it returns the storage with the longest directory that
-// contains the path. The result is the zero Storage if there is none.
+// StorageOf returns the storage of a need for a volume or a file. For a path, it returns the storage whose directory contains that path; if
+// the directories of several storages are nested, the innermost counts. The result is the zero Storage if there is none.
 func (c FailoverConfig) StorageOf(n Need) (found Storage) {
 	if n.Kind != NeedPath {
 		return c.Storages[n.Storage()]
@@ -136,7 +137,8 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 	return c, nil
 }
 
-// ReadStartConfig reads from the API the part of a FailoverConfig that decides whether some guests start on a node.
+// ReadStartConfig reads from the API the part of a FailoverConfig that decides whether the given guests can start on a node: the storages,
+// the CPU types and the needs of these guests.
 func ReadStartConfig(ctx context.Context, api API, guests []Guest) (c FailoverConfig, err error) {
 	c.CPUTypes = parseCPUTypes("")
 	if c.Storages, err = Storages().ByName(ctx, api); err != nil {
@@ -145,7 +147,7 @@ func ReadStartConfig(ctx context.Context, api API, guests []Guest) (c FailoverCo
 
 	configs, err := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) {
 		if g.MovesLive() {
-			return readGuestConfig(ctx, api, g, "config?current=1") // without pending changes
+			return readGuestConfig(ctx, api, g, "config?current=1") // a live migration does not apply the pending changes
 		}
 		return readGuestConfig(ctx, api, g, "config")
 	})
@@ -174,8 +176,8 @@ func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestN
 	return all
 }
 
-// readGuestConfig reads the configuration of a guest from the API, in the form that ParseGuestFile returns. The API has the raw LXC
-// settings of a container as a list of pairs, from which the mounts are copied to RawMountKey.
+// readGuestConfig reads the configuration of a guest from the API, in the form that ParseGuestFile returns. The API returns the raw LXC
+// settings of a container as a list of [key, value] pairs. The mounts among them are stored under RawMountKey, one in each line.
 func readGuestConfig(ctx context.Context, api API, g Guest, path string) (Settings, error) {
 	answer, err := Read[json.RawMessage](ctx, api, NodePath(g.Node, g.ID().Label()+"/"+path))
 	if err != nil {

@@ -25,8 +25,8 @@ func GuestDir(node, kind string) string {
 	return path.Join("nodes", node, kind)
 }
 
-// ParseFailoverConfig returns the configuration in files, which has the texts of FailoverFileNames by name. needs has the needs of all
-// guests whose configuration was read.
+// ParseFailoverConfig builds a FailoverConfig from the files of /etc/pve. files has the text of each of FailoverFileNames, by name. needs
+// has the needs of all guests whose configuration was read.
 func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) FailoverConfig {
 	c := FailoverConfig{
 		Scheduler: ParseProperties(ParseGuestFile(files["datacenter.cfg"])["crs"])["ha"], // datacenter.cfg has the syntax of a guest's file
@@ -82,7 +82,7 @@ func (c FailoverConfig) addMappings(prefix, text string) {
 // has changed. It is not safe for concurrent use.
 type FailoverFiles struct {
 	guests  map[listedGuest]GuestNeeds
-	started Int // the start time of the pmxcfs process that gave the versions in guests
+	started Int // the start time of pmxcfs at the last read; the versions in guests are valid only for that process
 }
 
 // A listedGuest is an entry of the file .vmlist. Its version grows with each change of the configuration.
@@ -103,14 +103,16 @@ type failoverTexts struct {
 }
 
 func readFailoverTexts(etcPVE fs.FS) (t failoverTexts, err error) {
-	t.started = readGuestsVersion(etcPVE).Started // read first, so that the next call notices a restart of pmxcfs during this one
+	// Read the start time first. If pmxcfs restarts during this call, the next call then sees another start time.
+	t.started = readGuestsVersion(etcPVE).Started
 	t.files = map[string][]byte{}
 	for _, name := range FailoverFileNames() {
 		if t.files[name], err = ReadFileIfExists(etcPVE, name); err != nil {
 			return t, err
 		}
 	}
-	t.guests, err = ReadFile(etcPVE, guestList) // read last: it fails if pmxcfs has stopped, while the other files only seem to be missing
+	// Read the guest list last. If pmxcfs has stopped meanwhile, the files above only seemed to be missing, but this read fails.
+	t.guests, err = ReadFile(etcPVE, guestList)
 	return t, err
 }
 

@@ -75,9 +75,9 @@ func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func
 	}
 }
 
-// whileMounted calls read, and fails unless pmxcfs was mounted all the time. Without this check, read would take files for missing while
-// pmxcfs restarts. The check opens .members before the call and reads it afterwards: an open file cannot be read after its pmxcfs has
-// ended, even if a new pmxcfs already runs.
+// whileMounted calls read, and fails unless pmxcfs was mounted all the time. Without this check, a restart of pmxcfs would look to read as
+// if the files did not exist. The check opens .members before the call and reads it afterwards: an open file cannot be read after its
+// pmxcfs has ended, even if a new pmxcfs already runs.
 func whileMounted[T any](etcPVE fs.FS, read func(fs.FS) (T, error)) (T, error) {
 	var zero T
 	members, err := etcPVE.Open(".members")

@@ -12,7 +12,8 @@ type GuestFiles struct {
 	guests  map[GuestID]bool
 }
 
-// A guestsVersion is a part of the file .version. pmxcfs counts the changes of all guests' configurations since its start.
+// A guestsVersion has two fields of the file .version: when pmxcfs started, and how often the configuration of any guest has changed since
+// then.
 type guestsVersion struct {
 	Started Int `json:"starttime"`
 	Changes Int `json:"vmlist"`

@@ -21,7 +21,8 @@ const (
 // A lockRow says what a lock means.
 type lockRow struct {
 	holder lockHolder
-	// advice is the format of a text that says what to do if no task holds the lock. Its arguments are qm or pct, the VMID and the node.
+	// advice says what to do if no task holds the lock. It is a format for Sprintf with three arguments: the program (qm or pct), the VMID
+	// and the node.
 	advice string
 }
 
@@ -109,7 +110,8 @@ func (l *LockingTasks) Add(t TaskType) {
 	}
 }
 
-// Explain reports whether the lock of a guest needs no attention: one of the counted tasks can hold it, or the guest is hibernated.
+// Explain reports whether there is a normal reason for the lock of a guest: one of the counted tasks can hold it, or the guest is
+// hibernated. It returns false if there is no lock.
 func (l LockingTasks) Explain(lock GuestLock) bool {
 	switch {
 	case !lock.IsSet():

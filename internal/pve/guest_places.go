@@ -8,8 +8,8 @@ type PlacedGuest struct {
 	Node string
 }
 
-// ReadPlacedGuests returns all guests of the cluster by VMID, from the file .vmlist. A walk through the directories of the nodes could miss
-// a guest that moves at that moment.
+// ReadPlacedGuests returns all guests of the cluster by VMID, from the file .vmlist. It does not walk through the directories of the nodes,
+// because that could miss a guest that moves at that moment.
 func ReadPlacedGuests(etcPVE fs.FS) (map[int]PlacedGuest, error) {
 	listed, err := readGuestList(etcPVE)
 	all := map[int]PlacedGuest{}

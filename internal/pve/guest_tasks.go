@@ -40,8 +40,9 @@ func (t GuestTask) MayStopLater() bool {
 	return t.Type.Effect() == ShutsDown && t.Result == TaskGaveUpWaiting
 }
 
-// IsRefusedAfter reports whether the task is a start that failed on the lock that the earlier task, a migration to another cluster, left on
-// the old copy of the guest. Each boot of the node makes such a task if the guest has "Start at boot".
+// IsRefusedAfter reports whether t is a start that was refused because earlier had migrated the guest to another cluster. Such a migration
+// leaves a locked copy of the guest on this node. If that copy has "Start at boot", each boot of the node tries to start it, and fails on
+// the lock.
 func (t GuestTask) IsRefusedAfter(earlier GuestTask) bool {
 	return t.Starts() && t.Result == TaskFoundMigrationLock && earlier.Type.MigratesGuest() && earlier.Result.Succeeded()
 }
@@ -68,7 +69,8 @@ func StartsAndStops(tasks []GuestTask) GuestTasks {
 	return all
 }
 
-// hasAtEnd reports whether the list already has t. The list is sorted and t is the newest task, so only the end of the list is searched.
+// hasAtEnd reports whether the list already has t. The list must be sorted by end time, and no task in it may end later than t. So only the
+// end of the list has to be searched.
 func (all GuestTasks) hasAtEnd(t GuestTask) bool {
 	for _, known := range slices.Backward(all) {
 		if known == t {
@@ -109,8 +111,8 @@ func (all GuestTasks) EndsWithShutdown() bool { return all.Newest().isVMShutdown
 // EndsWithShutdownDuring reports whether the last task can be the shutdown made by a backup that ran from start to end. end is zero while
 // the backup runs.
 //
-// A backup shuts a VM down once, and starts it again without a task. So if an earlier shutdown during the backup is not followed by a start
-// task, the backup made that one, and a user made the last.
+// A backup shuts a VM down only once, and starts it again without a task. So an earlier shutdown during the backup was the backup's own if
+// no start task follows it. In that case a user made the last shutdown, and the result is false.
 func (all GuestTasks) EndsWithShutdownDuring(start, end time.Time) bool {
 	if !all.EndsWithShutdown() {
 		return false
@@ -132,8 +134,8 @@ func (all GuestTasks) EndsWithShutdownDuring(start, end time.Time) bool {
 	return true
 }
 
-// WithBackupRestart returns the tasks with an added start, one second after the last task. It stands for the restart by a backup in mode
-// "stop", which shuts the VM down with a task, but starts it again without one.
+// WithBackupRestart returns the tasks with an added start, one second after the last task. The added start stands for the restart by a
+// backup in mode "stop". Such a backup shuts the VM down with a task, but starts it again without one.
 func (all GuestTasks) WithBackupRestart() GuestTasks {
 	at := all[len(all)-1].End.Add(time.Second)
 	return append(slices.Clip(all), GuestTask{Type: TaskStartVM, Result: TaskOK, Start: at, End: at})
@@ -143,6 +145,7 @@ func (all GuestTasks) WithBackupRestart() GuestTasks {
 // enough, because Proxmox VE also logs it for a guest that was already off.
 func BackupShutsDown(log, vmid string) bool {
 	const begin = "INFO: Starting Backup of VM "
+	// Take the part of the log from the start of this VM's backup to the start of the next guest's.
 	_, part, found := strings.Cut(log, begin+vmid+" (qemu)")
 	part, _, _ = strings.Cut(part, begin)
 	return found && strings.Contains(part, "INFO: backup mode: stop") && !strings.Contains(part, "INFO: status = stopped")
@@ -167,7 +170,8 @@ func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 		return all, nil
 	}
 
-	// Search all backup tasks of the node, because the task of a job with several guests has no VMID.
+	// Find out whether a backup made that shutdown. The query cannot filter by VMID, because the task of a job with several guests has
+	// none.
 	query := fmt.Sprintf("tasks?typefilter=%s&source=all&until=%d", TaskBackup, all.Newest().Start.Unix())
 	backups, err := Read[[]Task](ctx, api, NodePath(g.Node, query))
 	if err != nil {

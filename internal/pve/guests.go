@@ -24,8 +24,8 @@ type Guest struct {
 }
 
 // MemoryNeeded returns the bytes that the guest needs on a node. A VM without ballooning needs all its memory. The memory of a container is
-// only a limit, and a VM with ballooning can shrink. So these need what they use plus a quarter, but at least the minimum of the balloon,
-// and at most their memory.
+// only a limit, and a VM with ballooning can shrink. So these two need the memory that they use plus a quarter, but at least g.Balloon and
+// at most g.Memory.
 func (g Guest) MemoryNeeded() int64 {
 	isElastic := g.Kind == KindContainer || g.Balloon > 0
 	if !isElastic || g.MemoryUsed <= 0 {
@@ -113,8 +113,9 @@ const (
 
 // FreeMemory returns the bytes that a node has for more guests. promised is the memory that the guests on the node need.
 //
-// It takes the higher of two estimates: the memory that is not in use, and the memory that the guests, the OSDs and the node itself do not
-// need. The first alone would be too low with ZFS, whose cache counts as used although it shrinks on demand.
+// It takes the higher of two estimates. The first is the memory that is not in use. The second is what remains after the needs of the
+// guests, the OSDs and the node itself. The first alone would be too low with ZFS, whose cache counts as used although it shrinks on
+// demand.
 func FreeMemory(memory, used, promised int64, osds int) int64 {
 	return max(memory-used, memory-hostMemory-promised-int64(osds)*osdMemory, 0)
 }

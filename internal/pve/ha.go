@@ -16,9 +16,9 @@ import (
 // Without quorum the state does not change: dead nodes stay "online" and their services "started". Only the field Quorate and the age of
 // the timestamps show that the state is outdated.
 type HA struct {
-	At      time.Time // when it was read, by the reader's clock
+	At      time.Time // when it was read, by the clock of this machine
 	Quorate bool      // of the partition that answered
-	Master  string    // node whose CRM holds the manager lock, "" if there never was one
+	Master  string    // the node whose cluster resource manager (CRM) is active, "" if there never was one
 	Updated time.Time // when the master last wrote its status, zero if never
 	Arming  string    // one of HAArmed, HAStandby, HADisarming, HADisarmed
 
@@ -135,8 +135,8 @@ type haEntry struct {
 	MaxRelocate Int  `json:"max_relocate" allow:"wrong"`
 }
 
-// ReadHA reads the HA state from the API. It needs two requests: only status/current has the requested states of the services, and only
-// status/manager_status has the states of the nodes.
+// ReadHA reads the HA state from the API. It needs two requests, because only status/current has the requested states of the services, and
+// only status/manager_status has the states of the nodes.
 func ReadHA(ctx context.Context, api API, now func() time.Time) (HA, error) {
 	current, err := Read[json.RawMessage](ctx, api, "/cluster/ha/status/current")
 	if err != nil {
@@ -162,7 +162,9 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 		return HA{}, fmt.Errorf("read the reply of /cluster/ha/status/manager_status: %w", err)
 	}
 	for node, l := range status.LRMs {
-		if l.State != "" && !l.Timestamp.Known { // snapshot would drop this LRM, and an operation would overlook its watchdog
+		// haManager.snapshot leaves out an LRM without a timestamp. An operation would then not see that this LRM may have armed its
+		// watchdog, so fail instead.
+		if l.State != "" && !l.Timestamp.Known {
 			return HA{}, fmt.Errorf("read the reply of /cluster/ha/status/manager_status: the LRM of %s has no valid timestamp", node)
 		}
 	}
@@ -352,6 +354,7 @@ const HAMasterTimeout = 120 * time.Second
 
 // Trusted returns whether h is current: it was read with quorum, and the master wrote it within HAMasterTimeout of the read.
 func (h HA) Trusted() bool {
+	// The age is negative if the clock of the master is ahead of ours.
 	age := h.At.Sub(h.Updated)
 	return h.Quorate && h.Master != "" && !h.Updated.IsZero() && age <= HAMasterTimeout && age >= -HAMasterTimeout
 }

@@ -80,7 +80,8 @@ type parsedFile[T any] struct {
 	value T
 }
 
-// read returns the parsed file. A missing or empty file gives the zero value: the files of HA are so if HA was never used.
+// read returns the parsed file. A missing or empty file gives the zero value and no error, because that is normal in a cluster that has
+// never used HA.
 func (f *parsedFile[T]) read(etcPVE fs.FS, name string, parse func([]byte) (T, error)) (T, error) {
 	var zero T
 	text, err := ReadFileIfExists(etcPVE, name)
@@ -97,8 +98,8 @@ func (f *parsedFile[T]) read(etcPVE fs.FS, name string, parse func([]byte) (T, e
 	return f.value, nil
 }
 
-// parseHAStatus reads the file manager_status or lrm_status, with the same rules as for that status within a reply of the API. Unlike
-// UnmarshalStrict, it needs only one pass over a text without wrong values.
+// parseHAStatus parses the file manager_status or lrm_status with the rules of UnmarshalStrict, as they apply to these objects in a reply
+// of the API. It calls decodeValue directly, which needs only one pass if the text has no wrong values.
 func parseHAStatus[T any](text []byte) (status T, err error) {
 	err = decodeValue(bytes.TrimSpace(text), reflect.ValueOf(&status).Elem(), "")
 	return status, err

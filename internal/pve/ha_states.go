@@ -47,7 +47,7 @@ const (
 	HAHalted
 )
 
-// haStates has $valid_service_states of pve-ha-manager, src/PVE/HA/Manager.pm.
+// haStates has the phase of each state. The states are those of $valid_service_states in pve-ha-manager, src/PVE/HA/Manager.pm.
 var haStates = map[HAState]HAPhase{
 	HAServiceStopped:             HAOff,
 	HAServiceRequestStop:         HAStopping,
@@ -161,8 +161,8 @@ const (
 	LRMLostLock      LRMState = "lost_agent_lock"
 )
 
-// MayHaveWatchdog reports whether an LRM in this state may have armed the watchdog, which resets the node if it loses quorum. A state that
-// this package does not know counts too.
+// MayHaveWatchdog reports whether an LRM in this state may have armed the watchdog, which resets the node if it loses quorum. That is
+// assumed for each state except LRMIdle, even for one that this package does not know.
 func (s LRMState) MayHaveWatchdog() bool { return s != LRMIdle }
 
 // An LRMMode is what the local resource manager of a node is doing.

@@ -51,7 +51,8 @@ func (i Interface) Family(of netip.Prefix) netip.Prefix {
 	return i.Address6
 }
 
-// Dropped describes what Proxmox VE would remove from /etc/network/interfaces when it writes this interface, or returns "".
+// Dropped names the section of /etc/network/interfaces that would be lost if this interface were changed through the API, such as `inet
+// dhcp`. It returns "" if nothing would be lost.
 //
 // Proxmox VE removes a section inet or inet6 that has no static address. That is a loss if the section uses DHCP or autoconfiguration, or
 // has further lines. No parameter of the request can keep the section (update_network in PVE::API2::Network).
@@ -70,7 +71,7 @@ func (i Interface) Dropped() string {
 		method := i.Rest["method"+family.suffix]
 		lines := i.Rest["options"+family.suffix]
 		switch {
-		case family.address.IsValid():
+		case family.address.IsValid(): // a section with a static address is kept
 		case method != "" && method != "manual" && method != "static":
 			return "`" + family.name + " " + method + "`"
 		case lines != "" && !family.stays:
@@ -89,8 +90,8 @@ func (i Interface) carriers() []string {
 	return out
 }
 
-// carriesMTU reports whether Proxmox VE accepts the interface as a port of another one with this MTU. An interface without an MTU
-// has the default of Ethernet, but a bond without one is accepted for any MTU.
+// carriesMTU reports whether Proxmox VE accepts i as a port of an interface that has the given MTU. An interface without an MTU has the
+// default of Ethernet, but a bond without one is accepted for any MTU.
 func (i Interface) carriesMTU(mtu int) bool {
 	if i.MTU == 0 {
 		return i.Kind == "bond" || mtu <= defaultMTU
@@ -138,8 +139,8 @@ func ParseNetworks(s string) []netip.Prefix {
 	return out
 }
 
-// Missing returns whether the node lacks an interface: it is not configured, or it is a network card that is still configured but was
-// removed.
+// Missing returns whether the node lacks an interface. That is so if the interface is not configured, or if it is a configured network card
+// that was removed from the machine.
 func (n Network) Missing(name string) bool {
 	i, configured := n[name]
 	if !configured {
@@ -161,7 +162,8 @@ func (n Network) reportsExistence() bool {
 // MTU returns the MTU of an interface. If none is set, a bond has the smallest MTU of its slaves, and another interface has defaultMTU.
 func (n Network) MTU(name string) int { return n.mtuBelow(nil, name) }
 
-// mtuBelow is MTU for a slave of the bonds in above. It ignores a slave that closes a cycle, which a file that was edited by hand can have.
+// mtuBelow does the recursion of Network.MTU. above has the bonds through which the interface was reached. A slave that is one of them is
+// skipped, because a file that was edited by hand can have a cycle.
 func (n Network) mtuBelow(above []string, name string) int {
 	i := n[name]
 	if i.MTU > 0 {
@@ -189,7 +191,7 @@ var vlanName = regexp.MustCompile(`^(.+)\.\d+$`)
 func (n Network) Refused() map[string]string {
 	reasons := map[string]string{}
 	owners := map[string]string{}    // the bridge or bond of each port
-	withGateway := map[bool]string{} // the interface with the default gateway, by whether that is IPv4
+	withGateway := map[bool]string{} // the interface with the default gateway: true for IPv4, false for IPv6
 	for _, name := range n.Names() {
 		i := n[name]
 		for _, port := range slices.Concat(i.carriers(), i.Slaves) {
@@ -214,8 +216,8 @@ func (n Network) Refused() map[string]string {
 	return reasons
 }
 
-// portRefusal returns why Proxmox VE would refuse the interface name as a port, a slave or the VLAN device of i, or "". owner is the
-// bridge or bond to which that interface already belongs, or "".
+// portRefusal checks the interface with this name as a port, a slave or the VLAN device of i. It returns why Proxmox VE would refuse that,
+// or "". owner is the bridge or bond to which the named interface already belongs, or "".
 func (n Network) portRefusal(i Interface, name, owner string) string {
 	port, exists := n[name]
 	if vlan := vlanName.FindStringSubmatch(name); vlan != nil && !exists {

@@ -22,7 +22,7 @@ const (
 	NeedUSB                          // a USB device without a mapping; QEMU starts without it
 	NeedPath                         // a directory or disk of the node with data of the guest
 	NeedDevice                       // a device file of the node
-	NeedOptional                     // an optional mount, or the node's CD drive, which only some VMs require (NeedsCDDrive)
+	NeedOptional                     // an optional mount, or the node's CD drive; see GuestNeeds.NeedsCDDrive
 	NeedNUMA                         // a NUMA node, as its path in /sys
 )
 
@@ -43,7 +43,7 @@ func (n Need) IsOfNode() bool {
 	return !n.Shared && slices.Contains([]NeedKind{NeedPath, NeedDevice, NeedOptional, NeedPCI, NeedUSB}, n.Kind)
 }
 
-// PreventsMigration reports whether HA cannot relocate a stopped guest with this need, which is so for local paths and the node's CD drive.
+// PreventsMigration reports whether this need keeps HA from relocating a stopped guest. Local paths and the CD drive of the node do that.
 // Other devices do not prevent a relocation: HA migrates a VM with the option force, and Proxmox VE does not check the devices and raw LXC
 // mounts of a container.
 func (n Need) PreventsMigration() bool {
@@ -96,7 +96,7 @@ type GuestNeeds struct {
 // changes, and skips the snapshots.
 func ParseGuestFile(text string) Settings {
 	config := Settings{}
-	applies := true // false in the section of a snapshot, and in other sections that are no pending changes
+	applies := true // true in the main section and in that of the pending changes; false in others, such as snapshots
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		key, value, isSetting := strings.Cut(line, ":")
@@ -110,7 +110,7 @@ func ParseGuestFile(text string) Settings {
 		case strings.HasPrefix(line, "["):
 			applies = strings.EqualFold(line, "[PENDING]") || line == "[pve:pending]"
 		case !applies || !isSetting || strings.HasPrefix(line, "#"):
-		case key == "delete":
+		case key == "delete": // a pending removal of settings
 			for _, name := range ParseList(value) {
 				delete(config, strings.TrimPrefix(name, "!"))
 			}
@@ -169,6 +169,7 @@ func (g *GuestNeeds) addVMNeeds(config Settings) {
 
 	cpu := ParseProperties(config["cpu"])
 	cpuType := cmp.Or(cpu.First("cputype"), defaultCPUType)
+	// These types run on any CPU unless flags are added, so their features need no check.
 	isBasic := cpu["flags"] == "" && slices.Contains([]string{"max", "kvm64", "kvm32", "qemu64", "qemu32"}, cpuType)
 	g.KVM = Bool{V: On(config["kvm"]), Known: config["kvm"] != ""}
 	if cpuType == "host" || cpuType == "max" {
@@ -263,8 +264,8 @@ func rawMountNeeds(lines string) (all []Need) {
 	return all
 }
 
-// numaNeeds returns a need for the highest NUMA node of the host to which the memory of a VM is bound. Node 0 gives no need, because each
-// machine has it.
+// numaNeeds returns the need of a setting numaN, which can bind the memory of a VM to NUMA nodes of the host. Only the highest of these
+// nodes becomes a need. Node 0 does not, because each machine has it.
 func numaNeeds(p Properties) []Need {
 	if _, last := bounds(p["hostnodes"]); last > 0 {
 		return []Need{{Kind: NeedNUMA, Name: fmt.Sprint("/sys/devices/system/node/node", last)}}
@@ -340,7 +341,7 @@ func (g GuestNeeds) diskStorages() (all []string) {
 	return slices.Compact(all)
 }
 
-// usesExclusiveDevice reports whether the guest takes a PCI device away from other guests.
+// usesExclusiveDevice reports whether the guest has a PCI device that only one guest can use at a time.
 func (g GuestNeeds) usesExclusiveDevice() bool {
 	return slices.ContainsFunc(g.Needs, func(n Need) bool { return n.Exclusive })
 }

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// An object of the configuration, such as a Storage, is a struct. A field with a tag `pve:"NAME"` is a property that this program
-// uses. The field Rest has all other properties, so that a changed object keeps them. The first field is the name of the object.
+// An object of the configuration, such as a Storage, is a struct. Each field with a tag `pve:"NAME"` holds the property NAME, which this
+// program uses. The field Rest has all other properties, so that a changed object keeps them. The first field is the name of the object.
 //
 // The tag `unset` is the default of a property. The tag `sep` is the separator of a list, by default a comma.
 
@@ -112,6 +112,7 @@ type Difference struct{ Field, From, To string }
 func Differences[T any](have, want T) []Difference {
 	from, to := settings(have), settings(want)
 	var out []Difference
+	// The two maps are merged only to get each property name that occurs in either object.
 	for _, name := range slices.Sorted(maps.Keys(Properties(from).With(Properties(to)))) {
 		if !sameSetting[T](name, from[name], to[name]) {
 			out = append(out, Difference{name, from[name], to[name]})

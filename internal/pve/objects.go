@@ -66,7 +66,7 @@ func (k Objects[T]) name(o T) string {
 	return fmt.Sprint(reflect.ValueOf(o).Field(0).Interface())
 }
 
-// Create creates an object. secrets are further parameters of the request that are no fields of T, such as a password. It returns the UPID
+// Create creates an object. secrets are further parameters of the request for which T has no field, such as a password. It returns the UPID
 // if the API has started a task, and else "".
 func (k Objects[T]) Create(ctx context.Context, api API, o T, secrets Params) (upid string, err error) {
 	p := Params{}

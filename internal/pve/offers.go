@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 )
 
-// Offers says which of the things that HA guests need each node has, such as bridges, files and CPU features. What could not be read is
-// missing.
+// Offers says which of the things that HA guests need each node has, such as bridges, files and CPU features. A fact that could not be read
+// has no entry.
 type Offers struct {
 	Version Version
 	Nodes   map[string]NodeOffer
-	Self    string // the node of the exporter, which can check paths and USB devices only on its own node; "" for a command
+	Self    string // the exporter's node, the only one whose paths and USB devices were checked; "" for a command
 	Unread  error  // the errors of the reads that have failed
 }
 
@@ -65,7 +65,7 @@ func (c FailoverConfig) StartQuestions(nodes []string, guests []Guest) Questions
 	return q
 }
 
-// questions returns the Questions for the guests for which counts is true.
+// questions returns what has to be read from the nodes to check the needs of some guests. counts selects these guests by VMID.
 func (c FailoverConfig) questions(nodes []string, counts func(vmid int) bool) Questions {
 	q := Questions{Nodes: nodes}
 	needs := map[Need]bool{}
@@ -235,8 +235,8 @@ func (o Offers) readFiles(ctx context.Context, api API, q Questions) error {
 	return err
 }
 
-// listingsOf returns the requests that find files: for each content type, one for a shared storage, and one for each node of another
-// storage. files must be sorted by name.
+// listingsOf returns the requests that are needed to find the files. For each content type, a shared storage needs one request, and a local
+// storage needs one for each node. files must be sorted by name.
 func listingsOf(files []Need, storages []Resource, q Questions) (all []listing) {
 	sameListing := func(a, b Need) bool { return a.Storage() == b.Storage() && a.content() == b.content() }
 	for _, file := range slices.CompactFunc(slices.Clone(files), sameListing) {
@@ -247,7 +247,8 @@ func listingsOf(files []Need, storages []Resource, q Questions) (all []listing) 
 			}
 		}
 
-		nodesPerListing := max(len(active), 1) // Chunk panics for 0
+		// One listing of a shared storage is valid for all its nodes. The minimum of 1 is needed because Chunk panics for 0.
+		nodesPerListing := max(len(active), 1)
 		if slices.Contains(q.Local, file.Storage()) {
 			nodesPerListing = 1
 		}

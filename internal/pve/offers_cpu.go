@@ -16,7 +16,7 @@ const (
 )
 
 // ContainerHost returns the architecture that a node needs to run a container with the option arch (PVE::LXC::Config), or "" for an unknown
-// value. always is false for a 32-bit container that only some processors of that architecture can run.
+// value. always is false if only some processors of that architecture can run the container, as with 32-bit ARM.
 func ContainerHost(arch string) (host Architecture, always bool) {
 	switch arch {
 	case "amd64", "i386":
@@ -95,8 +95,9 @@ func (o Offers) readArchitectures(ctx context.Context, api API, asked []string) 
 		return err
 	}
 
-	// A row without host-arch can be taken as x86_64 in two cases. Since pve-manager 9.1.10, the field is omitted only for x86_64. In older
-	// versions only unofficial ports have another architecture, which is unlikely if all asked nodes are x86_64.
+	// A row without host-arch is taken as x86_64 in two cases. listsOthers: since pve-manager 9.1.10, the API omits the field only for
+	// x86_64. onlyX86: in older versions, only unofficial ports have another architecture, and such a node is unlikely if all asked nodes
+	// are x86_64.
 	major, minor := o.Version.Numbers()
 	listsOthers := slices.Compare([]int{major, minor}, []int{9, 2}) >= 0 // from 9.2 on
 	onlyX86 := !slices.ContainsFunc(asked, func(node string) bool { return o.Nodes[node].CPU.Architecture != X86 })

@@ -72,7 +72,7 @@ func (c FailoverConfig) USBMappings(node string, needs []Need, read func() (map[
 }
 
 // LocalNeeds returns, by Need.Name, whether the exporter's own node meets the needs of the HA guests. root is the root directory of the
-// node. Bind mounts and snippets on shared storages are not checked, because an access to them can hang.
+// node. A bind mount or a snippet is not checked if it is on a shared storage, because an access to it can hang.
 func (c FailoverConfig) LocalNeeds(node string, root fs.FS) map[string]bool {
 	needs := c.Questions(nil).Needs
 	has := c.USBMappings(node, needs, func() (map[string]string, error) { return readUSBFiles(root) })
@@ -84,7 +84,7 @@ func (c FailoverConfig) LocalNeeds(node string, root fs.FS) map[string]bool {
 		switch _, err := fs.Stat(root, path.Join(".", name)); {
 		case err == nil:
 			has[n.Name] = true
-		case errors.Is(err, fs.ErrNotExist) && n.Kind != NeedBridge: // the API says which bridges are missing
+		case errors.Is(err, fs.ErrNotExist) && n.Kind != NeedBridge: // whether a bridge is missing is left to the API
 			has[n.Name] = false
 		}
 	}

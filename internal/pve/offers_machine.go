@@ -43,6 +43,7 @@ func (n *NodeOffer) readMachine(ctx context.Context, api API, node string, q Que
 		return err
 	}
 	for _, r := range rows {
+		// RunsMachine compares with n.Machine, the newest version so far. So false means that this row is newer.
 		if !n.RunsMachine(r.ID) {
 			n.Machine = machineVersion(r.ID)
 		}

@@ -33,14 +33,16 @@ func pciAddress(address string) string {
 
 // At returns the device at a PCI address. If the node has no device there, it returns the zero value.
 func (all PCIDevices) At(address string) MappedDevice {
-	if !strings.Contains(address, ".") { // such an address means all functions of a device; the first stands for them
+	// An address without a function, such as 01:00, means all functions of the device. Look up the first one.
+	if !strings.Contains(address, ".") {
 		address += ".0"
 	}
 	return all[pciAddress(address)]
 }
 
-// Match reports whether the node's devices have the IDs and the IOMMU group that the entries of a mapping name. If not, no VM starts with
-// the mapping (PVE::Mapping::PCI). An entry also fails if it omits a subsystem or an IOMMU group that its device has.
+// Match reports whether the node's devices fit the entries of a mapping: they must have the same IDs and the same IOMMU group. Otherwise
+// Proxmox VE starts no VM with that mapping (PVE::Mapping::PCI). An entry does not fit either if its device has a subsystem or an IOMMU
+// group, and the entry omits that.
 func (all PCIDevices) Match(mapped []MappedDevice) bool {
 	for _, want := range mapped {
 		for i, address := range ParseList(want.Path) {

@@ -75,8 +75,9 @@ func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 	return time.Time{}, err
 }
 
-// hasPrivilege returns whether held has a privilege on a path. Proxmox VE lists only the well-known paths and those with an ACL, so another
-// path inherits from its nearest listed parent. The value of a privilege in held says whether it propagates to the paths below.
+// hasPrivilege returns whether held has a privilege on a path. Proxmox VE lists only the well-known paths and those with an ACL. A path
+// that is not listed inherits from its nearest listed parent. The value of a privilege in held says whether it propagates to the paths
+// below.
 func hasPrivilege(held proxmox.Permissions, path, privilege string) bool {
 	if privileges, listed := held[path]; listed {
 		_, ok := privileges[privilege]

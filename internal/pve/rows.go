@@ -29,6 +29,7 @@ func decodeRow[T any](text []byte) (row T, err error) {
 		return row, err
 	}
 
+	// Decode each optional field alone, to find out which of them are unreadable.
 	for _, name := range partial.optionalFields() {
 		onlyThisField := fmt.Appendf(nil, "{%q:%s}", name, fields[name])
 		if json.Unmarshal(onlyThisField, new(T)) != nil {
@@ -81,7 +82,7 @@ func forgetNegative(all ...*Int) {
 	}
 }
 
-// forgetImpossible marks each rate or duration as not known whose value no measurement can have, such as a negative one.
+// forgetImpossible marks a rate or a duration as not known if its value is impossible, for example negative.
 func forgetImpossible(all ...*Float) {
 	for _, n := range all {
 		if !measured.Possible(n.V) {

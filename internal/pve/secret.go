@@ -8,7 +8,8 @@ import (
 
 // A Secret is a password, the secret of a token or a ticket. It is printed, logged and marshalled as ***.
 type Secret struct {
-	// The value is behind a pointer, so that fmt prints only an address: for a Secret in an unexported field, fmt does not call Format.
+	// If a Secret is in an unexported field of a struct, fmt does not call its method Format, but prints its fields. The value is behind a
+	// pointer so that fmt then prints only an address.
 	v *string
 }
 

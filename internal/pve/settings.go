@@ -13,7 +13,7 @@ import (
 // Settings are the properties of an object as text, as Proxmox VE accepts them in a request.
 type Settings map[string]string
 
-// UnmarshalJSON reads an object without the properties that are null.
+// UnmarshalJSON reads an object, and leaves out the properties whose value is null.
 func (s *Settings) UnmarshalJSON(b []byte) error {
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal(b, &raw); err != nil {

@@ -48,7 +48,8 @@ func ClassOfStartError(text string) string {
 	return OtherStartError
 }
 
-// IsFailedStart reports whether the task has tried to start a guest that did not run, and has failed.
+// IsFailedStart reports whether the task is a start that has failed. The error that the guest was already running does not count as a
+// failure.
 func (t GuestTask) IsFailedStart() bool {
 	return t.Type.Effect() == Starts && !t.Result.Succeeded() && t.Result != TaskRuns && t.Result != TaskFoundRunning
 }

@@ -88,8 +88,9 @@ type Options struct {
 	Rest Settings
 }
 
-// TokenExpiry returns the expiry to give a new API token under the token policy, in seconds since 1970. It is 0 if the token can be valid
-// forever, and a year from now if the policy requires an expiry but has no limit.
+// TokenExpiry returns the expiry to give a new API token under the token policy, in seconds since 1970. If the policy limits the lifetime,
+// the expiry is just below that limit. If it requires an expiry but has no limit, the expiry is a year from now. Otherwise the result is 0,
+// which means never.
 func (o Options) TokenExpiry(now time.Time) int64 {
 	const year = 365 * 24 * 60 * 60
 	longest, err := strconv.ParseInt(o.TokenPolicy["max-lifetime"], 10, 64)
@@ -142,7 +143,8 @@ func (d *Disk) UnmarshalJSON(text []byte) error {
 		return fmt.Errorf("%s has the OSD ID %d", d.Dev, d.OSD.V)
 	}
 
-	// Only an empty partition may have null for "used", so the field is read again without the tag that allows null.
+	// The field Disk.Used allows null, but only an empty partition may have that value. This is a whole disk, so decode "used" again into a
+	// field that rejects null.
 	var whole struct {
 		Used Text `json:"used"`
 	}

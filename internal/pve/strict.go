@@ -65,7 +65,8 @@ func decodeValue(text []byte, v reflect.Value, allow string) error {
 		return nil
 	}
 
-	// The text has a wrong value or may have one, so each part is read by itself, with its own tag.
+	// Either json.Unmarshal has failed, or the text may contain null or a negative number. Read each part separately, so that the tag
+	// `allow` of each field can be applied.
 	switch v.Kind() {
 	case reflect.Struct:
 		return decodeFields(text, v)
@@ -80,8 +81,8 @@ func decodeValue(text []byte, v reflect.Value, allow string) error {
 	return err
 }
 
-// mayHideWrongValue reports whether text may contain null or a negative number, which json.Unmarshal accepts silently. If not, a large
-// answer need not be read again value by value.
+// mayHideWrongValue reports whether text may contain null or a negative number, which json.Unmarshal accepts silently. If the result is
+// false, the caller can skip the slow second pass that reads the text value by value.
 func mayHideWrongValue(text []byte) bool {
 	for _, sign := range []string{"null", ":-", " -", "[-", ",-"} {
 		if bytes.Contains(text, []byte(sign)) {

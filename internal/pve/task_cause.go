@@ -43,8 +43,9 @@ var routineLine = lazyregexp.New(`^(` + strings.Join([]string{
 var errorWords = lazyregexp.New(
 	`(?i)error|fail|can't|cannot|could not|unable|denied|refused|timeout|timed out|no such|no space|not (found|exist|support)|insufficient|^E: `)
 
-// abortPrefix matches the words before the error that ends the log of an aborted migration. Without them, a repeated error is recognized as
-// a duplicate. The line itself must stay, because an error of the first checks is logged only there.
+// abortPrefix matches the words before the error in the closing line of an aborted migration. That line often repeats an earlier error, and
+// is recognized as a duplicate once these words are removed. The line cannot simply be skipped, because it is the only one that has an
+// error of the initial checks.
 var abortPrefix = lazyregexp.New(`migration aborted \(duration [\d:]+\): `)
 
 const (
@@ -52,7 +53,7 @@ const (
 	linesBeforeError = 3  // this many lines before the first error always count as a part of the cause
 )
 
-// CauseInLog returns the lines from the log of a failed task that can have the cause, in their order.
+// CauseInLog returns the lines of a failed task's log that may name the cause of the failure. They keep the order of the log.
 //
 // The cause is often the unmarked output of another program, and the line with "ERROR:" only says that this program has failed. So each
 // line is a candidate, unless routineLine matches it.
@@ -66,6 +67,7 @@ func CauseInLog(log []string) []string {
 		}
 		seen[line] = true
 	}
+	// Choose the most likely lines, and return them in their original order.
 	likely := likeliestFirst(lines)
 	likely = likely[:min(len(likely), maxCauseLines)]
 	return slices.DeleteFunc(lines, func(line string) bool { return !slices.Contains(likely, line) })

@@ -14,8 +14,8 @@ const (
 	TaskOK
 	// TaskWarned is a success with warnings in the log.
 	TaskWarned
-	// TaskKilled means that the log ends without a result, as after a power cut. Proxmox VE sets the end time of such a task only when it
-	// notices that the task is gone, which can be weeks later.
+	// TaskKilled means that the log ends without a result, for example because of a power cut. Proxmox VE sets the end time of such a task
+	// only when it notices that the task is gone, which can be weeks later.
 	TaskKilled
 	// TaskGaveUpWaiting is a shutdown that timed out while its guest still ran. The guest has received the request, and can power off
 	// later.
@@ -40,7 +40,8 @@ var taskResults = []struct {
 	{isEqual, "unexpected status", TaskKilled},
 	{strings.HasPrefix, "unable to get last line from task log", TaskKilled},
 
-	// qemu-server, src/PVE/QemuServer.pm (_do_vm_stop). The text goes on with "- got timeout", unless the guest agent got the request.
+	// qemu-server, src/PVE/QemuServer.pm (_do_vm_stop). Only the prefix is compared, because "- got timeout" follows it only if the
+	// shutdown was not requested through the guest agent.
 	{strings.HasPrefix, "VM quit/powerdown failed", TaskGaveUpWaiting},
 	// pve-container, src/PVE/LXC.pm (vm_stop)
 	{strings.HasPrefix, "container did not stop", TaskGaveUpWaiting},

@@ -21,7 +21,8 @@ func ParseTokenFile(name string, data []byte) (string, error) {
 			continue
 		}
 		id, secret, err := ParseToken(line)
-		hasBadCharacter := err != nil && !errors.Is(err, ErrTokenForm) // this error is more exact, so it stays
+		// A second line after the token is an error. But if ParseToken has found a bad character in it, report that, which is more exact.
+		hasBadCharacter := err != nil && !errors.Is(err, ErrTokenForm)
 		if token != "" && !hasBadCharacter {
 			err = fmt.Errorf("text after the token: %w in one line", ErrTokenForm)
 		}

@@ -67,6 +67,7 @@ func IsRead(method string) bool { return method == http.MethodGet || method == h
 func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), t.timeout)
 	defer cancel()
+	// Also cancel the request when the Client is closed. The deferred call removes that link again.
 	defer context.AfterFunc(t.base, cancel)()
 
 	r := request{Request: req.WithContext(ctx), repeatable: IsRead(req.Method)}
@@ -95,9 +96,11 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 
 		if e.Kind == Unauthorized {
-			// A write is not sent again, but the next one gets a new ticket.
+			// Drop the rejected ticket. A write is never sent again, but the next request then logs in anew.
 			t.auth.forget(r.credential)
-			if !IsRead(r.Method) { // after a cluster join, an open connection keeps a pveproxy worker with the old keys alive
+			// After a node has joined a cluster, an open connection keeps alive a pveproxy worker that still has the old keys. Close the
+			// connections, so that the next write reaches a new worker.
+			if !IsRead(r.Method) {
 				t.http.CloseIdleConnections()
 			}
 			if r.repeatable && r.credential.ticket != "" && !isSecondTry {
@@ -123,8 +126,8 @@ func (t *transport) postForm(ctx context.Context, form string) ([]byte, error) {
 	return io.ReadAll(res.Body)
 }
 
-// send tries the endpoints, and repeats a read up to twice after a transient error. The second pause is as long as a restart of pveproxy,
-// so only a command has time for the third attempt, not a scrape.
+// send tries the endpoints, and repeats a read up to twice after a transient error. The pause before the third attempt lasts as long as a
+// restart of pveproxy. A command has time for that, but a scrape does not, so it gives up after the second attempt.
 func (t *transport) send(r request) (res *http.Response, e *Error) {
 	transient := func(error) bool { return r.repeatable && e.isTransient() }
 	policy := wait.Policy{Tries: 3, Pauses: []time.Duration{100 * time.Millisecond, 2 * time.Second}, Again: transient}
@@ -143,8 +146,9 @@ func (t *transport) send(r request) (res *http.Response, e *Error) {
 // maxEndpoints is how many endpoints are tried for one request. If all of them fail, the next request starts with the following endpoint.
 const maxEndpoints = 3
 
-// tryEndpoints sends r to the current endpoint. If that fails and r is repeatable, it tries the following endpoints. It returns the first
-// error that has an HTTP status, which says more than a failed connection, and else the first error.
+// tryEndpoints sends r to the current endpoint. If that fails and r is repeatable, it tries the following endpoints. If all attempts fail,
+// it returns the first error that has an HTTP status, because that says more than a failed connection. Without such an error, it returns
+// the error of the first attempt.
 func (t *transport) tryEndpoints(r request) (res *http.Response, first *Error) {
 	start := int(t.current.Load())
 	tries := min(len(t.endpoints), maxEndpoints)
@@ -221,9 +225,11 @@ func (r request) cloneFor(ctx context.Context, endpoint *url.URL) *http.Request 
 // read replaces the body of res by a copy in memory.
 func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res *http.Response) *Error {
 	body, err := readBody(res, t.maxReply+1)
+	// If the request was cancelled, the server may have ended its reply early without an error, so count the cancellation as one. The
+	// exception is a write that got an answer: it cannot be repeated, so its answer is kept.
 	isAnsweredWrite := !r.repeatable && len(body) > 0
 	if err == nil && !isAnsweredWrite {
-		err = ctx.Err() // the server may have ended its reply because the request was cancelled
+		err = ctx.Err()
 	}
 
 	switch {

@@ -147,7 +147,8 @@ func (p Properties) First(key string) string {
 	return p[""]
 }
 
-// WithFirst returns a copy of p with a new value for the default key (see First). It writes the key only if p has it written.
+// WithFirst returns a copy of p with a new value for the default key (see First). It keeps the form that p has: cputype=host if p names the
+// key, and otherwise only host.
 func (p Properties) WithFirst(key, value string) Properties {
 	if _, ok := p[key]; !ok {
 		key = ""

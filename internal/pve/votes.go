@@ -51,7 +51,7 @@ func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 	return out, nil
 }
 
-// numberOr returns the integer in s, or unset if s is none.
+// numberOr parses s as an integer. If s is not one, it returns the argument unset.
 func numberOr(s string, unset int) int {
 	if n, err := strconv.Atoi(s); err == nil {
 		return n
@@ -99,7 +99,8 @@ func ReadTotem(ctx context.Context, api API) (Totem, error) {
 // ReadQDevice reads the output of corosync-qdevice-tool on a member. It is empty without a quorum device.
 func ReadQDevice(ctx context.Context, api API) (Settings, error) {
 	device, err := Read[Settings](ctx, api, "/cluster/config/qdevice")
-	if cmp.Or(device["State"], device["Model"], device["Algorithm"], device["QNetd host"]) == "" { // only these fields prove a device
+	// A quorum device exists only if the reply has one of these fields.
+	if cmp.Or(device["State"], device["Model"], device["Algorithm"], device["QNetd host"]) == "" {
 		return Settings{}, err
 	}
 	return device, err
@@ -119,7 +120,7 @@ func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 	device, err := ReadQDevice(ctx, api)
 	v := Votes{Estimated: true, QDevice: len(device) > 0}
 	if v.QDevice {
-		// pvecm gives the device one vote less than there are nodes with the algorithm lms, and one vote with ffsplit.
+		// With the algorithm lms, pvecm gives the device as many votes as there are nodes, minus one. With ffsplit, it gives it one vote.
 		votes := max(len(ring)-1, 1)
 		if device["Algorithm"] != "LMS" {
 			v.FiftyFifty = true

@@ -21,7 +21,7 @@ type Event struct {
 	hours, minutes, secs values
 }
 
-// values are the numbers that a field allows. nil allows all.
+// values are the numbers that one field of an Event allows, such as its hours. nil allows all numbers.
 type values []span
 
 // A span is every step-th number from first to last.
@@ -285,6 +285,7 @@ func (v values) list(limit, direction int) (all []int) {
 func wallClock(day time.Time, hour, minute int, in *time.Location) (at time.Time, exists bool) {
 	shows := func(t time.Time) bool { return t.Hour() == hour && t.Minute() == minute }
 	at = time.Date(day.Year(), day.Month(), day.Day(), hour, minute, 0, 0, in)
+	// If the clocks showed the same time an hour earlier, summer time has ended in between.
 	if before := at.Add(-time.Hour); shows(before) {
 		return before, true
 	}

@@ -14,7 +14,7 @@ import (
 // MaxAge is how long the numbers of a migration are still shown after the last report of progress.
 const MaxAge = 15 * time.Second
 
-// An overview shows a migration for endedRetention after its end, but at most maxEndedShown of them.
+// An overview still shows a migration for endedRetention after its end. It shows at most maxEndedShown of these ended migrations.
 const (
 	endedRetention = 2 * time.Minute
 	maxEndedShown  = 3
@@ -85,7 +85,8 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 	for _, t := range tasks {
 		id := guestOf(t)
 		g, found := c.Guest(id.VMID)
-		// The tasks of a lost node stay in the list as running, even after HA has restarted the guest elsewhere. Do not show those.
+		// The tasks of a lost node stay in the list as running, even after HA has restarted the guest elsewhere. Skip such a task once its
+		// guest is on another node.
 		recovered := t.Runs() && c.IsKnownOffline(t.Node) && found && g.Node != t.Node
 		if recovered || id.VMID == 0 || logs[t.UPID] != nil {
 			continue
@@ -116,8 +117,8 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 	return all
 }
 
-// withLostTarget adds to p that its target node is offline, if it is. The log does not show that: the task on the source node waits for the
-// target for minutes, and writes nothing.
+// withLostTarget checks whether the target node of p is offline, and if so returns p with that as its reason. The log does not show a lost
+// target: the task on the source node waits for it for minutes, and writes nothing.
 func withLostTarget(p Progress, c Cluster) Progress {
 	if p.Target == "" || p.Phase == Done || !c.IsKnownOffline(p.Target) {
 		return p
@@ -150,8 +151,8 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 	switch {
 	case log.progress.Ended():
 	case !t.Runs():
-		// The task has ended, but the log has no final line, as after a kill. Take the result from the task list. Apply it to a copy of the
-		// parser, so that the next call tries the log again if it was only unreadable.
+		// The task has ended, but the log has no final line, as after a kill. Take the result from the task list. Apply that result only to
+		// a copy of the parser. If the log was merely unreadable, the next call then reads it again.
 		ended := log.parser
 		ended.end(string(t.Status))
 		return ended.progress
@@ -163,7 +164,8 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 		return log.progress.withoutNumbers(Unknown, "the task has reported no progress for "+human.RoundedDuration(age))
 	case log.progress.sendsMemory() && f.Sample != nil:
 		if s, found := f.Sample(ctx, guestOf(t).VMID, t); found {
-			if s.Pass > 1 { // record the second pass in the log's state, so that the phase stays if the next sample is missing
+			// Store in the parser that the first pass is over. Otherwise the phase would go back to Memory if the next sample is missing.
+			if s.Pass > 1 {
 				log.enterChanges()
 			}
 			return s.refine(log.progress)
@@ -190,7 +192,8 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 		f.compareClocks(ctx, t.Node, log)
 	}
 
-	// A new progress line was written between the previous read and now, whatever its timestamp says. Keep reportedAt in that range.
+	// A new progress line must have been written between the previous read and now. Its timestamp can be wrong, so limit reportedAt to that
+	// range. Adding clockOffset converts our times to the clock of the node.
 	if earliest := log.readAt.Add(log.clockOffset); log.reports > before && log.reportedAt.Before(earliest) {
 		log.reportedAt = earliest
 	}

@@ -29,8 +29,8 @@ var (
 )
 
 // A migration counts as not converging if a dirty rate in the last recentReports lines exceeds dirtyShare of the current transfer rate. The
-// exporter uses the same margin. A line without a dirty rate does not show convergence: the log has the dirty rate only if it is above the
-// transfer rate, and in a migration that never ends the two differ by only a few percent.
+// exporter uses the same margin. One line is not enough to decide: the log has the dirty rate only while it is above the transfer rate, and
+// in a migration that never ends, the two differ by only a few percent. So some lines of such a migration have no dirty rate.
 const (
 	recentReports = 10
 	dirtyShare    = 0.9
@@ -138,12 +138,14 @@ func (p *parser) readTime(line string) {
 		return
 	}
 
-	// The first timestamp follows the start of the task closely, so their difference is the offset of the node's time zone.
+	// The log has local times without a zone. Its first line is written right after the task starts, so the difference between the two
+	// times is the offset of the node's time zone.
 	if p.stampedAt.IsZero() {
 		p.zone = local.Sub(p.started).Round(15 * time.Minute)
 	}
 
-	// While memory is sent, lines come each second. A jump of one hour is then a change to or from daylight saving time.
+	// While memory is sent, a line comes each second. So if the timestamp jumps by about an hour from the previous line, daylight saving
+	// time has begun or ended, and the offset must be corrected.
 	jump := local.Sub(p.stampedAt) - p.zone
 	if p.progress.sendsMemory() && jump.Abs().Round(MaxAge) == time.Hour {
 		p.zone += jump.Round(time.Hour)
@@ -218,7 +220,8 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 		p.progress.Converges = new(false)
 	}
 
-	if p.progress.Phase == Changes || sent > total || dirtyRate > 0 { // a dirty rate shows a later pass: QEMU has none in the first
+	// The first pass is over if more than the total was sent, or if there is a dirty rate: QEMU reports none in the first pass.
+	if p.progress.Phase == Changes || sent > total || dirtyRate > 0 {
 		p.enterChanges()
 		return
 	}

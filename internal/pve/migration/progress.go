@@ -57,9 +57,9 @@ type Transfer struct {
 	// DirtyRate is the highest recent rate at which the VM has changed its memory. The log has a dirty rate only if it is above the
 	// transfer rate.
 	DirtyRate float64 `json:"dirtyBytesPerSecond,omitempty"`
-	// AllowedPause is the downtime that QEMU aims for, in seconds. Proxmox VE polls QEMU, and counts the polls at which the remaining
-	// memory has grown or is 0. At each sixth of them, it doubles the allowed pause (PVE::QemuMigrate). So a raised pause shows that there
-	// were many passes, but not whether the migration converges.
+	// AllowedPause is the downtime that QEMU aims for, in seconds. Proxmox VE polls QEMU, and counts how often the remaining memory has
+	// grown or is 0. Each sixth time, it doubles the allowed pause (PVE::QemuMigrate). So a raised pause shows that there were many passes,
+	// but not whether the migration converges.
 	AllowedPause float64 `json:"allowedPauseSeconds,omitempty"`
 	PauseRaised  bool    `json:"allowedPauseRaised,omitempty"`
 }

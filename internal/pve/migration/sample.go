@@ -51,7 +51,8 @@ func (s Sample) refine(p Progress) Progress {
 		p.Left = 0
 	}
 	if p.Phase == Changes && p.Converges != nil && *p.Converges {
-		// The sample can be older than the log. The bytes that were sent since the sample show by how much.
+		// The sample can be older than the log. Its age is the time needed for the bytes that the log reports beyond those of the sample.
+		// Subtract that age from the time that was left at the sample.
 		sampleAge := secondsFor(p.Sent-s.Sent, s.Rate)
 		leftAtSample := secondsFor(s.Remaining, s.Rate-s.DirtyRate)
 		p.Left = max(leftAtSample-sampleAge, 0)

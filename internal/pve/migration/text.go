@@ -83,7 +83,7 @@ func (p Progress) convergenceText() string {
 		return "converging"
 	case p.DirtyRate > 0:
 		return "recent dirty rate " + human.Size(p.DirtyRate) + "/s"
-	case p.PauseRaised: // the raised pause is a warning in the log, and pauseText reports it
+	case p.PauseRaised: // a raised pause is a warning, so the text below would be wrong; pauseText reports it
 		return ""
 	}
 	return "no recent warning in the task log"

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A backupFailure is the backup of one guest that a failed task has not made.
+// A backupFailure records that a failed backup task has not saved one guest.
 type backupFailure struct {
 	VMID    int       `json:"vmid,omitempty"` // 0 if no guest is known or suspected
 	ID      string    `json:"id,omitempty"`   // qemu/100
@@ -18,7 +18,8 @@ type backupFailure struct {
 	AheadAt time.Time `json:"aheadAt,omitzero"`
 }
 
-// followClock updates AheadAt. It does not correct Start, End and Noticed, because they may be right and the present clock wrong.
+// followClock sets AheadAt if the end of the failed task is in the future, and clears it otherwise. It leaves Start, End and Noticed as
+// they are, because they may be right and the present clock wrong.
 func (f *backupFailure) followClock(now time.Time) {
 	switch {
 	case f.End.Before(now.Add(clockTolerance)):
@@ -30,8 +31,8 @@ func (f *backupFailure) followClock(now time.Time) {
 
 func (f backupFailure) isAhead() bool { return !f.AheadAt.IsZero() }
 
-// withTimesInPast returns the failure with AheadAt in place of times that are in the future. With those times, no new backup would be later
-// than the failure, so it would never be resolved.
+// withTimesInPast returns the failure with its times set to AheadAt if they are in the future. Otherwise no new backup would be later than
+// the failure, and the failure would not be resolved.
 func (f backupFailure) withTimesInPast() backupFailure {
 	if f.isAhead() {
 		f.Start = f.AheadAt
@@ -41,12 +42,12 @@ func (f backupFailure) withTimesInPast() backupFailure {
 	return f
 }
 
-// unscheduledRetention is how long a failure stays open if no job will repeat the backup, as after a manual backup that was cancelled. It
-// is longer than a day, so that it lasts until the next run of a daily script.
+// unscheduledRetention is how long a failure stays open if no job will repeat the backup, for example if it was started by hand and
+// cancelled. It is longer than a day, so that it lasts until the next run of a daily script.
 const unscheduledRetention = 26 * time.Hour
 
-// failuresOf returns the failures of a failed task, at least one. If the log does not show which guests have failed, it returns a failure
-// for each guest that the task may have had to save.
+// failuresOf returns a failure for each guest that the failed task r has not saved. If the log does not show these guests, it returns a
+// failure for each guest that the task may have selected. If even those are unknown, it returns one failure with the VMID 0.
 func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFailure) {
 	const certain, suspected = true, false
 	t := r.Task
@@ -129,10 +130,12 @@ func (f backupFailure) isObsolete(s BackupSetup, replaced map[string]time.Time, 
 
 func (f backupFailure) isOld(now time.Time) bool { return now.Sub(f.Noticed) > unscheduledRetention }
 
-// isResolvedBy reports whether one of the runs is later than after, and has made the backup that failed in f.
+// isResolvedBy reports whether one of the runs has made the backup that failed in f. Only runs that are later than the argument after
+// count.
 func (f backupFailure) isResolvedBy(runs []BackupRun, after time.Time, s BackupSetup) bool {
 	for _, r := range runs {
-		// Tasks have times in whole seconds. If both tasks have ended in the same second, their starts decide which is the later one.
+		// Tasks have times in whole seconds. If the time of the run equals after, the run is the later one if it has started after the
+		// failed task.
 		isLater := savedAt(r.Task).After(after)
 		if savedAt(r.Task).Equal(after) {
 			isLater = r.Task.Start.After(f.Start)

@@ -41,8 +41,9 @@ func (j backupJob) selects(vmid, node string) bool {
 // vzdumpOptions are the options of a job or of a command line, by name.
 type vzdumpOptions map[string]string
 
-// storage returns the directory or the storage to which the backups go. Without either option, it returns "local". vzdump.conf can set
-// another default, but the task logs do not name that either, so a job and its tasks still get the same name.
+// storage returns the directory or the storage to which the backups go. Without either option, it returns "local". That is wrong if
+// vzdump.conf sets another default. But the task logs do not name that default either, so a job and its tasks both get "local", and still
+// match.
 func (o vzdumpOptions) storage() string { return cmp.Or(o["dumpdir"], o["storage"], "local") }
 
 // isOn returns the value of a boolean option, or byDefault if the option is not set.
@@ -202,7 +203,7 @@ func readWithTime(fsys fs.FS, name string) (text string, changed time.Time, err 
 		return "", time.Time{}, err
 	}
 	info, err := fs.Stat(fsys, name)
-	if errors.Is(err, fs.ErrNotExist) { // the file was moved after the read, as when its guest migrates
+	if errors.Is(err, fs.ErrNotExist) { // the file was moved after the read, for example by a migration
 		return string(b), time.Time{}, nil
 	}
 	if err != nil {

@@ -18,8 +18,8 @@ type otherNodes struct {
 	runs     map[string]BackupRun // by UPID
 }
 
-// reset makes the next read include all nodes. A guest may have been saved on any of them: it can have moved there and back while this node
-// was off.
+// reset makes the next call of read query all other nodes again. Any of them may have saved a guest, because the guest can have moved there
+// and back while this node was off.
 func (o *otherNodes) reset() {
 	o.upToDate = map[string]bool{}
 	o.runs = map[string]BackupRun{}
@@ -37,7 +37,8 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 	var errs []error
 	for _, n := range s.Members.Nodes {
 		hasGuest := slices.ContainsFunc(failures, func(f backupFailure) bool { return s.Guests[f.VMID].Node == n.Name })
-		if hasGuest { // a node with a guest of an open failure can save it at any time, so it is read in each round
+		// This node has a guest whose backup has failed, and can save that guest at any time. So read its tasks in each call.
+		if hasGuest {
 			delete(o.upToDate, n.Name)
 		}
 		if n.Name == s.Members.Node || !n.Online.V || o.upToDate[n.Name] {

@@ -93,6 +93,7 @@ func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledB
 			continue
 		}
 		jobs = append(jobs, j)
+		// A job was due if the task started shortly after one of the job's scheduled times.
 		if at, found := event.Last(r.Task.Start.In(zone)); found && r.Task.Start.Sub(at) < maxJobStartDelay {
 			due = append(due, j)
 		}
@@ -105,9 +106,11 @@ func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledB
 
 // storageOf returns the storage to which the task of r wrote, or "" if that is unknown.
 //
-// The log of a task that did not get the lock of vzdump names no storage. If such a task is for a single guest, the schedule can still show
-// it: the task can only belong to a job that was due at its start and has no other guest on the node.
+// The log of a task that did not get the lock of vzdump names no storage. If such a task is for a single guest, the schedules can still
+// show the storage. The task belongs to a job that was due at its start, and that selects only this guest on the node. If exactly one job
+// fits, its storage is the result.
 func (s BackupSetup) storageOf(r BackupRun, zone *time.Location) string {
+	// The command line names no storage, so the task wrote to the default of vzdump.conf, which is not known here.
 	if r.DefaultStorage {
 		return ""
 	}

@@ -14,10 +14,10 @@ import (
 
 const (
 	backupMemoryVersion = 1
-	// firstLookBack is the maximum age of a failed task that counts when the tracker has no saved memory. Older tasks are ignored, because
-	// jobs and guests may have changed since then.
+	// firstLookBack is how far the tracker looks back for failed tasks at its first start, when it has no saved state. Older tasks are
+	// ignored, because jobs and guests may have changed since then.
 	firstLookBack = 24 * time.Hour
-	// maxLookBack is the maximum age of a failed task that counts when the tracker continues after the exporter did not run.
+	// maxLookBack is how far the tracker looks back for failed tasks at most, when it continues from its saved state after a restart.
 	maxLookBack = 30 * 24 * time.Hour
 	// recheckInterval is how often the guests, the jobs and the tasks of other nodes are read again while a failure is open.
 	recheckInterval = time.Minute
@@ -47,9 +47,9 @@ type backupMemory struct {
 	Since   time.Time            `json:"since"` // tasks that ended earlier do not count
 	Seen    map[string]time.Time `json:"seen"`  // the end times of the failed tasks that were evaluated, by UPID
 	Open    []backupFailure      `json:"open"`
-	// Ahead is used after the clock was set back, while an open failure has a time in the future. It has the end times, in Unix seconds, of
-	// the tasks that were seen in the future too. When the clock passes these times again, the old tasks must not look like new backups
-	// that resolve the failure.
+	// Ahead has the end times, in Unix seconds, of backup tasks that seem to have ended in the future because the clock was set back. It is
+	// kept only while an open failure is in the future too. When the clock reaches these times again, the old tasks would otherwise look
+	// like new backups, and would resolve that failure.
 	Ahead map[int64]bool `json:"ahead,omitempty"`
 }
 
@@ -61,7 +61,7 @@ type BackupTracker struct {
 	memory  backupMemory
 	failed  atomic.Pointer[FailedBackups]
 
-	// Of the last time that Update has checked the open failures.
+	// These fields describe the last call of Update that has checked the open failures.
 	checkedAt  time.Time
 	checkedRun string // the UPID of the newest backup task at checkedAt
 	othersErr  error  // the error from reading other nodes at checkedAt
@@ -101,7 +101,7 @@ func (t *BackupTracker) Memory() ([]byte, error) {
 }
 
 // Update records new failures, and closes those that are resolved or obsolete. A source that cannot be read never closes a failure. now
-// must be in the time zone of the node, because the schedules of the jobs are.
+// must be in the time zone of the node, because the schedules of the jobs are in that zone.
 func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	limited, cancel := context.WithTimeout(ctx, backupReadTimeout)
 	defer cancel()
@@ -173,7 +173,8 @@ func (t *BackupTracker) pastRuns(runs []BackupRun, now time.Time) []BackupRun {
 	return endedBefore(runs, limit)
 }
 
-// runsFor returns the runs that may resolve failure f. If f is in the future, the clock was set back, and only the runs since then count.
+// runsFor returns the runs that may resolve failure f. If the time of f is in the future, the clock was set back. The runs in memory.Ahead
+// are then from before that change, so they are left out.
 func (t *BackupTracker) runsFor(f backupFailure, runs []BackupRun) []BackupRun {
 	if !f.isAhead() {
 		return runs
@@ -181,7 +182,7 @@ func (t *BackupTracker) runsFor(f backupFailure, runs []BackupRun) []BackupRun {
 	return slices.DeleteFunc(slices.Clone(runs), func(r BackupRun) bool { return t.memory.Ahead[r.Task.End.Unix()] })
 }
 
-// endedBefore returns the runs that ended before limit. In the usual case that all did, it returns runs itself and saves the copy.
+// endedBefore returns the runs that ended before limit. In the usual case that all did, it returns the slice runs itself, to avoid a copy.
 func endedBefore(runs []BackupRun, limit time.Time) []BackupRun {
 	isLater := func(r BackupRun) bool { return !r.Task.End.Before(limit) }
 	if !slices.ContainsFunc(runs, isLater) {
@@ -239,7 +240,8 @@ func (t *BackupTracker) addFailures(r BackupRun, s BackupSetup, zone *time.Locat
 	t.others.reset()
 }
 
-// closeFailures removes the open failures for which isOver is true. isOver gets each failure without times in the future.
+// closeFailures removes the open failures for which isOver is true. If the times of a failure are in the future, isOver gets them corrected
+// by withTimesInPast.
 func (t *BackupTracker) closeFailures(isOver func(backupFailure) bool) {
 	t.memory.Open = slices.DeleteFunc(t.memory.Open, func(f backupFailure) bool { return isOver(f.withTimesInPast()) })
 }

@@ -22,8 +22,8 @@ import (
 const (
 	scheduleInterval    = time.Minute
 	scheduleReadTimeout = 30 * time.Second
-	// backupGracePeriod is how long after the scheduled start of a job its backups are expected to exist. A job can wait for other jobs,
-	// and saves one guest after the other.
+	// backupGracePeriod is how long after the scheduled start of a job its backups are expected to exist. It is long because a job can wait
+	// for other jobs, and saves one guest after the other.
 	backupGracePeriod = 24 * time.Hour
 	// maxJobInterval is the time between two runs of a yearly job.
 	maxJobInterval = 367 * 24 * time.Hour
@@ -43,7 +43,7 @@ type DueBackup struct {
 	// At is the scheduled start of the job's last run that should be complete by now (see backupGracePeriod). It is zero if there was no
 	// such run since the job began to select the guest.
 	At time.Time
-	// Since is a time since which the job has certainly selected the guest.
+	// Since is the time from which the job is known to select the guest. The job may have selected it for longer.
 	Since time.Time
 }
 
@@ -55,8 +55,8 @@ type ScheduleWatch struct {
 	flight *source.Flight[[]GuestSchedule]
 	last   atomic.Pointer[scheduleResult]
 
-	// These fields need no lock, because only one read runs at a time. guests has the guests of all nodes, so that a guest that migrates to
-	// this node does not look like a new one.
+	// These fields need no lock, because only one read runs at a time. The field guests has the guests of all nodes. Otherwise a guest that
+	// migrates to this node would look like a new one.
 	guests map[string]*scheduledGuest // by VMID
 	readAt time.Time                  // of the last complete read
 }
@@ -75,11 +75,11 @@ type scheduledGuest struct {
 	selections []selection
 }
 
-// A selection says since when a job selects a guest.
+// A selection records that a backup job includes a guest, and since when.
 type selection struct {
 	schedule, storage string
 	since             time.Time
-	observed          bool // the exporter has seen the selection begin; if not, it can be much older than since
+	observed          bool // the exporter saw the selection begin; if false, it may have begun long before since
 }
 
 // NewScheduleWatch returns a ScheduleWatch for the guests of node. etcPVE is the mount point of the cluster file system.
@@ -162,8 +162,8 @@ func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 	return own, invalid
 }
 
-// planJobs returns the jobs that will run again within a year, and an error for each invalid schedule. Other jobs are left out, because
-// users give a job a date in the past or in the far future if they only want to start it by hand.
+// planJobs returns the jobs that will run again within a year, and an error for each invalid schedule. A job with a date in the past or in
+// the far future is left out, because users set such a date for a job that they only start by hand.
 func planJobs(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 	var planned []plannedJob
 	var errs []error
@@ -213,7 +213,8 @@ func (w *ScheduleWatch) selectionOf(g *scheduledGuest, j plannedJob, now time.Ti
 	}
 
 	if w.readAt.IsZero() {
-		// At the first read, only the files have a time: the job has selected the guest at least since their last change.
+		// At the first read, the only evidence is the modification times of the job's files and of the guest's configuration. The job has
+		// selected the guest at least since the later of the two.
 		return selection{schedule: j.schedule, storage: j.storage, since: later(j.changed, g.changed)}
 	}
 	return selection{schedule: j.schedule, storage: j.storage, since: now, observed: true}
@@ -303,7 +304,8 @@ func (w *ScheduleWatch) newGuest(etcPVE fs.FS, f guestFile, now time.Time) (*sch
 	if err != nil {
 		return nil, err
 	}
-	// The previous read did not find the guest, so it was created after that read.
+	// The previous read did not find the guest, so it was created after w.readAt. That time is zero at the first read. If the configuration
+	// has a later creation time, that one is used.
 	g := &scheduledGuest{kind: f.kind, changed: changed, created: w.readAt}
 	if m := creationTime.FindStringSubmatch(text); m != nil {
 		if seconds, err := strconv.ParseInt(m[1], 10, 64); err == nil && seconds <= now.Unix() {

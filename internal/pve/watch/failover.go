@@ -30,17 +30,17 @@ type FailoverSources struct {
 	Members func(context.Context) (pve.Members, error)
 	Stamp   func(context.Context) (uint64, error) // a cheap checksum that changes if the result of Config may have changed
 	Config  func(context.Context) (pve.FailoverConfig, error)
-	// Local checks those needs of the guests that the API does not show, such as paths and USB devices. It returns by the name of each need
-	// whether this node meets it.
+	// Local checks those needs of the guests that the API does not show, such as paths and USB devices. Its result says whether this node
+	// meets each need, by Need.Name.
 	Local func(context.Context) (map[string]bool, error)
 	API   pve.API
 	Now   func() time.Time
 	Log   *source.ChangeLog // gets the errors of the API; they do not fail a scrape, but make parts of the forecast unknown
 }
 
-// A FailoverWatch keeps a pve.Failover current. Usually a scrape only reads a fixed number of files. What the nodes provide for the guests
-// (the offers) is read from the API in the background: when the configuration needs other facts (the questions), and every few minutes as
-// long as there are scrapes.
+// A FailoverWatch keeps a pve.Failover current. Usually a scrape only reads a fixed number of files. The offers, which say what each node
+// provides for the guests, are read from the API in the background. That happens when the questions change, which list the facts that the
+// configuration needs. It also happens every few minutes, as long as there are scrapes.
 type FailoverWatch struct {
 	src      FailoverSources
 	requests chan offersRequest
@@ -48,7 +48,7 @@ type FailoverWatch struct {
 	mu        sync.Mutex
 	config    *pve.FailoverConfig // nil before the first read
 	configAt  time.Time
-	questions pve.Questions // what config needs to know about the nodes
+	questions pve.Questions // what has to be read from the nodes for config
 	answered  pve.Questions // the questions for which offers was read
 	offers    pve.Offers
 	readAt    time.Time     // of offers
@@ -122,8 +122,9 @@ func (w *FailoverWatch) Failover(ctx context.Context) (*pve.Failover, error) {
 	return w.current(), nil
 }
 
-// readConfig reads the configuration if it may have changed. Concurrent scrapes share one read, so the result can be older than the stamp
-// that this call has just read. For this reason the next call compares with the stamp inside the configuration.
+// readConfig reads the configuration if it may have changed. It stores the stamp that comes with the configuration, and not the one that it
+// has read first. Concurrent scrapes share one read, so the configuration can be older than that first stamp, and the next call must then
+// read it again.
 func (w *FailoverWatch) readConfig(ctx context.Context) error {
 	stamp, err := w.src.Stamp(ctx)
 	if err != nil {
@@ -151,7 +152,7 @@ func (w *FailoverWatch) readConfig(ctx context.Context) error {
 }
 
 // requestOffers starts a read of the offers if one is due. If there are no current offers for the configuration, it returns a channel that
-// is closed when the read ends. Otherwise it returns nil, and the scrape uses the offers that it has.
+// is closed when the read ends. Otherwise it returns nil, and the scrape uses the stored offers without waiting.
 func (w *FailoverWatch) requestOffers(members pve.Members) <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()

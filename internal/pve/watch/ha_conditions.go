@@ -35,18 +35,19 @@ type HASubject struct {
 // An HACondition says how long a condition has lasted. A condition of a service is reported only while it holds, and shortly after.
 type HACondition struct {
 	HASubject
-	// Lasted is how long the condition has held without a break. It restarts while another fault explains the condition. It is at least one
-	// second until the condition is known to be over, and 0 afterwards.
+	// Lasted is how long the condition has held without a break. While the condition holds, Lasted is at least one second, and when it is
+	// known to be over, Lasted is 0. While another fault explains the condition, Lasted stays at one second, and it counts from the
+	// beginning afterwards.
 	Lasted time.Duration
 }
 
 const (
 	// haEndedRetention is how long a condition that is over is still reported, so that a scrape sees that it has ended.
 	haEndedRetention = 2 * time.Minute
-	// haSettleTime is how long the timer of a condition that waits for a pmxcfs lock stays reset after a node has joined or left. It is
-	// long enough for a scrape to see the reset.
+	// haSettleTime applies to conditions that wait for a pmxcfs lock: after a node has joined or left, their timers stay reset for this
+	// time. It is long enough for a scrape to see the reset.
 	haSettleTime = time.Minute
-	// haMaxLockWait is how long a condition can wait for a pmxcfs lock until a node that joins or leaves does not reset its timer any more.
+	// haMaxLockWait limits these resets after a node has joined or left: the timer of a condition that began longer ago keeps running.
 	// Without this limit, a flapping node would hide the condition forever.
 	haMaxLockWait = 10 * time.Minute
 )
@@ -85,7 +86,7 @@ type heartbeat struct {
 
 // next returns the heartbeat after a snapshot at the time now, in which the status of the daemon has the timestamp written.
 func (b heartbeat) next(written, now time.Time) heartbeat {
-	if written.IsZero() { // a status that is missing is no sign of life
+	if written.IsZero() { // keep the last timestamp, so that a missing status does not count as a change
 		written = b.written
 	}
 
@@ -144,8 +145,8 @@ func (c *haConditions) observeHeartbeats(h pve.HA) {
 	}
 }
 
-// restartsLockWait reports whether the timer of a condition is reset because a node has just joined or left. This applies to fencing and to
-// the takeover by a new master: both wait for a lock of pmxcfs to expire, and that wait begins again when the members change.
+// restartsLockWait reports whether the timer of a condition has to be reset because a node has just joined or left. This applies to fencing
+// and to the takeover by a new master: both wait for a lock of pmxcfs to expire, and that wait begins again when the members change.
 func (c *haConditions) restartsLockWait(subject HASubject, t haTimer) bool {
 	waitsForLock := subject.Kind == HAFence || subject.Kind == HAManager
 	return waitsForLock && c.at.Sub(c.membersChanged) < haSettleTime && c.at.Sub(t.first) < haMaxLockWait

@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// find returns the conditions that hold in a snapshot. While the manager does not work, the timers of the conditions that depend on the
-// manager do not run, because its failure explains them.
+// find returns the conditions that hold in a snapshot, and for each whether its timer runs. If the manager does not work, that explains the
+// conditions that depend on it, so their timers do not run.
 func (c *haConditions) find(s haSnapshot) haFindings {
 	found := haFindings{}
 	managerIsNeeded := slices.ContainsFunc(s.ha.Services, func(service pve.HAService) bool {
@@ -33,7 +33,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 		if n.State == pve.HANodeFence {
 			found[HASubject{Kind: HAFence, Node: n.Name}] = c.manager.alive
 		}
-		// This includes an LRM that has never run and has no status, because the manager sends services to its node too.
+		// An LRM that has never run and has no status counts as not alive too, because the manager still sends services to its node.
 		if !c.agents[n.Name].alive && n.State != pve.HANodeGone {
 			found[HASubject{Kind: HAAgent, Node: n.Name}] = c.manager.alive && n.State == pve.HANodeOnline
 		}
@@ -48,8 +48,8 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 // findOfService adds the conditions of one service to found.
 func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve.HAService, nodeIsLost bool) {
 	id := service.ID()
-	// The tracker does not know a failover that began while HA was disarmed or had no manager. A service that is stranded on a lost node
-	// therefore counts too, so that its failover does not seem to be over.
+	// The tracker has no record of a failover that began while HA was disarmed or had no manager. So a service that still waits on a lost
+	// node counts as failing over too. Otherwise its failover would seem to be over.
 	stranded := nodeIsLost && s.mustBeRecovered(service)
 	tracked := s.services[service.SID] != nil && s.services[service.SID].failover != nil
 	managerWorks := s.ha.Trusted() && c.manager.alive
@@ -77,8 +77,8 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve
 			found[HASubject{Kind: HADisarmed, ID: id}] = lostWhileArmed && managerWorks
 		}
 	case c.holds(failover), c.at.IsZero():
-		// The previous snapshot had a failover, or there is none to compare with. A start that is pending may be the last step of a
-		// failover.
+		// The tracker has no failover for this service, but the previous snapshot had one, or this is the first snapshot. A pending start
+		// may then be the last step of a failover, so the condition holds, but its timer does not run.
 		if awaitsStart(service) {
 			found[failover] = false
 		}

@@ -18,7 +18,8 @@ type LateFailover struct {
 // haLateRetention is the time for which a LateFailover is reported.
 const haLateRetention = 15 * time.Minute
 
-// noteLate records whether failover f may have been stuck. If f has ended with this snapshot and was only late, it adds a LateFailover.
+// noteLate marks failover f as maybeStuck if it is stuck, or if a part of it was not observed. If f has just ended after exceeding a time
+// limit, noteLate records it as a LateFailover, unless f has that mark or has ended in the state "error".
 func (s haSnapshot) noteLate(f *haFailover, current pve.HAService, ended bool) {
 	id := current.ID()
 	if f.phaseStartUnseen || s.gap > haMaxTimingGap || s.isStuck(id, f.node) {
@@ -30,7 +31,8 @@ func (s haSnapshot) noteLate(f *haFailover, current pve.HAService, ended bool) {
 	}
 }
 
-// isStuck reports whether a condition of the failover of guest id from node has lasted longer than the limit of its phase.
+// isStuck reports whether the failover of guest id from node is stuck. It is stuck if one of its conditions, such as the unconfirmed
+// fencing, has lasted longer than the limit of the matching phase.
 func (s haSnapshot) isStuck(id, node string) bool {
 	exceeds := func(subject HASubject, p haPhase) bool { return s.conditions.lasted(subject) > p.limit() }
 	return exceeds(HASubject{Kind: HAUnfenced, ID: id, Node: node}, haLost) ||

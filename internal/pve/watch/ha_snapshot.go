@@ -51,16 +51,16 @@ func (s haSnapshot) lastSignOfLife(node string, known bool) time.Time {
 		return s.ha.At
 	}
 
-	// A node that the tracker knows was online in the previous snapshot. If its status seems to be much older than that snapshot,
-	// the clock of the node was wrong.
+	// If known is true, the node was still online in the previous snapshot. Its last status cannot be much older than that snapshot, unless
+	// the clock of the node was wrong. So limit how old the result can be.
 	if earliest := s.last.Add(-pve.HAMasterTimeout); known && written.Before(earliest) {
 		return earliest
 	}
 	return written
 }
 
-// localTime attaches our monotonic clock to a timestamp that a node wrote, by expressing it relative to the time of the snapshot. Durations
-// that are measured from the result then stay correct if the clock of this machine is set later.
+// localTime returns a timestamp that a node wrote as the same moment, but with a reading of our monotonic clock, which it takes from
+// s.ha.At. Durations that are measured from the result then stay correct if the clock of this machine is set later.
 func (s haSnapshot) localTime(written time.Time) time.Time {
 	if written.IsZero() {
 		return written
@@ -120,13 +120,15 @@ func (s haSnapshot) observeService(tracked *haService, current pve.HAService) {
 	s.countError(tracked, current)
 }
 
-// lostBeforeDisarm reports whether a node was already lost in the previous snapshot, in which HA was still armed. The tracker may not have
-// seen its failovers begin: if that node was the master, the first status of the next master can already be disarmed.
+// lostBeforeDisarm reports whether a node was already dead at the time of the previous snapshot, while HA was still armed. The tracker can
+// miss the start of that node's failovers: if the node was the master, the first status of the next master can already say that HA is
+// disarmed.
 func (s haSnapshot) lostBeforeDisarm(node string) bool {
 	n := s.nodes[node]
 	if s.wasDisarmed || n == nil || n.lostAt.IsZero() {
 		return false
 	}
+	// Proxmox VE considers a node dead when its LRM has written no status for HADeadAfter. s.last is the time of the previous snapshot.
 	deadAt := n.lostAt.Add(pve.HADeadAfter)
 	return deadAt.Before(s.last)
 }
@@ -175,7 +177,8 @@ func (s haSnapshot) isFrozenForRestart(current pve.HAService) bool {
 	return mode == pve.LRMModeRestart || mode == pve.LRMModeShutdown || s.isBack(current.Node)
 }
 
-// isBack reports whether the LRM of a lost node writes its status again. If the manager does not work, it still lists that node as lost.
+// isBack reports whether the LRM of a lost node writes its status again. The state of the node is not enough to tell that, because a
+// manager that does not work still lists the node as lost.
 func (s haSnapshot) isBack(node string) bool {
 	n := s.nodes[node]
 	if n == nil || n.lostAt.IsZero() {
@@ -188,8 +191,8 @@ func (s haSnapshot) isBack(node string) bool {
 	return writtenAfterLoss && isRecent
 }
 
-// newFailover returns a new failover of a service from its current node. before is not nil if that node was itself the target of an
-// unfinished failover. The new failover then keeps the time of the first loss.
+// newFailover returns a new failover of a service from its current node. before is the unfinished failover that had moved the service to
+// that node, or nil. With such an earlier failover, the new one keeps the time at which the first node was lost.
 func (s haSnapshot) newFailover(before *haFailover, current pve.HAService) *haFailover {
 	f := &haFailover{node: current.Node, lostAt: s.ha.At, began: s.ha.At, since: s.ha.At, phaseStartUnseen: !s.begun}
 	f.phase = s.phaseOf(f, current)
@@ -227,7 +230,8 @@ func (s haSnapshot) missedFailover(tracked *haService, current pve.HAService) *h
 		return nil
 	}
 
-	// The service can also have left the node by a migration. The last command of the lost node's LRM for it is then not a start.
+	// The service may have left the node by a migration instead. That is so if its new node was the target of a migration, or if the last
+	// command for it on the lost node was not a successful start.
 	migrated := tracked.target == current.Node || !slices.Contains(s.lrms[tracked.node].Started, current.SID)
 	// While HA was disarmed, a user may have moved the guest. The manager notices that only when HA is armed again.
 	maybeMovedByUser := s.wasDisarmed && tracked.state == pve.HAServiceStarted
@@ -299,16 +303,18 @@ func (s haSnapshot) observeFailover(tracked *haService, current pve.HAService) {
 	}
 }
 
-// countImpliedFence counts the fencing of the lost node of f, unless it has been counted already. It is for a failover that has
-// reached the recovery: that proves the fencing, even if no snapshot has shown the node in the state "fence".
+// countImpliedFence counts the fencing of the lost node of f, unless it has been counted already. It is called when f has reached the phase
+// haRecovery or a later one. That proves the fencing, even if no snapshot has shown the node in the state "fence".
 func (s haSnapshot) countImpliedFence(f *haFailover) {
 	n := s.nodes[f.node]
+	// If fencedAt is at or after the start of this failover, this fencing has been counted already.
 	if n == nil || !n.fencedAt.Before(f.began) {
 		return
 	}
 
 	if f.phaseStartUnseen && f.phase >= haRecovery {
-		// The node was fenced before the tracker started, so an earlier exporter may have counted that.
+		// The node was fenced before the tracker started, so an earlier exporter may have counted that. Mark the fencing as counted without
+		// counting it.
 		n.fencedAt = s.ha.At
 		return
 	}
@@ -365,8 +371,8 @@ func (s haSnapshot) countFailure(f *haFailover) {
 	}
 }
 
-// countError counts a service as failed when it enters the state "error". The manager ignores such a service until a user disables it. The
-// service can count again after it has been stopped or has started.
+// countError counts a service as failed when it enters the state "error". The manager ignores such a service until a user disables it. A
+// further error of the service is counted only after the service has been stopped or has started in between.
 func (s haSnapshot) countError(tracked *haService, current pve.HAService) {
 	switch {
 	case current.State == pve.HAServiceStopped, hasStarted(current):

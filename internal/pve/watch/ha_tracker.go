@@ -34,11 +34,11 @@ type HACounts struct {
 // The manager moves a service away from a lost node only after it has fenced that node. So the new node of the service is enough evidence,
 // and the tracker need not see the states "fence" and "recovery", which can be shorter than the time between two snapshots.
 //
-// A snapshot without quorum, without a master, or with a status of the master older than 120 s is not trusted, and counts nothing. The time
-// limits of failovers do not run while there are no trusted snapshots.
+// A snapshot is trusted if it has quorum, and a status of the master that is at most 120 s old. The tracker counts no events in other
+// snapshots. The time limits of failovers do not run while there are no trusted snapshots.
 //
-// After a restart of the exporter, an event counts only if the tracker has seen the state before it: a fencing that is not confirmed yet, a
-// service on its lost node, a service that is not in the state "error" yet. So no event counts twice.
+// No event may count twice after a restart of the exporter. So an event counts only if this tracker has seen the state before it: the
+// fencing was not confirmed yet, the service was still on its lost node, or the service was not in the state "error" yet.
 //
 // Migrations, relocations, balancing, maintenance, orderly shutdowns and the loss of a node while HA is disarmed are not failovers. A
 // failover that began before HA was disarmed continues.
@@ -56,7 +56,7 @@ type HATracker struct {
 type haNode struct {
 	state    string
 	lostAt   time.Time // the last sign of life of a lost node; zero while the node is online
-	fencedAt time.Time // the snapshot that last showed a confirmed fencing of the node
+	fencedAt time.Time // the time of the snapshot in which a fencing of the node was last confirmed
 }
 
 // An haService is what the tracker remembers of a service from the previous snapshot.
@@ -71,9 +71,9 @@ type haService struct {
 type haFailover struct {
 	node             string    // the node that was lost
 	lostAt           time.Time // the last sign of life of that node
-	began            time.Time // first snapshot of the failover
+	began            time.Time // the time of the first snapshot of the failover
 	phase            haPhase
-	since            time.Time // the first snapshot of the phase, moved forward by each long gap between snapshots
+	since            time.Time // when the phase began, plus each long gap between snapshots, so that gaps do not count
 	phaseStartUnseen bool      // the phase began before the tracker started, so its duration is not known
 	failed           bool      // the failover was counted in HACounts.Failed
 	untimed          bool      // the times are too inexact for HACounts.Durations
@@ -190,6 +190,6 @@ func (t *HATracker) count(s haSnapshot) {
 // addNode starts the counters of a node at 0, so that the first event is an increase.
 func (t *HATracker) addNode(name string) {
 	for _, m := range []map[string]uint64{t.counts.Fences, t.counts.Failovers, t.counts.Failed} {
-		m[name] += 0
+		m[name] += 0 // creates the entry, and keeps an existing count
 	}
 }

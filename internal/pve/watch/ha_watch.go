@@ -64,7 +64,8 @@ func (w *HAWatch) Run(ctx context.Context) {
 	}
 }
 
-// awaitDue waits until the last successful read is haInterval ago. Scrapes read the state too, and each of them postpones the next read.
+// awaitDue waits until haInterval has passed since the last successful read. A scrape can read the state during the wait and so postpone
+// the next read, which is why awaitDue checks again after each sleep.
 func (w *HAWatch) awaitDue(ctx context.Context) error {
 	for {
 		at := w.readAt.Load()

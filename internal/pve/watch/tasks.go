@@ -170,8 +170,8 @@ const clockTolerance = time.Minute
 // EndedTasks finds the tasks that end after the time begun, and returns each of them once, even if the task lists shrink, are rotated or
 // repeat a task. It is not safe for concurrent use.
 //
-// A task that ended in the same second as begun or earlier is left out, because an earlier exporter may have counted it. The exception is a
-// task that Next has seen running.
+// A task that ended before begun, or in the same second, is left out, because an earlier exporter may have counted it. The exception is a
+// task that the method Next has seen running.
 type EndedTasks struct {
 	begun   time.Time // tasks that ended in this second or earlier do not count
 	latest  time.Time // tasks that ended after this time are in the future, and do not count
@@ -189,12 +189,14 @@ func NewEndedTasks(begun time.Time) *EndedTasks {
 // Proxmox VE writes times of the wall clock, which NTP can change by hours or years after a boot. A task that seems to have ended in the
 // future is therefore from before such a change, and does not count.
 func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
-	// Sub uses the monotonic clock, so this expresses begun in the current wall clock, even if that was set in the meantime.
+	// If the wall clock was set since the last call, move e.begun by the same amount. This works because Sub uses the monotonic clock: it
+	// gives the real time between the two moments, which is then counted back from now.
 	e.begun = now.Add(e.begun.Sub(now))
 	e.latest = now.Add(clockTolerance)
 	if yesterday := now.Add(-24 * time.Hour); e.begun.Before(yesterday) {
 		e.begun = yesterday // so that e.counted keeps only the tasks of one day
 	}
+	// Forget the tasks that are too old to be counted again. Truncate is needed because tasks have times in whole seconds.
 	maps.DeleteFunc(e.counted, func(_ string, end time.Time) bool { return !end.After(e.begun.Truncate(time.Second)) })
 
 	for _, task := range tasks {

@@ -91,8 +91,8 @@ func (w *TaskWatch) BackupRuns(ctx context.Context) (BackupRuns, error) {
 	return BackupRuns{}, err
 }
 
-// backupLog returns the command line and the lines about guests from the log of a backup task. It does not keep the whole log, which can be
-// very large because it can list each saved file. The result is empty if Proxmox VE has removed the log.
+// backupLog reads the log of a backup task, and returns only the line with the vzdump command and the lines about guests. It does not keep
+// the whole log, which can be very large because it can list each saved file. The result is empty if Proxmox VE has removed the log.
 func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 	file, err := f.Root.Open(t.logFile())
 	if errors.Is(err, fs.ErrNotExist) {

@@ -45,8 +45,8 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 	}
 	w.shutdowns = known
 
-	// A guest that was stopped by the last shutdown of the node must run again, so forget that stop. Keep a stop by a migration: if the
-	// guest is still on this node, it has moved to another cluster, and its old copy here must stay off.
+	// The last shutdown of the node has stopped its guests, but they are not off on purpose, so forget these stops. The exception is a
+	// migration: if its guest is still on this node, it has moved to another cluster, and the old copy here must stay off.
 	began := shutdownStart(tasks, boot)
 	for id, at := range c.Stopped {
 		duringShutdown := !at.Before(began) && !at.After(boot)
@@ -59,8 +59,8 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 	return final
 }
 
-// addLastTasks records the last start and stop of a guest. It keeps later times from earlier reads, whose tasks may have been rotated out
-// of the lists.
+// addLastTasks records the last start and stop of a guest. If c already has a later time, that time stays, because its task may have been
+// rotated out of the task lists since.
 func (c *TaskCounts) addLastTasks(id string, all pve.GuestTasks) {
 	for _, t := range all {
 		switch {
@@ -75,8 +75,8 @@ func (c *TaskCounts) addLastTasks(id string, all pve.GuestTasks) {
 	}
 }
 
-// forgetDestroyed handles a VMID that was used by a guest that has been destroyed. It removes the start and stop of that guest from c, and
-// returns only the tasks that ended after it was destroyed.
+// forgetDestroyed separates a guest from an earlier, destroyed guest with the same VMID. It removes the start and the stop of the destroyed
+// guest from c, and returns only the tasks that ended after its destruction.
 func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) []pve.GuestTask {
 	var destroyed time.Time
 	for _, t := range tasks {
@@ -99,9 +99,9 @@ func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) []pve.Gue
 // maxShutdownDuration is an upper limit for the time that a node needs to shut down all its guests.
 const maxShutdownDuration = 30 * time.Minute
 
-// shutdownStart estimates when the shutdown of the node before boot began: maxShutdownDuration before the end of the last task before boot.
-// A guest that was stopped earlier is off on purpose until a task starts it, because the start of the cluster after `quorate shutdown`
-// leaves it out.
+// shutdownStart estimates when the node began to shut down before its last boot. It takes the end of the last task before boot, and
+// subtracts maxShutdownDuration. A guest that was stopped earlier than that counts as off on purpose until a task starts it. This agrees
+// with `quorate shutdown`, after which the start of the cluster leaves out the guests that were already off.
 func shutdownStart(tasks []NodeTask, boot time.Time) time.Time {
 	var last time.Time
 	for _, t := range tasks {
@@ -112,9 +112,9 @@ func shutdownStart(tasks []NodeTask, boot time.Time) time.Time {
 	return last.Add(-maxShutdownDuration)
 }
 
-// shutDownByBackup reports whether the last task of a VM is a shutdown by one of the backups, as in mode "stop". certain is false if the
-// answer can still change, because a log is unreadable or its backup still runs. Answers that cannot change are added to known, so that
-// later reads need not open their logs.
+// shutDownByBackup reports whether the last task of a VM is a shutdown that one of the backups has made, which a backup in mode "stop"
+// does. certain is false if the answer can still change, because a log is unreadable or its backup still runs. Answers that cannot change
+// are added to known, so that later reads need not open their logs.
 func (w *TaskWatch) shutDownByBackup(
 	vmid string, all pve.GuestTasks, backups []NodeTask, known map[shutdownDuringBackup]bool,
 ) (byBackup, certain bool) {
@@ -127,8 +127,8 @@ func (w *TaskWatch) shutDownByBackup(
 		key := shutdownDuringBackup{vmid: vmid, end: all[len(all)-1].End, backup: b.UPID}
 		made, final := w.shutdowns[key]
 		if !final {
-			// If the log cannot be read, the shutdown counts as a stop by a user. The alert rule GuestDown still sees that the VM runs
-			// again.
+			// If the log cannot be read, the shutdown counts as a stop by a user. If a backup made it after all, the alert rule GuestDown
+			// still sees that the VM runs again.
 			log, err := w.files.Log(b)
 			made = pve.BackupShutsDown(log, vmid)
 			logIsComplete := err == nil && !b.End.IsZero()

@@ -17,6 +17,7 @@ type FailedStart struct {
 func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 	before := c.FailedStarts
 	c.FailedStarts = map[string]FailedStart{}
+	// isLast reports whether a start that ended at this time is the last start of the guest, and no stop has followed it.
 	isLast := func(id string, end time.Time) bool { return end.Equal(c.Started[id]) && !end.Before(c.Stopped[id]) }
 
 	for id, f := range before {

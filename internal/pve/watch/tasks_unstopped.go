@@ -68,6 +68,7 @@ func (c *TaskCounts) addStatesAtBoot(tasks []NodeTask, last map[string]NodeTask)
 		startedByTask := t.Type.StartsGuest() && t.OK()
 		startedByBackup := started.After(t.End) // a backup in mode "stop" starts the VM again without a task
 		ran := startedByTask || startedByBackup
+		// The guest was interrupted if it was started before the boot, and no shutdown of the node came between that start and the boot.
 		if ran && started.After(c.ShutDown) && started.Before(c.Boot) {
 			c.Interrupted = append(c.Interrupted, id)
 		}
@@ -91,6 +92,7 @@ func isSuccessfulStart(t NodeTask) bool { return t.Type.Effect() == pve.Starts &
 // leavesOff reports whether a guest is certainly off after task t. That is not certain after a rollback, a restore, or a shutdown during a
 // backup, because these can start the guest again without a task.
 func leavesOff(t NodeTask, backups []NodeTask) bool {
+	// Task t began during a backup if that backup had started by then and had not ended yet.
 	duringBackup := slices.ContainsFunc(backups, func(b NodeTask) bool {
 		endedEarlier := !b.End.IsZero() && b.End.Before(t.Start)
 		return !b.Start.After(t.Start) && !endedEarlier

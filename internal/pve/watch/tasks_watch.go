@@ -52,15 +52,16 @@ type TaskCounts struct {
 
 	// Running counts the running tasks that can lock a guest.
 	Running pve.LockingTasks
-	// Restarted has, by guest, the end time of its last start that followed another start without a stop task between them. That shows that
-	// the guest had ended by itself, as in a crash.
+	// Restarted has the guests that were started twice in a row, without a stop task in between. Such a guest had ended by itself, for
+	// example in a crash. The value is the end time of the second start.
 	Restarted map[string]time.Time
 	// Interrupted has the guests that were running when the node failed: they were started before its last boot, and neither a stop task
 	// nor a shutdown of the node followed.
 	Interrupted []string
 	// StoppedBeforeBoot has the guests whose last task has stopped them before the node's last boot.
 	StoppedBeforeBoot []string
-	// Boot is when the node last booted. ShutDown is the end of the last task before that boot which shut down all guests of the node.
+	// Boot is when the node last booted. ShutDown is the end of the last task "stopall" before that boot. Such a task shuts down all guests
+	// of the node.
 	Boot, ShutDown time.Time
 }
 
@@ -213,7 +214,7 @@ func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (f
 
 // count adds a task that has just ended to the counters of c.
 func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
-	if t.Type.MigratesGuest() { // this excludes hamigrate, which only requests the task that migrates the guest
+	if t.Type.MigratesGuest() { // false for hamigrate, which only requests the actual migration task
 		c.Migrations++
 		if !t.OK() {
 			c.MigrationsFail++
