@@ -107,8 +107,9 @@ func Protect[T any](fn func() (T, error)) (v T, err error) {
 	return fn()
 }
 
-// StepDown rounds a time limit down by less than a fifth, so that callers with similar limits get the same value and can share a call.
-// There are four possible results between any duration and its double. A limit below 100 ms is treated as 100 ms.
+// StepDown rounds a time limit down by less than a fifth, so that callers with similar limits get the same value and can share a call. It
+// keeps only the three highest bits of the duration, which leaves four possible results between any duration and its double. A limit below
+// 100 ms is treated as 100 ms.
 func StepDown(d time.Duration) time.Duration {
 	d = max(d, 100*time.Millisecond)
 	step := time.Duration(1) << (bits.Len64(uint64(d)) - 3) // a quarter of the highest power of two in d

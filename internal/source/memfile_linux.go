@@ -29,5 +29,6 @@ func ReplaceMemFile(f *os.File, text []byte) error {
 		return err
 	}
 	defer next.Close()
+	// The name of f contains the number of its descriptor. Dup3 makes that number refer to the new file.
 	return unix.Dup3(int(next.Fd()), int(f.Fd()), unix.O_CLOEXEC)
 }

@@ -33,8 +33,8 @@ type Stats struct {
 
 // NewStats returns the counters of a source that is configured and not yet up. now may be nil.
 //
-// The error counters for timeout, stuck, other and the given reasons exist from the start with the value 0. Otherwise Prometheus would
-// miss the first error: increase() does not count the first value of a new series.
+// The error counters for "timeout", "stuck", "other" and the given reasons exist from the start with the value 0. Otherwise Prometheus
+// would miss the first error, because increase() does not count the first value of a new series.
 func NewStats(name string, now func() time.Time, reasons ...string) *Stats {
 	if now == nil {
 		now = time.Now

@@ -57,7 +57,8 @@ func (s Snapshot) Hosts() map[string]HostAddrs {
 		return nil
 	}
 
-	// Each step overwrites the previous one. OSDs that are down come first, because their addresses can be out of date.
+	// Add the most reliable addresses last, so that they overwrite the others: first the OSDs that are down, whose addresses can be out of
+	// date, then the monitors, and then the OSDs that are up.
 	const down, up = false, true
 	all := map[string]HostAddrs{}
 	s.addOSDs(all, down)
@@ -89,8 +90,8 @@ func (s Snapshot) Listening() (all []netip.AddrPort) {
 			up = append(up, o)
 		}
 	}
-	// In two cases the map shows dead OSDs as up, so no OSD is known to run. If many OSDs are down, Ceph does not mark the last ones down
-	// (mon_osd_min_up_ratio). With the flag nodown, it marks none down.
+	// The map can show dead OSDs as up, so leave out all OSDs in two cases. The first is that half of the OSDs or more are down: Ceph does
+	// not mark the last ones down (mon_osd_min_up_ratio). The second is the flag nodown, with which it marks none down.
 	if 2*len(up) <= len(s.Mon.OSDMap.OSDs) || s.Mon.OSDMap.keepsOSDsUp() {
 		return all
 	}
@@ -100,7 +101,8 @@ func (s Snapshot) Listening() (all []netip.AddrPort) {
 	return all
 }
 
-// addOSDs stores in all the addresses of the OSDs that are up, or of those that are down. For each host, the first OSD in the map wins.
+// addOSDs adds the addresses of OSDs to the map all, by host. The argument up selects the OSDs that are up, or those that are down. If a
+// host has several such OSDs, the first one in the OSD map counts.
 func (s Snapshot) addOSDs(all map[string]HostAddrs, up Flag) {
 	for _, o := range slices.Backward(s.Mon.OSDMap.OSDs) {
 		host := shortName(s.Mon.OSDMap.Metadata[o.ID].Hostname)

@@ -144,7 +144,8 @@ func (c *Client) drop(conn conn, err error) {
 // Ceph returns the state of the cluster. If it returns an error, the Snapshot still has the parts that could be read. The error is
 // ErrNotConfigured if this machine does not use Ceph.
 //
-// Right after the start, Ceph waits for the first attempt to connect. Later it fails at once while there is no connection.
+// Right after the start, the method waits until Run has made its first attempt to connect. After that, it fails at once if there is no
+// connection.
 func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 	select {
 	case <-c.tried:
@@ -176,7 +177,7 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 	}
 
 	mgrCtx := ctx
-	// If the manager hung last time, wait only briefly for it. Otherwise it would delay each scrape.
+	// If the last read of the manager timed out, wait only briefly for this one, so that a hung manager does not delay each scrape.
 	if c.mgrHangs.Load() {
 		var cancel context.CancelFunc
 		mgrCtx, cancel = context.WithTimeout(ctx, hungMgrTimeout)

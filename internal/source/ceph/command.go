@@ -57,8 +57,8 @@ func get[T any](r *reading, c Command) *T {
 	return nil
 }
 
-// nullOrNotFinite matches null, inf and nan, which Ceph writes for a floating-point number that is not finite. It also matches whole JSON
-// strings, so that these words are not found inside a string.
+// nullOrNotFinite matches null, inf and nan, which Ceph writes for a floating-point number that is not finite. It also matches each whole
+// JSON string, which Unmarshal then leaves unchanged. In this way, these words are not replaced inside a string.
 var nullOrNotFinite = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|null|-?(?:inf|nan)\b`)
 
 // Unmarshal decodes JSON that Ceph has written, and ignores unknown fields. A value that is null, not finite or of the wrong type makes a
@@ -69,7 +69,7 @@ func Unmarshal(text []byte, into any) error {
 			if match[0] == '"' {
 				return match
 			}
-			// No Go number can hold 1e999, so decoding it fails. null would be decoded silently as 0 or "".
+			// Replace the value by one that fails to decode: no Go number can hold 1e999. A null would be decoded silently as 0 or "".
 			return []byte("1e999")
 		})
 	}

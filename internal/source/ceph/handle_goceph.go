@@ -41,8 +41,8 @@ func (h *goCephHandle) fsid() (string, error) {
 	return fsid, goCephError(err)
 }
 
-// free shuts the handle down and runs the garbage collector. If the handle never connected, Shutdown of go-ceph does nothing, and only
-// the finalizer of the connection ends its threads.
+// free shuts the handle down and runs the garbage collector. The collection is needed for a handle that never connected: Shutdown of
+// go-ceph then does nothing, and only the finalizer of the connection ends the threads of librados.
 func (h *goCephHandle) free() {
 	h.conn.Shutdown()
 	h.conn = nil

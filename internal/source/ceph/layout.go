@@ -68,7 +68,7 @@ func (s Snapshot) layoutOSDs() (osds []crush.OSD, known bool) {
 			continue // the OSD is not in the CRUSH hierarchy, so it gets no data
 		}
 		usage := usageByID[o.ID]
-		if !(item.Weight + o.Weight + usage.KB + usage.KBUsed).Known() { // the sum is unknown if one of its terms is
+		if !(item.Weight + o.Weight + usage.KB + usage.KBUsed).Known() { // an unknown number is NaN, so it makes the sum unknown
 			return nil, false
 		}
 

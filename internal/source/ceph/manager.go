@@ -160,7 +160,7 @@ func (m *mgrReader) readStatistics(r *reading) (p MgrPart) {
 		p.OSDUsage = df.Nodes
 	}
 
-	// While a pool recovers, its rates change quickly, so no earlier answer is reused.
+	// While a pool recovers, its rates change quickly. So if the last answer showed a recovery, do not reuse it.
 	maxAge := maxIdleAge
 	if last := m.rates.answer; last != nil && slices.ContainsFunc(*last, PoolRates.isRecovering) {
 		maxAge = 0

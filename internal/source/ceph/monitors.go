@@ -215,7 +215,8 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 		return v
 	})
 
-	// When a daemon has started or failed, ask for the epoch of the manager map again at once.
+	// If a daemon has started or failed, the manager map may have changed. Discard the saved answer to `mgr stat`, so that it is sent again
+	// at once.
 	if state := status.mapState(); state != m.state {
 		m.state = state
 		m.mgrStat = settlingAnswer[mgrStat]{}
@@ -282,8 +283,8 @@ type Release struct {
 	Name                string // such as "pacific"
 }
 
-// Release returns the Ceph version of the active manager. The manager comes first, because the metrics of Ceph's Prometheus module depend
-// on its version. If that version is unknown, Release returns the oldest major release of the monitors.
+// Release returns the Ceph version of the active manager. That version is preferred because the metrics of Ceph's Prometheus module depend
+// on it. If that version is unknown, Release returns the oldest major release of the monitors.
 func (p MonPart) Release() (r Release) {
 	var commit string
 	if p.MgrMap != nil {

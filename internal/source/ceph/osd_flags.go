@@ -23,7 +23,8 @@ func (m OSDMap) GroupFlags() (all []cephhealth.GroupFlag) {
 	return slices.Concat(all, m.flagsOfGroups(m.HostFlags, (*Bucket).isIn), m.flagsOfGroups(m.ClassFlags, inClass))
 }
 
-// flagsOfGroups converts flags, which has the flag names of each group, into GroupFlags with the OSDs of the group.
+// flagsOfGroups returns a GroupFlag for each flag of each group. flags has the flag names by group, and isIn says whether an OSD belongs to
+// a group.
 func (m OSDMap) flagsOfGroups(flags map[string][]string, isIn func(osd *Bucket, group string) bool) (all []cephhealth.GroupFlag) {
 	for _, group := range slices.Sorted(maps.Keys(flags)) {
 		var ids []int

@@ -35,8 +35,8 @@ func hasBit(state, bit string) bool { return slices.Contains(strings.Split(state
 type pgStates struct {
 	states map[int64]map[string]int // number of PGs by pool and state
 	listed []pg                     // the PGs that Ceph was asked to list one by one
-	// complete has the pools with PGs that are not in listed. Such PGs are active and clean, so they have all their copies, each in a
-	// different failure domain.
+	// complete has each pool that has at least one PG outside of listed. A PG that is not listed is active and clean, so it has all its
+	// copies, each in a different failure domain.
 	complete map[int64]bool
 }
 
@@ -100,12 +100,14 @@ func selectUnusualPGs(totals PGSummary, m *OSDMap) (usual string, bits []string,
 	inOSDMap := 0
 	for _, p := range m.Pools {
 		inOSDMap += p.PGNum
-		if m.domain(p) == osdDomain { // a host may have several copies of a PG, and only the PG's OSDs show this
+		// In this pool, a host may have several copies of a PG. Only the list of all PGs with their OSDs shows whether it has.
+		if m.domain(p) == osdDomain {
 			return "", nil, false
 		}
 	}
 
 	usualHasAllCopies := hasBit(usual, "active") && hasBit(usual, "clean") && !hasBit(usual, "remapped")
+	// The short rows of all PGs can be fewer bytes than the long rows of only the unusual ones.
 	isFullListSmaller := (total-inUsual)*pgRowSizeRatio > total
 	if !usualHasAllCopies || total != inOSDMap || isFullListSmaller {
 		return "", nil, false
@@ -121,8 +123,9 @@ func selectUnusualPGs(totals PGSummary, m *OSDMap) (usual string, bits []string,
 	return usual, bits, ok
 }
 
-// distinguishingBits returns the state bits with which `pg ls` lists the PGs in states, and no PG in others. These are the bits that
-// occur in states but not in others. ok is false if one of the states has no such bit.
+// distinguishingBits returns a filter for `pg ls` that lists the PGs in states, but no PG in others. The filter consists of the state bits
+// that occur in states and not in others. For example, it is "scrubbing" for the state active+clean+scrubbing if others has active+clean.
+// ok is false if one of the states has no such bit.
 func distinguishingBits(states, others []string) (bits []string, ok bool) {
 	common := strings.Split(strings.Join(others, "+"), "+")
 	common = append(common, "unknown") // `pg ls` cannot select this state
@@ -156,10 +159,10 @@ func (s *pgStates) addUsual(usual string, m *OSDMap) bool {
 	return len(s.states) == len(m.Pools)
 }
 
-// maxInactive is the most inactive PGs that are listed with `pg ls`. With more, the answer would be too large.
+// maxInactive is the highest number of inactive PGs that are listed with `pg ls`. With more, the answer would be too large.
 const maxInactive = 50
 
-// readOldestInactive returns how long the longest inactive PG has been inactive. It returns 0 if all PGs are active, and nil if the time
+// readOldestInactive returns the longest time for which any PG has been inactive. It returns 0 if all PGs are active, and nil if the time
 // cannot be read.
 func readOldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration {
 	var active, inactive []string

@@ -106,9 +106,9 @@ func errorNumber(err error) syscall.Errno {
 
 // Send implements Commander.
 //
-// Commands for the manager are also sent to a monitor, which forwards them. That takes less than 1 ms longer. The direct way,
-// rados_mgr_command, crashes the process if the manager answers after the timeout: librados then writes the answer to memory that is no
-// longer valid (seen with librados 16.2.15).
+// Commands for the manager are also sent to a monitor, which forwards them. That takes less than 1 ms longer. The direct call,
+// rados_mgr_command, is not used because it crashes the process if the manager answers after the timeout: librados then writes the answer
+// to memory that is no longer valid (seen with librados 16.2.15).
 func (r *radosConn) Send(c Command) ([]byte, error) {
 	text, err := json.Marshal(c)
 	if err != nil {

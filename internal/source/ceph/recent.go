@@ -9,8 +9,8 @@ import "time"
 // new answer shows that the monitors have quorum and that the manager does not hang.
 const (
 	// maxSharedAge lets the Prometheus servers of several pagers share an answer. It is below their scrape interval of 15 s, so no server
-	// gets the same answer twice. It is above two thirds of the interval, so three servers cause only one command in each interval,
-	// however their scrapes are spread.
+	// gets the same answer twice. It is above two thirds of that interval. So with three servers, the first scrape of each interval sends
+	// the command and the other two reuse its answer, however the scrapes are spread.
 	maxSharedAge = 12 * time.Second
 	// maxIdleAge is for answers that change seldom or slowly while `status` and `pg stat` stay the same.
 	maxIdleAge = 57 * time.Second
@@ -42,8 +42,8 @@ type settlingAnswer[T any] struct {
 	last    recentAnswer[T]
 }
 
-// get returns the answer to the command. For maxIdleAge after a reset, it reuses an answer only for maxSharedAge. After that, the cluster
-// counts as settled, and get reuses an answer for maxIdleAge.
+// get returns the answer to the command. In about the first minute after a reset (maxIdleAge), it reuses an answer only if that is younger
+// than maxSharedAge. After that, the cluster counts as settled, and an answer may be as old as maxIdleAge.
 func (a *settlingAnswer[T]) get(r *reading, c Command) *T {
 	if a.firstAt.IsZero() {
 		a.firstAt = time.Now()

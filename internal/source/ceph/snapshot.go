@@ -16,7 +16,7 @@ type Snapshot struct {
 // MonPart is the part of a Snapshot that is read from the monitors. A map that could not be read is nil.
 type MonPart struct {
 	Status  Status
-	Cleared map[string]string // the health checks that this Client has seen raised and that have ended, with their severity
+	Cleared map[string]string // the last severity of each health check that was raised earlier and has ended
 	MonMap  *MonMap
 	MgrMap  *MgrMap
 	OSDMap  *OSDMap
@@ -41,7 +41,7 @@ type MgrPart struct {
 	// HostsNeeded has an entry for each host with an OSD that is up. The entry is true if a PG would have fewer copies than min_size
 	// without this host.
 	HostsNeeded map[string]bool
-	// OldestInactive is how long the longest inactive PG has been inactive, or 0 if all are active. It is nil if the time is unknown, for
+	// OldestInactive is the longest time for which any PG has been inactive, or 0 if all are active. It is nil if the time is unknown, for
 	// example because too many PGs are inactive to list them.
 	OldestInactive *time.Duration
 

@@ -78,7 +78,8 @@ func (l *bucketList) validate() error {
 	return nil
 }
 
-// hasCycle reports whether a bucket is below itself. It removes the items from the leaves upwards, which never removes those of a cycle.
+// hasCycle reports whether a bucket is below itself. It repeatedly removes the items that have no children left. The items of a cycle
+// always keep a child, so there is a cycle if a round removes nothing.
 func (l *bucketList) hasCycle() bool {
 	left := map[int][]int{} // the children of each item that is left
 	for _, b := range l.Nodes {

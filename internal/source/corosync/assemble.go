@@ -223,8 +223,9 @@ func (s *Snapshot) readVotes(d daemon, nodes []Member) error {
 	return nil
 }
 
-// countQDevice sets the votes of the quorum device, and adds them to ConfiguredVotes. It takes the first number that is not 0: the one in
-// the configuration, the one that votequorum reports, or the default of corosync-qdevice(8), which is the votes of all nodes minus one.
+// countQDevice sets the votes of the quorum device, and adds them to ConfiguredVotes. It takes the votes from the configuration. If they
+// are 0 there, it takes those that votequorum reports. If these are 0 too, it takes the default of corosync-qdevice(8): the votes of all
+// nodes minus one.
 func (s *Snapshot) countQDevice(self voteInfo) {
 	q := &s.QDevice
 	if !q.Configured {
@@ -255,7 +256,7 @@ var totemKeys = []struct {
 		v.n &= math.MaxUint32
 		t.SinceToken = v.millis()
 	}},
-	// corosync keeps a list of the times when it was not scheduled. Entry 0 is the newest.
+	// corosync keeps a list of the times at which it did not get the CPU for too long. Entry 0 is the newest.
 	{"stats.schedmiss.0.timestamp", func(t *Totem, v value) {
 		if v.kind == number && v.n <= math.MaxInt64 {
 			t.ScheduleMiss = Some(ScheduleMiss{At: time.UnixMilli(int64(v.n))})
@@ -333,7 +334,7 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 			k.set(&l, vals[i])
 		}
 		vals = vals[len(linkKeys):]
-		// If corosync has neither of these two keys, the peer is not configured with this link.
+		// If corosync has neither the key "connected" nor "enabled", the peer is not configured with this link.
 		if l.Connected.Known || l.Enabled.Known {
 			s.Links = append(s.Links, l)
 		}
@@ -341,7 +342,8 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 	return nil
 }
 
-// possibleLinks returns a Link without statistics for each other node and each link number that this node has an address for.
+// possibleLinks returns the links that can exist, without statistics. For each link number on which this node has an address, it returns
+// one Link to each other node.
 func (s *Snapshot) possibleLinks(d daemon, nodes []Member) ([]Link, error) {
 	self := slices.IndexFunc(nodes, func(n Member) bool { return n.ID == s.SelfID })
 	if self < 0 {

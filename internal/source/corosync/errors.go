@@ -37,7 +37,7 @@ var csErrors = map[int]struct {
 	6:  {"CS_ERR_TRY_AGAIN", errStarting},
 	9:  {"CS_ERR_BAD_HANDLE", ErrStopped},
 	11: {"CS_ERR_ACCESS", ErrAccess},
-	12: {"CS_ERR_NOT_EXIST", ErrNoSharedMemory}, // a missing key or node is no error: get and votes check for it first
+	12: {"CS_ERR_NOT_EXIST", ErrNoSharedMemory}, // if it only means a missing key or node, the caller handles it first
 }
 
 // csCheck converts the result of a call of a corosync library into an error, or nil for success.

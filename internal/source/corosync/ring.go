@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Ring is a cheap form of Quorum that can be called each second. In its Snapshot, only the members, the quorum and Totem are current:
-// while the ring does not change, Ring does not read the nodes and links again. Its calls do not count in Status.
+// Ring is a cheap form of the method Quorum that can be called each second. While the ring does not change, it does not read the nodes and
+// links again. So in its Snapshot, only the members, the quorum and Totem are current. Its calls do not count in Status.
 func (c *Client) Ring(ctx context.Context) (Snapshot, error) {
 	return c.ringFlight.Do(ctx, func() (Snapshot, error) {
 		if s, same := c.readSameRing(); same {

@@ -23,8 +23,8 @@ const (
 	// smartctlTimeout is the time after which smartctl is killed. A disk with bad sectors can need 10 s. The kill has no effect while the
 	// kernel waits for the disk, so a smartctl that still runs after twice this time counts as hung.
 	smartctlTimeout = 30 * time.Second
-	// maxReadingAge is the age at which the last reading of all disks is no longer shown. It is long enough for a reading in which 30
-	// disks begin to hang, each for a minute.
+	// maxReadingAge is the age at which the last reading of all disks is no longer shown. It allows for a slow reading in which 30 disks
+	// hang, and each delays it by a minute.
 	maxReadingAge = 40 * time.Minute
 )
 
@@ -86,8 +86,8 @@ func NewDiskReader(smartctl, node string) *DiskReader {
 	return r
 }
 
-// RememberIn makes the reader keep a file for each disk in dir, so that it also finds disks that are missing after a reboot.
-// Call it before Run.
+// RememberIn makes the DiskReader keep a file for each disk in dir, so that it also finds disks that are missing after a reboot. Call it
+// before Run.
 func (r *DiskReader) RememberIn(dir string) { r.inventory.dir = dir }
 
 // Status returns the state of the last reading.
@@ -183,8 +183,8 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 	return disks, errors.Join(denied, useErr, err)
 }
 
-// checkNoDisks is called when smartctl has found no disks. It returns an error if the kernel has some, because the exporter then lacks
-// access to them.
+// checkNoDisks is called when smartctl has found no disks. If the kernel does list disks, the exporter lacks access to them, and
+// checkNoDisks returns an error.
 func (r *DiskReader) checkNoDisks() error {
 	scsi, scsiErr := namesIn(filepath.Join(r.root, "sys/block"), "sd")
 	nvme, nvmeErr := namesIn(filepath.Join(r.root, "sys/class/nvme"), "nvme")

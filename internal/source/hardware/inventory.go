@@ -10,8 +10,8 @@ import (
 // maxSleepingAge is the time for which the last report of a sleeping disk is shown.
 const maxSleepingAge = 24 * time.Hour
 
-// An inventory remembers the disks that the node has had, so that a missing disk can be reported. A permanent disk stays in it until
-// another disk replaces it, or until the user removes its file.
+// An inventory remembers the disks that the node has had, so that a missing disk can be reported. A disk that is marked as permanent stays
+// in it until another disk replaces it, or until the user removes its file.
 type inventory struct {
 	dir     string // the directory with a file for each permanent disk; "" if the inventory is only in memory
 	loaded  bool
@@ -30,8 +30,9 @@ type entry struct {
 	HadHealth    bool      `json:"had_health"`     // the last report had health data
 	Permanent    bool      `json:"permanent"`      // the disk is reported if it is missing, and not forgotten
 	Added        time.Time `json:"added,omitzero"` // when the disk was first seen; zero once it has replaced another disk
-	// WorkedWith is the latest Added time of the disks that were present while this disk was asleep or had no health data. Those disks
-	// have run beside this one, so none of them is its replacement. For a disk with reports, readAt shows the same.
+	// WorkedWith keeps a disk that has run beside this one from counting as its replacement. It is the Added time of the newest disk that
+	// was present while this disk was asleep or had no health data. A disk that gives reports does not need it, because a replacement must
+	// also be newer than readAt.
 	WorkedWith time.Time `json:"worked_with,omitzero"`
 
 	readAt     time.Time // the time of the last report; stored as the modification time of the file
@@ -75,8 +76,8 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 			continue
 		}
 		kept = append(kept, e)
-		// A denied disk that was never read is left out. One that was read before stays in the list, because its alerts would end if it
-		// disappeared.
+		// If the exporter may not open a disk and has never read it, leave it out. If the disk was read before, keep it in the list,
+		// because its alerts would otherwise end.
 		if !e.denied || !e.readAt.IsZero() {
 			disks = append(disks, e.disk())
 		}
@@ -86,7 +87,7 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 }
 
 // dropFutureTimes corrects times that lie in the future, because they were stored while the clock was ahead. With such times, the disk
-// would count as the replacement of any other disk that fails, and no new disk could replace it.
+// would count as the replacement of any other disk that fails. And if it failed itself, no new disk would count as its replacement.
 func (e *entry) dropFutureTimes(now time.Time) {
 	isAhead := func(at time.Time) bool { return at.Round(0).Sub(now) > time.Minute }
 	if isAhead(e.Added) {
@@ -116,7 +117,7 @@ func (inv *inventory) noteSignsOfLife() {
 	}
 }
 
-// certainty ranks a probe by how well it identifies its disk. 0 is the best.
+// certainty ranks a probe by how well it identifies its disk. A lower number is better.
 func (p probe) certainty() int {
 	switch {
 	case p.State == DiskOK:
@@ -222,8 +223,9 @@ func (e *entry) shouldBePermanent() bool {
 	return e.Use != "" || isBuiltIn
 }
 
-// isGoneOnPurpose reports whether a missing disk can be forgotten: it is not permanent, the user has removed its file, or another disk
-// has replaced it. In the last case it clears Added of the new disk, so that one new disk replaces only one missing disk.
+// isGoneOnPurpose reports whether a missing disk can be forgotten: it is not permanent, the user has removed its file, or another disk has
+// replaced it. If it finds a replacement, it also clears the field Added of that new disk, so that the new disk cannot replace a second
+// missing one.
 func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
 	if !e.Permanent || inv.fileWasRemoved(e) {
 		return true

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// allowRemovals lets the inventory forget two kinds of disks when they disappear, if nothing on the node uses them any more. It runs
-// before the inventory is updated, so the entries still have the states of the previous reading.
+// allowRemovals clears the mark Permanent of two kinds of disks, so that the inventory forgets them when they disappear. It does so only if
+// nothing on the node uses the disk any more. It runs before the inventory is updated, so the entries still have the states of the previous
+// reading.
 //
 // The first kind is a USB disk that worked in the previous reading. A USB disk that was already lost stays reported, even if its pool is
 // exported later or the node reboots.
@@ -43,7 +44,7 @@ func (r *DiskReader) isInUse(uses string) bool {
 	})
 }
 
-// isActiveGroup reports whether an LVM group has an active logical volume, or whether that cannot be read.
+// isActiveGroup reports whether an LVM group has an active logical volume. If the volumes cannot be listed, it returns true.
 func (r *DiskReader) isActiveGroup(group string) bool {
 	volumes, err := namesIn(filepath.Join(r.root, "sys/block"), "dm-")
 	return err != nil || slices.ContainsFunc(volumes, func(volume string) bool {
@@ -64,8 +65,8 @@ func (r *DiskReader) controllerOf(device string) string {
 	return ""
 }
 
-// isPassedThrough reports whether the controller with this PCI address is passed through to a VM. After each boot, the node sees the
-// disks of such a controller only until the VM starts.
+// isPassedThrough reports whether the controller with this PCI address is passed through to a VM. The node sees the disks of such a
+// controller after each boot, and loses them when the VM starts.
 func (r *DiskReader) isPassedThrough(controller string) bool {
 	_, err := os.Lstat(filepath.Join(r.root, "sys/bus/pci/drivers/vfio-pci", controller))
 	return controller != "" && err == nil

@@ -43,8 +43,8 @@ func (r Report) Number(path string) (float64, bool) {
 	return n, true
 }
 
-// Unreadable reports whether the report has something at a path that is no valid number. If the report has nothing there, the result is
-// false: the disk just lacks that value.
+// Unreadable reports whether the value at a path exists, but is not a valid number. If the value does not exist, the result is false: the
+// disk just does not have it.
 func (r Report) Unreadable(path string) bool {
 	var v any = map[string]any(r)
 	for key := range strings.SplitSeq(path, ".") {
@@ -107,8 +107,8 @@ func (r Report) Model() string {
 // Attributes returns the attributes of a SATA disk.
 func (r Report) Attributes() []Report { return r.objects("ata_smart_attributes.table") }
 
-// errorName matches the names that smartctl gives to attributes which count errors, and an empty name. The ID of an attribute is not
-// enough, because some SSDs use the same IDs to count reads and writes.
+// errorName matches the name of an attribute that counts errors, as smartctl names it. It also matches an empty name. The ID of an
+// attribute is not enough to recognize an error counter, because some SSDs use the same IDs to count reads and writes.
 var errorName = lazyregexp.New(`(?i)^$|unc|_UE_|err|fail|pending|realloc|retired|bad|crc`)
 
 // severalCounts matches a raw value in which a vendor combines several numbers, such as 0/200.
@@ -123,7 +123,8 @@ const (
 	crcErrors            = 199
 )
 
-// errorCount returns the sum of the attributes with these IDs, as far as the disk has them and they count errors.
+// errorCount returns the sum of the attributes with these IDs. It skips an attribute if the disk lacks it, or if its name shows that it
+// does not count errors.
 //
 // If one of them is unreadable, the whole sum is unknown. A partial sum would rise again at the next complete reading, and that would
 // look like new errors.
@@ -165,8 +166,8 @@ func (r Report) Type() string {
 	return HardDisk
 }
 
-// Failing reports whether the disk says that it is failing. Two critical warnings of an NVMe disk do not count: the one about
-// temperature, and the one about reliability if the rated endurance is used up, because that alone raises it.
+// Failing reports whether the disk says that it is failing. For an NVMe disk, it ignores the critical warning about temperature. It also
+// ignores the warning about reliability if the rated endurance is used up, because the disk raises that warning for this reason alone.
 func (r Report) Failing() (failing, known bool) {
 	passed, known := r.Number("smart_status.passed")
 	if warnings, is := r.Number("nvme_smart_health_information_log.critical_warning"); is {

@@ -34,7 +34,7 @@ var (
 	unsupportedMessage = lazyregexp.New(`(?i)please try adding|requires option|USB bridge|specify device type|unsupported`)
 )
 
-// A smartctlAnswer has the parts of smartctl's output that show whether it could read.
+// A smartctlAnswer has the device list of a scan, and the exit status and messages that show whether smartctl could read a device.
 type smartctlAnswer struct {
 	Devices []scannedDevice
 	Status  struct {
@@ -193,8 +193,8 @@ func (r *DiskReader) isRemote(p probe, bus string) bool {
 	return remoteBus.MatchString(bus) || isNVMeOverFabrics
 }
 
-// isVirtual reports whether a local device without health data is something other than a physical disk: the disk of a VM, an empty USB
-// drive, or a RAID volume. bus is the device's path in /sys.
+// isVirtual is for a local device without health data. It reports whether the device is no physical disk, but the disk of a VM, an empty
+// USB drive, or a RAID volume. bus is the device's path in /sys.
 func (r *DiskReader) isVirtual(p probe, bus string, all []scannedDevice) bool {
 	dir := filepath.Join(r.root, "sys/block", p.Device)
 	if virtualVendor.MatchString(readText(dir, "device/vendor")) {
@@ -203,8 +203,8 @@ func (r *DiskReader) isVirtual(p probe, bus string, all []scannedDevice) bool {
 	if p.usb && readText(dir, "size") == "0" {
 		return true // a card reader, or the virtual drive of a BMC, without a medium
 	}
-	// A volume of a MegaRAID controller answers, but has no health data. It needs none if smartctl lists the controller's physical disks,
-	// which appear as /dev/bus/N for the SCSI host N.
+	// A volume of a MegaRAID controller answers, but has no health data. That is no problem if smartctl can read the physical disks of the
+	// controller instead. It lists those as /dev/bus/N, where N is the number of the SCSI host.
 	host := scsiHost.FindStringSubmatch(bus)
 	return host != nil && p.State == DiskNoData &&
 		slices.ContainsFunc(all, func(d scannedDevice) bool { return d.Name == "/dev/bus/"+host[1] })

@@ -116,8 +116,8 @@ func (f *useFinder) follow(dir string) error {
 	facts := f.reader.udev(readText(dir, "dev"))
 	switch kind := facts["ID_PART_ENTRY_TYPE"]; {
 	case facts["DM_VG_NAME"] != "":
-		// A logical volume. Its content is ignored, because a ZFS pool or boot loader in it can belong to a guest. The group is the
-		// use, unless a device on top of the volume has already added one.
+		// This is a logical volume. Its content is ignored, because a ZFS pool or boot loader in it can belong to a guest. Its LVM group
+		// counts as the use of the disk, unless a device on top of the volume has already added a use.
 		if len(f.uses) == usesBefore {
 			f.uses = append(f.uses, useGroup+facts["DM_VG_NAME"])
 		}
@@ -129,7 +129,8 @@ func (f *useFinder) follow(dir string) error {
 	return err
 }
 
-// nvmePath matches the controller in the name of a multipath NVMe namespace: "c1n" in nvme0c1n1. The block device is called nvme0n1.
+// nvmePath matches the controller part in the name of a multipath NVMe namespace, such as "c1n" in nvme0c1n1. Replacing it by "n" gives the
+// name of the block device, nvme0n1.
 var nvmePath = lazyregexp.New(`c\d+n`)
 
 // blockDevices returns the folders of a disk in /sys/block: one, or one for each namespace of an NVMe controller.

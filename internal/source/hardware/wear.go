@@ -52,16 +52,17 @@ func (r Report) enduranceStatistic() (percent float64, known bool) {
 }
 
 var (
-	// remainingNames are attributes with the remaining percentage. They can be trusted, because smartctl uses these names only for the
-	// models in its database.
+	// remainingNames are attributes with the remaining percentage. These names can be trusted, because smartctl gives them only to the
+	// attributes of disk models that it knows.
 	remainingNames = []string{
 		"SSD_Life_Left", "Perc_Rated_Life_Remain", "Remaining_Lifetime_Perc", "Percent_Lifetime_Remain", "Lifetime_Left",
 		"PCT_Life_Remaining", "Lifetime_Remaining", "Percent_Life_Remaining",
 	}
 	// usedNames are attributes that have the used percentage in the raw value.
 	usedNames = []string{"Percent_Lifetime_Used", "Perc_Rated_Life_Used"}
-	// defaultNames are the names that smartctl gives to the attributes 177 and 233 of any SSD, whatever these count. So they can be
-	// trusted only for some families. For example, Media_Wearout_Indicator counts up or down on SSDs of WD, depending on the firmware.
+	// defaultNames are the names that smartctl gives to the attributes 177 and 233 of any SSD, whatever the SSD counts in them. So these
+	// attributes can be trusted only for some families of disks. For example, Media_Wearout_Indicator counts up or down on SSDs of WD,
+	// depending on the firmware.
 	defaultNames = []string{"Wear_Leveling_Count", "Media_Wearout_Indicator"}
 
 	// countsDown matches the families in which the attributes of defaultNames go from 100 down to 0.

@@ -24,13 +24,13 @@ const (
 const (
 	maxUndecided  = 3  // rounds that try both protocols at the start, before ICMP is chosen
 	retryUDPAfter = 10 // while ICMP is used, UDP is tried again once in this many rounds
-	maxMissed     = 3  // the chooser changes from UDP to ICMP after this many UDP losses in a row and as many ICMP answers
+	maxMissed     = 3  // ICMP replaces UDP after this many UDP losses in a row, if ICMP got this many answers meanwhile
 )
 
 // A chooser chooses whether a peer link is measured with UDP or with ICMP.
 //
-// The protocol is chosen before each round, and only the packet of that protocol counts as answered or lost. Choosing after the round
-// whichever protocol was answered would hide packet loss. A packet of the other protocol only influences the choice for later rounds.
+// The protocol is chosen before each round, and only the packet of that protocol counts as answered or lost. If an answer to either
+// protocol counted, packet loss would be hidden. A packet of the other protocol only influences the choice for later rounds.
 type chooser struct {
 	protocol protocol
 	rounds   int // the number of rounds since this protocol was chosen
@@ -38,7 +38,7 @@ type chooser struct {
 	hasKey    bool // there is a key for UDP probes; without it, only ICMP is possible
 	icmpWorks bool // ICMP was answered at least once, so a missing answer means loss and not a firewall
 
-	missed, icmpAnswers int // UDP packets missed in a row, and ICMP answers since the first of these losses
+	missed, icmpAnswers int // the UDP probes lost in a row, and the ICMP answers since the first of them
 }
 
 func newChooser(hasKey bool) *chooser {

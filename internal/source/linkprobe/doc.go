@@ -7,8 +7,8 @@
 //	                       └─ responder for each own ring address
 //
 // A peer is another node of the cluster. A peer link is the connection to one peer on one corosync link. A round is the probes of one
-// interval on a peer link. Loss is only counted with a protocol that was chosen before the round, and that the peer has answered
-// before. So a firewall does not look like packet loss.
+// interval on a peer link. Each round counts loss for one protocol only, which is chosen before the round. The peer must have answered that
+// protocol at least once, so that a firewall does not look like packet loss.
 //
 // A ReachProber is independent of the Prober. It takes the paths to the peers on the networks of Ceph, and reports for each path
 // whether small packets and full-size packets, which have the size of the MTU, are answered.

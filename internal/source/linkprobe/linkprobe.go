@@ -179,8 +179,8 @@ func newProblems(log *slog.Logger, stats *source.Stats) *problems {
 	return &problems{log: log, stats: stats, current: map[problem]string{}}
 }
 
-// set records the latest result of an operation: an error, or nil if it works. It logs an error unless the same operation already fails
-// with the same text, and it logs the recovery once the operation works for everyone.
+// set records the latest result of an operation: an error, or nil if it works. It logs an error, unless the same operation already fails
+// with the same text. It logs the recovery only when the operation works again for all peer links and responders.
 func (p *problems) set(what, who string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

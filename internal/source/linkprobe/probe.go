@@ -108,7 +108,7 @@ func (p *pinger) match(d datagram, sent time.Time) (time.Duration, bool) {
 // roundTrip returns the round-trip time without the time that the two processes waited for the CPU. read is when this process read the
 // reply, received is the kernel's timestamp of the reply, and hold is how long the peer's process had the request.
 //
-// received comes from the wall clock, which can jump. So it is used only if it lies between sent and read.
+// The argument received comes from the wall clock, which can jump. So it is used only if it lies between sent and read.
 func roundTrip(sent, read, received time.Time, hold time.Duration) time.Duration {
 	rtt := read.Sub(sent)
 	if kernel := received.Sub(sent); !received.IsZero() && kernel > 0 && kernel < rtt {

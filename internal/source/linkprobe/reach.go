@@ -49,14 +49,15 @@ const (
 	roundsUntilUnreachable = 3
 	// roundsUntilOnlySmall is how many rounds in a row must have the result OnlySmall before a path gets that state.
 	roundsUntilOnlySmall = 5
-	// onlyTCPPauseFactor multiplies the interval while a path has the state OnlyTCP, because each round then connects to a Ceph daemon.
+	// onlyTCPPauseFactor makes the rounds this many times rarer while a path has the state OnlyTCP, because each of them then opens a
+	// connection to a Ceph daemon.
 	onlyTCPPauseFactor = 10
 )
 
 // A ReachProber finds out which peers answer on the networks of Ceph, and to which packets. It is safe for concurrent use.
 //
 // It uses ICMP, because the kernel of a peer answers ICMP in full size, and even while no exporter runs there. If ICMP gets no answer, it
-// connects to the TCP port of a Ceph daemon. That separates a firewall which blocks only ICMP from one which blocks Ceph too.
+// connects to the TCP port of a Ceph daemon. That shows whether a firewall blocks only ICMP, or Ceph too.
 type ReachProber struct {
 	Interval time.Duration // between two probes of a path, and the time limit of each
 	// RawICMP opens a raw ICMP socket, like Config.RawICMP.
@@ -155,7 +156,7 @@ func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 }
 
 // round tries three probes in turn, and stops at the first that is answered: a full-size ICMP packet, a small one, and a TCP connection.
-// known is false if an error of this machine leaves the result open.
+// known is false if the result says nothing about the peer, because this machine had an error.
 func (p *ReachProber) round(ctx context.Context, path Path, icmp *connection, codec *paddedCodec) (reach Reach, known bool) {
 	codec.full = true
 	large := icmp.probe(ctx, p.Interval)
@@ -216,14 +217,15 @@ func (s *reachState) update(now Reach, known bool) (counted Losses) {
 	switch {
 	case now == FullSize:
 		counted.Sent = 1
+		// Count the probes of the gap as sent and lost, but only if the gap was too short to change the state.
 		if s.known && s.reach == FullSize && s.missed < roundsUntilOnlySmall {
 			counted.Sent += uint64(s.missed)
 			counted.Lost = uint64(s.missed)
 		}
 		s.missed = 0
 	case now == OnlySmall && s.rounds < roundsUntilOnlySmall, s.rounds < roundsUntilUnreachable:
-		// There are too few rounds with this result to change the state. But a peer that answers in any way is not unreachable, so
-		// that state becomes unknown at once.
+		// There are too few rounds with this result to change the state. But if the state is Unreachable and the peer has answered in any
+		// way, that state is wrong, so it becomes unknown at once.
 		if s.reach == Unreachable && now != Unreachable {
 			s.known = false
 		}
@@ -279,7 +281,8 @@ func (p *paddedPinger) probe(ctx context.Context, timeout time.Duration) result 
 	if err != nil {
 		return result{err: err}
 	}
-	// An IPv6 socket keeps its removed route after the interface was down. The error makes the caller open a new socket.
+	// After its interface was down, an IPv6 socket still uses the route that the kernel has removed. Return an error, so that the caller
+	// opens a new socket.
 	if mtu <= deadRouteMTU {
 		return result{err: errors.New("the route of the socket was removed")}
 	}

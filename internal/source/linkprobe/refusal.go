@@ -21,8 +21,8 @@ type refusal struct {
 	byFirewall bool      // a firewall sends the resets; this stays set when Ceph then marks the daemon down
 }
 
-// interpret translates the result of a round for reachState.update. onlyReset becomes Unreachable if a firewall is known to send the
-// resets, and unknown otherwise. Other results are returned unchanged, and end the series.
+// interpret translates the result of a round for reachState.update. The result onlyReset becomes Unreachable if a firewall is known to send
+// the resets, and becomes unknown otherwise. Other results are returned unchanged, and end the series.
 func (r *refusal) interpret(result Reach, known bool, now time.Time) (Reach, bool) {
 	switch result {
 	case onlyReset:
@@ -44,6 +44,7 @@ func (p *ReachProber) NoteListening(ctx context.Context, daemons []netip.AddrPor
 	for _, r := range p.refusedPaths(now) {
 		if slices.Contains(daemons, r.Daemon) && p.localDaemonsListen(ctx, r.Local, daemons) {
 			p.mu.Lock()
+			// The series of resets may have ended while the lock was not held.
 			r.refusal.byFirewall = !r.refusal.since.IsZero()
 			p.mu.Unlock()
 		}
@@ -62,9 +63,9 @@ func (p *ReachProber) refusedPaths(now time.Time) (all []*reachPath) {
 	return all
 }
 
-// localDaemonsListen reports whether each of the daemons at this node's address local accepts a connection. No firewall is in the way
-// there, so this tests whether Ceph's list of running daemons can be trusted. The list can be wrong: if all OSDs end together, none is
-// left to report the others, and they stay up in the OSD map for 15 minutes.
+// localDaemonsListen tests whether Ceph's list of running daemons can be trusted. It connects to those of the daemons that are on this
+// node, at the address local, and reports whether all of them accept. No firewall is in the way of these connections. The list can be
+// wrong: if all OSDs end together, none is left to report the others, and they stay up in the OSD map for 15 minutes.
 func (p *ReachProber) localDaemonsListen(ctx context.Context, local netip.Addr, daemons []netip.AddrPort) bool {
 	dialer := net.Dialer{Timeout: p.Interval}
 	for _, daemon := range daemons {

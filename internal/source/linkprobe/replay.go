@@ -17,8 +17,9 @@ const (
 	maxSenders = 16
 )
 
-// senders has the sockets of one peer, by their nonce. Each socket has its own rate limit, and each packet is answered only once. This
-// keeps replayed packets from using up the limit for the real ones, which would look like packet loss to the peer.
+// senders has the sockets of one peer, by their nonce. Each socket has its own rate limit, and each packet is answered only once. Otherwise
+// someone who replays recorded packets could use up the limit. The real probes would then get no reply, and the peer would count them as
+// lost.
 type senders map[uint64]*sender
 
 type sender struct {
@@ -62,6 +63,7 @@ func (all senders) removeOldest() {
 // behind the newest counts as already seen.
 func (s *sender) isNew(seq uint64) bool {
 	if s.seen == 0 || seq > s.last {
+		// Shift the bits so that bit 0 stands for seq, and set that bit.
 		s.seen = s.seen<<(seq-s.last) | 1
 		s.last = seq
 		return true

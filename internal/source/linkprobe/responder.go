@@ -64,6 +64,7 @@ func (r *responder) serve(ctx context.Context) error {
 		return err
 	}
 	defer s.close()
+	// Close the socket when ctx ends, which ends the blocked read below.
 	defer context.AfterFunc(ctx, s.close)()
 	r.report(nil)
 

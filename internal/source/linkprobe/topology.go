@@ -31,8 +31,8 @@ type Topology struct {
 	Unresolved []string
 }
 
-// BuildTopology returns the Topology for the nodes of corosync.conf. local has the addresses of this machine: the node with one of these
-// as a ring address is this node.
+// BuildTopology returns the Topology for the nodes of corosync.conf. local has the addresses of this machine. The node that has one of them
+// as a ring address is taken as this node.
 func BuildTopology(ctx context.Context, nodes []corosync.ConfNode, local []netip.Addr, lookup func(ctx context.Context, host string) ([]netip.Addr, error)) (Topology, error) {
 	var t Topology
 	self := ""

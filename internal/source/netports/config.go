@@ -115,8 +115,8 @@ func (e *entry) set(key string, values []string) {
 
 var portName = regexp.MustCompile(`^[\w.-]+$`)
 
-// portNames returns the plain interface names in a list of ports. It leaves out keywords and patterns, because a pattern that matches no
-// interface is no missing port.
+// portNames returns the plain interface names in a list of ports. It leaves out keywords and patterns. If a pattern matches no interface,
+// that does not mean that a port is missing.
 func portNames(words []string) (names []string) {
 	for i, word := range words {
 		isPattern := i > 0 && slices.Contains([]string{"regex", "glob"}, words[i-1])
@@ -178,8 +178,8 @@ func (c config) ports(name string) (all []Missing) {
 	return all
 }
 
-// interfaceFor returns the interface that is configured to get an address in a network at boot, and that address. The name is "" if there
-// is no such interface.
+// interfaceFor looks for the interface that should get an address in the network u at boot. It returns the name of that interface, and the
+// address. The name is "" if there is no such interface.
 func (c config) interfaceFor(u Use) (string, netip.Addr) {
 	for _, name := range c.startedAtBoot() {
 		if i := slices.IndexFunc(c[name].addresses, u.contains); i >= 0 {

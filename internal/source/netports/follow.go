@@ -109,7 +109,7 @@ func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 	p.join(w.addMissing(bridge))
 
 	switch {
-	case p.works || p.faults != nil || p.unknown != "":
+	case p.works || p.faults != nil || p.unknown != "": // a port was found or is configured, so p is complete
 	case hasVirtual:
 		p.unknown = Virtual
 	default:
@@ -203,8 +203,8 @@ func (w *walk) bondFault(name, bond string) string {
 	return ""
 }
 
-// hasLACPPartner reports whether a switch answers LACP on a port, or whether that is unknown. A port that has a partner but is outside
-// the active aggregator is no fault: it leads to a second switch, and is a standby on purpose.
+// hasLACPPartner reports whether a switch answers LACP on a port. If that is unknown, it returns true. A port with such a partner may be
+// outside the active aggregator without a fault: it then leads to a second switch, and is a standby on purpose.
 func (w *walk) hasLACPPartner(name string) bool {
 	const defaulted = 0x40 // LACP_STATE_DEFAULTED: the port has received nothing
 	state := w.number(name, "bonding_slave/ad_actor_oper_port_state")

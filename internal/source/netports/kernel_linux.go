@@ -28,7 +28,7 @@ func (w *walk) attributes(device string, names ...string) attributes {
 	}
 }
 
-// kernelAddresses returns the addresses of all interfaces with one netlink request. Package net would repeat the full list for each
+// kernelAddresses returns the addresses of all interfaces with one netlink request. Package net would request the full list once for each
 // interface, which is slow on a node with an interface for each guest.
 func kernelAddresses() (all []Address, err error) {
 	answer, err := syscall.NetlinkRIB(syscall.RTM_GETADDR, syscall.AF_UNSPEC)

@@ -62,8 +62,8 @@ func NewClient() *Client {
 // Query reads the state of the VM whose monitor is at path. urgent means that the VM migrates: then Query waits longer
 // for the greeting.
 //
-// Once Query has sent a command, it waits for the reply even if ctx has ended. If it left early, QEMU would send the reply to the next
-// client, and that would make a command of Proxmox VE fail.
+// Once Query has sent a command, it waits for the reply even if ctx has ended. If it disconnected earlier, QEMU would send the reply to the
+// next client, and that would make a command of Proxmox VE fail.
 func (c *Client) Query(ctx context.Context, path string, urgent bool) (Sample, error) {
 	socket, err := os.Stat(path)
 	if err != nil {

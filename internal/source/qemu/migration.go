@@ -22,7 +22,7 @@ type Sample struct {
 //
 // A field that QEMU did not send, or sent with an unreadable value, is nil. Inside RAM, an unreadable number is -1.
 //
-// Status hides the field of the same name in go-qemu, whose type cannot decode the statuses of newer QEMU versions.
+// The field Status hides the field of that name in raw.MigrationInfo, because go-qemu cannot decode the statuses of newer QEMU versions.
 type Migration struct {
 	raw.MigrationInfo
 	Status    string `json:"status"`
@@ -143,8 +143,9 @@ func (p *passes) update(m Migration) {
 	p.before = before
 }
 
-// convergenceMargin makes a migration count as converging only if it gains at least 10 %: a pass over the previous pass, or the
-// throughput over the dirty rate. In a migration that never ends, these values are equal to within a few percent.
+// convergenceMargin is the margin of the two tests for convergence. A pass must be at least 10 % smaller than the previous pass, or the
+// dirty rate must be at least 10 % below the throughput. The margin is needed because these values are equal to within a few percent in a
+// migration that never ends.
 const convergenceMargin = 0.9
 
 // converging reports whether the migration will end: the guest changes its memory more slowly than QEMU sends it, or this pass started
@@ -156,6 +157,7 @@ func (p *passes) converging(m Migration) pve.Bool {
 	if m.RAM == nil || m.RAM.DirtySyncCount < 2 {
 		return pve.Bool{}
 	}
+	// The constant unknown is -1, so it is the minimum if one of the three numbers is unknown.
 	if min(m.RAM.DirtyPagesRate, m.RAM.PageSize, p.left) == unknown || m.RAM.Mbps == unknown {
 		return pve.Bool{}
 	}

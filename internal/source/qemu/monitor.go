@@ -14,7 +14,8 @@ import (
 
 // A monitor is one connection to a QEMU monitor.
 //
-// It replaces SocketMonitor of go-qemu, which has no time limits, and would accept the reply to an earlier client that has left.
+// SocketMonitor of go-qemu is not used, because it has no time limits. It would also accept a reply that is meant for an earlier client,
+// which QEMU sends if that client has disconnected too soon.
 type monitor struct {
 	conn     *net.UnixConn
 	answers  *json.Decoder
@@ -50,8 +51,8 @@ func (m *monitor) receive() (message, error) {
 // waitForGreeting waits for QEMU's greeting, which shows that the monitor now serves this connection. Nothing may be sent earlier,
 // because QEMU would execute it later even if this client has left by then.
 //
-// Normally the wait ends after limit: leaving before the greeting does no harm. But QEMU 7.2 can crash if a client leaves while QEMU is
-// starting. So if startupEnd is later than limit, the wait lasts until startupEnd.
+// Normally the wait ends after limit, because it does no harm to disconnect before the greeting. But QEMU 7.2 can crash if a client
+// disconnects while QEMU is starting. So the wait lasts at least until startupEnd, the time by which QEMU should have started.
 func (m *monitor) waitForGreeting(ctx context.Context, limit time.Duration, startupEnd time.Time) error {
 	// After limit, the deadline is set to startupEnd. If that is in the past, the read fails at once.
 	deadlineSet := make(chan struct{})

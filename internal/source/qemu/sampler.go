@@ -48,17 +48,17 @@ type SamplerConfig struct {
 const RestInterval = 15 * time.Second
 
 const (
-	// taskSamplingTime is how long a VM is sampled often only because it has a migration task. The time is limited, because a task can
-	// copy local disks for hours before QEMU begins to migrate.
+	// taskSamplingTime is how long after the start of its migration task a VM is sampled often, even if QEMU shows no migration yet. The
+	// time is limited, because a task can copy local disks for hours before QEMU begins to migrate.
 	taskSamplingTime = 10 * time.Minute
 	// requestTimeout is the time after which a request is counted as a timeout. The request itself continues, because the Client must
 	// wait for the reply.
 	requestTimeout = 6 * time.Second
 	// firstRetry is the first delay before another attempt on a socket that nothing listens on. It is short, because a starting QEMU
-	// creates its socket before it listens, and a fast migration to it ends a tenth of a second later. The delay doubles up to Idle,
-	// because the socket can also be left over from a crash.
+	// creates its socket before it listens, and a fast migration to that QEMU can be over a tenth of a second later. The delay doubles with
+	// each attempt, up to SamplerConfig.Idle, because the socket can also be left over from a crash.
 	firstRetry = 20 * time.Millisecond
-	// After two timeouts in a row, a VM gets no request for backOff. Each further timeout doubles this time, up to maxBackOff.
+	// backOff is how long a VM gets no request after two timeouts in a row. Each further timeout doubles this time, up to maxBackOff.
 	backOff    = 30 * time.Second
 	maxBackOff = 5 * time.Minute
 )
@@ -93,11 +93,11 @@ type vm struct {
 	busySince   time.Time     // since when each request has found the listen queue full; zero if the last one did not
 }
 
-// noteBusy notes that the listen queue of the monitor was full. If the queue stays full for requestTimeout, the VM counts as silent, as
-// after a timeout.
+// noteBusy notes that the listen queue of the monitor was full. If the queue stays full for requestTimeout, the VM counts as silent, just
+// as if a request had timed out.
 //
-// This detects a hung QEMU that no request times out on: the connections of Proxmox VE stay in the queue of a hung QEMU, and can fill it
-// between two samples. Each request then fails at once.
+// This is needed because a hung QEMU does not always cause a timeout. The connections of Proxmox VE stay in its listen queue, and can fill
+// that queue between two samples. Each of our requests then fails at once.
 func (vm *vm) noteBusy() {
 	if vm.busySince.IsZero() {
 		vm.busySince = time.Now()
@@ -150,8 +150,8 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	return v, s.listErr
 }
 
-// Status returns the state of the source "qmp". It is down if the sockets cannot be listed, or if some VM fails and no VM has answered
-// its last request. So one hung VM among working ones does not make the source down.
+// Status returns the state of the source "qmp". It is down if the sockets cannot be listed. It is also down if the last request to some VM
+// has failed, unless another VM has answered its last request. So one hung VM among working ones does not make the source down.
 func (s *Sampler) Status() source.Status {
 	st := s.stats.Status()
 	s.mu.Lock()
@@ -324,8 +324,8 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 		s.tracker.Silent(vmid)
 	}
 
-	// If a task has ended during this sample, the sample is too old to judge it. The task has woken the VM, so the next sample follows at
-	// once and counts it.
+	// Count the ended tasks, unless one has ended while this sample was taken. The sample may then not show the result of that task. The
+	// end of the task has made the next sample due at once, and that one counts the tasks.
 	if len(vm.endedTasks) == endedBefore {
 		s.countTasks(vm)
 	}
@@ -382,8 +382,8 @@ func (s *Sampler) recordRequest(vm *vm, path string, err error, took time.Durati
 	}
 }
 
-// noteTimeout marks a VM as silent, and backs off after repeated timeouts. It never backs off from a migrating VM, for which urgent is
-// true. The caller holds s.mu.
+// noteTimeout marks a VM as silent, and backs off after repeated timeouts. urgent is true for a migrating VM, from which it never backs
+// off. The caller holds s.mu.
 func (s *Sampler) noteTimeout(vm *vm, path string, urgent bool) {
 	vm.answered, vm.failing = false, true
 	if vm.silentSince.IsZero() {

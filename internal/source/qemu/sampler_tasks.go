@@ -9,10 +9,10 @@ import (
 
 // followTasks reads the migration tasks whenever the task lists of Proxmox VE change, until ctx ends.
 //
-// The lists show the start of a migration early enough, and its end late enough. Each migration of a VM is a task qmigrate, even if it is
-// started by HA, in bulk or to another cluster. Proxmox VE rewrites the list "active" right after it has forked the task, before the task
-// starts QEMU on the target. It lists the end only after the process of the task has exited, so the task's log is complete by then
-// (active_workers in PVE::RESTEnvironment).
+// The lists show each migration of a VM as a task qmigrate, even if it is started by HA, in bulk or to another cluster. They show its start
+// before QEMU begins to migrate: Proxmox VE rewrites the list "active" right after it has forked the task, before the task starts QEMU on
+// the target. They show its end only after the process of the task has exited, so the task's log is complete by then (active_workers in
+// PVE::RESTEnvironment).
 func (s *Sampler) followTasks(ctx context.Context) {
 	watcher := dirWatcher{
 		dir:        s.TaskDir,
@@ -56,8 +56,8 @@ func (s *Sampler) readTasks(watched bool) error {
 	return err
 }
 
-// setAnnounced sets whether new migration tasks are noticed at once. When that ends, it wakes all VMs: a resting VM could otherwise
-// migrate unnoticed before its next sample. The caller holds s.mu.
+// setAnnounced sets whether new migration tasks are noticed at once. If they were and are not any more, it makes a sample of each VM due. A
+// resting VM could otherwise migrate unnoticed before its next sample. The caller holds s.mu.
 func (s *Sampler) setAnnounced(announced bool) {
 	if s.announced && !announced {
 		for _, vm := range s.vms {

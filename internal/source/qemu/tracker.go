@@ -15,8 +15,8 @@ const (
 	maxSilence = 10 * time.Second
 	// newProcessTime is how long a new QEMU process is sampled often, because it may be the target of a migration.
 	newProcessTime = 3 * time.Second
-	// maxSampleGap limits estimates. If the state changes between two samples at most this far apart, the change is assumed to be in the
-	// middle between them.
+	// maxSampleGap is the longest gap between two samples from which the time of a change is estimated. The change is assumed to be in the
+	// middle of the gap.
 	maxSampleGap = time.Second
 )
 
@@ -26,8 +26,8 @@ const (
 // On a node of Proxmox VE, each outgoing migration has one task. The migration is counted when this task has ended, and the samples only
 // add numbers such as the duration.
 //
-// Without tasks, the migration is counted when QEMU reports its result. But the result in the first sample of a QEMU process that is
-// older than the Tracker is ignored, because that migration may have ended long ago.
+// Without tasks, the migration is counted when QEMU reports its result. There is one exception: if a QEMU process is older than the
+// Tracker, a result in its first sample is ignored, because that migration may have ended long ago.
 type Tracker struct {
 	countsTasks bool // outgoing migrations are counted in TaskEnded, and not from the results of QEMU
 	began       time.Time
@@ -35,7 +35,7 @@ type Tracker struct {
 	finished    map[int]*outgoing // the last outgoing migration of each VM, kept until its task has ended
 	stopped     map[int]time.Time // when a guest stopped running here, because it migrated
 	resumed     map[int]time.Time // when a guest started to run here after its migration
-	movedPaused map[int]time.Time // when a guest left this node that was already paused before its migration
+	movedPaused map[int]time.Time // when a guest left this node, if it was already paused before its migration
 	pauses      []recentPause
 	counts      Counts
 	// ended is called for each counted migration. numbers are key-value pairs for the log, such as the duration.
@@ -47,7 +47,7 @@ type Tracker struct {
 type recentPause struct {
 	vmid   int
 	length time.Duration
-	at     time.Time // the time of the first call of Advance after the pause; the entry expires from then
+	at     time.Time // set by the first call of Advance after the pause; the age of the entry counts from here
 }
 
 // A process is the state of one QEMU process. A VM gets a new process when it starts or migrates to this node.

@@ -71,7 +71,8 @@ func (t *Tracker) updateRunningMigration(p *process, s Sample) {
 	m.postcopy = m.postcopy || s.Migration.isPostcopy()
 	if s.Migration.TotalTime != nil {
 		start := s.At.Add(-s.Migration.total())
-		if m.start.IsZero() || start.Before(m.start) { // a late reply shifts the estimate later, so the earliest one is the best
+		// If a reply is delayed, the start that is calculated from it is too late. So the earliest estimate is the best.
+		if m.start.IsZero() || start.Before(m.start) {
 			m.start = start
 		}
 	}
@@ -91,7 +92,8 @@ func (t *Tracker) updateRunningMigration(p *process, s Sample) {
 func (t *Tracker) endMigration(p *process, s Sample) {
 	reply, m := s.Migration, p.source.current
 	if m == nil {
-		// QEMU also reports the result of a snapshot with memory here. Such a result has no duration, or no error description.
+		// query-migrate also reports the result of a snapshot with memory, which is no migration. A completed snapshot has no duration, and
+		// a failed one has no error description.
 		isCompletedSnapshot := reply.Status == statusCompleted && reply.total() == 0
 		isFailedSnapshot := reply.Status == statusFailed && reply.ErrorDesc == ""
 		mayPredateTracker := p.isFirstSample && !p.isNew
@@ -127,8 +129,8 @@ func (t *Tracker) endMigrationWithoutResult(p *process) {
 // noteSourceStop notes when the guest stopped running on this node. QEMU does not report that time, but the guest is paused for the
 // downtime at the end of the migration. So the time is the end of the migration minus the downtime.
 //
-// That is wrong for postcopy, which pauses the guest earlier. In this case, or if the numbers are missing, the time is estimated from the
-// samples.
+// This calculation is wrong for postcopy, which pauses the guest earlier. For postcopy, or if QEMU's numbers are missing, the time is
+// estimated from the samples.
 func (t *Tracker) noteSourceStop(p *process, m *outgoing) {
 	if !m.guestRan {
 		t.movedPaused[p.vmid] = p.last.At
@@ -166,6 +168,7 @@ func (t *Tracker) TaskEnded(task Task, here bool) {
 		}
 		m = &outgoing{vmid: task.VMID}
 	}
+	// If no sample has shown the completion, QEMU's downtime was not read, so take it from the task log.
 	if m.result != Completed && task.Downtime != nil {
 		m.last.Downtime = new(task.Downtime.Milliseconds())
 	}

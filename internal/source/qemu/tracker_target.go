@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// targetState is the state of a migration to this node. The VM passes the states inmigrate, paused and running. With
-// postcopy, the guest runs before all of its memory has arrived.
+// targetState is the state of a migration to this node. The VM goes through the states inmigrate, paused and running. With postcopy, the
+// guest runs before all of its memory has arrived.
 type targetState struct {
 	begun     bool   // the process is, or was, the target of a migration
 	result    string // "" until the migration has been counted
@@ -34,6 +34,7 @@ func (t *Tracker) updateTarget(p *process, s Sample) {
 	if s.VMState == stateInmigrate {
 		m.begun, m.lastInmigrate = true, s.At
 	}
+	// The status "completed" without numbers shows that this process was the target of a migration; see sourcePhase.
 	if p.isNew && status == statusCompleted && s.Migration.sourcePhase() == phaseIdle {
 		m.begun = true // no sample saw the state inmigrate: the transfer ended before the first sample, or during it
 	}
@@ -96,8 +97,8 @@ func (t *Tracker) noteResume(p *process, s Sample) {
 	}
 	t.resumed[p.vmid] = resumedAt
 
-	// View.LongestPause gets only the certain part of the pause: from the first to the last sample with a paused guest. A pause of
-	// maxPaused or more is left out, because then something other than the migration has resumed the guest.
+	// View.LongestPause gets only the part of the pause that was observed: from the first to the last sample with a paused guest. A pause
+	// of maxPaused or more is left out, because a guest that waits this long was not resumed by the migration, but by something else.
 	if certain := m.lastPaused.Sub(p.pausedSince); p.paused && certain < maxPaused {
 		t.pauses = append(t.pauses, recentPause{vmid: p.vmid, length: certain})
 	}

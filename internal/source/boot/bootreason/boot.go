@@ -57,8 +57,8 @@ const (
 	maxLinkLossToQuorumLoss = 40 * time.Second
 )
 
-// isRuledOutAsCause reports whether the HA watchdog reset the node, and the journal shows that something other than the fault s led to
-// this reset.
+// isRuledOutAsCause reports whether the fault s cannot be the cause of the reboot, because the journal shows another cause. It judges only
+// resets by the HA watchdog, and returns false for any other reason.
 func (r Reason) isRuledOutAsCause(s Sign) bool {
 	if r.Code != Watchdog {
 		return false
@@ -66,6 +66,7 @@ func (r Reason) isRuledOutAsCause(s Sign) bool {
 
 	quorum, lostQuorum := r.findSign("quorum_lost")
 	lostAt := quorum.Entry.Uptime
+	// A loss of quorum explains the reset only if the reset followed within maxQuorumLossToFence.
 	if !lostQuorum || r.Evidence.Uptime-lostAt > maxQuorumLossToFence {
 		// No loss of quorum led to the reset. If an HA daemon died, its death explains the reset, and a network fault does not.
 		_, haDaemonDied := r.findSign("ha_daemon_died")

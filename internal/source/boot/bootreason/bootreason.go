@@ -51,7 +51,8 @@ const EndEntries = 3000
 // after that.
 const resetWindow = 30 * time.Second
 
-// firmwareRecords is in the kernel's line that precedes the hardware errors which the firmware has saved in the previous boot.
+// The firmware can save hardware errors across a reboot. At the next boot, the kernel prints them below a heading that contains
+// firmwareRecords.
 const firmwareRecords = "Error records from previous boot"
 
 var (
@@ -104,7 +105,8 @@ func findReason(end, start []journal.Entry) (Code, journal.Entry) {
 	if e, ok := findCrash(fatalHardware, last, start); ok {
 		return HardwareError, e
 	}
-	// The software watchdog can be set to end with a panic instead of a reset.
+	// The software watchdog can be set to cause a panic instead of a reset. If watchdog-mux has announced a reset, that panic counts as a
+	// reset by the HA watchdog.
 	if e, ok := findCrash(softdogPanic, last, start); ok && slices.ContainsFunc(last, announcesReset) {
 		return Watchdog, e
 	}
@@ -143,7 +145,7 @@ func lastEntries(end []journal.Entry, d time.Duration) []journal.Entry {
 // a panic seldom reaches the journal, but pstore keeps it, and systemd-pstore logs it after the reboot.
 func findCrash(line *lazyregexp.Regexp, last, start []journal.Entry) (journal.Entry, bool) {
 	for _, e := range last {
-		// The line must begin with these words. Other kernel lines quote file names, and a file name can contain any text.
+		// The line must begin with "Kernel panic", because other kernel lines quote file names, and a file name can contain any text.
 		if e.Kernel && strings.HasPrefix(e.Message, "Kernel panic") && line.MatchString(e.Message) {
 			return e, true
 		}
@@ -221,9 +223,9 @@ func endsShutdown(e journal.Entry) bool {
 	return e.Message == "Shutting down." || isSysinit(e, "Stopped target") || reachedShutdownTarget
 }
 
-// findOpenWarning finds a warning of watchdog-mux about a coming reset that no later line has withdrawn. Such a warning is often the only
-// evidence of a fence: watchdog-mux syncs the journal to disk after the warning, but later lines are often lost in the reset. Each HA
-// daemon has its own warning, which is withdrawn separately.
+// findOpenWarning finds a warning in which watchdog-mux announces a reset. It skips a warning if a later line withdraws it. Such a warning
+// is often the only evidence of a fence: watchdog-mux syncs the journal to disk after the warning, but later lines are often lost in the
+// reset. Each HA daemon has its own warning, which is withdrawn separately.
 func findOpenWarning(last []journal.Entry) (journal.Entry, bool) {
 	var open []journal.Entry
 	for _, e := range last {

@@ -21,7 +21,8 @@ var (
 
 // KilledGuest returns the guest that an entry reports as killed by the OOM killer.
 func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
-	// A container can name its own cgroups. A name that contains a second task_memcg could imitate the kill of another guest.
+	// Accept only a line with exactly one field task_memcg. A container can name its own cgroups, and with that text in a name it could
+	// imitate the kill of another guest.
 	if e.Kernel && strings.Count(e.Message, ",task_memcg=") == 1 {
 		if found := killedVM.FindStringSubmatch(e.Message); found != nil {
 			return pve.GuestIDOfKind(pve.KindVM, found[1]), true
@@ -30,7 +31,8 @@ func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
 			return pve.GuestIDOfKind(pve.KindContainer, found[1]), true
 		}
 	}
-	// The kernel rate-limits its "oom-kill:" lines, so one can be missing. systemd reports each kill, with the scope of the VM as unit.
+	// The kernel rate-limits its "oom-kill:" lines, so one can be missing. So also accept the message of systemd, which reports each kill
+	// and names the scope of the VM as its unit.
 	isOOMKill := isFromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer")
 	if found := scopeOfVM.FindStringSubmatch(e.Unit); found != nil && isOOMKill {
 		return pve.GuestIDOfKind(pve.KindVM, found[1]), true

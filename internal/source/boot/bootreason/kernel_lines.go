@@ -31,10 +31,12 @@ var (
 		`^zio pool=.* error=5 type=[12] `,              // a failed read or write of ZFS
 		`has encountered an uncorrectable I/O failure`, // ZFS has suspended a pool
 	)
-	// optionalCommand matches I/O errors that do not count, because many good disks reject these commands.
+	// optionalCommand matches the I/O errors of commands that a disk need not support. They are no fault, because many good disks reject
+	// these commands.
 	optionalCommand = anyOf(`:\((DISCARD|WRITE_ZEROES|WRITE_SAME)\)`)
 
-	// linkLoss matches "USB disconnect" only with the name of a network driver, because the device could also be a keyboard.
+	// linkLoss matches the lines that say that a network port has lost its link. "USB disconnect" counts only with the name of a network
+	// driver, because the device could otherwise be a keyboard.
 	linkLoss = anyOf(
 		`NIC (\w+ )?Link is Down`,
 		`(^| )[a-z][\w.-]*: (?i:link (is )?down|carrier off)`,

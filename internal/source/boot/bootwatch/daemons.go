@@ -46,7 +46,8 @@ type daemonEvents struct {
 	started, failed, stopped time.Duration
 }
 
-// withEntry returns d updated with a message of systemd about the daemon. Passing the same message again does no harm.
+// withEntry returns d updated with a message of systemd about the daemon. The same message may be passed twice, because each time only
+// moves forward.
 //
 // An automatic restart after a failure does not count as a requested stop, because systemd logs "Stopping" only for a running unit.
 func (d daemonEvents) withEntry(e journal.Entry) daemonEvents {

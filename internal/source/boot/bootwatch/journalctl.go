@@ -40,7 +40,8 @@ func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) 
 
 	readErr := read(stdout)
 
-	// If read has stopped early, kill journalctl: it would block on the full pipe. Its exit status means nothing then.
+	// If there is still a byte to read, the function read has stopped early. Kill journalctl then, because it would block on the full pipe,
+	// and ignore its exit status.
 	_, nextByteErr := stdout.Read(make([]byte, 1))
 	stoppedEarly := nextByteErr == nil
 	if stoppedEarly {

@@ -38,8 +38,8 @@ var errNoJournal = errors.New("there is no journal of the previous boot")
 
 // explain finds out from the journal why the boot before b has ended. known is the content of the state file.
 //
-// It reads only the persistent journal, and returns errNoJournal if b is not in it. In that case journald does not write to the disk, and
-// the last boot on the disk can be from long ago.
+// It reads only the persistent journal. If b itself is not in that journal, it returns errNoJournal: journald then does not write to the
+// disk, so the last boot on the disk can be from long ago.
 func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreason.Summary, err error) {
 	dir, err := w.journalDir()
 	if err != nil {
@@ -57,6 +57,7 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 	if end.cursor == "" {
 		return why, errors.New("journalctl lists the boot, but no entry of it: check `journalctl --verify`")
 	}
+	// journal.EndOfBoot lists the newest entry first.
 	slices.Reverse(end.entries)
 
 	// Read the entries of watchdog-mux separately, because a flood of other entries can push them out of the last entries read above.
@@ -72,7 +73,8 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 		return why, err
 	}
 
-	// Explain takes the last entry as the end of the boot. The real last entry may not have been kept, so an empty one replaces it.
+	// bootreason.Explain takes the time of the last entry as the end of the boot. The filter may have dropped the real last entry, so
+	// append an empty one with its time.
 	endMarker := []journal.Entry{{Uptime: end.latest}}
 	entries := slices.Concat(older.entries, end.entries, endMarker)
 	why = bootreason.Explain(entries, start.entries).Summary()
@@ -82,8 +84,8 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 	return why, err
 }
 
-// checkInfoIsStored returns errNoJournal if one of the boots has no entry with the priority info, as with MaxLevelStore=warning. An
-// orderly shutdown leaves no line in such a journal, so it would look like a power loss.
+// checkInfoIsStored returns errNoJournal if one of the boots has no entry with the priority info. That happens if journald is set to
+// MaxLevelStore=warning. An orderly shutdown leaves no line in such a journal, so it would look like a power loss.
 func (w *Watch) checkInfoIsStored(ctx context.Context, dir string, boots ...string) error {
 	for _, id := range boots {
 		out, err := w.readEntries(ctx, journal.In(dir, journal.InfoOfBoot(id)), func(journal.Entry) bool { return false })
@@ -137,7 +139,8 @@ func (w *Watch) previousBoot(ctx context.Context, dir string, b boot, known stat
 	all = slices.Delete(all, current, current+1)
 	previous := all[len(all)-1]
 
-	// The state file can show that the exporter has run in a later boot than that one.
+	// known.At is a moment in the last boot in which the exporter has run. If that moment is later than the boot chosen above, the boot in
+	// known is the real previous one.
 	knownIndex := index(known.Boot)
 	switch {
 	case knownIndex >= 0 && known.At.After(previous.Last):

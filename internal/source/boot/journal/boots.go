@@ -25,6 +25,7 @@ func Incidents(id, cursor string, entries int) []string {
 	if cursor == "" {
 		from = "--lines=" + strconv.Itoa(entries)
 	}
+	// journalctl combines adjacent matches with AND, and the argument "+" means OR.
 	boot := "_BOOT_ID=" + id
 	return command(from,
 		boot, "_TRANSPORT=kernel", "+",

@@ -48,7 +48,7 @@ const (
 // Period returns the command for the entries of a period, newest first. The period is widened to whole seconds.
 func Period(from, to time.Time, least Priority) []string {
 	args := []string{"--reverse", "--since=@" + strconv.FormatInt(max(from.Unix(), 0), 10), "--until=@" + strconv.FormatInt(to.Unix()+1, 10)}
-	// Debug means all entries. --priority=debug would drop the entries that have no priority.
+	// Debug means all entries, so it gets no filter: --priority=debug would drop the entries that have no priority.
 	if least != Debug {
 		args = append(args, "--priority="+string(least))
 	}

@@ -23,7 +23,8 @@ const (
 	PoolNearFull      = "POOL_NEARFULL"
 )
 
-// osdRootDown is the check whose row is also used for each check OSD_<bucket type>_DOWN that has no row of its own.
+// osdRootDown is the check for a root bucket whose OSDs are all down. Its row also serves for other bucket types, such as OSD_RACK_DOWN,
+// that have no row of their own.
 const osdRootDown = "OSD_ROOT_DOWN"
 
 // A LossEffect is what a raised health check means for the forecast of whether the cluster survives the loss of a node.
@@ -90,7 +91,8 @@ func keyTypeCheck(code string) Check {
 // cephadm and the orchestrator are left out, because Proxmox VE does not use them.
 //
 // The checks that Proxmox VE ignores when it restarts daemons (PVE/Ceph/Services.pm of pve-manager) are marked Harmless. The exception is
-// MON_CLOCK_SKEW, for which operations wait: it ends by itself after a boot, and while it lasts, the remaining monitors can lose quorum.
+// MON_CLOCK_SKEW. Operations wait for it to end, because the remaining monitors can lose quorum while it lasts. After a boot, it ends by
+// itself.
 func Checks() []Check {
 	return []Check{
 		// Monitors.

@@ -14,6 +14,7 @@ func (p PG) isInPlace() bool {
 	if !p.isSettled() || p.isDamaged() || p.hasState("backfilling", "backfill_wait", "backfill_toofull") || len(p.Up) == 0 {
 		return false
 	}
+	// Each OSD that CRUSH has chosen (Up) must already serve the placement group (Acting).
 	return !slices.ContainsFunc(p.Up, func(id int) bool { return id != noOSD && !slices.Contains(p.Acting, id) })
 }
 
@@ -46,7 +47,8 @@ func (c Cluster) Undersized(leaving []int) int {
 	return n
 }
 
-// Stranded counts the placement groups that keep a copy on an OSD in leaving, because CRUSH has chosen too few others.
+// Stranded counts the placement groups that cannot give up their copy on an OSD in leaving, because CRUSH has chosen fewer running OSDs for
+// them than they have copies.
 func (c Cluster) Stranded(leaving []int) int {
 	running := c.Up()
 	n := 0
@@ -85,7 +87,8 @@ func (c Cluster) Growth(l *crush.Layout) map[int]float64 {
 	return growth
 }
 
-// BytesDown estimates the total size of the copies for which CRUSH has chosen no running OSD.
+// BytesDown estimates the total size of the copies that have no place. A placement group has such copies if CRUSH has chosen fewer running
+// OSDs for it than the size of its pool.
 func (c Cluster) BytesDown(l *crush.Layout) float64 {
 	sizes := c.copySizes(l)
 	running := c.Up()
@@ -103,8 +106,9 @@ func (c Cluster) BytesDown(l *crush.Layout) float64 {
 
 // copySizes estimates the bytes of one copy of a placement group, by the ID of its pool.
 //
-// The usage that Ceph reports for a pool can be too low, because it can omit OSDs that are down or out. So the pools give only the
-// proportions, and the sizes are scaled until they add up to the used bytes of the OSDs that are up and in.
+// The usage that Ceph reports for a pool can be too low, because it can omit OSDs that are down or out. So that usage is used only to
+// compare the pools with each other. All sizes are then scaled by one factor, so that the copies on the OSDs that are up and in add up to
+// the used bytes of these OSDs.
 func (c Cluster) copySizes(l *crush.Layout) map[int]float64 {
 	sizes := c.reportedCopySizes(l)
 	onOSD := map[int]float64{}

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
-// neededCopies returns how many copies or chunks a placement group of the pool needs, so that it accepts writes, and loses no data if one
-// more OSD fails.
+// neededCopies returns how many copies or chunks a placement group of the pool needs. It needs enough to accept writes (min_size), and
+// enough to lose no data if one more OSD fails.
 func (c Cluster) neededCopies(p ceph.Pool) (int, error) {
 	if p.Type != ceph.ErasureCoded {
 		return max(p.MinSize, 2), nil

@@ -92,8 +92,8 @@ func (v Verdict) Reason() string {
 // Without judges whether the data has enough copies if the OSDs in leaving are destroyed. Only copies on the OSDs in running count.
 // running is needed because the states of the placement groups can be some seconds out of date.
 //
-// A clean placement group that loses no copy is never a reason against the destruction. So a pool with a single copy does not block the
-// removal of OSDs that hold none of its data.
+// A clean placement group that loses no copy never blocks the destruction, even if it has fewer copies than needed. So a pool with a single
+// copy does not block the removal of OSDs that hold none of its data.
 func (c Cluster) Without(leaving, running []int) Verdict {
 	var v Verdict
 	for _, pool := range c.Pools {
@@ -127,8 +127,8 @@ func (p PG) countCopies(leaving, running []int) int {
 	return n
 }
 
-// add judges one placement group, which needs a number of copies and would keep copies of them. v keeps only the first reason of each
-// kind.
+// add judges one placement group, and records in v what speaks against the destruction. needed is the number of copies that the group
+// needs, and copies is the number that it would keep. v keeps only the first reason of each kind.
 func (v *Verdict) add(p PG, pool string, needed, copies int) {
 	name := "placement group " + p.ID + " of pool " + pool
 	switch {

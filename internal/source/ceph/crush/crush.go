@@ -76,7 +76,7 @@ func (p Part) Takes(o OSD) bool {
 type Step struct {
 	Op   string
 	Item string `json:"item_name"` // in a step take: ROOT or ROOT~CLASS
-	Num  int    // in a step choose: the number of buckets; 0 or less is added to the size of the pool
+	Num  int    // in a step choose: the number of buckets; 0 means the size of the pool, -1 one less, and so on
 	Type string
 }
 

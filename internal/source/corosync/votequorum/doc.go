@@ -5,7 +5,7 @@
 // (Settings). Votes.Without returns the Outcome of the loss of some nodes. The device is the quorum device, and its server is the
 // machine that runs corosync-qnetd.
 //
-// A forecast starts from the numbers of the running corosync, not from corosync.conf. So it needs no code for the settings that
+// A forecast starts from the numbers of the running corosync, not from corosync.conf. So this package needs no code for the settings that
 // only change these numbers: last_man_standing, allow_downscale, expected_votes and `pvecm expected`.
 //
 // The package does no I/O, starts no goroutines and needs no library of corosync.

@@ -85,6 +85,7 @@ func (s Settings) TieBreaker(members []uint32) uint32 {
 	case listOfIDs:
 		// The first ID in the list that is a member breaks the tie.
 		for word := range strings.FieldsSeq(s[keyTieBreakerList]) {
+			// Split the word into its leading digits and the rest: "2,3" gives the ID 2 and the rest ",3".
 			rest := strings.TrimLeft(word, "0123456789")
 			id, err := strconv.ParseUint(strings.TrimSuffix(word, rest), 10, 32)
 			if err == nil && slices.Contains(members, uint32(id)) {

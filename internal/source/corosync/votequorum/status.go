@@ -84,8 +84,8 @@ func ParseStatus(text string) (Status, error) {
 	return s, nil
 }
 
-// Votes returns the input of a forecast. ring has the nodes of corosync.conf by name. A node counts as online only if it is a member for
-// corosync, and online reports that Proxmox VE sees it too.
+// Votes returns the input of a forecast. ring has the nodes of corosync.conf by name. The function online says whether Proxmox VE sees a
+// node. A node counts as online only if that is so, and it is also a member for corosync.
 func (s Status) Votes(settings Settings, ring map[string]nodelist.Node, online func(node string) bool) Votes {
 	v := Votes{
 		Expected:   s.expected,

@@ -99,7 +99,8 @@ func (v Votes) Without(lost ...string) Outcome {
 		o.Needed = 1
 	}
 
-	// corosync does not break a tie if the lost nodes could have quorum among themselves. For this test it counts nodes, not votes.
+	// It is a tie if half of the expected votes remain. But corosync does not break the tie if the lost nodes could have quorum among
+	// themselves. For that test, it compares the number of lost nodes, and not their votes, with the needed votes.
 	o.Tie = o.Votes == v.Expected/2 && len(v.Members)-left < o.Needed
 	_, isMember := v.Members[v.TieBreaker]
 	hasTieBreaker := isMember && !slices.Contains(lost, v.TieBreaker)
@@ -120,7 +121,8 @@ func (v Votes) WithoutDevice() Votes {
 	return v
 }
 
-// UnsureWithout returns why a forecast that quorum survives the loss of some nodes cannot be trusted, or "" if it can.
+// UnsureWithout is for a forecast that the quorum survives the loss of these nodes. It returns why that forecast cannot be trusted, or ""
+// if it can.
 func (v Votes) UnsureWithout(lost ...string) string {
 	switch {
 	case v.Unsure != "":
