@@ -224,8 +224,8 @@ func (s *session) addBootGuests(ctx context.Context, state *savedState, ha pve.H
 	}
 }
 
-// bootGuests returns the guests that the boot of a node would have started, and that are not in the state yet. Like the task startall
-// of Proxmox VE, it leaves out all HA guests, whatever their HA state is.
+// bootGuests returns the guests that the boot of a node would have started, and that are not in the state yet. Like a normal boot of
+// Proxmox VE, it leaves out all HA guests, whatever their HA state is.
 func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, node string, n nodeState) ([]Guest, error) {
 	var guests []Guest
 	for _, g := range n.guests {

@@ -114,8 +114,8 @@ func (v *shutdownRun) readRemainingGuests(ctx context.Context) ([]Guest, error) 
 }
 
 // stopDuringDisarm does one round of stopping guests while HA is not disarmed yet. haRestarts says that HA would restart a guest that
-// goes off. In that case the HA guests have to wait, and so do the guests that stop after them in the startup order. A shutdown that
-// has already begun continues.
+// goes off. In that case the HA guests have to wait, and so do the guests that stop after them in the startup order. A guest that is
+// already shutting down continues to do so.
 func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) error {
 	left, err := v.readRemainingGuests(ctx)
 	if err != nil {

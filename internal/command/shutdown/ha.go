@@ -158,13 +158,13 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	return nil
 }
 
-// mayRestartGuests reports whether HA would restart a guest that shuts down now, while HA is not disarmed yet. HA restarts no guest in
+// mayRestartGuests reports whether HA would restart a guest that shuts down now, while HA is not disarmed yet. The result is false in
 // two cases:
 //
-// If there is no master, an LRM gets no new command (PVE::HA::LRM), and the next master first reads the command to disarm.
+// If there is no master. An LRM then gets no new command (PVE::HA::LRM), and the next master first reads the command to disarm.
 //
-// If the master is disarming, it only finishes migrations and recoveries. These can still start a guest, so the result stays true
-// until it is time to stop all guests.
+// If the master is disarming and it is time to stop all guests. A disarming master only finishes migrations and recoveries, and the
+// shutdown waits for these until that time.
 func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
 	hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
 	willNotRestart := h.Arming == pve.HADisarming && v.isTimeToStopAll()

@@ -205,8 +205,8 @@ func (v *startRun) runSteps(ctx context.Context) (err error) {
 	}
 	if !v.state.OnlyLateNodesLeft {
 		v.takeLock(ctx, "shutdown --undo")
-		// Cancel the queued HA commands to stop guests early, before a new HA master carries them out. The error is ignored here,
-		// because armHA repeats the call.
+		// HA may still have queued commands to stop guests. Cancel them first, before a new HA master carries them out. The error is
+		// ignored here, because armHA repeats the call.
 		_, _ = v.cancelHAStops(ctx)
 	}
 

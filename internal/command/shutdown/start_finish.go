@@ -53,7 +53,8 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 		problem = "HA may not start all of its guests"
 		err = v.clearHAErrors(ctx)
 	}
-	// A guest is still blocked, so the start is not over. Note that HA is restored, so that later changes by a person are kept.
+	// A guest is still blocked, so the start is not over. Record in the state that HA is restored, so that later changes by a person
+	// are kept.
 	if _, blocked := v.firstGuestIn(guestBlocked); err == nil && blocked != nil && !v.skipsMissing() {
 		v.state.HARestored = true
 	}

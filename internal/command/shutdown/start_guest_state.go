@@ -61,7 +61,7 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterSnapshot)
 	// The cluster runs again, the guest has run, and the start has finished with its node.
 	case v.state.OnlyLateNodesLeft && ran && !listed:
 		return guestDone, true
-	// The cluster runs again, and HA has another requested state than started for the guest.
+	// The cluster runs again, and the guest is an HA guest that is not requested as started.
 	case v.state.OnlyLateNodesLeft && managed && requested != pve.HARequestStarted:
 		return guestDone, true
 	case v.ready[g.Node] == "" && managed:

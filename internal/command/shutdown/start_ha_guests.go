@@ -20,8 +20,8 @@ func (s savedState) shouldRunInHA(sid string) bool {
 	return s.HA[sid] == pve.HARequestStarted && s.Disarm == ""
 }
 
-// addHAGuests adds the missing HA guests that have to run to the state. A guest is missing if the shutdown has not seen it running,
-// for example because its node had crashed.
+// addHAGuests completes the state with the HA guests that have to run. Such a guest is missing in the state if the shutdown has not
+// seen it running, for example because its node had crashed.
 func (v *startRun) addHAGuests(now clusterSnapshot) {
 	for _, vmid := range slices.Sorted(maps.Keys(now.guests)) {
 		g := now.guests[vmid]
