@@ -21,7 +21,7 @@ type DrillAlert struct {
 	Expected     bool               `json:"expected"`             // true for the alert that the drill should cause
 	Active       *operation.Seconds `json:"seconds"`              // time from the failure until the alert was first seen
 	Ended        *operation.Seconds `json:"endedSeconds"`         // time from the failure until the alert ended; nil if it is still active
-	SuppressedBy string             `json:"heldBackBy,omitempty"` // what suppressed the alert; "" if it was unsuppressed at any time
+	SuppressedBy string             `json:"heldBackBy,omitempty"` // what suppressed the alert; set only if it was suppressed at each poll
 	id           string
 }
 
@@ -63,8 +63,8 @@ const (
 	alertTransitTime = time.Minute
 )
 
-// watchAlerts starts a watch, and notes which alerts are already active. It fails if the expected alert could not be seen: Prometheus has
-// no rule for it, or Prometheus or Alertmanager does not answer.
+// watchAlerts starts a watch, and notes which alerts are already active. It fails if the drill would be unable to see the expected
+// alert, because Prometheus has no rule for it, or Prometheus or Alertmanager does not answer.
 func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expected string) (*alertWatch, error) {
 	a := &alertWatch{pager: chain, node: node, expectedName: expected}
 	var err error
@@ -93,8 +93,8 @@ func PagerBeside(ctx context.Context, c *operation.Cluster, node string) *client
 // alertID identifies an alert by its labels. The result is stable, because fmt prints a map sorted by key.
 func alertID(t client.Alert) string { return fmt.Sprint(t.Labels) }
 
-// observe polls Alertmanager, and notes which alerts are new and which have ended. A failed poll is ignored: if the expected alert is
-// missed because of it, finish reports that.
+// observe polls Alertmanager, and notes which alerts are new and which have ended. A failed poll is ignored. If that makes the drill
+// miss the expected alert, finish reports the alert as missing.
 func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 	if now.Sub(a.lastPoll) < alertPollInterval {
 		return
@@ -136,6 +136,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 			SuppressedBy: t.SuppressedBy(),
 			id:           id,
 		}
+		// The subject of the alert is the value of the first of these labels that it has.
 		for _, label := range []string{"node", "id", "sid", "ceph_daemon", "daemon", "source", "pool"} {
 			alert.About = cmp.Or(alert.About, t.Labels[label])
 		}
@@ -183,6 +184,7 @@ func (a *alertWatch) finish(ctx context.Context, d *drill) {
 		return
 	}
 
+	// The expected alert has not fired. Compute how long the node was offline: until it was back, or else until the last observation.
 	offline := time.Duration(0)
 	if from := r.after(phaseOffline); from != nil {
 		until := cmp.Or(r.after(phaseBack), operation.SecondsOf(d.observedAt.Sub(d.failedAt)))

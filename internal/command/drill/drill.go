@@ -47,7 +47,7 @@ type drill struct {
 	readErr      error              // why the last read failed; nil if it succeeded
 	running      map[string]Service // the affected HA guests that run again, by HA resource ID
 	blindTime    time.Duration      // the total time in which no node answered
-	healthySince time.Time          // since when the cluster has been fully recovered, without blindTime; zero if it is not
+	healthySince time.Time          // when the cluster became fully recovered, minus the blindTime until then; zero if it is not
 }
 
 // A view is what a node reports about the cluster.
@@ -73,8 +73,8 @@ const (
 	cephViewLimit = 3 * time.Second
 )
 
-// cause starts the failure. If it returns an error while hasStarted is false, the failure was not caused, and the caller must not undo it:
-// an undo timer on the node may belong to another drill.
+// cause starts the failure. After an error, the caller has to check hasStarted. If that is false, the failure was not caused, and the
+// caller must not undo it: an undo timer on the node may belong to another drill.
 func (d *drill) cause(ctx context.Context) error {
 	last := max(len(d.commands)-1, 0)
 	preparations := d.commands[:last]
@@ -114,8 +114,8 @@ func (d *drill) startInBackground(ctx context.Context, run func()) {
 
 func (d *drill) hasStarted() bool { return !d.failedAt.IsZero() }
 
-// end runs the undo commands: the first ends the failure, and the others stop the undo timer. If a command fails, the rest is skipped, so
-// that the timer can still end the failure; with stopTimer, all commands run anyway.
+// end runs the undo commands: the first ends the failure, and the others stop the undo timer. If a command fails, the rest is skipped,
+// so that the timer can still end the failure. If stopTimer is true, the rest runs even after an error.
 //
 // The first command is sent even if this drill has lost the cluster lock. The others need the lock, because without it the timer may belong
 // to another drill.

@@ -27,8 +27,8 @@ func (d *nodeDrill) mayStayOff(sid string) bool {
 	})
 }
 
-// isGivenUp reports whether an HA guest stays off as the forecast allows: its HA state is "error" (its starts have failed) or "recovery"
-// (HA has found no node for it).
+// isGivenUp reports whether HA has given up on a guest for which mayStayOff is true. HA has given up if the guest's state is "error"
+// (its starts have failed) or "recovery" (HA has found no node for it).
 func (d *nodeDrill) isGivenUp(sid string) bool {
 	s, _ := d.last.ha.Service(sid)
 	isStuck := s.State == pve.HAServiceError || s.State == pve.HAServiceRecovery
@@ -55,8 +55,8 @@ type Comparison struct {
 	Right *bool `json:"right,omitempty"`
 }
 
-// compareForecast notes for each forecast in the report where the guest has started, and whether the forecast came true. For a guest that
-// was allowed to stay off and is in the HA state "error", it adds the repair as a next step.
+// compareForecast notes for each forecast in the report where the guest has started, and whether the forecast came true. A guest that
+// was allowed to stay off can be left in the HA state "error". compareForecast then adds its repair to the next steps of the report.
 func (d *nodeDrill) compareForecast() {
 	for i := range d.report.Forecast {
 		c := &d.report.Forecast[i]

@@ -29,7 +29,7 @@ const (
 	WayMigration  = "migration"  // reset while the test VM migrates away from the node
 )
 
-// Names of the time limits that the Budget of a NodeDown can have, in addition to migrate.BudgetGap and BudgetPause.
+// Names of the time limits that the Budget of a NodeDown can have. It can also have BudgetPause and migrate.BudgetGap.
 const (
 	BudgetRecovery = "recovery" // until all HA guests run again
 	BudgetBack     = "back"     // until the node is online again
@@ -56,7 +56,7 @@ const (
 	plugLimit    = 10 * time.Minute // for a person to pull the power plug
 	bootIDLimit  = 30 * time.Second // for reading the boot ID over SSH
 	restartLimit = 15 * time.Minute // for HA to restart the guests: fencing takes 2 minutes, and HA can retry a start
-	settleTime   = 20 * time.Second // the cluster must stay healthy this long: two rounds of the HA manager, which can move guests back
+	settleTime   = 20 * time.Second // for the cluster to stay healthy; covers two rounds in which HA can move guests back
 )
 
 // A nodeDrill holds the state of a running NodeDown.
@@ -66,7 +66,7 @@ type nodeDrill struct {
 	way     way
 	vm      *drillVM
 	missing []string // what has not recovered yet; checkRecovery sets it
-	bootID  string   // the node's boot ID before the failure; read only if the watchdog has to reset the node
+	bootID  string   // the node's boot ID before the failure; "" unless the watchdog has to reset the node
 
 	cephBefore *cluster.Ceph // the state of Ceph right before the failure
 }
@@ -214,8 +214,8 @@ func (d *nodeDrill) reportRecovery() {
 	}
 }
 
-// prepare creates the test VM and starts the writer. Both take time, so it then repeats the safety checks. Last, it notes the state before
-// the failure, and sets up the phases and the watch of alerts.
+// prepare creates the test VM and starts the test writes to Ceph. Both take time, so it then repeats the safety checks. Last, it notes
+// the state before the failure, and sets up the phases and the watch of alerts.
 func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err := removeOldVMs(ctx, d.c, s, d.log); err != nil {
 		return err
@@ -335,6 +335,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	}
 	d.unblock(ctx)
 	return d.observeUntil(ctx, "recovery", recoveryTime, func() (bool, []string) {
+		// Stop waiting when the cluster has recovered, or when it cannot recover without a person.
 		done := d.checkRecovery() || d.needsRepair()
 		if d.missing == nil {
 			return done, []string{fmt.Sprintf("the cluster must stay healthy for %s", settleTime)}
@@ -343,8 +344,8 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	})
 }
 
-// countTimesFromOffline makes the moment when the node went offline the start of all times in the report. It is for a failure that
-// a person causes: the drill does not know when the plug was pulled.
+// countTimesFromOffline makes the moment when the node went offline the start of all times in the report. That is needed if a person
+// causes the failure, because the drill does not know when the plug was pulled.
 func (d *nodeDrill) countTimesFromOffline() {
 	shift := d.report.after(phaseOffline).Duration()
 	d.failedAt = d.failedAt.Add(shift)
@@ -373,8 +374,8 @@ func (d *nodeDrill) needsRepair() bool {
 	return slices.ContainsFunc(d.services(), func(s pve.HAService) bool { return s.State == pve.HAServiceError && !d.mayStayOff(s.SID) })
 }
 
-// unblock removes the block of corosync traffic after WayIsolate; other ways have nothing to undo. An error is only logged, because the
-// undo timer or a reset by the watchdog removes the block too.
+// unblock removes the block of corosync traffic after WayIsolate. It does nothing if the node was taken down by another method. An
+// error is only logged, because the undo timer or a reset by the watchdog removes the block too.
 func (d *nodeDrill) unblock(ctx context.Context) {
 	const stopTimer = true
 	if err := d.end(ctx, stopTimer); err != nil {
@@ -414,9 +415,9 @@ func (d *nodeDrill) cephRecoveryProblem(now *pve.CephStatus) string {
 	return ""
 }
 
-// checkRecovery reports whether the cluster is as healthy as before the failure, and lists in d.missing what is not. If the node had HA
-// guests, the cluster must have been healthy for settleTime, because the HA manager can still move guests back. Time in which no node
-// answers does not count, and does not restart that wait.
+// checkRecovery reports whether the cluster is as healthy as before the failure, and lists in d.missing what is not. If the node had
+// HA guests, the cluster must have been healthy for settleTime, because the HA manager can still move guests back. While no node
+// answers, the count of settleTime pauses, and then continues where it was.
 func (d *nodeDrill) checkRecovery() bool {
 	d.missing = nil
 	expect := func(ok bool, format string, args ...any) {

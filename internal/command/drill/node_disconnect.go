@@ -13,8 +13,9 @@ import (
 
 const carriesTraffic cluster.Code = "CarriesTraffic"
 
-// transitSettings matches the configuration lines that turn on STP for a Linux bridge, or the routing protocols IS-IS and OpenFabric, whose
-// packets are not IP. A node with such a line may forward traffic between other nodes.
+// transitSettings matches the configuration lines that turn on STP for a Linux bridge, or the routing protocols IS-IS and OpenFabric.
+// Examples are "bridge-stp on" and "router openfabric 1". The packets of these protocols are not IP. A node with such a line may
+// forward traffic between other nodes.
 const transitSettings = `^[[:space:]]*((bridge|mstpctl)[-_]stp[[:space:]]+(on|yes|1)|router[[:space:]]+(openfabric|isis))`
 
 // transitReasons refuses WayDisconnect if other nodes may reach each other through this node. The drill's firewall rules would drop the
@@ -45,8 +46,9 @@ func (d *nodeDrill) readBootID(ctx context.Context) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// checkWatchdog fails the drill if HA has started guests on other nodes, but the watchdog has not reset the node that was cut off. HA does
-// not verify that reset, so the guests could then run twice. An unchanged boot ID shows that there was no reset.
+// checkWatchdog checks that the watchdog has reset a node that was cut off, if HA has started the node's guests on other nodes. HA
+// does not verify that reset, and without it the guests could run twice. So a missing reset fails the drill. An unchanged boot ID
+// shows that there was no reset.
 func (d *nodeDrill) checkWatchdog(ctx context.Context) {
 	guestMoved := false
 	for _, s := range d.running {

@@ -77,8 +77,8 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 		Show: d.log.ShowWait(d.Node),
 	}
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		// The HA manager can take a while to start the migration, so check meanwhile that the cluster stays healthy. Once the migration
-		// runs, skip this check: it could take longer than the migration.
+		// The HA manager can take a while to start the migration, so check meanwhile that the cluster stays healthy. Once the
+		// migration runs, skip this check, because the migration could end while the check still reads the cluster.
 		if cut.UPID == "" {
 			now, err := d.viewWithCeph(ctx)
 			if err != nil {

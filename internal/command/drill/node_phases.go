@@ -148,8 +148,9 @@ func (d *drill) observeGuests(ctx context.Context) {
 	}
 }
 
-// hasRestartedOnFailedNode reports whether a guest runs on the failed node, and was started after the failure. If a node is back before it
-// was fenced, it starts its guests itself, and their HA state stays "started" throughout. So only the uptime shows the restart.
+// hasRestartedOnFailedNode reports whether a guest runs on the failed node, and was started after the failure. It compares the guest's
+// uptime with the time since the failure. The HA state does not show such a restart: a node that is back before it was fenced starts
+// its guests itself, and their state stays "started" throughout.
 func (d *drill) hasRestartedOnFailedNode(ctx context.Context, g pve.Guest) bool {
 	now, err := pve.Read[struct {
 		Status pve.GuestStatus `json:"status"`

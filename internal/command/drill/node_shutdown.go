@@ -94,7 +94,7 @@ func (d *nodeDrill) shutdownPhases(crash []Phase) (phases []Phase) {
 			p.Text = "the node has shut down, and left the cluster"
 		case p.Name == phaseRecovery && !hasFailover:
 			continue
-		case p.Name == phaseFence: // too short to be seen: the node has released its HA lock, so recovery follows in the same round
+		case p.Name == phaseFence: // too short to be seen: the node has released its HA lock, so HA recovers its guests at once
 			continue
 		case p.Name == phaseRecovery:
 			p.Expected = "60 to 80s after the node has left"

@@ -17,9 +17,9 @@ type way struct {
 
 	limit time.Duration // how long the node may take to go offline
 	alert string        // the name of the alert that has to fire
-	// phases adapts the phases of a crash to this way. It is nil if they apply unchanged.
+	// phases turns the phases of a crash into those that this method causes. It is nil if they are the same.
 	phases func(d *nodeDrill, crash []Phase) []Phase
-	// nodeReasons runs the additional checks of this way, and returns the reasons to refuse the drill. It can be nil.
+	// nodeReasons runs the additional checks that this method needs, and returns the reasons to refuse the drill. It can be nil.
 	nodeReasons func(ctx context.Context, c *operation.Cluster, node string) operation.Reasons
 
 	returns       bool // the node comes back by itself
@@ -30,7 +30,7 @@ type way struct {
 	migrates      bool // the test VM migrates away at the time of the failure
 }
 
-// ways returns all ways. The first one is the default.
+// ways returns all methods to take a node down. The first one is the default.
 func ways() []way {
 	return []way{{
 		name:     WayHard,
@@ -90,7 +90,7 @@ func ways() []way {
 	}}
 }
 
-// Ways returns the names of all ways. The first one is the default.
+// Ways returns the names of all methods to take a node down, which are the values of --way. The first one is the default.
 func Ways() (names []string) {
 	for _, w := range ways() {
 		names = append(names, w.name)

@@ -52,7 +52,7 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 		}
 		defer d.writer.abort(ctx)
 
-		// Starting the writer takes time, so repeat the safety checks.
+		// Starting the test writes takes time, so repeat the safety checks.
 		if s, err = c.ReadState(ctx); err == nil {
 			_, err = checkOSDDown(ctx, c, s, id, what, accept)
 		}

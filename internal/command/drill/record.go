@@ -63,7 +63,7 @@ func (d *drill) changeRecords(ctx context.Context, change func(pve.Drills) pve.D
 	defer cancel()
 
 	var except []string
-	if d.report.Way != "" { // only node drills have a way; their node may be off
+	if d.report.Way != "" { // a node drill: do not use its node, which may be off
 		except = []string{d.node}
 	}
 	m, err := d.c.Members(ctx, except...)

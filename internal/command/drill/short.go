@@ -23,6 +23,7 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 			if !d.hasSeen(first) {
 				return false, []string{"not seen yet: " + d.report.Phases[0].Text}
 			}
+			// Both sides count from the failure. The wait is over effectTime after the first phase was seen.
 			over := d.observedAt.Sub(d.failedAt) >= d.report.after(first).Duration()+effectTime
 			return over, []string{fmt.Sprintf("its effects are observed for %s", effectTime)}
 		})

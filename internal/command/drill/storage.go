@@ -225,13 +225,13 @@ func (r *DrillReport) addLoad(s rbdwriter.State) {
 	if load.Errors > 0 {
 		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that Ceph answered with an error: %d", load.Errors))
 	}
-	if load.Waiting > 0 && s.Result != nil { // without a result, the writer has not waited for its last writes, so they need not hang
+	if load.Waiting > 0 && s.Result != nil { // only a writer with a result has waited long enough to tell that a write hangs
 		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that still hang: %d", load.Waiting))
 	}
 }
 
-// watch repeats an order to the writer every second until done returns true. Before each order, it checks that the cluster is as healthy as
-// at the start. An error says why the drill has to stop.
+// watch sends the same order to the writer process every second until done returns true. Before each order, it checks that the cluster
+// is as healthy as at the start. An error says why the drill has to stop.
 func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done func() bool) error {
 	p := wait.Poll{
 		Clock: d.c.Clock, What: "the measurement on " + d.writer.node, Every: time.Second, Limit: d.Time + time.Minute,

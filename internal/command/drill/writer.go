@@ -42,8 +42,11 @@ type unavailableError struct{ why string }
 
 func (e *unavailableError) Error() string { return e.why }
 
-// measureWrites starts the writer for a drill in which the given OSDs will fail. The writer runs on another node if possible, and on the
-// node of the drill only if nodeStays. If no writer can run, the drill continues without one, unless the budget limits the pause of writes.
+// measureWrites starts the writer for a drill in which the given OSDs will fail. The writer runs on another node if possible. It can
+// run on the node of the drill only if nodeStays is true, which means that this node stays up.
+//
+// If no writer can run, the drill continues without measuring writes. But if the budget has a limit for the pause of writes, the drill
+// is refused.
 func (d *drill) measureWrites(ctx context.Context, s cluster.State, osds []int, budget operation.Budget, nodeStays bool) error {
 	pools, err := rbdPools(ctx, d.c, s)
 	if err == nil {

@@ -34,6 +34,7 @@ func (l Latency) String() string {
 		return fmt.Sprintf("%.2fms", d.Seconds()*1000)
 	}
 
+	// Find the unit that leaves three digits: 10 µs for 1.23ms, 100 µs for 12.3ms, and so on up to a second.
 	unit := 10 * time.Microsecond
 	for d >= 1000*unit && unit < time.Second {
 		unit *= 10
@@ -129,8 +130,9 @@ func (w *Writes) latencies() map[string]Latency {
 	return all
 }
 
-// exceeded returns a sentence for each limit of the budget that was exceeded or not measured. It compares write latencies itself, because
-// operation.Seconds would round them to milliseconds, and notes the exceeded ones in r.slow. operation.Exceeded compares the rest.
+// exceeded returns a sentence for each limit of the budget that was exceeded or not measured. It compares the write latencies itself,
+// because operation.Seconds would round them to milliseconds. It notes the names of the exceeded latency limits in r.slow. All other
+// limits are passed to operation.Exceeded.
 func (r *DrillReport) exceeded(b operation.Budget, measured map[string]*operation.Seconds) []string {
 	latencies := r.Writes.latencies()
 	others := operation.Budget{}

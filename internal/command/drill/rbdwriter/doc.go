@@ -1,5 +1,6 @@
-// Package rbdwriter measures on a node how Ceph performs for a guest. A process, the writer, writes small blocks to a test image without a
-// cache, records how long each write waits, and reads each acknowledged write back. `rbd bench` does neither.
+// Package rbdwriter measures on a node how Ceph performs for a guest. A process, the writer, writes small blocks to a test image
+// without a cache, records how long each write waits, and reads each acknowledged write back. `rbd bench` cannot replace it, because
+// it neither records single writes nor reads them back.
 //
 // The writer is a Python script, because each node has Python's bindings of librbd, while this program can be a static build on another
 // machine. Each command gets the script on its standard input, so nothing is installed. Start leaves the writer running on the node. Tell

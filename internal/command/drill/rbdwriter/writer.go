@@ -168,8 +168,8 @@ func (w *Writer) Tell(ctx context.Context, order Order) (State, error) {
 	return s, nil
 }
 
-// command returns the command that runs the script. Python's -I (isolated mode) keeps a file in root's home directory from replacing a
-// module. The script ignores the argument "quorate-drill-writer"; it makes the process recognizable in ps.
+// command returns the command that runs the script. With -I (isolated mode), Python does not import a file from root's home directory
+// in place of a module. The script ignores the argument "quorate-drill-writer"; it makes the process recognizable in ps.
 func (w *Writer) command(verb, argument string) nodes.Command {
 	return nodes.Command{Argv: []string{"/usr/bin/python3", "-I", "-", "quorate-drill-writer", verb, w.id, argument}, Stdin: []byte(script)}
 }
