@@ -64,7 +64,8 @@ func lockAfterClusterStart(
 			return false, state, err
 		}
 
-		// A shutdown releases the lock before the nodes go off. So one can be in progress although the lock was free.
+		// Check again with the lock held. A free lock does not prove that no shutdown is in progress, because a shutdown releases the
+		// lock before the nodes go off.
 		if isUp, err = hasNoShutdown(ctx, c); !isUp {
 			unlock()
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Disable ends the maintenance mode of a node, and waits until the HA manager has moved its guests back. Guests
-// without HA do not move back. It starts the guests that stayed on the node and that its reboot has stopped.
+// Disable ends the maintenance mode of a node, and waits until the HA manager has moved its guests back. Guests without HA do not move
+// back. If a reboot of the node has stopped guests that stayed there, Disable starts them.
 func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
 	what := "end the maintenance of " + m.Node
 	byPerson := c.Unguarded == nil // a rolling update calls Disable with the lock already taken
@@ -68,7 +68,7 @@ type disableRun struct {
 
 	requested   bool        // the HA manager has a request for the maintenance of the node
 	away        []string    // service IDs of the HA guests that the maintenance has moved away
-	runningAway []pve.Guest // the guests of away that run; they also have to run after their return
+	runningAway []pve.Guest // those of the moved HA guests that run; they also have to run after their return
 }
 
 // readHAManager reads whether the maintenance is requested, and which HA guests have left the node because of it.
@@ -106,9 +106,9 @@ func (d *disableRun) hasEnded(node cluster.Node) bool {
 	return !d.requested && node.HA != pve.HANodeMaintenance && d.away == nil && !d.list.EndedOffline
 }
 
-// completeEarlierRun handles a maintenance that has already ended. An interrupted run can have left the GuestList, so the settings of
-// its guests are restored and their state is checked. Guests that a reboot has stopped are not started, because a person can have ended
-// the maintenance by other means.
+// completeEarlierRun handles a maintenance that has already ended. An interrupted run may have left its GuestList behind, so
+// completeEarlierRun restores the settings of the listed guests and checks that they run. It does not start the guests that a reboot
+// has stopped, because a person may have ended the maintenance by other means.
 func (d *disableRun) completeEarlierRun(ctx context.Context) (err error) {
 	d.report.Changed = len(d.list.Describe(d.s)) > 0
 	if err := d.list.restoreSettings(ctx, d.s, d.log); err != nil {

@@ -93,8 +93,8 @@ type enableRun struct {
 	leaving   []pve.Guest
 }
 
-// read reads the status and the rules of the HA manager, and the GuestList. It removes the guests from Leave that HA moves away in any
-// case.
+// read reads the status and the rules of the HA manager, and the GuestList. Some guests in e.m.Leave cannot stay, because HA moves
+// them away in any case. read removes these from Leave.
 func (e *enableRun) read(ctx context.Context) error {
 	manager, err := ReadHAManager(ctx, e.c, e.s.Reader)
 	if err != nil {
@@ -152,8 +152,8 @@ func (e *enableRun) recheck(ctx context.Context) (err error) {
 	return err
 }
 
-// reasons returns the reasons to refuse the maintenance. If it was already requested, the guests that HA rules allow on no other node
-// are still a reason, because the wait for them would not end.
+// reasons returns the reasons to refuse the maintenance. If the maintenance was already requested, it still refuses for a guest that
+// HA rules allow on no other node, because the wait for that guest would never end.
 func (e *enableRun) reasons(ctx context.Context) (operation.Reasons, error) {
 	reasons, err := maintenanceReasons(ctx, e.c, e.s, e.m, e.leaving, e.requested)
 	if err != nil || !e.requested || e.m.NoWait {
@@ -179,7 +179,8 @@ func (e *enableRun) request(ctx context.Context) error {
 			return err
 		}
 	}
-	// EndedOffline is cleared only after the request. With neither of the two, the next run would discard the list as outdated.
+	// Clear EndedOffline only after the maintenance is requested. If this run were interrupted while the maintenance is not requested
+	// and EndedOffline is false, the next run would discard the list as outdated.
 	e.list.EndedOffline = false
 	if err := e.list.save(ctx); err != nil {
 		return stillInMaintenanceError(ctx, e.c, e.m, err)

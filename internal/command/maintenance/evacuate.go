@@ -21,7 +21,7 @@ func LeavingGuests(ctx context.Context, c *operation.Cluster, s cluster.State, m
 }
 
 // evacuate waits until no guest runs on a node in maintenance mode, except those in m.Leave. It migrates the guests without HA itself,
-// one after the other. all are the guests that had to move at the start; moved has their new nodes.
+// one after the other. The argument all has the guests that had to move at the start. The result has their new nodes.
 func evacuate(
 	ctx context.Context, c *operation.Cluster, reader string, m Request, all []pve.Guest, log *operation.EventLog,
 ) (moved []MovedGuest, err error) {

@@ -24,7 +24,8 @@ const guestStartLimit = 30 * time.Minute
 type maintenanceGuests struct {
 	// Moving are the guests that move away or back. A guest stays in this list until it is known to run again.
 	Moving []int `json:"moving,omitempty"`
-	// Left are the guests that stay on the node. They ran during the boot of the node that has the ID BootID.
+	// Left are the guests that stay on the node. BootID is the node's boot ID from when they were seen running; if it changes, a
+	// reboot has stopped them.
 	Left   []int  `json:"left,omitempty"`
 	BootID string `json:"bootID,omitempty"`
 	// Off are the guests on the node that have to be started again, because a reboot or a failed migration has stopped them.
@@ -35,8 +36,8 @@ type maintenanceGuests struct {
 	// when the node is back.
 	EndedOffline bool  `json:"endedOffline,omitempty"`
 	EndedAt      int64 `json:"endedAt,omitempty"` // when the maintenance was ended offline, as Unix time
-	// HADisabled is the VMID of a guest whose requested HA state was set to "disabled", only to take it out of the HA state "error". It
-	// still has to be set to "started".
+	// HADisabled is the VMID of a guest in the middle of an HA reset, or 0. Its requested HA state was set to "disabled" to take it
+	// out of the HA state "error", and still has to be set to "started".
 	HADisabled   int   `json:"haDisabled,omitempty"`
 	HADisabledAt int64 `json:"haDisabledAt,omitempty"` // when "disabled" was requested, as Unix time
 	rebootSettings
@@ -97,12 +98,12 @@ func (l *GuestList) staysOnNode(vmid int) bool {
 // All returns the guests that have to run after the maintenance.
 func (l *GuestList) All() []int { return slices.Concat(l.Moving, l.Left, l.Off) }
 
-// forget empties the list, except for the settings of guests that were changed and still have to be restored.
+// forget empties the list. It keeps only the record of changed guest settings, because these still have to be restored.
 func (l *GuestList) forget() {
 	l.maintenanceGuests = maintenanceGuests{rebootSettings: l.rebootSettings, HADisabled: l.HADisabled, HADisabledAt: l.HADisabledAt}
 }
 
-// noticeReboot moves the guests from Left to Off if the node has booted since they were left.
+// noticeReboot moves the guests from Left to Off if the node has booted since they were saved, because the reboot has stopped them.
 func (l *GuestList) noticeReboot(ctx context.Context) error {
 	out, err := l.c.Nodes.Shell(l.node).Run(ctx, nodes.BootID())
 	if err != nil {
@@ -154,7 +155,8 @@ func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) er
 	return l.save(ctx)
 }
 
-// rememberReturn adds the HA guests that are going to move back to Moving, with their volumes, and saves the list.
+// rememberReturn adds guests to Moving, notes their volumes, and saves the list. The caller passes the HA guests that are going to
+// move back.
 func (l *GuestList) rememberReturn(ctx context.Context, s cluster.State, guests []pve.Guest) error {
 	var readable []pve.Guest
 	for _, g := range guests {
@@ -163,7 +165,8 @@ func (l *GuestList) rememberReturn(ctx context.Context, s cluster.State, guests 
 			readable = append(readable, g)
 		}
 	}
-	// After an error here, the lock of a failed migration is only reported and not removed, because the volumes are unknown.
+	// An error is ignored, and leaves the volumes unknown. If the migration of such a guest fails, its lock is then only reported, and
+	// not removed.
 	_ = l.rememberVolumes(ctx, s, readable)
 	return l.save(ctx)
 }
@@ -190,7 +193,8 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 		return err
 	}
 
-	// The node first starts the guests with "Start at boot" itself, in its task startall. Only those that are off afterwards count.
+	// The node first starts the guests with "Start at boot" itself, in its task startall. Wait for that task, and then collect the
+	// guests that are still off.
 	var off, names []string
 	isRunningStartAll := func(t pve.Task) bool { return t.Node == l.node && t.Type == pve.TaskStartAll && t.Runs() }
 	afterBoot := func(ctx context.Context, s cluster.State) (bool, string, error) {
@@ -265,8 +269,8 @@ func (l *GuestList) noticeStarts(ctx context.Context, s cluster.State) error {
 	return l.save(ctx)
 }
 
-// finish ends a maintenance: it returns a sentence for each guest of the list that does not run, and empties the list. Only stranded
-// guests stay in it, so that a later run tries again to start them.
+// finish ends a maintenance: it returns a sentence for each guest of the list that does not run, and empties the list. The guests that
+// a failed move has left off stay in it, so that a later run tries again to start them.
 func (l *GuestList) finish(ctx context.Context) ([]string, error) {
 	if err := l.unlockAfterReturn(ctx); err != nil {
 		return nil, err
@@ -281,7 +285,8 @@ func (l *GuestList) finish(ctx context.Context) ([]string, error) {
 	return sentences, l.save(ctx)
 }
 
-// withoutID returns a sorted copy of all without id. It is nil if no number is left, so that an empty list counts as the zero value.
+// withoutID returns a sorted copy of all without id. It returns nil instead of an empty slice, because save recognizes an empty list
+// by its zero value.
 func withoutID(all []int, id int) []int {
 	return operation.Union(slices.DeleteFunc(slices.Clone(all), func(other int) bool { return other == id }), nil)
 }

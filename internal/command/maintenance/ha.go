@@ -94,8 +94,8 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 	return c.ShownIn(watch.log, "").WaitState(ctx, "HA migrations", operation.PollEvery, limit, finished)
 }
 
-// pendingReturns returns the HA guests that move or start now. away has a sentence for each guest that is not back on its node,
-// although that node is online and its maintenance has ended.
+// pendingReturns returns the names of the HA guests that are moving or starting. away has a sentence for each guest that could be back
+// on its node but is not: the node is online, and its maintenance has ended.
 func pendingReturns(s cluster.State, manager HAManager) (moving, away []string) {
 	for _, service := range s.HA.Services {
 		name := guestName(s.Guests, service.SID)

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// rememberVolumes adds the volumes of those guests to the list that are in Moving. Volumes that are already in the list stay, because
-// an earlier migration that has failed can have changed the configuration since.
+// rememberVolumes notes in l.Volumes which volumes the guests have, so that isSafeToUnlock can compare them later. It skips guests
+// that are not in Moving. An existing entry is kept, because a failed migration may have changed the configuration since it was made.
 func (l *GuestList) rememberVolumes(ctx context.Context, s cluster.State, guests []pve.Guest) (err error) {
 	all := map[int]string{}
 	maps.Copy(all, l.Volumes)
@@ -50,8 +50,8 @@ func (l *GuestList) readVolumes(ctx context.Context, s cluster.State, g pve.Gues
 	return strings.Join(volumes, " "), nil
 }
 
-// staleLocks returns the guests that this maintenance was moving, that are still locked by a failed migration, and that are safe to
-// unlock. A migration leaves its lock if the source node crashes or loses quorum.
+// staleLocks returns the guests of Moving that a failed migration has left locked, if it is safe to unlock them. A migration leaves
+// its lock if the source node crashes or loses quorum.
 //
 // A guest whose configuration is still on the source does not run on the target: Proxmox VE moves the configuration before it resumes
 // the guest there (PVE::QemuMigrate, phase3_cleanup).
@@ -82,7 +82,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		if err != nil {
 			return nil, err
 		}
-		if now.Lock.IsOfMigration() && !now.Paused() { // the memory of a paused VM can be on both nodes, and a person has to decide
+		if now.Lock.IsOfMigration() && !now.Paused() { // a paused VM is left to a person, because its memory can be on both nodes
 			stale = append(stale, now.Guest)
 		}
 	}
@@ -117,8 +117,9 @@ func (l *GuestList) lockedMovingGuests(ctx context.Context, s cluster.State) ([]
 
 // isSafeToUnlock reports whether a guest can run on its node after its migration has failed. If not, a warning gives the reason.
 //
-// The local disks of the guest are intact. But its configuration can already have the names that the copies of these disks have on
-// the target. On this node, those names belong to other disks, or to none. So the volumes must be the same as before the migration.
+// A failed migration leaves the local disks of the guest intact. But the migration copies them to the target, where they can get new
+// names, and the configuration may already have these names. On this node, the new names belong to other disks, or to none. So the
+// guest is safe only if its volumes are the same as before the migration.
 func (l *GuestList) isSafeToUnlock(
 	ctx context.Context, s cluster.State, g pve.Guest, task pve.Task, log *operation.EventLog,
 ) (bool, error) {
@@ -228,8 +229,8 @@ func (l *GuestList) unlock(ctx context.Context, g pve.Guest, log *operation.Even
 	return l.c.Run(ctx, g.Node, operation.UnlockGuest(g))
 }
 
-// afterFailedMove removes the locks that failed migrations have left, and returns the error to report for failure. If it has removed a
-// lock, the error says so, and omits the state and the next step of the migration, which are outdated then.
+// afterFailedMove removes the locks that failed migrations have left. failure is the error of the move, and the result is the error to
+// report. If a lock was removed, the result says so. It then omits the state and the next step that failure has, because they are outdated.
 func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *operation.EventLog) error {
 	if ctx.Err() != nil {
 		return failure

@@ -29,8 +29,8 @@ const (
 	movesIdleLimit = 25 * time.Second // after this time without a migration, the HA manager is assumed to start no more
 )
 
-// MayStay returns those guests of leave that can stay on a node in maintenance mode: guests without HA, and HA guests that their rules
-// allow on no other node. The HA manager moves all others away.
+// MayStay filters leave, the guests that the user wants to keep on a node in maintenance mode. Two kinds can stay: guests without HA,
+// and HA guests whose rules allow no other node. The HA manager moves all others away.
 func MayStay(rules []pve.HARule, s cluster.State, leave []int) []int {
 	isMovedByHA := func(id int) bool {
 		g, _ := s.Guest(id)

@@ -33,7 +33,7 @@ type moveWatch struct {
 	lastProgress time.Time
 
 	progress *operation.MigrationReporter
-	followed map[string]bool // whether the progress of a migration is shown, by UPID; not if it had ended before the first read
+	followed map[string]bool // by UPID: whether a migration is shown; false if it had ended before the first read
 	moves    []pve.Task      // the migrations whose progress is shown, the oldest first
 }
 

@@ -13,8 +13,8 @@ import (
 )
 
 // disableOffline ends the maintenance of a node that is offline. It does not wait, because the HA manager keeps such a node in the
-// state "maintenance" until it is back (PVE::HA::NodeStatus). Starting its guests and restoring "Start at boot" need the node, so these
-// stay in the list for a later run.
+// state "maintenance" until it is back (PVE::HA::NodeStatus). The guests of the node cannot be started now, and their "Start at boot"
+// cannot be restored. Both stay in the list for a later run.
 func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, requested bool, r *Report) error {
 	log := l.c.Log("maintenance")
 	r.Changed = requested || len(l.HAStopped) > 0
@@ -45,13 +45,13 @@ func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, request
 	return err
 }
 
-// lateStartLimit is how long after a fault a guest is still started again. Later, it is unknown whether a person has started and
-// stopped the guest in between, because Proxmox VE forgets old tasks.
+// lateStartLimit is how long after a fault a guest is still started again. Proxmox VE forgets old tasks, so after this time it is
+// unknown whether a person has started and stopped the guest meanwhile.
 const lateStartLimit = 7 * 24 * time.Hour
 
-// dropStarted cleans the list of a maintenance that was ended while the node was offline. It removes each guest that can have been
-// started since: if that guest is off now, a person may have stopped it, and it must stay off. It returns a sentence for each removed
-// guest that is off.
+// dropStarted cleans the list of a maintenance that was ended while the node was offline. It removes each guest that may have been
+// started since that end. If that guest is off now, a person may have stopped it, and it must stay off. It returns a sentence for each
+// removed guest that is off.
 func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences []string, err error) {
 	if n, _ := s.Node(l.node); !l.EndedOffline || !n.Online {
 		return nil, nil

@@ -36,8 +36,8 @@ func (r rebootSettings) Describe(s cluster.State) (state []string) {
 	return state
 }
 
-// stoppedOnBootGuests returns the guests of a node that are off and have "Start at boot", except those that HA has to start. Other HA guests
-// are included, because the boot also starts an HA guest while HA ignores it, as during a shutdown of the cluster.
+// stoppedOnBootGuests returns the guests of a node that are off and have "Start at boot". It leaves out HA guests that are requested as
+// started. Other HA guests are included, because a boot starts them too while HA ignores them, for example after `quorate shutdown`.
 func stoppedOnBootGuests(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
 	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.Reader), node)
 	if err != nil {
@@ -61,12 +61,14 @@ func stoppedOnBootGuests(ctx context.Context, c *operation.Cluster, s cluster.St
 	return guests, nil
 }
 
-// PrepareReboot stops the HA guests that stay on the node, and keeps the boot from starting guests that are off.
+// PrepareReboot stops the HA guests that stay on the node. It also switches off "Start at boot" for the guests that are off, so that
+// the reboot does not start them. AfterReboot restores both.
 func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	off, err := stoppedOnBootGuests(ctx, l.c, s, l.node)
 	if err != nil {
 		return err
 	}
+	// The guests in l.Off have to run again, so the boot may start them.
 	off = slices.DeleteFunc(off, func(g pve.Guest) bool { return slices.Contains(l.Off, g.VMID) })
 	for _, g := range off {
 		l.NoBoot = operation.Union(l.NoBoot, []int{g.VMID})
@@ -103,8 +105,8 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 	return l.waitHAStopped(ctx)
 }
 
-// waitHAStopped waits until HA has stopped the guests of HAStopped. The LRM alone would delay the reboot until then. But the HA manager
-// can stop with the reboot before it has passed the request on to the LRM.
+// waitHAStopped waits until HA has stopped the guests of HAStopped. The LRM delays the reboot until they are off, but it can stop them
+// only after the HA manager has passed the request on. If the reboot began at once, it could stop the manager before that.
 func (l *GuestList) waitHAStopped(ctx context.Context) error {
 	if len(l.HAStopped) == 0 {
 		return nil

@@ -16,9 +16,9 @@ import (
 // backupLimit is how long the start of a stranded guest waits for its backup.
 const backupLimit = 30 * time.Minute
 
-// waitRunning waits until these guests run, and returns a sentence for each that does not. It first tries once to start each stranded
-// guest, which is one that a failed move has left off. Afterwards, Moving has only the guests that are still stranded, so that the next
-// run tries them again.
+// waitRunning waits until these guests run, and returns a sentence for each that does not. A guest that a failed move has left off is
+// stranded, and waitRunning first tries once to start it. Afterwards, Moving has only the guests that are still stranded, so that the
+// next run tries them again.
 func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, error) {
 	if err := l.endHAReset(ctx); err != nil {
 		return nil, l.afterFailedHAReset(ctx, err)
@@ -96,8 +96,8 @@ func StrandedGuests(ctx context.Context, c *operation.Cluster) (vmids []int, unc
 	return vmids, unchecked, ctx.Err()
 }
 
-// stranded returns the guests of Moving that are off because of a fault, and not because a person has stopped them. It also returns the
-// state of the cluster that it has read, which is empty if Moving is.
+// stranded returns the guests of Moving that are off because of a fault, and not because a person has stopped them. It also returns
+// the state of the cluster that it has read. If Moving is empty, it reads nothing, and returns the zero state.
 func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int, err error) {
 	if len(l.Moving) == 0 {
 		return s, nil, nil
@@ -200,8 +200,8 @@ func (l *GuestList) restart(ctx context.Context, s cluster.State, vmid int) erro
 }
 
 // afterFailedHAReset returns the error to report for an HA reset that has failed. After an interrupt, it first tries to complete the
-// reset, because a disabled guest looks as if a person wanted it off. If the guest can still be disabled, the error names it, with the
-// command that starts it.
+// reset, because a disabled guest looks as if a person wanted it off. If the guest may have stayed disabled, the error names it, with
+// the command that starts it.
 func (l *GuestList) afterFailedHAReset(ctx context.Context, failure error) error {
 	if ctx.Err() != nil {
 		ctx, cancel := operation.AfterEnd(ctx)
@@ -215,9 +215,9 @@ func (l *GuestList) afterFailedHAReset(ctx context.Context, failure error) error
 		fmt.Sprintf("run `ha-manager set %d --state started`", l.HADisabled))
 }
 
-// restartContainer starts a container whose migration has failed. If the container is on the target, it is complete there and is
-// unlocked: its configuration moves only after its disks, and is unlocked after that (PVE::LXC::Migrate). A container with a lock on
-// the source is not started here; staleLocks judges that case.
+// restartContainer starts a container whose migration has failed. A container that is locked on the target is unlocked first. That is
+// safe, because the container is complete there: a migration moves the disks, then the configuration, and unlocks last
+// (PVE::LXC::Migrate). A container that is locked on the source is not started here, because staleLocks decides whether that is safe.
 func (l *GuestList) restartContainer(ctx context.Context, g pve.Guest, log *operation.EventLog) error {
 	now, err := l.c.GuestStatus(ctx, g)
 	switch {
@@ -266,8 +266,8 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 	return l.save(ctx)
 }
 
-// hasRunSinceHAReset reports whether the guest HADisabled can have been started since its HA reset began. If it is disabled
-// nevertheless, a person has disabled it again. The answer is false if the node of the guest is offline.
+// hasRunSinceHAReset reports whether the guest HADisabled may have been started since its HA reset began. If such a guest is disabled
+// now, that is not left over from the reset: a person has disabled it again. The answer is false if the node of the guest is offline.
 func (l *GuestList) hasRunSinceHAReset(ctx context.Context, s cluster.State, service pve.HAService) (bool, error) {
 	g, listed := s.Guest(l.HADisabled)
 	if !listed {

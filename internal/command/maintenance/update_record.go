@@ -24,8 +24,8 @@ func releaseFromRollingUpdate(ctx context.Context, c *operation.Cluster, s clust
 	}
 }
 
-// editUpdateRecord sets "maintenance" to false in UpdateFile, if the update was interrupted at this node. It does the same with "noout"
-// if Ceph no longer has that flag. All other keys stay as they are.
+// editUpdateRecord sets "maintenance" to false in UpdateFile, if the update was interrupted at this node. It also sets "noout" to
+// false if Ceph no longer has that flag. All other keys stay as they are.
 func editUpdateRecord(ctx context.Context, c *operation.Cluster, s cluster.State, node string) error {
 	record, err := operation.ReadSaved[map[string]json.RawMessage](ctx, c, UpdateFile)
 	if err != nil || record["current"] == nil {

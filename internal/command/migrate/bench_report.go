@@ -74,7 +74,7 @@ func (r *BenchReport) tableRow(rate int) string {
 	return fmt.Sprintf("%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, count, formatMedian(durations), meanMiB, formatMedian(downtimes), formatMedian(gaps))
 }
 
-// formatMedian returns "median (maximum)" of the values that are not nil, or "-" if there are none. It changes all.
+// formatMedian returns "median (maximum)" of the values that are not nil, or "-" if there are none. It modifies the slice all.
 func formatMedian(all []*operation.Seconds) string {
 	all = slices.DeleteFunc(all, func(s *operation.Seconds) bool { return s == nil })
 	if len(all) == 0 {

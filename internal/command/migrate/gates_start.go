@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A TargetFinder checks to which nodes some guests can move, in one state of the cluster. For that, it needs the forecast whether a
-// guest starts on a node. It reads the data for the forecast only once for all its guests.
+// A TargetFinder checks to which nodes some guests can move, in one state of the cluster. That needs the forecast of whether a guest
+// can start on a node. The finder reads the data for this forecast once, and uses it for all its guests.
 type TargetFinder struct {
 	c      *operation.Cluster
 	s      cluster.State
@@ -26,9 +26,8 @@ func NewTargetFinder(c *operation.Cluster, s cluster.State, guests ...pve.Guest)
 	return &TargetFinder{c: c, s: s, guests: guests, nodes: s.NodeNames()}
 }
 
-// Find returns the node with the most free memory that a guest can move to. If there is none, why is the reason against the first
-// node that was tried. A node on which the guest may not start is chosen only if the user has accepted that risk, and no other node
-// is possible.
+// Find returns the node with the most free memory that a guest can move to. If there is none, why is the reason against the first node that
+// was tried. If the guest might fail to start on a node, that node is only the last choice, and only if the user has accepted the risk.
 func (f *TargetFinder) Find(ctx context.Context, g pve.Guest, accept []string) (target, why string, err error) {
 	nodes := slices.DeleteFunc(slices.Clone(f.s.Nodes), func(n cluster.Node) bool { return n.Name == g.Node || !n.Usable() })
 	slices.SortStableFunc(nodes, func(a, b cluster.Node) int { return cmp.Compare(f.s.Room(b), f.s.Room(a)) })

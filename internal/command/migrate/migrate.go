@@ -147,7 +147,8 @@ func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 	}
 	r.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(began))
 
-	// Wait for the next answer to the probe. The gap in the answers ends only with it, and it can come after the migration has ended.
+	// Wait for the next answer to the probe. The gap can be measured only once the guest answers again, which can be after the end of
+	// the migration.
 	if m.Probe != nil {
 		v.log.Progress(m.Target, wait.Line(m.Probe.String()+" to answer", ""))
 		if err := operation.AwaitAnswer(ctx, m.Probe, operation.AnswerAfter); err != nil {
@@ -284,7 +285,7 @@ func (w *haMoveWatch) checkService(ctx context.Context, s pve.HAService) (done b
 	onTarget := s.Node == target
 	w.hasReacted = w.hasReacted || s.State.Phase() == pve.HAMoving || onTarget
 
-	// If the guest fails to start on the target, the HA manager moves it on.
+	// If the guest has arrived and leaves the target again, it may have failed to start there: the HA manager then tries another node.
 	leavesTarget := !onTarget || s.Target != ""
 	if w.taskEnded && w.hasArrived && leavesTarget {
 		if why := w.c.WhyNotStarted(ctx, guest.VMID, target); why != "" {

@@ -28,8 +28,8 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 	return v.writeNoout(ctx, s, true)
 }
 
-// adoptNoout sets v.ownsNoout to whether noout is set and belongs to this update. If somebody else has set the flag, it adds a note
-// that the flag stays.
+// adoptNoout decides whether this update has to remove the flag noout, and notes that in v.ownsNoout. It has to if the flag is set and
+// claimsNoout is true. If somebody else has set the flag, it adds a note that the flag stays.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 	isSet := s.Ceph.HasNoout()
 	v.ownsNoout = isSet && v.claimsNoout()
@@ -41,8 +41,8 @@ func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 	return nil
 }
 
-// claimsNoout reports whether the flag noout, if it is set, belongs to this update. An interrupted run has saved whether it set
-// the flag. Early releases saved no record of the node, so the flag counts as theirs if they left the node in maintenance mode.
+// claimsNoout reports whether the flag noout, if it is set, belongs to this update. An interrupted run has saved whether it set the
+// flag. Early releases saved no record of the node. So if a node is resumed without a record, the flag counts as set by this update.
 func (v *nodeRun) claimsNoout() bool {
 	resumedWithoutRecord := v.Resumed && v.earlier == nil
 	return v.ownsNoout || resumedWithoutRecord

@@ -42,8 +42,8 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 		refused.Reasons = append(refused.Reasons, err.Error())
 	}
 
-	// If this update has already changed a node, the checks may fail only because the cluster is still recovering, so wait for them
-	// to succeed. Otherwise the first plan counts.
+	// If this update has already changed a node, the checks may fail only because the cluster is still recovering, so wait for them to
+	// succeed. Otherwise, decide on the first plan that could be made.
 	check := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, r.saved)
 		mustWait := !r.plan.OK() && r.hasChanged()
@@ -124,11 +124,11 @@ func planNodes(
 
 // planNode fills in the plan of one node, and decides whether its reasons block the whole update.
 //
-// first is true for the first node that has work to do. Any reason blocks there. On a later node, a running task does not block,
-// because it can end before that node's turn.
+// first is true for the first node that has work to do. On that node, each reason blocks the update. On a later node, a running task
+// does not block it, because the task can end before that node's turn.
 //
-// continues is true if this node or an earlier one is resumed after an interrupt. That node may be in maintenance mode, which
-// distorts the checks of the cluster, so on later nodes only reasons about packages block.
+// continues is true if this node or an earlier one is resumed after an interrupt. The resumed node may be in maintenance mode, which
+// distorts the checks of the cluster. So on the later nodes, only reasons about packages block the update.
 func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continues bool) (err error) {
 	n, _ := s.Node(v.Node)
 	if n.Online {

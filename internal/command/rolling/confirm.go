@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// RefreshAndPlan refreshes the package lists, and returns the plan for the user to confirm. A failed refresh is not an error, and
-// the plan shows its cause. Run may succeed all the same: it can wait for the cluster lock, or finish a node that needs no
-// repository.
+// RefreshAndPlan refreshes the package lists, and returns the plan for the user to confirm. A failed refresh is not an error here, and
+// the plan shows its cause. The update may still succeed: Run can wait for the cluster lock, and it can finish an interrupted node
+// without the repositories.
 func RefreshAndPlan(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 	names, err := u.nodes(c)
 	if err != nil {
@@ -22,7 +22,7 @@ func RefreshAndPlan(ctx context.Context, c *operation.Cluster, u Update) (*Repor
 	if err != nil {
 		return nil, err
 	}
-	// End the progress line in the terminal. It would overwrite the question that asks for the confirmation.
+	// End the progress line in the terminal. Otherwise it would overwrite the question that asks for the confirmation.
 	c.Log("rolling-update").Send(ui.Event{Event: ui.EventDone, Text: "(plan)"})
 	plan.refreshed = refreshErr == nil
 	plan.refreshErr = refreshErr

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// leftInMaintenance reports whether the maintenance mode of a node was requested by an interrupted update, and not by a person. The
-// saved update says so. Early releases saved none, so without one, startedFile on the node decides.
+// leftInMaintenance reports whether the maintenance mode of a node was requested by an interrupted update, and not by a person. Normally
+// the saved update has the answer. Early releases saved no update, so if there is none, the existence of startedFile on the node decides.
 func leftInMaintenance(ctx context.Context, c *operation.Cluster, s cluster.State, saved *savedUpdate, node string) (bool, error) {
 	if n, _ := s.Node(node); saved.exists || !n.Online {
 		return saved.ownsMaintenance(node), nil
@@ -51,8 +51,8 @@ func (v *nodeRun) noteOthersMaintenance() {
 	}
 }
 
-// enterMaintenance puts the node into maintenance mode, which moves its guests away. If the mode is new, it first saves that the
-// update has to end it.
+// enterMaintenance puts the node into maintenance mode, which moves its guests away. If the node is not in that mode yet,
+// enterMaintenance first saves that the update has to end the mode.
 func (v *nodeRun) enterMaintenance(ctx context.Context, s cluster.State) error {
 	others, err := v.inOthersMaintenance(ctx, s)
 	if err != nil {
@@ -98,8 +98,8 @@ func (v *nodeRun) leaveMaintenance(ctx context.Context, s cluster.State) error {
 	if err != nil && guestsMayHaveLeft {
 		return err
 	}
-	// This update has moved no guest, so the unreadable list belongs to an earlier maintenance. The check at the end of the update
-	// reads it again, and warns.
+	// This run has moved no guest and continues no earlier run, so the unreadable list belongs to an earlier maintenance. The check at
+	// the end of the update reads it again, and warns.
 	if err != nil {
 		return v.markFinished(ctx)
 	}

@@ -27,7 +27,7 @@ type nodeRun struct {
 	c             *operation.Cluster
 	update        Update
 	log           *operation.EventLog
-	checkLimit    time.Duration // how long check waits for the checks to succeed
+	checkLimit    time.Duration // how long the step check waits for the safety checks to succeed
 	touched       bool          // this run or an interrupted one has changed the node
 	evacuated     bool          // this run has requested maintenance mode
 	ownsNoout     bool          // the OSD flag noout belongs to this update, which has to remove it
@@ -51,6 +51,8 @@ func (v *nodeRun) run(ctx context.Context) error {
 		return v.describeFailure(ctx, err)
 	}
 
+	// If startedFile exists on a node that is not resumed, an earlier update has not finished there, and its packages may be half
+	// installed.
 	hasUnfinishedUpgrade := v.startedBootID != "" && !v.Resumed
 	needsUpdate := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || hasUnfinishedUpgrade
 	hasWork := needsUpdate && !v.rebooted
@@ -91,8 +93,8 @@ func (v *nodeRun) steps(hasWork bool) []nodeStep {
 	return append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
 }
 
-// result returns the result so far. If an earlier call of the same job has begun this node, as before the reboot of the node that
-// runs the job, the result includes what that call has done.
+// result returns the result so far. The job may have begun this node in an earlier call, for example before it rebooted its own node.
+// The result then includes what that call has done.
 func (v *nodeRun) result() NodeUpdate {
 	n := *v.NodeUpdate
 	if !v.sameJob {
@@ -194,9 +196,12 @@ func (v *nodeRun) begin(ctx context.Context) error {
 	})
 }
 
-// hasRebooted reports whether an earlier run has installed the updates and rebooted the node, and if so sets v.rebooted and v.Host.
-// The package lists are then not refreshed, because the router to the repositories may be a guest of this node that is still off.
-// Newer updates are left for the next rolling update.
+// hasRebooted reports whether an earlier run has installed the updates and rebooted the node. If so, it sets v.rebooted and v.Host,
+// and the caller skips the refresh of the package lists. That refresh could fail, because the router to the repositories may be a
+// guest of this node that is still off.
+//
+// If the same job has rebooted the node, newer updates are left for the next rolling update. Otherwise the result is false for a node
+// that has updates or another kernel to boot, so that the node is updated again.
 func (v *nodeRun) hasRebooted(ctx context.Context) (bool, error) {
 	if v.earlier == nil || !v.earlier.Reboot {
 		return false, nil
@@ -248,8 +253,8 @@ func (v *nodeRun) acceptedRisks() []string {
 	return append([]string{cluster.FlagsCheck}, v.update.Accept...)
 }
 
-// check waits up to v.checkLimit until nothing speaks against the update of the node. After that time, it refuses the update with
-// the reasons.
+// check waits up to v.checkLimit until the safety checks find no reason against the update of the node. After that time, it refuses
+// the update with the reasons.
 func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
 	var reasons operation.Reasons
 	tolerates := func(ctx context.Context, s cluster.State) (_ bool, _ string, err error) {
@@ -274,7 +279,8 @@ func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 		}
 	}
 
-	// Record the current boot ID. A resumed run with nothing to install keeps the old one, which shows whether the node has rebooted.
+	// Write the current boot ID to startedFile. The exception is a resumed run that has nothing to install: it keeps the old ID in the
+	// file, because that ID shows whether the node has rebooted since the installation.
 	if v.hasUpdates() || v.startedBootID == "" || !v.Resumed {
 		if err := v.c.Run(ctx, v.Node, nodes.WriteFile(startedFile, "0644", []byte(v.bootID+"\n"))); err != nil {
 			return err
@@ -415,7 +421,7 @@ func (v *nodeRun) startLeftGuests(ctx context.Context, s cluster.State) error {
 	return guests.AfterReboot(ctx, s, v.log)
 }
 
-// noteOldVersions is for a node that does not reboot. It adds notes to the result if the kernel or the Ceph daemons keep running in
+// noteOldVersions adds notes to the result of a node that does not reboot. They say if the kernel or the Ceph daemons keep running in
 // their old version.
 func (v *nodeRun) noteOldVersions(h Host) {
 	if h.Kernel != h.Boots {
@@ -512,7 +518,8 @@ func (v *nodeRun) describeLeftovers(ctx context.Context) (state, undo []string) 
 	if s.Ceph.HasNoout() {
 		state = append(state, "the OSD flag noout is set")
 		if v.claimsNoout() {
-			// This command goes first. The maintenance command then sees that the flag is gone, and removes it from the saved update.
+			// List this command first. If the user runs it before `quorate maintenance disable`, that command sees that the flag is
+			// gone, and removes it from the saved update.
 			undo = slices.Insert(undo, 0, "`ceph osd unset noout`")
 		}
 	}

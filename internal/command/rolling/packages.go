@@ -76,6 +76,7 @@ func (h Host) hasUpdates() bool { return len(h.Updates)+len(h.Removes) > 0 }
 // installsKernel reports whether the update installs a kernel that the next boot starts.
 func (h Host) installsKernel() bool {
 	return !h.pinned && slices.ContainsFunc(h.Updates, func(p Package) bool {
+		// A kernel package has a name such as proxmox-kernel-6.8.12-9-pve-signed, or without "-signed".
 		isSignedKernel := strings.HasSuffix(p.Name, "-pve-signed")
 		isNewUnsignedKernel := strings.HasSuffix(p.Name, "-pve") && p.From == ""
 		return isSignedKernel || isNewUnsignedKernel

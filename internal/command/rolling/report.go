@@ -54,7 +54,7 @@ func (r *Report) OK() bool {
 		if len(n.Reasons) > 0 {
 			return false
 		}
-		break // of the later nodes, only Blocks counts
+		break // each reason counts only on the first node with work; for the later nodes, Blocks decides
 	}
 
 	return len(r.NotRunning) == 0 && !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return n.Blocks })

@@ -26,7 +26,7 @@ const (
 type Update struct {
 	Nodes  []string // the nodes to update; empty for all
 	Reboot string   // RebootAuto, RebootAlways or RebootNever
-	Leave  []int    // VMIDs of guests without HA that stay on their node, and stop when it reboots
+	Leave  []int    // VMIDs of guests that stay on their node and stop when it reboots, unless HA moves them
 	Accept []string // names of the risks that the user accepts, see operation.Acceptable
 	// NoReboot are the nodes that had no reboot in the confirmed plan. They do not reboot, even if apt finds a new kernel later.
 	NoReboot []string
@@ -195,7 +195,7 @@ type rollingRun struct {
 	// nodeCount is the number of all nodes to update, for the progress in percent.
 	nodeCount int
 	saved     *savedUpdate
-	sameJob   bool    // saved comes from an earlier call of the same job, as before the reboot of its own node
+	sameJob   bool    // this job has written saved in an earlier call, for example before its own node rebooted
 	plan      *Report // the plan that checkAll has made; nil until then
 	report    *Report
 }
@@ -227,8 +227,8 @@ func (r *rollingRun) run(ctx context.Context) error {
 	return nil
 }
 
-// finish removes the saved state after the last node. A job keeps the file with its results instead, so that it does not begin again
-// if it is resumed after this point. The file also stays while it has an unfinished node.
+// finish removes the saved state after the last node. If the update runs as a job, the file stays and has the results, so that a job
+// that is resumed after this point does not begin again. The file also stays while it has an unfinished node.
 func (r *rollingRun) finish(ctx context.Context) error {
 	nothingSaved := !r.hasChanged() && len(r.saved.Ran) == 0
 	keepsEarlierRecord := r.saved.Current != nil && r.report.isUnchanged() // an earlier run has left a node unfinished
@@ -246,8 +246,9 @@ func (r *rollingRun) finish(ctx context.Context) error {
 // hasChanged reports whether this job has changed a node, in this call or in an earlier one.
 func (r *rollingRun) hasChanged() bool { return r.sameJob || !r.report.isUnchanged() }
 
-// updateNext updates the next node, and adds the result to the report. Before the first new node, it checks all nodes. A node that
-// an earlier run has left unfinished is finished before that check, because the guests of the other nodes may need it as a target.
+// updateNext updates the next node, and adds the result to the report. Before it begins the first new node, it checks all nodes with
+// checkAll. If an earlier run has left a node unfinished, that node comes before this check, because the guests of the other nodes may
+// need it as a target.
 func (r *rollingRun) updateNext(ctx context.Context) error {
 	s, err := readStateWithRetry(ctx, r.c)
 	if err != nil {

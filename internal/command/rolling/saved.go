@@ -9,7 +9,7 @@ import (
 )
 
 // rollingFile holds the savedUpdate. The maintenance commands also write to it: when a person begins or ends the maintenance of the
-// current node, they clear Maintenance, and Noout if that flag is no longer set.
+// current node, they set savedNode.Maintenance to false. They also set savedNode.Noout to false if Ceph no longer has that flag.
 const rollingFile = maintenance.UpdateFile
 
 // savedStateLifetime is how long the record of an unfinished update stays valid. Within that time, a new command takes over its list
@@ -79,8 +79,8 @@ func (s *savedUpdate) ownsMaintenance(node string) bool {
 	return n.Maintenance == nil || *n.Maintenance
 }
 
-// unfinishedNode returns the node that an earlier run has begun to reboot, or for which it has set noout. It returns "" if there is
-// none, or if the update of that node began more than savedStateLifetime ago.
+// unfinishedNode returns the node that an earlier run has left in the middle of its update. A node counts only if that run has begun
+// its reboot, or has set noout. It returns "" if there is none, or if the update of that node began more than savedStateLifetime ago.
 func (s *savedUpdate) unfinishedNode(now time.Time) string {
 	n := s.Current
 	if n == nil {
