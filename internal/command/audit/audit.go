@@ -42,7 +42,7 @@ type Report struct {
 	// NotChecked lists the network paths whose MTU is unknown because a firewall blocks ping. Blocking ping is common, so unlike NotRead,
 	// this does not fail the audit.
 	NotChecked []string `json:"notChecked,omitempty"`
-	// Unused lists the acceptances that match no finding. They are shown because they would hide the risk if it came back.
+	// Unused lists the acceptances that match no finding. They are shown because such an acceptance would hide its risk if that came back.
 	Unused pve.Accepted `json:"unusedAcceptances,omitempty"`
 	// Mistakes lists the lines in the file of accepted risks that can never match a finding, each with the reason.
 	Mistakes []string `json:"acceptanceMistakes,omitempty"`
@@ -132,8 +132,8 @@ func (r *Report) checkAcceptances(s cluster.State) {
 	}
 }
 
-// markAccepted marks the findings that the user has accepted, and moves them to the end. It also notes the acceptances that match no
-// finding, unless the finding may be missing only because a check was not made.
+// markAccepted marks the findings that the user has accepted, and moves them to the end. It also lists the acceptances that match no
+// finding as unused. It does not list one if a check was not made, because that check might have produced the finding.
 func (r *Report) markAccepted(all pve.Accepted) {
 	for _, a := range all {
 		used := strings.EqualFold(a.Risk, string(cluster.GuestsWithoutHA)) // an audit never finds this risk; only `quorate status` shows it
@@ -159,7 +159,7 @@ func (r *Report) markAccepted(all pve.Accepted) {
 func (r *Report) checkState(s cluster.State) {
 	for _, l := range s.Losses() {
 		r.checkLoss(l)
-		// Report what is unknown even if this loss has findings. The user can accept those, and the audit must not pass then.
+		// Report what is unknown even if this loss has findings. Otherwise the audit would pass once the user has accepted those findings.
 		if unknown := s.ClusterUnknown(l.Node); unknown != "" {
 			r.notRead("whether the cluster survives the loss of a node: %s", unknown)
 		}

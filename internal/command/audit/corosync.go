@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// longTimeout is the membership timeout of corosync (token plus consensus) from which an audit warns. While corosync forms a new
-// membership, nodes have no quorum, and HA does not update the watchdog. The watchdog resets a node 60 s after its last update, which can
-// be 10 s before the failure.
+// longTimeout is the limit for the membership timeout of corosync (token plus consensus); an audit warns if the timeout is this long
+// or longer. While corosync forms a new membership, nodes have no quorum, and HA does not update the watchdog. The watchdog resets a
+// node 60 s after its last update. That update can be 10 s before the failure, which leaves only 50 s.
 const longTimeout = 45 * time.Second
 
 func (r *Report) checkTimeout(inventory nodes.Inventory, members int) {
@@ -47,8 +47,8 @@ func (r *Report) checkCorosync(inventory nodes.Inventory, file *spec.Cluster, ho
 	}
 }
 
-// checkLinks checks the ports and bonds that carry the corosync links of a node. It reports unsafe bond modes, and a port or bond that all
-// links depend on.
+// checkLinks checks the ports and bonds that carry the corosync links of a node. It reports a bond with an unsafe mode. It also
+// reports a port or bond if all links depend on it.
 func (r *Report) checkLinks(h host) {
 	linksOn := map[string][]string{} // the numbers of the links on each port or bond
 	var unsafe []string

@@ -19,8 +19,8 @@ func byPriority(links map[int]string, totem pve.Totem) []int {
 	return numbers
 }
 
-// checkTraffic reports Ceph or migration traffic that shares a network or a port with the link that corosync uses. links is sorted by
-// priority, so that link is links[0].
+// checkTraffic reports if corosync's active link shares a network or a port with Ceph or migrations. links is sorted by priority, so
+// the active link is links[0].
 func (r *Report) checkTraffic(file *spec.Cluster, hosts []host, links []int) {
 	used := links[0]
 	repair := quietLinkRepair(file, hosts, links[1:])
@@ -68,8 +68,8 @@ func (h host) sharedPort(file *spec.Cluster, link int) (port, traffic string) {
 	return "", ""
 }
 
-// quietLinkRepair returns advice on how to move corosync to a link without Ceph and migration traffic: prefer one of the standby links in
-// others if it is free of such traffic on all nodes, or else add a link.
+// quietLinkRepair returns advice on how to move corosync to a link without Ceph and migration traffic. others are the standby links.
+// If one of them is free of such traffic on all nodes, the advice is to prefer it. Otherwise it is to add a link.
 func quietLinkRepair(file *spec.Cluster, hosts []host, others []int) string {
 	for _, link := range others {
 		mayBeBusy := func(h host) bool {
@@ -84,8 +84,8 @@ func quietLinkRepair(file *spec.Cluster, hosts []host, others []int) string {
 	return withNewPorts(hosts, busy, "add a link on a port without Ceph and migrations to /etc/pve/corosync.conf, with the highest knet_link_priority")
 }
 
-// withNewPorts completes repair advice that needs another network port on each node. If some nodes have no port besides those that taken
-// returns, the advice first says to add a network card to them.
+// withNewPorts completes repair advice that needs another network port on each node. taken returns the ports of a node that cannot be
+// used. If a node has no other port, the advice first says to add a network card to it.
 func withNewPorts(hosts []host, taken func(host) []string, repair string) string {
 	var lacking []string
 	for _, h := range hosts {

@@ -72,6 +72,8 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 	}
 	h.hasPersistentJournal = isPersistent(storage, hasJournalDirectory)
 
+	// A port name can be fixed in three places: Name= in a link file of systemd, NAME="…" in a udev rule, and net.naming-scheme= on
+	// the kernel command line.
 	h.nameRules, err = grep(ctx, shell, `^Name=|^[^#]*NAME="|net\.naming.scheme=`,
 		"/etc/systemd/network", "/usr/local/lib/systemd/network", "/etc/udev/rules.d", "/proc/cmdline")
 	if err != nil {

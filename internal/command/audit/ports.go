@@ -55,7 +55,8 @@ func (h host) withMembers(ends []string) (all []string) {
 	return all
 }
 
-// hasOtherPort reports whether the node has a physical port that is neither in ends nor a member of a bond in ends.
+// hasOtherPort reports whether the node has a physical port besides the ports and bonds in ends. The members of these bonds count as
+// taken too.
 func (h host) hasOtherPort(ends []string) bool {
 	taken := h.withMembers(ends)
 	for name, i := range h.network {
@@ -98,8 +99,9 @@ func (h host) isPinned(port string) bool {
 	return strings.Contains(h.nameRules, "Name="+port+"\n") || strings.Contains(h.nameRules, `NAME="`+port+`"`)
 }
 
-// awaitsPinnedNames reports whether the network configuration uses pinned port names that do not exist until the next boot, as after
-// pve-network-interface-pinning. h.network has these names already, because the API returns the pending configuration.
+// awaitsPinnedNames reports whether the network configuration uses pinned port names that do not exist until the next boot. That is
+// the case right after pve-network-interface-pinning has run. h.network has these names already, because the API returns the pending
+// configuration.
 func (h host) awaitsPinnedNames() bool {
 	return slices.ContainsFunc(h.usedPorts(), func(port string) bool { return h.isPinned(port) && !h.network[port].Exists.V })
 }

@@ -47,7 +47,7 @@ func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inven
 			continue
 		case check.Name == "MTUEqual" && len(probes) == 0:
 			continue
-		case check.Name == "PoolSize" && !complete: // the file lacks the OSDs of a node that was not read, so the check could be wrong
+		case check.Name == "PoolSize" && !complete: // the OSDs of an unread node are missing in file, so the check could be wrong
 			continue
 		}
 

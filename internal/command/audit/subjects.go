@@ -48,7 +48,7 @@ type subjects struct {
 	risk   cluster.Code
 	guests []pve.Guest
 	names  []string // the valid subjects, if the risk is not about guests
-	unread bool     // names could not be read or was not read, so any name is valid
+	unread bool     // the field names was not filled, so any name counts as valid
 }
 
 // subjectsIn returns the subjects of a risk as far as the state has them: nodes and guests. Other kinds are marked as unread.

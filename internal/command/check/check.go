@@ -68,10 +68,10 @@ type Machine struct {
 	CephKey cephconf.KeyType // the type of the exporter's Ceph key; "" if it was not read
 }
 
-// Collectors returns the items for all collectors. If the running exporter has no data of a collector, that collector runs in this process,
-// which shows either the cause, or that the exporter only needs a restart.
+// Collectors returns the items for all collectors. If the running exporter has no data from a collector, Collectors runs that
+// collector in this process. If it fails here too, the item shows the cause. If it works here, the exporter only needs a restart.
 func (m Machine) Collectors(ctx context.Context) (items []Item) {
-	var missing []string // the collectors of which the running exporter has no data
+	var missing []string // the collectors from which the running exporter has no data
 	for _, c := range m.Specs {
 		if m.Running == nil || !m.Running.isComplete(c) {
 			missing = append(missing, c.Name)
@@ -103,7 +103,8 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 
 // isComplete reports whether the scrape has enough data of a collector, so that the collector need not run again in this process.
 func (s Scrape) isComplete(c collector.Spec) bool {
-	// The link probe cannot run a second time, because the running exporter holds its port. So any scrape with data has to do.
+	// The link probe cannot run a second time, because the running exporter holds its port. So the scrape counts as complete if it has
+	// any metric at all.
 	if c.Name == "links" {
 		return len(s.Facts) > 0
 	}

@@ -74,7 +74,8 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		r.Items = append(r.Items, PagerHealth(ctx, client.Here())...)
 	}
 
-	// Collectors get privileged data from the exporter's root process. Here that part runs in a goroutine of this process.
+	// In the exporter, the collectors get privileged data from a second process that runs as root. Here, a goroutine of this process
+	// does the work of that root process.
 	web, root, err := privsep.Pair()
 	if err != nil {
 		return r, err

@@ -65,8 +65,9 @@ func parseConfig(text string) config {
 	return c
 }
 
-// parseRule parses a line such as "in ping(accept) -source 10.0.0.0/24". If the rule has options that are not understood here, it errs
-// towards blocked traffic: it drops an accepting rule (ok is false), and keeps a blocking rule without those options.
+// parseRule parses a line such as "in ping(accept) -source 10.0.0.0/24". A rule can have options that are not understood here.
+// parseRule then assumes the worse case, in which traffic is blocked: it drops an accepting rule (ok is false), and keeps a blocking
+// rule without those options.
 func parseRule(words []string) (r rule, ok bool) {
 	if len(words) < 2 || len(words)%2 != 0 {
 		return r, false
@@ -174,8 +175,8 @@ func portRange(text string) (first, last int) {
 	return first, last
 }
 
-// hasPeer reports whether a rule applies to a peer network. An accepting rule applies only if it covers the whole network. A blocking rule
-// applies if it overlaps the network, or if it has an alias or IP set, which might.
+// hasPeer reports whether a rule applies to a peer network. An accepting rule applies only if it covers the whole network. A blocking
+// rule applies if it overlaps the network, or if it names an alias or IP set, because that might overlap the network.
 func (r rule) hasPeer(peer netip.Prefix) bool {
 	return r.peers == nil || slices.ContainsFunc(r.peers, func(text string) bool {
 		own := network(text)

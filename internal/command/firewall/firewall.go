@@ -116,8 +116,8 @@ func (c config) missing(p peers, port int) []string {
 	return commands
 }
 
-// commandsFor returns the commands that add a rule for each needed kind of traffic for which blocks returns true. path is the API path of
-// the firewall: /cluster or /nodes/NAME.
+// commandsFor returns the commands that add the missing rules to one firewall. It calls blocks for each kind of traffic that Quorate
+// needs, and adds a rule if the result is true. path is the API path of the firewall: /cluster or /nodes/NAME.
 func commandsFor(path string, blocks func(direction string, t traffic, peer netip.Prefix) bool, p peers, port int) (commands []string) {
 	exporter := strconv.Itoa(port)
 	gossip := strconv.Itoa(pager.GossipPort)

@@ -133,8 +133,8 @@ func (r *Report) answered() []*node {
 	return append(with, without...)
 }
 
-// readClock measures how far the node's clock differs from this machine's. An error means that the node does not answer. It runs `true`
-// first, so that the SSH login is not part of the timed call.
+// readClock measures how far the node's clock differs from this machine's. An error means that the node does not answer. It first runs
+// the command `true` to open the SSH connection, so that the login is not part of the timed call.
 func (n *node) readClock(ctx context.Context, now func() time.Time) error {
 	return operation.Within(ctx, commandLimit, func(ctx context.Context) error {
 		if _, err := n.shell.Run(ctx, nodes.Query("true")); err != nil {

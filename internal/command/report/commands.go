@@ -16,8 +16,8 @@ import (
 const (
 	commandLimit = 20 * time.Second
 	commandBytes = 256 << 10
-	// answerGrace is how long this machine waits beyond the time limit that a command has on the node, so that its output can arrive. The
-	// wait needs its own end, because a process that hangs in pmxcfs ignores the limit on the node.
+	// answerGrace is how long this machine waits beyond the time limit that a command has on the node, so that its output can arrive.
+	// This machine needs a limit of its own, because a process that hangs in pmxcfs ignores the limit on the node.
 	answerGrace = 10 * time.Second
 )
 

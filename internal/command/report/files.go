@@ -48,9 +48,9 @@ func matchesAny(name string, patterns ...string) bool {
 	})
 }
 
-// readOwnFiles reads the node's configuration files, and the files with secrets that have to be removed from the report. /etc/pve/priv is
-// read on each node, because without quorum the copies can differ. It has a command of its own, because /etc/pve can hang. Private keys are
-// not read: the scrubber recognizes them by their form.
+// readOwnFiles reads the node's configuration files, and the files with secrets that have to be removed from the report. /etc/pve/priv
+// is read on each node, because without quorum the copies can differ. That directory is read with a separate command, so that the
+// other files are not lost if /etc/pve hangs. Private keys are not read: the scrubber recognizes them by their form.
 func (n *node) readOwnFiles(ctx context.Context) {
 	const weaker = "Secrets from there were removed only if their form or their name shows them"
 	own, err := n.readFiles(ctx, "/etc/corosync/corosync.conf", "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/hosts",

@@ -87,7 +87,8 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 	}
 
 	for i := len(all) - 1; i > 0; i-- {
-		// Include a boot after the period if the boot before it ended in the period: the node then went down in the period.
+		// A boot counts if it began in the period. A later boot counts too if the previous boot ended in the period, because the node
+		// then went down in the period.
 		if !p.contains(all[i].First) && !p.contains(all[i-1].Last) {
 			continue
 		}

@@ -30,8 +30,8 @@ func CriticalProblems(ctx context.Context, c *operation.Cluster, shown ...cluste
 	return sentences
 }
 
-// readForProblems is a faster replacement for readRisks that reads only what problems depend on. It skips the growth of Ceph and its room
-// for a rebuild, which can only be risks.
+// readForProblems is a faster replacement for readRisks that reads only what problems depend on. It skips the growth of Ceph and its
+// room for a rebuild, because these can cause risks, but no problems.
 func readForProblems(ctx context.Context, c *operation.Cluster, s *cluster.State) []string {
 	c.LocateQDevice(ctx, s)
 	c.ReadFailover(ctx, s)

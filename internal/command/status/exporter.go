@@ -63,8 +63,9 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	}
 }
 
-// readCollector returns the metrics of the collector with a name; what names its subject for people. isRefused is true if the user has
-// turned the collector off or requires a login. Any other failure is a fault of the exporter, and is added to n.blind.
+// readCollector returns the metrics of the named collector of an exporter. what describes these metrics in messages, such as "disks".
+// isRefused is true if the user has turned the collector off or requires a login. Any other failure is a fault of the exporter, and is
+// added to n.blind.
 func (n *nodeReport) readCollector(
 	ctx context.Context, exporter nodes.Exporter, node, name, what string,
 ) (facts collector.Facts, isRefused bool) {
@@ -74,7 +75,8 @@ func (n *nodeReport) readCollector(
 
 	out, err := exporter.Read(ctx, name)
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && failed.Code != curlTimedOut {
-		// An exporter with the user's own login may refuse the request. After `setup --secure`, the login and the certificate must work.
+		// If the user has set up their own login, the exporter may refuse the request, and that is no fault. After `quorate setup
+		// --secure`, the login and the certificate must work, so each refusal is a fault unless the collector is turned off.
 		if !exporter.Secure || strings.Contains(failed.Stderr, collectorOff) {
 			return nil, true
 		}

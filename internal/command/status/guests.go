@@ -62,8 +62,8 @@ func readStopped(ctx context.Context, api pve.API, g pve.Guest) stoppedGuest {
 	return stoppedGuest{onBoot: true, started: started, stopped: stopped}
 }
 
-// readNames fills in missing names of guests from their configuration files, which it reads over SSH on the node from. The API has no names
-// for the guests of a node that has reported nothing for five minutes.
+// readNames fills in missing names of guests from their configuration files, which it reads over SSH. from is the node on which it
+// reads them. The API has no names for the guests of a node that has reported nothing for five minutes.
 func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from string) error {
 	var nameless []*pve.Guest
 	for i, g := range s.Guests {

@@ -125,8 +125,9 @@ func reportOf(a nodestatus.Answer) *Report {
 	return r
 }
 
-// checkConclusive returns an error unless the exporter has found a problem, or has read all that is needed to call the cluster healthy. A
-// risk alone is not conclusive: the exporter's forecast sees less than that of Read, and must not decide the exit code.
+// checkConclusive returns nil if the exporter's answer can decide the exit code. It can if the exporter has found a problem, or has
+// read all that is needed to call the cluster healthy. The risk of a node loss is not conclusive, because the exporter has less data
+// for its forecast than Read has.
 func checkConclusive(r *Report, gaps []string) error {
 	switch {
 	case len(r.Problems) > 0:

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/pve/migration"
 )
 
-// readMigrations reads the progress of the current migrations from their task logs. It sends all requests to the reader, because that node
-// is known to answer.
+// readMigrations reads the progress of the current migrations from their task logs. It sends all requests to r.Reader, because that
+// node is known to answer.
 func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks []pve.Task) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()

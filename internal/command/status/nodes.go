@@ -38,7 +38,7 @@ type nodeReport struct {
 	noExporter  bool            // no exporter is installed
 }
 
-// readFromNodes reads the exporter and the pager of each node over SSH. It skips the nodes that did not answer before.
+// readFromNodes reads the exporter and the pager of each node over SSH. It skips the nodes that did not answer in askNode.
 func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	var names []string
 	for _, a := range r.Answers {
@@ -62,7 +62,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		return report, nil // the errors are in the report
 	})
 
-	// A pager reports the guests that have ended without a task. Without a pager, only the exporters have them.
+	// A guest can go off without a task, for example in a crash. A pager reports such guests. If there is no pager, ask the exporters.
 	s := &r.state
 	if !slices.ContainsFunc(reports, func(n nodeReport) bool { return n.pager != nil }) {
 		readEnded(ctx, s, names, reports)

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-// readOwnPrometheus reads the alerts of a cluster from the user's own Prometheus. If that Prometheus scrapes no node of the cluster
-// successfully, alerts can be missing. The function then returns an error together with the alerts that it has found.
+// readOwnPrometheus reads the alerts of a cluster from the user's own Prometheus. If that Prometheus reaches none of the cluster's
+// nodes, alerts can be missing. The function then returns an error together with the alerts that it has found.
 func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.Pager, error) {
 	p, err := client.Proxied(address, "").WithBundleNames().Problems(ctx, clusterName)
 	if err != nil {

@@ -40,7 +40,8 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 		if err == nil {
 			err = last.err
 		}
-		// An out-of-memory kill is not why the guest is off if a task has run since, or may have.
+		// s.GuestFailures has the out-of-memory kills that the exporters report. Drop a kill if a later task has started or stopped
+		// the guest, because the kill is then not why the guest is off. Also drop it if the tasks could not be read.
 		s.GuestFailures = slices.DeleteFunc(s.GuestFailures, func(f cluster.GuestFailure) bool {
 			mayBeOutdated := last.err != nil || f.At.Before(at)
 			return f.Guest == g.SID() && mayBeOutdated
@@ -81,8 +82,8 @@ func (n *nodeReport) readReasons(ctx context.Context, exporter nodes.Exporter) {
 	n.failures = facts.ClusterGuestFailures()
 }
 
-// readEnded adds the guests that have ended without a task. The exporter needs a full scrape for that, so only the nodes with a stopped
-// guest are asked. Errors are ignored, because the health does not depend on the result.
+// readEnded adds the guests that have gone off without a task of Proxmox VE, for example in a crash. The exporter needs a full scrape
+// for that, so only the nodes with a stopped guest are asked. Errors are ignored, because the health does not depend on the result.
 func readEnded(ctx context.Context, s *cluster.State, names []string, reports []nodeReport) {
 	var exporters []*nodes.Exporter
 	for i, report := range reports {

@@ -25,7 +25,8 @@ type Report struct {
 	Operations []Operation `json:"operations,omitempty"`
 
 	Answers []cluster.Answer `json:"voices"` // of the nodes in the cluster file
-	// The following values come from one node with quorum. Without quorum, nodes have only outdated values of each other.
+	// The following values come from one node with quorum. Without quorum, most of them are missing, because a node then has only
+	// outdated values of the others.
 	Reader  string         `json:"toldBy,omitempty"`
 	Votes   *pve.Votes     `json:"votes,omitempty"`
 	Nodes   []cluster.Node `json:"nodes,omitempty"`

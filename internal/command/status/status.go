@@ -29,11 +29,12 @@ func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report,
 	return readReport(ctx, c, readRisks, accept)
 }
 
-// readReport implements Read. It calls readMore last, to read what the risks need, and only if HA, the guests and Ceph were read.
+// readReport implements Read. Its last read is readMore, which adds the data for the risks. That read is skipped unless HA, the guests
+// and Ceph could be read.
 func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, accept []string) (*Report, error) {
 	r := &Report{At: c.Clock.Now(), Cluster: c.Name, Answers: make([]cluster.Answer, len(c.Names))}
 
-	// Ask all nodes at the same time, and choose one with quorum as the reader.
+	// Ask all nodes at the same time, and choose one with quorum. The state of the cluster is read from that node.
 	members := make([]pve.Members, len(c.Names))
 	errs := make([]error, len(c.Names))
 	_ = parallel.Each(c.Names, func(node string) error {
@@ -93,8 +94,8 @@ func firstReadable(answers []cluster.Answer, clusterName string) int {
 	return slices.IndexFunc(answers, func(a cluster.Answer) bool { return isReadable(a, clusterName) })
 }
 
-// largestPartitionFirst orders the nodes by how many members they see, the most first. So a node whose quorum was forced with `pvecm
-// expected`, and which sees only itself, is not chosen as the reader if a larger partition has quorum.
+// largestPartitionFirst orders the nodes by how many members they see, the most first. A node that sees only itself can have quorum too, if
+// that was forced with `pvecm expected`. With this order, the state is read from a larger partition with quorum instead, if there is one.
 func largestPartitionFirst(answers []cluster.Answer) (names []string) {
 	byReach := func(a, b cluster.Answer) int { return len(b.Reaches) - len(a.Reaches) }
 	for _, a := range slices.SortedStableFunc(slices.Values(answers), byReach) {
@@ -205,7 +206,7 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 			})
 		}
 
-		// Try each node until Ceph answers. ReadCeph asks the Reader, so the node is the Reader for the time of this call.
+		// Try each node until Ceph answers. ReadCeph asks the node in r.state.Reader, so set that field only for this call.
 		if r.state.Ceph == nil || r.state.Ceph.Silent {
 			r.state.Reader = a.Node
 			r.state.Unread[cluster.PartCeph] = operation.Within(ctx, partTimeout, func(ctx context.Context) error {

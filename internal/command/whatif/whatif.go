@@ -162,7 +162,8 @@ func newForecast(s cluster.State, failure cluster.Failure, l cluster.Loss) Forec
 		f.Ceph.Rebuilds = append([]cluster.Rebuild{}, s.Ceph.RebuildsAfter(failure)...)
 	}
 
-	// One reason is enough to know that data is unavailable. That it stays available is known only if nothing is unknown.
+	// One reason is enough to say that data is unavailable. To say that all data stays available, there must be no reason and no
+	// unknown part. Otherwise Available stays nil.
 	if reasons, unknown := s.CephLoss(failure); len(reasons) > 0 || unknown == "" {
 		f.Ceph.Available = new(len(reasons) == 0)
 	}

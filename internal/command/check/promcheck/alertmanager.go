@@ -25,7 +25,8 @@ type deliveryCheck struct {
 	show      func(line string)
 }
 
-// checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts, or only that of p if the user has named one.
+// checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts. If the user has named one in p.Alertmanager, it checks
+// only that one.
 func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item) {
 	all, err := p.Alertmanagers(ctx)
 	switch {

@@ -42,8 +42,9 @@ func (c cluster) names() (names []string) {
 	return distinct(names)
 }
 
-// isSameCluster reports whether two groups of targets, with different labels, are parts of one real cluster: they report the same members
-// and no different cluster names. Two real clusters can use the same node names too, but then both groups have a target for the same name.
+// isSameCluster reports whether two groups of targets with different labels are parts of one real cluster. For that, they must report
+// the same members, and at most one cluster name. They must also scrape different nodes: if both have a target for the same node name,
+// they are two clusters that use the same names for their nodes.
 func (c cluster) isSameCluster(other cluster) bool {
 	overlap := slices.ContainsFunc(other, func(t target) bool { return c.scrapes(t.nodeName()) })
 	haveSameMembers := len(c.members()) > 0 && slices.Equal(c.members(), other.members())

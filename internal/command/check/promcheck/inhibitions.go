@@ -28,8 +28,8 @@ func (i *inhibition) UnmarshalYAML(n *yaml.Node) error {
 // A suppression is one effect of an inhibition rule: the alert source suppresses the alert target if they agree in the labels in equal.
 type suppression struct{ source, target, equal string }
 
-// selected returns a text for each alert that the matchers can select. Matchers on labels that an alert gets only when it fires cannot be
-// evaluated here, so they become part of the text. Equal texts then mean equal selections.
+// selected returns one text for each alert that the matchers can select, so that two selections can be compared as texts. Some labels
+// are known only when an alert fires, such as node. A matcher on such a label cannot be evaluated here, so it is added to the text.
 func selected(matchers amroute.Matchers, alerts []amroute.Labels) (all []string) {
 	for _, alert := range alerts {
 		var conditions []string

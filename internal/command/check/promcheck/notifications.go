@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-// checkNotifications checks Alertmanager's counters of sent and failed notifications. They count since its start, and include alerts that
-// are not Quorate's. So a failure is certain only for an integration, such as email, whose attempts have all failed.
+// checkNotifications checks Alertmanager's counters of sent and failed notifications. The counters begin at its start, and include
+// alerts that are not Quorate's, so single failures prove nothing. An integration such as email fails the check only if all its
+// attempts have failed.
 func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples []amroute.Labels) (items []check.Item) {
 	const name = "notifications"
 	metrics, err := p.AlertmanagerMetrics(ctx)

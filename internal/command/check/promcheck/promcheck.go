@@ -88,8 +88,8 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 	return s, nil
 }
 
-// settledSnapshot returns a snapshot in which the last reload of Prometheus has taken effect. At the time limit, it returns the last
-// snapshot without an error, and the report shows what is still pending as unknown.
+// settledSnapshot returns a snapshot in which the last reload of Prometheus has taken effect. Reaching the time limit is not an error:
+// it then returns the last snapshot, and the report shows what is still pending as unknown.
 func settledSnapshot(ctx context.Context, p client.Pager, shipped []rule, show func(string)) (s snapshot, err error) {
 	poll := wait.Poll{
 		What:  "Prometheus",
@@ -124,7 +124,8 @@ func (s snapshot) pending() string {
 		return "the targets of the new configuration"
 	}
 
-	// If the time of the reload is unknown, any scrape counts. A target that was never scraped has a time before 1970.
+	// If the time of the reload is unknown, any scrape counts. The fallback is a time in 1970, because a target that was never scraped
+	// has an earlier one.
 	since := cmp.Or(s.loadedAt, time.Unix(1, 0))
 	var unscraped []string
 	for _, t := range s.targets {

@@ -121,6 +121,7 @@ func expandLabels(labels map[string]string, cluster string) amroute.Labels {
 	expanded := amroute.Labels{"cluster": cluster}
 	for name, value := range labels {
 		var text strings.Builder
+		// Define $labels as Prometheus does, so that a value such as "{{ $labels.cluster }}" can be expanded.
 		t, err := template.New(name).Parse("{{ $labels := . }}" + value)
 		if err == nil && t.Execute(&text, map[string]string{"cluster": cluster}) == nil {
 			expanded[name] = text.String()

@@ -111,6 +111,8 @@ func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]strin
 	return signatures, nil
 }
 
+// promQLToken matches one token of a PromQL expression: a string in any of the three kinds of quotes, a comment, a name, or an
+// operator that compares, multiplies or divides. Numbers are not tokens.
 var promQLToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|` + "`[^`]*`" + `|#.*|\b[a-zA-Z_][\w:]*|[<>=!~]+|[*/]`)
 
 // labelsOfAlert matches a clause "without (…, alertstate, …)". A signature leaves it out, because it also lists the labels that the user
@@ -149,8 +151,8 @@ func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule
 	return append(compareRules(s.rules, shipped, s.names), checkEvaluation(ctx, p, s.rules)...)
 }
 
-// compareRules reports the rules that Prometheus has loaded twice, in another version, or not at all. A missing alert is no fault, because
-// the user may have switched it off, unless other rules rely on it.
+// compareRules reports the rules that Prometheus has loaded twice, in another version, or not at all. A missing alert is usually no fault,
+// because the user may have switched it off. It is a fault if the alert is one of alertconfig.Causes, on which other rules rely.
 func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.Item) {
 	const name = "rules"
 	expected, err := expectedSignatures(shipped, names)

@@ -27,8 +27,8 @@ const (
 	bundleJobsHint = "; or name your jobs with `quorate bundle write DIR --jobs JOB,CEPH-JOB`"
 )
 
-// A target is a scrape target of Prometheus that is, or seems meant to be, an exporter of Quorate: it has its metrics, its job name, its
-// port, or the path /ceph.
+// A target is a scrape target of Prometheus that seems to be an exporter of Quorate. One sign is enough: it delivers Quorate's
+// metrics, or it has the job name for the nodes, the exporter's port, or the path /ceph.
 type target struct {
 	client.Target
 	job, instance, cluster string
@@ -68,7 +68,8 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 		return nil, nil, err
 	}
 
-	// The prefix of the metric names is optional here, because a job that the rules do not read may not add it.
+	// Read all series that identify an exporter, its node or its cluster in one query. The user's prefix for metric names is optional
+	// in the pattern, because a job that the rules do not read may lack it.
 	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|corosync_member_up|`+
 		`(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status)"}`, time.Time{})
 	if err != nil {
@@ -183,7 +184,8 @@ func (s snapshot) checkJobName() (items []check.Item) {
 	return orGood(items, name, s.names.NodeJob)
 }
 
-// checkUnreadJobs returns a failed item for each additional job that scrapes metrics which the rules get from no other job.
+// checkUnreadJobs returns a failed item for each job that the rules do not read. Such a job is no fault if the rules get the same
+// metrics from another job.
 func (s snapshot) checkUnreadJobs(name string) (items []check.Item) {
 	instances := map[string][]string{} // by job
 	for _, t := range s.targets {
@@ -200,7 +202,8 @@ func (s snapshot) checkUnreadJobs(name string) (items []check.Item) {
 	return items
 }
 
-// isReadElsewhere reports whether each collector that a target scrapes is also scraped from the same exporter by a job that the rules read.
+// isReadElsewhere reports whether the rules get all metrics of the target t from other targets. For each collector of t, a job that
+// the rules read must scrape that collector from the same exporter.
 func (s snapshot) isReadElsewhere(t target) bool {
 	for _, spec := range collector.Specs() {
 		isRead := slices.ContainsFunc(s.targets, func(other target) bool {

@@ -44,8 +44,8 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, samples []a
 // sendTestAlert sends one test alert, and waits until Alertmanager's counters show that each of its integrations has sent a message, or
 // that one has failed.
 //
-// The test has two limits. The alert goes directly to Alertmanager, so the alert_relabel_configs of Prometheus are not applied. And the
-// counters name no alert, so another message at the same time can count for the test alert.
+// The test has two weaknesses. The alert goes directly to Alertmanager, so the alert_relabel_configs of Prometheus are not applied.
+// And the counters name no alert, so another message at the same time can count for the test alert.
 func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amroute.Labels, show func(string)) check.Item {
 	receivers := list(c.route.Receivers(labels))
 	kinds, due := c.integrationsOf(labels)
@@ -79,7 +79,8 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 
 		failing = slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return now.failed[kind] <= before.failed[kind] })
 		hasUnsent := slices.ContainsFunc(kinds, func(kind string) bool { return now.sent[kind] <= before.sent[kind] })
-		// Before the test alert is due, a counter that has risen stands for the message of another alert.
+		// If a counter rises before the test alert is due, it has counted the message of another alert. So success counts only from
+		// notBefore on.
 		isSent := !hasUnsent && !time.Now().Before(notBefore)
 		return suppressor != "" || len(failing) > 0 || isSent, "the test message to " + receivers, nil
 	})
@@ -97,7 +98,8 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 	return good(testItem, "routed to "+receivers+", and Alertmanager has sent by "+list(kinds)+"; check that the message has arrived, with a text")
 }
 
-// A dueTime is the earliest and the latest delay after which Alertmanager has sent a new alert on all its routes.
+// A dueTime says when Alertmanager has sent a new alert on all its routes: after the delay first at the earliest, and after last at
+// the latest.
 type dueTime struct{ first, last time.Duration }
 
 // integrationsOf returns the integrations that send an alert, such as "email", and when the messages are due.

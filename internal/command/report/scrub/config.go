@@ -46,8 +46,8 @@ var (
 	comment       = lazyregexp.New(`(?:^|\s)[#;].*`)
 )
 
-// Config returns a configuration file without its comments, and with Mark in place of each value that is not known to be harmless. Comments
-// are removed because Proxmox VE stores the notes of a guest as comments, and people keep passwords there.
+// Config scrubs a configuration file. It keeps only the values that are known to be harmless, and puts Mark in place of all others.
+// Comments are removed because Proxmox VE stores the notes of a guest as comments, and people keep passwords there.
 func (s *Scrubber) Config(text string, syntax Syntax) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {

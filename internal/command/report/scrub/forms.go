@@ -30,6 +30,7 @@ var forms = []form{
 	newForm("! %21", `(?i)(?:@|%40)[\w.-]+(?:!|%21)[\w.-]+(?:=|%3D)(\S+)`),
 	newForm("== %3d", `(AQ[A-Za-z0-9+/%]{36,}(?:==|%3[Dd]))`),          // a key of Ceph
 	newForm("$", `(\$(?:[1567y]|2[aby]|gy|apr1|argon2\w*)\$[^\s"']+)`), // the hash of a password
+	// A JSON Web Token.
 	newForm("eyj", `(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*)`),
 	newForm(":aa", `(\d{6,}:AA[\w-]{20,})`), // a bot of Telegram
 	newForm("tk_ ghp_ github_pat_ glpat- xox akia", `\b((?:tk_|ghp_|github_pat_|glpat-|xox[a-z]-|AKIA)[\w-]{12,})`),
@@ -77,8 +78,8 @@ func containsAny(text string, parts []string) bool {
 // grow quadratically.
 const maxMatches = 50
 
-// findEach returns the span that secret gives for each match of the pattern. If there are more than maxMatches, the whole rest of the text
-// is treated as one secret.
+// findEach calls the function secret for each match of the pattern, and returns the spans that it gets back. If there are more than
+// maxMatches, the whole rest of the text is treated as one secret.
 func findEach(pattern *lazyregexp.Regexp, text string, secret func(match []int) span) (found []span) {
 	for i, m := range pattern.FindAllStringSubmatchIndex(text, maxMatches+1) {
 		if i == maxMatches {

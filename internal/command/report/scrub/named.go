@@ -64,8 +64,9 @@ func findNamed(text string) (found []span) {
 	return append(found, inSentences...)
 }
 
-// valueAt returns the span of the secret value that begins at from. A quoted value ends at its closing quote, and a key or token at the
-// next space. A password or a list can contain spaces, so it reaches to the end of the line, or with isArgument to the next flag.
+// valueAt returns the span of the secret value that begins at from. A quoted value ends at its closing quote, and a key or token at
+// the next space. A password or a list can contain spaces, so it reaches to the end of the line. If isArgument is true, it ends
+// earlier, at the next flag.
 func valueAt(text string, from int, name string, isArgument bool) span {
 	rest := text[from:]
 	name = strings.ToLower(name)

@@ -4,7 +4,7 @@
 // that has the form of a secret, or follows the name of one. In a configuration file, it keeps only the values that are known to be
 // harmless.
 //
-// It cannot find a password that the cluster does not store, if the text does not name it as a password.
+// It misses a password if the cluster does not store it, and the text does not name it as a password.
 package scrub
 
 import (
@@ -50,8 +50,8 @@ type span struct{ from, to int }
 
 var colour = lazyregexp.New("\x1b\\[[0-9;]*m")
 
-// Text returns the text with Mark in place of each secret. It first removes ANSI color codes, because one between a name and its value
-// would hide the secret from the patterns.
+// Text returns the text with Mark in place of each secret. It first removes ANSI color codes, because a code between a name and its
+// value would hide the secret from the patterns.
 func (s *Scrubber) Text(text string) string {
 	if strings.Contains(text, "\x1b") {
 		text = colour.ReplaceAllString(text, "")
@@ -126,8 +126,8 @@ func (s *Scrubber) Lines(lines []string) []string {
 // maxKeyLines is more than an RSA key of 8192 bits has.
 const maxKeyLines = 128
 
-// keyAround returns the range of lines that hold the body of a private key, whose BEGIN or END marker is in line i. The other marker can be
-// missing, because it is outside the period that was read. The key then reaches as far as the lines look like base64.
+// keyAround returns the range of lines that hold the body of a private key, whose BEGIN or END marker is in line i. The other marker
+// is missing if it is outside the period that was read. The key then reaches as far as the lines look like base64.
 func keyAround(lines []string, i int) (from, to int) {
 	isEnd := func(line string) bool { return strings.Contains(line, "END ") && strings.Contains(line, "PRIVATE KEY") }
 	if isEnd(lines[i]) {
