@@ -29,8 +29,8 @@ type Backup struct {
 	Recipients []age.Recipient
 }
 
-// Parse checks the arguments of a backup. recipients are public keys: age1… An error never repeats one, because it can be a secret key
-// or a part of one.
+// Parse checks the arguments of a backup. recipients are public keys: age1… An error message never quotes a recipient, because the
+// user may have given a secret key, or a part of one, by mistake.
 func Parse(dir string, keep int, recipients []string) (Backup, error) {
 	b := Backup{Dir: dir, Keep: keep}
 	for i, text := range recipients {

@@ -24,9 +24,9 @@ type clusterCopy struct {
 	files     []archiveEntry
 }
 
-// readClusterFiles saves /etc/pve of the first node that has quorum. If no node has, it saves the copies of the nodes without quorum, or as
-// a last resort that of a node that seems not to be in this cluster. A doubtful copy is better than none; the doubt is noted as a missing
-// part.
+// readClusterFiles saves /etc/pve of the first node that has quorum. If no node has quorum, it saves the copies of the nodes without
+// quorum. As a last resort, it saves the copy of a node that seems not to be in this cluster. A doubtful copy is better than none, but
+// the doubt is listed as a missing part, so the archive counts as incomplete.
 func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) {
 	var withoutQuorum, foreign []clusterCopy
 	var errs []error
@@ -99,8 +99,8 @@ func (c clusterCopy) belongsTo(cluster *operation.Cluster) bool {
 	return slices.ContainsFunc(c.members.Nodes, func(m pve.Member) bool { return m.Name != c.node && slices.Contains(cluster.Names, m.Name) })
 }
 
-// addCopiesWithoutQuorum saves the first copy as /etc/pve, and each copy that differs from it below nodes/NAME. Without quorum, the first
-// copy is known to be up to date only if all members have the same files. Otherwise the archive is marked as incomplete.
+// addCopiesWithoutQuorum saves the first copy as /etc/pve, and saves each different copy in the directory nodes/NAME. Without quorum,
+// the first copy is known to be up to date only if all members have the same files. Otherwise the archive is marked as incomplete.
 func addCopiesWithoutQuorum(p *collection, copies []clusterCopy) {
 	first := copies[0]
 	p.add(first.files)

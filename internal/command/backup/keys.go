@@ -37,7 +37,7 @@ func hasSecretKey(text string) bool {
 // ReadKey reads a key file.
 func ReadKey(path string) ([]age.Identity, error) {
 	data, err := textfile.Read(path, textfile.MaxConfig)
-	if err != nil && hasSecretKey(path) { // err has the path
+	if err != nil && hasSecretKey(path) { // do not return err, because it quotes the path
 		return nil, errors.New("cannot read the key file, whose name looks like a secret key; use the name of the file that has the key")
 	}
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package silence is `quorate silence`. It turns the user's conditions into a selector of alerts, and finds and lists silences. Package
-// client of the pager stores the silences in Alertmanager.
+// Package silence is `quorate silence`. It turns the user's conditions into a selector of alerts, and finds and lists silences. The
+// pager's package client stores the silences in Alertmanager.
 package silence
 
 import (
