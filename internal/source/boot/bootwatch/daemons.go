@@ -53,7 +53,8 @@ type daemonEvents struct {
 func (d daemonEvents) withEntry(e journal.Entry) daemonEvents {
 	// A failure during a requested stop is no crash: systemd also marks a unit as failed if it has to kill it, by default after 90 s.
 	const maxStopDuration = 2 * time.Minute
-	isStopping := d.stopped > 0 && e.Uptime < d.stopped+maxStopDuration
+	hasStartedAgain := d.stopped < d.started && d.started < e.Uptime
+	isStopping := d.stopped > 0 && e.Uptime < d.stopped+maxStopDuration && !hasStartedAgain
 
 	switch {
 	case strings.HasPrefix(e.Message, "Started "):
