@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Backup creates and changes the scheduled backups of guests.
+// Backup returns the step that creates and changes the scheduled backups of guests.
 func Backup(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "backup-jobs",
@@ -113,6 +113,8 @@ func JobsOff(o *op.Op) ([]string, error) {
 		case !exists:
 			problems = append(problems, j.ID+" does not exist")
 		case is.Enabled.Known && !is.Enabled.V:
+			// A job that was disabled by hand is a problem only if the cluster file says `enabled: true`, and not if that is just the
+			// default.
 			if isGiven(o.Env, j.Enabled, "spec.backup.jobs[%d].enabled", i) {
 				problems = append(problems, j.ID+" is disabled")
 			}

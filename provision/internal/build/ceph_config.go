@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// CephConfig sets options in the configuration database of Ceph. It runs `ceph config set`, because the API can only read this database.
+// CephConfig returns the step that sets options in the configuration database of Ceph. It runs `ceph config set`, because the API can only
+// read this database.
 func CephConfig(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-config",

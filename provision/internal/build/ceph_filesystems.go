@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Filesystems creates CephFS file systems. Each of them needs an active metadata server.
+// Filesystems returns the step that creates CephFS file systems. Each of them needs an active metadata server.
 func Filesystems(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-fs",

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// CephInit creates /etc/pve/ceph.conf. It does not change an existing file, because this would change the networks of running
-// daemons.
+// CephInit returns the step that creates /etc/pve/ceph.conf. It does not change an existing file, because new networks in that file would
+// affect running daemons.
 func CephInit(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-init",

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// InstallCeph installs the Ceph packages on the named nodes. It runs `pveceph install`, because the API cannot install them. That command
-// restarts pvedaemon and pveproxy at its end.
+// InstallCeph returns the step that installs the Ceph packages on the named nodes. It runs `pveceph install`, because the API cannot
+// install them. That command restarts pvedaemon and pveproxy at its end.
 func InstallCeph(e *op.Env, names []string) engine.Step {
 	return engine.Step{
 		Name:   "ceph-install",
@@ -85,9 +85,9 @@ func planNewCeph(o *op.Op, node string, choice cephChoice) ([]engine.Change, err
 	return []engine.Change{c}, nil
 }
 
-// cephRepository returns the value for `pveceph install --repository`. That command also writes this repository to the sources of apt,
-// which `repository: leave` in the cluster file forbids. For that case, Proxmox VE has the value "manual" since 9.0.11, and it is used from
-// 9.1 on. An older release gets the Ceph repository that is enabled already, or "" if none is enabled.
+// cephRepository returns the value for `pveceph install --repository`. That command also writes this repository to the sources of apt, but
+// with `repository: leave` in the cluster file the sources must not change. In that case, Proxmox VE 9.1 and later get the value "manual",
+// which exists since 9.0.11. An older release gets the Ceph repository that is enabled already, or "" if none is enabled.
 func cephRepository(o *op.Op, node, release string) (string, error) {
 	if repo := o.Want().PVE.Repository; repo != "leave" {
 		return cmp.Or(repo, "no-subscription"), nil
@@ -104,8 +104,9 @@ func cephRepository(o *op.Op, node, release string) (string, error) {
 	return "", err
 }
 
-// checkInstalledCeph compares the Ceph version that is installed on a node with the release of the cluster file and of the cluster. It
-// returns a difference as a forbidden change or as a note, never as a change to make. member says that the node is in the cluster.
+// checkInstalledCeph compares the Ceph version that is installed on a node with the release of the cluster file and of the cluster. apply
+// does not change installed packages of Ceph, so a difference becomes a forbidden change or a note. member is true if the node is in the
+// cluster.
 func checkInstalledCeph(e *op.Env, node, installed string, member bool, choice cephChoice) []engine.Change {
 	has := releaseOf(installed)
 	want := e.Want().Ceph.Release
@@ -120,7 +121,7 @@ func checkInstalledCeph(e *op.Env, node, installed string, member bool, choice c
 		return nil
 	case !choice.running && choice.conflict == "":
 		return nil // the cluster file names an unknown release, which the preflight checks report
-	case !choice.running || !member:
+	case !choice.running || !member: // Ceph has no monitors yet, or the node has not joined: refuse before releases get mixed
 		c = op.Forbidden(c, cmp.Or(choice.conflict, "the cluster runs Ceph "+choice.release+"; install this release on the node"))
 	case choice.release == "":
 		return nil // no monitor reports its version; the step ceph-mons reports monitors that are down

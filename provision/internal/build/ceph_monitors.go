@@ -12,14 +12,15 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Monitors creates the monitors. Each one must be in quorum before the next is created.
+// Monitors returns the step that creates the Ceph monitors. Each one must be in quorum before the next is created.
 func Monitors(e *op.Env) engine.Step {
 	want := DaemonSet{Kind: "mon", Title: "monitor", Nodes: e.Want().Ceph.Monitors, Active: 1}
 	return daemonStep(e, want, engine.Step{Name: "ceph-mons", Title: "Ceph monitors", Needs: []string{"ceph-init"}})
 }
 
-// monitorParams returns the parameters for a new monitor, which are its addresses. Without the parameter mon-address, Proxmox VE refuses a
-// node that has several addresses in the public network, or no address in one of the subnets of that network (PVE::API2::Ceph::MON).
+// monitorParams returns the parameter mon-address for a new monitor, or nil if the cluster file has no address of the node in the public
+// network. Without this parameter, Proxmox VE refuses a node that has several addresses in the public network, or no address in one of the
+// subnets of that network (PVE::API2::Ceph::MON).
 func monitorParams(o *op.Op, node string) (pve.Params, error) {
 	own := publicAddress(o.Env, node)
 	if !own.IsValid() {

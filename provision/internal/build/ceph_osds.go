@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// OSDs creates OSDs, on several nodes at the same time. If one disk fails, the others are still used.
+// OSDs returns the step that creates OSDs, on several nodes at the same time. If one disk fails, the others are still used.
 func OSDs(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:    "ceph-osds",
@@ -57,6 +57,7 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 		return nil, err
 	}
 
+	// Choose notes the selected disks in taken, so that two entries of the cluster file do not get the same disk.
 	taken := map[string]bool{}
 	n, _ := o.Spec.Node(node)
 	for _, want := range n.OSDs {

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Pools creates the pools with their CRUSH rules, and changes those that exist.
+// Pools returns the step that creates the pools with their CRUSH rules, and changes those that exist.
 func Pools(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-pools",
@@ -68,7 +68,7 @@ func planPools(o *op.Op) ([]engine.Change, error) {
 			continue
 		}
 
-		// With too few racks, one forbidden change replaces all changes of the pool.
+		// If the pool needs more racks than there are, one forbidden change replaces all its changes.
 		why, err := whyNotInRacks(o, p)
 		if err != nil {
 			return nil, err
@@ -106,8 +106,8 @@ func planNewPool(e *op.Env, p spec.Pool) engine.Change {
 	}, text)
 }
 
-// crushRule returns the name of the CRUSH rule that a pool needs, such as replicated_rack_ssd. It returns "" if no rule must be created:
-// for an erasure-coded pool, and if the default rule fits, which puts the copies on different hosts.
+// crushRule returns the name of the CRUSH rule that a pool needs, such as replicated_rack_ssd. It returns "" if the pool needs no rule of
+// its own. That is so for an erasure-coded pool, and for a pool that can use the default rule, which puts the copies on different hosts.
 func crushRule(p spec.Pool) string {
 	domain := cmp.Or(p.FailureDomain, "host")
 	defaultRuleFits := domain == "host" && p.DeviceClass == ""
@@ -134,7 +134,7 @@ func newPoolParams(p spec.Pool) pve.Params {
 		code += ",device-class=" + p.DeviceClass
 	}
 	out["erasure-coding"] = code
-	out["add_storages"] = false // the automatic storage would have other content types than the cluster file
+	out["add_storages"] = false // otherwise Proxmox VE adds a storage, with other content types than in the cluster file
 	return out
 }
 
@@ -157,7 +157,7 @@ func planPoolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Ch
 		return true
 	}
 
-	// grow is like change, for a number that may only increase. A decrease is forbidden.
+	// grow plans a new value for a number that may only increase. It turns a decrease into a forbidden change.
 	grow := func(field, key string, have, want int) {
 		if change(field, key, strconv.Itoa(have), strconv.Itoa(want), engine.Medium) && want < have {
 			out[len(out)-1] = op.Forbidden(out[len(out)-1],

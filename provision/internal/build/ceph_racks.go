@@ -17,7 +17,8 @@ import (
 // tooFewRacks is the reason code for a pool that needs more racks than the cluster has.
 const tooFewRacks cluster.Code = "TooFewRacks"
 
-// Racks moves the hosts of the CRUSH map into their racks. It runs after the OSDs, because a host appears in the map with its first OSD.
+// Racks returns the step that moves the hosts of the CRUSH map into their racks. It runs after the OSDs are created, because a host appears
+// in the map with its first OSD.
 func Racks(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-racks",

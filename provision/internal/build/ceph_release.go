@@ -17,9 +17,9 @@ type cephChoice struct {
 	conflict string // why no release can be chosen, and what to do; or ""
 }
 
-// chooseCeph returns the Ceph release to install on new nodes. If there are monitors, it is the release that they run. Otherwise it is the
-// release in the cluster file, or else the one that some nodes have installed, or else the default. The default changes with new versions
-// of quorate, so it is never used for a running cluster.
+// chooseCeph returns the Ceph release to install on new nodes. If Ceph has monitors, it is the release that they run. Without monitors, it
+// is the first of these that exists: the release in the cluster file, the one that some nodes have installed, the default. The default
+// changes with new versions of quorate, so it is never used for a running cluster.
 func chooseCeph(o *op.Op) (cephChoice, error) {
 	_, monitors, err := cephop.Node(o)
 	if err != nil {

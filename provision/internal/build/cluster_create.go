@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// ClusterCreate creates the cluster on the first node.
+// ClusterCreate returns the step that creates the cluster on the first node.
 func ClusterCreate(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "cluster-create",

@@ -8,6 +8,7 @@ func DifferentViews(o *op.Op) ([]string, error) {
 	return op.OnNodes(o, o.Names(), func(o *op.Op, n string) ([]string, error) {
 		m, err := o.ClusterAt(n)
 		if err != nil {
+			// A failed read is a problem of that node. It is an error only if the run was canceled.
 			return []string{n + " does not answer"}, o.Ctx.Err()
 		}
 		var problems []string

@@ -19,7 +19,7 @@ import (
 // Tag is the tag of guests that were created from a cluster file.
 const Tag = "quorate"
 
-// Guests creates virtual machines, and changes those that exist.
+// Guests returns the step that creates virtual machines, and changes those that exist.
 func Guests(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "guests",
@@ -107,7 +107,8 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.Do = e.Do(func(o *op.Op) error { return createGuest(o, g, at) })
 	case pve.GuestLock(is.vm.Lock).IsOfCreation():
 		// The VM has the lock of a task that is creating it. Its name and tags are only set at the end, so they cannot be compared yet.
-		// During apply, Resume first waits for this task. If the VM is still locked after that, no task is left, and Do reports an error.
+		// During apply, the Resume function of the step first waits for this task. So c.Do is reached only if the lock has outlived its
+		// task, and it then reports an error.
 		c.From = "being created"
 		c.Action = engine.Update
 		c.Risk = engine.Safe
@@ -156,6 +157,7 @@ func defaultName(g spec.Guest) string { return "VM" + strconv.Itoa(g.VMID) }
 // editVM sets those fields of the VM v that the cluster file has in g. at is the path of g in that file.
 func editVM(e *op.Env, v *pve.VM, g spec.Guest, at string, isNew bool) {
 	given := givenIn(e, at, isNew)
+	// If a VM has no name, an imported cluster file has a placeholder such as VM100. Do not write that placeholder to the VM.
 	setIf(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
 	setIf(given(g.OnBoot, "onBoot"), &v.OnBoot, knownBool(g.OnBoot))
 

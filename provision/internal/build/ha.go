@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// HA creates HA resources, and HA groups on Proxmox VE 8 or node-affinity rules on 9.
+// HA returns the step that creates HA resources, and HA groups on Proxmox VE 8 or node-affinity rules on 9.
 func HA(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "ha",
@@ -198,6 +198,8 @@ func unstartedGuests(o *op.Op) ([]unstartedGuest, error) {
 			}
 		}
 
+		// The state that the HA resource requests decides whether the guest should run. The cluster file counts only if there is no
+		// resource yet. An empty state means "started".
 		r, exists := resources[sid(g)]
 		wanted := r.State
 		if !exists {

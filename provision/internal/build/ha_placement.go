@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// mergeWeights returns the nodes of an HA group or rule with the priorities in want. Nodes that are only in have stay, unless --prune is
-// set.
+// mergeWeights returns the nodes of an HA group or rule with their priorities. have is the existing list, and want the one in the cluster
+// file, whose priorities win. A node that the file does not list stays, unless --prune is set.
 func mergeWeights(e *op.Env, have pve.Weights, want map[string]int) pve.Weights {
 	out := pve.Weights{}
 	if !e.Prune {
@@ -93,7 +93,8 @@ func RuleChange(name string) engine.Change {
 }
 
 // leaveOldRules plans to remove resources from their current rules if ruleOf assigns them to other rules. This comes first, because a
-// resource can be in only one node-affinity rule. It also removes them in have, so that the later changes start from that state.
+// resource can be in only one node-affinity rule. It also updates the map have, so that the later changes are planned from the rules
+// without these resources.
 func leaveOldRules(e *op.Env, have map[string]pve.HARule, ruleOf map[string]string) []engine.Change {
 	var out []engine.Change
 	for _, name := range slices.Sorted(maps.Keys(have)) {

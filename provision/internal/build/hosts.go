@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Hosts writes the management addresses of all nodes to /etc/hosts. A node cannot join if its own name has the address
-// 127.0.1.1, and the cluster must not depend on DNS.
+// Hosts returns the step that writes the management addresses of all nodes to /etc/hosts. This is needed because a node cannot join if its
+// own name has the address 127.0.1.1, and because the cluster must not depend on DNS.
 func Hosts(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "hosts",
@@ -24,6 +24,7 @@ func Hosts(e *op.Env) engine.Step {
 }
 
 func planHosts(o *op.Op, node string) ([]engine.Change, error) {
+	// With `hosts: new` in the cluster file, /etc/hosts is not changed on a node that has joined the cluster.
 	if o.Want().PVE.Hosts == spec.HostsOfNewNodes {
 		if m, err := o.ClusterAt(node); err != nil || m.Name == o.Name() {
 			return nil, err

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Join adds all nodes except the first to the cluster, one after the other. Corosync accepts one new node at a time, and each join needs
-// quorum.
+// Join returns the step that adds all nodes except the first to the cluster. They join one after the other, because corosync accepts one
+// new node at a time, and each join needs quorum.
 func Join(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "join",
@@ -127,8 +127,8 @@ func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Chang
 	return []engine.Change{c}, nil
 }
 
-// planUnfinishedJoin plans for a node that is in corosync.conf already. If the node is online and has quorum, there is no change. Otherwise
-// the join c becomes a wait for the node or, with --repair-join, a removal and a new join.
+// planUnfinishedJoin plans for a node that is in corosync.conf already. c is the change that would join it as a new node. If the node is
+// online and has quorum, there is no change. Otherwise c becomes a wait for the node or, with --repair-join, a removal and a new join.
 func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	// Read the cluster as the node itself sees it. During a join, its API restarts and does not answer for a while.
 	isRestartError := func(err error) bool { return nodes.Passing(err) || nodes.Unreachable(err) }
@@ -184,8 +184,8 @@ func joinNode(o *op.Op, n spec.Node, listed bool) error {
 
 	upid := ""
 	if !listed || o.RepairJoin {
-		// The join can report an error although the node has become a member. Then the error is ignored, because the calls below repair
-		// what may be missing.
+		// The join can report an error although the node has become a member. The error is then ignored, because the rest of this function
+		// waits for the node and repairs the certificates.
 		if upid, err = startJoin(o, m, n); err != nil && !seesOnline(o, m.Node, n.Name) {
 			return err
 		}
@@ -253,7 +253,8 @@ func waitForJoin(o *op.Op, member, name, upid string) error {
 		last = m
 		state := joinState(m, name)
 		if _, online := m.Has(name); !online || !m.Quorate {
-			// The task is checked only until the node is online with quorum. If the task fails after that, joinNode can repair the rest.
+			// The node has not joined yet, so end the wait if its task has failed. Once the node is online with quorum, a failure of the
+			// task does not matter, because joinNode repairs what is missing.
 			if t := taskStatus(o, upid); t.Failed() {
 				failed = o.Tasks().Failure(o.Ctx, upid, t.Exit)
 			}

@@ -30,8 +30,8 @@ func readFingerprint(o *op.Op, member string) (string, error) {
 	return "", nil
 }
 
-// certificateAdvice is shown if creating a certificate has failed. It does not advise a second run, because that run would see a new
-// certificate, but not whether the API has loaded it.
+// certificateAdvice is shown if creating a certificate has failed. It does not advise running apply again, because a second run would see a
+// new certificate, but not whether the API has loaded it.
 const certificateAdvice = "run `pvecm updatecerts --force` and `systemctl restart pvedaemon pveproxy` on this node"
 
 // ensureCertificate creates the API certificate of a new member if it is missing. A join writes the certificate while pmxcfs takes over the
@@ -59,8 +59,8 @@ func ensureCertificate(o *op.Op, name string) error {
 	})
 }
 
-// memberWithoutCertificate returns the first member that has no API certificate, or "". If one is missing, the request for the join
-// information fails, and its error has the path of the certificate, with the name of the node.
+// memberWithoutCertificate returns the first member that has no API certificate, or "". It asks member for the join information. If a
+// certificate is missing, this request fails, and the error names the path /etc/pve/nodes/NODE/pve-ssl.pem.
 func memberWithoutCertificate(o *op.Op, member string) (string, error) {
 	_, err := readFingerprint(o, member)
 	if failed, ok := errors.AsType[*pve.Error](err); ok {
@@ -73,8 +73,8 @@ func memberWithoutCertificate(o *op.Op, member string) (string, error) {
 }
 
 // planRenewal plans a new certificate for a member whose certificate is from an old CA. This can happen in a join: for some seconds, the
-// joining node can mistake its empty /etc/pve for that of the cluster. It then creates a new CA, which replaces the CA of the cluster.
-// reader is the member on which the certificate is read.
+// joining node can mistake its empty /etc/pve for that of the cluster. It then creates a new CA, which replaces the CA of the cluster. name
+// is the member whose certificate is checked, and reader is the member on which the check runs.
 func planRenewal(o *op.Op, reader, name string) ([]engine.Change, error) {
 	if old, err := nodes.HasCertificateOfOldCA(o.Ctx, o.Nodes.Shell(reader), name); err != nil || !old {
 		return nil, err
@@ -86,8 +86,8 @@ func planRenewal(o *op.Op, reader, name string) ([]engine.Change, error) {
 	}}, nil
 }
 
-// renewAfterJoin renews the certificates of the online members in m, if a join has replaced the CA of the cluster. m is from before the
-// join.
+// renewAfterJoin renews the API certificates of the older members if a join has replaced the CA of the cluster. m lists the members from
+// before the join; offline ones are skipped.
 func renewAfterJoin(o *op.Op, m pve.Members) error {
 	for _, name := range o.Names() {
 		if _, online := m.Has(name); !online {

@@ -16,12 +16,12 @@ import (
 const (
 	stopHACommands = "`systemctl stop pve-ha-lrm`, and after that `systemctl stop pve-ha-crm`"
 	StartHACommand = "`systemctl start pve-ha-crm pve-ha-lrm`"
-	// An ordinary start of the CRM would wait until a stopping LRM has ended, but that LRM waits for a CRM.
+	// The job mode avoids a deadlock. If an LRM is stopping, it waits for a CRM, and an ordinary start of the CRM waits for that LRM.
 	startCRMCommand = "`systemctl start --job-mode=ignore-dependencies pve-ha-crm`"
 )
 
-// forbidIfHAWouldReset returns the join c, or makes it a forbidden change. It is forbidden if the members lose their quorum during the join
-// while HA uses their watchdogs, because a slow join would then reset them.
+// forbidIfHAWouldReset returns the change c, which joins a node. It makes c a forbidden change if the members lose their quorum during the
+// join and HA uses their watchdogs. In that case, the watchdogs would reset the members if the join were slow.
 func forbidIfHAWouldReset(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	members := membersWithoutQuorum(m, c.Node)
 	if len(members) == 0 {
@@ -56,8 +56,8 @@ func forbidIfHAWouldReset(o *op.Op, m pve.Members, c engine.Change) ([]engine.Ch
 }
 
 // membersWithoutQuorum returns the online members if they lose their quorum during a join, and otherwise nil. The vote of the new node is
-// expected as soon as corosync.conf lists it, but is missing until the node is online. A quorum device need not be counted, because Proxmox
-// VE allows none during a join.
+// expected as soon as corosync.conf lists it, but is missing until the node is online. The vote of a quorum device is not counted, because
+// Proxmox VE allows no such device during a join.
 func membersWithoutQuorum(m pve.Members, joining string) []string {
 	online := []string{m.Node}
 	listed := 2 // m.Node and the new node

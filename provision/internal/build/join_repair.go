@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// removeNode removes a node that did not finish its join. It refuses a node with guests, because that node was a working member before. The
-// guests are read from another member, so this check also works if the node does not answer.
+// removeNode removes a node that did not finish its join. It refuses a node with guests, because the guests show that the node was a
+// working member. The guests are read from another member, so this check also works if the node does not answer.
 func removeNode(o *op.Op, m pve.Members, name string) error {
 	guests, err := op.From(o, m.Node, pve.ReadGuests)
 	if err != nil {
@@ -40,8 +40,8 @@ func removeNode(o *op.Op, m pve.Members, name string) error {
 	})
 }
 
-// forceQuorum gives quorum to the only member of a cluster, which lacks the vote of the new node. It runs `pvecm expected 1`. That is only
-// safe if corosync.conf has no third node, and corosync on the new node is stopped first.
+// forceQuorum restores the quorum of a cluster with one member after the failed join of a second node, whose vote is missing. It runs
+// `pvecm expected 1`. To make that safe, it refuses if corosync.conf has a third node, and it first stops corosync on the new node.
 func forceQuorum(o *op.Op, m pve.Members, name string) error {
 	ring, err := op.From(o, m.Node, pve.ReadRing)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Network sets addresses, bridges and MTUs, one node after the other. All changes of a node are activated together. A timer on
-// the node restores the old network if the node cannot be reached afterwards.
+// Network returns the step that sets addresses, bridges and MTUs, one node after the other. All changes of a node are activated together. A
+// timer on the node restores the old network if the node cannot be reached afterwards.
 func Network(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "network",
@@ -26,7 +26,7 @@ func Network(e *op.Env) engine.Step {
 	}
 }
 
-// nodesWithNICs returns the nodes that have at least one NIC that apply configures, which is one without `unmanaged: true`.
+// nodesWithNICs returns the nodes on which apply configures at least one NIC. A NIC with `unmanaged: true` does not count.
 func nodesWithNICs(e *op.Env) []string {
 	var names []string
 	for _, n := range e.Want().Nodes {
@@ -67,12 +67,12 @@ func waitForRestore(o *op.Op, node string) error {
 	})
 }
 
-// WaitForOldNetwork waits while a node has a timer from an interrupted run, which is going to restore its old network. A plan that is made
-// before then would be based on the network that is about to be removed.
+// WaitForOldNetwork waits until the nodes have restored their old networks, if an interrupted run has left timers for that. Without this
+// wait, a plan would be based on the network that is about to be removed.
 func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string)) error {
 	o := &op.Op{Env: e, Ctx: ctx, Report: engine.Reporter{Send: func(e engine.Event) { report(e.Text) }}}
 	for _, n := range nodesWithNICs(o.Env) {
-		// An error is ignored here, because it must not stop a run that leaves out the step "network". That step reads the timer again.
+		// Ignore an error, so that it does not stop a run without the step "network". If that step runs, it checks the timer again.
 		if restoring, err := isRestoring(o, n); err != nil || !restoring {
 			continue
 		}

@@ -49,11 +49,13 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 		c = op.Forbidden(c, name+" has the option "+lost+", which Proxmox VE would remove; edit /etc/network/interfaces by hand")
 	}
 
+	// Proxmox VE only stages a change of an interface, until the network is activated. Wrap c.Do to clean up after a failed request.
 	write := c.Do
 	c.Do = func(ctx context.Context, report engine.Reporter) error {
 		err := write(ctx, report)
 		if err != nil && !p.staged && ctx.Err() == nil {
-			// Revert the staged changes, so that nobody activates an incomplete configuration. They are all from this run.
+			// Revert the staged changes, so that nobody activates an incomplete configuration. The node had none before this run, so no
+			// change of the user is lost.
 			err = errors.Join(err, p.Nodes.API(p.node).Do(ctx, "DELETE", "/nodes/"+p.node+"/network", nil, nil))
 		}
 		return err
@@ -81,7 +83,8 @@ func (p *networkPlan) planNIC(name string, net spec.Network, nic spec.NIC) {
 
 	// If the cluster file names neither a bridge nor a port, the address stays on the interface that has it.
 	a.target = cmp.Or(net.Bridge, a.port, a.holder)
-	// In a routed mesh, several interfaces have the address. If the target is one of them, the others do not matter.
+	// In a routed mesh, several interfaces have the address. If the target is one of them, treat it as the holder, so that the others do
+	// not count as a conflict.
 	if slices.Contains(p.all.Holders(nic.Address), a.target) {
 		a.holder = a.target
 	}
@@ -99,10 +102,11 @@ func (p *networkPlan) planNIC(name string, net spec.Network, nic spec.NIC) {
 	p.attach(a)
 }
 
-// refusal returns a forbidden change if apply cannot make an attachment.
+// refusal returns a forbidden change and true if apply cannot connect the node to the network of the attachment. Each case of the switch is
+// one reason.
 func (p *networkPlan) refusal(a attachment) (c engine.Change, refused bool) {
 	is, exists := p.all[a.target]
-	card := cmp.Or(a.below, a.port)
+	card := cmp.Or(a.below, a.port) // the NIC or bond that must exist; apply can create a VLAN on it
 	c = engine.Change{
 		Node: p.node, Path: strings.TrimSuffix("interface/"+a.target, "/"), To: a.address.String(), Action: engine.Forbidden,
 		Text: fmt.Sprintf("set the address %s on %s", a.address, cmp.Or(a.target, "an interface")),
@@ -208,9 +212,9 @@ func (p *networkPlan) port(net spec.Network, nic spec.NIC) (port, below string) 
 	return nic.Port + "." + strconv.Itoa(net.VLAN), nic.Port
 }
 
-// raiseMTU raises the MTU of an interface and of the interfaces under it to at least mtu. It changes bridge ports and the parent of a VLAN
-// first, because Proxmox VE refuses an MTU that is larger than theirs. above are the interfaces that have led to this one, so that a
-// cycle ends.
+// raiseMTU raises the MTU of an interface and of the interfaces under it to at least mtu. It changes the ports of a bridge and the parent
+// of a VLAN first, because Proxmox VE refuses an MTU that is larger than theirs. above lists the interfaces that the recursion has passed,
+// so that it ends if interfaces form a cycle.
 func (p *networkPlan) raiseMTU(name string, mtu int, above ...string) {
 	i, exists := p.all[name]
 	if !exists || p.all.MTU(name) >= mtu || slices.Contains(above, name) {

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Options sets the migration network and the shutdown policy in datacenter.cfg.
+// Options returns the step that sets the migration network and the shutdown policy in datacenter.cfg.
 func Options(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "options",

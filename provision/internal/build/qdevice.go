@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// QDevice adds a quorum device. It runs `pvecm qdevice setup`, because the API cannot add one.
+// QDevice returns the step that adds a quorum device. It runs `pvecm qdevice setup`, because the API cannot add one.
 func QDevice(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "qdevice",
@@ -35,6 +35,7 @@ func planQDevice(o *op.Op) ([]engine.Change, error) {
 	}
 
 	want := o.Want().Corosync.QDevice
+	// corosync-qdevice reports its host as ADDRESS:PORT, without brackets around an IPv6 address.
 	port, hasPrefix := strings.CutPrefix(host, want+":")
 	isWantedHostWithPort := hasPrefix && !strings.Contains(port, ":") // with a further colon, host is a longer IPv6 address
 	if host == want || isWantedHostWithPort {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Repositories enables the package repositories of Proxmox VE and Ceph. If the cluster file asks for other repositories than enterprise, it
-// disables the enterprise ones: without a subscription, they make every `apt update` fail.
+// Repositories returns the step that enables the package repositories of Proxmox VE and Ceph. If the cluster file asks for other
+// repositories than enterprise, it disables the enterprise ones: without a subscription, they make every `apt update` fail.
 func Repositories(e *op.Env) engine.Step {
 	repo := e.Want().PVE.Repository
 	return engine.Step{
@@ -28,7 +28,7 @@ func Repositories(e *op.Env) engine.Step {
 }
 
 // wantedRepositories returns the names of the repositories that a node is to have. A member of a cluster gets only those that the cluster
-// file names explicitly, because a default value could install another release of Ceph with the next update. A new node gets the Ceph
+// file names explicitly, because with a default repository, its next update could install another release of Ceph. A new node gets the Ceph
 // repository of the release that the cluster runs.
 func wantedRepositories(o *op.Op, node string) ([]string, error) {
 	m, err := o.ClusterAt(node)

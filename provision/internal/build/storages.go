@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Storages creates and changes the storages of Proxmox VE.
+// Storages returns the step that creates and changes the storages of Proxmox VE.
 func Storages(e *op.Env) engine.Step {
 	waitUntilActive := e.WaitUntilNone("all storages to be active on all nodes", op.CephLimit, "not active: ", InactiveStorages)
 	waitUntilReported := e.WaitUntilNone("pvestatd to report the storages", pvestatdTimeout, "not yet: ", unreportedStorages)
@@ -30,7 +30,8 @@ func Storages(e *op.Env) engine.Step {
 			if err := waitUntilActive(ctx, r); err != nil {
 				return err
 			}
-			// A timeout is ignored: the storages are active, and `quorate status` reports a pvestatd that sends nothing.
+			// A timeout of this second wait is ignored, because the storages work already. If pvestatd sends nothing, `quorate status`
+			// reports that.
 			if err := waitUntilReported(ctx, r); !errors.Is(err, wait.ErrTimeout) {
 				return err
 			}
@@ -39,7 +40,7 @@ func Storages(e *op.Env) engine.Step {
 	}
 }
 
-// pvestatdTimeout is the time of three rounds of pvestatd.
+// pvestatdTimeout is how long to wait until pvestatd reports new storages. It covers three of its updates.
 const pvestatdTimeout = 30 * time.Second
 
 // unreportedStorages lists the storages that /cluster/resources does not show as available yet. pvestatd updates this state every ten
@@ -92,7 +93,8 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	given := givenIn(e, at, isNew)
 	setIf(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
 
-	// An existing storage without a list of nodes is on all nodes. A list would remove it from the others, so that needs --prune.
+	// An existing storage without a list of nodes is enabled on all nodes. Giving it a list would remove it from the nodes that are not in
+	// the list, so that is done only with --prune.
 	staysOnAllNodes := !isNew && !e.Prune && len(s.Nodes) == 0
 	setIf(len(want.Nodes) > 0 && !staysOnAllNodes, &s.Nodes, mergeList(e, s.Nodes, want.Nodes...))
 	s.Prune = retention(e, s.Prune, want.Prune)
@@ -138,7 +140,7 @@ func InactiveStorages(o *op.Op) ([]string, error) {
 			s, exists := have[st.ID]
 			isForNode := len(s.Nodes) == 0 || slices.Contains(s.Nodes, n)
 			enabledOnNode := isForNode && !s.Disabled.V
-			expected := !exists || enabledOnNode
+			expected := !exists || enabledOnNode // a storage that was not created yet is listed for every node
 			if expected && !active {
 				problems = append(problems, st.ID+" on "+n)
 			}

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Upgrade installs all updates on nodes that are not in a cluster yet. Members of a cluster are skipped, because they need maintenance mode
-// for an update; see `quorate rolling-update`.
+// Upgrade returns the step that installs all updates on nodes that are not in a cluster yet. Members of a cluster are skipped, because they
+// need maintenance mode for an update; see `quorate rolling-update`.
 func Upgrade(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "upgrade",

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// Watchdog sets the watchdog module with which HA resets a node that has lost quorum. The module is used after the next boot. The step does
-// not restart watchdog-mux, because that would reset a node with active HA guests.
+// Watchdog returns the step that sets the watchdog module. HA uses the watchdog to reset a node that has lost quorum. The module is used
+// after the next boot. The step does not restart watchdog-mux, because that would reset a node with active HA guests.
 func Watchdog(e *op.Env) engine.Step {
 	return engine.Step{
 		Name:   "watchdog",
