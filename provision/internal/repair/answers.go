@@ -14,14 +14,15 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// While nodes or monitors join and leave, the result of a command does not reliably show whether it has worked. For example, `ceph mon
-// remove` takes milliseconds, but the client hangs if the removal changes the rank of the monitor that it is connected to.
+// While nodes or monitors join and leave, the result of a command does not reliably show whether it has worked. For example,
+// `ceph mon remove` is done in milliseconds. But if the removal changes the rank of the monitor that the client is connected to, the client
+// hangs.
 
 // verifyByState wraps the changes of steps, so that the state of the cluster decides whether they have succeeded. If a command fails or
-// gets no answer, the step is planned again, and the run continues if the change is no longer in that plan. Steps with PartialPlan are not
-// wrapped, because their plan does not prove that a change is complete.
+// gets no answer, the step is planned again. If the change is gone from the new plan, it has worked, and the run continues. Steps with
+// PartialPlan are not wrapped, because their plan does not prove that a change is complete.
 //
-// It also replaces e.Nodes, so that each command that changes something has a timeout.
+// verifyByState also replaces e.Nodes, so that commands that change something have a timeout.
 func verifyByState(e *op.Env, all []engine.Step) []engine.Step {
 	e.Nodes = &timeLimitedNodes{Set: e.Nodes}
 	for i, step := range all {
@@ -47,7 +48,8 @@ func makeChange(o *op.Op, step engine.Step, c engine.Change) error {
 	err := c.Do(o.Ctx, o.Report)
 	_, lost := errors.AsType[*nodes.LostError](err)
 	_, ofAPI := errors.AsType[*pve.Error](err)
-	// Other errors, such as those of waits and checks, are based on the state of the cluster already.
+	// Only the errors of commands and requests are checked against the state of the cluster. Other errors, such as those of waits and
+	// checks, are based on that state already.
 	isCommandError := lost || ofAPI || op.CommandFailed(err)
 	_, hasAdvice := errors.AsType[*engine.Advice](err)
 	if !isCommandError || hasAdvice || o.Ctx.Err() != nil {
@@ -81,8 +83,8 @@ func disappearsFromPlan(o *op.Op, step engine.Step, c engine.Change) bool {
 	return err == nil
 }
 
-// timeoutOf returns how long a command that changes something may run. A ceph command gets a short timeout at first. If a command that has
-// timed out is sent again, Ceph may just be slow, so ceph commands get the normal timeout from then on.
+// timeoutOf returns how long a command that changes something may run. A ceph command gets a short timeout at first. When a command is
+// retried after a timeout, Ceph may just be slow, so from then on all ceph commands get the normal timeout.
 func (l *timeLimitedNodes) timeoutOf(c nodes.Command) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

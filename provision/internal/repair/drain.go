@@ -12,16 +12,16 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A drain marks OSDs out, and ends when Ceph has moved all the data that it can. With hosts of unequal size, CRUSH may find no new OSD for
-// some placement groups, and `ceph osd safe-to-destroy` then never agrees. Setting the CRUSH weight to 0 would only make that rarer, so a
-// drain does not change the weights. For example, with three nodes that each have disks of 4 TB and 1 TB, about 3 % of the placement groups
-// find no new OSD when a larger disk is out.
+// A drain marks OSDs out, and ends when Ceph has moved as much of their data as it can. That need not be all of it. With hosts of unequal
+// size, CRUSH may find no new OSD for some placement groups, and `ceph osd safe-to-destroy` then never agrees. For example, with three
+// nodes that each have disks of 4 TB and 1 TB, this hits about 3 % of the placement groups when a larger disk is out. A CRUSH weight of 0
+// would make the case rarer, but not prevent it, so a drain does not change the weights.
 
 // minRestDuration is how long Ceph must have moved no data before a wait concludes that it has finished. A single read is not enough,
 // because the states of the placement groups lag some seconds behind the OSD map.
 const minRestDuration = time.Minute
 
-// drainNote is the note in the plan for a drain during which no new OSD can be created to take the remaining data.
+// drainNote is shown in the plan next to a drain, if no new OSD can be created for the data that finds no other place.
 const drainNote = "this can take hours; placement groups for which Ceph finds no other OSD continue with one copy less"
 
 // markOut marks the leaving OSDs out, so that Ceph moves their data. It refuses if another OSD has failed since the start.
@@ -37,10 +37,11 @@ func (r retirement) markOut(o *op.Op) error {
 	return ceph.Change(append([]string{"osd", "out"}, cephop.Numbers(r.ids)...)...)
 }
 
-// drain waits until Ceph has made all new copies of the data of the leaving OSDs that it can. unplaced is the number of placement groups
+// drain waits until Ceph has copied as much data of the leaving OSDs to other OSDs as it can. unplaced is the number of placement groups
 // for which Ceph has found no new OSD; checkCopies decides later whether their other copies are enough.
 //
-// newOSDFollows says that the caller can create the new OSD next. Copies that are stuck on the leaving OSDs are then only a warning.
+// newOSDFollows is true if the caller can create the new OSD next. Copies that are stuck on the leaving OSDs then cause only a warning,
+// because they can move to the new OSD.
 func (r retirement) drain(o *op.Op, newOSDFollows bool) (unplaced int, err error) {
 	var rest restTimer
 	err = r.waitForData(o, "the data of "+cephop.OSDNames(r.ids)+" to move", func(data copies.Cluster) (bool, error) {
@@ -55,12 +56,13 @@ func (r retirement) drain(o *op.Op, newOSDFollows bool) (unplaced int, err error
 			return false, nil
 		}
 
-		// Ceph has stopped moving data, but the OSDs are not safe to destroy. If they still have working copies while another OSD is down,
-		// that OSD may be the place for these copies. Do not give them up in this case.
+		// Ceph has stopped moving data, but the OSDs are not safe to destroy. If another OSD is down, that OSD may be the only place for
+		// the remaining copies. So fail if the leaving OSDs still have a complete copy, instead of giving it up.
 		if down := inButDownOSDs(data.OSDMap); len(down) > 0 && slices.ContainsFunc(r.ids, data.Serves) {
 			err := fmt.Errorf("some data of %s has no other place while %s is down", cephop.OSDNames(r.ids), cephop.OSDNames(down))
 			return false, op.Advise(err, "", "start or replace %s first", cephop.OSDNames(down))
 		}
+		// A stranded placement group keeps a copy on a leaving OSD, because CRUSH has found no other OSD for it.
 		if stranded := data.Stranded(r.ids); stranded > 0 {
 			if newOSDFollows {
 				o.Report.Warning("", "", unplacedText(stranded)+", so the new OSD is created first; it gets another ID", nil)

@@ -69,8 +69,8 @@ func removeRecord(o *op.Op, name string) error {
 	return o.Run(m.Node, nodes.RemoveFile(recordPath(name)))
 }
 
-// A sharedView caches the state that all steps of a job need (the "view"). So a plan reads it once and not for each step, which matters
-// because each ceph command takes a second.
+// A sharedView caches the state of the cluster that all steps of a job need (the "view"). So a plan reads this state once, and not for each
+// step. That matters because each ceph command takes a second.
 type sharedView[V any] struct {
 	read func(*op.Op) (V, error)
 
@@ -100,8 +100,8 @@ func (s *sharedView[V]) invalidate() {
 	s.validUntil = time.Time{}
 }
 
-// step returns step with a Plan function that passes the cached view to plan. The view can be outdated when a change runs, so a change that
-// destroys something must read the cluster again.
+// step returns a copy of the given step whose Plan function calls plan with the cached view. The view can be outdated when a change runs,
+// so a change that destroys something must read the cluster again.
 func (s *sharedView[V]) step(e *op.Env, step engine.Step, plan func(*op.Op, V) ([]engine.Change, error)) engine.Step {
 	step.Plan = e.Plan(func(o *op.Op) ([]engine.Change, error) {
 		view, err := s.get(o)

@@ -52,8 +52,8 @@ func (a *NodeAddition) replacesOldSystem(v nodeView) bool {
 	return a.isDead(v)
 }
 
-// needsJoin returns whether the node is still to be added, or an interrupted addition is to be finished. It is false for a node that is an
-// online member already: that node is only brought up to date.
+// needsJoin returns whether the node is still to be added, or an interrupted addition is to be finished. It is false if the node is an
+// online member and no record exists. The job then only brings the node up to date.
 func (a *NodeAddition) needsJoin(v nodeView) bool { return v.saved || !v.online }
 
 // Steps implements steps.Job. The machine gets its network before the membership of the cluster is changed.
@@ -92,8 +92,9 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 		step("guests-start", "guests of "+a.node, a.planStarts),
 	}, monitoringSteps(e))...)
 
-	// The step for the quorum device needs only the join, and only the last step needs it. It depends on a machine outside the cluster,
-	// whose failure must not keep OSDs and guests off. Nor must a failure of those leave the cluster without its device.
+	// The step for the quorum device is outside the chain of the other steps: it needs only the join, and only the last step needs it. The
+	// device is a machine outside the cluster, and its failure must not prevent the start of OSDs and guests. Likewise, a failure of OSDs
+	// or guests must not leave the cluster without its device.
 	device := step("qdevice", "quorum device (QDevice)", a.planQDevice)
 	device.Needs = []string{"join"}
 	device.Wait = e.WaitUntilNone("the quorum device", op.QuorumLimit, "", a.nodesWithoutQDevice)
@@ -102,8 +103,8 @@ func (a *NodeAddition) Steps(e *op.Env) []engine.Step {
 	return verifyByState(e, append(work, device, end))
 }
 
-// planBegin plans the first step. It refuses if an old installation of the node cannot be removed. Otherwise it saves the record, and for
-// an old installation a copy of the configuration.
+// planBegin plans the first step. It refuses if an old installation of the node cannot be removed. Otherwise it plans to save the record,
+// and for an old installation a copy of the configuration.
 func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 	c := engine.Change{Path: "node/" + a.node, From: "new", To: "noted", Action: engine.Create, Text: "add " + a.node}
 	if !a.needsJoin(v) {
@@ -164,8 +165,9 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 	return []engine.Change{c}, nil
 }
 
-// guestsToStart returns v.Start, followed by the guests of the node that start at boot and that HA does not start. A guest that needs
-// local disks or devices of the old installation is not added: the user gets advice about it instead.
+// guestsToStart returns the guests that the job starts at its end: those in v.Start, and the guests of the node that start at boot. HA
+// guests are not added, because HA starts them. A guest that needs local disks or devices of the old installation is not added either: the
+// user gets advice about it instead.
 func (a *NodeAddition) guestsToStart(o *op.Op, v nodeView) ([]int, error) {
 	start := v.Start
 	for _, g := range v.guests(a.node) {
@@ -277,8 +279,8 @@ func (a *NodeAddition) planNoout(o *op.Op, v nodeView) ([]engine.Change, error) 
 	})}, nil
 }
 
-// planDaemons plans the Ceph daemons of the node: those that its old installation had, and also a monitor and a manager if the cluster has
-// fewer than three monitors. A manager is not added if there are three already.
+// planDaemons plans the Ceph daemons of the node. The node gets the kinds of daemons that its old installation had. If the other nodes have
+// fewer than three monitors, it also gets a monitor, and a manager unless they have three managers.
 func (a *NodeAddition) planDaemons(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if v.ceph.commandNode == "" || !a.needsJoin(v) {
 		return nil, nil
@@ -326,7 +328,8 @@ func (a *NodeAddition) adviseAboutFailovers(o *op.Op) error {
 	return nil
 }
 
-// adviseAboutStoppedHA reminds the user to start HA again on a former single node. HA is stopped there for the join of the second node.
+// adviseAboutStoppedHA reminds the user to start HA again if the cluster had only one node. The user may have stopped HA on that node, so
+// that a second one could join.
 func (a *NodeAddition) adviseAboutStoppedHA(o *op.Op, v nodeView) error {
 	if len(v.others) != 1 {
 		return nil

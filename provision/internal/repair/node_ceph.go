@@ -38,7 +38,7 @@ func daemonKinds() []build.DaemonSet {
 	return []build.DaemonSet{{Kind: "mon", Title: "monitor", Active: 1}, {Kind: "mgr", Title: "manager"}, {Kind: "mds", Title: "metadata server"}}
 }
 
-// wantedDaemons is the number of Ceph daemons of one kind up to which `node add` and `node remove` create further ones.
+// wantedDaemons limits the Ceph daemons that `node add` and `node remove` create on further nodes: they stop at this number of each kind.
 const wantedDaemons = 3
 
 func (c nodeCeph) counts() map[string]int {
@@ -158,8 +158,9 @@ func (c *nodeCeph) readDaemons(ceph cephop.Shell, node string, recorded map[stri
 	return nil
 }
 
-// readKind fills in c.own and c.elsewhere for one kind of daemon. The API of Proxmox VE still lists the removed daemons that a dead node
-// has reported last. So a daemon of the node counts only if Ceph has it too: a monitor in the monmap, another daemon as a cephx user.
+// readKind fills in c.own and c.elsewhere for one kind of daemon. For a dead node, the API of Proxmox VE lists the daemons that the node
+// has reported last, even after they were removed. So a daemon of the node counts only if Ceph has it too: a monitor must be in the monmap,
+// and any other daemon must have a cephx user.
 func (c *nodeCeph) readKind(ceph cephop.Shell, node, kind string, recorded []string) error {
 	listed, err := pve.ReadCephDaemons(ceph.Op.Ctx, ceph.Op.Nodes.API(c.commandNode), c.commandNode, kind)
 	if err != nil {
@@ -189,8 +190,8 @@ func (c *nodeCeph) readKind(ceph cephop.Shell, node, kind string, recorded []str
 	return nil
 }
 
-// whyMonitorsStay returns a reason if the remaining monitors would have no quorum without those of the node. coming is the number of
-// monitors that are created on other nodes before the removal.
+// whyMonitorsStay returns a reason against removing the monitors of the node, if the remaining monitors would have no quorum. coming is the
+// number of monitors that are created on other nodes before the removal.
 func (c nodeCeph) whyMonitorsStay(coming int) operation.Reasons {
 	isOwn := func(name string) bool { return slices.Contains(c.own["mon"], name) }
 	left := len(slices.DeleteFunc(slices.Clone(c.monitors), isOwn)) + coming
@@ -203,7 +204,7 @@ func (c nodeCeph) whyMonitorsStay(coming int) operation.Reasons {
 		"without its Ceph monitor, %d of %d monitors run, which is no quorum; start or create monitors on other nodes", running, left)
 }
 
-// planDaemonRemoval removes the monitor, the manager and the metadata server of the node, and their lines in ceph.conf.
+// planDaemonRemoval plans to remove the monitor, the manager and the metadata server of the node, and their lines in ceph.conf.
 func (d *departure) planDaemonRemoval(o *op.Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	var sections []string
@@ -275,8 +276,9 @@ func disableDaemon(kind, name string) nodes.Command {
 	return nodes.Change("systemctl", "disable", "--now", "ceph-"+kind+"@"+name)
 }
 
-// successorNodes chooses the nodes on which the node's daemons of a kind are replaced. missing is the number of daemons that are needed to
-// keep their former number, but at most wantedDaemons. chosen is shorter if too few nodes are suitable.
+// successorNodes chooses the nodes on which the node's daemons of a kind are replaced. missing is the number of daemons to create, so that
+// the cluster has as many as at the start of the job, but at most wantedDaemons. chosen has fewer than missing nodes if too few are
+// suitable.
 func successorNodes(o *op.Op, v nodeView, kind string) (chosen []string, missing int, err error) {
 	missing = min(v.Counts[kind], wantedDaemons) - len(v.ceph.elsewhere[kind])
 	if len(v.Daemons[kind]) == 0 || missing <= 0 {

@@ -27,7 +27,7 @@ type departure struct {
 	recordName      string       // the name of the job's record in /etc/pve
 	staysOff        string       // equals node once the user has confirmed that the old system never starts again
 	canAsk          bool         // ConfirmDead asks for that confirmation before the first change
-	reusedAddresses []netip.Addr // the addresses of the new installation; an answer there does not come from the old one
+	reusedAddresses []netip.Addr // the addresses of the new installation; an answer there is no sign of life of the old one
 
 	mu       sync.Mutex
 	first    *nodeView // the view of the first read, from which the plan for the user was made
@@ -36,8 +36,8 @@ type departure struct {
 	decision *osdDecision
 }
 
-// A nodeRecord has the facts about a node that the job still needs after the cluster has forgotten them, and the work that an interrupted
-// run must continue. It is saved in /etc/pve.
+// A nodeRecord is saved in /etc/pve while a node is added or removed. It has the facts about the node that the job still needs after it has
+// removed them from the cluster. It also has the work that is left, so that a run can continue after an interruption.
 type nodeRecord struct {
 	Addresses []netip.Addr             `json:"addresses,omitempty"`
 	Daemons   map[string][]string      `json:"daemons,omitempty"` // the names of the node's Ceph daemons, by kind: mon, mgr, mds
@@ -54,7 +54,7 @@ type nodeRecord struct {
 	OldSystem   bool `json:"oldSystem,omitempty"`   // the node's name still belongs to its old installation
 }
 
-// A nodeView is the state of a departure.
+// A nodeView is the state of the cluster and the record, as the steps of `node add` and `node remove` need them.
 type nodeView struct {
 	nodeRecord
 	saved  bool // the record was read from /etc/pve, so the job has begun
@@ -166,8 +166,8 @@ func (d *departure) editRecord(o *op.Op, edit func(*nodeRecord)) error {
 	return writeRecord(o, d.recordName, record)
 }
 
-// signsOfLife lists the evidence that the node still runs. Corosync alone is not enough: it can be dead while the node's guests and OSDs
-// run.
+// signsOfLife lists the evidence that the node still runs. It does not rely on corosync alone, because corosync can be dead while the
+// node's guests and OSDs run.
 func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 	var signs []string
 	if v.online {
@@ -206,8 +206,8 @@ func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 	return append(signs, answers...), err
 }
 
-// probingNodes returns the nodes from which the addresses of a dead node are tried: the node that the state was read from, and if that has
-// no OSDs, also one that has. Only a node with OSDs is sure to be in both networks of Ceph.
+// probingNodes returns the nodes from which the addresses of a dead node are tried. The first is the node that the state was read from. If
+// it has no OSDs, a node with OSDs is added, because only such a node is sure to be in both networks of Ceph.
 func (v nodeView) probingNodes() []string {
 	if !slices.Contains(v.ceph.osdHosts, v.state.Reader) {
 		for _, node := range v.others {
@@ -240,7 +240,7 @@ func (d *departure) isDead(v nodeView) bool {
 }
 
 // whyNotGone returns why the node cannot be treated as off permanently: it still answers, or the user has not confirmed that it stays off.
-// With planning, the confirmation may be missing if ConfirmDead asks for it later.
+// planning is true while the plan is made. A missing confirmation is then accepted if ConfirmDead will ask for it.
 func (d *departure) whyNotGone(o *op.Op, v nodeView, planning bool) (operation.Reasons, error) {
 	signs, err := d.signsOfLife(o, v)
 	if err != nil {
@@ -273,8 +273,8 @@ func (d *departure) checkGone(o *op.Op) (nodeView, error) {
 	return v, op.ErrorOf(why)
 }
 
-// readBeforeRemoval reads the cluster before a daemon or an OSD of the node is removed. Unless the node was online in the plan and still
-// is, it must be off for good. So a node that the plan has treated as dead, and that has come back, causes an error.
+// readBeforeRemoval reads the cluster before a daemon or an OSD of the node is removed. The node must either be online both in the first
+// plan and now, or be off for good. So it is an error if a node has come back after the plan has treated it as dead.
 func (d *departure) readBeforeRemoval(o *op.Op) (nodeView, error) {
 	v, err := d.read(o)
 	if err != nil {
@@ -302,7 +302,7 @@ func (d *departure) confirm(ask func(question string) (string, error)) error {
 	return nil
 }
 
-// planMembership removes the node from corosync.
+// planMembership plans to remove the node from corosync.
 func (d *departure) planMembership(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if !v.listed {
 		return nil, nil

@@ -68,7 +68,8 @@ func keepsMigrationLock(o *op.Op, s cluster.State, g pve.Guest) (bool, error) {
 		return false, err
 	}
 
-	// The task may have ended just before it was looked for, so read the guest again.
+	// The migration may have ended between the reads of the guest and of the tasks. So read the guest again, to see whether the lock is
+	// still there.
 	current, err := o.Operation().FindGuest(o.Ctx, g.VMID)
 	return current.Node == g.Node && current.Lock.IsOfMigration(), err
 }
@@ -98,8 +99,8 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 		_, names := rule.Nodes[r.Node]
 		return names && slices.Contains(rule.Resources, g.SID())
 	})
-	// No target can be chosen yet if an HA rule still names the node: the step "ha-rules" changes the rule first, and this step is then
-	// planned again. A guest that is moving already needs no target.
+	// Skip the check for a target node in two cases. If an HA rule still names the leaving node, no target can be chosen yet: the step
+	// "ha-rules" changes the rule first, and this step is then planned again. A guest that is moving already needs no target.
 	if ruleNamesNode || isMoving(v.state, g) {
 		return c, nil
 	}
@@ -111,8 +112,8 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 	return c, err
 }
 
-// migrate migrates a guest to another node, and returns when it has left. It waits for a migration that runs already, and gives up after
-// two migrations of its own.
+// migrate migrates a guest to another node, and returns when it has left. If the guest is being migrated already, it only waits. It starts
+// at most two migrations itself, and fails if the guest is still on the node after them.
 func (r *NodeRemoval) migrate(o *op.Op, g pve.Guest) error {
 	c := o.Operation()
 	p := wait.Poll{Clock: o.Clock, What: g.String() + " to leave " + r.Node, Limit: op.DataLimit, Again: operation.Passing, Show: o.ReportWait}
@@ -229,10 +230,11 @@ func (d *departure) adviseAboutCopy(g pve.Guest, s strandedGuest) {
 }
 
 // planRescue plans to give a guest of a dead node to another node, by moving its configuration file in /etc/pve. No disks move. The guest
-// is started there only if it has all that it needs, and if it starts at boot or HA is to run it.
+// is started on the new node only if that node has the storages and devices that it needs. It must also be a guest that starts at boot, or
+// one that HA is to run.
 func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Change, error) {
-	haState := v.Suspended[g.SID()] // the state to request after the move; set already if an interrupted run has suspended HA
-	stuckState := stateWithoutFailover(v.state, g)
+	haState := v.Suspended[g.SID()]                // the state to request after the move; set already if an interrupted run has suspended HA
+	stuckState := stateWithoutFailover(v.state, g) // "" unless the guest is in an HA state in which HA does not move it
 	// HA fails this guest over by itself. If this command also moved the configuration, the guest could run twice.
 	if v.state.UnderHA(g) && haState == "" && stuckState == "" {
 		return infoLine("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
@@ -256,8 +258,8 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 	}
 
 	target := chooseTarget(v, s, replicas)
-	// Without a replica, the plan names no target. That is chosen at the time of the move, when it is known how much memory the guests
-	// before this one have taken.
+	// If the guest has no replica, the plan names no target node. The target is chosen again at the time of the move, because only then is
+	// it known how much memory the guests before this one have taken.
 	place := "another node"
 	if len(replicas.found) > 0 {
 		place = target
@@ -361,7 +363,7 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 		room = startable
 	}
 
-	// The guests that this command has moved, and starts later, do not use their memory yet.
+	// Guests that this command has moved but not started yet use no memory so far. Reserve their memory on their new nodes.
 	for _, other := range v.state.Guests {
 		if _, fits := room[other.Node]; fits && slices.Contains(v.Start, other.VMID) {
 			room[other.Node] -= other.Memory
@@ -376,8 +378,8 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 	return target
 }
 
-// rescue moves the configuration file of a guest from the dead node to another node. With start, it first notes in the record that the
-// guest is to be started.
+// rescue moves the configuration file of a guest from the dead node to another node. If start is true, it first notes in the record that
+// the guest is to be started.
 func (r *NodeRemoval) rescue(o *op.Op, g pve.Guest, s strandedGuest, replicas guestReplicas, start bool) error {
 	v, err := r.checkGone(o)
 	if err != nil {

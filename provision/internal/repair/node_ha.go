@@ -45,8 +45,8 @@ func haStateAfterMove(service pve.HAService, canStart bool) pve.HARequest {
 	return service.Requested
 }
 
-// suspendHA sets the HA state of a guest to "ignored", and waits until the HA manager has released it. It first saves after in the record:
-// that is the state which planHAResume requests when the guest has moved.
+// suspendHA sets the HA state of a guest to "ignored", and waits until the HA manager has released it. The parameter after is the HA state
+// that the guest gets back when it has moved. suspendHA first saves it in the record, where planHAResume finds it.
 func (r *NodeRemoval) suspendHA(o *op.Op, g pve.Guest, after pve.HARequest) error {
 	err := r.editRecord(o, func(record *nodeRecord) {
 		if record.Suspended == nil {
@@ -72,6 +72,7 @@ func (r *NodeRemoval) suspendHA(o *op.Op, g pve.Guest, after pve.HARequest) erro
 		if service.State == pve.HAServiceError {
 			next = pve.HARequestDisabled // in the state "error", Proxmox VE accepts only this request
 		}
+		// Send the request unless it is in place already. A guest in the state "error" takes two rounds: first "disabled", then "ignored".
 		if service.Requested != next && service.Requested != "" {
 			return false, "the state " + strconv.Quote(string(next)) + " is requested", requestHAState(o, g.SID(), next)
 		}

@@ -12,8 +12,8 @@ import (
 
 // This file drains and removes the OSDs of a node that leaves the cluster permanently.
 
-// decideForOSDs returns whether the OSDs of the node are drained before their removal. The first call decides that, and later calls repeat
-// it.
+// decideForOSDs returns whether the OSDs of the node are drained before their removal. The first call decides that, and later calls return
+// the same decision.
 func (d *departure) decideForOSDs(o *op.Op, v nodeView) (decision osdDecision, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -31,8 +31,8 @@ func (d *departure) decideForOSDs(o *op.Op, v nodeView) (decision osdDecision, e
 	return decision, nil
 }
 
-// whyOSDsStay returns why the OSDs of the node cannot be removed. If the other OSDs have no room for the data, an online node is refused,
-// because its copies still work. A dead node is then removed without a drain.
+// whyOSDsStay returns why the OSDs of the node cannot be removed. If the other OSDs have no room for the data, the result depends on the
+// node. The removal of an online node is refused, because its copies still work. A dead node is removed without a drain.
 func (d *departure) whyOSDsStay(o *op.Op, v nodeView) (operation.Reasons, error) {
 	decision, err := d.decideForOSDs(o, v)
 	switch {

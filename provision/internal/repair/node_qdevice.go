@@ -15,11 +15,12 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// This file handles the quorum device during `node add`. Proxmox VE requires that it is removed before a node joins.
+// This file handles the quorum device during `node add`. Proxmox VE requires that the device is removed before a node joins.
 
-// planQDevicePause plans to remove the quorum device before the join. It refuses if the cluster needs the device afterwards, and no node
-// could add it again.
+// planQDevicePause plans to remove the quorum device before the join. It refuses the removal if the cluster needs the device after the
+// join, but no node would be able to add it again.
 func (a *NodeAddition) planQDevicePause(o *op.Op, v nodeView) ([]engine.Change, error) {
+	// If the new installation is a member already, no join follows.
 	if v.listed && !a.replacesOldSystem(v) {
 		return nil, nil
 	}

@@ -25,6 +25,7 @@ func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
 		return nil, err
 	}
 
+	// Proxmox VE 9 answers with this error once it has converted the HA groups to rules. There are no groups then.
 	groups, err := op.From(o, v.state.Reader, pve.HAGroups().ByName)
 	if err != nil && !pve.Says(err, "migrated to rules") {
 		return nil, err
@@ -63,8 +64,9 @@ func refusedIf(why operation.Reasons, changes []engine.Change) []engine.Change {
 	return changes
 }
 
-// weightsWithout returns the nodes and priorities of an HA rule or group without the node that leaves. If no node is left, a strict rule is
-// refused. Any other rule then gets all members with the same priority, so that it prefers none.
+// weightsWithout returns the nodes and priorities of an HA rule or group without the node that leaves. If it was the only node, the result
+// depends on strict. For a strict rule, why has a reason against the change. Any other rule gets all members with the same priority, so
+// that it prefers none.
 func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) (left pve.Weights, why operation.Reasons) {
 	if _, names := have[r.Node]; !names {
 		return have, nil
@@ -85,8 +87,8 @@ func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) 
 	return left, why
 }
 
-// planKeys plans to remove the node's SSH key for root from the cluster's authorized_keys, so that the old system cannot log in any more,
-// and its host key from known_hosts.
+// planKeys plans to remove two SSH keys of the node from /etc/pve. The key of root is removed from authorized_keys, so that the old system
+// cannot log in any more. The host key is removed from known_hosts.
 func (d *departure) planKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
 	const private = pve.DefaultFilesRoot + "/priv/"
 	keys, err := planSharedFile(o, v.state.Reader, private+"authorized_keys", "remove the SSH key of root@"+d.node, func(text string) string {

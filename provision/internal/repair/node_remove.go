@@ -27,7 +27,8 @@ type NodeRemoval struct {
 }
 
 // NewNodeRemoval prepares the removal of a node. staysOff is the value of --stays-off: the name of the node, if the user has confirmed that
-// it is off permanently. asks says that the caller calls ConfirmDead before the first change, so the plan does not need that confirmation.
+// it is off permanently. asks is true if the caller will call ConfirmDead before the first change. The plan is then not refused for a
+// missing confirmation.
 func NewNodeRemoval(node, staysOff string, asks bool) *NodeRemoval {
 	return &NodeRemoval{Node: node, departure: departure{node: node, recordName: "remove-" + node, staysOff: staysOff, canAsk: asks}}
 }
@@ -48,8 +49,10 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 	step := func(name, title string, plan func(*op.Op, nodeView) ([]engine.Change, error)) engine.Step {
 		return view.step(e, engine.Step{Name: name, Title: title}, plan)
 	}
-	// successors returns the step that creates replacements for the node's Ceph daemons. For an online node it comes before their removal,
-	// so that the old monitor still counts for the quorum. For a dead node it comes after it.
+	// successors returns the step that creates replacements for the node's Ceph daemons. The step is listed twice: online is true for the
+	// one that serves an online node, and false for the one that serves a dead node. For an online node, the replacements are created
+	// before the old daemons are removed, so that the old monitor still counts for the quorum. For a dead node, they are created
+	// afterwards.
 	successors := func(name string, online bool) engine.Step {
 		s := engine.Step{Name: name, Title: "daemons of Ceph on other nodes", Resume: e.Resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
 		return view.step(e, s, func(o *op.Op, v nodeView) ([]engine.Change, error) {
@@ -75,7 +78,8 @@ func (r *NodeRemoval) Steps(e *op.Env) []engine.Step {
 	})
 
 	work := []engine.Step{
-		// The jobs go first, because a changed HA rule can make HA move a guest, whose jobs would then overwrite its replicas.
+		// The replication jobs are removed first. A changed HA rule can make HA move a guest, and the jobs of that guest could then
+		// overwrite its replicas.
 		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode),
 		step("ha-rules", "HA rules without "+r.Node, r.planRules),
 		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: waitForGuests}, r.planGuests),
@@ -117,8 +121,8 @@ func (r *NodeRemoval) hasRemains(o *op.Op, v nodeView) (bool, error) {
 	return len(directories) > 0, err
 }
 
-// planBegin plans the first step. It refuses the removal if there is a reason against it. Otherwise it saves a copy of the configuration,
-// and the record.
+// planBegin plans the first step. It refuses the removal if there is a reason against it. Otherwise it plans to save a copy of the
+// configuration, and the record.
 func (r *NodeRemoval) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		members := strings.Join(v.state.NodeNames(), ", ")
@@ -267,8 +271,8 @@ func (r *NodeRemoval) powerOff(o *op.Op) error {
 		}
 	}
 
-	// The shutdown can end the connection before the command answers, and an earlier run may have begun it already. Errors are ignored in
-	// both cases: the wait shows whether the node is off.
+	// Two errors of the command are ignored. The shutdown can end the connection before the command answers, and the command can fail if an
+	// earlier run has begun the shutdown. In both cases, waitUntilOff finds out whether the node is off.
 	err = o.Run(r.Node, nodes.Change("systemctl", "poweroff"))
 	disconnected := nodes.Unreachable(err) || nodes.ExitedWith(err, -1)
 	if err != nil && !disconnected && !v.SwitchedOff {
@@ -307,8 +311,9 @@ func (r *NodeRemoval) waitUntilOff(o *op.Op) error {
 	})
 }
 
-// planLastMembership is planMembership with two more checks before the change. The node must have no guests and no OSDs. If this command
-// has switched it off, it must have stopped answering, which happens only some time after its corosync has ended.
+// planLastMembership plans to remove the node from corosync, as planMembership does, but the change first makes two more checks. If this
+// command has switched the node off, the change waits until the node has stopped answering, which happens some time after its corosync has
+// ended. And the node must have no guests and no OSDs.
 func (r *NodeRemoval) planLastMembership(o *op.Op, v nodeView) ([]engine.Change, error) {
 	changes, err := r.planMembership(o, v)
 	for i, c := range changes {

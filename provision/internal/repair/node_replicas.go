@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// This file finds the ZFS replicas of a guest whose node is dead. Proxmox VE keeps the state of a replication job in a file on the guest's
+// This file finds the ZFS replicas of a guest whose node is dead. Proxmox VE keeps the state of a replication job in a file on that dead
 // node, so only the snapshots on the other nodes show how old a replica is.
 
 // A localVolume is a disk of a guest on a storage that is not shared.
@@ -64,8 +64,9 @@ func (r guestReplicas) String() string {
 	return strings.Join(append(texts, r.unread...), "; ")
 }
 
-// replicaNodes returns the other members that may have a replica of a guest, from its jobs and from the record. The source of a job is
-// included: when a guest moves to the target, Proxmox VE swaps source and target only some time later.
+// replicaNodes returns the other members that may have a replica of a guest, from its jobs and from the record. The source of a job counts
+// too. When a guest moves to the target of its job, the source has the replica from then on, but Proxmox VE swaps the two in the job only
+// some time later.
 func (d *departure) replicaNodes(v nodeView, vmid int, jobs []pve.ReplicationJob) []string {
 	names := slices.Clone(v.Replicated[vmid])
 	for _, job := range jobsOf(vmid, jobs) {
@@ -81,8 +82,8 @@ func jobsOf(vmid int, jobs []pve.ReplicationJob) []pve.ReplicationJob {
 	return slices.DeleteFunc(slices.Clone(jobs), func(job pve.ReplicationJob) bool { return job.Guest.V != int64(vmid) })
 }
 
-// readReplicas reads the replicas of a guest. It asks only the nodes that the guest's replication jobs name or have named. On other nodes,
-// volumes with the same names can belong to a former guest with the same VMID.
+// readReplicas reads the replicas of a guest. It asks only the nodes that the guest's replication jobs name or have named, because on other
+// nodes, volumes with the same names can belong to a former guest with the same VMID.
 func (d *departure) readReplicas(o *op.Op, v nodeView, g pve.Guest, s strandedGuest) (r guestReplicas, err error) {
 	if !slices.ContainsFunc(s.volumes, func(volume localVolume) bool { return volume.pool != "" }) {
 		return r, nil

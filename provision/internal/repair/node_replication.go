@@ -68,8 +68,8 @@ func (r *NodeRemoval) saveReplicaNodes(o *op.Op, vmid int, names []string) error
 	})
 }
 
-// planJobsToNode plans to remove the replication jobs whose target is the node. That includes jobs that get this target: when a guest
-// migrates to the target of its job, Proxmox VE swaps source and target.
+// planJobsToNode plans to remove the replication jobs whose target is the node. That includes jobs that will get the node as their target:
+// when a guest migrates from the node to the target of its job, Proxmox VE swaps source and target.
 func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, error) {
 	jobs, err := replicationJobs(o, v)
 	if err != nil {
@@ -96,7 +96,7 @@ func (r *NodeRemoval) planJobsToNode(o *op.Op, v nodeView) ([]engine.Change, err
 		if n, _ := v.state.Node(g.Node); n.Online {
 			c.Note += "; the snapshots of the job on the guest's node are removed"
 			c.Do = o.Do(func(o *op.Op) error { return o.Send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
-		} else { // the guest's node would carry out a normal removal, but it is offline
+		} else { // a normal removal is done by the guest's node, which is offline, so the job is deleted at once
 			r.adviseAboutSnapshots(job)
 			c.Do = o.Do(func(o *op.Op) error { return deleteJob(o, job) })
 		}
@@ -130,7 +130,7 @@ type markedJob struct {
 	Removal pve.Text `json:"remove_job"`
 }
 
-// waitForJobRemovals waits until the replication jobs from and to the node that are marked for removal are gone. The node of each guest
+// waitForJobRemovals waits until the marked replication jobs are gone, as far as the node is their source or target. The node of each guest
 // removes them, together with their snapshots.
 func (r *NodeRemoval) waitForJobRemovals(o *op.Op) error {
 	err := o.Wait("the replication jobs to be removed", jobRemovalTimeout, func(o *op.Op) (bool, string, error) {

@@ -49,8 +49,8 @@ type osdDecision struct {
 // drains returns whether the data moves before the old OSD is destroyed.
 func (d osdDecision) drains() bool { return len(d.noRoom) == 0 || d.newFirst }
 
-// finalState returns the value of Change.To for the destruction of an OSD. It also says if there is no drain: the engine ignores notes when
-// it compares two plans, and a plan without a drain must not match one with a drain.
+// finalState returns the value of Change.To for the destruction of an OSD. It appends "without a drain" if there is none. That must be in
+// To and not in a note: the engine ignores notes when it compares two plans, and a plan without a drain must not match one with a drain.
 func (d osdDecision) finalState(state string) string {
 	if d.drains() {
 		return state
@@ -58,7 +58,7 @@ func (d osdDecision) finalState(state string) string {
 	return state + " without a drain"
 }
 
-// An osdView is the state of a replacement.
+// An osdView is the state of Ceph, of the node's disks and of the record, as the steps of `osd replace` need them.
 type osdView struct {
 	osdDecision
 	osdRecord
@@ -88,7 +88,7 @@ func (v osdView) needsNewOSDAfterDrain() bool {
 // Steps implements steps.Job.
 func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 	view := &sharedView[osdView]{read: r.read}
-	// Wait for the creation of an OSD that an interrupted run has started.
+	// resume waits until an OSD is created, if an interrupted run has started the task for that.
 	resume := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
 		if err != nil || v.doneReason != "" {
@@ -106,7 +106,7 @@ func (r *OSDReplacement) Steps(e *op.Env) []engine.Step {
 		return err
 	})
 
-	// If the new OSD was created after the drain, wait until the remaining copies have moved to it.
+	// If the new OSD was created after the drain, waitForRest waits until the remaining copies have moved to it.
 	waitForRest := e.Do(func(o *op.Op) error {
 		v, err := view.get(o)
 		if err != nil || v.old == nil || !v.drains() || v.target.osd == nil || v.newFirst {
@@ -184,8 +184,8 @@ func disksOfMember(o *op.Op, m pve.Members, node string) (nodedisk.Inventory, er
 	return nodedisk.Read(o, node)
 }
 
-// readWithoutRecord fills in v if /etc/pve has no record. Then the replacement has not begun, and the record is made from the OSD; or it
-// has ended, and v.doneReason is set.
+// readWithoutRecord fills in v if /etc/pve has no record. There are two cases. If the replacement has not begun, it makes the record from
+// the OSD. If the replacement has ended, it sets v.doneReason.
 func (r *OSDReplacement) readWithoutRecord(ceph cephop.Shell, m pve.Members, v *osdView) error {
 	osd, exists := v.data.OSD(r.ID)
 	if !exists {
@@ -213,8 +213,8 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephop.Shell, m pve.Members, v *
 	return nil
 }
 
-// findFinished is for an OSD ID that does not exist. If the disk of --disk has an OSD of this cluster, the replacement has ended with
-// another ID, and v.doneReason is set. Otherwise it returns an error.
+// findFinished is called if the OSD to replace does not exist. If the disk that --disk names has an OSD of this cluster, the replacement
+// has ended and the new OSD has got another ID. findFinished then sets v.doneReason. Otherwise it returns an error.
 func (r *OSDReplacement) findFinished(o *op.Op, m pve.Members, v *osdView) error {
 	for _, node := range o.Names() {
 		if _, online := m.Has(node); !online || r.Disk == "" {
@@ -235,7 +235,8 @@ func (r *OSDReplacement) findFinished(o *op.Op, m pve.Members, v *osdView) error
 	return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", cephop.OSDName(r.ID))
 }
 
-// decide sets v.osdDecision. The first call makes the decision, and later calls repeat it. It also saves the view for Next.
+// decide sets v.osdDecision. The first call makes the decision, and later calls use the same one. It also saves the view in r.last, for the
+// method Next.
 func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -257,7 +258,8 @@ func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 	}
 
 	v.osdDecision = *r.decision
-	// After the last step the record is gone, and a view describes the new OSD with the same ID. Next needs the old one.
+	// The method Next needs a view of the old OSD. After the last step the record is gone, and v describes the new OSD with the same ID. So
+	// r.last is not replaced by a view with another UUID.
 	if r.last.UUID == "" || r.last.UUID == v.UUID {
 		r.last = *v
 	}
@@ -265,8 +267,8 @@ func (r *OSDReplacement) decide(ceph cephop.Shell, v *osdView) (err error) {
 	return nil
 }
 
-// planRecord plans the first step. It tells the user which disk is replaced, refuses the replacement if there is a reason against it, and
-// otherwise saves the record.
+// planRecord plans the first step. The plan shows which disk is replaced. If there is a reason against the replacement, the plan refuses
+// it. Otherwise its change saves the record.
 func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error) {
 	name := cephop.OSDName(r.ID)
 	if v.doneReason != "" {

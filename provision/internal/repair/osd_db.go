@@ -40,8 +40,9 @@ func (r osdRecord) dbDevices() []dbDevice {
 	return all
 }
 
-// isOnDBDisk returns whether d is on the same disk as the old OSD's DB. Equal device names are not enough: for a disk that was gone when
-// the record was made, Dev is its former name, which another disk may have got since. So both disks must be gone, or both present.
+// isOnDBDisk returns whether d is on the same disk as the old OSD's DB. Equal device names are not enough. If a disk was gone when the
+// record was made, Dev is its former name, and another disk may have got that name since. So the names count only if both disks were gone,
+// or both were present. A disk that was gone has an empty Name.
 func (r osdRecord) isOnDBDisk(d dbDevice) bool {
 	if r.DB == nil {
 		return false
@@ -118,8 +119,8 @@ func (v osdView) whyNoVolume(place dbPlace) operation.Reasons {
 		return operation.Because(dbDiskMissing, "it has no partition %s any more", place.device())
 	case v.uses.HasPartitions(device):
 		if v.saved && device.GPT.V && place.old.Partition == "" && v.isOldDisk(place) {
-			// An earlier release of quorate has begun this replacement, for a DB on a plain partition. Proxmox VE appends another
-			// partition.
+			// The disk has partitions, but is accepted in one case: an earlier release of quorate has begun this replacement, for a DB on a
+			// plain partition of this disk. Proxmox VE then appends another partition.
 			return nil
 		}
 		return operation.Because(diskNotEmpty, "it has partitions")
@@ -176,7 +177,8 @@ func (v osdView) needsGroup(place dbPlace) bool {
 }
 
 // planGroups plans a new volume group on each partition for which needsGroup is true. Wiping the partition would work too, but is less
-// safe: because of its type, Proxmox VE does not show whether the partition has got other data, whereas vgcreate checks that.
+// safe. The partition may have got other data, and Proxmox VE does not show that for the partition type "LVM". vgcreate checks for such
+// data.
 func (r *OSDReplacement) planGroups(o *op.Op, v osdView) ([]engine.Change, error) {
 	if v.doneReason != "" || v.target.osd != nil || v.target.creating || r.replacedByHand(v) {
 		return nil, nil

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// whyUnsupported returns why this command cannot replace the OSD with its present disk layout. Supported is an OSD on a whole disk, whose
-// DB and WAL are either inside it or in a volume group on one other disk or partition. Any of these disks may be dead.
+// whyUnsupported returns why this command cannot replace the OSD with its present disk layout. The OSD must be on a whole disk. Its DB and
+// its WAL must each be inside the OSD, or in a volume group on one other disk or partition. Any of these disks may be dead.
 //
 // A replacement that has begun is not checked, because earlier releases of quorate accepted more layouts.
 func (r *OSDReplacement) whyUnsupported(v osdView) operation.Reasons {
@@ -51,7 +51,8 @@ func (v osdView) whyNoWholeDisk() operation.Reasons {
 	return nil
 }
 
-// whyNotInGroup returns a reason if a DB or WAL of the old OSD is not in a volume group on another disk that can be identified again later.
+// whyNotInGroup returns a reason if the place of a DB or WAL of the old OSD is not supported. It must be in a volume group on another disk
+// than the data, and that disk needs a name that does not change at a reboot.
 func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons {
 	what := strings.ToUpper(db.kind)
 	disk, missing := v.disks.Named(db.Name)
@@ -78,9 +79,9 @@ func (r *OSDReplacement) whyNotInGroup(v osdView, db dbDevice) operation.Reasons
 	return nil
 }
 
-// whyNoSimpleVolume returns a reason if a part of the old OSD is not a logical volume in a volume group on a single disk or partition. kind
-// is block, db or wal, and what is the name of the part in the message. If the OSD is down, a missing volume is accepted, because its disk
-// may be dead.
+// whyNoSimpleVolume returns a reason if a part of the old OSD has an unsupported layout. The part must be a logical volume, and its volume
+// group must be on a single disk or partition. kind is block, db or wal, and what is the name of the part in the message. If the OSD is
+// down, a missing volume is accepted, because its disk may be dead.
 func (v osdView) whyNoSimpleVolume(kind, what string) operation.Reasons {
 	volume, found := v.volume(kind)
 	if !found {

@@ -102,8 +102,8 @@ func (r *OSDReplacement) checkStillUsable(v osdView) error {
 	return op.Advise(err, v.Node, "check the disks of the node, and run the command again")
 }
 
-// checkNewDisks reads the node again, and returns an error if the new OSD is down or could not be created. It runs before the old OSD is
-// destroyed, because the drain can take hours, and the checks of the plan are outdated by then.
+// checkNewDisks reads the node again, and returns an error if the new OSD exists but is down, or if Proxmox VE would refuse to create it.
+// It runs right before the old OSD is destroyed, because the drain can take hours, and the checks of the plan are outdated by then.
 func (r *OSDReplacement) checkNewDisks(o *op.Op) error {
 	v, err := r.read(o)
 	if err != nil {
@@ -154,6 +154,7 @@ func (r *OSDReplacement) planNewFirst(o *op.Op, v osdView) ([]engine.Change, err
 	return []engine.Change{c}, nil
 }
 
+// planNewAfterDrain plans to create the new OSD before the old one is destroyed, if the drain has left copies that have no other place.
 func (r *OSDReplacement) planNewAfterDrain(o *op.Op, v osdView) ([]engine.Change, error) {
 	if !v.needsNewOSDAfterDrain() {
 		return nil, nil
@@ -188,7 +189,7 @@ func (r *OSDReplacement) freeID(o *op.Op, v osdView) error {
 	if err := o.Run(v.Node, nodes.Change("systemctl", "disable", cephop.OSDUnit(r.ID))); err != nil {
 		return err
 	}
-	// systemd refuses to start a unit that has crashed several times, even for a new OSD with the same ID, until it is reset.
+	// Reset the unit. If the old OSD has crashed several times, systemd would otherwise refuse to start the new OSD with the same ID.
 	err := o.Run(v.Node, nodes.Change("systemctl", "reset-failed", cephop.OSDUnit(r.ID)))
 	if err != nil && !strings.Contains(nodes.Stderr(err), "not loaded") {
 		return err
@@ -296,7 +297,7 @@ func (r *OSDReplacement) finish(o *op.Op, v osdView) error {
 		return err
 	}
 
-	// From here on, the wait must also fail if the new OSD goes down.
+	// waitForData fails if an OSD in v.others goes down. That must include the new OSD.
 	v.others = append(slices.Clone(v.others), osd.ID)
 	var rest restTimer
 	filled := func(data copies.Cluster) (bool, error) {

@@ -58,8 +58,8 @@ func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons,
 	bytesDown := data.BytesDown(layout)
 	in := r.stillIn(data.OSDMap)
 	if len(in) < len(r.ids) {
-		// Some of the OSDs are out already, so Ceph has chosen the new places of their data. This check needs no margin, and with one, a
-		// second run could refuse the drain that the first run has begun.
+		// Some of the OSDs are out already, so Ceph has chosen the new places of their data, and the check needs no backfillMargin. With
+		// the margin, a second run could refuse the drain that the first run has begun.
 		if fill := addPlannedMoves(layout, data); fill > layout.BackfillFull {
 			return wouldBeFull(fill), nil
 		}
@@ -93,9 +93,9 @@ func addPlannedMoves(layout *crush.Layout, data copies.Cluster) (fill float64) {
 	return fill
 }
 
-// addUseOfDead estimates the used bytes of the leaving OSDs that are down, and enters them in layout as if these OSDs were up. Each gets
-// its share, by CRUSH weight, of bytesDown, the size of the copies on all OSDs that are down. An estimate from the weight alone would be
-// too low for a small host that has a copy of all data.
+// addUseOfDead estimates the used bytes of the leaving OSDs that are down, and enters them in layout as if these OSDs were up. bytesDown is
+// the size of the copies on all OSDs that are down, and each OSD gets a share of it by its CRUSH weight. An estimate from the weight alone
+// would be too low for a small host that has a copy of all data.
 func (r retirement) addUseOfDead(layout *crush.Layout, bytesDown float64) {
 	weightDown := 0.0
 	for _, osd := range layout.OSDs {
@@ -119,8 +119,8 @@ func (r retirement) stillIn(m ceph.OSDMap) []int {
 	})
 }
 
-// whyNotDestroyable returns why the leaving OSDs must not be destroyed, with advice. moves says that they are drained first. Too few copies
-// on the other OSDs are then no reason, because the drain makes new ones.
+// whyNotDestroyable returns why the leaving OSDs must not be destroyed, with advice. moves is true if they are drained first. Too few
+// copies on the other OSDs are then no reason, because the drain makes new ones.
 func (r retirement) whyNotDestroyable(data copies.Cluster, moves bool) operation.Reasons {
 	if flags := data.Hindrances(); len(flags) > 0 {
 		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `%s`", flagNames(flags), flags[0].Unset)
@@ -145,7 +145,7 @@ func flagNames(flags []ceph.Hindrance) string {
 
 const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
 
-// checkOthersRun returns an error if an OSD that was up when the command started, and that does not leave, is not in running.
+// checkOthersRun returns an error if one of the OSDs that stay has failed since the command started. running lists the OSDs that run now.
 func (r retirement) checkOthersRun(running []int) error {
 	lost := slices.DeleteFunc(slices.Clone(r.others), func(id int) bool { return slices.Contains(running, id) })
 	if len(lost) == 0 {
@@ -225,7 +225,8 @@ func (r retirement) checkCopies(o *op.Op) error {
 }
 
 // stopAndCheck stops the leaving OSDs on their node. It runs checkCopies and extraChecks both before and after the stop. If the stop or the
-// second round of checks fails, it starts the OSDs that were up again, because their copies may be needed now.
+// second round of checks fails, it starts the OSDs again, because their copies may be needed now. An OSD that was down before is not
+// started.
 func (r retirement) stopAndCheck(o *op.Op, node string, extraChecks ...func(*op.Op) error) error {
 	check := func() error {
 		// checkCopies can wait for minutes, so it runs first. The results of the other checks are then up to date.
