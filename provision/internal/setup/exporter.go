@@ -40,8 +40,8 @@ const (
 	unitPath     = "/etc/systemd/system/quorate.service"
 	dropInPath   = "/etc/systemd/system/quorate.service.d/cluster.conf"
 
-	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation. So a file at packagePath shows that
-	// quorate has installed the package, and not the user.
+	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation. So if packagePath exists, the
+	// package was installed by quorate and not by hand.
 	packageUpload = "/var/cache/quorate/upload/quorate.deb"
 	packagePath   = "/var/cache/quorate/quorate.deb"
 
@@ -143,8 +143,8 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 	return slices.Concat(changes, ofNodes, opening, caNote, targets), nil
 }
 
-// fileChange returns the change that writes or replaces a file. have is the present content or checksum of the file, or "" if it does not
-// exist. It only decides whether the plan shows a creation or an update.
+// fileChange returns the change that writes or replaces a file. have is the present content or checksum of the file, or "" if the file does
+// not exist. have only decides whether the plan shows a creation or an update.
 func fileChange(e *op.Env, node, text, path, have, to string, do func(*op.Op) error) engine.Change {
 	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.Do(do)}
 	if have != "" {
@@ -160,15 +160,15 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	if err != nil {
 		return nil, err
 	}
-	// Stop the exporter before a file is replaced. If the run is interrupted, the exporter stays stopped, and the next run starts it when
-	// all files are new.
+	// The changes run the commands in stop before they replace a file, so that the exporter does not run with a mix of old and new files.
+	// If the run is interrupted, the exporter stays stopped, and the next run starts it when all files are new.
 	var stop []nodes.Command
 	if active {
 		stop = []nodes.Command{nodes.Change("systemctl", "stop", exporterUnit)}
 	}
 
-	// The certificate is written before the other files: an exporter whose flags require TLS does not start without it, and the
-	// installation of the Debian package starts the exporter.
+	// The change that writes the certificate comes before those of the other files. The installation of the Debian package starts the
+	// exporter, and an exporter whose flags require TLS does not start without its certificate.
 	before, after, err := planCertificate(o, node, want.security, stop)
 	if err != nil {
 		return nil, err

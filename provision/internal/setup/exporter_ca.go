@@ -14,8 +14,8 @@ import (
 // The CA of the exporters is replaced in two runs, so that the user can update other clients between them. --rotate-ca creates the new CA,
 // and all nodes trust both. --drop-old-ca replaces the certificates of the nodes, and then ends the trust in the old CA.
 //
-// The commands are in such an order that the pagers can scrape all exporters after each of them. A change of the trusted CAs needs no
-// restart, because Prometheus and the exporter read their CA file again for each request.
+// The commands on the nodes are ordered so that the pagers can scrape all exporters at every point in between. A change of the trusted CAs
+// needs no restart, because Prometheus and the exporter read their CA file again for each request.
 
 // caPath identifies the CA in a plan. It is not the path of a file.
 const caPath = "secure/ca"
@@ -33,9 +33,10 @@ func certificateOwners(e *op.Env) (all []secure.Node) {
 	return all
 }
 
-// planCA plans the replacement of the CA, and refuses each node whose name or address the CA may not sign. The changes of the replacement
-// have no Node: the engine would otherwise make all changes of one node before it begins with the next, but each stage must reach all nodes
-// first.
+// planCA plans the replacement of the CA, and refuses each node whose name or address is outside the name constraints of the CA.
+//
+// The changes of the replacement leave the field Node empty, because each stage must reach all nodes before the next stage begins. If they
+// had a Node, the engine would make all changes of one node before it begins with the next node.
 func planCA(o *op.Op, s securityState) ([]engine.Change, error) {
 	if o.RotateCA || o.DropOldCA {
 		c := engine.Change{Path: caPath, Text: "replace the CA of the exporters"}
@@ -100,8 +101,8 @@ func unfinishedRotation() engine.Change {
 	}
 }
 
-// unlimitedCANote returns a warning if the CA has no name constraints, as the CAs of earlier releases. The warning is shown only in a plan
-// that changes nodes anyway, such as that of an upgrade.
+// unlimitedCANote returns a warning if the CA has no name constraints. Earlier releases of quorate created such CAs. The warning is shown
+// only in a plan that changes nodes anyway, such as that of an upgrade.
 func unlimitedCANote(e *op.Env, s securityState, nodesChange bool) []engine.Change {
 	if !nodesChange || e.RotateCA || !s.secrets.SignsAnyName() {
 		return nil
@@ -118,7 +119,7 @@ func unlimitedCANote(e *op.Env, s securityState, nodesChange bool) []engine.Chan
 type trustFile struct{ node, path string }
 
 // outdatedTrust lists the CA files on the nodes that a replacement of the CA has not updated yet. It skips a file that stems from entirely
-// different secrets: that node needs a new login too, and gets both from the changes for its exporter and its pager.
+// different secrets. That node needs a new login too, so the changes for its exporter and its pager write both the CAs and the login.
 func outdatedTrust(o *op.Op, s secure.Secrets) ([]trustFile, error) {
 	return op.OnNodes(o, o.Names(), func(o *op.Op, node string) (files []trustFile, err error) {
 		for _, path := range []string{secure.CAFile, install.CAFile} {
@@ -126,6 +127,8 @@ func outdatedTrust(o *op.Op, s secure.Secrets) ([]trustFile, error) {
 			if err != nil {
 				return nil, err
 			}
+			// During a replacement, every file counts. Otherwise only one that has the current CA, for example next to a CA that was
+			// dropped since.
 			isFromTheseSecrets := s.OldCAs != "" || strings.Contains(text, s.CA)
 			if text != "" && text != s.Trusted() && isFromTheseSecrets {
 				files = append(files, trustFile{node, path})
@@ -135,8 +138,8 @@ func outdatedTrust(o *op.Op, s secure.Secrets) ([]trustFile, error) {
 	})
 }
 
-// planTrust plans to update the outdated CA files on the nodes. There are some if a run was interrupted after it had stored new secrets in
-// /etc/pve.
+// planTrust plans to update the outdated CA files on the nodes. Such files are left if a run was interrupted after it had stored new
+// secrets in /etc/pve.
 func planTrust(o *op.Op, s secure.Secrets) ([]engine.Change, error) {
 	if o.SomeNodes {
 		return nil, nil

@@ -80,8 +80,8 @@ func planKeyring(o *op.Op, node, keyring string) ([]engine.Change, error) {
 
 // writeKeyring writes the current key of the exporter's Ceph user to a node.
 //
-// If the exporter runs with another key, it is stopped and started again: it does not reload its key, and it may still have a librados from
-// before a package update in memory. If the run is interrupted in between, the next run starts the exporter.
+// If the exporter runs with another key, it is stopped and started again. That is needed because it does not reload its key, and because it
+// may still have an old librados in memory after a package update. If the run is interrupted in between, the next run starts the exporter.
 func writeKeyring(o *op.Op, node string) error {
 	m := o.Want().Monitoring
 	keyring, err := createCephUser(o)

@@ -42,8 +42,8 @@ func planKeyType(o *op.Op, keyring string) ([]engine.Change, error) {
 	return []engine.Change{c}, nil
 }
 
-// checkKeyReplacement returns due if the key has the old type aes although the monitors allow aes256k. obstacle then says what prevents the
-// replacement, or is "".
+// checkKeyReplacement checks whether the exporter's Ceph key should be replaced. due is true if the key has the old type aes although the
+// monitors allow aes256k. obstacle then says what prevents the replacement, or is "" if nothing does.
 func checkKeyReplacement(o *op.Op, keyring string) (due bool, obstacle string, err error) {
 	if cephconf.TypeOf(keyOf(keyring)) != cephconf.AES {
 		return false, "", nil
@@ -101,8 +101,8 @@ func hasOnlyExporterCaps(keyring, name string) bool {
 	return maps.Equal(file[name], want)
 }
 
-// whyCephIsTooOld names a node's librados or a Ceph manager that cannot use a key of the type aes256k, or returns "". The versions of the
-// managers are read from cephNode.
+// whyCephIsTooOld returns a message if librados on a node or a Ceph manager cannot use a key of the type aes256k, and "" if all can. The
+// versions of the managers are read from cephNode.
 func whyCephIsTooOld(o *op.Op, cephNode string) (string, error) {
 	for _, node := range o.Names() {
 		if old, err := whyLibradosIsTooOld(o, node); err != nil || old != "" {

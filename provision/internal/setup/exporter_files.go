@@ -42,9 +42,9 @@ func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 		}, nil
 	}
 
-	// An earlier installation without a package has left a program in /usr/local/bin and a unit in /etc/systemd, which would take
-	// precedence over those of the package. The program is replaced by a link, because the units of the pager may use its path. The unit is
-	// removed last, because systemd needs a unit to stop the service.
+	// An earlier installation without a package may have left a program in /usr/local/bin and a unit in /etc/systemd. These take precedence
+	// over the files of the package, so they must go. The program is replaced by a link, because the units of the pager may use its path.
+	// The unit is removed last, because systemd needs a unit to stop the service.
 	link := "link to " + packagedPath
 	return []nodeFile{
 		exporterSettings(e, secured),
@@ -81,8 +81,9 @@ func exporterSettings(e *op.Env, secured bool) nodeFile {
 	}
 }
 
-// exporterProgram returns what to install on the nodes. deb is a Debian package and name its file name: the package that the cluster file
-// names, or one that is built from this program if that was installed from a package. If deb is nil, program is copied instead.
+// exporterProgram returns what to install on the nodes. deb is a Debian package, and name is its file name. It is the package that the
+// cluster file names. If the file names none and the running program was installed from a package, that package is rebuilt. Otherwise deb
+// is nil, and program is copied instead.
 func exporterProgram(e *op.Env) (name string, deb, program []byte, err error) {
 	if file := e.Want().Monitoring.Exporter.Package; file != "" {
 		if deb, err = e.Files.Read(file); err != nil {

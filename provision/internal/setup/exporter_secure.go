@@ -28,9 +28,9 @@ func IsSecure(ctx context.Context, e *op.Env) (bool, error) {
 	return s.on, err
 }
 
-// readSecurity reads whether the exporters require TLS and a login, and with which secrets. Without --secure or --no-secure, they do if
-// /etc/pve has the secrets or if any exporter is configured to use them. So the loss of the secrets file does not turn the protection off;
-// only --no-secure does.
+// readSecurity reads whether the exporters require TLS and a login, and with which secrets. --secure and --no-secure decide that. Without
+// these flags, both are required if /etc/pve has the secrets or if any exporter is configured to use them. So the loss of the secrets file
+// does not turn the protection off; only --no-secure does.
 func readSecurity(o *op.Op) (s securityState, err error) {
 	secrets, err := o.ReadClusterFile(secure.SecretsFile)
 	if err != nil {
@@ -146,8 +146,8 @@ func planSecrets(o *op.Op, s securityState) (changes []engine.Change, err error)
 	return changes, nil
 }
 
-// planCertificate plans the certificate and the login files of one node. The changes in before write them, and must precede the change of
-// the exporter's flags. Those in after remove them, and must follow it.
+// planCertificate plans the certificate and the login files of one node. The first result has the change that writes these files, and must
+// run before the exporter's flags are changed. The second result has the change that removes them, and must run after that.
 func planCertificate(o *op.Op, node string, s securityState, stop []nodes.Command) (before, after []engine.Change, err error) {
 	found, err := o.Existing(node, secure.Paths()...)
 	if err != nil {

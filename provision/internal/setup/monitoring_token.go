@@ -34,9 +34,9 @@ func tokenPath(e *op.Env) string {
 // no saved secret, the creation was interrupted and the secret is lost.
 func pendingTokenPath(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
 
-// isTokenRotationDue returns whether this run still has to replace the token: because of --rotate-token, or because the token has less than
-// a third of the lifetime left that the cluster's token policy gives a new one. Without such a policy, only a token that has expired is
-// replaced.
+// isTokenRotationDue returns whether this run still has to replace the token. That is so with --rotate-token, and if the token expires
+// soon. "Soon" is a third of the lifetime that the cluster's token policy gives a new token: for 90 days, the last 30. Without such a
+// policy, only a token that has expired is replaced.
 func isTokenRotationDue(o *op.Op) (bool, error) {
 	if o.TokenRotated() {
 		return false, nil
@@ -107,8 +107,8 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 	return nil, nil
 }
 
-// planUnsavedSecret handles a token that exists, but whose secret is not in the file on this machine. That is only a note, unless an
-// exporter needs the token and no node has the secret either.
+// planUnsavedSecret plans for a token that exists, but whose secret is not in the file on this machine. Usually the result is only a note.
+// It is a forbidden change if an exporter lacks the token and no node has the secret either.
 func planUnsavedSecret(o *op.Op) ([]engine.Change, error) {
 	id := tokenID(o.Env)
 	secretFile := o.Want().Monitoring.Token.SecretOut
@@ -171,9 +171,11 @@ func rotateToken(o *op.Op, acl []proxmox.ACL, old pve.Token, expiry int64) error
 		return err
 	}
 
-	// The file can turn privilege separation on, because the token policy of the cluster may require it for a new token.
+	// The new token has privilege separation if the old one had it, or if the cluster file asks for it. The second case is needed because
+	// the token policy of the cluster may require it for a new token.
 	p := pve.Params{"privsep": old.PrivSep.V || o.Want().Monitoring.Token.PrivSep}
 	op.AddOptional(p, "comment", old.Comment)
+	// If the token policy sets no expiry, keep that of the old token, unless it has passed.
 	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
 		expiry = old.Expire.V
 	}
@@ -216,8 +218,8 @@ func createToken(o *op.Op, p pve.Params, expiry int64) error {
 }
 
 // knownToken returns the exporter's token as ID=SECRET, or "" if the secret is not found. It looks in the file on this machine and on the
-// nodes. These can have different secrets if a run on another machine has replaced the token. It then returns the one that Proxmox VE has,
-// or the first one if none is valid.
+// nodes. These can have different secrets if a run on another machine has replaced the token. knownToken then returns the secret that
+// Proxmox VE accepts, or the first one if it accepts none.
 func knownToken(o *op.Op) (string, error) {
 	local, err := o.LocalFile(o.Want().Monitoring.Token.SecretOut)
 	if err != nil {

@@ -92,8 +92,9 @@ func planPagerNode(o *op.Op, node string, c install.Config) ([]engine.Change, er
 		return nil, err
 	}
 
-	// The user's rules are checked in the plan already. If a wrong rule stopped the run only at this step, the exporters could have new
-	// certificates that the pagers do not trust yet. A node without a pager has no promtool yet, and is checked only before the write.
+	// Check the user's rules during the plan, before anything is changed. If a faulty rule stopped the run only at this step, the exporters
+	// could have new certificates that the pagers do not trust yet. A node without a pager has no promtool yet, so there the check runs
+	// just before the files are written.
 	if c.Alerts.HasOwnRules() {
 		if err := checkOwnRules(o, node, files); err != nil && !nodes.ExitedWith(err, exitCommandNotFound) {
 			return nil, err
@@ -220,6 +221,7 @@ func planPagerFiles(o *op.Op, node string, files []install.File, check func(*op.
 	for _, f := range files {
 		paths = append(paths, f.Path)
 	}
+	// An optional file that this configuration does not have is removed from the node.
 	unwanted := slices.DeleteFunc(install.OptionalFiles(), func(path string) bool { return slices.Contains(paths, path) })
 	sums, err := o.Sums(node, slices.Concat(paths, unwanted)...)
 	if err != nil {
@@ -245,8 +247,8 @@ func planPagerFiles(o *op.Op, node string, files []install.File, check func(*op.
 		return nil, restart, nil
 	}
 
-	// Stop the services whose files change. If the run is interrupted, they stay stopped, and the next run starts them when all files are
-	// new.
+	// The change first stops the services whose files it replaces. If the run is interrupted, they stay stopped, and the next run starts
+	// them when all files are new.
 	var stops []nodes.Command
 	for _, unit := range install.Units() {
 		if _, installed := sums[unitFile(unit)]; installed && restart[unit] {
@@ -267,7 +269,8 @@ func planPagerFiles(o *op.Op, node string, files []install.File, check func(*op.
 	if len(sums) > 0 {
 		c.Action = engine.Update
 	}
-	// For a new pager, To is just the number of files that this version of quorate has. A saved plan must stay valid if that differs.
+	// For a new pager, To is just the number of files that this version of quorate has. A plan that another version has saved must stay
+	// valid, even if its number differs.
 	c.ToOfProgram = c.Action == engine.Create
 	return []engine.Change{c}, restart, nil
 }

@@ -76,8 +76,8 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		}
 		c.Nodes = append(c.Nodes, node)
 
-		// Also count an installed pager that this run does not change. It must stay a peer of the other Alertmanagers, or each message
-		// would be sent twice.
+		// c.Pagers also includes an installed pager that this run does not change. Its Alertmanager must stay a peer of the others, or each
+		// message would be sent twice.
 		unit, err := o.ReadFile(n.Name, pager.AlertmanagerUnitFile)
 		if err != nil {
 			return c, err
@@ -177,6 +177,7 @@ func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 		}
 		var installed []relay.Address
 		for _, a := range relay.ParseInstalled(text) {
+			// Here inFile can only have a heartbeat URL. If it has one, drop the installed heartbeat.
 			if !a.IsHeartbeat() || len(inFile) == 0 {
 				installed = append(installed, a.Upgraded())
 			}

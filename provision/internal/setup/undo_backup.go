@@ -10,7 +10,7 @@ import (
 )
 
 // planBackupTimerRemoval plans to remove the systemd units of `quorate backup timer` from a node, because they would fail without the
-// program. The units stay if the program that they run exists and is not in removed, the files that this run removes.
+// program. The units stay if their program exists and this run does not remove it. removed lists the files that this run removes.
 func planBackupTimerRemoval(o *op.Op, node string, removed []string) ([]engine.Change, error) {
 	found, err := o.Existing(node, nodes.BackupTimerFile, nodes.BackupServiceFile)
 	if err != nil || len(found) == 0 {

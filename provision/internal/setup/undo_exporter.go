@@ -59,7 +59,8 @@ func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, remove
 	if hasPackage && !installedBySetup {
 		kept = append(kept, exporterTokenPath, keyring) // the package that the user has installed needs them
 	}
-	// Without a unit or a package from quorate, the program was not copied by quorate either.
+	// The program stays if the user has copied it, or if it runs this command. quorate installs the program only with a unit or a package,
+	// so without these it is the user's copy.
 	isUsersCopy := unit == "" && !installedBySetup
 	isThisProgram := this.Path == programPath && this.Host == node
 	if isUsersCopy || isThisProgram {

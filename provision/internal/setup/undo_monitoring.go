@@ -44,8 +44,8 @@ func planAccessRemoval(o *op.Op) ([]engine.Change, error) {
 	return append(account, cephUser...), nil
 }
 
-// installedByHand returns a list with the node if the user, and not `quorate setup`, has installed the Debian package quorate there. That
-// exporter uses the same API account and Ceph user, so they must stay. An offline node is not listed.
+// installedByHand returns a list with the node if the Debian package quorate was installed there by hand, and not by `quorate setup`.
+// Otherwise the list is empty, also for an offline node. Such an exporter uses the same API account and Ceph user, so they must stay.
 func installedByHand(o *op.Op, node string) ([]string, error) {
 	packaged, err := o.HasPackage(node, exporterUnit)
 	if o.IsOff(node, err) {
@@ -61,8 +61,8 @@ func installedByHand(o *op.Op, node string) ([]string, error) {
 	return []string{node}, nil
 }
 
-// planAccountRemoval plans to remove the exporter's API token and user, if quorate has created them and the user has no other token.
-// Proxmox VE removes their ACL entries with them. The file with the secret on this machine is removed too.
+// planAccountRemoval plans to remove the exporter's API token and its API user, each only if quorate has created it. The API user also
+// stays if it has another token. Proxmox VE removes their ACL entries with them. The file with the secret on this machine is removed too.
 func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 	members, err := o.Cluster()
 	if err != nil {
@@ -117,8 +117,8 @@ func nodeWithCephConf(o *op.Op) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// planCephUserRemoval plans to remove the exporter's Ceph user. The user stays if its rights for the monitors or the managers are not those
-// that quorate gives.
+// planCephUserRemoval plans to remove the exporter's Ceph user. The Ceph user stays if its rights for the monitors or the managers are not
+// those that quorate gives.
 func planCephUserRemoval(o *op.Op) ([]engine.Change, error) {
 	node, err := nodeWithCephConf(o)
 	if err != nil || node == "" {
