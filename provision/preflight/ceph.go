@@ -148,7 +148,8 @@ func racksFit(r *run) {
 		if p.FailureDomain != "rack" {
 			continue
 		}
-		// If the pool exists although the file has no racks, they were created by hand. The plan checks those.
+		// If the pool exists although the cluster file has no racks, its racks were created by hand. The step "ceph-pools" checks those
+		// racks when it plans a change of the pool.
 		if racks == 0 && r.poolExists(p) {
 			continue
 		}

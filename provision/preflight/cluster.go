@@ -128,8 +128,8 @@ const (
 	maxLatency         = 10 * time.Millisecond
 )
 
-// Probes returns the network measurements that the checks CorosyncLatency, MTUEqual and PortsOpen need. Each node measures the way to the
-// next two nodes in the file. With up to five nodes, that covers all pairs.
+// Probes returns the network measurements that the checks CorosyncLatency, MTUEqual and PortsOpen need. Each node measures its connection
+// to the next two nodes in the file. With up to five nodes, that covers all pairs.
 func Probes(c *spec.Cluster) []nodes.Probe {
 	isLink := map[string]bool{} // by network; "" stands for the management addresses
 	for _, l := range c.Links() {

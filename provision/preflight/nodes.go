@@ -68,8 +68,8 @@ func hostnameResolves(r *run) {
 	}
 }
 
-// checkOwnName checks that /etc/hosts of a node resolves its host name to its management address. addresses are all that the file has for
-// this name.
+// checkOwnName checks that /etc/hosts of a node resolves its host name to its management address. addresses are the addresses that
+// /etc/hosts has for this name.
 func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 	entry := fmt.Sprintf("write \"%s %s\" to /etc/hosts of this node", n.Management, n.Name)
 	// A host name can have several addresses, for example of IPv4 and IPv6. That is no mistake if the node has them, and pmxcfs has
@@ -98,8 +98,8 @@ func (r *run) checkOwnName(n node, addresses []netip.Addr) {
 	}
 }
 
-// requireAddress adds an error if a node does not have an address. The API does not list all addresses, so the result is only a warning if
-// the addresses could not be read over SSH.
+// requireAddress adds an error if a node does not have an address. The API does not list all addresses, so the full list is read over SSH.
+// If that read has failed, a missing address is only a warning.
 func (r *run) requireAddress(n node, a netip.Addr, fix string) {
 	if n.facts.Has(a) {
 		return
@@ -226,7 +226,7 @@ func vmidFree(r *run) {
 	}
 	for i, want := range r.spec.Guests {
 		for _, g := range guests {
-			// While a guest is created, it has no name yet.
+			// A guest without a real name is not a conflict, because it may be the wanted guest, which is still being created.
 			otherName := g.Name != want.Name && g.ID().IsName(g.Name)
 			isOtherGuest := otherName || g.Kind != pve.KindVM
 			if g.VMID == want.VMID && isOtherGuest {
@@ -247,7 +247,8 @@ func timeSync(r *run) {
 		for _, b := range all[:i] {
 			skewA, knownA := a.facts.Host.Skew.Get()
 			skewB, knownB := b.facts.Host.Skew.Get()
-			// Subtract the uncertainty of both measurements, so that the clocks differ by at least this much.
+			// Skew is how far the clock of a node differs from that of this machine. Subtract the uncertainty of both measurements, so that
+			// apart is the least by which the two nodes differ.
 			apart := (skewA - skewB).Abs() - a.facts.Host.SkewError - b.facts.Host.SkewError
 			if !knownA || !knownB || apart <= time.Second {
 				continue

@@ -212,7 +212,8 @@ func (r *run) addUnknown(node, what string, why error) {
 	})
 }
 
-// fact returns a value of the inventory, and whether it is known. If it is not, fact adds a warning that what could not be read.
+// fact returns a value of the inventory, and whether it is known. If it is not, fact adds a warning. what names the value in this warning,
+// such as "its disks".
 func fact[T any](r *run, node, what string, k nodes.Known[T]) (T, bool) {
 	v, ok := k.Get()
 	if !ok {

@@ -14,8 +14,8 @@ const maxWarningsShown = 3
 // maxErrorsShown is the number of errors of one check that WriteText shows at most.
 const maxErrorsShown = 100
 
-// WriteText writes the findings with the level least or a higher one, as text for people. Equal findings of several nodes become one line.
-// title names what was checked, for the summary at the end.
+// WriteText writes the findings as text for people. least is the lowest level that is shown. Equal findings of several nodes become one
+// line. title names what was checked, for the summary at the end.
 func (r Report) WriteText(w io.Writer, title string, least Level) error {
 	lines := r.mergedFindings(least)
 

@@ -108,7 +108,7 @@ func spelling(r *run) {
 	}
 }
 
-// warnIfMisspelt warns about a word that is not known, but similar to a known one.
+// warnIfMisspelt warns if word is not in the list known, but is similar to an entry of it. what is the kind of word, such as "CPU type".
 func (r *run) warnIfMisspelt(path, what, word string, known []string) {
 	if similar := human.Closest(word, known); similar != "" && !slices.Contains(known, word) {
 		r.add(Warning, path, "did you mean "+similar+"?", "the %s %s is not known", what, word)

@@ -66,8 +66,8 @@ func joinPath(path, key string) string {
 	return path + "." + key
 }
 
-// fail adds a mistake at the position of n. If fix is empty and the value has a hidden cause, such as an invisible character, that cause
-// becomes the advice.
+// fail adds a mistake at the position of n. fix is the advice for the user. If it is "" and the value has a flaw that is hard to see, such
+// as an invisible character, the advice names that flaw.
 func (d *decoder) fail(path string, n *yaml.Node, fix, format string, args ...any) {
 	if cause := textfile.Cause(n.Value); cause != "" && fix == "" {
 		fix = "it " + cause

@@ -15,8 +15,8 @@ import (
 // and the Ceph release of the members. found is the inventory of the members and the machine. The addresses of the members are marked as
 // unmanaged, so that no step changes them.
 //
-// In each network, the machine gets the first of these addresses that exists: one from chosen, one that the machine has already, the one
-// that a former member with its name has on the corosync link, or the one that follows the numbering of the members.
+// In each network, the machine gets an address from the first of these sources that has one: the list chosen, the addresses that the
+// machine has already, the corosync link of a former member with the same name, and the numbering of the members.
 func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, error) {
 	own, _ := found.Node(machine.Name)
 	members := withoutMachine(found, machine.Name)
@@ -135,8 +135,8 @@ func (g nicPlanner) nic(name string) (NIC, error) {
 	return g.withPort(name, nic)
 }
 
-// belongsTo reports whether an address from --nic is meant for a network. A network whose addresses have no common subnet has a single
-// address as its CIDR. It gets a chosen address that no network contains.
+// belongsTo reports whether an address from --nic is meant for a network. Usually the subnet of the network must contain it. If the nodes
+// have no common subnet in a network, its CIDR is a single address. Such a network gets an address that no network contains.
 func (g nicPlanner) belongsTo(name string, a netip.Addr) bool {
 	contains := func(name string) bool { return g.c.Spec.Networks[name].CIDR.Contains(a) }
 	if g.c.Spec.Networks[name].CIDR.IsSingleIP() {
@@ -166,8 +166,8 @@ func (g nicPlanner) formerAddress(net Network) (address netip.Addr) {
 	return address
 }
 
-// nextAddress returns the machine's address in a network by the members' numbering: the same last byte as in the management address, so
-// that 10.0.10.14 gives 10.0.20.14. It is invalid unless all members follow this scheme.
+// nextAddress returns the machine's address in a network by the members' numbering. In this numbering, each address of a node has the same
+// last byte as its management address: 10.0.10.14 gives 10.0.20.14. The result is the zero Addr unless all members follow this scheme.
 func (g nicPlanner) nextAddress(name string) (next netip.Addr) {
 	withLastByte := func(a, of netip.Addr) netip.Addr {
 		bytes := a.AsSlice()
@@ -239,8 +239,9 @@ func (g nicPlanner) withPort(name string, nic NIC) (NIC, error) {
 	return nic, nil
 }
 
-// MissingBridges returns the bridges that all members have, but that the last node of c neither has nor gets. These are bridges without an
-// address, for guests only, which are not networks of the cluster file.
+// MissingBridges returns the bridges that the user must create by hand on the new machine, which is the last node of c. All members have
+// these bridges, but the machine neither has them nor gets them from c. They have no address and are only for guests, so they are not
+// networks of the cluster file.
 func MissingBridges(found nodes.Inventory, c *Cluster) []string {
 	machine := c.Spec.Nodes[len(c.Spec.Nodes)-1].Name
 	own, _ := found.Node(machine)

@@ -83,9 +83,9 @@ func (i *importer) omitUnreadParts() {
 	}
 }
 
-// whyInvalid lets change add an object to a copy of the file, and parses that copy. It returns the first mistake below path, or "". A
-// cluster can have objects that a cluster file may not have. They are found this way and left out, so that they do not make the whole file
-// invalid.
+// whyInvalid tests whether a cluster file accepts an object. A cluster can have objects that it does not accept, and the import leaves them
+// out, so that they do not make the whole file invalid. The function change adds the object to a copy of the file, which is then written
+// and parsed. whyInvalid returns the first mistake below path, or "".
 func (i *importer) whyInvalid(path string, change func(*Spec)) string {
 	c := *i.c
 	// No other part of the file refers to guests, backup jobs or notes, so the trial copy does not need them.

@@ -117,6 +117,7 @@ func (i *importer) pools() {
 // erasureOf derives k and m from size and min_size of an erasure-coded pool. Its size is k+m, and Ceph sets min_size to k if m is 1, and
 // to k+1 otherwise.
 func erasureOf(p pve.Pool) *Erasure {
+	// Assume min_size = k+1 first. If that gives m < 2 or k < 2, it does not fit, so min_size is k.
 	e := &Erasure{K: p.MinSize - 1, M: p.Size - p.MinSize + 1}
 	if e.M < 2 || e.K < 2 {
 		return &Erasure{K: p.MinSize, M: p.Size - p.MinSize}

@@ -36,12 +36,12 @@ func (i *importer) guests() {
 		func(s *Spec, one []Guest) { s.Guests = one })
 }
 
-// hardwareSetting matches the settings of a VM that the cluster file cannot describe, and without which the VM may not start on a new
-// cluster. The import lists them in its notes.
+// hardwareSetting matches settings of a VM that the cluster file cannot describe. Without them, the VM may not start on a new cluster, so
+// the import lists them in its notes.
 var hardwareSetting = regexp.MustCompile(`^(bios|machine|args|efidisk0|tpmstate0|(hostpci|usb|virtiofs)\d+)$`)
 
-// guest describes a VM. A setting that its configuration does not have is written with the default of Proxmox VE, because the default of
-// the cluster file can be another one.
+// guest describes a VM. If its configuration lacks a setting, the file gets the default of Proxmox VE as an explicit value, because the
+// cluster file can have another default.
 func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 	memory, _ := strconv.Atoi(cmp.Or(vm.Memory.First("current"), "512"))
 	g := Guest{

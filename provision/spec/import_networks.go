@@ -317,9 +317,9 @@ func (i *importer) hasGateway(like netip.Addr) bool {
 	return false
 }
 
-// nic describes an address of a node, and returns the MTU, gateway and bridge of its interface as a Network. The address is managed only if
-// apply would configure it the same way: exactly one interface in the API has it, with the prefix length of the network, and no other
-// network of the file manages it.
+// nic describes an address of a node, and returns the MTU, gateway and bridge of its interface as a Network. The address is marked as
+// unmanaged unless apply would configure it as it is. That needs three things: exactly one interface in the API has the address, its prefix
+// length is that of the network, and no other network of the file manages it.
 func (i *importer) nic(node Node, address, subnet netip.Prefix) (NIC, Network) {
 	m, _ := i.inventory.Node(node.Name)
 	all := m.Network.Or(nil)

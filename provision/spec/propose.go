@@ -87,8 +87,8 @@ func Propose(cluster string, password Secret, machines []Machine) ([]byte, error
 	return b.Bytes(), nil
 }
 
-// proposedPGNum returns the pg_num for a single pool: the largest power of two from 32 to 1024 with which an OSD gets at most 128
-// placement groups, or 32 if there is no such number.
+// proposedPGNum returns the pg_num for a single pool. It starts at 32, and doubles it up to 1024 as long as each OSD gets at most 128
+// placement groups.
 func proposedPGNum(osds, copies int) int {
 	const minPGNum, maxPGNum, maxPerOSD = 32, 1024, 128
 	pgNum := minPGNum
@@ -178,6 +178,7 @@ func (p *proposal) managementNetwork(machines []Machine) error {
 		}
 
 		iface := m.Network[name]
+		// The subnet of the interface's address with the same IP version as m.Address.
 		network := iface.Family(netip.PrefixFrom(m.Address, 0)).Masked()
 		if i == 0 {
 			p.Management = Network{CIDR: network, Bridge: bridge}

@@ -202,7 +202,7 @@ func (o OSD) chooseByName(disks []pve.Disk, taken map[string]bool) (found []pve.
 }
 
 // namesDisk returns whether dev: or byId: of the entry refers to the disk d. A disk has several names in /dev/disk/by-id, but the API
-// returns only one of them. The others are recognized by the serial number or the World Wide Name at their end.
+// returns only one of them. Another name is recognized by its end, which is the serial number or the World Wide Name of the disk.
 func (o OSD) namesDisk(d pve.Disk) bool {
 	name, byID := strings.CutPrefix(cmp.Or(o.ByID, o.Dev), byIDFolder)
 	switch {
@@ -214,6 +214,7 @@ func (o OSD) namesDisk(d pve.Disk) bool {
 		return true
 	}
 
+	// A name has the form KIND-ID, such as wwn-0x5000c500a1b2c3d4 or ata-MODEL_SERIAL.
 	kind, id, _ := strings.Cut(name, "-")
 	wwn := strings.TrimPrefix(string(d.WWN), "0x")
 	isWWN := strings.EqualFold(strings.TrimPrefix(id, "0x"), wwn)

@@ -389,8 +389,8 @@ func (v *validator) monitoring() {
 	v.require(m.Exporter.Package == "" || m.Exporter.Install, at+".exporter.package", "add install: true", "the package is not installed without install: true")
 }
 
-// A form is the allowed syntax of a text field, which names it in its struct tag `form`. Texts that reach commands and configuration files
-// on the nodes need one, so that they cannot contain characters that are special to a shell or in these files.
+// A form is the allowed syntax of a text field. The field names its form in the struct tag `form`. A text needs a form if it reaches
+// commands or configuration files on the nodes, so that it cannot contain characters that are special there.
 type form struct {
 	pattern *lazyregexp.Regexp
 	problem string // the error message after the quoted value
@@ -454,7 +454,7 @@ func (v *validator) forms() {
 	})
 }
 
-// text checks that a text has no control characters, and that it matches the form with the name tag, if there is one.
+// text checks that a text has no control characters. If tag is the name of a form, it also checks that the text matches this form.
 func (v *validator) text(path, text, tag string) {
 	if text == "" || v.errs.isFull() {
 		return
