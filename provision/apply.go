@@ -61,7 +61,7 @@ func (s *Session) finish(ctx context.Context, res *engine.Result) (int, error) {
 
 	var report *Report
 	switch {
-	case !s.appliesWholeFile():
+	case !s.appliesWholeFile(): // a partial run is not verified, because the rest of the cluster may still differ from the file
 	case res.Changed > 0:
 		report = new(verifyChanged(ctx, s.env(s.nodes())))
 	default:
@@ -92,7 +92,7 @@ func (s *Session) appliesWholeFile() bool {
 }
 
 // checkRemoved returns an error that lists what the steps of Session.Undo have left behind. These steps skip a node that they cannot read,
-// even in the middle of a run. So checkRemoved makes a new plan to find out what is left.
+// even in the middle of a run. So if the applied plan had changes, checkRemoved makes a new plan to find out what is left.
 func (s *Session) checkRemoved(ctx context.Context, applied *engine.Plan) error {
 	p := applied
 	if applied.Writes() > 0 {
@@ -103,6 +103,7 @@ func (s *Session) checkRemoved(ctx context.Context, applied *engine.Plan) error 
 	}
 	left := ""
 	for _, c := range p.Changes(engine.Noop, engine.Update) {
+		// An object is left if the plan still removes it, or if the plan only notes that it cannot be removed now.
 		if c.Writes() || c.To == steps.RunAgainLater {
 			left += "\n  " + c.String()
 		}
@@ -131,7 +132,7 @@ func (s *Session) confirm(ctx context.Context, p, saved *engine.Plan) error {
 	if err := p.Blocked(); err != nil {
 		return err
 	}
-	// Secrets are removed from a plan before it is saved. So the saved plan is also compared with the redacted form of p.
+	// A saved plan has no secrets, but p can have some. So the saved plan is also compared with a copy of p without secrets.
 	if saved != nil && !p.Matches(saved) && !p.Redacted(s.Redact).Matches(saved) {
 		return engine.ErrChanged
 	}
@@ -168,7 +169,8 @@ func (s *Session) runAndShow(ctx context.Context, p *engine.Plan, dir *engine.Ru
 	return s.run(ctx, p, dir, show)
 }
 
-// run takes the lock of the cluster, applies the plan, and releases the lock. p can be nil, see engine.Apply.
+// run takes the lock of the cluster, applies the plan, and releases the lock. If p is not nil, nothing is changed unless a new plan still
+// matches p.
 func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, show func(engine.Event)) (*engine.Result, error) {
 	opt := s.options()
 	opt.Keep = dir.Keep

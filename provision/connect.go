@@ -33,7 +33,8 @@ type Connection struct {
 	SSHPassword string // is used if the cluster file has no password for SSH
 }
 
-// Connect prepares the connections to all nodes of the cluster file c, and reads their secrets. It does not connect yet.
+// Connect prepares the connections to all nodes of the cluster file c, and reads the passwords, tokens and keys for the logins. It does not
+// connect yet.
 func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engine.Redactor, o Connection) (*nodes.Fleet, error) {
 	access := c.Spec.Access
 	secrets := accessSecrets{resolver: r, redact: redact}

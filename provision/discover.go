@@ -24,10 +24,11 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// `quorate setup` and other commands work without a cluster file from the user. The functions below make one in memory, from the files in
-// /etc/pve of one node. It says only how to connect to all nodes. `quorate setup` adds the result of Exporters, and applies it.
+// `quorate setup` and other commands work without a cluster file from the user. The functions below make a cluster file in memory, from the
+// files in /etc/pve of one node. This cluster file says only how to connect to all nodes. `quorate setup` adds the monitoring section that
+// the function Exporters returns, and then applies the file.
 
-// A ClusterFile reads a file of pmxcfs on a node. name is relative to /etc/pve.
+// A ClusterFile reads a file in /etc/pve of a node, not the user's cluster file. name is relative to /etc/pve.
 type ClusterFile func(ctx context.Context, name string) ([]byte, error)
 
 // OnThisNode returns a ClusterFile for /etc/pve of this machine. If pmxcfs hangs, the ClusterFile returns when its context ends, and the
@@ -64,8 +65,8 @@ func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *eng
 	return c, errors.Join(err, fleet.Close())
 }
 
-// FileFromCluster returns a cluster file that says only how to connect to the nodes of a cluster: over SSH as root, with the host keys that
-// the cluster knows. It saves these keys and the addresses of the nodes below dir.
+// FileFromCluster returns a cluster file that says only how to connect to the nodes of a cluster. The login is over SSH as root, and the
+// host keys come from /etc/pve. It saves these keys and the addresses of the nodes below dir.
 func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.Cluster, error) {
 	text, err := read(ctx, ".members")
 	if err != nil {
@@ -89,8 +90,8 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 
 	var keys, addresses string // the new contents of keyFile and addressFile
 	for _, n := range m.Nodes {
-		// pmxcfs has no address for a node that it has not seen since its own start. The saved address is better than the one in
-		// corosync.conf, because SSH may not be allowed on the network of corosync.
+		// pmxcfs has no address for a node that has been offline since pmxcfs started. Use the address that an earlier run has saved. It is
+		// better than the one in corosync.conf, because SSH may not be allowed on the network of corosync.
 		if n.IP == "" {
 			n.IP = savedAddresses[n.Name]
 		}
@@ -116,8 +117,9 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 	return c, nil
 }
 
-// knownHostsLines returns the lines of known_hosts for a node. ofCluster is the known_hosts of the cluster, and saved is the one of an
-// earlier run. A saved key is kept if the cluster has no key of the node, or if it is for another port than 22.
+// knownHostsLines returns the lines of known_hosts for a node. ofCluster has the host keys in /etc/pve, and saved is the known_hosts file
+// that an earlier run has written. A saved key is kept in two cases: the cluster has no key of the node, or the saved key is for another
+// port than 22.
 func knownHostsLines(node spec.Node, ofCluster, saved string) string {
 	host := knownhosts.Normalize(node.Host())
 	keys := renamedHostKeys(ofCluster, host, node.Name, node.Host())
@@ -158,8 +160,8 @@ func renamedHostKeys(text, host string, names ...string) string {
 	return out
 }
 
-// memberAddress returns the address of a member of the cluster. pmxcfs has no address for a node that it has not seen since its own start.
-// Then the address or host name in corosync.conf is used. If that fails too, the result is the zero Addr.
+// memberAddress returns the address of a member of the cluster. If the member has been offline since pmxcfs started, m has no address.
+// memberAddress then uses the address or the host name in corosync.conf. If that fails too, the result is the zero Addr.
 func memberAddress(ctx context.Context, m pve.Member, read ClusterFile) netip.Addr {
 	if addr, err := netip.ParseAddr(m.IP); err == nil {
 		return addr

@@ -43,13 +43,15 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 	if c.Metadata.Name == spec.NoCluster {
 		return c, nil
 	}
+	// Note in the file which preflight checks the running cluster fails, so that `validate` reports their errors only as warnings.
 	report, err := preflight.Run(preflight.Input{Spec: c, Now: s.Clock.Now()}, nil)
 	c.Spec.KnownErrors = failedChecks(report)
 	return c, err
 }
 
-// changesRepositories returns whether applying c would change a package repository. It also returns true if that cannot be read. A cluster
-// file has one repository setting for Proxmox VE and Ceph on all nodes, so it cannot describe a cluster that uses a mix.
+// changesRepositories returns whether applying c would change a package repository. This can happen although c was just imported: a cluster
+// file has one repository setting for Proxmox VE and Ceph on all nodes, but a cluster can use a mix. It also returns true if the
+// repositories cannot be read.
 func (s *Session) changesRepositories(ctx context.Context, c *spec.Cluster) bool {
 	e := s.env(nodes.ReadOnly(s.nodes()))
 	e.Spec = c
@@ -65,7 +67,7 @@ func (s *Session) changesRepositories(ctx context.Context, c *spec.Cluster) bool
 // omitRepository changes an imported file so that apply does not change the repositories of the existing members.
 func omitRepository(p *spec.PVE) {
 	if p.Repository == "no-subscription" {
-		p.Repository = "" // no-subscription is the default, which applies only to new nodes
+		p.Repository = "" // the default is no-subscription too, but apply uses a default only for new nodes
 	} else {
 		p.Repository = "leave"
 	}

@@ -34,7 +34,8 @@ func (j *job) outcome() (int, error) {
 	return engine.ExitOK, nil
 }
 
-// ReplaceOSD replaces the disk of an OSD, and returns the exit code. Only the node of the OSD and a quorum must answer.
+// ReplaceOSD replaces the disk of an OSD, and returns the exit code. The cluster must have quorum, and the node of the OSD must answer.
+// Other nodes can be offline.
 func (s *Session) ReplaceOSD(ctx context.Context, r *steps.OSDReplacement) (int, error) {
 	return s.runJob(ctx, &job{Job: r, command: "osd replace"})
 }

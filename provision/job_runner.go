@@ -33,9 +33,11 @@ type PlannedJob struct {
 // Record adds an event to the record of this run. It is for the events of a job that runs in another process.
 func (j PlannedJob) Record(e engine.Event) { j.dir.Record(e) }
 
-// Work returns the operation that makes the changes in this process. When ctx ends, the operation ends at once. When the context that is
-// passed to the operation is canceled, it completes the current change and then stops. It changes nothing if its plan differs from
-// confirmed, which can be nil. host is the name of this machine.
+// Work returns the operation that makes the changes in this process. It changes nothing if its plan differs from confirmed, which can be
+// nil. host is the name of this machine.
+//
+// Two contexts can end the operation. When ctx ends, it ends at once. When stopRequest, the first argument of the returned function, is
+// canceled, it completes the current change and then stops.
 func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host string) runner.Work {
 	return func(stopRequest context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -46,13 +48,14 @@ func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host strin
 		unregisterStop := afterCancel(stopRequest, func() { close(stop) })
 		defer unregisterStop()
 
-		// While the run waits for the lock, a request to stop also cancels ctx. Announce is called once the run has the lock.
+		// While the run waits for the lock, a request to stop must end the wait, so it also cancels ctx. Once the run has the lock, it
+		// calls Announce, which turns this off.
 		unregisterCancel := afterCancel(stopRequest, cancel)
 		defer unregisterCancel()
 
 		s := *j.session
-		// With FormatText, the error of a failed run omits its causes, because the events have shown them. `quorate status` shows this
-		// error without the events, so it needs the causes.
+		// The error of a failed run must include its causes, because `quorate status` shows it without the events of the run. FormatText
+		// would leave the causes out.
 		s.Format = FormatJSON
 		s.Options.Stop = stop
 		s.running = job
@@ -78,7 +81,8 @@ func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host strin
 	}
 }
 
-// afterCancel is like context.AfterFunc, but calls do only if ctx is canceled. An expired deadline is not a request to stop.
+// afterCancel is like context.AfterFunc, but calls do only if ctx is canceled. It does not call do if the deadline of ctx expires, because
+// that is not a request to stop.
 func afterCancel(ctx context.Context, do func()) (stop func() bool) {
 	return context.AfterFunc(ctx, func() {
 		if errors.Is(ctx.Err(), context.Canceled) {

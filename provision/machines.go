@@ -47,7 +47,7 @@ func ReadMachines(ctx context.Context, c *spec.Cluster, set nodes.Set, want node
 		return nil, withoutDuplicateErrors(err)
 	}
 
-	// The connections are named by address, but the API needs the host names. These must be unique.
+	// In c and set, each machine has its address as its name, but the paths of the API need the host names. These must be unique.
 	targets := make([]nodes.Target, len(out))
 	for i, m := range out {
 		address := c.Spec.Nodes[i].Name
@@ -115,6 +115,7 @@ func readMachine(ctx context.Context, set nodes.Set, at spec.Node) (spec.Machine
 			return m, fmt.Errorf("%s has no interface with this address, and reports no other address", at.Name)
 		}
 	}
+	// The new cluster file needs endpoints if the machine is reached at another address than its own, or if an SSH port was given.
 	if !direct || at.Endpoint.SSH != "" {
 		m.API = net.JoinHostPort(at.Name, pve.DefaultPort)
 		m.SSH = cmp.Or(at.Endpoint.SSH, net.JoinHostPort(at.Name, "22"))

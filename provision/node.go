@@ -20,8 +20,8 @@ import (
 // A NodeChange is what `quorate node remove` and `quorate node add` have in common.
 type NodeChange struct {
 	Node string
-	// StaysOff repeats the name of the node if the user has confirmed with --stays-off that the dead node will never start again. Without
-	// this confirmation, Ask is called to get it, provided that Session.Confirm is set.
+	// StaysOff is the value of --stays-off. By repeating the name of the node there, the user confirms that the dead node will never start
+	// again. If it is "" and Session.Confirm is set, Ask is called to get this confirmation.
 	StaysOff string
 	Ask      func(question string) (string, error)
 	Package  string // the Debian package for the exporters, as in `quorate setup`; can be ""
@@ -65,8 +65,9 @@ func offlineMembers(m pve.Members, except string) []string {
 	return names
 }
 
-// prepareMonitoring sets the monitoring section of s.Spec. declared is that section of the user's cluster file, and is used if it installs
-// exporters. Otherwise, if a node has an exporter, the settings of `quorate setup` are used. Otherwise the section stays empty.
+// prepareMonitoring sets the monitoring section of s.Spec for a job that adds or removes a node. declared is that section of the user's
+// cluster file, and is used if it installs exporters. If it does not, but a node has an exporter, the settings of `quorate setup` are used.
+// If no node has an exporter either, the section stays empty.
 func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitoring, c NodeChange) error {
 	s.Spec.Spec.Monitoring = spec.Monitoring{}
 	if declared.Exporter.Install {
@@ -95,13 +96,15 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 	return err
 }
 
-// useDeclaredMonitoring puts the monitoring of the user's cluster file into s.Spec. deb replaces its Debian package, unless it is "".
+// useDeclaredMonitoring puts the monitoring of the user's cluster file into s.Spec. If deb is not "", it is installed instead of the Debian
+// package that declared names.
 func (s *Session) useDeclaredMonitoring(ctx context.Context, declared spec.Monitoring, deb string) error {
 	if _, err := s.FindCeph(ctx); err != nil {
 		return err
 	}
 
-	// If the file puts a pager on a node that has left the cluster, the pagers are chosen as `quorate setup` does.
+	// If the cluster file puts a pager on a node that has left the cluster, ignore its list. Keep the installed pagers and add missing
+	// ones, as `quorate setup` does.
 	var err error
 	hasLeft := func(node string) bool { return !slices.Contains(s.Spec.NodeNames(), node) }
 	if slices.ContainsFunc(declared.Pager.Nodes, hasLeft) {

@@ -99,8 +99,8 @@ func (s *Session) describeClusterWith(ctx context.Context, machine spec.Node, ni
 	return notes, s.checkAddressesFree(ctx, set, found, m.Node)
 }
 
-// waitForOldNetwork waits while a timer of an interrupted run is going to restore the old network of the machine. Otherwise the addresses
-// that are about to be removed would be read as its permanent ones.
+// waitForOldNetwork waits until the machine has restored its old network, if an interrupted run has left a timer for that. Without this
+// wait, the run would read addresses that the timer is about to remove, and take them for permanent ones.
 func (s *Session) waitForOldNetwork(ctx context.Context, set nodes.Set, machine spec.Node) error {
 	e := s.env(set)
 	machine.NICs = map[string]spec.NIC{"any": {}} // WaitForOldNetwork skips a node without NICs
@@ -122,7 +122,8 @@ func (s *Session) checkMachine(found nodes.Inventory) error {
 	return s.showPreflight(report)
 }
 
-// checkAddressesFree returns an error if something answers at an address that the machine is going to get.
+// checkAddressesFree returns an error if something answers at an address that the machine is going to get. The machine is the last node of
+// s.Spec, and member is the node from which the addresses are tried.
 func (s *Session) checkAddressesFree(ctx context.Context, set nodes.Set, found nodes.Inventory, member string) error {
 	n := s.Spec.Spec.Nodes[len(s.Spec.Spec.Nodes)-1]
 	machine, _ := found.Node(n.Name)

@@ -84,7 +84,8 @@ func nodeEntry(file, found *spec.Cluster, n spec.Node) string {
 			nic := n.NICs[foundName]
 			onNode := found.Spec.Networks[foundName]
 
-			// A network without a subnet has a single address as its CIDR, which does not contain the addresses of the other nodes.
+			// If the nodes have no common subnet in a network, its CIDR is a single address and does not contain the address of the new
+			// node. Such a network is recognized by its equal CIDR.
 			isSameWithoutSubnet := inFile.CIDR.IsSingleIP() && inFile.CIDR == onNode.CIDR
 			if isSameWithoutSubnet || inFile.CIDR.Contains(nic.Address) {
 				text += "\n        " + name + ": " + nicEntry(nic, inFile.VLAN, onNode.VLAN)
@@ -111,8 +112,8 @@ func nicEntry(nic spec.NIC, vlanInFile, vlanOnNode int) string {
 	return text + "}"
 }
 
-// editsOfLists returns the edits for the pager nodes, the quorum device and the Ceph daemons, where the cluster file differs from the
-// cluster. Daemons on the node named removed are ignored.
+// editsOfLists compares the pager nodes, the quorum device and the Ceph daemons in the cluster file with the cluster, and returns an edit
+// for each difference. removed is the node that has just left the cluster, or "". Its daemons are ignored.
 func (s *Session) editsOfLists(ctx context.Context, file *spec.Cluster, removed string) (edits []string) {
 	addIfDifferent := func(path string, inFile, inCluster []string) {
 		slices.Sort(inCluster)

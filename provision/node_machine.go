@@ -16,8 +16,8 @@ import (
 )
 
 // FindMachine logs in to the machine at ADDRESS or ADDRESS:SSHPORT, and returns its name and how to reach it. The user must confirm its SSH
-// host key, because a key that is already known for this address belongs to a former installation. The exception is the address of an
-// online member, which must have its known key.
+// host key even if one is known for this address, because that key belongs to a former installation. If an online member has the address,
+// FindMachine returns that member without asking, and later connections require its known key.
 func (s *Session) FindMachine(ctx context.Context, address string, how Connection) (spec.Node, error) {
 	probe, err := FileForMachines(spec.Secret{}, []string{address})
 	if err != nil {
@@ -63,6 +63,8 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	if err != nil || !spec.IsNodeName(own.Node) {
 		return machine, fmt.Errorf("%s does not report its name in /etc/pve/.members: check `systemctl status pve-cluster` there", address)
 	}
+	// m is the cluster as its members see it, and own is the view of the machine. own.Name is the name of its cluster, or "" if it is in
+	// none.
 	_, nameIsOnline := m.Has(own.Node)
 	if nameIsOnline && own.Name != m.Name {
 		return machine, fmt.Errorf("the machine at %s has the name %s, like a member that is online: install it with another name", address, own.Node)

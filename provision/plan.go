@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// plan connects to the nodes, runs the preflight checks, and makes the plan. Its connections can only read. If apply is true, it first
-// waits for nodes that are about to restore their old network after an interrupted run.
+// plan connects to the nodes, runs the preflight checks, and makes the plan. Its connections can only read. An interrupted run can leave a
+// timer that restores the old network of a node. If apply is true, plan first waits until such timers have run.
 func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 	set := nodes.ReadOnly(s.nodes())
 	if s.Undo == nil && s.job == nil {

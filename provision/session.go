@@ -69,14 +69,14 @@ const (
 	FormatHTML  = "html"
 )
 
-// The steps of Session.Undo have a time limit for each read and for each change. A change may stop services, and each of them has 30 s for
-// that.
+// The steps of Session.Undo have a time limit for each read and for each change. The limit for a change is longer, because a change may
+// stop several services, and each service has 30 s to stop.
 const (
 	undoReadTimeout  = 20 * time.Second
 	undoWriteTimeout = 2 * time.Minute
 )
 
-// nodes returns the connections. Replies that take a node seconds, such as its lists of disks and packages, are cached.
+// nodes returns the connections. They cache the replies for which a node needs seconds, such as its lists of disks and packages.
 func (s *Session) nodes() nodes.Set {
 	if s.cached == nil {
 		set := s.Nodes

@@ -91,8 +91,8 @@ func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
 	return s.addMissingPagers(nil), nil
 }
 
-// addMissingPagers adds nodes to pagers until there are pager.Wanted. If Options.Nodes limits the run, it adds only those nodes. It adds
-// none if the run excludes an existing pager, because each pager must be configured with all others.
+// addMissingPagers adds nodes to pagers until there are pager.Wanted. If Options.Nodes limits the run, it adds only those nodes. If that
+// limit excludes a node that has a pager, it adds none, because the excluded pager could not be configured with the new ones.
 func (s *Session) addMissingPagers(pagers []string) []string {
 	isExcluded := func(name string) bool { return len(s.Options.Nodes) > 0 && !slices.Contains(s.Options.Nodes, name) }
 	if slices.ContainsFunc(pagers, isExcluded) {

@@ -76,6 +76,7 @@ func (v *verifier) addProblems(ctx context.Context, name, want, prefix string, l
 // addCeph adds a check of Ceph. read is only called if Ceph runs and its state is known.
 func (v *verifier) addCeph(name, want string, read func(*cluster.Ceph) (ok bool, found string)) {
 	v.add(name, want, func() (bool, string, error) {
+		// If the state could not be read, v.add shows err instead of the text.
 		if err := cmp.Or(v.stateErr, v.state.Unread[cluster.PartCeph]); err != nil || !v.state.Ceph.Runs() {
 			return false, "Ceph is not installed", err
 		}

@@ -47,8 +47,9 @@ func isPeering(c *cluster.Ceph) bool {
 	return reportsInactive || reportsDegradedThoughClean
 }
 
-// onlyMovesData returns whether all OSDs are up, some placement groups are not clean, and all of those are active and in recovery or
-// backfill. Degraded or undersized placement groups are accepted only if changed is true, that is, right after apply.
+// onlyMovesData returns whether Ceph is moving data and has no other fault with its placement groups: all OSDs are up, and each placement
+// group that is not clean is active and in recovery or backfill. It returns false if all are clean. Degraded or undersized placement groups
+// are accepted only if changed is true, that is, right after apply.
 func onlyMovesData(c *cluster.Ceph, changed bool) bool {
 	if !c.Runs() || c.Unclean == 0 || c.Up < c.Num || !pve.DataMoves(c.States) {
 		return false

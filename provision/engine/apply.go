@@ -32,8 +32,9 @@ type Result struct {
 	Took     time.Duration
 }
 
-// Apply makes a new plan and then all its changes. It changes nothing if a change is forbidden, if the state of a step cannot be read, or
-// if the new plan differs from want, which can be nil. If a step fails, the steps that need it are skipped. The Result is never nil.
+// Apply makes a new plan and then all its changes. It changes nothing if a change is forbidden, or if the state of a step cannot be read.
+// If want is not nil, it also changes nothing unless the new plan matches want. If a step fails, the steps that need it are skipped. The
+// Result is never nil.
 func Apply(ctx context.Context, steps []Step, want *Plan, opt Options) (*Result, error) {
 	opt = opt.withDefaults()
 	res := &Result{}
@@ -93,8 +94,8 @@ type run struct {
 
 func (r *run) percent() int { return min(100, 100*int(r.done.Load())/max(r.total, 1)) }
 
-// workOfSteps selects the steps to run, and returns the units of work of each one, by name. A step runs if it has changes. It also runs
-// if a later step that runs needs it, because its Wait must have returned before that later step starts.
+// workOfSteps selects the steps to run, and returns the units of work of each one, by name. A step runs if it has changes. A step without
+// changes runs too if a later step needs it and runs, because its Wait must have returned before the later step starts.
 func workOfSteps(steps []Step, plan *Plan) map[string]int {
 	changes := map[string]int{}
 	for _, p := range plan.Steps {
@@ -103,6 +104,7 @@ func workOfSteps(steps []Step, plan *Plan) map[string]int {
 
 	work := map[string]int{}
 	needed := map[string]bool{}
+	// Go backward, so that the later steps have been selected before the steps that they need.
 	for _, s := range slices.Backward(steps) {
 		n, planned := changes[s.Name]
 		if n == 0 && !needed[s.Name] {
@@ -112,7 +114,7 @@ func workOfSteps(steps []Step, plan *Plan) map[string]int {
 			needed[id] = true
 		}
 		if planned { // Options.Target can exclude a step that is needed
-			work[s.Name] = n + 1
+			work[s.Name] = n + 1 // the changes, and the check at the end of the step
 		}
 	}
 	return work
@@ -126,7 +128,7 @@ func (r *run) runSteps(ctx context.Context, steps []Step, res *Result) error {
 	}
 
 	ended := 0                       // units of work of the steps so far
-	blockedBy := map[string]string{} // for each step that has failed or cannot run, the name of the step that has failed
+	blockedBy := map[string]string{} // by step: the failed step that blocks it; a failed step maps to itself
 	var errs []error
 	for _, s := range steps {
 		for _, id := range s.Needs {
@@ -331,7 +333,7 @@ func (r *run) changeNodes(ctx context.Context, s Step, todo []Change, began time
 	for i, name := range names {
 		slots <- struct{}{}
 
-		// With one node at a time, the previous node is done here. Its failure ends the step.
+		// If only one node is changed at a time, getting the slot means that the previous node is done. If it has failed, the step ends.
 		if width <= 1 && i > 0 && errs[i-1] != nil && !s.CarryOn {
 			break
 		}

@@ -44,8 +44,8 @@ type Change struct {
 	// used.
 	Summary string `json:"-"`
 
-	// ToOfProgram is true if To depends only on the version of quorate, such as the number of files that it installs. Plan.Matches then
-	// ignores To, because another version may have saved the plan.
+	// ToOfProgram is true if the field To depends only on the version of quorate, such as the number of files that it installs.
+	// Plan.Matches then ignores the field To, because another version may have saved the plan.
 	ToOfProgram bool `json:"-"`
 
 	// Do makes the change. It returns when the change is complete.

@@ -157,7 +157,7 @@ func (c Change) Subject() string {
 	return c.Node + ": " + c.Path
 }
 
-// Same returns ErrChanged unless other has the same changes.
+// Same returns nil if p and other have the same hash, and ErrChanged otherwise.
 //
 // Deprecated: Compare Plan.Hash.
 func (p *Plan) Same(other *Plan) error {

@@ -59,7 +59,7 @@ func (p Plan) hash() string {
 	return sumOfJSON(p)
 }
 
-// firstFormatHash returns the checksum as the first format of plan files has it. In that format, changes have no Text. The checksum covers
+// firstFormatHash returns the checksum that the oldest format of plan files uses. In that format, changes have no Text. The checksum covers
 // the JSON of the structs below, so the names and the order of their fields must not change.
 func (p Plan) firstFormatHash() string {
 	type step struct {

@@ -28,8 +28,8 @@ type Step struct {
 	Spread  int  // maximum number of nodes that are changed at the same time; 0 means one, -1 means Options.Parallel
 	CarryOn bool // if a change fails, still make the other changes of the step
 
-	// PartialPlan is true if Plan can omit a change that is only half made. For example, Plan sees a new file, but not whether a service
-	// has loaded it. So after a change of the step has failed, an empty plan does not prove that the change is complete.
+	// PartialPlan is true if Plan may take a half-made change for a complete one. For example, Plan sees a new file, but not whether a
+	// service has loaded it. So after a change of the step has failed, an empty plan does not prove that the change is complete.
 	PartialPlan bool
 }
 

@@ -38,14 +38,14 @@ func (e *Env) State(ctx context.Context) (cluster.State, error) {
 	return e.shared().State(ctx)
 }
 
-// AnswerAt checks from a node whether an address is in use. It returns what the address has answered to, such as "a ping", or "" if nothing
-// answers.
+// AnswerAt checks from a node whether an address is in use. It returns how the address answers, such as "a ping" or "on port 22", or "" if
+// nothing answers.
 func (e *Env) AnswerAt(ctx context.Context, node string, address netip.Addr) (string, error) {
 	return repair.AnswerAt(&op.Op{Env: e.shared(), Ctx: ctx}, node, address)
 }
 
-// WaitForOldNetwork waits while a node has a timer from an interrupted run, which is going to restore its old network. A plan that is made
-// before then would be based on the network that is about to be removed.
+// WaitForOldNetwork waits until the nodes have restored their old networks, if an interrupted run has left timers for that. Without this
+// wait, a plan would be based on the network that is about to be removed.
 func (e *Env) WaitForOldNetwork(ctx context.Context, report func(text string)) error {
 	return build.WaitForOldNetwork(ctx, e.shared(), report)
 }

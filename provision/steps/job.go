@@ -18,8 +18,8 @@ type Job interface {
 }
 
 // An OSDReplacement is the Job of `quorate osd replace`. ID is the number of the OSD. Disk is the serial number or path of the new disk, or
-// "" if it is not installed yet. DBDisk replaces the disk that has the DB of the old OSD. Again is the command line without Disk, which
-// Next shows for the second run.
+// "" if it is not installed yet. DBDisk replaces the disk that has the DB of the old OSD. Again is the command line without --disk. The
+// method Next shows it to the user, for the second run with the new disk.
 type OSDReplacement repair.OSDReplacement
 
 // Steps implements Job.

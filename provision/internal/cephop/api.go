@@ -28,8 +28,8 @@ func Daemons(o *op.Op, node, kind string) (map[string]pve.CephDaemon, error) {
 }
 
 // Node returns an online member through which Ceph can be read, and the monitors that it reports. A member without the Ceph packages
-// reports no monitors, so the next one is asked. If no member reports any, node is the first online member that has Ceph in the cluster
-// file, or "" if there is none.
+// reports no monitors, so Node then asks the next one. It asks only members that have Ceph in the cluster file. If none reports a monitor,
+// node is the first of them that is online, or "" if none is.
 func Node(o *op.Op) (node string, monitors map[string]pve.CephDaemon, err error) {
 	m, err := o.Cluster()
 	if err != nil {

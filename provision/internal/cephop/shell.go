@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// A Shell runs the program ceph on a node. The API of Proxmox VE shows no placement groups, and cannot remove the daemons of a
-// dead node.
+// A Shell runs the program ceph on a node. It is needed because the API of Proxmox VE does not list placement groups, and cannot remove the
+// daemons of a dead node.
 type Shell struct {
 	Op   *op.Op
 	Node string
@@ -83,8 +83,8 @@ const (
 	exitBusy     = 16
 )
 
-// ExitsZero runs a ceph command that answers a question with its exit code. It returns true for 0, false for the exit codes in no, and an
-// error for all others.
+// ExitsZero runs a ceph command that answers a question with its exit code. It returns true for the exit code 0. The parameter no lists the
+// exit codes for which it returns false. Any other exit code is an error.
 func (c Shell) ExitsZero(words []string, no ...int) (bool, error) {
 	_, err := c.Output(nodes.Query(append([]string{"ceph"}, words...)...))
 	if nodes.ExitedWith(err, no...) {
@@ -138,8 +138,8 @@ func (c Shell) SafeToDestroy(ids []int) (bool, error) {
 // tellAnswer matches the start of the answer of one OSD in the output of `ceph tell osd.*`. The errors of other OSDs go to stderr.
 var tellAnswer = regexp.MustCompile(`(?m)^osd\.(\d+): \{`)
 
-// Answering returns the OSDs that answer `ceph tell` now. The OSD map is not enough, because it still shows the OSDs of a node as up for 20
-// s after the node has lost its power.
+// Answering returns the OSDs that answer `ceph tell` now. The OSD map is not enough: after a node has lost its power, the map still shows
+// its OSDs as up for 20 s.
 func (c Shell) Answering() ([]int, error) {
 	text, err := c.Output(nodes.Query("ceph", "tell", "osd.*", "version", "--format", "json"))
 	var ids []int

@@ -28,6 +28,7 @@ func currentOSDs(o *op.Op) (ceph.OSDMap, error) {
 		return cephop.Shell{Op: o, Node: node}.OSDMap()
 	}
 
+	// No node reports a monitor. That means "no Ceph yet" only if ceph.conf names no monitor either.
 	m, err := o.Cluster()
 	if err != nil {
 		return ceph.OSDMap{}, err
@@ -50,8 +51,9 @@ type FoundOSDs struct {
 	OSDs ceph.OSDMap
 }
 
-// FindOSDs corrects the list of disks from the API. The API takes the ID of an OSD from the LVM tags of a volume, even if the OSD belongs
-// to another cluster. FindOSDs returns the disk of a foreign OSD as used, but without an OSD.
+// FindOSDs finds out which OSDs on the disks of a node belong to this cluster. disks is the list from the API, which takes the ID of an OSD
+// from the LVM tags of a volume, even if the OSD belongs to another cluster. In the result, the disk of such a foreign OSD is marked as
+// used, but has no OSD.
 func FindOSDs(o *op.Op, node string, disks []pve.Disk) (f FoundOSDs, err error) {
 	f.Inventory = Inventory{Node: node, Disks: slices.Clone(disks)}
 	if !slices.ContainsFunc(disks, func(d pve.Disk) bool { return len(d.OSDs()) > 0 }) {
@@ -107,8 +109,8 @@ func Erase(o *op.Op, node, name string) (dev string, err error) {
 		return "", op.ErrorOf(why)
 	}
 
-	// The disk must still have the stable name from the plan. For example, if two disks had the same serial number and the planned one was
-	// pulled, name can lead to the other one. Two different links are accepted, because a disk has several.
+	// Check that name is still the stable name of the disk that it has found. For example, if two disks had the same serial number and the
+	// planned one was pulled, name can lead to the other one. If both names are links, they may differ, because a disk has several links.
 	currentName := f.StableName(d)
 	bothAreLinks := isLink(currentName) && isLink(name)
 	if currentName != name && !bothAreLinks {
@@ -134,7 +136,7 @@ func Erase(o *op.Op, node, name string) (dev string, err error) {
 	return d.Dev, o.Run(node, nodes.EraseDisk(d.Dev))
 }
 
-// whyNotErased returns the reasons against erasing a disk with OSD volumes of another cluster: the cases in which ceph-volume could damage
+// whyNotErased returns the reasons against erasing a disk that has OSD volumes of another cluster. In these cases, ceph-volume could damage
 // more than these volumes.
 func (f FoundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 	if d.OfSystem() {
@@ -154,8 +156,8 @@ func (f FoundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 	return nil
 }
 
-// PlanActivation plans to start those OSDs of this cluster that have not run on the node since it was installed again. An OSD that was
-// activated on this installation and then stopped is not started.
+// PlanActivation plans to start the OSDs of this cluster on a node that was installed again. It skips an OSD that has been activated on the
+// new installation already, and was stopped later.
 func PlanActivation(o *op.Op, f FoundOSDs) ([]engine.Change, error) {
 	var down []nodes.OSDVolume
 	var paths []string
@@ -171,7 +173,8 @@ func PlanActivation(o *op.Op, f FoundOSDs) ([]engine.Change, error) {
 		}
 	}
 
-	// The activation of an OSD creates its file whoami.
+	// The activation of an OSD creates the file whoami in its directory. So if this file exists, the OSD was activated on this
+	// installation.
 	activated, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(f.Node), paths...)
 	if err != nil {
 		return nil, err

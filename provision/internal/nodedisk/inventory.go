@@ -21,7 +21,8 @@ type Inventory struct {
 	links   map[string]string // the device of each link in /dev/disk/by-id, by the path of the link
 }
 
-// Read reads the disks of a node. It never gets a cached answer. It leaves out SMART, for which a failing disk can need minutes.
+// Read reads the disks of a node. It never gets a cached answer. It does not read SMART data, because that can take minutes on a failing
+// disk.
 func Read(o *op.Op, node string) (d Inventory, err error) {
 	d.Node = node
 	if d.Disks, err = op.Read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list?skipsmart=1"); err != nil {
@@ -68,8 +69,8 @@ func (d Inventory) Named(name string) (disk pve.Disk, why operation.Reasons) {
 // ByIDFolder is the directory with the links of udev that name a disk by its model, serial number or World Wide Name.
 const ByIDFolder = "/dev/disk/by-id/"
 
-// hasLink returns whether a link below ByIDFolder names a disk. The links on the node are checked first, because the API returns only one
-// link of each disk, and not always the same one.
+// hasLink returns whether a link below ByIDFolder names a disk. The links that were read from the node (d.links) are checked first, because
+// the API returns only one link of each disk, and not always the same one.
 func (d Inventory) hasLink(disk pve.Disk, link string) bool {
 	if d.links[link] == disk.Dev {
 		return true
@@ -77,7 +78,8 @@ func (d Inventory) hasLink(disk pve.Disk, link string) bool {
 	if wwn := wwnLink(disk); wwn != "" {
 		return link == wwn
 	}
-	// Disks with the same model and serial number report the same link. It then matches all of them, and Named refuses it as not unique.
+	// If disks have the same model and serial number, the API reports the same link for them. That link then matches all of these disks, so
+	// Inventory.Named refuses it as not unique.
 	return link == disk.ByID
 }
 

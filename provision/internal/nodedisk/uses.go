@@ -109,7 +109,7 @@ func (u Uses) volumeText(v nodes.OSDVolume) string {
 }
 
 // deviceText describes the use of a disk or a partition. It returns "" if the device is unused or has only volumes of OSDs. ofOSD is true
-// for the device of the OSD that Beside leaves out.
+// if the device has or had the data of the OSD that the caller does not want listed.
 func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
 	i := slices.IndexFunc(u.Physical, func(p nodes.PhysicalVolume) bool { return p.Device == d.Dev && p.Group != "" })
 	inVolumeGroup := i >= 0

@@ -31,7 +31,7 @@ func From[T any](o *Op, node string, f func(context.Context, pve.API) (T, error)
 	return f(o.Ctx, api)
 }
 
-// OfNode calls read with the API and the name of a node, so that the node is asked about itself.
+// OfNode calls read with the API of a node and the name of the same node. So the request goes to the node that it is about.
 func OfNode[T any](o *Op, node string, read func(context.Context, pve.API, string) (T, error)) (T, error) {
 	return read(o.Ctx, o.Nodes.API(node), node)
 }

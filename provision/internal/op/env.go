@@ -60,7 +60,7 @@ type Env struct {
 	Waiting func(progress.Wait) (done func()) // makes a wait visible in `quorate status` until done is called; can be nil
 
 	rotated atomic.Bool  // this run has replaced the API token
-	reader  atomic.Value // name of the node that last answered with quorum
+	reader  atomic.Value // name of the node that last answered with quorum; findCluster asks it first
 }
 
 // Want returns the section `spec` of the cluster file, which is the wanted state.

@@ -20,8 +20,8 @@ func (o *Op) ClusterAt(node string) (pve.Members, error) {
 }
 
 // Cluster returns the cluster as a node with quorum sees it. If there is no cluster yet, it returns the view of the first node of the
-// cluster file, which will create the cluster. Objects that are created on this node survive, because the nodes that join take over its
-// /etc/pve.
+// cluster file, which will create the cluster. Steps can create objects on that node already, because the nodes that join later take over
+// its /etc/pve.
 func (o *Op) Cluster() (pve.Members, error) { return o.findCluster(o.Ctx) }
 
 func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
@@ -38,6 +38,8 @@ func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
 		return nodes.MembersAt(ctx, e.Nodes, node)
 	})
 
+	// f.Others are the answers of the nodes that are not in this cluster. first is the index of the answer of the first node of the cluster
+	// file, or -1.
 	first := slices.IndexFunc(f.Others, func(m pve.Members) bool { return m.Node == names[0] })
 	switch {
 	case f.Quorate.Node != "":
@@ -51,8 +53,8 @@ func (e *Env) findCluster(ctx context.Context) (pve.Members, error) {
 	return f.Others[first], nil
 }
 
-// IsOff returns whether a read from a node has failed with err because the node is offline: err is an error of the connection, and the
-// cluster reports the node offline too. A lost connection alone is not enough, because the node may still be running.
+// IsOff returns whether err, the error of a read from a node, means that the node is offline. That needs two things: err is an error of the
+// connection, and the cluster reports the node offline. A lost connection alone is not enough, because the node may still be running.
 func (o *Op) IsOff(node string, err error) bool {
 	if !nodes.Unreachable(err) {
 		return false
@@ -72,7 +74,8 @@ func (e *Env) Connect(ctx context.Context, patient bool) error {
 	}
 
 	o := &Op{Env: e, Ctx: ctx}
-	// parallel.Map would join the errors. They are returned as its values instead, to keep one for each node.
+	// The error of each node is needed, but parallel.Map joins the errors of its function into one. So the function returns its error as
+	// its value.
 	failed, _ := parallel.Map(names, func(node string) (error, error) {
 		return wait.Retry(ctx, policy, func(context.Context) error { return o.Answers(node) }), nil
 	})
@@ -97,8 +100,8 @@ func (o *Op) Answers(node string) error {
 	return err
 }
 
-// waitForMember waits for a node whose first read has ended with the error failed. It waits only if member lists the node in the cluster.
-// It returns the last error of the node, or nil when the node answers.
+// waitForMember waits until node answers. failed is the error of its first read, and member is another node that has answered. If member
+// does not list node in the cluster, there is no wait. The result is the last error of node, or nil when it answers.
 func (o *Op) waitForMember(member, node string, failed error) error {
 	m, err := o.ClusterAt(member)
 	if listed, _ := m.Has(node); err != nil || !listed {

@@ -9,9 +9,11 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// Object plans the creation or the change of the Proxmox VE object with this name, so that it has the fields that edit sets. have are the
-// existing objects of the kind k. c is the template of the change: its node, path and risk, and the object in Text ("storage local").
-// secrets returns further parameters for a creation that the API never shows, such as a password; it can be nil.
+// Object plans to create or to change the Proxmox VE object with this name, so that it has the fields that edit sets. k is the kind of the
+// object, and have are the existing objects of this kind. c is the template of the change: the caller fills in Node, Path and Risk, and
+// names the object in Text ("storage local").
+//
+// secrets can be nil. It returns parameters that the API never shows, such as a password. They are sent only when the object is created.
 func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have map[string]T, edit func(*T),
 	secrets func(*Op) (pve.Params, error),
 ) []engine.Change {
@@ -92,7 +94,8 @@ func differenceText(field, from, to string) string {
 	return field + " " + from + " → " + to
 }
 
-// WithDetails returns a change whose text ends with details in brackets. The error of a failed change leaves them out.
+// WithDetails appends details in brackets to the text of a change. The short text stays in Summary, for the error message if the change
+// fails.
 func WithDetails(c engine.Change, details string) engine.Change {
 	c.Summary = c.Text
 	c.Text += " (" + details + ")"

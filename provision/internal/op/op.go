@@ -17,12 +17,12 @@ import (
 
 // An Op is one operation on the cluster: a plan, a change or a wait. One goroutine uses it.
 //
-// Its methods ignore no error. They return an empty value without an error only if the node has answered that the object does not exist.
+// Its methods ignore no error. So an empty result with a nil error means that the node has answered, and the object does not exist.
 type Op struct {
 	*Env
 	Ctx    context.Context
 	Report engine.Reporter // the zero value during a plan
-	Member string          // the member with quorum that gets the requests for the node ""; set by the first of these requests
+	Member string          // the member with quorum that gets requests whose node is ""; the first such request sets it
 }
 
 // Plan returns the Plan function of a step.
@@ -92,7 +92,9 @@ func (o *Op) Until(p wait.Poll, check func(context.Context) (done bool, state st
 		if deadline, ok := o.Ctx.Deadline(); ok && deadline.Before(w.Until) {
 			w.Until = deadline
 		}
-		if p.Limit != DataLimit { // only a wait for moving data can be stopped in the middle of a change
+		// The waits for moving data have DataLimit, and can be stopped in the middle of a change. For any other wait, `quorate status` says
+		// that it ends by itself.
+		if p.Limit != DataLimit {
 			w.End = "it ends by itself; `quorate operation stop` stops the operation before its next change"
 		}
 		done := o.Waiting(w)

@@ -5,8 +5,9 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// Operation returns the cluster as an operation.Cluster, so that a step can use the code of commands such as maintenance. Setting Unguarded
-// marks the lock of the cluster as taken, so that code runs under the lock of this run and does not take it again.
+// Operation returns the cluster as an operation.Cluster, so that a step can use the code of commands such as maintenance. A non-nil
+// Unguarded means that the lock of the cluster is taken already. That code then runs under the lock of this run, and does not take it
+// again.
 func (o *Op) Operation() *operation.Cluster {
 	c := operation.NewCluster(o.Name(), o.Names(), o.Nodes, o.Clock)
 	c.Unguarded = o.Nodes

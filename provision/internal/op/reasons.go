@@ -10,8 +10,8 @@ import (
 // Refused returns c as a forbidden change, with the reasons as its note.
 func Refused(c engine.Change, why operation.Reasons) engine.Change { return Forbidden(c, why.String()) }
 
-// ErrorOf returns the reasons as an error, or nil if there are none. It is for a run that may have made changes already. operation.Refuse
-// does not fit there, because its error says that nothing was changed.
+// ErrorOf returns the reasons as an error, or nil if there are none. Use it instead of operation.Refuse if the run may have made changes
+// already, because the error of operation.Refuse says that nothing was changed.
 func ErrorOf(why operation.Reasons) error {
 	if len(why) == 0 {
 		return nil
