@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// ReadAddresses returns the addresses that the kernel of a node has on interfaces that are up. The API is not enough for this. It lists
-// only /etc/network/interfaces, with one IPv4 and one IPv6 address for each interface, and without lo. So it misses the addresses from
-// included files, SDN, FRR, DHCP and keepalived.
+// ReadAddresses asks the kernel of a node for the addresses of all interfaces that are up. The API is not enough for this: it lists only
+// /etc/network/interfaces, with one IPv4 and one IPv6 address for each interface, and without lo. So it misses the addresses from included
+// files, SDN, FRR, DHCP and keepalived.
 func ReadAddresses(ctx context.Context, s Shell) Known[[]netip.Prefix] {
 	return runAndParse(ctx, s, parseAddresses, Query("ip", "-json", "address"))
 }
@@ -45,7 +45,7 @@ func parseAddresses(out string) ([]netip.Prefix, error) {
 	return all, nil
 }
 
-// Addresses returns the known addresses of a machine: those that the API lists, then those that only the kernel has.
+// Addresses returns the known addresses of a machine, without duplicates: first those from the API, then those from the kernel.
 func (m Machine) Addresses() []netip.Prefix {
 	var all []netip.Prefix
 	network := m.Network.Or(nil)

@@ -17,7 +17,8 @@ import (
 
 const apiDialTimeout = 5 * time.Second
 
-// A nodeAPI is the API of one node over HTTPS. It learns unknown certificates over SSH.
+// A nodeAPI is the API of one node over HTTPS. If the node presents an unknown certificate, it reads the node's certificates over SSH and
+// trusts them from then on.
 type nodeAPI struct {
 	fleet  *Fleet
 	host   Host
@@ -27,7 +28,8 @@ type nodeAPI struct {
 	learnCount atomic.Int64 // how often the certificates have been read
 }
 
-// open creates the client, with the configured way to log in.
+// open creates the API client. The client logs in with the API token if one is configured, and otherwise with the password or with a ticket
+// that root creates over SSH.
 func (a *nodeAPI) open() (*pve.Client, error) {
 	c := a.fleet.cfg
 	trust, err := a.tlsConfig()
@@ -94,7 +96,8 @@ func (a *nodeAPI) tlsConfig() (pve.TLSConfig, error) {
 			if pve.CheckPin(s, pin) == nil {
 				return nil
 			}
-			return known(s) // the pinned fingerprint is outdated after a join, which gives the node a new certificate
+			// A node gets a new certificate when it joins a cluster, so the fingerprint can be outdated. Accept a known certificate too.
+			return known(s)
 		}}, nil
 	}
 	return pve.TLSConfig{Verify: known}, nil
@@ -118,8 +121,8 @@ func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 	}
 
 	if method != http.MethodGet && pve.IsKind(err, pve.Unauthorized) && ctx.Err() == nil {
-		// The ticket was too old, or the node has joined a cluster that signs tickets with another key. The write was not carried out. The
-		// client logs in again, but repeats only reads by itself, so repeat the write here.
+		// The API has refused a write: the ticket was too old, or the node has joined a cluster that signs tickets with another key. The
+		// write was not carried out. After such an error the client logs in again, but it repeats only reads. So repeat the write here.
 		err = c.Do(ctx, method, path, p, out)
 	}
 

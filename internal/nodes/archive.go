@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// PackFiles prints a compressed tar archive of files and directories, which need not exist. args are options of tar, such as --exclude,
-// followed by absolute paths.
+// PackFiles returns a command that prints a compressed tar archive of files and directories. A missing file is no error. args are options
+// of tar, such as --exclude, followed by absolute paths.
 func PackFiles(args ...string) Command {
 	var relative []string
 	for _, arg := range args {
@@ -60,8 +60,8 @@ func Unpack(archive string, limit int64) (files []PackedFile, err error) {
 	}
 }
 
-// NotPacked returns an error if the error output of PackFiles names a file that exists, but could not be read. The exit code does not show
-// that, because tar only prints a warning.
+// NotPacked returns an error if tar could not read an existing file. stderr is the error output of the command from PackFiles. The exit
+// code is of no use for this, because tar only prints a warning.
 func NotPacked(stderr string) error {
 	for line := range strings.Lines(stderr) {
 		notOpened := strings.Contains(line, "Cannot ") && !strings.Contains(line, noSuchFile)

@@ -23,7 +23,8 @@ import (
 // Certificates are the trusted certificates of the nodes of a cluster: their CAs, their own certificates, and custom certificates that the
 // administrator has installed.
 //
-// A node that joins gets a new certificate from the CA of the cluster. That is the CA of the first node, so it is trusted already.
+// A node that joins gets a new certificate from the CA of the cluster. The cluster uses the CA of its first node, so the new certificate is
+// trusted as soon as the certificates of that node are known.
 type Certificates struct {
 	mu   sync.Mutex
 	path string
@@ -68,8 +69,8 @@ func (c *Certificates) add(certs ...*x509.Certificate) error {
 	return atomicfile.Write(c.path, b.Bytes(), 0o600)
 }
 
-// verify accepts a known certificate of a node, and one that a known CA has issued for the node's name. The address is not
-// checked, because Proxmox VE puts only one address of a node into the certificate.
+// verify accepts the certificate of a node in two cases: it is in the list itself, or a CA in the list has issued it for the node's name.
+// The address is not checked, because Proxmox VE puts only one address of a node into the certificate.
 func (c *Certificates) verify(node string, s tls.ConnectionState) error {
 	leaf := s.PeerCertificates[0]
 	c.mu.Lock()
@@ -99,15 +100,17 @@ func CertificateShown(ctx context.Context, addr string) (*x509.Certificate, erro
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
-// The CA of a node, the certificate that Proxmox VE has issued for the node, and a custom certificate that the API presents instead.
+// The certificate files of a node: its CA, the certificate that Proxmox VE has issued for it, and an optional custom certificate. If the
+// custom one exists, the API presents it.
 const (
 	caFile     = "/etc/pve/pve-root-ca.pem"
 	ownFile    = "/etc/pve/local/pve-ssl.pem"
 	customFile = "/etc/pve/local/pveproxy-ssl.pem"
 )
 
-// learnCertificates reads the certificates of the node over SSH, and trusts them. reads is the value that a.learnCount had before the
-// caller's request. If it has changed, a concurrent request has just read the certificates, and there is nothing to do.
+// learnCertificates reads the certificates of the node over SSH, and trusts them. reads is the value of a.learnCount from before the
+// caller's failed request. If a.learnCount has changed since, a concurrent request has just read the certificates, and there is nothing to
+// do.
 func (a *nodeAPI) learnCertificates(ctx context.Context, reads int64) error {
 	a.learning.Lock()
 	defer a.learning.Unlock()
@@ -145,9 +148,11 @@ func readCertificates(ctx context.Context, shell Shell) ([]*x509.Certificate, er
 	return all, nil
 }
 
-// HasCertificateOfOldCA reports whether the certificate of a member was issued by a CA of Proxmox VE that is not the current CA of the
-// cluster. It is false if the certificate is missing. It is also false if the administrator has installed a custom certificate or a custom
-// CA, because the cluster may lack the key to issue a new certificate. shell can be that of any member.
+// HasCertificateOfOldCA reports whether the certificate of a member is from an earlier CA of Proxmox VE, and not from the current CA of the
+// cluster. shell can belong to any member.
+//
+// The result is false if the certificate is missing. It is also false if the administrator has installed a custom certificate or a custom
+// CA: the caller must not renew the certificate then, because the cluster may lack the key to issue a new one.
 func HasCertificateOfOldCA(ctx context.Context, shell Shell, member string) (bool, error) {
 	const ofProxmox = "PVE Cluster Manager CA"
 	own, err := readCertificateFile(ctx, shell, "/etc/pve/nodes/"+member+"/pve-ssl.pem")
@@ -170,8 +175,10 @@ func readCertificateFile(ctx context.Context, shell Shell, file string) ([]*x509
 	return pve.ParseCertificates([]byte(text)), nil
 }
 
-// confirmCertificate is the fallback if the certificates cannot be read over SSH, with the error sshErr. It asks the user whether the
-// certificate that the API presents is correct. It does so only at the first contact, and not if the SSH host key is unknown or wrong.
+// confirmCertificate is the fallback if the certificates cannot be read over SSH. sshErr is the error of that read. It asks the user
+// whether the certificate that the API presents is correct.
+//
+// It returns sshErr without asking if this is not the first contact with the node, or if the SSH host key is unknown or wrong.
 func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509.Certificate, error) {
 	if errors.Is(sshErr, ErrNotMounted) { // SSH works, so the certificates can be read when pmxcfs is back
 		return nil, sshErr

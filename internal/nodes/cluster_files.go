@@ -16,7 +16,8 @@ func ConcatClusterFiles(ctx context.Context, shell Shell, paths ...string) (stri
 	return out.Stdout, nil
 }
 
-// ReplaceClusterFile replaces a file in /etc/pve atomically: after an interruption, it has either the old or the new content.
+// ReplaceClusterFile returns the commands to replace a file in /etc/pve atomically. After an interruption, the file has either the old or
+// the new content.
 func ReplaceClusterFile(path string, data []byte) []Command {
 	return ReplaceClusterFileAs("quorate", path, data)
 }
@@ -28,7 +29,8 @@ func ReplaceClusterFileAs(writer, path string, data []byte) []Command {
 	return []Command{writeClusterFile(temporary, data), Change("mv", "-f", temporary, path)}
 }
 
-// writeClusterFile writes a file in /etc/pve. WriteFile does not work there, because pmxcfs does not allow setting the mode.
+// writeClusterFile returns a command that writes a file in /etc/pve. WriteFile does not work there, because pmxcfs does not allow setting
+// the mode.
 func writeClusterFile(path string, data []byte) Command {
 	return Command{Argv: []string{"tee", path}, Stdin: data}
 }

@@ -10,7 +10,7 @@ import (
 
 // Commands for what the API of Proxmox VE cannot do.
 
-// InstallCeph installs the packages of Ceph. pveceph runs apt-get without -y, so it needs the yes on stdin.
+// InstallCeph returns a command that installs the packages of Ceph. pveceph runs apt-get without -y, so it needs the yes on stdin.
 func InstallCeph(repository, release string) Command {
 	return Command{
 		Argv:  []string{"pveceph", "install", "--repository", repository, "--version", release},
@@ -18,18 +18,18 @@ func InstallCeph(repository, release string) Command {
 	}
 }
 
-// CreateCephClient creates a Ceph client with these capabilities, or shows the key of an existing one.
+// CreateCephClient returns a command that creates a Ceph client with these capabilities, or shows the key of an existing one.
 func CreateCephClient(name string, caps ...string) Command {
 	return Change(append([]string{"ceph", "auth", "get-or-create", name}, caps...)...)
 }
 
-// WriteFile writes a file with a mode such as 0644, and creates its directory.
+// WriteFile returns a command that writes a file with a mode such as 0644, and creates its directory.
 func WriteFile(path, mode string, data []byte) Command {
 	return Command{Argv: []string{"install", "-D", "-m", mode, "/dev/stdin", path}, Stdin: data}
 }
 
-// ReplaceFile writes a file atomically: after a power cut, it has either the old or the new content. For files in /etc/pve, use
-// ReplaceClusterFile.
+// ReplaceFile returns the commands to write a file atomically. After a power cut, the file has either the old or the new content. For files
+// in /etc/pve, use ReplaceClusterFile.
 func ReplaceFile(file, mode string, data []byte) []Command {
 	temporary := file + ".new"
 	return []Command{
@@ -40,8 +40,8 @@ func ReplaceFile(file, mode string, data []byte) []Command {
 	}
 }
 
-// JoinBySSH joins the node to the cluster of member, which must accept the SSH key of the node's root. links has the node's address for
-// each corosync link.
+// JoinBySSH returns a command that joins the node to the cluster of member. That member must accept the SSH key of root on the joining
+// node. links has the address of the joining node for each corosync link.
 func JoinBySSH(member string, links map[int]string) Command {
 	argv := []string{"pvecm", "add", member, "--use_ssh"}
 	const maxCorosyncLinks = 8
@@ -53,7 +53,7 @@ func JoinBySSH(member string, links map[int]string) Command {
 	return Command{Argv: argv}
 }
 
-// MakeCertificate creates the API certificate of a cluster member that has none, and reloads the API.
+// MakeCertificate returns the commands to create the missing API certificate of a cluster member, and to reload its API.
 func MakeCertificate(node string) []Command {
 	return []Command{
 		RemoveFile("/etc/pve/nodes/" + node + "/pve-ssl.key"), // pvecm would keep a key file that is only half written
@@ -62,7 +62,7 @@ func MakeCertificate(node string) []Command {
 	}
 }
 
-// RenewCertificate replaces the certificate of a member by one from the CA of the cluster, and reloads the API.
+// RenewCertificate returns the commands to replace the certificate of a member by one from the CA of the cluster, and to reload its API.
 func RenewCertificate() []Command {
 	return []Command{
 		Change("pvecm", "updatecerts", "--force"),
@@ -70,8 +70,8 @@ func RenewCertificate() []Command {
 	}
 }
 
-// TryRootLogin fails unless root on the node can log in to a host over SSH without a prompt. Like `pvecm qdevice setup`, it may use any key
-// of root.
+// TryRootLogin returns a command that tests whether root on the node can log in to address over SSH without a prompt. Like
+// `pvecm qdevice setup`, it may use any key of root.
 func TryRootLogin(address string) Command {
 	return Query("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=5", "-o", "UpdateHostKeys=no",
 		"root@"+address, "true")
@@ -85,25 +85,26 @@ const (
 	HostKeyFile    = "/etc/ssh/ssh_host_ed25519_key.pub"
 )
 
-// MakeRootKey creates the key pair of RootKey, which some fresh machines do not have.
+// MakeRootKey returns a command that creates the SSH key pair of root (RootKey). Some newly installed machines have none.
 func MakeRootKey() Command {
 	return Change("ssh-keygen", "-q", "-t", "rsa", "-b", "4096", "-N", "", "-f", strings.TrimSuffix(RootKey, ".pub"))
 }
 
-// AppendFile appends data to a file, and creates the file if it does not exist.
+// AppendFile returns a command that appends data to a file, and creates the file if it does not exist.
 func AppendFile(path string, data []byte) Command {
 	return Command{Argv: []string{"tee", "-a", path}, Stdin: data}
 }
 
-// ShowCephClient shows the keyring of a client. It exits with 2 if the client does not exist.
+// ShowCephClient returns a command that shows the keyring of a client. The command exits with 2 if the client does not exist.
 func ShowCephClient(name string) Command { return Query("ceph", "auth", "get", name) }
 
-// PackageVersion shows the state and version of a package: "installed 1.2". It exits with 1 if dpkg does not know it.
+// PackageVersion returns a command that shows the state and version of a package: "installed 1.2". The command exits with 1 if dpkg does
+// not know it.
 func PackageVersion(name string) Command {
 	return Query("dpkg-query", "-W", "-f", "${db:Status-Status} ${Version}\\n", name)
 }
 
-// StartService restarts a service after a change of its unit, and enables it.
+// StartService returns the commands to enable and restart a service after its unit file has changed.
 func StartService(unit string) []Command {
 	return []Command{
 		Change("systemctl", "daemon-reload"),
@@ -112,21 +113,21 @@ func StartService(unit string) []Command {
 	}
 }
 
-// RemoveFile removes files, which need not exist.
+// RemoveFile returns a command that removes files. A missing file is no error.
 func RemoveFile(paths ...string) Command { return Change(append([]string{"rm", "-f"}, paths...)...) }
 
-// RemoveTree removes directories with their content, which need not exist.
+// RemoveTree returns a command that removes directories with their content. A missing directory is no error.
 func RemoveTree(paths ...string) Command { return Change(append([]string{"rm", "-rf"}, paths...)...) }
 
-// DebVersion shows the version of the package in a .deb file.
+// DebVersion returns a command that shows the version of the package in a .deb file.
 func DebVersion(path string) Command { return Query("dpkg-deb", "-f", path, "Version") }
 
-// InstallDeb installs a .deb file that is on the node, even if the same or a newer version is installed.
+// InstallDeb returns a command that installs the .deb file at path on the node, even if the same or a newer version is installed.
 func InstallDeb(path string) Command {
 	return InstallPackages("--reinstall", "--allow-downgrades", path)
 }
 
-// InstallPackages installs Debian packages. Without names, it upgrades all packages.
+// InstallPackages returns a command that installs Debian packages. Without names, it upgrades all packages.
 func InstallPackages(names ...string) Command {
 	argv := []string{"env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-y", "-o", "Dpkg::Options::=--force-confold"}
 	if len(names) == 0 {
@@ -136,17 +137,19 @@ func InstallPackages(names ...string) Command {
 	return Change(append(argv, names...)...)
 }
 
-// PurgePackage removes a Debian package with its configuration files.
+// PurgePackage returns a command that removes a Debian package with its configuration files.
 func PurgePackage(name string) Command {
 	return Change("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-y", "purge", name)
 }
 
-// KeepStopped prevents Debian from starting services when their packages are installed. LeaveStopped ends that.
+// KeepStopped returns a command that masks services, so that Debian does not start them when it installs their packages. LeaveStopped
+// undoes that.
 func KeepStopped(services ...string) Command {
 	return Change(append([]string{"systemctl", "mask", "--runtime"}, services...)...)
 }
 
-// LeaveStopped undoes KeepStopped, so that the services can be started again. It disables them, so they do not start at boot.
+// LeaveStopped returns the commands to undo KeepStopped, so that the services can be started again. They also disable the services, so that
+// these do not start at boot.
 func LeaveStopped(services ...string) []Command {
 	return []Command{
 		{Argv: append([]string{"systemctl", "unmask", "--runtime"}, services...)},
@@ -154,22 +157,24 @@ func LeaveStopped(services ...string) []Command {
 	}
 }
 
-// Get requests a URL from the node, and shows the body. It fails for an HTTP status of 400 or more.
+// Get returns a command that requests a URL from the node, and shows the body. The command fails for an HTTP status of 400 or more.
 func Get(url string) Command { return curl(url) }
 
-// curl requests a URL on the node. It ignores the node's HTTP proxy, so that the request comes from the node itself.
+// curl returns a command that requests a URL on the node. The command ignores the node's HTTP proxy, so that the request comes from the
+// node itself.
 func curl(url string, options ...string) Command {
 	always := []string{"curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "5"}
 	return Query(slices.Concat(always, options, []string{url})...)
 }
 
-// makeTicket prints an API ticket for a user. It calls the Perl module of Proxmox VE, which needs root but no password.
+// makeTicket returns a command that prints an API ticket for a user. The command calls the Perl module of Proxmox VE, which needs root but
+// no password.
 func makeTicket(user string) Command {
 	return Query("perl", "-MPVE::AccessControl", "-e", "print PVE::AccessControl::assemble_ticket($ARGV[0])", user)
 }
 
-// OKToStop checks whether OSDs can stop at the same time. It exits with 16 if placement groups would become unavailable, and with 11 if the
-// state of some placement groups is not known. Since Ceph Pacific, it prints the reason as JSON.
+// OKToStop returns a command that checks whether OSDs can stop at the same time. The command exits with 16 if placement groups would become
+// unavailable, and with 11 if the state of some placement groups is not known. Since Ceph Pacific, it prints the reason as JSON.
 func OKToStop(ids ...int) Command {
 	argv := []string{"ceph", "osd", "ok-to-stop"}
 	for _, id := range ids {
@@ -178,7 +183,7 @@ func OKToStop(ids ...int) Command {
 	return Query(argv...)
 }
 
-// NodeMaintenance starts or ends the maintenance mode of a node. It runs on any node with quorum.
+// NodeMaintenance returns a command that starts or ends the maintenance mode of a node. It can be run on any node with quorum.
 func NodeMaintenance(node string, on bool) Command {
 	verb := "disable"
 	if on {
@@ -187,47 +192,50 @@ func NodeMaintenance(node string, on bool) Command {
 	return Change("ha-manager", "crm-command", "node-maintenance", verb, node)
 }
 
-// FinishPackages configures the packages that an interrupted upgrade has unpacked.
+// FinishPackages returns a command that completes an interrupted upgrade: it configures the packages that are only unpacked.
 func FinishPackages() Command {
 	return Change("env", "DEBIAN_FRONTEND=noninteractive", "dpkg", "--force-confold", "--configure", "-a")
 }
 
-// BootID shows an ID that changes with each boot.
+// BootID returns a command that shows an ID that changes with each boot.
 func BootID() Command { return ReadFile("/proc/sys/kernel/random/boot_id") }
 
-// SystemState shows "stopping" while a node shuts down. It exits with 0 only for "running".
+// SystemState returns a command that shows "stopping" while a node shuts down. The command exits with 0 only for "running".
 func SystemState() Command { return Query("systemctl", "is-system-running") }
 
-// FindProgram exits with 1 if quorate is not installed on the node.
+// FindProgram returns a command that exits with 1 if quorate is not installed on the node.
 func FindProgram() Command { return Query("which", "quorate") }
 
-// StopGuest stops a guest at once, also if it is locked.
+// StopGuest returns a command that stops a guest at once, also if it is locked.
 func StopGuest(kind string, vmid int) Command {
 	tool := map[string]string{"qemu": "qm", "lxc": "pct"}[kind]
 	return Change(tool, "stop", strconv.Itoa(vmid), "--skiplock", "1")
 }
 
-// The network configuration of a node, and the timer that restores it.
+// The network configuration of a node, its backup, and the systemd timer that restores the backup.
 const (
-	interfacesFile   = "/etc/network/interfaces" // the API writes changes that are not active yet to this name plus ".new"
+	interfacesFile   = "/etc/network/interfaces" // the API writes pending changes to interfaces.new beside it
 	interfacesBackup = "/etc/network/interfaces.quorate"
 	restoreUnit      = "quorate-network-restore"
 )
 
-// armRestore starts a timer that restores the network configuration from interfacesBackup after d. With --collect, systemd removes the
-// units even if they fail. A failed unit that remains would make systemd refuse the next timer with this name.
+// armRestore returns a command that starts the restore timer. After d, the timer restores the network configuration from interfacesBackup.
+//
+// With --collect, systemd removes the units even if they fail. Otherwise a failed unit would remain, and systemd would refuse the next
+// timer with this name.
 func armRestore(d time.Duration) Command {
 	script := "cp --preserve " + interfacesBackup + " " + interfacesFile + " && ifreload -a"
 	return Change("systemd-run", "--collect", "--unit="+restoreUnit, "--on-active="+strconv.Itoa(int(d/time.Second)), "/bin/sh", "-c", script)
 }
 
-// RestoreArmed checks for the timer that restores the network configuration. It exits with 3 if that timer is not running.
+// RestoreArmed returns a command that checks whether the timer of ArmDeadMan is running. If it is not, the command exits with 3.
 func RestoreArmed() Command { return Query("systemctl", "is-active", restoreUnit+".timer") }
 
-// ReadFile shows a file of the node. Use it where a Command is needed. Otherwise use Read, whose error says whether the file exists.
+// ReadFile returns a command that shows a file of the node. Use it where a Command is needed. Otherwise use Read, whose error says whether
+// the file exists.
 func ReadFile(path string) Command { return Query("cat", path) }
 
-// LeaveCluster separates a node from its cluster, as pvecm(1) describes it.
+// LeaveCluster returns the commands to separate a node from its cluster, as pvecm(1) describes it.
 func LeaveCluster() []Command {
 	return []Command{
 		Change("systemctl", "stop", "pve-cluster", "corosync"),
@@ -238,7 +246,7 @@ func LeaveCluster() []Command {
 	}
 }
 
-// CreateCrushRule creates a rule for replicated pools. class may be "".
+// CreateCrushRule returns a command that creates a rule for replicated pools. class may be "".
 func CreateCrushRule(name, domain, class string) Command {
 	argv := []string{"ceph", "osd", "crush", "rule", "create-replicated", name, "default", domain}
 	if class != "" {

@@ -12,22 +12,24 @@ import (
 // CephConfigFile exists on nodes with Ceph, and on its clients.
 const CephConfigFile = "/etc/ceph/ceph.conf"
 
-// NoteBackup writes the time of a backup of the configuration to the file pve.BackupNote in /etc/pve.
+// NoteBackup returns the commands to record when the configuration was backed up. They write the time to pve.BackupNote in /etc/pve.
 func NoteBackup(at time.Time) []Command {
 	return ReplaceClusterFile(pve.DefaultFilesRoot+"/"+pve.BackupNote, []byte(strconv.FormatInt(at.Unix(), 10)+"\n"))
 }
 
-// PackNodeFiles prints a compressed tar archive of /etc (without /etc/pve), the SSH files of root, and the crontabs.
+// PackNodeFiles returns a command that prints a compressed tar archive of /etc (without /etc/pve), the SSH files of root, and the crontabs.
 func PackNodeFiles() Command {
 	return pack("--one-file-system", "--exclude=etc/udev/hwdb.bin", "etc", "root/.ssh", "var/spool/cron/crontabs")
 }
 
-// PackClusterFiles prints a compressed tar archive of /etc/pve, without locks and without the status files of daemons.
+// PackClusterFiles returns a command that prints a compressed tar archive of /etc/pve, without locks and without the status files of
+// daemons.
 func PackClusterFiles() Command {
 	return pack("--exclude=etc/pve/.*", "--exclude=etc/pve/priv/lock", "--exclude=etc/pve/ha/manager_status", "--exclude=etc/pve/nodes/*/lrm_status", "etc/pve")
 }
 
-// pack prints a compressed tar archive. Paths in args are relative to /. Files that cannot be read only cause a warning.
+// pack returns a command that prints a compressed tar archive. Paths in args are relative to /. Files that cannot be read only cause a
+// warning.
 func pack(args ...string) Command {
 	return Query(append([]string{"tar", "--create", "--gzip", "--ignore-failed-read", "--directory=/"}, args...)...)
 }

@@ -13,8 +13,8 @@ const DeadManTime = 120 * time.Second
 // after a wrong change. Proxmox VE has no such rollback.
 type DeadMan struct{ shell Shell }
 
-// ArmDeadMan copies the network configuration of the node, and starts the timer. It fails if such a timer is running already, because a new
-// copy would overwrite the only configuration that is known to work.
+// ArmDeadMan saves a copy of the network configuration of the node, and starts the timer. It fails if the timer of an earlier change is
+// still running. In that case the existing copy is the only configuration that is known to work, so it must not be overwritten.
 func ArmDeadMan(ctx context.Context, s Shell) (*DeadMan, error) {
 	_, err := s.Run(ctx, RestoreArmed())
 	if err == nil {

@@ -10,7 +10,7 @@ import (
 
 // Commands of failover drills.
 
-// ResetNode resets the machine like a crash: it writes nothing to disk and stops no service.
+// ResetNode returns a command that resets the machine like a crash: it writes nothing to disk and stops no service.
 func ResetNode() Command { return Change("bash", "-c", "echo b > /proc/sysrq-trigger") }
 
 // The firewall rules of a drill, and the timer that ends it.
@@ -19,10 +19,11 @@ const (
 	drillUndo  = "quorate-drill-undo"
 )
 
-// DrillTime is the longest time for which a drill keeps up the failure that it has caused, even if the drill itself is interrupted.
+// DrillTime is the longest duration of a failure that a drill causes. A timer on the node ends the failure after this time, even if the
+// drill itself was interrupted.
 const DrillTime = 10 * time.Minute
 
-// ArmDrillUndo starts a timer on the node that runs a command after DrillTime.
+// ArmDrillUndo returns a command that starts a timer on the node. The timer runs undo after DrillTime.
 func ArmDrillUndo(undo Command) Command {
 	timer := []string{
 		"systemd-run",
@@ -33,21 +34,22 @@ func ArmDrillUndo(undo Command) Command {
 	return Change(append(timer, undo.Argv...)...)
 }
 
-// DisarmDrillUndo stops the timer of ArmDrillUndo.
+// DisarmDrillUndo returns a command that stops the timer of ArmDrillUndo.
 func DisarmDrillUndo() Command { return Change("systemctl", "stop", drillUndo+".timer") }
 
-// corosyncPort is the UDP port of link 0. That of link N is N higher (mcastport in corosync.conf(5)).
+// corosyncPort is the UDP port of link 0. Link N uses corosyncPort + N (mcastport in corosync.conf(5)).
 const corosyncPort = 5405
 
 // QDevicePort is the TCP port of a quorum device. pvecm cannot set another one.
 const QDevicePort = "5403"
 
-// CutCorosync drops the packets that corosync receives on the node, on the given links, or on all links if none is given. Without answers,
-// both sides consider a link dead. Outgoing packets are not dropped, because corosync would get a send error, unlike in a real failure of
-// the network.
+// CutCorosync returns a command that blocks corosync on a node: on the given links, or on all links if none is given.
 //
-// If it cuts all links, it also drops the packets to a quorum device. A device that both partitions of a cluster reach votes for the
-// partition with the lowest node ID, which could be this node.
+// Only incoming packets are dropped. That is enough, because without answers both sides consider a link dead. If outgoing packets were
+// dropped, corosync would get a send error, which it does not get in a real failure of the network.
+//
+// If all links are blocked, the packets to a quorum device are dropped too. Otherwise the device would reach both partitions of the
+// cluster, and vote for the one with the lowest node ID. That could be the isolated node.
 func CutCorosync(links ...int) Command {
 	ports := "5404-5412"
 	device := "\tchain out { type filter hook output priority -300; tcp dport " + QDevicePort + " drop; }\n"
@@ -65,7 +67,7 @@ func CutCorosync(links ...int) Command {
 	return Command{Argv: []string{"nft", "-f", "-"}, Stdin: []byte(rules)}
 }
 
-// MendCorosync removes the firewall rules of CutCorosync.
+// MendCorosync returns a command that removes the firewall rules of CutCorosync.
 func MendCorosync() Command { return Change("nft", "delete", "table", "inet", drillTable) }
 
 // DisconnectTime is how long Disconnect lasts. It is long enough for HA to fence the node, and shorter than the 10 minutes after which Ceph
@@ -74,9 +76,11 @@ const DisconnectTime = 5 * time.Minute
 
 const disconnectTable = "quorate_drill_all"
 
-// disconnectRules returns nftables rules that drop all packets of the node and of its guests on Linux bridges, except those on lo. Outgoing
-// packets of corosync pass, for the reason given at CutCorosync. The rules end by themselves: each matches only the elements of a set, and
-// the kernel removes those elements after DisconnectTime.
+// disconnectRules returns nftables rules that drop all packets of the node and of its guests on Linux bridges. There are two exceptions:
+// packets on lo, and outgoing packets of corosync. If those were dropped, corosync would get a send error, unlike in a real failure.
+//
+// The rules stop having an effect by themselves. Each matches only packets whose type is in the set "blocked", and the kernel empties that
+// set after DisconnectTime.
 func disconnectRules() []byte {
 	return fmt.Appendf(nil, `table inet %[1]s {
 	set blocked { type nf_proto; timeout %[2]ds; elements = { ipv4, ipv6 } }
@@ -91,56 +95,57 @@ table bridge %[1]s {
 `, disconnectTable, int(DisconnectTime/time.Second))
 }
 
-// CheckDisconnect fails if the kernel would refuse the rules of Disconnect.
+// CheckDisconnect returns a command that checks whether the kernel accepts the rules of Disconnect. It does not install them.
 func CheckDisconnect() Command {
 	c := Query("nft", "--check", "-f", "-")
 	c.Stdin = disconnectRules()
 	return c
 }
 
-// Disconnect cuts the node off from all networks for DisconnectTime. This includes the SSH connection, so the result of the command may
-// never arrive.
+// Disconnect returns a command that cuts the node off from all networks for DisconnectTime. This includes the SSH connection, so the result
+// of the command may never arrive.
 func Disconnect() Command { return Command{Argv: []string{"nft", "-f", "-"}, Stdin: disconnectRules()} }
 
-// ArmReconnect starts a timer that removes the rules of Disconnect after DisconnectTime. That is only a cleanup, because the rules end by
-// themselves at about the same time.
+// ArmReconnect returns a command that starts a timer. The timer removes the rules of Disconnect after DisconnectTime. That is only a
+// cleanup, because the rules expire by themselves at about the same time.
 func ArmReconnect() Command {
 	return Change("systemd-run", "--collect", "--unit=quorate-drill-reconnect", "--on-active="+strconv.Itoa(int(DisconnectTime/time.Second)),
 		"--timer-property=AccuracySec=1s", "/bin/sh", "-c", "nft delete table inet "+disconnectTable+" && nft delete table bridge "+disconnectTable)
 }
 
-// FindQEMU shows the PID of the QEMU process of a VM on the node, even if the VM's configuration is on another node. It exits with 1 if
-// there is no such process.
+// FindQEMU returns a command that shows the PID of the QEMU process of a VM on the node, even if the VM's configuration is on another node.
+// The command exits with 1 if there is no such process.
 func FindQEMU(vmid int) Command { return Query("pgrep", "--full", qemuProcess(vmid)) }
 
-// EndQEMU ends the QEMU process of a VM on the node.
+// EndQEMU returns a command that ends the QEMU process of a VM on the node.
 func EndQEMU(vmid int) Command { return Change("pkill", "--full", qemuProcess(vmid)) }
 
 func qemuProcess(vmid int) string { return fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid) }
 
 func osdUnit(id int) string { return "ceph-osd@" + strconv.Itoa(id) + ".service" }
 
-// StopOSD stops an OSD on its node.
+// StopOSD returns a command that stops an OSD on its node.
 func StopOSD(id int) Command { return Change("systemctl", "stop", osdUnit(id)) }
 
-// ResetOSDStarts resets the start counter of an OSD, whose unit allows only 3 starts in 30 minutes. It can fail for a stopped OSD,
-// because systemd has unloaded its unit.
+// ResetOSDStarts returns a command that resets systemd's start counter of an OSD. The unit of an OSD allows only 3 starts in 30 minutes.
+// The command can fail for a stopped OSD, because systemd has unloaded its unit.
 func ResetOSDStarts(id int) Command { return Change("systemctl", "reset-failed", osdUnit(id)) }
 
-// StartOSD starts an OSD on its node.
+// StartOSD returns a command that starts an OSD on its node.
 func StartOSD(id int) Command { return Change("systemctl", "start", osdUnit(id)) }
 
-// ImageExtents lists as JSON the parts of an RBD image that have data, including data from a parent image. All other parts read as zeros.
-// image is POOL/NAME or POOL/NAMESPACE/NAME, as for SumImage and FillImage.
+// ImageExtents returns a command that lists the used parts of an RBD image as JSON, including those with data from a parent image. All
+// other parts read as zeros. image is POOL/NAME or POOL/NAMESPACE/NAME.
 func ImageExtents(image string) Command { return Query("rbd", "diff", "--format", "json", image) }
 
-// SumImage shows the SHA-256 sum of an RBD image. It fails if the image cannot be read to its end.
+// SumImage returns a command that shows the SHA-256 sum of an RBD image. The command fails if the image cannot be read to its end. image is
+// POOL/NAME or POOL/NAMESPACE/NAME.
 func SumImage(image string) Command {
 	return Query("bash", "-c", "set -o pipefail; rbd export --no-progress "+quote(image)+" - | sha256sum")
 }
 
-// FillImage writes data to an RBD image that is not in use, at the offset 1 MiB. It passes the data to rbd as an incremental diff:
-// https://docs.ceph.com/en/latest/dev/rbd-diff/
+// FillImage returns a command that writes data to an RBD image, at the offset 1 MiB. The image must not be in use. image is POOL/NAME or
+// POOL/NAMESPACE/NAME. rbd gets the data as an incremental diff: https://docs.ceph.com/en/latest/dev/rbd-diff/
 func FillImage(image string, data []byte) Command {
 	const offset = 1 << 20
 	diff := []byte("rbd diff v1\n")
@@ -156,18 +161,20 @@ func FillImage(image string, data []byte) Command {
 // goes on while a file with the same name plus ".on" exists.
 const benchFile = "/dev/shm/quorate-bench"
 
-// WriteGuestMemory makes a guest rewrite rate MiB of its memory each second, until StopWritingGuestMemory or for at most d. It runs on the
-// guest's node and needs the guest agent. The data is random, because a migration does not send pages of zeros.
+// WriteGuestMemory returns a command that makes a guest rewrite rate MiB of its memory each second, until StopWritingGuestMemory or for at
+// most d. The command runs on the guest's node and needs the guest agent. The data is random, because a migration does not send pages of
+// zeros.
 func WriteGuestMemory(vmid, rate int, d time.Duration) Command {
+	// The inner sh gets the name of the file as $0. Its loop overwrites the file once a second, as long as the ".on" file exists.
 	script := fmt.Sprintf("f=%s; touch $f.on; timeout %d sh -c 'while test -e $0.on; do dd if=/dev/urandom of=$0 bs=1M count=%d conv=notrunc 2>/dev/null; sleep 1; done' $f; rm -f $f $f.on",
 		benchFile, int(d.Seconds()), rate)
 	return Change("qm", "guest", "exec", strconv.Itoa(vmid), "--synchronous", "0", "--", "sh", "-c", script)
 }
 
-// AskGuestAgent fails if the agent of a VM on the node does not answer.
+// AskGuestAgent returns a command that fails if the agent of a VM on the node does not answer.
 func AskGuestAgent(vmid int) Command { return Query("qm", "guest", "cmd", strconv.Itoa(vmid), "ping") }
 
-// StopWritingGuestMemory ends the writing that WriteGuestMemory has started.
+// StopWritingGuestMemory returns a command that stops the writes of WriteGuestMemory in a guest.
 func StopWritingGuestMemory(vmid int) Command {
 	return Change("qm", "guest", "exec", strconv.Itoa(vmid), "--", "rm", "-f", benchFile+".on")
 }

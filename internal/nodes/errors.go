@@ -55,16 +55,17 @@ func Passing(err error) bool {
 	return false
 }
 
-// Repeatable reports whether a provisioning step that has changed nothing yet may be repeated after err. That is so for a temporary error,
-// unless the API client has already retried the request itself.
+// Repeatable reports whether a provisioning step may be repeated after err, provided that the step has changed nothing yet. The error must
+// be temporary (see Passing). If the API client has already retried the request itself, the result is false.
 func Repeatable(err error) bool {
 	e, isAPIError := errors.AsType[*pve.Error](err)
 	repeatedByClient := isAPIError && e.Repeated
 	return Passing(err) && !repeatedByClient
 }
 
-// Awaitable reports whether err may disappear by itself after a join, or after a change that restarts services. In addition to the errors
-// of Passing, any failed read or login counts, because for a while the API can have an old certificate or lack a file.
+// Awaitable reports whether err may disappear by itself after a join, or after a change that restarts services. That is true for each
+// temporary error (see Passing). It is also true for any failed read or login, because for a while the API can have an old certificate or
+// lack a file.
 func Awaitable(err error) bool {
 	e, isAPIError := errors.AsType[*pve.Error](err)
 	isRead := isAPIError && e.Method == http.MethodGet

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/secure"
 )
 
-// ExporterProcess shows the command line of the exporter on the node. It exits with 1 if the exporter does not run. The brackets keep the
-// pattern from matching the command line of the shell that runs pgrep.
+// ExporterProcess returns a command that shows the command line of the exporter on the node. It exits with 1 if the exporter does not run.
+// The pattern has "[ ]" for the space, because it would otherwise match the command line of the shell that runs pgrep.
 func ExporterProcess() Command { return Query("pgrep", "--list-full", "--full", "quorate[ ]serve") }
 
 var listenFlag = regexp.MustCompile(`--web\.listen-address[= ](\S*):(\d+)`)
@@ -28,10 +28,11 @@ type Exporter struct {
 	address   string
 	listen    string // the value of --web.listen-address
 	ownConfig bool   // the exporter uses the user's own --web.config.file
-	password  string // the pager's password, which is tried with ownConfig; "" if it is unknown
+	password  string // the pager's password, tried as the login if ownConfig is set; "" if it is unknown
 }
 
-// FindExporter returns the Exporter for process, the command line that ExporterProcess shows.
+// FindExporter returns the access to the exporter of a node. process is the output of ExporterProcess; its flags give the address and the
+// kind of login.
 func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
 	e := Exporter{shell: shell, address: "localhost:9921", listen: ":9921", Secure: strings.Contains(process, secure.Flag)}
 	if found := listenFlag.FindStringSubmatch(process); found != nil {
@@ -41,8 +42,8 @@ func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
 	}
 	e.ownConfig = !e.Secure && strings.Contains(process, "--web.config.file")
 	if e.ownConfig {
-		// The password is derived from corosync's authkey, which a standalone node does not have. If the exporter of such a node requires a
-		// login, Read fails.
+		// The pager's password is derived from corosync's authkey. A standalone node has no authkey, so the password stays empty there, and
+		// Read fails if the exporter requires a login.
 		if out, err := shell.Run(ctx, Query("sha256sum", secure.AuthkeyPath)); err == nil {
 			sum, _, _ := strings.Cut(out.Stdout, " ")
 			e.password = secure.PagerPassword(sum)
@@ -81,13 +82,14 @@ func (e Exporter) ReadAll(ctx context.Context) (Output, error) { return e.read(c
 
 // ReadPage returns the page at path. It takes its own time limit, because a page can need longer than the metrics.
 func (e Exporter) ReadPage(ctx context.Context, path string, limit time.Duration) (Output, error) {
-	return e.read(ctx, path, "--max-time", strconv.Itoa(int(limit.Seconds()))) // overrides the earlier --max-time
+	return e.read(ctx, path, "--max-time", strconv.Itoa(int(limit.Seconds()))) // overrides the default that curl() sets
 }
 
-// read requests path from the exporter. A web configuration of the user may or may not enable TLS, so read then tries HTTPS first, and HTTP
-// if the server does not use TLS.
+// read requests path from the exporter. If the exporter uses the user's own web configuration, it is unknown whether TLS is on. In that
+// case read tries HTTPS first, and falls back to HTTP.
 func (e Exporter) read(ctx context.Context, path string, options ...string) (Output, error) {
 	request := func(url string, more ...string) Command { return curl(url, slices.Concat(options, more)...) }
+	// The certificate is for secure.ServerName, so the URL has that name, and --connect-to sends the request to the real address.
 	if e.Secure {
 		return e.shell.Run(ctx, request("https://"+secure.ServerName+path, "--config", secure.CurlConfig, "--connect-to", "::"+e.address))
 	}
@@ -97,6 +99,7 @@ func (e Exporter) read(ctx context.Context, path string, options ...string) (Out
 		if e.password == "" {
 			return e.shell.Run(ctx, request(url, "--insecure"))
 		}
+		// Pass the login on stdin, because all users of the node can read a command line.
 		c := request(url, "--insecure", "--config", "-")
 		c.Stdin = fmt.Appendf(nil, "user = \"%s:%s\"\n", secure.PagerUser, e.password)
 		return e.shell.Run(ctx, c)
@@ -112,8 +115,8 @@ func (e Exporter) read(ctx context.Context, path string, options ...string) (Out
 	return out, err
 }
 
-// HasToken exits with 0 if the API token id exists and has this secret, and with 1 if not. Proxmox VE keeps a line "ID SECRET" for each
-// token in token.cfg.
+// HasToken returns a command that exits with 0 if the API token id exists and has this secret, and with 1 if not. Proxmox VE keeps a line
+// "ID SECRET" for each token in token.cfg.
 func HasToken(id, secret string) Command {
 	c := Query("grep", "--quiet", "--line-regexp", "--fixed-strings", "--file=-", "/etc/pve/priv/token.cfg")
 	c.Stdin = []byte(id + " " + secret + "\n")

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// ReadFailover sets s.Failover, the input of the forecast of where HA guests can restart. s must have its nodes and guests. The
+// ReadFailover sets s.Failover, from which the forecast derives where HA guests can restart. s.Nodes and s.Guests must be set already. The
 // configuration is read with one command over SSH, or from the API if that fails.
 func (r StateReader) ReadFailover(ctx context.Context, s *cluster.State) error {
 	api := r.Nodes.API(s.Reader)
@@ -34,7 +34,7 @@ func (r StateReader) ReadFailover(ctx context.Context, s *cluster.State) error {
 }
 
 // ReadStarts sets s.Failover, so that the forecast can say whether the given guests can start on the named nodes. The guests need not be
-// managed by HA. limit applies once to the read of the configuration over SSH, and once to all the rest.
+// managed by HA. The read of the configuration over SSH has the time limit limit. All other reads together get that time once more.
 func (r StateReader) ReadStarts(ctx context.Context, s *cluster.State, guests []pve.Guest, names []string, limit time.Duration) error {
 	overSSH, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -78,8 +78,8 @@ func (r StateReader) readOffers(ctx context.Context, s *cluster.State, q pve.Que
 	}
 }
 
-// completeOffer adds to the offer of a node what the API does not show: the state of the watchdog, USB devices and paths. It reads them
-// over SSH. What cannot be read stays unknown.
+// completeOffer reads over SSH what the API does not show about a node, and adds it to offer: whether the watchdog service runs, and which
+// of the USB devices and paths in q exist. What cannot be read stays unknown.
 func completeOffer(ctx context.Context, shell Shell, node string, config pve.FailoverConfig, q pve.Questions, offer *pve.NodeOffer) {
 	units, err := ReadUnits(ctx, shell, WatchdogUnit)
 	if err != nil && !isError[*CommandError](err) { // there is no usable answer over SSH, so the other commands would fail too
@@ -124,8 +124,10 @@ func readUSBFiles(ctx context.Context, shell Shell) (map[string]string, error) {
 	return files, nil
 }
 
-// readFailoverFiles reads the HA configuration and the configurations of the guests on these nodes from /etc/pve, with one command. The
-// result has the needs of the HA guests, and of the guests in moving, which are about to be migrated or started on another node.
+// readFailoverFiles reads the HA configuration and the configurations of the guests on these nodes from /etc/pve, with one command.
+//
+// The result says what each HA guest needs from a node, such as bridges and storages. It says the same for the guests in moving, which are
+// about to be migrated or started on another node.
 func readFailoverFiles(ctx context.Context, shell Shell, nodes []string, moving ...pve.Guest) (pve.FailoverConfig, error) {
 	names := pve.FailoverFileNames()
 	for _, node := range nodes {

@@ -22,7 +22,7 @@ func Sums(ctx context.Context, shell Shell, paths ...string) (map[string]string,
 		return sums, nil
 	}
 
-	// sha256sum exits with 1 if it cannot read a file. That is no error if each file without a sum does not exist.
+	// sha256sum exits with 1 for a missing file and for an unreadable one. Only the second is an error, so check each file without a sum.
 	if !ExitedWith(err, 1) {
 		return nil, err
 	}
@@ -59,11 +59,12 @@ func Stderr(err error) string {
 	return ""
 }
 
-// MoveClusterFile renames a file in /etc/pve. For the configuration of a guest, that gives the guest to another node.
+// MoveClusterFile returns a command that renames a file in /etc/pve. Moving the configuration file of a guest into the directory of another
+// node assigns the guest to that node.
 func MoveClusterFile(from, to string) Command { return Change("mv", "-f", from, to) }
 
-// RemoveClusterLock removes a lock of pmxcfs, which is an empty directory in /etc/pve/priv/lock.
+// RemoveClusterLock returns a command that removes a lock of pmxcfs. Such a lock is an empty directory in /etc/pve/priv/lock.
 func RemoveClusterLock(path string) Command { return Change("rmdir", path) }
 
-// LinkCephConfig makes CephConfigFile a link to the configuration in /etc/pve.
+// LinkCephConfig returns a command that makes CephConfigFile a link to the configuration in /etc/pve.
 func LinkCephConfig() Command { return Change("ln", "-sf", "/etc/pve/ceph.conf", CephConfigFile) }

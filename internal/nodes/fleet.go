@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// The ways to trust the certificate of a node.
+// The values of FleetConfig.Pin, which selects how the certificate of a node is verified.
 const (
 	PinCA          = "ca"
 	PinFingerprint = "fingerprint"
@@ -51,7 +51,7 @@ type FleetConfig struct {
 	// are refused.
 	Confirm func([]HostKey) error
 	SSH     SSHConfig
-	Timeout time.Duration // of one request; default 60 s, because Proxmox VE connects to a new storage before it answers
+	Timeout time.Duration // of one API request; default 60 s, because adding a storage waits until it is connected
 	Now     func() time.Time
 	Log     *slog.Logger
 }

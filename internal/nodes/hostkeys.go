@@ -78,16 +78,17 @@ type knownKeys struct {
 	file    string          // the file that has keys[0]
 	others  []ssh.PublicKey // the keys of the address without a port, which ssh(1) accepts for any port
 	revoked []ssh.PublicKey
-	// othersRevoked are revoked for the address without a port. As in ssh(1), an entry with the port takes precedence.
+	// othersRevoked are the keys that are revoked for the address without a port. As in ssh(1), such a key is still accepted if an entry
+	// for the address with its port has it.
 	othersRevoked []ssh.PublicKey
 }
 
 // readKnownKeys returns the keys that the files have for a host. alias is the option HostKeyAlias, or "". Like ssh(1), it ignores files
 // that do not exist and lines that it cannot parse.
 //
-// It does not use knownhosts.New of x/crypto. That function opens only local files, while the keys of a cluster are also read over SSH.
-// It also differs from ssh(1): it does not match "host*" with "host", or "*" with a port other than 22, and it accepts the key of a CA as
-// a host key.
+// It does not use knownhosts.New of x/crypto, for two reasons. That function opens only local files, but the known keys of a cluster are
+// also read over SSH. And it differs from ssh(1): "host*" does not match "host", "*" does not match a port other than 22, and the key of a
+// CA is accepted as a host key.
 func readKnownKeys(files []string, h Host, alias string) *knownKeys {
 	k := &knownKeys{host: h, name: cmp.Or(alias, knownhosts.Normalize(h.SSH))}
 	address, _, _ := net.SplitHostPort(h.SSH)
@@ -159,6 +160,7 @@ func (k *knownKeys) verify(key ssh.PublicKey, confirm func(HostKey) error) error
 		return nil
 	case k.host.HostKey != "":
 		return &HostKeyError{Node: k.host.Name, Addr: k.host.SSH, Got: got, Want: k.host.HostKey}
+	// A key that is revoked for the address without a port stays valid if the entry with the port has it.
 	case in(k.revoked), in(k.othersRevoked) && !in(k.keys):
 		return fmt.Errorf("%s: the SSH host key %s of %s is marked as revoked in known_hosts", k.host.Name, got, k.host.SSH)
 	case in(k.keys) || in(k.others):
@@ -190,8 +192,8 @@ func (k *knownKeys) algorithms() (types []string) {
 }
 
 // confirmUnknownHosts connects to all nodes whose host keys are not known, and asks the user once for all their keys. Each connection waits
-// in its handshake for the answer. It is not closed and made again, because OpenSSH penalizes a client whose connection ends without a
-// login (PerSourcePenalties).
+// in its handshake until the user has answered. The connections are kept open meanwhile, because OpenSSH penalizes a client that
+// disconnects without a login (PerSourcePenalties).
 func (f *Fleet) confirmUnknownHosts(ctx context.Context, connect func(s *sshShell, confirm func(HostKey) error)) {
 	var (
 		mu         sync.Mutex // protects keys

@@ -20,7 +20,7 @@ type call struct {
 	what      string // "GET /version" or "`uname -r`"
 	reads     bool
 	reboots   bool
-	forLock   bool // a command of a Lock
+	forLock   bool // the command reads or changes the files of the cluster lock
 	out       any  // for the reply of the API
 }
 
@@ -82,8 +82,8 @@ func ReadOnly(s Set) Set {
 	}}
 }
 
-// Observed returns a Set that calls begin before each call, and the function that begin returns after the call. peer names what is being
-// waited for, such as "pve1 (SSH)" or "Ceph on pve1".
+// Observed returns a Set that reports each call. It calls begin before the call, and done after it. peer names what the call waits for,
+// such as "pve1 (SSH)" or "Ceph on pve1".
 func Observed(s Set, begin func(peer string) (done func())) Set {
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
 		peer := c.node + " (" + c.transport + ")"
@@ -104,8 +104,8 @@ func (l *Lock) Guard(s Set) Set {
 		case c.reboots:
 			err = l.checkNow(ctx)
 		case !c.reads && c.transport == "API":
-			// `quorate shutdown` may have taken the lock over, and saved the states of the guests and of HA. The next start of the cluster
-			// restores these states, and would undo this change. So look for a takeover first.
+			// `quorate shutdown` may have taken the lock over, and saved the states of the guests and of HA. If we changed such a state
+			// now, the next start of the cluster would restore the saved one and undo our change. So check for a takeover first.
 			l.noticeTakeOver(ctx)
 			err = l.Check(ctx)
 		case !c.reads:
@@ -126,7 +126,7 @@ type Limits struct {
 
 const (
 	reportAfter = 5 * time.Second // a shorter wait is not reported
-	shortWait   = 3 * time.Second // a call that fails faster does not make Limited skip the node: trying again is cheap
+	shortWait   = 3 * time.Second // a node is not skipped after a call that fails in less time, because trying again is cheap
 )
 
 // Limited returns a Set that cancels each call after its time limit. If a node has not answered, later calls to it are not sent, and return
@@ -170,31 +170,36 @@ func (l *callLimiter) do(ctx context.Context, c call, send sender) error {
 
 	began := time.Now()
 	err := send(limited, c.out)
+	// The call counts as unanswered if it has waited for a while, and then failed with a temporary error of the connection.
 	gotNoAnswer := time.Since(began) >= shortWait && Unreachable(err) && Passing(err)
 	if !gotNoAnswer || errors.Is(ctx.Err(), context.Canceled) {
 		return err
 	}
 
 	switch {
+	// The caller still had time, so the node does not answer over this transport.
 	case ctx.Err() == nil:
 		l.skipFromNowOn(c.connectionKey(), c.node, err)
 	case c.forLock:
-		// A command of the lock is not skipped for the caller's deadline: the renewal must be tried until the lock is lost.
+		// The caller's own deadline has ended a command of the cluster lock. Do not skip that command later, because the lock must be
+		// renewed for as long as possible.
 	default:
-		// The caller's own deadline has ended the call. Perhaps only this request hangs, as one to Ceph without quorum does.
+		// The caller's own deadline has ended the call. The node may be fine: for example, a request to Ceph hangs while the monitors have
+		// no quorum. So skip only this request.
 		l.skipFromNowOn(c.requestKey(), c.node+" ("+shortened(c.what)+")", err)
 	}
 	return err
 }
 
-// earlierFailure returns the error for which c is skipped, or nil.
+// earlierFailure returns the error of an earlier unanswered call if c has to be skipped because of it, and otherwise nil.
 func (l *callLimiter) earlierFailure(c call) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return errors.Join(l.failed[c.connectionKey()], l.failed[c.requestKey()])
 }
 
-// skipFromNowOn makes all further calls with this key fail with err. It reports that once for each key, under name.
+// skipFromNowOn makes all further calls with this key fail with err. The user gets one message for each key; name is the subject of that
+// message.
 func (l *callLimiter) skipFromNowOn(key, name string, err error) {
 	l.mu.Lock()
 	first := l.failed[key] == nil

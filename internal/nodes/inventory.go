@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/nodelist"
 )
 
-// ErrNotRead is the error of a Known that nothing has tried to read.
+// ErrNotRead is the error of a Known if no attempt was made to read its value.
 var ErrNotRead = errors.New("no data was read")
 
 // Known is a value, or the error that prevented reading it. The zero value has ErrNotRead.
@@ -71,7 +71,7 @@ type Inventory struct {
 	Reader string    // the node from which the following values were read; "" if none answered
 
 	Members Known[pve.Members]
-	Ring    Known[map[string]nodelist.Node] // by node name; Ring, Totem and QDevice are empty without a cluster
+	Ring    Known[map[string]nodelist.Node] // the node list of corosync.conf, by name; Ring, Totem and QDevice are empty without a cluster
 	Totem   Known[pve.Totem]
 	QDevice Known[pve.Settings]
 	Options Known[pve.Options]
@@ -89,7 +89,7 @@ type Inventory struct {
 	Users      Known[[]pve.User]
 }
 
-// A CephFound describes Ceph. Without Ceph, all values are known and empty.
+// A CephFound is the part of an Inventory that describes Ceph. If Ceph is not set up, all values are known and empty.
 type CephFound struct {
 	Global           Known[map[string]string] // the section [global] of ceph.conf
 	Mons, Mgrs, MDSs Known[[]pve.CephDaemon]
@@ -131,7 +131,7 @@ func Targets(names []string, nodes Set) []Target {
 type Want struct {
 	// VMs selects the VMs whose configuration is read, with one request each; nil selects none.
 	VMs func(vmid int) bool
-	// Probes are measured over SSH on their From nodes.
+	// Probes are the network measurements to make. Each runs over SSH on the node that its From names.
 	Probes []Probe
 	// Parallel is the number of nodes that are read at the same time; 0 means 4.
 	Parallel int
@@ -142,7 +142,7 @@ type Want struct {
 // limit returns how many nodes or guests are read at the same time.
 func (w Want) limit() int { return cmp.Or(w.Parallel, 4) }
 
-// TakeInventory reads the nodes, and then the cluster from one of them.
+// TakeInventory reads the facts of each node. Then it asks one of the nodes for the values of the whole cluster.
 func TakeInventory(ctx context.Context, targets []Target, want Want) Inventory {
 	var i Inventory
 	i.Nodes, _ = parallel.MapLimit(targets, want.limit(), func(t Target) (Machine, error) {
@@ -169,6 +169,7 @@ func pickReader(ctx context.Context, targets []Target, machines []Machine) (Targ
 	for _, t := range targets {
 		names = append(names, t.Name)
 	}
+	// Find sends no requests here: it only groups the member lists that were read already.
 	f := cluster.Find(ctx, "", names, func(_ context.Context, n string) (pve.Members, error) {
 		m := machines[slices.Index(names, n)].Members
 		return m.Or(pve.Members{}), m.Err()
@@ -204,6 +205,7 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 
 	i.HAResources = known(pve.HAResources().List(ctx, api))
 	i.HAGroups = known(pve.HAGroups().List(ctx, api))
+	// Proxmox VE 9 answers with this error once it has replaced the groups by rules.
 	if pve.Says(i.HAGroups.Err(), "migrated to rules") {
 		i.HAGroups = Is([]pve.HAGroup{})
 	}
@@ -217,7 +219,8 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 	i.Users = known(pve.Read[[]pve.User](ctx, api, "/access/users?full=1"))
 }
 
-// readCeph reads Ceph from the first member of the cluster on which it is set up, beginning with reader. Not every node needs to have Ceph.
+// readCeph sets i.Ceph. Not every node needs to have Ceph, so it looks for one that has: it tries the node reader first, and then the other
+// members of the same cluster.
 func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	var from Target
 	for _, t := range append([]Target{reader}, all...) {

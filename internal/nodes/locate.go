@@ -50,8 +50,8 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 	s.Votes = &v
 }
 
-// readDeviceVotes reads for each online node whether it gets the vote of the quorum device. This is needed only for votes that were
-// estimated from the API: each node has its own connection to the device, and the estimate knows only that of s.Reader.
+// readDeviceVotes reads for each online node whether it gets the vote of the quorum device. It does so only if s.Votes is an estimate from
+// the API. Each node has its own connection to the device, and that estimate has checked only the connection of s.Reader.
 func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 	if s.Votes == nil || !s.Votes.Estimated || !s.Votes.QDevice {
 		return
@@ -59,7 +59,8 @@ func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 
 	v := *s.Votes // change a copy, because other copies of the state share s.Votes
 	v.Members = maps.Clone(v.Members)
-	ofDevice := v.Expected // the quorum device has the expected votes that no node has
+	// The votes of the quorum device are the expected votes minus the votes of all nodes.
+	ofDevice := v.Expected
 	for _, votes := range v.Of {
 		ofDevice -= votes
 	}
@@ -80,8 +81,8 @@ func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 	s.Votes = &v
 }
 
-// Locate finds out whether host, a name or an address, is one of the machines or guests. For a machine it returns its name. For a guest it
-// returns the name of its node and the guest. The name is "" if host is neither.
+// Locate finds out whether host, a name or an address, is one of the machines or guests. If it is a machine, Locate returns the name of the
+// machine. If it is a guest, Locate returns the name of the guest's node, and the guest. Otherwise the name is "".
 func Locate(ctx context.Context, shell Shell, host string, machines []Machine, guests []pve.Guest) (string, *pve.Guest, error) {
 	addresses, err := Resolve(ctx, shell, host)
 	if err != nil {
@@ -118,9 +119,11 @@ func Resolve(ctx context.Context, shell Shell, host string) (all []netip.Addr, e
 	return all, err
 }
 
-// GuestAt returns the running guest that has this address, or nil. The node of shell must have just contacted the address, so that its
-// neighbor table has the MAC address, which GuestAt looks for in the configurations of the guests. If the table has no MAC address, as
-// behind a router, GuestAt looks for the address among the static addresses of containers and of cloud-init.
+// GuestAt returns the running guest that has this address, or nil.
+//
+// It takes the MAC address from the neighbor table of the node of shell, and searches the configurations of the guests for it. So that node
+// must have just contacted the address. The table has no MAC address if the guest is behind a router, for example. GuestAt then searches
+// for the IP address instead, which finds only the static addresses of containers and of cloud-init.
 func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip.Addr) (*pve.Guest, error) {
 	neighbours, err := Run(ctx, shell, Query("ip", "neighbour", "show", address.String()))
 	if err != nil {

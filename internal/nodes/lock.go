@@ -23,8 +23,9 @@ import (
 // The lock is a directory in pmxcfs, like Proxmox VE's own locks. Only the node that created it can renew it, and pmxcfs removes it on
 // request if it was not renewed for 120 s. The directory must be empty, so a separate file names the holder.
 //
-// The gate is a second lock directory, which a run holds only while it creates or replaces the lock. It makes the changes to the directory
-// and the holder file one step. So a run can remove its lock and create it through another node, and no other run gets in between.
+// The gate is a second lock directory. A run holds it only while it creates or replaces the lock, so that other runs cannot take the lock
+// between the change of the directory and that of the holder file. For example, a run can remove its lock and create it again through
+// another node without losing it.
 const (
 	lockParent     = "/etc/pve/priv/lock"
 	lockDir        = lockParent + "/quorate"
@@ -90,11 +91,11 @@ type LockRequest struct {
 	Who  string // default: the user of this process
 	For  string // a command: "rolling-update"
 	Wait bool   // wait until no other run holds the lock, instead of failing
-	// TakeOver takes the lock away from a run of another command. That run notices the loss and stops at its next renewal, or before a
-	// reboot or a change through the API. The lock of a live run of the same command is not taken.
+	// TakeOver takes the lock away from the run that holds it. That run notices the loss and stops at its next renewal, or before a reboot
+	// or a change through the API. If that run is of the same command (see For) and still alive, it keeps the lock.
 	TakeOver bool
-	// WithoutQuorum continues without the lock as long as there is no quorum, because pmxcfs is read-only then. It is for
-	// commands that can restore the quorum.
+	// WithoutQuorum lets the run continue without the lock while there is no quorum. The lock cannot be taken then, because pmxcfs is
+	// read-only. The option is for commands that can restore the quorum.
 	WithoutQuorum bool
 	Report        func(what, state string) // gets progress messages while TakeLock waits; may be nil
 }
@@ -106,8 +107,8 @@ type Lock struct {
 	holder   Holder
 	takeOver bool // LockRequest.TakeOver
 
-	// certainUntil is the time, in nanoseconds since 1970, until which the lock cannot have expired. It uses the wall clock, because the
-	// monotonic clock stops while a laptop sleeps, and the lock expires on the cluster all the same.
+	// certainUntil is the time until which the lock cannot have expired, in nanoseconds since 1970. It is a time of the wall clock on
+	// purpose: while a laptop sleeps, its monotonic clock stops, but the lock on the cluster still expires.
 	certainUntil atomic.Int64
 
 	busy   chan struct{} // a mutex for places and lost, as a channel so that a context can cancel the wait for it
@@ -118,7 +119,8 @@ type Lock struct {
 	ended chan struct{}
 }
 
-// A lockPlace is a pmxcfs in which this run has a lock. A cluster has one. Before the cluster exists, each node has its own.
+// A lockPlace is one cluster file system (pmxcfs) in which this run has a lock. All nodes of a cluster share one, so there is one place.
+// Before the cluster is created, each node has its own file system, so there is one place for each node.
 type lockPlace struct {
 	cluster string // "" for a standalone node
 	node    string // the node that has created the lock directory
@@ -145,7 +147,7 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 	}
 
 	began := time.Now()
-	var expiry time.Time // of a lock whose holder has ended or hangs
+	var expiry time.Time // when the lock of a holder that has ended or hangs expires at the latest
 	for {
 		l.holder.Since = time.Now().UTC().Truncate(time.Second)
 		err := l.acquire(ctx)
@@ -165,8 +167,8 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 		}
 
 		state := "waited " + time.Since(began).Round(time.Second).String()
-		// If the lock has no holder file, another run is about to write that, or was interrupted and its lock will expire. Wait until that
-		// is clear, even without r.Wait.
+		// An empty token means that the lock has no holder file. Either another run is about to write that file, or the run was interrupted
+		// and its lock will expire. Both take a limited time, so wait even without r.Wait.
 		undecided := held.Holder.Token == "" && !r.TakeOver && time.Since(began) < lockExpiry+lockStaleAge
 		switch {
 		case held.stale || held.Holder.hasExited(): // wait for such a lock to expire, even without r.Wait
@@ -193,7 +195,7 @@ func userName() string {
 	return fmt.Sprintf("user %d", os.Getuid())
 }
 
-// acquire takes the lock in each place. If that fails in one place, it releases the others.
+// acquire takes the lock in each place that findPlaces returns. If that fails in one place, it releases the locks that it has taken so far.
 func (l *Lock) acquire(ctx context.Context) error {
 	began := time.Now()
 	places, err := l.findPlaces(ctx)
@@ -240,7 +242,8 @@ func (l *Lock) findPlaces(ctx context.Context) (places []*lockPlace, err error) 
 
 // read returns the cluster members and the holder of the lock, as one node sees them. If there is no holder file, the holder is zero.
 func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, err error) {
-	out, _, err := l.run(ctx, node, Query("cat", membersFile, lockHolderFile)) // cat fails if there is no holder file, which is no error
+	// cat fails if there is no holder file, but still prints the first file. So its exit code is ignored.
+	out, _, err := l.run(ctx, node, Query("cat", membersFile, lockHolderFile))
 	if err != nil {
 		return m, h, err
 	}
@@ -260,8 +263,8 @@ func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, 
 	return m, h, nil
 }
 
-// run runs a command on a node. If the command itself fails, ok is false and err is nil. err is set if the result says nothing about the
-// lock: the node cannot be reached, or pmxcfs was not mounted.
+// run runs a command on a node. ok is true if the command has succeeded. If it has run and failed, ok is false and err is nil. err is set
+// only if the result says nothing about the lock: the node cannot be reached, or pmxcfs was not mounted.
 func (l *Lock) run(ctx context.Context, node string, c Command) (stdout string, ok bool, err error) {
 	stdout, err = Run(ctx, WithTimeout(l.nodes.Shell(node), lockCommandTimeout), c)
 	if isError[*CommandError](err) && !errors.Is(err, ErrNotMounted) {
@@ -329,8 +332,8 @@ func (l *Lock) acquireAt(ctx context.Context, node string, mode acquireMode) (er
 	return nil
 }
 
-// mayTakeOver reports whether this run may take the lock away from the run that holds it. That needs LockRequest.TakeOver, and
-// a holder that has ended, hangs, or runs another command.
+// mayTakeOver reports whether this run may take the lock away from its holder. LockRequest.TakeOver must be set. In addition, the holder
+// must have ended, or hang, or belong to another command.
 func (l *Lock) mayTakeOver(held *HeldError) bool {
 	if !l.takeOver {
 		return false
@@ -338,8 +341,9 @@ func (l *Lock) mayTakeOver(held *HeldError) bool {
 	return held.stale || held.Holder.hasExited() || held.Holder.For != l.holder.For
 }
 
-// removeOwnDir removes a directory that acquireAt has created, even if ctx was cancelled. It retries while pmxcfs restarts, because a
-// directory that remains blocks all runs, including this one, until it expires. A run with TakeOver is urgent, and does not retry.
+// removeOwnDir removes a directory that acquireAt has created, even if ctx was cancelled. If the directory remained, it would block all
+// runs, including this one, until it expires. So the removal is retried while pmxcfs restarts. A run with TakeOver does not retry, because
+// it is urgent.
 func (l *Lock) removeOwnDir(ctx context.Context, node, dir string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockReleaseTimeout)
 	defer cancel()
@@ -351,8 +355,8 @@ func (l *Lock) removeOwnDir(ctx context.Context, node, dir string) error {
 	})
 }
 
-// makeLock creates a lock directory. If it exists, makeLock asks pmxcfs to remove it if it has expired, and tries once more. made is false
-// if the directory is still in use.
+// makeLock creates a lock directory. If the directory exists, it may belong to an expired lock. So makeLock asks pmxcfs to remove it in
+// that case, and tries once more. made is false if the directory is still in use.
 func (l *Lock) makeLock(ctx context.Context, node, dir string) (made bool, err error) {
 	if _, made, err = l.run(ctx, node, makeDir(dir)); made || err != nil {
 		return made, err
@@ -368,8 +372,8 @@ func (l *Lock) makeLock(ctx context.Context, node, dir string) (made bool, err e
 	return made, err
 }
 
-// enterGate creates the gate directory. If that exists, it retries for some seconds: another run holds the gate only for a few commands,
-// unless it was killed meanwhile. If the gate stays taken, the error is a *HeldError.
+// enterGate creates the gate directory. If another run holds the gate, enterGate retries for some seconds, because a run holds it only for
+// a few commands. If the gate stays taken, for example because that run was killed, the error is a *HeldError.
 func (l *Lock) enterGate(ctx context.Context, node string) error {
 	for range gateTries {
 		if made, err := l.makeLock(ctx, node, lockGate); err != nil || made {
@@ -402,7 +406,8 @@ func (l *Lock) markLost(holder Holder) error {
 	return l.lost
 }
 
-// renew renews the lock until ctx ends. It ignores errors: if the lease runs out or the lock is lost, Check fails before the next change.
+// renew renews the lock until ctx ends. It ignores errors, because Check reports them before the next change: it fails if the lock is lost,
+// or if the last renewal is too old and a new one fails.
 func (l *Lock) renew(ctx context.Context) {
 	defer close(l.ended)
 	for wait.Sleep(ctx, lockRenewInterval) == nil {
@@ -421,8 +426,8 @@ func (l *Lock) Check(ctx context.Context) error {
 	return l.checkNow(ctx)
 }
 
-// noticeTakeOver reads the holder of the lock. If another run has taken the lock over, it ends the lease, so that the next Check reads the
-// lock and fails. If the node does not answer in time, the lease from the last renewal stays valid.
+// noticeTakeOver checks whether another run has taken the lock over. If so, it resets l.certainUntil, so that the next call of Check reads
+// the lock and fails. If the node does not answer in time, it changes nothing, and Check keeps relying on the last renewal.
 func (l *Lock) noticeTakeOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lockRecheckTimeout)
 	defer cancel()
@@ -481,8 +486,8 @@ func (l *Lock) confirm(ctx context.Context) error {
 	return nil
 }
 
-// mergePlaces handles a run that has locked several standalone nodes, and has then created a cluster. The node that has created the cluster
-// keeps its pmxcfs, so its lock has become the lock of the cluster. The other places are dropped.
+// mergePlaces reduces l.places to one place once the locked standalone nodes have become a cluster. The node that has created the cluster
+// keeps its pmxcfs, so the lock on that node is now the lock of the cluster.
 func (l *Lock) mergePlaces(ctx context.Context) {
 	if len(l.places) == 1 {
 		return
@@ -519,8 +524,8 @@ func (l *Lock) tryNodes(p *lockPlace, do func(node string) error) error {
 	return errors.Join(failed...)
 }
 
-// confirmAt renews the lock in one place. Only the node that created the directory can renew it. Through another node, or after the lease
-// has run out, confirmAt removes the directory and creates it again.
+// confirmAt renews the lock in one place. Normally it touches the lock directory, but only the node that has created the directory can do
+// that. If confirmAt has to use another node, or if the lock may have expired, it removes the directory and creates it again.
 func (l *Lock) confirmAt(ctx context.Context, p *lockPlace) error {
 	return l.tryNodes(p, func(node string) error {
 		m, holder, err := l.read(ctx, node)
@@ -588,7 +593,7 @@ func (l *Lock) releaseAt(ctx context.Context, node string) error {
 func makeDir(dir string) Command   { return Change("mkdir", dir) }
 func removeDir(dir string) Command { return Change("rmdir", dir) }
 
-// OfLock reports whether c acts on the files of the lock. Such a command has their path as its last argument.
+// OfLock reports whether c reads or changes the files of the cluster lock. It recognizes such a command by the path in its last argument.
 func (c Command) OfLock() bool {
 	if len(c.Argv) == 0 {
 		return false

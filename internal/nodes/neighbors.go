@@ -10,7 +10,7 @@ import (
 )
 
 // ErrNoNeighbor means that an address does not even answer ARP or neighbor discovery. The firewall of Proxmox VE cannot be the cause: it
-// drops ping by default, but lets these packets pass.
+// drops ping by default, but lets ARP and neighbor discovery pass.
 var ErrNoNeighbor = errors.New("no machine answers")
 
 // ErrPingBlocked means that an address does not answer ping, but does answer other packets.

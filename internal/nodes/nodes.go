@@ -11,7 +11,7 @@ import (
 
 // A Shell runs commands as root on one node.
 type Shell interface {
-	// Run runs c.Words(). If its exit code is not 0, the error is a *CommandError.
+	// Run runs the program and the arguments that c.Words() returns. If the exit code is not 0, the error is a *CommandError.
 	Run(ctx context.Context, c Command) (Output, error)
 }
 
@@ -29,8 +29,8 @@ func Query(argv ...string) Command { return Command{Argv: argv, reads: true} }
 // Change returns a command that may change the node or the cluster.
 func Change(argv ...string) Command { return Command{Argv: argv} }
 
-// Reboot returns the command that reboots a node. Lock.Guard reads the lock again before it runs this command: `quorate shutdown` may have
-// taken the lock over since its last renewal, and the reboot would bring back a node that must stay off.
+// Reboot returns the command that reboots a node. Before this command, Lock.Guard always reads the lock again. `quorate shutdown` may have
+// taken the lock over since the last renewal, and a reboot would then bring back a node that must stay off.
 func Reboot() Command { return Command{Argv: []string{"systemctl", "reboot"}, reboots: true} }
 
 // Reads reports whether the command changes nothing.

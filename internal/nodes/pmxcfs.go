@@ -21,8 +21,8 @@ const (
 	// command.
 	NotMountedCode = 75
 	NotMountedText = "/etc/pve is not mounted; check the service pve-cluster on this node\n"
-	// MountedMark is before and after the error output of a command that has failed although pmxcfs was mounted all the time.
-	// Text outside of the marks is from the login shell or the SSH client.
+	// MountedMark proves that a command has failed although pmxcfs was mounted all the time. It is printed before and after the error
+	// output of that command. Text outside of the two marks is from the login shell or the SSH client.
 	MountedMark = "quorate: /etc/pve is mounted\n"
 )
 
@@ -31,26 +31,30 @@ const (
 // The script keeps /etc/pve as its working directory. If pmxcfs ends, that directory stays in the dead mount, where no file can be opened.
 // So the second check also detects a restart of pmxcfs that is already complete.
 func mountGuard() string {
-	// check ends the script unless the working directory is in the current mount of pmxcfs.
+	// The shell function check tests that the working directory is in the current mount of pmxcfs: .members can be opened, and "." is the
+	// same directory as /etc/pve. Otherwise it ends the script with NotMountedCode.
 	defineCheck := `check() { { : <.members && test . -ef /etc/pve; } 2>/dev/null && return; ` +
 		`echo "` + strings.TrimSpace(NotMountedText) + `" >&2; exit ` + strconv.Itoa(NotMountedCode) + `; }; `
 
 	const enterMount = `cd /etc/pve 2>/dev/null; check; `
 
-	// tee gets its path relative to the working directory. If pmxcfs ends, tee then fails, and does not create a file in the bare
-	// mount point.
+	// For tee, replace the prefix /etc/pve of its arguments by ".". If pmxcfs ends, tee then fails in the dead mount. With the absolute
+	// path, it would create a file in the empty mount point.
 	const makeTeeRelative = `test "$1" = tee && set -- "${@/#$PWD/.}"; `
 
-	// The standard output of the command passes through. Its error output is kept until the second check has succeeded.
+	// Capture the error output in $errors, while the standard output passes through on descriptor 3. The error output is printed only after
+	// the second check has succeeded.
 	const runCommand = `{ errors=$("$@" 2>&1 >&3 3>&-); code=$?; } 3>&1; check; `
 
+	// If the command has failed, MountedMark is printed before and after its error output.
 	printErrors := `mark() { test $code = 0 || echo "` + strings.TrimSpace(MountedMark) + `" >&2; }; ` +
 		`mark; test -z "$errors" || echo "$errors" >&2; mark; exit $code`
 
 	return defineCheck + enterMount + makeTeeRelative + runCommand + printErrors
 }
 
-// NeedsMount reports whether an argument of c is a path in /etc/pve, or one of the links that lead there.
+// NeedsMount reports whether an argument of c is a path in /etc/pve. AuthorizedKeys and CephConfigFile count too, because they are links
+// into /etc/pve.
 func (c Command) NeedsMount() bool {
 	return slices.ContainsFunc(c.Argv, func(arg string) bool {
 		absolute := "/" + strings.TrimPrefix(arg, "/") // tar gets paths relative to /
@@ -59,7 +63,8 @@ func (c Command) NeedsMount() bool {
 	})
 }
 
-// Words returns the program and the arguments that a Shell has to run for c.
+// Words returns the program and the arguments that a Shell has to run for c. A command that uses /etc/pve is wrapped in the script of
+// mountGuard.
 func (c Command) Words() []string {
 	if !c.NeedsMount() {
 		return c.Argv

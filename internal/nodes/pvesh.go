@@ -18,7 +18,7 @@ import (
 // pvesh implements the API of a node by running the tool pvesh there. That runs as root, and needs no login to the API.
 type pvesh struct{ shell Shell }
 
-// secretParams are sent on stdin, because all users of the node can read a command line.
+// secretParams are the API parameters with secrets. They are sent on stdin, because all users of the node can read a command line.
 var secretParams = []string{"password", "keyring", "encryption-key"}
 
 var pveshVerbs = map[string]string{http.MethodGet: "get", http.MethodPost: "create", http.MethodPut: "set", http.MethodDelete: "delete"}
@@ -83,7 +83,8 @@ func pveshCommand(verb, path string, params pve.Params) (Command, error) {
 	return c, nil
 }
 
-// pveshWithStdin runs pvesh with further arguments from stdin, separated by NUL bytes. It calls the same Perl module as /usr/bin/pvesh.
+// pveshWithStdin replaces the word "pvesh" in a command. It calls the same Perl module as /usr/bin/pvesh, but first reads further arguments
+// from stdin. These are separated by NUL bytes.
 var pveshWithStdin = []string{"perl", "-MPVE::CLI::pvesh", "-e", `push @ARGV, split /\0/, join "", <STDIN>; PVE::CLI::pvesh->run_cli_handler`}
 
 var (

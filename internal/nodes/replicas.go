@@ -16,8 +16,9 @@ func ReadReplicaTimes(ctx context.Context, s Shell, pool string) (map[string]tim
 	return found.Or(nil), found.Err()
 }
 
-// replicaSnapshot matches the name of a replication snapshot, which has the ID of the job and the start time of its run
-// (PVE::ReplicationState). It matches any job, because a job also sends the snapshots of other jobs.
+// replicaSnapshot matches the name of a replication snapshot, such as __replicate_100-0_1767225600__. The name has the ID of the job and
+// the start time of the replication (PVE::ReplicationState). The ID of any job matches, because a job also sends the snapshots of other
+// jobs.
 var replicaSnapshot = regexp.MustCompile(`^__replicate_\d+-\d+_(\d{1,11})__$`)
 
 func parseReplicaTimes(out string) (map[string]time.Time, error) {

@@ -36,8 +36,9 @@ func (l limitedShell) Run(ctx context.Context, c Command) (Output, error) {
 	return l.shell.Run(ctx, c)
 }
 
-// RunsCommands reports whether shell can run commands, given that a command has just returned err. An error such as a timeout does not show
-// whether the command or the connection hangs. In that case RunsCommands tries `true`, which cannot hang.
+// RunsCommands reports whether shell is able to run commands. err is the result of a command that has just ended. If that command has an
+// exit code, the answer is yes. Any other error, such as a timeout, does not show whether the command or the connection hangs. So
+// RunsCommands then tries `true`, which cannot hang.
 func RunsCommands(ctx context.Context, shell Shell, err error) bool {
 	if err != nil && !isError[*CommandError](err) {
 		_, err = WithTimeout(shell, 5*time.Second).Run(ctx, Query("true"))

@@ -45,8 +45,8 @@ const (
 	sshSessionPause      = 100 * time.Millisecond
 )
 
-// The pause after a failed connection doubles from sshFirstPause to sshMaxPause. During a pause, each command gets the last error without a
-// new attempt, because OpenSSH blocks clients that connect too often (PerSourcePenalties).
+// After a failed attempt to connect, there is a pause before the next one, because OpenSSH blocks clients that connect too often
+// (PerSourcePenalties). During the pause, each command fails with the last error. The pause doubles from sshFirstPause to sshMaxPause.
 const (
 	sshFirstPause = 2 * time.Second
 	sshMaxPause   = 15 * time.Second
@@ -176,7 +176,8 @@ func (s *sshShell) session(ctx context.Context) (session *ssh.Session, client *s
 			return nil, nil, err
 		}
 
-		// NewSession takes no context, and hangs if the node has lost power. So close the connection when ctx ends.
+		// NewSession takes no context, and hangs if the node has lost power. Closing the connection is the only way to end it, so do that
+		// when ctx ends.
 		opened := client // a copy for the callback, which can still run after a return has set client to nil
 		stop := context.AfterFunc(ctx, func() { s.drop(opened, nil) })
 		// The server can refuse a session although we are below its limit, because it still counts sessions that have just ended.
@@ -223,15 +224,16 @@ func (s *sshShell) keepAlive(client *ssh.Client) {
 	}
 }
 
-// open returns the connection, and connects if there is none. The first call in a Fleet first lets the user confirm the host keys of all
-// unknown nodes at once.
+// open returns the connection, and connects if there is none. The first call for any node of the Fleet has an extra step: it asks the user
+// about the host keys of all unknown nodes, so that there is only one question.
 func (s *sshShell) open(ctx context.Context) (*ssh.Client, error) {
 	s.fleet.unknownHosts.Do(func() {
 		s.fleet.confirmUnknownHosts(ctx, func(other *sshShell, confirm func(HostKey) error) {
 			other.mu.Lock()
 			defer other.mu.Unlock()
 			if _, err := other.connect(ctx, confirm); Passing(err) && other.host.HostKey != "" {
-				// The user has confirmed the key, but the server has closed the connection meanwhile. Connect again without a pause.
+				// The error is temporary, and HostKey is set, so the user has confirmed the key. The server has closed the connection while
+				// it waited for that answer. Let the next attempt connect without a pause.
 				other.pauseEnd = time.Time{}
 			}
 		})
@@ -241,8 +243,10 @@ func (s *sshShell) open(ctx context.Context) (*ssh.Client, error) {
 	return s.connect(ctx, func(key HostKey) error { return s.fleet.confirm(key) })
 }
 
-// connect returns the connection, and makes it if there is none. After a permanent error, and during the pause after another error, it
-// returns that error without a new attempt. The caller must hold s.mu.
+// connect returns the connection, and makes it if there is none. The caller must hold s.mu.
+//
+// If the last attempt has failed, connect may return its error without a new attempt: forever if the error is permanent, and otherwise
+// until s.pauseEnd.
 func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*ssh.Client, error) {
 	if s.client != nil {
 		return s.client, nil
@@ -275,8 +279,9 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	return client, nil
 }
 
-// keyRefused reports whether err is a failed login in which no password can have been tried. Such a login is tried again: a node that boots
-// refuses each key until /etc/pve is mounted, because authorized_keys is there. A login with a password is not tried again.
+// keyRefused reports whether err is a failed login that has tried only keys, because there is no password and no terminal to ask for one.
+// Only such a login is tried again later. It can succeed then: a node that boots refuses each key until /etc/pve is mounted, because
+// authorized_keys is there.
 func (s *sshShell) keyRefused(err error) bool {
 	return isError[*LoginError](err) && s.fleet.cfg.SSH.Password == "" && s.fleet.cfg.SSH.Ask == nil
 }
@@ -325,7 +330,7 @@ func (s *sshShell) dial(ctx context.Context, confirm func(HostKey) error) (*ssh.
 	cfg := s.fleet.cfg.SSH
 	addr := s.host.SSH
 
-	// The handshake has a time limit. It must not run while the user checks a host key or types a password.
+	// handshakeTimer limits the time of the handshake. It is stopped while the user checks a host key or types a password.
 	var handshakeTimer *time.Timer
 	pauseTimer := func() (restart func()) {
 		handshakeTimer.Stop()
@@ -410,8 +415,8 @@ func (s *sshShell) dialServer(ctx context.Context) (net.Conn, error) {
 	return (&net.Dialer{Timeout: sshDialTimeout}).DialContext(ctx, "tcp", s.host.SSH)
 }
 
-// drop closes connection c, which has stopped working because of why. If the connection was dropped before with a reason, such as an
-// unanswered keepalive, drop returns that earlier reason. Otherwise it returns why.
+// drop closes connection c. why is the reason, and may be nil. drop returns the first reason that is known for the loss of the connection.
+// For example, if an unanswered keepalive has closed it before, that error is returned instead of why.
 func (s *sshShell) drop(c *ssh.Client, why error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -55,8 +55,8 @@ func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) 
 	return o, nil
 }
 
-// printNodeOptions returns the output of ssh -G for a node. ssh_config(5) can have a section for the address of the node or for
-// its name. The section for the name is used only if the address has none, and no port is given.
+// printNodeOptions returns the output of `ssh -G` for a node. ssh_config(5) can have a section for the address of the node, or one for its
+// name. The address is preferred. The name is used only if there is no section for the address, and port is empty.
 func (c SSHConfig) printNodeOptions(ctx context.Context, name, address, port string) (string, error) {
 	forAddress, err := c.printOptions(ctx, address, port)
 	if err != nil || name == address || port != "" {
@@ -74,8 +74,8 @@ func (c SSHConfig) printNodeOptions(ctx context.Context, name, address, port str
 	return c.printOptions(ctx, name, port)
 }
 
-// printOptions returns the output of `ssh -G` for a host. It removes the lines that only repeat the given host, so that the outputs for two
-// hosts are equal if the same options apply to them.
+// printOptions returns the output of `ssh -G` for a host, without the lines that just repeat the name of the host. So two hosts with the
+// same options give the same output.
 func (c SSHConfig) printOptions(ctx context.Context, host, port string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, sshDialTimeout)
 	defer cancel()
@@ -148,7 +148,8 @@ func (c proxyConn) Close() error {
 
 // dialProxy starts a proxy command, and returns a connection to its standard input and output. Closing the connection ends the command.
 func dialProxy(command []string) (net.Conn, error) {
-	// Hold ForkLock until the sockets are close-on-exec. A program that starts in between would inherit them and keep the connection open.
+	// Hold ForkLock until the sockets are close-on-exec. Otherwise a program that another goroutine starts in between would inherit them,
+	// and keep the connection open.
 	syscall.ForkLock.RLock()
 	fds, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
 	if err == nil {

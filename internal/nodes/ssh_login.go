@@ -100,8 +100,9 @@ func (c SSHConfig) agentKeys(o sshOptions) ([]ssh.Signer, func()) {
 	return signers, func() { _ = conn.Close() }
 }
 
-// fileKeys returns c.Key if it is set, and otherwise the keys that IdentityFile in ssh_config(5) names. If such a key is among the keys of
-// the ssh-agent, inAgent, the agent signs with it. If one file cannot be parsed, the other keys are returned together with the error.
+// fileKeys returns c.Key if it is set, and otherwise the keys that IdentityFile in ssh_config(5) names. inAgent are the keys of the
+// ssh-agent. If a file's key is among them, the agent's key is returned, so that the agent signs. If a file cannot be parsed, the other
+// keys are returned together with the error.
 func (c SSHConfig) fileKeys(o sshOptions, inAgent []ssh.Signer) (all []ssh.Signer, err error) {
 	if len(c.Key) > 0 {
 		k, err := c.parseKey("the private key", c.Key, nil)
@@ -134,8 +135,10 @@ func samePublicKey(key ssh.PublicKey) func(ssh.Signer) bool {
 	return func(s ssh.Signer) bool { return key != nil && bytes.Equal(s.PublicKey().Marshal(), key.Marshal()) }
 }
 
-// parseKey parses a private key. If the key needs a passphrase that is not configured, the user is asked for it, but only when a server has
-// accepted the public key. public may be nil.
+// parseKey parses a private key. public is its public key, and may be nil.
+//
+// If the key needs a passphrase and none is configured, the result is a lockedKey. It asks the user for the passphrase later, when a server
+// has accepted the public key.
 func (c SSHConfig) parseKey(name string, pem []byte, public ssh.PublicKey) (s ssh.Signer, err error) {
 	if c.Passphrase != "" && len(c.Key) > 0 {
 		s, err = ssh.ParsePrivateKeyWithPassphrase(pem, []byte(c.Passphrase))

@@ -21,7 +21,8 @@ type StateReader struct {
 	First bool          // stop at the first part that cannot be read
 }
 
-// Read reads the state from the node m.Node, which has reported the members m. If a part cannot be read, its error is in State.Unread.
+// Read reads the state of the cluster from the node m.Node. m is the member list that this node has reported. If a part of the state cannot
+// be read, its error is in State.Unread.
 func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 	s := cluster.State{At: r.Now(), Name: m.Name, Reader: m.Node, Quorate: &m.Quorate, Unread: map[cluster.Part]error{}}
 	for _, n := range m.Nodes {
@@ -78,8 +79,8 @@ func (r StateReader) readHA(ctx context.Context, s *cluster.State) error {
 	return nil
 }
 
-// HA reads the state of HA from a node. It leaves out the nodes that were removed from the cluster, so that no command waits for them. The
-// manager still lists such nodes as "gone" for an hour.
+// HA reads the state of HA from a node. After a node was removed from the cluster, the HA manager still lists it as "gone" for an hour.
+// Such nodes are left out, so that no command waits for them.
 func (r StateReader) HA(ctx context.Context, node string) (pve.HA, error) {
 	h, err := r.haByNodeClock(ctx, node)
 	h.LRMs = slices.DeleteFunc(h.LRMs, func(l pve.HALRM) bool {
@@ -89,7 +90,8 @@ func (r StateReader) HA(ctx context.Context, node string) (pve.HA, error) {
 	return h, err
 }
 
-// haByNodeClock reads the state of HA. If the manager seems to be in standby, it reads the state again with the clock of the node.
+// haByNodeClock reads the state of HA. If the HA manager seems to be in standby, it reads the state again, and judges the manager's
+// timestamp by the clock of the node instead of the clock of this machine.
 func (r StateReader) haByNodeClock(ctx context.Context, node string) (pve.HA, error) {
 	api := r.Nodes.API(node)
 	h, err := pve.ReadHA(ctx, api, r.Now)
@@ -138,7 +140,7 @@ func (r StateReader) readResources(ctx context.Context, s *cluster.State) error 
 	return nil
 }
 
-// ReadCeph sets s.Ceph from the first online node on which Ceph is set up, beginning with s.Reader.
+// ReadCeph sets s.Ceph. Not every node needs to have Ceph, so it asks s.Reader first, and then the other online nodes until one has it.
 func (r StateReader) ReadCeph(ctx context.Context, s *cluster.State) error {
 	ask := []string{s.Reader}
 	for _, n := range s.Nodes {
@@ -195,7 +197,7 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 	}
 	v.SetOSDs(osds)
 
-	// The numbers of OSDs are those that `ceph status` reports, not those of the list.
+	// Take the numbers of OSDs from `ceph status`, instead of counting the entries of osds.
 	v.Num = status.OSDMap.Num
 	v.Up = status.OSDMap.Up
 	v.In = status.OSDMap.In

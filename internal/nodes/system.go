@@ -41,7 +41,7 @@ func readSystem(ctx context.Context, t Target, network Known[pve.Network], want 
 		Machine:     runAndParse(ctx, t.Shell, parseNonEmpty, Query("uname", "-m")),
 		NTP:         runAndParse(ctx, t.Shell, parseYesNo, Query("timedatectl", "show", "--property=NTPSynchronized", "--value")),
 		Watchdog:    runAndParse(ctx, t.Shell, func(s string) (string, error) { return Watchdog(s), nil }, ReadFile(WatchdogFile)),
-		// The result is printed, because a non-zero exit status could also come from the SSH client.
+		// The script prints yes or no instead of using its exit status, because a non-zero status could also come from the SSH client.
 		Authkey: runAndParse(ctx, t.Shell, parseYesNo, Query("bash", "-c", `if test -e "$0"; then echo yes; else echo no; fi`, "/etc/corosync/authkey")),
 		Speeds:  readSpeeds(ctx, t.Shell, network),
 	}
@@ -135,7 +135,8 @@ func parseSpeeds(out string) (map[string]int, error) {
 	return speeds, nil
 }
 
-// measureSkew returns how far the clock of a node is ahead of the clock now, and the maximum error of this measurement.
+// measureSkew returns how far the clock of a node is ahead of the local clock, and the maximum error of this measurement. The parameter now
+// gives the local time.
 func measureSkew(ctx context.Context, s Shell, now func() time.Time) (Known[time.Duration], time.Duration) {
 	if now == nil {
 		return Unknown[time.Duration](ErrNotRead), 0
@@ -177,7 +178,7 @@ type ProbeResult struct {
 	Closed    Known[[]int] // ports that could not be reached
 }
 
-// 20 pings at an interval of 0.2 s: a measurement of the latency takes four seconds.
+// A measurement of the latency sends pingCount pings, one every pingInterval seconds. So it takes four seconds.
 const (
 	pingCount    = 20
 	pingInterval = "0.2"
@@ -223,6 +224,7 @@ func mtuPasses(ctx context.Context, s Shell, p Probe) Known[bool] {
 	if len(pings.RTT) > 0 {
 		return Is(true)
 	}
+	// The large pings were lost. If small pings are lost too, smallPings has an error, which makes the result unknown.
 	return known(false, smallPings(ctx, s, p.Addr, 2).Err())
 }
 
@@ -237,8 +239,8 @@ func ping(ctx context.Context, s Shell, to string, args ...string) Known[Pings] 
 	return Is(pings)
 }
 
-// closedPorts returns those of p.Ports that accept no connection from the node. It connects with bash's /dev/tcp, because each node has
-// bash.
+// closedPorts returns those of p.Ports that accept no connection from the node. It connects by opening /dev/tcp/ADDRESS/PORT in bash,
+// because each node has bash.
 func closedPorts(ctx context.Context, s Shell, p Probe) Known[[]int] {
 	const connect = `if timeout 3 bash -c '</dev/tcp/$0/$1' "$0" "$1" 2>/dev/null; then echo yes; else echo no; fi`
 	ports := []int{}

@@ -36,5 +36,6 @@ func parsePhysicalVolumes(out string) ([]PhysicalVolume, error) {
 	return answer.Report[0].Volumes, nil
 }
 
-// CreateVolumeGroup creates an empty volume group. It fails if the device is in use, or has a signature such as that of a file system.
+// CreateVolumeGroup returns a command that creates an empty volume group. The command fails if the device is in use, or has a signature
+// such as that of a file system.
 func CreateVolumeGroup(name, device string) Command { return Change("vgcreate", name, device) }

@@ -77,8 +77,8 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 	return all, nil
 }
 
-// On reports whether the volume is on disk or on one of its partitions. partition is the suffix of that partition's device after the name
-// of the disk, such as "3" or "p3". It is "" for the whole disk.
+// On reports whether the volume is on disk or on one of its partitions. partition is the suffix that the partition adds to the name of the
+// disk: "3" for /dev/sdb3, "p3" for /dev/nvme0n1p3. It is "" for the whole disk.
 func (v OSDVolume) On(disk string) (partition string, on bool) {
 	for _, device := range v.Devices {
 		rest, ok := strings.CutPrefix(device, disk)
@@ -92,8 +92,8 @@ func (v OSDVolume) On(disk string) (partition string, on bool) {
 	return "", false
 }
 
-// isPartitionSuffix reports whether disk+suffix is the name of a partition of disk, which must not be "". If the name of a disk
-// ends with a digit, its partitions have a "p" before their number: /dev/nvme0n10 is another disk, not a partition of /dev/nvme0n1.
+// isPartitionSuffix reports whether disk+suffix is the name of a partition of disk. disk must not be "". If the name of a disk ends with a
+// digit, its partitions have a "p" before their number. For example, /dev/nvme0n10 is another disk, not a partition of /dev/nvme0n1.
 func isPartitionSuffix(disk, suffix string) bool {
 	number := suffix
 	if last := disk[len(disk)-1]; last >= '0' && last <= '9' {
@@ -106,17 +106,18 @@ func isPartitionSuffix(disk, suffix string) bool {
 	return err == nil
 }
 
-// EraseOSD erases and removes all volumes of the OSD with a UUID. Volumes of other OSDs on the same disks stay.
+// EraseOSD returns a command that erases and removes all volumes of the OSD with a UUID. Volumes of other OSDs on the same disks stay.
 func EraseOSD(uuid string) Command {
 	return Change("ceph-volume", "lvm", "zap", "--destroy", "--osd-fsid", uuid)
 }
 
-// EraseDisk erases a disk with its logical volumes. It uses ceph-volume, because the API of Proxmox VE refuses a disk with active volumes.
+// EraseDisk returns a command that erases a disk with its logical volumes. The command uses ceph-volume, because the API of Proxmox VE
+// refuses a disk with active volumes.
 func EraseDisk(device string) Command {
 	return Change("ceph-volume", "lvm", "zap", "--destroy", device)
 }
 
-// ActivateOSD creates the directory and the services of an OSD from its volumes, and starts it.
+// ActivateOSD returns a command that creates the directory and the services of an OSD from its volumes, and starts it.
 func ActivateOSD(id int, uuid string) Command {
 	return Change("ceph-volume", "lvm", "activate", strconv.Itoa(id), uuid)
 }

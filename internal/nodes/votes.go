@@ -12,11 +12,11 @@ import (
 // corosyncTimeout limits the command-line tools of corosync, which wait forever if the daemon hangs.
 const corosyncTimeout = 10 * time.Second
 
-// QuorumStatus shows how a node sees the cluster, without the API.
+// QuorumStatus returns a command that shows how a node sees the cluster, without the API.
 func QuorumStatus() Command { return Query("pvecm", "status") }
 
-// QuorumSettings shows the quorum settings of the running corosync. They can differ from corosync.conf, because most changes in that file
-// need a restart.
+// QuorumSettings returns a command that shows the quorum settings of the running corosync. They can differ from corosync.conf, because most
+// changes in that file need a restart.
 func QuorumSettings() Command { return Query("corosync-cmapctl", "quorum.", "runtime.votequorum.") }
 
 // ReadQuorumStatus returns the output of QuorumStatus. pvecm exits with 2 if the node has no quorum, which is not an error here.
@@ -28,8 +28,8 @@ func ReadQuorumStatus(ctx context.Context, shell Shell) (string, error) {
 	return text, err
 }
 
-// readVotes reads the votes from corosync on the node m.Node. If that fails, it estimates them from the API. The estimate is marked as
-// unsure if SSH works, because corosync itself is then the cause of the failure.
+// readVotes reads the votes from corosync on the node m.Node, over SSH. If that fails, it estimates them from the API. If SSH itself works,
+// the fault must be in corosync, so the estimate is marked as unsure.
 func readVotes(ctx context.Context, set Set, m pve.Members) (pve.Votes, error) {
 	api := set.API(m.Node)
 	if m.Name == "" {
