@@ -23,7 +23,8 @@ type ArchiveFile = backup.ArchiveFile
 // BackupDir is the default directory for archives.
 const BackupDir = backup.DefaultDir
 
-// ParseBackup checks the arguments of a backup. keep is the number of archives to keep, and recipients are public keys of age: age1…
+// ParseBackup checks the arguments of a backup. keep is the number of archives to keep. recipients are public keys of the encryption tool
+// age, which begin with "age1".
 func ParseBackup(dir string, keep int, recipients []string) (Backup, error) {
 	return backup.Parse(dir, keep, recipients)
 }
@@ -51,13 +52,14 @@ func ShowArchive(name string, identities []age.Identity) (*ArchiveReport, error)
 	return backup.ShowArchive(name, identities)
 }
 
-// CompareArchives lists the files that differ. It does not show their contents, because they contain secrets.
+// CompareArchives lists the files that differ between two archives. It does not show their contents, because they contain secrets.
 func CompareArchives(older, newer string, identities []age.Identity) (*ArchiveReport, error) {
 	return backup.CompareArchives(older, newer, identities)
 }
 
-// ExtractArchive writes files of an archive to a new or empty directory, and returns their number. names are files or directories of
-// the archive; none means all. The files get their modes but not their owners, because a person copies them to their place later.
+// ExtractArchive writes files of an archive to a new or empty directory, and returns their number. names selects files or directories of
+// the archive; without names, all are written. The files get their modes but not their owners, because a person copies them to their place
+// later.
 func ExtractArchive(name, dir string, identities []age.Identity, names ...string) (n int, err error) {
 	return backup.ExtractArchive(name, dir, identities, names...)
 }

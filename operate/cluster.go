@@ -48,8 +48,8 @@ func (c *Cluster) core() *operation.Cluster {
 	return core
 }
 
-// Names of risks that the user can accept, so that they do not refuse an operation. Acceptable has more names, and the code of a Ceph
-// health check is also one.
+// Names of risks that the user can accept, so that an operation runs in spite of them. Acceptable returns more such names. The code of a
+// Ceph health check can be accepted too.
 const (
 	AcceptLocalDisks = operation.AcceptLocalDisks // disks are copied to another node while their guest runs
 	AcceptCPU        = operation.AcceptCPU        // a running VM gets another CPU

@@ -11,7 +11,8 @@ import (
 // A NodeDown is a drill that takes a node down.
 type NodeDown = drill.NodeDown
 
-// A DrillReport is the result of a drill. Its times count from the failure, except for the fields Made and Move.
+// A DrillReport is the result of a drill. Its times count from the moment of the failure. The exceptions are Made and Move, which describe
+// the creation and the migration of the test VM before the failure.
 type DrillReport = drill.DrillReport
 
 // A DrillRow is a line of a DrillReport.
@@ -38,10 +39,10 @@ type Latency = drill.Latency
 // A StorageDrill measures the latency of a storage at rest and under a limited load.
 type StorageDrill = drill.Storage
 
-// A DrillLoad is the load that a StorageDrill has really written.
+// A DrillLoad describes the load that a StorageDrill has actually written.
 type DrillLoad = drill.LoadResult
 
-// Ways to take a node down.
+// The values of NodeDown.Way, which says how the drill takes the node down.
 const (
 	WayHard     = drill.WayHard     // reset, as in a crash; the node boots again
 	WayPowerOff = drill.WayPowerOff // a person has to turn the node on again
@@ -99,7 +100,8 @@ func (c *Cluster) DrillStorage(ctx context.Context, s StorageDrill) (*DrillRepor
 	return drill.RunStorage(ctx, c.core(), s)
 }
 
-// FindPager returns the pager, that is Prometheus and Alertmanager, of a node other than except. It returns nil if there is none.
+// FindPager returns a pager (Prometheus and Alertmanager) that runs on a node of the cluster. It ignores the node named by except, and
+// returns nil if no other node has a pager.
 func (c *Cluster) FindPager(ctx context.Context, except string) *client.Pager {
 	return drill.PagerBeside(ctx, c.core(), except)
 }

@@ -21,8 +21,8 @@ func (c *Cluster) EnableMaintenance(ctx context.Context, m Maintenance) (*Mainte
 	return maintenance.Enable(ctx, c.core(), m)
 }
 
-// DisableMaintenance ends the maintenance mode of a node, and waits until the HA manager has moved its guests back. Guests
-// without HA do not move back. It starts the guests that stayed on the node and that its reboot has stopped.
+// DisableMaintenance ends the maintenance mode of a node, and waits until the HA manager has moved its guests back. Guests without HA do
+// not move back. If guests stayed on the node and a reboot has stopped them, it starts them again.
 func (c *Cluster) DisableMaintenance(ctx context.Context, m Maintenance) (*MaintenanceReport, error) {
 	return maintenance.Disable(ctx, c.core(), m)
 }

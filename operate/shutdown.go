@@ -19,8 +19,8 @@ type ShutdownGuest = shutdown.Guest
 // A StartReport is the result of UndoShutdown.
 type StartReport = shutdown.StartReport
 
-// ShutdownMetrics is the path of a file on each node that has the state of the last shutdown as Prometheus metrics. The service
-// quorate-relay exports them.
+// ShutdownMetrics is the path of a file on each node. The file has the state of the last shutdown as Prometheus metrics, which the service
+// quorate-relay exports.
 const ShutdownMetrics = shutdown.MetricsFile
 
 // Shutdown switches the cluster off. If d.Within is set, the shutdown continues after a step that fails or takes too long.
@@ -46,9 +46,9 @@ func (c *Cluster) StartAfterShutdown(ctx context.Context, o StartOptions) (*Star
 	return shutdown.Start(ctx, c.core(), o)
 }
 
-// ResumeShutdown continues a Shutdown or the start after it, whichever was requested last, unless another process is doing that. It is
-// meant to run on each node during a shutdown and after the next boot, so c.Here must be set. It returns when that node has nothing
-// left to do.
+// ResumeShutdown continues the last request: either a Shutdown, or the start of the cluster after it. It leaves the work to another process
+// if one is doing it already. It is meant to run on each node during a shutdown and after the next boot, so c.Here must be set. It returns
+// when that node has nothing left to do.
 func (c *Cluster) ResumeShutdown(ctx context.Context) (*StartReport, error) {
 	return shutdown.Resume(ctx, c.core(), c.Here)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// ReadNeeded asks Ceph whether placement groups would go offline if all OSDs of a node stopped. It stores the answer in ceph.Needed, or
-// in ceph.Unsure why Ceph does not know.
+// ReadNeeded asks Ceph whether placement groups would go offline if all OSDs of a node stopped. It stores the answer in ceph.Needed. If
+// Ceph does not know, it stores Ceph's reason in ceph.Unsure instead.
 func (c *Cluster) ReadNeeded(ctx context.Context, ceph *cluster.Ceph, node string) error {
 	ids := ceph.UpOSDs(node)
 	if len(ids) == 0 {
@@ -35,9 +35,10 @@ func (c *Cluster) ReadNeeded(ctx context.Context, ceph *cluster.Ceph, node strin
 // osdDownLimit is the time in which Ceph marks the OSDs of a dead node down.
 const osdDownLimit = time.Minute
 
-// WaitLostOSDs waits until Ceph has marked the OSDs of offline nodes down, and returns the newest state. It waits only if the user has
-// accepted offline nodes, because they refuse the operation otherwise. If the OSDs stay up, that is no error here: LossReasons reports
-// it.
+// WaitLostOSDs waits until Ceph has marked the OSDs of offline nodes down, and returns the newest state. It waits only if accept allows
+// offline nodes. Otherwise an offline node makes the operation refuse anyway.
+//
+// If the OSDs are still up after osdDownLimit, WaitLostOSDs returns no error, because LossReasons reports that.
 func (c *Cluster) WaitLostOSDs(ctx context.Context, s cluster.State, accept []string) (cluster.State, error) {
 	if !s.HasUnreachedOSD() || !slices.Contains(accept, cluster.AcceptNodes) {
 		return s, nil
@@ -59,8 +60,8 @@ const (
 	cephExitAgain = 11 // EAGAIN: the state of some placement groups is unknown
 )
 
-// OKToStop runs `ceph osd ok-to-stop` on a node. If the OSDs cannot stop together, needed has Ceph's reason. If Ceph does not know,
-// unsure has its reason. Both are "" if the OSDs can stop.
+// OKToStop runs `ceph osd ok-to-stop` on a node, to find out whether the OSDs in ids can stop at the same time. If they can, needed and
+// unsure are both "". If placement groups would go offline, needed has Ceph's message. If Ceph does not know, unsure has its message.
 func (c *Cluster) OKToStop(ctx context.Context, node string, ids []int) (needed, unsure string, err error) {
 	_, err = c.Nodes.Shell(node).Run(ctx, nodes.OKToStop(ids...))
 	var refused *nodes.CommandError
@@ -79,8 +80,9 @@ func (c *Cluster) OKToStop(ctx context.Context, node string, ids []int) (needed,
 	return "", "", err
 }
 
-// RBDStorage returns the first storage by name that holds VM images in the cluster's own Ceph. place is the prefix of its images in an
-// rbd command: POOL or POOL/NAMESPACE. reader is the node whose API is asked. id is "" if there is no such storage.
+// RBDStorage looks for a storage for VM images in the cluster's own Ceph, through the API of the node reader. If there are several, it
+// takes the first by name. id is the name of the storage, or "" if there is none. place is the prefix of its images in an rbd command: POOL
+// or POOL/NAMESPACE.
 func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, place string, err error) {
 	all, err := pve.Storages().List(ctx, c.Nodes.API(reader))
 	if err != nil {

@@ -32,10 +32,10 @@ type Cluster struct {
 
 	Prometheus string // URL of the user's Prometheus; if it is "", the status reads the alerts from the pagers
 
-	// While this run has the cluster lock, Nodes refuses changes once that lock is lost. Unguarded is the same set of nodes without
-	// that check. It is nil if this run does not have the lock.
+	// Unguarded reaches the same nodes as Nodes, but allows changes even after the cluster lock was lost. Lock sets it, and makes Nodes
+	// refuse such changes. So Unguarded is nil if this run has not taken the lock.
 	Unguarded nodes.Set
-	// LockOptional lets the operation continue with a warning if the lock cannot be taken because there is no SSH.
+	// LockOptional lets the operation continue without the cluster lock, with a warning, if SSH does not work. The lock needs SSH.
 	LockOptional bool
 
 	show func(line string) // reports the progress of a wait; ShownIn sets it
@@ -46,8 +46,8 @@ func NewCluster(name string, names []string, set nodes.Set, clock wait.Clock) *C
 	return &Cluster{Name: name, Names: names, Nodes: set, Clock: clock}
 }
 
-// Members returns the members that a node with quorum sees. It does not ask the nodes in except. The error wraps
-// nodes.ErrNoQuorum if nodes answer and none of them has quorum.
+// Members returns the member list of the cluster, as a node with quorum sees it. It does not ask the nodes in except. If nodes answer but
+// none of them has quorum, the error wraps nodes.ErrNoQuorum.
 func (c *Cluster) Members(ctx context.Context, except ...string) (pve.Members, error) {
 	asked := slices.DeleteFunc(slices.Clone(c.Names), func(node string) bool { return slices.Contains(except, node) })
 	found := cluster.Find(ctx, c.Name, asked, func(ctx context.Context, node string) (pve.Members, error) {
@@ -68,8 +68,8 @@ func (c *Cluster) Members(ctx context.Context, except ...string) (pve.Members, e
 	return pve.Members{}, c.NotFound(found)
 }
 
-// NotFound returns the error for a search in which no node of this cluster has answered. It names the nodes that belong to another
-// cluster, or else the error of each node.
+// NotFound returns the error for the case that cluster.Find has got no answer from a node of this cluster. If nodes of another cluster have
+// answered, the error names them. Otherwise it has the error of each node.
 func (c *Cluster) NotFound(f cluster.Found) error {
 	var others []string
 	for _, m := range f.Others {
@@ -86,7 +86,7 @@ func (c *Cluster) NotFound(f cluster.Found) error {
 	return fmt.Errorf("no node answers:\n%w", errors.Join(f.Failed...)) // each error names its node
 }
 
-// StateReader returns a reader for the state of the cluster, which uses the Proxmox VE API.
+// StateReader returns a nodes.StateReader for this cluster, with a time limit of one minute for each part of the state.
 func (c *Cluster) StateReader() nodes.StateReader {
 	return nodes.StateReader{Nodes: c.Nodes, Names: c.Names, Now: c.Clock.Now, Limit: time.Minute}
 }
@@ -143,11 +143,10 @@ func Within(ctx context.Context, limit time.Duration, do func(context.Context) e
 	return do(ctx)
 }
 
-// cleanupLimit is the time limit for what an operation does after its own context has ended: read the current state, and
-// undo a change.
+// cleanupLimit is the time that an operation gets after an interrupt or a timeout, to read the current state and to undo a change.
 const cleanupLimit = 30 * time.Second
 
-// AfterEnd returns a context for the cleanup after an interrupt or a timeout. It does not end with ctx, but after cleanupLimit.
+// AfterEnd returns a context for the cleanup after an interrupt or a timeout. It is valid for cleanupLimit, even if ctx has ended.
 func AfterEnd(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), cleanupLimit)
 }

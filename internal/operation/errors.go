@@ -44,7 +44,7 @@ func (e *TaskError) details() string {
 	return "; log: " + strings.Join(e.cause, " | ") + see
 }
 
-// An Advice is an error with a hint in Do on what the user should do next.
+// An Advice is an error together with the next step for the user, which is in the field Do.
 type Advice struct {
 	Node string
 	Err  error
@@ -84,15 +84,18 @@ type UnfinishedError struct {
 // RunAgain is the usual next step of an *UnfinishedError, if no special action is needed.
 const RunAgain = "correct the cause, then run this command again"
 
-// Unfinished returns an *UnfinishedError with the current state and the next step. If err is a *RefusedError of a later part of the
-// operation, only its reasons are kept, because its text "nothing was changed" would be false.
+// Unfinished returns an *UnfinishedError with the current state and the next step.
+//
+// err can be a *RefusedError, if a check has failed after the first change. Its text "nothing was changed" would be false then, so only its
+// reasons are kept.
 func Unfinished(err error, state, next string) error {
 	var refused *RefusedError
 	if errors.As(err, &refused) {
 		err = errors.New("cannot " + refused.What + ": " + strings.Join(refused.Reasons, "; "))
 	}
 
-	// If err is from an inner operation, such as a migration within a maintenance, its state and its next step come first.
+	// err can come from an inner operation, such as a migration within a maintenance. Put the state and the next step of that operation
+	// before our own.
 	var inner *UnfinishedError
 	if errors.As(err, &inner) {
 		state = inner.Left + "; " + state

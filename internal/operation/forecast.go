@@ -18,8 +18,8 @@ import (
 // forecastLimit is the time limit for each kind of data that is read for a forecast.
 const forecastLimit = 30 * time.Second
 
-// ReadFailover adds the data to s from which the forecast derives where HA guests can start. If the read fails, the error is stored in
-// s.Unread, and that forecast is unknown.
+// ReadFailover sets s.Failover, from which the forecast derives where HA guests can start. If the read fails, the error is stored in
+// s.Unread, and that part of the forecast is unknown.
 func (c *Cluster) ReadFailover(ctx context.Context, s *cluster.State) {
 	err := Within(ctx, forecastLimit, func(ctx context.Context) error { return c.StateReader().ReadFailover(ctx, s) })
 	if err != nil {
@@ -49,8 +49,8 @@ func (c *Cluster) ReadAllNeeded(ctx context.Context, s cluster.State) {
 	}
 }
 
-// AskCeph asks Ceph whether placement groups would go offline in a failure. It returns f with the answer in Needed, or with the reason
-// for a missing answer in Unsure.
+// AskCeph asks Ceph whether placement groups would go offline if the failure f happened. It returns a copy of f with the answer in Needed.
+// If there is no answer, Unsure says why.
 func (c *Cluster) AskCeph(ctx context.Context, state *cluster.Ceph, f cluster.Failure) cluster.Failure {
 	ids := state.LostOSDs(f)
 	if len(ids) == 0 {
@@ -105,8 +105,8 @@ func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 	return nil
 }
 
-// CrashReasons returns the reasons why a node must not fail now, with its guests still on it, and the forecast for that failure.
-// LossReasons is for a node whose guests are migrated first.
+// CrashReasons returns the reasons why a node must not crash now, while its guests still run on it. It also returns the forecast for that
+// crash. If the guests are migrated away first, use LossReasons instead.
 func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string, accept ...string) (Reasons, cluster.Loss, error) {
 	if reasons := OfflineReasons(s, node); reasons != nil {
 		return reasons, cluster.Loss{}, nil
@@ -118,8 +118,8 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	loss := s.Loss(node)
 	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))
 
-	// The forecast can be partly unknown. That needs no mention beside a reason of the forecast that refuses the operation anyway. But
-	// if the user has accepted all reasons, the unknown part must refuse the operation.
+	// If a part of the forecast is unknown, that is a further reason to refuse. It is left out if the forecast has found a problem and the
+	// operation is refused anyway. But if the user has accepted all problems, it must be added, or the operation would start.
 	hasNoRefusal := len(reasons) == 0
 	clusterUnknown := s.ClusterUnknown(node)
 	showsClusterUnknown := hasNoRefusal || len(loss.Reasons) == 0
@@ -161,8 +161,8 @@ func (c *Cluster) OSDLossReasons(ctx context.Context, s cluster.State, id int, a
 	return reasons, nil
 }
 
-// readLoss adds the data to s that the forecast for the loss of a node needs: Ceph's answer, the quorum device and, if the node has HA
-// guests, where these can start.
+// readLoss reads what the forecast needs for the loss of a node, and adds it to s: whether Ceph needs the OSDs of the node, where the
+// quorum device runs, and where the HA guests of the node can start.
 func (c *Cluster) readLoss(ctx context.Context, s *cluster.State, node string, accept []string) error {
 	if slices.Contains(accept, AcceptOfflineOSDs) {
 		s.TrustOfflineOSDs()

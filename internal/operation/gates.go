@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// Names of risks that the user can accept with --accept, beside those of internal/cluster and the codes of Ceph's health checks. A risk
-// can be accepted only if the cluster keeps its quorum and its data, and Proxmox VE allows the change.
+// Names of risks that the user can accept with --accept. internal/cluster has more such names, and the code of a Ceph health check is one
+// too. A risk has such a name only if the cluster keeps its quorum and its data in spite of it, and Proxmox VE allows the change.
 const (
 	AcceptLocalDisks = "local-disks" // disks are copied to another node while their guest runs
 	AcceptCPU        = "cpu"         // a running VM gets another CPU
@@ -36,8 +36,8 @@ func Acceptable() []string {
 	}
 }
 
-// LossReasons returns the reasons why a node must not go down, even after its guests were migrated. For example, no other node may be
-// offline, and Ceph must be healthy. The risks in accept are no reason.
+// LossReasons returns the reasons why a node must not go down, even after its guests were migrated. For example, another node is offline,
+// or Ceph is not healthy. Risks that are named in accept are left out.
 func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string, accept ...string) (Reasons, error) {
 	if reasons := OfflineReasons(s, node); reasons != nil {
 		return reasons, nil
@@ -48,8 +48,8 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.PlannedLoss(node)
 	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))
-	// A known problem in the forecast hides what is unknown, even if the user has accepted that problem. So ask again for the unknown
-	// part if nothing else refuses the operation.
+	// PlannedLoss leaves loss.Unknown empty if it has found a problem, even one that the user has accepted. So if no reason is left, check
+	// separately whether something is unknown.
 	if len(reasons) == 0 {
 		loss.Unknown = s.ClusterUnknown(node)
 	}
@@ -59,11 +59,11 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	return reasons, nil
 }
 
-// obstacleReasons returns the current problems of the cluster that forbid causing the failure f on purpose. concerns selects their
-// subjects.
+// obstacleReasons returns the current problems of the cluster that make it unsafe to cause the failure f. concerns selects the problems by
+// their subject.
 //
-// It also returns a copy of s for the forecast, in which Ceph's blocking health checks are muted. Each of these checks is either among
-// the returned reasons or accepted, so the forecast must not report it again.
+// It also returns a copy of s for the forecast. In that copy, the Ceph health checks that block operations are muted. Each of them is
+// either among the returned reasons or accepted by the user, so the forecast must not report it again.
 func obstacleReasons(s cluster.State, f cluster.Failure, accept []string, concerns func(subject string) bool) (Reasons, cluster.State) {
 	reasons := ProblemReasons(s, accept, concerns)
 	if !s.Ceph.Runs() {
@@ -98,8 +98,8 @@ func NoSuchNodeText(node string, all []string) string {
 	return fmt.Sprintf("the cluster has no node %s; its nodes are %s", node, strings.Join(all, ", "))
 }
 
-// ProblemReasons returns the problems that block operations and are not accepted. It considers only the subjects for which concerns is
-// true.
+// ProblemReasons returns a reason for each problem that blocks operations, unless accept names it. It ignores a problem if concerns returns
+// false for its subject.
 func ProblemReasons(s cluster.State, accept []string, concerns func(subject string) bool) Reasons {
 	var blocking []cluster.Problem
 	for _, p := range s.Accept(accept).Obstacles() {

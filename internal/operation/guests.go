@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// RunningOn returns the guests that run on a node, read through the API of reader. Unlike /cluster/resources, which is up to 10 s old,
-// this list is current.
+// RunningOn returns the guests that run on a node. The request goes to the API of the node named by reader. The list is current, unlike
+// /cluster/resources, which is up to 10 s old.
 func (c *Cluster) RunningOn(ctx context.Context, reader, node string) ([]pve.Guest, error) {
 	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(reader), node)
 	return slices.DeleteFunc(all, func(g pve.Guest) bool { return !g.IsOn() }), err
@@ -27,13 +27,13 @@ type GuestStatus struct {
 	QEMU pve.GuestStatus // the qmpstatus of a VM; "" for containers
 }
 
-// Paused reports whether a VM has a QEMU process that does not execute the guest now, for any reason.
+// Paused reports whether the QEMU process of a VM exists, but does not execute the guest at the moment, for whatever reason.
 func (g GuestStatus) Paused() bool {
 	return g.QEMU != "" && g.IsOn() && g.QEMU != pve.StatusRunning
 }
 
-// Exact returns the guest with QEMU's own status, such as "paused", in place of "running". /cluster/resources reports a VM in the same
-// way.
+// Exact returns the guest with the status that QEMU reports, such as "paused" instead of "running". That is also the status that
+// /cluster/resources shows for a VM.
 func (g GuestStatus) Exact() pve.Guest {
 	g.Status = cmp.Or(g.QEMU, g.Status)
 	return g.Guest

@@ -31,8 +31,8 @@ func RunningGuests(ctx context.Context, c *Cluster, s cluster.State) ([]pve.Gues
 	return slices.Concat(all...), err
 }
 
-// InUse returns the VMIDs of the guests in running, except VMs that only seem to run: to back up a VM that is off, Proxmox VE starts a
-// paused QEMU process.
+// InUse returns the VMIDs of the guests in running. It leaves out VMs that are off and being backed up. Those only seem to run, because
+// Proxmox VE starts a paused QEMU process for the backup.
 func InUse(ctx context.Context, c *Cluster, running []pve.Guest) ([]int, error) {
 	var ids []int
 	for _, g := range running {
@@ -50,7 +50,7 @@ func InUse(ctx context.Context, c *Cluster, running []pve.Guest) ([]int, error) 
 	return ids, nil
 }
 
-// InUseOf returns those of vmids that run now. A VM that is off and has a QEMU process only for its backup does not count.
+// InUseOf returns the VMIDs in vmids whose guests run now. A VM does not count if it is off and has a QEMU process only for its backup.
 func InUseOf(ctx context.Context, c *Cluster, s cluster.State, vmids []int) ([]int, error) {
 	running, err := RunningGuests(ctx, c, s)
 	if err != nil {
@@ -94,7 +94,7 @@ func NotRunning(ctx context.Context, c *Cluster, s cluster.State, vmids []int) (
 	return sentences, nil
 }
 
-// WaitRunning waits until these guests run, and returns a sentence for each that does not in time.
+// WaitRunning waits until these guests run, for guestRestartLimit at most. It returns a sentence for each guest that is still off then.
 func WaitRunning(ctx context.Context, c *Cluster, vmids []int) (sentences []string, err error) {
 	if len(vmids) == 0 {
 		return nil, nil

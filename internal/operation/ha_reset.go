@@ -23,11 +23,12 @@ func HAServiceOf(h *pve.HA, vmid int) pve.HAService {
 	return pve.HAService{}
 }
 
-// missesUntilRemoved is the number of replies in a row that must lack an HA resource before it counts as removed.
+// An HA resource counts as removed if it is missing in missesUntilRemoved replies in a row.
 const missesUntilRemoved = 3
 
-// An HAReset takes a guest out of the HA state "error", and lets HA start it. This needs two requests. In the state "error", Proxmox VE
-// accepts only "disabled". "started" can be requested after the HA manager has processed that request.
+// An HAReset takes a guest out of the HA state "error", and lets HA start it. This needs two requests, because Proxmox VE accepts only
+// "disabled" in the state "error". First BeginHAReset requests "disabled". When the HA manager has processed that, Finish requests
+// "started".
 type HAReset struct {
 	// misses counts the replies in a row that lacked the HA resource.
 	misses int
@@ -39,10 +40,10 @@ func BeginHAReset(ctx context.Context, api pve.API, sid string) error {
 	return RequestHAState(ctx, api, sid, pve.HARequestDisabled)
 }
 
-// Finish requests the state "started" as soon as the guest has left the state "error". Call it with each new reading of the service
-// until done is true. v is the zero value if the reply lacks the service.
+// Finish requests the state "started" as soon as the guest has left the state "error". The caller polls HA, and calls Finish with each new
+// value v until done is true. v is the zero value if HA does not list the guest.
 //
-// state describes what the reset still waits for, and names the guest with name.
+// state describes what the reset still waits for. name is the name of the guest in that text.
 func (r *HAReset) Finish(ctx context.Context, api pve.API, v pve.HAService, name string) (done bool, state string, err error) {
 	if v.Requested == "" {
 		r.misses++
@@ -50,6 +51,7 @@ func (r *HAReset) Finish(ctx context.Context, api pve.API, v pve.HAService, name
 	}
 	r.misses = 0
 	switch {
+	// Another state was requested meanwhile, by an earlier call or by a person, so there is nothing left to do.
 	case v.Requested != pve.HARequestDisabled:
 		return true, "", nil
 	case v.State == pve.HAServiceError:

@@ -13,7 +13,7 @@ import (
 )
 
 // Begin takes the cluster lock, and then reads the state. The lock keeps other runs of Quorate from changing what the operation has
-// checked. command is shown to these runs, and what names the operation in a refusal, such as "take pve2 down".
+// checked. Those runs show command as the holder of the lock. what names the operation in a refusal, such as "take pve2 down".
 //
 // The operation must use locked in place of c, and call unlock at its end.
 func (c *Cluster) Begin(ctx context.Context, command, what string) (locked *Cluster, s cluster.State, unlock func(), err error) {
@@ -58,6 +58,7 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 		return &guarded, unlock, nil
 	case errors.As(err, &held) || errors.Is(err, nodes.ErrNoQuorum):
 		return nil, nil, &RefusedError{What: what, Reasons: []string{err.Error()}}
+	// For any other error, the operation continues without the lock only if that is allowed and ctx has not ended.
 	case !c.LockOptional || ctx.Err() != nil:
 		return nil, nil, err
 	}

@@ -26,11 +26,11 @@ type MigrationReporter struct {
 	nodesRead time.Time
 }
 
-// MigrationReporter returns a reporter that sends to a log.
+// MigrationReporter returns a MigrationReporter that sends its events to log.
 func (c *Cluster) MigrationReporter(log *EventLog) *MigrationReporter {
 	return &MigrationReporter{
 		cluster:   c,
-		nodesRead: c.Clock.Now(), // no read is due yet: the checks before the migration have just seen its nodes online
+		nodesRead: c.Clock.Now(), // delay the first read: the checks before the migration have just seen its nodes online
 		report:    log.Reporter,
 		follower:  migration.Follower{API: c.Nodes.API, Now: c.Clock.Now, Sample: newMigrationSampler(c).sample},
 		ended:     map[string]bool{},

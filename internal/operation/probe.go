@@ -20,8 +20,8 @@ type Prober interface {
 
 const (
 	probeInterval = 100 * time.Millisecond
-	// probeLimit is the time limit of one probe. It is less than a second, because the kernel repeats an unanswered SYN after one
-	// second. The answer to that repeat would make a lost probe count as answered.
+	// probeLimit is the time limit of one probe. It must be less than a second: the kernel repeats an unanswered SYN after one second, and
+	// with a longer limit, an answer to the repeat would make a lost probe count as answered.
 	probeLimit = 900 * time.Millisecond
 )
 
@@ -101,7 +101,8 @@ type ProbeResult struct {
 	Answers int      `json:"probeAnswers,omitempty"`
 }
 
-// WatchProbe probes until stop is called, even if ctx ends before. stop writes the result to r. If p is nil, WatchProbe does nothing.
+// WatchProbe starts the probes of p, and returns a function stop that ends them and writes the result to r. The probes continue until then,
+// even if ctx ends. If p is nil, WatchProbe does nothing.
 func WatchProbe(ctx context.Context, p Prober, r *ProbeResult) (stop func()) {
 	if p == nil {
 		return func() {}

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// ReadSaved reads a JSON file in /etc/pve in which an operation has saved its state. If the file does not exist, the value is zero. A
-// file that lacks one of the JSON keys in keys is damaged, which is an error.
+// ReadSaved reads the state that an operation has saved in a JSON file in /etc/pve. If the file does not exist, the value is zero. keys are
+// JSON keys that the file must have; if one is missing, the file counts as damaged, which is an error.
 func ReadSaved[T any](ctx context.Context, c *Cluster, file string, keys ...string) (value T, err error) {
 	err = onNodeWithQuorum(ctx, c, "read "+file, func(ctx context.Context, node string) error {
 		text, err := nodes.Read(ctx, c.Nodes.Shell(node), file)

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// ReadStarts adds the data to s that StartOn needs for these guests and nodes. It overwrites the data that ReadFailover has added.
+// ReadStarts reads what StartOn needs to judge these guests on these nodes. It stores that in s.Failover, and so overwrites the result of
+// ReadFailover.
 func (c *Cluster) ReadStarts(ctx context.Context, s *cluster.State, guests []pve.Guest, nodes []string) error {
 	return c.StateReader().ReadStarts(ctx, s, guests, nodes, forecastLimit)
 }
@@ -21,8 +22,8 @@ func StartOn(s cluster.State, g pve.Guest, node string) (cluster.StartForecast, 
 	source := s.Failover.Nodes[g.Node]
 	target := s.Failover.Nodes[node]
 	unread := cmp.Or(target.Unread, source.Unread)
-	// If the CPU architecture of the source is missing, as for an offline node, it has to follow from other requests. So a failure of
-	// these can also be the cause.
+	// The CPU architecture of the source can be missing, for example because that node is offline. It is then taken from
+	// /cluster/resources, so a failure of that request can also be the cause. Its error is in s.Failover.Unread.
 	if source.CPU.Architecture == "" {
 		unread = cmp.Or(unread, s.Failover.Unread)
 	}

@@ -71,7 +71,7 @@ func taskName(upid string) string {
 	return "task " + pve.Task{Type: t.Type, ID: pve.Text(t.ID), Node: t.Node}.String()
 }
 
-// noAnswerLimit is how long the node of a task may not answer before the wait gives up. It is separate from Tasks.Limit, because the
+// noAnswerLimit is how long a wait for a task continues while the task's node does not answer. It is separate from Tasks.Limit, because the
 // task itself may take hours.
 const noAnswerLimit = 20 * time.Minute
 
@@ -93,8 +93,8 @@ func (t Tasks) Wait(ctx context.Context, upid string, report Reporter) error {
 	})
 }
 
-// WaitWith is like Wait, but describe returns the text of the progress line. It is called after each read of the status, also after a
-// read that has failed.
+// WaitWith is like Wait, but describe returns the text of the progress line. describe is called after each read of the status, even if that
+// read has failed.
 func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, describe func(context.Context, TaskStatus) string) error {
 	node := NodeOf(upid)
 	if node == "" {
@@ -162,9 +162,10 @@ func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
 	return e
 }
 
-// Resume waits for the running tasks of the given types on the nodes in names. An interrupted run can have left such tasks, and the
-// cluster does not show their result yet. A node that does not answer after several tries is skipped, because its API restarts while it
-// joins the cluster.
+// Resume waits for the running tasks of the given types on the nodes in names. Such tasks can be left from an interrupted run. Until they
+// have ended, the state of the cluster does not show their result.
+//
+// A node that does not answer after several tries is skipped. It may be joining the cluster, which restarts its API.
 func (t Tasks) Resume(ctx context.Context, names []string, report Reporter, types ...string) error {
 	for _, n := range names {
 		err := t.resumeOn(ctx, n, report, types)

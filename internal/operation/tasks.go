@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Tasks returns a Tasks with this time limit for each task. If limit is TaskLimit, a Cluster.Limit that is set replaces it.
+// Tasks returns a Tasks with this time limit for each task. If limit is the default TaskLimit and c.Limit is set, c.Limit is used instead.
 func (c *Cluster) Tasks(limit time.Duration) Tasks {
 	if limit == TaskLimit && c.Limit > 0 {
 		limit = c.Limit

@@ -45,6 +45,6 @@ func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 	return result
 }
 
-// ErrHangup is the cause of a context that has ended because the terminal was closed. Nobody has then read the result of the operation,
-// so `quorate status` shows it.
+// ErrHangup is the cause of a context that has ended because the terminal was closed. In that case nobody has seen the result of the
+// operation, so `quorate status` keeps showing it.
 var ErrHangup = fmt.Errorf("the terminal was closed: %w", context.Canceled)

@@ -29,8 +29,10 @@ type Client struct {
 	Interruptible context.Context // ends at the first signal or with the command
 }
 
-// ChooseHost selects the node that runs the operation as a systemd unit. If no node can, Node is empty in the result, and a warning
-// gives the reason. There is no warning after an interrupt or ErrNoNode, because the operation reports those itself.
+// ChooseHost selects the node that will run the operation as a systemd unit. It takes the node avoid only if no other node can.
+//
+// If no node can, Node is empty in the result, and a warning gives the reason. After an interrupt or ErrNoNode there is no warning, because
+// the operation reports those errors itself.
 func (c Client) ChooseHost(avoid string) Host {
 	host, err := ChooseHost(c.Interruptible, c.Cluster, avoid)
 	if err != nil && c.Interruptible.Err() == nil && !errors.Is(err, ErrNoNode) {
@@ -75,7 +77,8 @@ func (c Client) RunAttached(r Request, work Work) Result {
 	return attached.Run(UntilHangup(c.Interruptible), r, work)
 }
 
-// LastUnit returns the record that ChooseRecord selects. It is an error if there is none, or if that operation has no unit to follow.
+// LastUnit returns the record of the running or the latest operation (see Choose). It fails if there is no record. It also fails if the
+// operation ran in a terminal, because there is then no unit to follow.
 func (c Client) LastUnit() (progress.Record, error) {
 	r, _, found, err := ChooseRecord(c.Interruptible, c.Cluster)
 	switch {
@@ -90,7 +93,7 @@ func (c Client) LastUnit() (progress.Record, error) {
 	return r, nil
 }
 
-// Watch follows a unit that another command has started, and returns its result. No signal stops that operation.
+// Watch follows a unit that another command has started, and returns its result. A signal ends only this command, not the operation.
 func (c Client) Watch(ctx context.Context, r progress.Record) Result {
 	follower := Follower{ID: r.ID, Kind: r.Kind, AtBoot: !r.Ended, Node: r.Host, OnEvent: c.Cluster.OnEvent}
 	return c.follow(ctx, follower, asWatcher)
@@ -110,7 +113,8 @@ func (c Client) follow(ctx context.Context, f Follower, role followRole) Result 
 	following, leave := context.WithCancel(context.WithoutCancel(ctx))
 	defer leave()
 
-	// At --timeout, the starter keeps following: the unit has the same deadline, and its result says what is unfinished.
+	// ctx ends at the second signal or at --timeout. Stop following then, with one exception: the command that has started the unit
+	// continues after --timeout. The unit has the same deadline, and its result says what is unfinished.
 	onCommandEnd := func() {
 		isSecondSignal := errors.Is(ctx.Err(), context.Canceled)
 		if role == asWatcher || isSecondSignal {

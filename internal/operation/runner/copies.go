@@ -36,8 +36,8 @@ func (r *FileRecorder) Recorded() map[string][]byte {
 	return maps.Clone(r.copies.files)
 }
 
-// FileCopies are Files in memory. A unit uses them for a command on another machine, so that a path of that machine never reads or
-// changes a file of the node.
+// FileCopies are Files in memory. A unit uses them if the command was typed on another machine. The paths belong to that machine, so the
+// unit must not read or change the node's files with the same paths.
 type FileCopies struct {
 	mu    sync.Mutex
 	files map[string][]byte

@@ -49,7 +49,7 @@ func (d directory) path(name string) string { return path.Join(operationsDir, d.
 // unit returns the name of the systemd unit of the operation.
 func (d directory) unit() string { return "quorate-operation-" + d.id + ".service" }
 
-// has reports whether a file exists. With an error, false means that this is unknown.
+// has reports whether a file of the operation exists. If that cannot be read, it returns false and the error.
 func (d directory) has(ctx context.Context, name string) (bool, error) {
 	_, err := nodes.Read(ctx, nodes.WithTimeout(d.shell, commandLimit), d.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -64,7 +64,8 @@ func (d directory) create(ctx context.Context, name string) error {
 	return err
 }
 
-// readFile reads a JSON file of an operation. A file that lacks the JSON key named by key is damaged, which is an error.
+// readFile reads the JSON file name of an operation. key is a JSON key that the file must have; without it, the file counts as damaged,
+// which is an error. A file that does not exist is no error.
 func readFile[T any](ctx context.Context, d directory, name, key string, into *T) (found bool, err error) {
 	text, err := nodes.Read(ctx, nodes.WithTimeout(d.shell, commandLimit), d.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -92,8 +93,8 @@ func (d directory) write(ctx context.Context, name string, value any) error {
 // recordFile returns the path in /etc/pve of the record for a kind of operation.
 func recordFile(k progress.Kind) string { return path.Join(pve.DefaultFilesRoot, k.File()) }
 
-// stopRequestFile returns the path of the file with the ID of an operation that has to stop. The file is in /etc/pve, so it can also be
-// written while the node of that operation reboots.
+// stopRequestFile returns the path of the file that asks an operation to stop. The file contains the ID of that operation. It is in
+// /etc/pve, so it can be written through another node while the node of the operation reboots.
 func stopRequestFile(k progress.Kind) string {
 	return strings.TrimSuffix(recordFile(k), ".json") + ".stop"
 }

@@ -23,7 +23,8 @@ const (
 	unitCheckInterval = 5 * time.Second // between two checks whether the unit runs
 	// A unit counts as dead only after this many checks in a row, because systemd starts a unit some time after the request.
 	maxDeadChecks = 3
-	// noAnswerLimit is how long the node may be silent if its operation does not continue after a boot. Otherwise rebootLimit applies.
+	// noAnswerLimit is how long a Follower waits for a node that does not answer. For an operation that continues after a boot, the longer
+	// rebootLimit applies instead.
 	noAnswerLimit = 2 * time.Minute
 )
 
@@ -46,7 +47,7 @@ type followState struct {
 	offset     int       // bytes of the events file that were passed on
 	checked    time.Time // time of the last check whether the unit runs
 	deadChecks int       // checks in a row that have found the unit stopped
-	ifLost     string    // what to do if the node is lost, from the last event
+	ifLost     string    // the advice in the last event on what to do if the node is lost (ui.Event.IfLost)
 }
 
 // Follow passes on all events of the operation, and returns its result. If ctx ends, the operation continues.
@@ -74,12 +75,13 @@ func (f Follower) Follow(ctx context.Context) (Result, error) {
 			if err != nil {
 				v.retryLastEvents(ctx)
 			}
-			_ = v.dir.create(ctx, seenFile) // after an error, `quorate status` shows the result for a day
+			_ = v.dir.create(ctx, seenFile) // if this fails, `quorate status` only keeps showing the result for a day
 			return result, nil
 		case ctx.Err() != nil:
 			return Result{}, v.stillRunningError(ctx, askedToStop)
 		case err == nil && v.deadChecks >= maxDeadChecks:
-			// A unit that never started has left its input, which can have secrets. After an error, the next boot removes the file.
+			// The unit is dead. If it never started, its input file is still there and can have secrets, so remove it. If that fails, the
+			// file disappears at the next boot.
 			_, _ = run(ctx, f.Shell, nodes.RemoveFile(v.dir.inputFile()))
 			return Result{}, operation.Unfinished(fmt.Errorf("the operation on %s has ended without a result", f.Node),
 				fmt.Sprintf("`quorate status` shows what it has left, and `journalctl -u %s` on %s why it ended", v.dir.unit(), f.Node),
@@ -126,7 +128,7 @@ func (v *followState) nextStep(first string) string {
 	return first + "; " + v.ifLost
 }
 
-// askToStop creates the stop file on the node of the unit. If that fails, it writes the request to /etc/pve on another node.
+// askToStop creates the stop file on the node of the unit. If that fails, it writes the request to /etc/pve through any node instead.
 func (v *followState) askToStop(ctx context.Context) error {
 	if v.dir.create(ctx, stopFile) == nil {
 		return nil
@@ -134,8 +136,8 @@ func (v *followState) askToStop(ctx context.Context) error {
 	return askToStop(ctx, v.Cluster, v.Kind, v.ID)
 }
 
-// poll passes on the new events, and returns the result if there is one. It reads the result first, so that no event before the result
-// is missed.
+// poll passes on the new events, and returns the result if there is one. It reads the result before the events. In the other order, it
+// could miss the last events of a unit that ends between the two reads. If ended is true, err is only about the events.
 func (v *followState) poll(ctx context.Context) (result Result, ended bool, err error) {
 	if time.Since(v.checked) >= unitCheckInterval {
 		if err := v.checkUnit(ctx); err != nil {
@@ -171,7 +173,7 @@ func (v *followState) checkUnit(ctx context.Context) error {
 	return nil
 }
 
-// readState returns the state that a systemctl command prints. An exit code is no error, because systemctl fails for most states.
+// readState returns the state that a systemctl command prints. It ignores a non-zero exit code, because systemctl has one for most states.
 func (v *followState) readState(ctx context.Context, c nodes.Command) (string, error) {
 	state, err := run(ctx, v.Shell, c)
 	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
@@ -182,6 +184,7 @@ func (v *followState) readState(ctx context.Context, c nodes.Command) (string, e
 
 // readEvents passes on the events that the unit has added since the last call. It skips lines that are not valid JSON.
 func (v *followState) readEvents(ctx context.Context) error {
+	// `tail -c +N` starts at byte N, and counts from 1.
 	text, err := run(ctx, v.Shell, nodes.Query("tail", "-c", "+"+strconv.Itoa(v.offset+1), v.dir.path(eventsFile)))
 	if nodes.IsMissing(err, v.dir.path(eventsFile)) {
 		return nil

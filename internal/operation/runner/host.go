@@ -17,8 +17,10 @@ import (
 // ErrNoNode means that no node with quorum has answered. It has no details, because the operation then fails with its own error.
 var ErrNoNode = errors.New("no node answers")
 
-// ChooseHost returns the node that runs the unit. If the client runs on a node, only that node is tried. Otherwise the HA master is
-// preferred, because a rolling update updates that node last anyway, and the node avoid is tried last.
+// ChooseHost returns the node that will run the unit. If the client runs on a node, only that node is tried.
+//
+// Otherwise all online nodes are tried. The HA master comes first: a rolling update updates the node of its unit last, and the master
+// should be last anyway. The node named by avoid comes last.
 func ChooseHost(ctx context.Context, c *operation.Cluster, avoid string) (Host, error) {
 	if c.OwnNode != "" {
 		program, err := os.Executable()

@@ -60,7 +60,7 @@ func (l *Login) openCluster(ctx context.Context, transport string) (*operation.C
 	return c, nil
 }
 
-// Work returns the work of a unit: it logs in, and runs the one of operations that the request names.
+// Work returns the function that a unit runs for a request. That function logs in, looks up r.Name in operations, and runs that operation.
 func (l *Login) Work(r Request, operations []AnyOperation) Work {
 	return func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (Report, error) {
 		i := slices.IndexFunc(operations, func(o AnyOperation) bool { return o.hasName(r.Name) })
@@ -86,8 +86,8 @@ func (l *Login) Work(r Request, operations []AnyOperation) Work {
 	}
 }
 
-// checkQuorum returns an error if this node has no quorum. After a boot, a unit must not connect before that, because the list of
-// members has the addresses of all nodes only with quorum.
+// checkQuorum returns an error if this node has no quorum. After a boot, a unit must wait for quorum before it connects, because the list
+// of members lacks the addresses of some nodes until then.
 func (l *Login) checkQuorum(ctx context.Context) error {
 	m, err := l.localMembers(ctx, 30*time.Second)
 	if err != nil {
@@ -99,7 +99,8 @@ func (l *Login) checkQuorum(ctx context.Context) error {
 	return nil
 }
 
-// checkLimit is the time limit of Login.Check. It is below commandLimit, for which the client waits for `quorate operation check`.
+// checkLimit is the time limit of Login.Check. It must be below commandLimit, because the client waits only that long for
+// `quorate operation check`.
 const checkLimit = 12 * time.Second
 
 // Check logs in to all nodes that are online, to find out whether a unit on this node could do its work.

@@ -38,8 +38,8 @@ func (o Operation[O]) doJSON(ctx context.Context, c *operation.Cluster, text jso
 	return o.Do(ctx, c, options)
 }
 
-// ReportOf converts the results of a function that returns a pointer to its own type of report. A nil pointer becomes a nil Report,
-// not an interface that holds a nil pointer.
+// ReportOf converts the results of a function such as rolling.Run, which returns a pointer to its own type of report. It turns a nil
+// pointer into a nil Report. A plain conversion would give an interface that holds a nil pointer, and so is not nil.
 func ReportOf[R interface {
 	comparable
 	Report
@@ -55,7 +55,8 @@ func ReportOf[R interface {
 type Call[O any] struct {
 	Command string // the command line that messages show, without "quorate"
 	Options O
-	// Prepare replaces Command and Options if they depend on the cluster, such as the VMIDs of guest names. It may be nil.
+	// Prepare returns the values to use instead of Command and Options. It is for values that depend on the cluster, such as the VMIDs for
+	// the names of guests. It may be nil.
 	Prepare func(context.Context, *operation.Cluster) (command string, options O, err error)
 	// Confirm shows the plan and asks the user. It can restrict the options to that plan. It may be nil.
 	Confirm  func(context.Context, *operation.Cluster, *O) error
@@ -91,7 +92,7 @@ func (o Operation[O]) Run(ctx context.Context, c Client, call Call[O]) (Result, 
 	}
 
 	if call.Confirm != nil {
-		// The plan depends on the node that runs the operation, so it is made as that node would make it.
+		// The plan depends on which node runs the operation. So make it as if this process ran on the chosen host.
 		planned := *c.Cluster
 		planned.OwnNode = cmp.Or(host.Node, planned.OwnNode)
 		planned.Job.AtBoot = o.AtBoot && host.Node != ""

@@ -15,8 +15,8 @@ import (
 // A MembersReader reads the members of the cluster as this node sees them, within a time limit.
 type MembersReader func(ctx context.Context, limit time.Duration) (pve.Members, error)
 
-// OwnNode returns the node on which this program runs, if that is one of the nodes in names and belongs to the cluster clusterName.
-// Otherwise it returns "". The host name alone is not enough: a node of another cluster can have the same name.
+// OwnNode returns the name of the node on which this program runs. It returns "" on another machine, and on a node that is not in names or
+// not in the cluster clusterName. The cluster is checked because a node of another cluster can have the same name.
 func OwnNode(ctx context.Context, localMembers MembersReader, clusterName string, names []string) string {
 	m, isNode := ThisNode(ctx, localMembers)
 	isOtherCluster := m.Name != clusterName && !m.NameOnly
@@ -38,6 +38,7 @@ func ThisNode(ctx context.Context, localMembers MembersReader) (m LocalMembers, 
 	if err == nil {
 		return LocalMembers{Members: members}, true
 	}
+	// The members cannot be read. If the data directory of pmxcfs exists, this is still a node, whose pmxcfs is stopped or hangs.
 	if _, err := os.Stat("/var/lib/pve-cluster"); errors.Is(err, fs.ErrNotExist) {
 		return m, false
 	}

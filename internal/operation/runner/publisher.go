@@ -34,7 +34,8 @@ type publisher struct {
 	mu     sync.Mutex // guards the fields below
 	record progress.Record
 	waits  []*progress.Wait
-	// announced is true once the operation may publish its record: it has the cluster lock, or it resumes its own record.
+	// announced is true once the operation may publish its record. That is the case when it has the cluster lock, or when it was resumed
+	// and has found its own record in /etc/pve.
 	announced bool
 	hasSerial bool             // the record has its serial number
 	previous  *progress.Record // the record of the previous operation, which this one has replaced
@@ -56,8 +57,7 @@ func (p *publisher) update(change func()) {
 	p.changed = true
 }
 
-// state returns the record as it is to be written now, with its times by the clock of the nodes, and whether the operation was
-// announced.
+// state returns a copy of the record for writing it now, and p.announced. The times in the copy are by the clock of the nodes.
 func (p *publisher) state() (r progress.Record, announced bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -79,7 +79,7 @@ func (p *publisher) observe(e ui.Event) {
 		return
 	}
 
-	// The step begins with the node of the event, but only once, and only if the event has a node.
+	// Make the step "NODE: TEXT". Do not repeat the node if the text begins with it already, and omit ": " if the event has no node.
 	prefix := e.Node + ": "
 	step := prefix + strings.TrimPrefix(e.Text, prefix)
 	step = strings.TrimPrefix(step, ": ")
@@ -111,8 +111,8 @@ func (p *publisher) readCurrent(ctx context.Context) (*progress.Record, error) {
 	return &records[0], nil
 }
 
-// announce begins to publish the record. again is true if the operation has published before. announce then fails if a newer operation
-// has replaced this one, or if this one has ended or was asked to stop.
+// announce begins to publish the record. again is true if this operation has published a record before. In that case announce fails if a
+// newer operation has replaced the record, or if this operation has ended or was asked to stop.
 func (p *publisher) announce(ctx context.Context, again bool) error {
 	if again {
 		current, err := p.readCurrent(ctx)
@@ -132,8 +132,8 @@ func (p *publisher) announce(ctx context.Context, again bool) error {
 	return nil
 }
 
-// resume lets a resumed operation publish before it has the cluster lock again, if the record in /etc/pve is still its own. So the
-// operation shows what it waits for, and can be stopped during that wait.
+// resume allows a resumed operation to publish its record before it has the cluster lock again. The operation can then show that it waits,
+// and can be stopped during that wait. resume does nothing unless the record in /etc/pve belongs to this operation and has not ended.
 func (p *publisher) resume(ctx context.Context) {
 	if _, announced := p.state(); announced || !p.resumes {
 		return
@@ -146,7 +146,7 @@ func (p *publisher) resume(ctx context.Context) {
 // isOwn reports whether a record belongs to the operation of this publisher. r may be nil.
 func (p *publisher) isOwn(r *progress.Record) bool { return r != nil && r.ID == p.record.ID }
 
-// hasSerialNumber reports whether the record has got its serial number, which orders it after the record of the previous operation.
+// hasSerialNumber reports whether assignSerial has run. The serial number shows which of two records of one kind is newer.
 func (p *publisher) hasSerialNumber() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -198,7 +198,8 @@ func (p *publisher) assignSerial(ctx context.Context, current *progress.Record) 
 		case current.ID == p.record.ID:
 			p.record.Serial = current.Serial
 			p.record.Began = current.Began
-		case p.resumes: // a newer operation has just replaced this one, so its record must keep a lower serial number
+		// A newer operation has just replaced this resumed one. Leave our serial number at 0, so that publish keeps the newer record.
+		case p.resumes:
 		default:
 			p.record.Serial = current.Serial + 1
 			p.previous = current
@@ -221,6 +222,7 @@ func (p *publisher) start(ctx context.Context) (end func()) {
 
 		p.mu.Lock()
 		announced := p.announced
+		// Write one interval before the heartbeat is due, because the next round could be too late for it.
 		due := p.changed || time.Since(p.written) >= progress.Heartbeat-publishInterval
 		p.mu.Unlock()
 
@@ -233,8 +235,8 @@ func (p *publisher) start(ctx context.Context) (end func()) {
 	})
 }
 
-// finish publishes the result. seen is true if a person has read it. An operation that was refused has changed nothing, so it restores
-// the record of the previous operation instead.
+// finish publishes the result. seen is true if a person has read it. If the operation was refused, it has changed nothing, so finish
+// restores the record of the previous operation instead, if there was one.
 func (p *publisher) finish(ctx context.Context, result Result, seen bool) {
 	p.resume(ctx)
 	p.update(func() {

@@ -62,7 +62,7 @@ type Result struct {
 	Declined bool   `json:"declined,omitempty"` // the unit has changed nothing, and the command can do the work itself
 }
 
-// A Rendered is a Report that already contains its finished Result, for an operation with its own output formats and exit codes. The
+// A Rendered is a Report that already contains its finished Result. It is for an operation with its own output formats and exit codes. The
 // Result is passed on unchanged, so it must contain no secrets.
 type Rendered struct{ Result Result }
 

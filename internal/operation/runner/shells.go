@@ -39,8 +39,8 @@ func (s LocalShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, err
 	}
 }
 
-// AnyNode returns a shell for the files in /etc/pve, which are the same on all nodes. It tries the nodes in turn, and begins the next
-// command with the node that has worked.
+// AnyNode returns a shell for commands on the files in /etc/pve, which are the same on all nodes. It tries the nodes in turn until a
+// command succeeds. The next command starts with the node on which the last one succeeded.
 func AnyNode(set nodes.Set, names []string) nodes.Shell { return &anyNode{set: set, names: names} }
 
 type anyNode struct {

@@ -11,8 +11,8 @@ import (
 // errCtrlC is the cause with which SIGINT ends the context that WatchInterrupts returns.
 var errCtrlC = errors.New("SIGINT")
 
-// WatchInterrupts returns a context that ends at the first SIGINT or SIGTERM. At the second signal, it calls cancel. It watches
-// the signals until ctx ends; the end of ctx does not end the returned context.
+// WatchInterrupts returns a context that ends at the first SIGINT or SIGTERM. At the second signal, it calls cancel. When ctx ends, it
+// stops watching the signals, and leaves the returned context as it is.
 func WatchInterrupts(ctx context.Context, cancel context.CancelFunc) context.Context {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -25,7 +25,7 @@ func WatchInterrupts(ctx context.Context, cancel context.CancelFunc) context.Con
 			if s == os.Interrupt {
 				stop(errCtrlC)
 			}
-			stop(nil) // only the first cause counts
+			stop(nil) // for SIGTERM; after stop(errCtrlC), this second call has no effect
 		case <-ctx.Done():
 			return
 		}
@@ -40,8 +40,9 @@ func WatchInterrupts(ctx context.Context, cancel context.CancelFunc) context.Con
 	return first
 }
 
-// UntilHangup returns a context that ends with parent, or with the cause ErrHangup when the terminal is closed. SIGHUP then does
-// not kill the process, so the operation can clean up. If SIGHUP is ignored, as with nohup(1), UntilHangup returns parent.
+// UntilHangup returns a context that ends when parent ends, or when the terminal is closed. In the second case its cause is ErrHangup.
+// SIGHUP is caught, so the process is not killed and the operation can clean up. If SIGHUP is ignored, as with nohup(1), UntilHangup
+// returns parent.
 func UntilHangup(parent context.Context) context.Context {
 	if signal.Ignored(syscall.SIGHUP) {
 		return parent
@@ -56,7 +57,8 @@ func UntilHangup(parent context.Context) context.Context {
 			cancel(ErrHangup)
 		case <-ctx.Done():
 		}
-		<-parent.Done() // the shell sends a second SIGHUP, which must not kill the process during its cleanup
+		// Keep catching SIGHUP until parent ends. The shell sends a second one, which must not kill the process during its cleanup.
+		<-parent.Done()
 		signal.Stop(hangup)
 	}()
 	return ctx

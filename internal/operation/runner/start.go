@@ -40,8 +40,8 @@ func FindHost(ctx context.Context, set nodes.Set, names, programs []string, vers
 	return Host{}, firstErr
 }
 
-// findProgram returns the first of programs that exists on the node, if `quorate operation check` of that program succeeds and prints
-// this version.
+// findProgram returns the first path in programs that exists on the node. It runs `quorate operation check` with that program, and returns
+// an error if the check fails or prints another version.
 func (h Host) findProgram(ctx context.Context, programs []string, version string) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, commandLimit)
 	defer cancel()
@@ -110,15 +110,15 @@ func (d directory) unitFile(r Request) string {
 	return runtimeUnitDir + "/" + d.unit()
 }
 
-// Start starts the unit of a request. After an error, the operation does not run.
+// Start starts the unit of a request. If it returns an error, it is certain that the operation does not run.
 func Start(ctx context.Context, h Host, r Request) error {
 	d := directory{h.Shell, r.ID}
 	r.HasInput = len(r.Input) > 0
 
 	err := d.install(ctx, h.Program, r)
 	if err == nil {
-		// If only the reply to this command is lost, the unit can be running. So only a refusal by systemctl is an error here, and
-		// Follow finds out whether the unit runs.
+		// If the connection fails, systemctl may still have started the unit. So only a failure of systemctl itself is an error here. In
+		// all other cases, Follow finds out whether the unit runs.
 		_, err = run(ctx, h.Shell, nodes.Change("systemctl", "start", "--no-block", d.unit()))
 		if _, refused := errors.AsType[*nodes.CommandError](err); !refused {
 			return nil
@@ -153,7 +153,8 @@ func (d directory) install(ctx context.Context, program string, r Request) (err 
 func (d directory) installCommands(program string, r Request) []nodes.Command {
 	var commands []nodes.Command
 	written := []string{d.unitFile(r)}
-	if !slices.Contains(nodes.ProgramPaths(), program) { // copy a program that is not installed: one in /tmp is gone after a boot
+	// A program outside the installed paths, for example in /tmp, can be gone after a boot. So the unit runs a copy of it.
+	if !slices.Contains(nodes.ProgramPaths(), program) {
 		commands = append(commands, nodes.Change("cp", "--preserve", program, d.path(programFile)))
 		program = d.path(programFile)
 		written = append(written, program)

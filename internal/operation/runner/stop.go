@@ -11,13 +11,14 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// askToStop writes the ID of an operation to the file in /etc/pve that its publisher watches.
+// askToStop asks an operation to stop, by writing its ID to stopRequestFile. The publisher of the operation watches that file.
 func askToStop(ctx context.Context, cluster nodes.Shell, k progress.Kind, id string) error {
 	_, err := run(ctx, cluster, nodes.ReplaceClusterFile(stopRequestFile(k), []byte(id+"\n"))...)
 	return err
 }
 
-// Choose returns the record that a person most likely means: a running operation, or else one that has not ended, or else the newest.
+// Choose returns the record that a person most likely means. It prefers a running operation, then one whose node reboots, then one that has
+// stopped reporting. If all have ended, it returns the newest.
 func Choose(records []progress.Record, now time.Time) (_ progress.Record, found bool) {
 	for _, state := range []progress.State{progress.Running, progress.Rebooting, progress.Silent} {
 		if i := slices.IndexFunc(records, func(r progress.Record) bool { return r.State(now) == state }); i >= 0 {

@@ -14,8 +14,8 @@ func explainTimeout(ctx context.Context, err error) error {
 	return timeoutError{err}
 }
 
-// A timeoutError is an error after --timeout has passed. Its text avoids "context deadline exceeded", which the program would show as
-// "no answer in time", as if a node had failed.
+// A timeoutError is the error of an operation that has reached its --timeout. Its text avoids the words "context deadline exceeded",
+// because ui.PlainError turns them into "no answer in time", which suggests that a node has failed.
 type timeoutError struct{ err error }
 
 func (e timeoutError) Error() string {

@@ -68,8 +68,8 @@ type unitRun struct {
 	publisher *publisher
 	paused    atomic.Bool // the node shuts down, so no more events are sent
 
-	// ifLost is the operation's last advice on what to do if this node is lost. send adds it to each later event in the events file,
-	// because the client keeps only the advice of the last event. It is not saved, so it ends with this process.
+	// ifLost is the operation's latest advice on what to do if this node is lost. The client keeps only the advice of the last event, so
+	// send repeats it in each later event. It is not saved, so a new start of the unit begins without it.
 	ifLost atomic.Pointer[string]
 }
 
@@ -106,8 +106,8 @@ func (u Unit) Serve(ctx context.Context) error {
 	case <-terminated:
 	case result := <-results:
 		endPublishing()
-		// When the node shuts down, other services can stop before this unit. An error that results from that is not the result of the
-		// operation.
+		// When the node shuts down, other services can stop before this unit, and make the operation fail. Do not report that as its
+		// result: the operation continues after the boot.
 		if result.Error != "" && v.continuesAtBoot(ctx) {
 			v.pause(ctx)
 			return nil
@@ -126,7 +126,8 @@ func (u Unit) Serve(ctx context.Context) error {
 		return nil
 	}
 
-	// If systemd kills this process before it has a result, the stop file keeps the next boot from continuing the operation.
+	// The operation has to stop for good. Create the stop file first: if systemd kills this process before there is a result, the file
+	// keeps the next boot from continuing the operation.
 	_ = v.dir.create(ctx, stopFile)
 	cancel()
 	result := <-results
@@ -134,8 +135,8 @@ func (u Unit) Serve(ctx context.Context) error {
 	return v.finish(ctx, result)
 }
 
-// load reads the request, and counts this start. If there is no request, or there is already a result, it removes the unit and ended is
-// true.
+// load reads the request, and counts this start of the unit. If there is no request, or if there is a result already, nothing is left to
+// do. load then removes the unit, and ended is true.
 func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 	found, err := readFile(ctx, v.dir, requestFile, "id", &v.request)
 	if err != nil {
@@ -146,7 +147,8 @@ func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 		return false, err
 	}
 	if !found || hasResult {
-		// Without a request, it is unknown whether the unit file is in /etc or in /run. Only one in /etc would outlast the next boot.
+		// Without a request, it is unknown whether the unit file is in /etc or in /run. Assume /etc, because a file in /run disappears at
+		// the next boot anyway.
 		atBoot := v.request.AtBoot || !found
 		return true, v.dir.removeUnit(ctx, Request{AtBoot: atBoot})
 	}
@@ -195,9 +197,9 @@ func (v *unitRun) send(e ui.Event) {
 	}
 }
 
-// runAttempts calls the operation until it has a result. It calls the operation again in two cases:
-//   - The operation continues after boots, and has lost the cluster lock. `quorate shutdown` takes that lock over.
-//   - The operation is resumed, and has failed before it got the lock, for example without quorum. This is repeated for resumeLimit.
+// runAttempts calls the operation until it has a result. It calls the operation again after an error in two cases:
+//   - The operation has lost the cluster lock, for example to `quorate shutdown`, and Request.AtBoot is set.
+//   - A resumed operation has failed before it got the lock, for example without quorum. It is tried for resumeLimit at most.
 func (v *unitRun) runAttempts(ctx context.Context) (Report, error) {
 	resumed := v.starts.Count > 1
 	if err := v.checkStart(resumed); err != nil {
@@ -220,6 +222,7 @@ func (v *unitRun) runAttempts(ctx context.Context) (Report, error) {
 			return report, explainTimeout(ctx, v.unfinishedIfResumed(resumed, err))
 		case v.request.AtBoot && errors.Is(err, nodes.ErrLockLost):
 			limit = time.Now().Add(resumeLimit)
+		// Give up, unless this is a resumed operation that has not got the lock yet and still has time.
 		case !resumed || locked || time.Now().After(limit):
 			return report, v.unfinishedIfResumed(resumed, err)
 		}
@@ -270,7 +273,7 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 		locked = true
 		v.starts.Announced = true
 		v.starts.Published = v.starts.Published || v.publisher.hasSerialNumber()
-		_ = v.dir.write(ctx, startsFile, v.starts) // after an error, a resumed operation does not check whether it was replaced
+		_ = v.dir.write(ctx, startsFile, v.starts) // if this fails, a later start does not check whether it was replaced
 		return nil
 	}
 
@@ -283,7 +286,8 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 	return report, locked, err
 }
 
-// unfinishedIfResumed applies unfinished to the error of a resumed operation, unless the error already has a state and a next step.
+// unfinishedIfResumed returns v.unfinished(err) if the operation is resumed. It returns err unchanged if the operation is not resumed, or
+// if err is an *operation.UnfinishedError already.
 func (v *unitRun) unfinishedIfResumed(resumed bool, err error) error {
 	if _, has := errors.AsType[*operation.UnfinishedError](err); has || !resumed {
 		return err
@@ -291,7 +295,7 @@ func (v *unitRun) unfinishedIfResumed(resumed bool, err error) error {
 	return v.unfinished(err)
 }
 
-// unfinished adds to an error that the operation is not finished, if any start of the unit has had the cluster lock. That start may
+// unfinished wraps err in an *operation.UnfinishedError if this or an earlier start of the unit has had the cluster lock. That start may
 // have changed the cluster, even if err says that nothing was changed.
 func (v *unitRun) unfinished(err error) error {
 	if !v.starts.Announced {
@@ -313,8 +317,8 @@ func (v *unitRun) finish(ctx context.Context, result Result) error {
 	}
 	publish(false)
 
-	// Errors are only warnings from here on: after an error, systemd would start the unit again, and without a result file that
-	// start would repeat the operation.
+	// From here on, errors are only warnings. If this function returned an error, systemd would start the unit again. If the result file is
+	// missing too, that start would repeat the operation.
 	writeErr := v.dir.write(ctx, resultFile, result)
 	removeErr := v.dir.removeUnit(ctx, v.request)
 	if v.waitSeen(ctx) {
