@@ -26,6 +26,7 @@ func newBundleCommand(app *kingpin.Application) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
+		// For a new bundle, the first merge into a prometheus.yml may choose the job names and the metric prefix.
 		settings.ChooseNames = settings.ChooseNames || bundle.IsNew(*dir)
 		if settings, err = flags.apply(settings); err != nil {
 			return exitSyntax, err

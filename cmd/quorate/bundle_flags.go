@@ -82,6 +82,7 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	}
 	f.mountedAt.update(&s.MountedAt)
 	f.metricPrefix.update(&s.MetricPrefix)
+	// If the user gives a prefix, a later merge into prometheus.yml must not choose the names itself.
 	s.ChooseNames = s.ChooseNames && !f.metricPrefix.given
 	if f.jobs.given {
 		s.JobLabels = splitList(f.jobs.value)

@@ -23,8 +23,10 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// mergePrometheus adds the bundle in dir to the user's prometheus.yml. With write, it replaces the file; otherwise it prints the
-// result. The merge can choose other job and metric names, which the rules of the bundle then have to use too.
+// mergePrometheus adds the bundle in dir to the user's prometheus.yml. With write, it replaces the file; otherwise it prints the result.
+//
+// To avoid conflicts with the user's jobs, the merge can choose other job and metric names. The rules of the bundle then have to be
+// generated again with these names.
 func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (err error) {
 	var f bundle.PrometheusFile
 	if f.Text, err = yamledit.ReadFile(file, stdout); err != nil {
@@ -62,7 +64,8 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 
 	switch {
 	case merged.Settings.NameFlags() == settings.NameFlags(): // the rules of the bundle fit the printed jobs
-	case settings.ChooseNames: // a new bundle is updated even without --write, or its rules would not read the printed jobs
+	// The bundle is new. Update it even without --write, because otherwise its rules would not read the printed jobs.
+	case settings.ChooseNames:
 		if err := updateBundleNames(stderr, f.BundleDir, settings, merged.Settings); err != nil {
 			return err
 		}
@@ -75,8 +78,8 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 	return err
 }
 
-// updateBundleNames stores the job names and the metric prefix that a merge has chosen. If they differ from those before, it also
-// generates the rules and dashboards again.
+// updateBundleNames stores the job names and the metric prefix that a merge has chosen. before and after are the settings before and after
+// that merge. If the names have changed, it also generates the rules and dashboards again.
 func updateBundleNames(stdout io.Writer, dir string, before, after bundle.Settings) error {
 	if after.NameFlags() == before.NameFlags() {
 		if after.ChooseNames == before.ChooseNames {

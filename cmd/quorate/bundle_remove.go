@@ -30,8 +30,8 @@ type restoredConfig struct {
 	text    []byte
 }
 
-// removeBundle removes the bundle from configuration files, or prints the result without write. It processes all files before it writes
-// the first, so that an error in one leaves all of them unchanged.
+// removeBundle removes the bundle from configuration files. If write is false, it only prints the result. It processes all files before it
+// writes the first, so that an error in one leaves all of them unchanged.
 func removeBundle(stdout io.Writer, files []string, write bool) error {
 	var all []restoredConfig
 	for _, file := range files {
@@ -59,8 +59,8 @@ func removeBundle(stdout io.Writer, files []string, write bool) error {
 	return nil
 }
 
-// restoreConfig removes the bundle from the text of a prometheus.yml or an alertmanager.yml, which it recognizes by the key "route".
-// original is the backup from before the bundle was added, or nil.
+// restoreConfig removes the bundle from the text of a prometheus.yml or an alertmanager.yml. A text with the key "route" counts as an
+// alertmanager.yml. original is the backup from before the bundle was added, or nil.
 func restoreConfig(text, original []byte) (restoredConfig, error) {
 	root, err := yamledit.Theirs(text)
 	if err != nil {

@@ -87,7 +87,8 @@ func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pag
 	return f.writeChecks(stdout, r.Text(), r)
 }
 
-// writeChecks writes the reports as JSON, or text in the text format. The exit code is exitVerify if a report has a problem.
+// writeChecks writes the reports as JSON if --output asks for that. Otherwise it writes text, which is the same reports for people. The
+// exit code is exitVerify if a report has a problem.
 func (f *connectionFlags) writeChecks(w io.Writer, text string, all ...check.Report) (code int, _ error) {
 	var verdicts []ui.Highlight
 	for _, r := range all {

@@ -88,7 +88,7 @@ type connection struct {
 	options   provision.Connection
 }
 
-// clusterFlags returns the flags with which another command finds this cluster, or "" if it needs none.
+// clusterFlags returns the flags to add to a suggested command, so that it finds the same cluster: " --host NODE", " -f FILE" or "".
 func (f *connectionFlags) clusterFlags() string {
 	if f.host != nil && *f.host != "" {
 		return " --host " + *f.host
@@ -134,7 +134,8 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	}
 
 	fleet, err := provision.Connect(ctx, c, terminal, redact, how)
-	// If a secret of ./cluster.yaml is missing, a command that needs no cluster file can log in as root of this node instead.
+	// ./cluster.yaml names a secret that is not set. If this command also works without a cluster file (it has --host), try the login of
+	// root on this node instead.
 	if errors.Is(err, spec.ErrNotSet) && f.host != nil && c.File() == defaultFile {
 		if err = useLoginOfNode(ctx, c, provision.OnThisNode(), dir, err); err == nil {
 			how.Tickets = true
@@ -149,9 +150,11 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	return do(ctx, connection{spec: c, fleet: fleet, terminal: terminal, redact: redact, stateDir: dir, interrupt: stop, options: how})
 }
 
-// cluster returns the description of the cluster, from the first of these: the node of --host, the cluster file, or the node on which
-// the command runs. Without a file, it sets how.Tickets, so that root logs in to the API over SSH. The exit code applies only if there
-// is an error.
+// cluster returns the description of the cluster. It reads it from the node of --host if that is given, else from the cluster file, and
+// else from the node on which the command runs.
+//
+// Without a cluster file there is no password, so it sets how.Tickets: root then logs in to the API over SSH. The returned exit code
+// applies only if there is an error.
 func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Terminal, redact *engine.Redactor, how *provision.Connection) (*spec.Cluster, int, error) {
 	if f.host != nil && *f.host != "" {
 		how.Tickets = true

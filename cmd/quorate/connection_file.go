@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// describesCluster returns false if the file does not exist, is empty, or is the unchanged template of `provision init`. An empty file
-// must not count, because the shell creates one before it runs `quorate provision import > cluster.yaml`.
+// describesCluster reports whether a file counts as a cluster file. It does not count if it is missing, is empty, or is the unchanged
+// template of `provision init`. An empty file occurs with `quorate provision import > cluster.yaml`, because the shell creates the file
+// before it runs the command.
 func describesCluster(name string) bool {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -30,8 +31,8 @@ func describesCluster(name string) bool {
 // useLoginOfNode replaces the logins in a cluster file with the login of root on this node. noSecret is the error that says why the
 // logins of the file cannot be used.
 //
-// If this machine is not a node of the cluster in the file, it returns noSecret with a hint, because the command must not act on
-// another cluster.
+// The login of root must not be used on another cluster. So if this machine is not a node of the cluster in the file, useLoginOfNode
+// returns noSecret with a hint.
 func useLoginOfNode(ctx context.Context, file *spec.Cluster, read provision.ClusterFile, stateDir string, noSecret error) error {
 	own, err := provision.FileFromCluster(ctx, read, stateDir)
 	other := "to connect without it, use --host NODE"

@@ -24,8 +24,8 @@ func newNodeConnector(stderr io.Writer) nodeConnector {
 	return nodeConnector{redact: &ui.Redactor{}, stderr: stderr}
 }
 
-// describe returns a connection that has no fleet yet. Each call reads the list of nodes again, because that list has the addresses
-// of all nodes only with quorum.
+// describe reads the description of the cluster from this node, and returns a connection whose fleet is still nil. The result is not
+// cached, because the list of nodes can lack addresses while there is no quorum.
 func (n nodeConnector) describe(ctx context.Context, transport string) (connection, error) {
 	dir, err := defaultStateDir()
 	if err != nil {

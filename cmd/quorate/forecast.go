@@ -53,8 +53,8 @@ func runAudit(ctx context.Context, cluster *operation.Cluster) (*audit.Report, e
 // setupCheckLimit is the time limit for each of the checks at the end of `quorate setup`: the firewall and the count of risks.
 const setupCheckLimit = 2 * time.Minute
 
-// printRiskCount writes the number of risks that an audit finds, at the end of `quorate setup`. If the audit fails, it only says so, because
-// the setup has succeeded. where are the flags with which another command finds the cluster.
+// printRiskCount runs an audit at the end of `quorate setup`, and writes the number of risks. If the audit fails, it writes a note and
+// returns no error, because the setup has succeeded. where has the flags with which `quorate audit` finds the same cluster.
 func printRiskCount(ctx context.Context, w io.Writer, s *provisionSession, where string) {
 	ctx, cancel := context.WithTimeout(ctx, setupCheckLimit)
 	defer cancel()

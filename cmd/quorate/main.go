@@ -48,7 +48,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	exit := -1 // stays -1 unless kingpin handles --help or --version
 	app.Terminate(func(code int) {
 		exit = code
-		app.UsageWriter(io.Discard) // kingpin continues, and would print the usage for a missing command
+		app.UsageWriter(io.Discard) // kingpin goes on parsing, and would print the usage if no command is given
 	})
 
 	command, err := app.Parse(args)
@@ -123,8 +123,8 @@ func addCommands(app *kingpin.Application, log *promslog.Config) []subcommand {
 	)
 }
 
-// A subcommand is a command of the parser with the function that runs it. run returns the exit code; with an error, the code 0 becomes
-// exitFailed. The error may have several lines, one for each mistake in a file.
+// A subcommand is a command of the parser, together with the function that runs it. That function returns the exit code and an error. If it
+// returns an error with the code 0, the program exits with exitFailed. The error may have several lines, one for each mistake in a file.
 type subcommand struct {
 	clause *kingpin.CmdClause
 	run    func(stdout, stderr io.Writer) (int, error)
@@ -132,7 +132,7 @@ type subcommand struct {
 
 // printText writes lines for people, wrapped for their terminal.
 func printText(w io.Writer, format string, args ...any) {
-	// An error is ignored, because the reader may have closed the pipe.
+	// Ignore errors, because the program that reads the output may have closed the pipe.
 	_, _ = io.WriteString(provision.Screen(w), plaintext.Lines(fmt.Sprintf(format, args...)))
 }
 

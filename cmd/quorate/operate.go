@@ -35,8 +35,8 @@ func newOperateCommands(app *kingpin.Application) []subcommand {
 	)
 }
 
-// withCluster connects to the cluster, runs an operation in this process, shows its progress and writes its report. After an interrupt,
-// the operation stops waiting, but its tasks of Proxmox VE continue.
+// withCluster connects to the cluster, runs an operation in this process, shows its progress and writes its report. After an interrupt, the
+// operation stops waiting, but the Proxmox VE tasks that it has started continue.
 func withCluster[R interface {
 	comparable
 	runner.Report
@@ -116,7 +116,7 @@ func newDisplay(ctx context.Context, f *connectionFlags, conn connection, stdout
 	}
 }
 
-// startRefresh runs the Refresh loop of a printer in the background, which keeps the current wait visible, until stop is called.
+// startRefresh runs printer.Refresh in the background until stop is called. Refresh keeps showing what the command is waiting for.
 func startRefresh(ctx context.Context, printer interface{ Refresh(context.Context) }) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup

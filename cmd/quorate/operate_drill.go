@@ -129,8 +129,8 @@ func newDrillStorage(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// newSimpleDrill adds the flags that the drills of an OSD, a link and a storage share. Its subcommand parses budget, in which known are the
-// allowed names, and calls do.
+// newSimpleDrill adds the flags that `drill osd`, `drill network` and `drill storage` share. budget points to the value of --budget, and
+// known are the names that it may have. The returned subcommand parses that value, connects to the cluster, and calls do.
 func newSimpleDrill(c *kingpin.CmdClause, budget *string, known []string, do func(context.Context, *operation.Cluster, operation.Budget, []string) (*drill.DrillReport, error)) subcommand {
 	accept := acceptFlag(c)
 	f := newClusterChangeFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)

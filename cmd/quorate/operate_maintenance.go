@@ -59,7 +59,8 @@ func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request
 			return exitSyntax, err
 		}
 
-		waitsForOtherRuns := waitGiven && *wait // by default, the command waits only for the guests
+		// --wait has two meanings. It is on by default, and then waits for the guests. Given explicitly, it also waits for other runs.
+		waitsForOtherRuns := waitGiven && *wait
 		f.wait = &waitsForOtherRuns
 		m := maintenance.Request{Node: *node, Accept: splitList(*accept), Force: *force, NoWait: !*wait}
 		call := runner.Call[maintenance.Request]{Attached: m.NoWait, Avoid: m.Node}
@@ -72,7 +73,7 @@ func newMaintenance(c *kingpin.CmdClause, o runner.Operation[maintenance.Request
 	}}
 }
 
-// acceptFlag adds --accept, with which the user names risks that must not refuse the operation.
+// acceptFlag adds --accept. With it, the user names risks in spite of which the operation may run.
 func acceptFlag(c *kingpin.CmdClause) *string {
 	return c.Flag("accept", "Risks to accept, separated by commas. Names: "+strings.Join(operation.Acceptable(), ", ")+", or the code of a Ceph health check.").PlaceHolder("NAME,…").String()
 }

@@ -41,7 +41,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 				if o.Leave, err = cluster.VMIDs(ctx, guests); err != nil {
 					return nil, err
 				}
-				// The order of the nodes depends on the node that would run the update, so the plan is made as that node would make it.
+				// The order of the nodes depends on which node would run the update. So make the plan as if this process ran on that node.
 				if host, err := runner.ChooseHost(ctx, cluster, ""); err == nil {
 					cluster.OwnNode = host.Node
 					cluster.Job.AtBoot = true
@@ -64,7 +64,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// confirmRollingUpdate shows the plan and asks. It changes o so that the update reboots no node that has no reboot in this plan.
+// confirmRollingUpdate shows the plan and asks. It sets o.NoReboot, so that the update reboots a node only if the shown plan says so.
 func confirmRollingUpdate(ctx context.Context, cluster *operation.Cluster, o *rollingOptions, stderr io.Writer) error {
 	makePlan := rolling.RefreshAndPlan
 	if !provision.IsTerminal(os.Stdin) { // the confirmation will fail, so do not even refresh the package lists

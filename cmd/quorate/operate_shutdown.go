@@ -41,7 +41,8 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 		}
 
 		d := shutdown.Shutdown{Within: *limit, StayOn: *stay}
-		// A shutdown writes files through Local. That must happen only on a real Proxmox VE node, which has this unit.
+		// d.Local lets the shutdown run commands and write files on this machine. Allow that only on a real Proxmox VE node, which is
+		// recognized by its unit pve-guests.service.
 		if _, err := os.Stat("/lib/systemd/system/pve-guests.service"); err == nil {
 			d.Local = runner.LocalShell{Node: "this node"}
 		}
@@ -51,7 +52,8 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 			})
 		}
 
-		// With an earlier release, pve-guests.service runs --undo at boot. That has to act as --resume.
+		// An earlier release makes pve-guests.service run --undo at boot. That call must act as --resume. It is recognized by the value of
+		// PVE_LOG_ID.
 		isUndoAtBoot := *undo && os.Getenv("PVE_LOG_ID") == "pve-guests"
 		var call shutdownCall
 		var do shutdownFunc
@@ -104,8 +106,8 @@ func newShutdownCall(d shutdown.Shutdown, yes bool, stderr io.Writer) shutdownCa
 	return call
 }
 
-// shutdownOperation returns an operation that continues without its terminal. The connection to that terminal often leads through
-// a guest, such as a VPN, which the shutdown stops.
+// shutdownOperation returns an operation that continues when its terminal is lost. That is likely during a shutdown: the user's connection
+// often leads through a guest, such as a VPN, and the shutdown stops that guest.
 func shutdownOperation(do shutdownFunc) runner.Operation[struct{}] {
 	return runner.Operation[struct{}]{
 		Kind: progress.Shutdown,

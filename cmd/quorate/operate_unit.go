@@ -33,7 +33,7 @@ func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 			code, err := d.write(d.client().Watch(ctx, r))
 
 			if r.Ended && code == r.Exit {
-				// After an error, `quorate status` shows the result for a day.
+				// The user has seen the result. If marking it fails, `quorate status` only keeps showing it for a day.
 				_ = runner.MarkSeen(d.interruptible, runner.ClusterShell(d.cluster), r)
 			}
 			return code, err

@@ -51,7 +51,8 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		flags := settings()
-		// Check the flags before connecting. A replica label needs a URL for remote write, which the cluster can have stored already.
+		// Check the flags before connecting. --remote-write-replica-label needs a URL for remote write, and the cluster may have one stored
+		// from an earlier run. The stored settings are not read yet, so assume that it has.
 		assumed := install.Settings{RemoteWrite: "stored"}
 		if _, err := assumed.With(install.SettingFlags(flags), provision.OSFiles{}.Read); err != nil {
 			return exitSyntax, err
@@ -178,8 +179,8 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	file := c.Flag("notify", "Read the addresses from this file, one in each line.").Required().String()
 	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(relay.DatacenterConfig).String()
 	state := c.Flag("state", "Write the receivers that get no messages to this file.").String()
-	// The unit passes these two values as environment variables and not as flags, so that it can also start an earlier version of the
-	// program, which lacks these flags.
+	// The unit passes these two values as environment variables. If it passed them as flags, it could not start an earlier version of the
+	// program, which does not know these flags.
 	stateDir := c.Flag("state-dir", "Keep critical messages that were not sent yet in this directory.").Envar("STATE_DIRECTORY").String()
 	credentials := c.Flag("credentials-dir", "Read the password for the exporters from this directory.").Envar("CREDENTIALS_DIRECTORY").String()
 
@@ -254,6 +255,7 @@ func stopWhenReplaced(ctx context.Context, stop func()) {
 			return
 		case <-tick.C:
 		}
+		// Linux appends " (deleted)" to this link once the file of the running program was removed or replaced.
 		if program, err := os.Readlink("/proc/self/exe"); err == nil && strings.HasSuffix(program, " (deleted)") {
 			stop()
 			return

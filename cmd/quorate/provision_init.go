@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// rootPasswordVariable is the environment variable with the password of root on new machines. If it is set, the cluster file that `provision
-// init` writes refers to it.
+// rootPasswordVariable is the environment variable with the password of root on new machines. If it is set, `provision init` writes a
+// reference to it into the cluster file.
 const rootPasswordVariable = "PVE_ROOT_PASSWORD"
 
 func newProvisionInit(parent *kingpin.CmdClause) subcommand {

@@ -31,8 +31,8 @@ func newProvisionFlags(c *kingpin.CmdClause, formats ...string) *provisionFlags 
 	return f
 }
 
-// newSetupFlags adds --nodes and --parallel. `setup` and `pager install` need only these: they have neither --target nor preflight
-// checks to ignore.
+// newSetupFlags adds --nodes and --parallel, for `setup` and `pager install`. These commands have no --target and no --ignore-preflight, so
+// those values stay empty.
 func newSetupFlags(c *kingpin.CmdClause, connection *connectionFlags) *provisionFlags {
 	return &provisionFlags{
 		connectionFlags: connection,
@@ -49,8 +49,8 @@ func (f *provisionFlags) addApplyFlags(c *kingpin.CmdClause) {
 	f.wait = waitFlag(c)
 }
 
-// yesFlag adds --yes to a command that asks before its changes. --yes confirms neither SSH host keys nor that a dead node stays off.
-// Only the user can check these facts, so they have their own flags.
+// yesFlag adds --yes to a command that asks before its changes. --yes does not confirm SSH host keys, or that a dead node stays off. Only
+// the user can check these two facts, so they have their own flags.
 func yesFlag(c *kingpin.CmdClause) *bool {
 	yes := c.Flag("yes", "Do not ask for confirmation.").Short('y').Bool()
 	c.Flag("auto-approve", "The earlier name of --yes.").Hidden().BoolVar(yes)

@@ -50,8 +50,8 @@ func (r *replacement) describe() (progress.Kind, string) {
 	return progress.Node, "node remove " + r.Node + listFlag("--accept", r.Accept)
 }
 
-// run plans the replacement in a session that the function session creates. That session then passes the plan to its
-// provision.JobRunner: a replacementStarter in the command, or a replacementUnit in the unit.
+// run makes the plan of the replacement, in a session that it gets from the parameter session. The session then passes the plan to its
+// provision.JobRunner, which carries it out. In the command that is a replacementStarter, and in the systemd unit a replacementUnit.
 func (r *replacement) run(ctx context.Context, conn connection, session func(connection) *provisionSession) (int, error) {
 	switch {
 	case r.OSD != nil:
@@ -81,8 +81,8 @@ func (r *replacement) addNode(ctx context.Context, conn connection, session func
 	return session(conn).AddNode(ctx, r.nodeChange(conn.terminal), machine, r.NICs)
 }
 
-// nodeChange returns the change of the node. If the user is asked to confirm that a dead node stays off, the answer is stored in
-// r.StaysOff, because the unit cannot ask again.
+// nodeChange returns the options for adding or removing the node. If the session asks the user to confirm that a dead node stays off, the
+// answer is stored in r.StaysOff, because the unit cannot ask again.
 func (r *replacement) nodeChange(terminal *provision.Terminal) provision.NodeChange {
 	ask := func(question string) (_ string, err error) {
 		r.StaysOff, err = terminal.Ask(question)
@@ -126,8 +126,8 @@ type replacementStarter struct {
 	host     runner.Host
 }
 
-// Prepare chooses the node that runs the unit, and shows the critical problems of the cluster below the plan. The node that leaves or
-// joins is used neither for the unit nor to write the progress record in /etc/pve.
+// Prepare chooses the node that runs the unit, and shows the critical problems of the cluster below the plan. It first removes the node
+// that leaves or joins from s.cluster, so that this node does not run the unit or write the progress record in /etc/pve.
 func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 	s.cluster.Names = slices.DeleteFunc(s.session.Spec.NodeNames(), func(name string) bool { return name == s.call.Node })
 	if s.cluster.OwnNode == s.call.Node {
@@ -139,7 +139,8 @@ func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 		return
 	}
 
-	// A unit on a node cannot write a file on the user's machine.
+	// If a change writes a file on the user's machine and that is not a node, a unit cannot make it. Leave s.host empty then, so that the
+	// work runs in this process.
 	localWrite := slices.IndexFunc(changes, steps.WritesLocalFile)
 	if localWrite >= 0 && s.cluster.OwnNode == "" {
 		s.client().WarnAttached("only this machine can " + changes[localWrite].Text + "; to avoid that, run the command on a node that stays")

@@ -33,7 +33,7 @@ type replacementInput struct {
 	Confirmed   *engine.Plan // nil with --yes
 	Ignore      []string     // the preflight checks whose errors are only warnings
 	Password    string       // the password of root on the new machine
-	APIPassword string       // from the cluster file; the join uses it, as the new machine may not reach the members over SSH
+	APIPassword string       // from the cluster file; for the join, because the new machine may have no SSH access to members
 	ProgramPath string       // the path of the command's program; it decides whether the nodes get a package or a copy
 	FileName    string       // the name of the cluster file, or "" if the command uses none
 	FileText    []byte
@@ -42,8 +42,9 @@ type replacementInput struct {
 	Files             map[string][]byte // otherwise: the files that the command has read for its plan, by path
 }
 
-// replacementWork returns the work of a unit that runs a replacement. The unit first makes the plan again. If that fails, the cause is
-// probably on this node, because the command could make the plan. The unit then declines, and the command does the work itself.
+// replacementWork returns the function that the unit of a replacement runs. It first makes the plan again. If that fails, the cause is
+// probably on this node, because the command could make the plan. The unit then reports Result.Declined, and the command does the work
+// itself.
 func (n nodeConnector) replacementWork(r runner.Request) runner.Work {
 	return func(stoppable context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
 		// A change that has begun must be completed. So ctx ends only at the deadline, and not with a request to stop.
@@ -150,8 +151,8 @@ func (u *replacementUnit) Run(ctx context.Context, job provision.PlannedJob) (_ 
 	return 0, err
 }
 
-// clusterFile returns the user's cluster file, adapted to this node: the logins and the addresses are taken from own, the description
-// that this node reads from /etc/pve. If the command has no cluster file, it returns own.
+// clusterFile returns the user's cluster file, adapted for use on this node. own is the description of the cluster that this node has read
+// from /etc/pve; its logins and addresses replace those of the file. If the command has no cluster file, clusterFile returns own.
 func (in replacementInput) clusterFile(own *spec.Cluster) (*spec.Cluster, error) {
 	if in.FileName == "" {
 		return own, nil

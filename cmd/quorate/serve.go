@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/internal/source/qemu"
 )
 
-// newServeCommand adds `quorate serve`. It also returns the exporter.Program that receives the values of the flags, which `quorate
-// check` uses.
+// newServeCommand adds `quorate serve`. It also returns the exporter.Program that receives the values of the flags, because `quorate check`
+// parses the same flags.
 func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand, *exporter.Program) {
 	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes.")
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}}

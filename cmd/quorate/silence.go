@@ -39,8 +39,9 @@ func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 	}
 }
 
-// withPager calls do with an Alertmanager and its current silences. It uses the one of --alertmanager. Without that flag, it uses the
-// first pager that answers: that of this node if no cluster is named, and then those of all nodes over SSH.
+// withPager calls do with an Alertmanager and its current silences. If --alertmanager is given, it uses that one. Otherwise it uses the
+// first pager that answers. It tries the pager of this node first, unless --host or a cluster file selects a cluster. Then it tries the
+// pagers of all nodes over SSH.
 func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, client.Pager, []client.Silence) error) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
@@ -81,8 +82,8 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 	})
 }
 
-// clusterFlags returns the flags with which another command finds the same Alertmanager. They have the placeholder URL, because the real URL
-// can contain a password.
+// clusterFlags returns the flags to add to a suggested command, so that it finds the same Alertmanager. They have the placeholder URL
+// instead of the real URL, because that can contain a password.
 func (f silenceFlags) clusterFlags() string {
 	if *f.alertmanager != "" {
 		return " --alertmanager URL"
@@ -90,8 +91,8 @@ func (f silenceFlags) clusterFlags() string {
 	return f.connectionFlags.clusterFlags()
 }
 
-// selectorFlags are the flags that select the alerts of a silence. Each keeps all its values, so that parse can refuse an empty or a
-// repeated flag, which would otherwise silence other alerts than the user means.
+// selectorFlags are the flags that select the alerts of a silence. Each is a list, even if only one value is allowed, so that parse can
+// refuse an empty or a repeated flag. With such a flag, the silence could match other alerts than the user means.
 type selectorFlags struct{ alert, node, guest, labels *[]string }
 
 func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {

@@ -54,8 +54,8 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-// allowsExporter reports whether the exporter of this node can answer in place of all nodes. It cannot if the flags name a cluster or a
-// source, or ask for JSON, which has details that only the nodes can give.
+// allowsExporter reports whether the flags allow taking the status from the exporter of this node, instead of asking all nodes. They do not
+// if they select a cluster or a source of data. JSON output does not allow it either, because it has details that only the nodes can give.
 func (f statusFlags) allowsExporter() bool {
 	namesCluster := *f.host != "" || *f.file != defaultFile || describesCluster(*f.file)
 	namesSource := *f.direct || *f.prometheus != "" || *f.transport != nodes.ViaAPI

@@ -27,8 +27,8 @@ func setDefaultVersion() {
 	}
 	version.Version = releaseVersion
 
-	// `go install MODULE@COMMIT` records no revision, but the module's version names the commit. Without a revision, an operation would
-	// take two different programs for the same one, and send its request to a node that may not understand it.
+	// `go install MODULE@COMMIT` records no revision, so use the version of the module, which names the commit. An operation compares the
+	// revisions before it sends its request to a node. Without them, it could pick a node whose program does not understand the request.
 	if info, ok := debug.ReadBuildInfo(); ok && version.GetRevision() == "unknown" {
 		version.Revision = info.Main.Version
 	}

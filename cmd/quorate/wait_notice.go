@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/provision"
 )
 
-// runWithNotice runs a command. Commands that only read show no progress of their own. If such a command takes long, a notice on stderr
-// says that it is still reading.
+// runWithNotice runs a command. Commands that only read, including those with --plan, show no progress of their own. So if such a command
+// takes long, a notice on stderr says that it is still reading.
 func (s subcommand) runWithNotice(stdout, stderr io.Writer) (int, error) {
 	reading := []string{
 		"status", "what-if", "audit", "check", "history", "report", "silence list",
